@@ -27,7 +27,7 @@ import { InstanceStatus } from '../views/instances.tsx';
 import { MessageForm, StartForm, type Samples } from '../views/start.tsx';
 import { TaskCard } from '../views/tasks/user-task.tsx';
 import type { FileAddress } from './file-session.ts';
-import { FreshStart } from './fresh-start.tsx';
+import { rememberTrial, useFreshStart, type FreshStart } from './fresh-start.tsx';
 import type { Session } from './session.ts';
 
 const POLL_MS = 150;
@@ -53,7 +53,7 @@ interface Started {
 
 export function Trial({ session: { address }, revision }: { session: Session; revision: string }) {
   const [started, setStarted] = useState<Started | null>(null);
-  const [isFresh, setFresh] = useState(true);
+  const fresh = useFreshStart(address.package);
   const loading = useLoad(revision, () => loadDeployed(address), 'never');
   // The form stays while a later save is being deployed, because a message may be on its way.
   const loaded = useRef(loading);
@@ -67,9 +67,9 @@ export function Trial({ session: { address }, revision }: { session: Session; re
     set: (channel, body) => typedMessages.set(keyOf(channel), body),
   };
   // A file may have been saved since the page last asked.
-  const prepare = async (): Promise<void> => {
+  const prepare = async (process: Process): Promise<void> => {
     const deploymentId = await currentDeployment(address.package);
-    if (isFresh) await callEditor('clear-trials', { deploymentId });
+    if (fresh.isOn) await fresh.clear(process, deploymentId);
   };
   const instance = useApi<InstanceDetail>(started && path`/sutra/instances/${started.id}`);
   if (started !== null)
@@ -94,7 +94,7 @@ export function Trial({ session: { address }, revision }: { session: Session; re
         <Begin
           processes={processes}
           samples={samples}
-          fresh={{ isOn: isFresh, onChange: setFresh }}
+          fresh={fresh}
           prepare={prepare}
           onStarted={setStarted}
         />
@@ -145,8 +145,8 @@ async function currentDeployment(packageName: string): Promise<string> {
 interface BeginProps {
   processes: readonly Process[];
   samples: Samples;
-  fresh: { isOn: boolean; onChange: (isOn: boolean) => void };
-  prepare: () => Promise<void>;
+  fresh: FreshStart;
+  prepare: (process: Process) => Promise<void>;
   onStarted: (started: Started) => void;
 }
 
@@ -182,7 +182,7 @@ function Begin(props: BeginProps) {
             onChange={choose}
           />
         )}
-        {(hasMessage || process.startsById) && <FreshStart process={process} {...props.fresh} />}
+        {(hasMessage || process.startsById) && props.fresh.view}
         {hasMessage && (
           <MessageForm process={process} only={process.startChannels} samples={samples} {...sending} />
         )}
@@ -207,9 +207,10 @@ function Begin(props: BeginProps) {
 function useNewInstance(
   process: Process | undefined,
   { prepare, onStarted: follow }: BeginProps,
-): { beforeSend: () => Promise<void>; onStarted: (id: string) => void } {
+): { beforeSend: () => Promise<void>; onStarted: (id: string) => void; onFailed: () => void } {
   const [isSent, setSent] = useState(false);
   const sentAt = useRef(Infinity);
+  const failedAt = useRef(Infinity);
   const isFound = useRef(false);
   const url = withQuery('/sutra/instances', {
     tenant: process?.tenant,
@@ -219,19 +220,31 @@ function useNewInstance(
   });
   const newest = useApi<{ instances: readonly { id: string; createdAt: string }[] }>(isSent ? url : null).data
     ?.instances[0];
-  const onStarted = (id: string): void => {
+  const show = (id: string): void => {
     if (process !== undefined && !isFound.current) follow({ id, process, sentAt: sentAt.current });
     isFound.current = true;
   };
   useEffect(() => {
-    if (newest !== undefined && Date.parse(newest.createdAt) >= sentAt.current) onStarted(newest.id);
+    if (newest === undefined) return;
+    const createdAt = Date.parse(newest.createdAt);
+    if (createdAt >= sentAt.current && createdAt <= failedAt.current) show(newest.id);
   }, [newest?.id]);
-  const beforeSend = async (): Promise<void> => {
-    await prepare();
-    sentAt.current = Date.now();
-    setSent(true);
+  return {
+    beforeSend: async () => {
+      if (process !== undefined) await prepare(process);
+      sentAt.current = Date.now();
+      failedAt.current = Infinity;
+      setSent(true);
+    },
+    // Only the answer proves whose instance it is. The newest of the list may be another sender's.
+    onStarted: (id) => {
+      rememberTrial({ id, sentAt: sentAt.current });
+      show(id);
+    },
+    onFailed: () => {
+      failedAt.current = Date.now();
+    },
   };
-  return { beforeSend, onStarted };
 }
 
 function Run(props: { instance: InstanceDetail; process: Process; samples: Samples; onRestart: () => void }) {

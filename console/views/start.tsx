@@ -55,6 +55,7 @@ interface FormProps {
   onStarted?: (instanceId: string) => void;
   /** If this rejects, the form shows the error and sends nothing. */
   beforeSend?: () => Promise<void>;
+  onFailed?: () => void;
 }
 
 /** Holds the body with which the form begins, for each channel. */
@@ -71,6 +72,7 @@ function showInstance(id: string): void {
 function useSend({
   onStarted = showInstance,
   beforeSend,
+  onFailed,
 }: FormProps): (url: string, body: unknown, headers?: Record<string, string>) => Promise<void> {
   const key = useRef(randomText());
   return async (url, body, headers) => {
@@ -86,6 +88,7 @@ function useSend({
       // A 401 does not tell whether an earlier, unanswered try has started an instance.
       const status = error instanceof ApiError ? error.status : 0;
       if (status >= 400 && status < 500 && status !== 401) key.current = randomText();
+      onFailed?.();
       throw error;
     }
   };

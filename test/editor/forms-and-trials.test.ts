@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { Client } from '../../worker/index.ts';
 import { hasBrowser, launchBrowser } from '../support/browser.ts';
 import { openEditor } from './author.ts';
 import { startDev } from './dev-engine.ts';
@@ -151,7 +152,6 @@ if (hasBrowser)
       await author.select('step');
       await author.panel.locator('#bio-properties-panel-name').fill('Review');
       await button('Try it').click();
-      await author.see('This cancels 1 unfinished instance');
       await button('Send').click();
       await task('Review');
 
@@ -169,6 +169,39 @@ if (hasBrowser)
       assert.equal((await read('user-tasks?module=again')).userTasks.length, 1);
       assert.equal((await sendElsewhere()).duplicate, true);
       assert.deepEqual(await statuses('first'), ['running']);
+      await author.close();
+    });
+
+    it('asks before it cancels an instance that no trial started', async () => {
+      const author = await openPurchase('shared');
+      const { page, button } = author;
+      const client = new Client({ baseUrl: dev.url });
+      const send = async () => {
+        await button('Send').click();
+        await page.getByRole('dialog', { name: 'Cancel 1 unfinished instance?' }).waitFor();
+      };
+      const sendOutside = (id) => client.send('/channels/main/shared/requests', { id });
+      const statusOf = async ({ instanceId }) => (await client.getInstance(instanceId)).status;
+      await button('Try it').click();
+      await page.getByRole('textbox', { name: 'Body' }).fill('{"id": "a"}');
+      const outside = await sendOutside('a');
+      await send();
+      await page.keyboard.press('Escape');
+      await author.see('Nothing was sent or cancelled.');
+      await send();
+      await author.confirm('Keep all and start');
+      await author.see('The message started nothing');
+      assert.equal(await statusOf(outside), 'running');
+
+      await button('Back to the model').click();
+      await button('Try it').click();
+      assert.equal(await page.getByLabel('Start afresh').isChecked(), false);
+      await page.getByLabel('Start afresh').check();
+      await send();
+      const later = await sendOutside('b');
+      await author.confirm('Cancel all and start');
+      await button('Start another').waitFor();
+      assert.deepEqual([await statusOf(outside), await statusOf(later)], ['terminated', 'running']);
       await author.close();
     });
 

@@ -295,7 +295,10 @@ describe("the editor's routes", () => {
     await send('payments', 'b');
     assert.equal((await buffered()).length, 1);
 
-    assert.equal((await call('clear-trials', { deploymentId })).status, 200);
+    const unnamed = await order('c');
+    const instanceIds = [earlier.a.id, earlier.b.id];
+    assert.equal((await call('clear-trials', { deploymentId, instanceIds })).status, 200);
+    assert.equal((await client.getInstance(unnamed.id)).status, 'running');
     assert.deepEqual(await buffered(), []);
     for (const [key, { id }] of Object.entries(earlier)) {
       const { status, openTasks } = await client.getInstance(id);

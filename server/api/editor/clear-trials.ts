@@ -1,8 +1,8 @@
 /**
  * Removes all that an earlier trial can leave in the way of the next.
  *
- * It covers the whole package, because a trial's instance may have started others, and nothing stored tells a trial from another
- * start. The instances are cancelled as by an operator, which frees their correlation keys and ends their tasks. Their history stays.
+ * It cancels only the instances that the page names, so one that began after the author was asked keeps running. They are cancelled
+ * as by an operator, which frees their correlation keys and ends their tasks. Their history stays.
  */
 import { EngineError } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
@@ -14,24 +14,21 @@ import type { Services } from '../services.ts';
 const REASON = 'A new trial began in the editor.';
 const PAGE_SIZE = 100;
 
-export async function clearTrials(services: Services, deploymentId: string): Promise<object> {
+export async function clearTrials(
+  services: Services,
+  deploymentId: string,
+  instanceIds: readonly string[],
+): Promise<object> {
   const { database, deployments } = services;
   const model = await deployments.model(deploymentId);
   if (!model)
     throw new EngineError('SUTRA.DEPLOYMENT.NOT_FOUND', `There is no deployment ${quoteText(deploymentId)}.`);
   const { tenant, module } = model.identity;
-  // An instance that fails meanwhile is found by the second list.
-  for (const status of ['running', 'failed'] as const) {
-    const page: { limit: number; cursor: string | null } = { limit: PAGE_SIZE, cursor: null };
-    do {
-      const { rows, nextCursor } = await listInstances(
-        database,
-        { scope: null, tenant, module, status },
-        page,
-      );
-      await Promise.all(rows.map(({ id }) => cancel(services, id)));
-      page.cursor = nextCursor;
-    } while (page.cursor !== null);
+  for (let from = 0; from < instanceIds.length; from += PAGE_SIZE) {
+    const ids = instanceIds.slice(from, from + PAGE_SIZE);
+    const page = { limit: PAGE_SIZE, cursor: null };
+    const { rows } = await listInstances(database, { scope: null, tenant, module, ids }, page);
+    await Promise.all(rows.map(({ id }) => cancel(services, id)));
   }
   // No trial sends the messages of a broker or the results of workers, so their keys stay.
   const channels = [...model.channels.values()].filter((channel) =>

@@ -62,6 +62,7 @@ export function editorRoutes(services: Services, host: EditorHost): readonly Rou
     channel: z.string(),
     schema: z.string().nullable(),
   });
+  const cleared = z.strictObject({ deploymentId: z.string(), instanceIds: z.array(z.guid()) });
   const answer = z.strictObject({
     taskId: z.guid(),
     result: z.unknown().optional(),
@@ -86,9 +87,7 @@ export function editorRoutes(services: Services, host: EditorHost): readonly Rou
     route('preview-form', z.strictObject({ json: z.string() }), ({ json }) =>
       Promise.resolve(previewForm(json)),
     ),
-    route('clear-trials', z.strictObject({ deploymentId: z.string() }), (body) =>
-      clearTrials(services, body.deploymentId),
-    ),
+    route('clear-trials', cleared, (body) => clearTrials(services, body.deploymentId, body.instanceIds)),
     route('answer-task', answer, (body) => answerTask(services, body)),
   ];
 }
