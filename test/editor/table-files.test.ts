@@ -146,6 +146,30 @@ it('warns at a table that a task does not give its new input', async () => {
   ]);
 });
 
+it('warns at a table or a form whose change breaks a condition of a process', () => {
+  const form = (name) =>
+    file(
+      `{"type": "object", "required": ["${name}"], "properties": {"${name}": {"type": "boolean"}}}`,
+      'forms/review.json',
+    );
+  const flow = `name: Transfer
+steps:
+  - { decide: approval, input: { total: 5 }, output: status }
+  - { user-task: Review, assignee: buyer, form: review, output: review }
+  - choose:
+      - when: =status = "PDNG" and review.approved
+        steps: [{ end: held }]
+`;
+  const saved = [...PACKAGE, file(APPROVAL), form('approved'), file(flow, 'flows/a.yaml')];
+  const found = (edited) =>
+    checkModel(edited, saved, '', {})
+      .findings.map((each) => `${each.severity} ${each.file}: ${each.message}`)
+      .join();
+  assert.equal(found(file(APPROVAL)) + found(form('approved')), '');
+  assert.match(found(file(APPROVAL.replace('PDNG', 'WAIT'))), /^warning flows.a.yaml: .*PDNG/);
+  assert.match(found(form('isApproved')), /^warning flows.a.yaml: .*approved/);
+});
+
 it('tries values exactly, and says why there is no result', () => {
   const inputs = [{ name: 'total', type: 'number', fields: [] }];
   assert.deepEqual(tried(APPROVAL, { total: '10000.0000000000000001' }), {

@@ -12,7 +12,7 @@ import { lintFiles, type LintOptions } from '../report/lint.ts';
 import { standardPath } from '../standard-names.ts';
 import { fileKindOf } from './file-kinds.ts';
 import { knownVariables, NO_VARIABLES } from './known-variables.ts';
-import { isBpmnPath } from './open-model.ts';
+import { isBpmnPath, isFlowPath } from './open-model.ts';
 import { sampleOf } from './sample-message.ts';
 import { cellAt } from './tables/cell-at.ts';
 
@@ -29,11 +29,12 @@ export function checkModel(
   const document = isBpmnPath(file.path) ? readBpmnXml(file).document : null;
   const table = fileKindOf(file.path) === 'table' ? readXml(file).document : null;
   const isInFile = (place: Place): boolean => standardPath(place.file ?? '') === standardPath(file.path);
-  // A new column leaves the tasks that use the table without an input, which its author must see.
-  const isAboutUse = (code: string): boolean => table !== null && code.includes('.DECISION_');
+  // A change to a table, a form or a message can break the processes that use it, and lint reports that in their files.
+  const mayUseFile = (place: Place): boolean => !hasProcess(file.path) && hasProcess(place.file ?? '');
   // An error in another file is listed too, because it keeps this one from being deployed.
   const findings = found
-    .filter(({ place, severity, code }) => isInFile(place) || severity === 'error' || isAboutUse(code))
+    .filter(({ place, severity }) => isInFile(place) || severity === 'error' || mayUseFile(place))
+    .toSorted((one, other) => Number(mayUseFile(one.place)) - Number(mayUseFile(other.place)))
     .map((finding) => ({
       ...located(finding, isInFile(finding.place), document),
       ...(table && isInFile(finding.place) && { cell: cellAt(table, finding.place) }),
@@ -60,6 +61,10 @@ export function checkModel(
       elementId,
     ),
   };
+}
+
+function hasProcess(path: string): boolean {
+  return isBpmnPath(path) || isFlowPath(path);
 }
 
 function offeredDecisions(
