@@ -129,7 +129,8 @@ it("a model stays ours, and editable, when an edit gives it another engine's mar
   const { findings } = checkModel(file('bpmn/a.bpmn', misspelt), PACKAGE, '', {});
   assert.deepEqual(
     findings.map(({ elementId, fieldId }) => `${elementId} ${fieldId}`),
-    ['decide-to-end-accepted conditionExpression'],
+    // Each spelling occurs once, so lint also marks the task that sets the variable.
+    ['check null', 'decide-to-end-accepted conditionExpression'],
   );
 });
 
