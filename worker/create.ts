@@ -12,6 +12,7 @@ import {
   isName,
   logToConsole,
   parseBaseUrl,
+  plainHeaders,
   STREAM_ONLY_KEYS,
   type ClientOptions,
   type WorkerOptions,
@@ -52,6 +53,7 @@ type LabelsOf<Types> = Types extends { readonly modules: infer Modules }
 type Options = Readonly<Record<string, unknown>>;
 
 const DEFAULT_URL = 'http://127.0.0.1:8080';
+const STREAM_FLAGS = ['stopOnRejection', 'lazyValues'];
 const NULLABLE_KEYS = ['auth', 'proxy', 'tenant', 'module'];
 
 /**
@@ -98,11 +100,12 @@ export function createClient(options: unknown = {}): unknown {
 }
 
 export function withWorkerDefaults(options: unknown, read: ReadVariable): Options {
-  const given = givenOptions('createWorker', options);
+  const all = givenOptions('createWorker', options);
+  const given = withoutUnusedStreamFlags(all);
   const transport = given['transport'] ?? transportFor(given);
   return withoutNulls({
     transport,
-    ...(transport !== 'poll' && { lazyValues: true }),
+    ...(transport !== 'poll' && { lazyValues: all['lazyValues'] !== false }),
     logFailures: true,
     ...('release' in given && labels(given, read)),
     ...given,
@@ -136,6 +139,13 @@ function withoutNulls(options: Options): Options {
   );
 }
 
+/** An option for streams that is turned off must neither choose a stream, nor be refused for the lack of one. */
+function withoutUnusedStreamFlags(given: Options): Options {
+  return Object.fromEntries(
+    Object.entries(given).filter(([key, value]) => value !== false || !STREAM_FLAGS.includes(key)),
+  );
+}
+
 function transportFor(given: Options): WorkerOptions['transport'] {
   if (STREAM_ONLY_KEYS.some((key) => key in given)) return 'stream';
   // A stream would bypass the given `fetch`, and with it the certificate, proxy or mock that it stands for.
@@ -160,14 +170,14 @@ function engineUrl(read: ReadVariable): string {
 
 /** The key yields to a credential among the headers, which `auth` would replace. */
 function credential(headers: unknown, read: ReadVariable): Options {
-  const key = hasCredential(headers) ? '' : (read('ENGINE_API_KEY') ?? '').trim();
+  const key = hasCredential(plainHeaders(headers)) ? '' : (read('ENGINE_API_KEY') ?? '').trim();
   if (key === '') return {};
   if (!isToken(key))
     throw new WorkerOptionsError('ENGINE_API_KEY must hold one key or token, and nothing else');
   if (typeof headers !== 'function') return { auth: key };
   return {
     headers: async (): Promise<Options> => {
-      const own = await (headers as () => Options | Promise<Options>)();
+      const own = plainHeaders(await (headers as () => Options | Promise<Options>)());
       return hasCredential(own) ? own : { ...own, authorization: `Bearer ${key}` };
     },
   };

@@ -510,12 +510,12 @@ class OptionsReader {
   }
 
   headers(): HeaderSource {
-    const value = this.#values['headers'];
+    const value = plainHeaders(this.#values['headers']);
     if (value === undefined) return {};
+    if (typeof value === 'function')
+      return async () => plainHeaders(await (value as () => Promise<Record<string, string>>)());
     const isMap = isObject(value) && Object.values(value).every((text) => typeof text === 'string');
-    if (!isMap && typeof value !== 'function') {
-      this.#refuse('headers', 'must be an object of texts, or a function that gives one');
-    }
+    if (!isMap) this.#refuse('headers', 'must be an object of texts, or a function that gives one');
     return value as HeaderSource;
   }
 
@@ -566,6 +566,13 @@ class OptionsReader {
   #refuse(key: string, what: string): void {
     this.#problems.push(`${this.#prefix}${key} ${what}`);
   }
+}
+
+/** The entries of a `Headers` or a `Map` are not its properties, so they would otherwise be lost. */
+export function plainHeaders<Given>(headers: Given): Given | Record<string, string> {
+  return isObject(headers) && Symbol.iterator in headers
+    ? Object.fromEntries(headers as Iterable<[string, string]>)
+    : headers;
 }
 
 /** Returns the URL without a slash at its end, or null if it cannot be an engine's address. */

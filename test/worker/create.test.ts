@@ -40,6 +40,10 @@ describe('the defaults of createWorker and createClient', () => {
       [{ transport: 'poll' }, { lazyValues: undefined }],
       [{ queries: { ask: () => 1 } }, { transport: 'stream' }],
       [{ stopOnRejection: true }, { transport: 'stream' }],
+      [{ stopOnRejection: false }, { transport: 'auto' }],
+      [{ lazyValues: false }, { transport: 'auto', lazyValues: false }],
+      [{ transport: 'poll', lazyValues: false }, { transport: 'poll' }],
+      [{ fetch, lazyValues: false }, { transport: 'poll' }],
       [{ fetch }, { transport: 'poll', proxy: undefined }],
       [{ fetch, webSocket }, { transport: 'auto' }],
       [{ webSocket }, { proxy: undefined }],
@@ -55,6 +59,26 @@ describe('the defaults of createWorker and createClient', () => {
     }
     for (const given of [{ fetch }, { headers: () => ({}) }])
       assert.ok(createClient({ baseUrl, ...given }) instanceof Client);
+  });
+
+  it('yield to a credential in a Headers or a Map, and keep its other entries', async () => {
+    const sentWith = async (headers, readVariable = read) => {
+      let sent;
+      const record = async (_, request) => {
+        sent = new Headers(request.headers);
+        return Response.json({ schedules: [] });
+      };
+      await new Client(withClientDefaults({ baseUrl, headers, fetch: record }, readVariable)).listSchedules();
+      return [sent.get('authorization'), sent.get('x-trace')];
+    };
+    for (const Kind of [Headers, Map]) {
+      const [own, other] = [new Kind([['authorization', 'Bearer own']]), new Kind([['x-trace', '1']])];
+      for (const headers of [own, () => own]) assert.deepEqual(await sentWith(headers), ['Bearer own', null]);
+      for (const headers of [other, () => other]) {
+        assert.deepEqual(await sentWith(headers), ['Bearer key', '1']);
+        assert.deepEqual(await sentWith(headers, () => ''), [null, '1']);
+      }
+    }
   });
 
   it('hide no mistake in the given options', () => {
@@ -122,7 +146,7 @@ for (const [language, [command, ...program]] of Object.entries(PROGRAMS)) {
         (await enqueue(t, {}, { ENGINE_API_KEY: '', ADMIN_API_KEY: ADMIN_KEY })).stderr,
         /SUTRA\.AUTH/,
       );
-      assert.match((await enqueue(t, { auth: null })).stderr, /SUTRA\.AUTH/);
+      assert.match((await enqueue(t, { auth: null })).stderr, /SUTRA\.AUTH.*ENGINE_API_KEY/);
     });
 
     it('keep a credential among the headers, and add the key to other headers', async (t) => {

@@ -111,7 +111,8 @@ export class Authenticator {
     }
     throw new EngineError(
       'SUTRA.AUTH.UNAUTHENTICATED',
-      reason ?? 'send a key or a token as "Authorization: Bearer <key>", or a key as the password of Basic',
+      reason ??
+        'send a key or a token as "Authorization: Bearer <key>", or a key as the password of Basic; createWorker and createClient take it from ENGINE_API_KEY',
     );
   }
 
