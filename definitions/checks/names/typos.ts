@@ -1,8 +1,20 @@
 /** Tells a typing mistake from two names that are only alike. */
+import { SIMILAR_WORDS } from './similar-words.ts';
 
-/** Whether one letter was dropped, added or replaced, or two neighbours were swapped. */
+/** Whether one letter was dropped, added or replaced, or two neighbours were swapped. Two known words do not count. */
 export function isOneKeyApart(one: string, other: string): boolean {
-  return differenceOf(one, other) !== null;
+  return differenceOf(one, other) !== null && !areBothKnown(one, other);
+}
+
+/** Matches the country or language in `sales-de` and `de_CH`. */
+const REGION = /(?<=[-_])(?!id$)[a-z]{2}$/i;
+
+function areBothKnown(one: string, other: string): boolean {
+  if (one.toLowerCase() === other.toLowerCase()) return false;
+  if (one.replace(REGION, '') === other.replace(REGION, '')) return true;
+  const others = wordsOf(other);
+  const isKnown = (word = ''): boolean => SIMILAR_WORDS.has(word.toLowerCase());
+  return wordsOf(one).some((word, at) => word !== others[at] && isKnown(word) && isKnown(others[at]));
 }
 
 /** Words that differ only in these endings are usually both meant: `item` and `items`, `payer` and `payee`, `planA` and `planB`. */
@@ -14,7 +26,7 @@ const MIN_LENGTH_IF_REPLACED = 6;
 /** Whether the names are one key apart, and are not two forms of one word. */
 export function mayBeTypo(one: string, other: string): boolean {
   const difference = differenceOf(one, other);
-  if (difference === null || areFormsOfOneWord(one, other)) return false;
+  if (difference === null || areFormsOfOneWord(one, other) || areBothKnown(one, other)) return false;
   // Another system may write `Amount` for `amount`, or `orderID` for `orderId`.
   if (one.toLowerCase() === other.toLowerCase())
     return difference.index > 0 && ![one, other].some((name) => name.endsWith('ID'));
@@ -24,9 +36,14 @@ export function mayBeTypo(one: string, other: string): boolean {
 
 /** Whether the names may be a typo, and are so long that they are seldom two real words. */
 export function isLikelyTypo(one: string, other: string): boolean {
-  if (!mayBeTypo(one, other)) return false;
+  if (!mayBeTypo(one, other) || extendsCode(one, other) || extendsCode(other, one)) return false;
   const isReplaced = differenceOf(one.toLowerCase(), other.toLowerCase())?.isReplaced === true;
   return Math.max(one.length, other.length) >= (isReplaced ? MIN_LENGTH_IF_REPLACED : MIN_LENGTH);
+}
+
+/** One short code often begins with another, as `USDT` does with `USD`. */
+function extendsCode(long: string, short: string): boolean {
+  return /^[A-Z]{3}$/.test(short) && long.startsWith(short);
 }
 
 function areFormsOfOneWord(one: string, other: string): boolean {

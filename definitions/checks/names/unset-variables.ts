@@ -2,8 +2,10 @@
  * Reports a variable that is read and probably never set. The compiler reports those of which it is sure. It stays silent after a
  * step that may set any variable, and in BPMN without schemas.
  */
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { Value } from '../../data/values/value.ts';
+import type { FlowNode, ProcessDefinition } from '../../model/model.ts';
 import { namesReadIn } from '../../model/variables/reads-and-writes.ts';
 import { reachedFrom, type PlacedWrite, type Site } from '../../model/variables/write-graph.ts';
 import type { VariableTypes } from '../types/variable-types.ts';
@@ -64,7 +66,7 @@ export function* unsetVariablesOf(
 
 /**
  * Whether the model names all variables that a step can count on. A worker can send others with its error, but only the steps
- * after a handler for that code can expect them.
+ * after a handler for that code can expect them. A code that the process throws itself is taken to be no worker's.
  *
  * @param site without one, the answer holds for the whole process
  */
@@ -74,15 +76,29 @@ export function setsOnlyNamedVariables(types: VariableTypes, site?: Site): boole
   types.facts.spend(earlier?.size ?? 0);
   const isLaterHandler = ({ origin, node }: PlacedWrite): boolean =>
     origin.kind === 'error-report' && earlier?.has(types.graph.at(node.id).exit) === false;
+  const ownCodes = ownCodesOf(types.graph.process);
   const namesNoCodeOfWorker = ({ node }: PlacedWrite): boolean =>
     'triggers' in node &&
     node.triggers.every(
-      (each) => each.kind === 'error' && (each.errorCode === null || ENGINE_CODE.test(each.errorCode)),
+      (each) =>
+        each.kind === 'error' &&
+        (each.errorCode === null || ENGINE_CODE.test(each.errorCode) || ownCodes.has(each.errorCode)),
     );
   return (
     mergesOf(types).every((write) => namesNoCodeOfWorker(write) || isLaterHandler(write)) &&
     !types.isOpenAt({ points: [types.graph.at(id).begun], scopeId: id })
   );
+}
+
+const codesOfProcess = new WeakMap<ProcessDefinition, ReadonlySet<string>>();
+
+function ownCodesOf(process: ProcessDefinition): ReadonlySet<string> {
+  const codesOf = (node: FlowNode): readonly string[] => {
+    if ('throws' in node) return node.throws.map(({ errorCode }) => errorCode);
+    const results = node.kind === 'endEvent' ? node.results : [];
+    return results.flatMap((result) => (result.kind === 'error' ? result.errorCode : []));
+  };
+  return getOrAdd(codesOfProcess, process, () => new Set([...process.nodes.values()].flatMap(codesOf)));
 }
 
 /** Lists the writes that may set variables of any name. */

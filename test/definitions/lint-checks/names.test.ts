@@ -95,6 +95,21 @@ mistake(
   [', b: 2', ''],
 );
 
+mistake(
+  'a typo beside two real words that are alike',
+  'NAME_MISSPELT',
+  choose('order.weight > 5 or order.height > 9', pay('rate: =order.rate, n: =order.weight')),
+  ['weight', 'wieght'],
+  scenario('weight: 1'),
+);
+mistake(
+  'a wrong variable after a handler for a code of the flow',
+  'NAME_UNKNOWN',
+  `{ try: [{ call: ship, output: parcel, throws: [{ code: LATE, when: =parcel.isLate }] }],
+     on-error: { code: LATE, steps: [${pay('n: =order.n')}] } }`,
+  ['order.n', 'purchase.n'],
+);
+
 const string = { type: 'string' };
 const list = { type: 'array', items: string };
 const TYPED = {
@@ -138,8 +153,8 @@ for (const [name, steps, edit = ['order.id', 'order.note']] of [
   mistake(`an optional field in ${name}`, 'VALUE_MAY_BE_NULL', steps, edit, TYPED);
 
 test('a scenario may leave fields out, and may confirm two names that are alike', () => {
-  const steps = pay('a: =order.county, b: =order.country, c: =order.street');
-  assert.deepEqual(findingsInBoth(steps, scenario('county: Kent, country: GB')), [[], []]);
+  const steps = pay('a: =order.trial, b: =order.trail, c: =order.street');
+  assert.deepEqual(findingsInBoth(steps, scenario('trial: true, trail: none')), [[], []]);
 });
 
 test('a handler for one code may read the variables that come with the error', () => {
@@ -165,6 +180,10 @@ test('real words that are one letter apart are no typos', () => {
     'orderID orderId',
     'order-id order_id',
     'ACCP ACSP',
+    'USD USDT',
+    'height weight',
+    'contactId contractId',
+    'sales-de sales-dk',
   ])
     assert.equal(isLikelyTypo(...pair.split(' ')), false, pair);
 });

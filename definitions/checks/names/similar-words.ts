@@ -1,0 +1,27 @@
+/** Lists words that are common in business data, and are only one key away from another. No rule of spelling tells them from typos. */
+const GROUPS = [
+  'altitude latitude',
+  'batch match patch',
+  'card cart',
+  'change charge',
+  'code mode node',
+  'contact contract',
+  'cost host port post sort',
+  'count country county',
+  'data date gate late rate',
+  'fax max tax',
+  'form from',
+  'gender lender sender tender',
+  'height weight',
+  'last list',
+  'plan plant',
+  'quota quote',
+  'read ready',
+  'role rule',
+  'send sent',
+  'ship shop',
+  'score scope store',
+  'stage state',
+];
+
+export const SIMILAR_WORDS: ReadonlySet<string> = new Set(GROUPS.flatMap((group) => group.split(' ')));
