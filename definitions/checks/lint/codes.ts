@@ -13,7 +13,7 @@ export const lintCodes = {
   ),
   'SUTRA.LINT.FIELD_NOT_SENT': mistake(
     'A request lacks a field that a scenario expects in it, or that all other steps send to the same channel.',
-    'Add the field to the request. If it is optional, say so in a schema for `task: input`.',
+    'Add the field to the request. If it is optional, send it as `null`, or say so in a schema for `task: input`.',
   ),
   'SUTRA.LINT.VALUE_MAY_BE_NULL': mistake(
     'An optional field or an empty list can give null where a value is needed, as in a required input, an alias or a timer.',
@@ -115,6 +115,10 @@ export const lintCodes = {
     'Advice: a decision reads an input that neither its task nor a variable gives. It reads null, so the wrong rule or no rule matches.',
     'Give the task that input. If the decision can do without it, give it as `null`.',
   ),
+  'SUTRA.LINT.DEDUP_KEY_CONSTANT': mistake(
+    'Advice: a dedup key is the same for all messages, so each message after the first counts as a duplicate.',
+    'Compute the key from the message, as in `=order.id`.',
+  ),
   'SUTRA.LINT.EDITION_MISSING': mistake(
     'Advice: a package with flows, or with BPMN that was written for Sutra, names no edition. It runs by older rules than the manual describes.',
     'Add `edition: 5` to package.yaml. For a package that is in use, run `sutra lint --to-edition 5` first.',
@@ -193,7 +197,7 @@ export const lintCodes = {
   ),
   'SUTRA.LINT.RULE_NEVER_MATCHES': mistake(
     'No input can match a rule of a decision table, or earlier rules always win.',
-    'Correct the rule, move it up, or remove it.',
+    'Correct the rule or the input, move the rule up, or remove it.',
   ),
   'SUTRA.LINT.WORD_UNQUOTED': mistake(
     'A cell of a decision table has a word without quotes. It is read as a variable, which nothing else names.',

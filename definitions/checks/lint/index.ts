@@ -21,9 +21,11 @@ import { checkOneSidedAliases } from '../omissions/one-sided-aliases.ts';
 import { checkDroppingBuffers } from '../omissions/package-options.ts';
 import { checkUnfinishedElements } from '../omissions/unfinished-elements.ts';
 import { checkZonelessDeadlines } from '../omissions/zoneless-deadlines.ts';
+import { checkGivenValues } from '../tables/check-given-values.ts';
 import { checkBoundaryHosts } from './boundary-hosts.ts';
 import { checkBudgets } from './budgets.ts';
 import { checkAliases } from './colliding-aliases.ts';
+import { checkConstantDedupKeys } from './constant-dedup-keys.ts';
 import { checkConstantTimers } from './constant-timers.ts';
 import { checkDeadEnds } from './dead-ends.ts';
 import { checkDeadJoins } from './dead-joins.ts';
@@ -92,6 +94,8 @@ export function lintModel(model: PackageModel, context: LintContext): readonly F
     ...checkNullConditions(model, context),
     ...checkNullValues(model, context),
     ...checkPackageTables(model, context),
+    ...checkGivenValues(model, context),
+    ...checkConstantDedupKeys(model, context),
   ];
   const { samples = [], reported = [] } = context;
   return [...findings, ...checkNames(model, samples, [...reported, ...findings]).map(inFlowWords)];

@@ -7,6 +7,7 @@ import { isActivity, messageTriggersOf, type FlowNode } from '../../model/model.
 import { expressionsIn, readsAndWrites } from '../../model/variables/reads-and-writes.ts';
 import { warning, type LintCheck } from '../lint/lint-check.ts';
 import { requestsOf, type Request } from '../names/requests.ts';
+import { givenColumnsOf, needsValue } from '../tables/given-columns.ts';
 import { PackageFacts } from '../types/package-facts.ts';
 import { VariableTypes } from '../types/variable-types.ts';
 import { ITEM } from './null-search.ts';
@@ -66,6 +67,11 @@ function* inputNeedsOf(node: FlowNode, types: VariableTypes): Generator<Need> {
       const expression = body ?? params.get(path[0] ?? '');
       if (expression !== undefined) yield { what, expression, path: body === null ? path.slice(1) : path };
     }
+  }
+  for (const { input, expression, path } of givenColumnsOf(node).filter(needsValue)) {
+    // An author writes null to say that the decision can do without the input.
+    if (expression.tree.kind !== 'null')
+      yield { what: `The table's column ${quoteText(input.source.text.trim())}`, expression, path };
   }
   const inputs = node.kind === 'callActivity' ? facts.calledBy(node)?.inputs : undefined;
   for (const [name, expression] of params) {

@@ -54,6 +54,67 @@ describe('the input of a decision', () => {
   );
 });
 
+describe('the values that a table is given', () => {
+  const properties = {
+    total: { type: 'number' },
+    tip: { type: 'number' },
+    tier: { enum: ['gold', 'basic'] },
+  };
+  const withCells = (first, second, type = 'number') => ({
+    channels: ['{ name: in, transport: http, schema: order }'],
+    'schemas/order/default.json': JSON.stringify({ type: 'object', required: ['total', 'tier'], properties }),
+    'rules/approver.dmn': APPROVER['rules/approver.dmn']
+      .replace(
+        'id="d"',
+        '$& xmlns:m="http://camunda.org/schema/modeler/1.0" m:executionPlatform="Camunda Cloud"',
+      )
+      .replace('number', type)
+      .replace('&lt; 500', first)
+      .replace('&gt;= 500', second),
+  });
+  const decide = (value) => `decide: approver, output: level, input: { amount: =${value} }`;
+  const thresholds = withCells('&lt; 500', '>= 500');
+  judge(
+    'VALUE_MAY_BE_NULL',
+    [
+      [START, decide('order.tip'), 'column "amount"'],
+      [`${START}, { set: { amount: order.tip } }`, 'decide: approver, output: level', 'column "amount"'],
+      [START, decide('order.total'), null],
+      [START, decide('null'), null],
+    ],
+    thresholds,
+  );
+  judge('VALUE_MAY_BE_NULL', [[START, decide('order.tip'), null]], withCells('null, &lt; 500', '>= 500'));
+  judge(
+    'RULE_NEVER_MATCHES',
+    [
+      [START, decide('order.tier'), 'is given a string'],
+      [START, decide('order'), 'is given a context'],
+      [START, decide('order.total + 1'), null],
+    ],
+    thresholds,
+  );
+
+  it('reports a word in place of one that the schema has, and accepts an additional word', () => {
+    const linesOf = (cell) =>
+      lint({
+        ...withCells('"gold"', cell, 'string'),
+        'flows/p.yaml': `steps: [${START}, { ${decide('order.tier')} }]`,
+      })
+        .filter(({ code }) => code.endsWith('RULE_NEVER_MATCHES'))
+        .map(({ place, isAdvice }) => [place.file, place.line, isAdvice]);
+    assert.deepEqual(linesOf('"standard"'), [['rules/approver.dmn', 5, true]]);
+    assert.deepEqual(linesOf('"standard", "basic"'), []);
+  });
+});
+
+describe('a dedup key', () => {
+  judge('DEDUP_KEY_CONSTANT', [
+    ['', 'start: in, variable: order, dedup-key: ="order.id"', 'is a constant'],
+    ['', 'start: in, variable: order, dedup-key: =order.id', null],
+  ]);
+});
+
 describe('a correlation key', () => {
   const wait = (key) => `wait: later, variable: paid, alias: { id: ${key} }`;
   const both = wait('{ expression: order.id, message: paid.id }');

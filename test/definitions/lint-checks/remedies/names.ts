@@ -1,4 +1,6 @@
 /** Applies the remedies for names that no schema describes, and for optional fields in required places. */
+import assert from 'node:assert/strict';
+import { TurnBudget } from '../../../../definitions/feel.ts';
 import { flow, IN, receive, remedy, sends } from './remedy.ts';
 
 const paying = (input, more = {}) =>
@@ -9,6 +11,19 @@ remedy(
   paying('odrerId: =order.id'),
   ['odrerId', 'orderId'],
   sends(receive, { orderId: 'A' }),
+);
+
+remedy(
+  'compute the key from the message',
+  flow('{ start: in, dedup-key: ="payload.id" }, { call: pay }', IN),
+  ['"payload.id"', 'payload.id'],
+  (_, { processes }) => {
+    const { dedupKey } = processes.get('p').nodes.get('start').triggers[0].source;
+    assert.equal(
+      dedupKey.evaluate(() => ({ id: 'A' }), new TurnBudget(0)),
+      'A',
+    );
+  },
 );
 
 const expecting = {

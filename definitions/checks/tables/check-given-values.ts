@@ -1,0 +1,81 @@
+/** Reports cells of a decision table that can match no value which the package's tasks give. */
+import type { Finding } from '../../../base/engine-error.ts';
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import { quoteText } from '../../../base/quote-text.ts';
+import type { SourceText, TableInput } from '../../dmn/model.ts';
+import { listChoices } from '../../feel/check/choices.ts';
+import { anyType, choicesOf, describe, mayBe, type StaticType } from '../../feel/check/static-type.ts';
+import type { FlowNode } from '../../model/model.ts';
+import { warning, type LintCheck } from '../lint/lint-check.ts';
+import { PackageFacts } from '../types/package-facts.ts';
+import { VariableTypes } from '../types/variable-types.ts';
+import { withoutStrings } from './check-cells.ts';
+import { givenColumnsOf, type GivenColumn } from './given-columns.ts';
+
+const CODE = 'SUTRA.LINT.RULE_NEVER_MATCHES';
+
+interface Use extends GivenColumn {
+  readonly task: FlowNode;
+  readonly type: StaticType;
+}
+
+export const checkGivenValues: LintCheck = (model) => {
+  if (model.isOriginalFormat === true) return [];
+  const typesOf = VariableTypes.ofPackage(new PackageFacts(model));
+  const uses = new Map<TableInput, Use[]>();
+  for (const process of model.processes.values()) {
+    for (const task of process.nodes.values()) {
+      for (const column of givenColumnsOf(task)) {
+        const type = declaredTypeOf(column, task, typesOf(process));
+        getOrAdd(uses, column.input, () => []).push({ ...column, task, type });
+      }
+    }
+  }
+  // Camunda 7 converts a value to the type of its column.
+  const converting = new Set<string | undefined>(
+    model.decisions.models.flatMap(({ source }) => (source.dialect === 'camunda7' ? source.file : [])),
+  );
+  return [...uses].flatMap(([{ place }, ofColumn]) => [
+    ...(converting.has(place.file) ? [] : ofColumn.flatMap(wrongKind)),
+    ...unknownWord(ofColumn),
+  ]);
+};
+
+function declaredTypeOf({ expression, path }: GivenColumn, task: FlowNode, types: VariableTypes): StaticType {
+  const { type, isDeclared } = types.evaluate(expression, types.graph.beginOf(task));
+  return path.reduce(
+    (outer, name) => (outer.kind === 'context' ? (outer.entries.get(name) ?? anyType) : anyType),
+    isDeclared ? type : anyType,
+  );
+}
+
+/** Returns null unless the cell has only constants of one kind. */
+function kindOfCell({ text }: SourceText): 'string' | 'number' | 'boolean' | null {
+  const test = withoutStrings(text).trim();
+  if (/^[",\s]+$/.test(test)) return 'string';
+  if (/^[<>=[\]().,\d\s-]+$/.test(test)) return 'number';
+  return test === 'true' || test === 'false' ? 'boolean' : null;
+}
+
+function wrongKind({ input, cells, task, type }: Use): readonly Finding[] {
+  const [kind = null, ...others] = new Set(cells.map(kindOfCell));
+  // A list of one element can stand for that element.
+  if (kind === null || others.length > 0 || mayBe(type, kind, 'list')) return [];
+  const message = `The table compares ${quoteText(input.source.text.trim())} with a ${kind}, but is given ${describe(type)}; give it a ${kind}`;
+  return [warning(CODE, task.place, message)];
+}
+
+/** A table may know more words than its callers, so a word is suspect only while one of theirs has no cell. */
+function unknownWord(uses: readonly Use[]): readonly Finding[] {
+  if (uses.some(({ type }) => type.kind !== 'string' || choicesOf(type) === null)) return [];
+  const given = new Set(uses.flatMap(({ type }) => choicesOf(type) ?? []));
+  const words = (uses[0]?.cells ?? [])
+    .filter((cell) => kindOfCell(cell) === 'string' && !cell.text.includes('\\'))
+    .flatMap((cell) => [...cell.text.matchAll(/"([^"]*)"/g)].map(([, word = '']) => ({ cell, word })));
+  const unknown = words.find(({ word }) => !given.has(word));
+  const untested = new Set(given);
+  for (const { word } of words) untested.delete(word);
+  if (unknown === undefined || untested.size === 0) return [];
+  const message = `${quoteText(unknown.word)} is not among the values that the table is given, ${listChoices([...given])}; correct the word, or add it to the schema`;
+  return [warning(CODE, unknown.cell.placeAt(0), message)];
+}
