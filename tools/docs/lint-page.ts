@@ -219,7 +219,7 @@ A schema lets lint be sure of a wrong field. Without one, lint gives advice from
 | \`NAME_UNKNOWN\` | \`payment.id\`, where the call has lost its \`output: payment\` |
 | \`FIELD_NOT_SENT\` | an input is missing that a scenario expects under \`sent\`, or that three or more other steps all give to the channel |
 
-A scenario may leave fields out. If two names such as \`trial\` and \`trail\` are both right, put both into a schema or a scenario.
+A scenario may leave fields out. If two names such as \`county\` and \`country\` are both right, put both into a schema or a scenario.
 
 \`VALUE_MAY_BE_NULL\` names an optional field in a place that needs a value: a required input, an alias, a dedup key, a timer, a loop's list,
 a task's title or excluded users, or a test such as \`if amount > 10000\`. That includes a decision table's column with such tests, unless one of its cells names \`null\`.

@@ -7,7 +7,6 @@ const GROUPS = [
   'code mode node',
   'contact contract',
   'cost host port post sort',
-  'count country county',
   'data date gate late rate',
   'fax max tax',
   'form from',

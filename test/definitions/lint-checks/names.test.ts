@@ -153,8 +153,8 @@ for (const [name, steps, edit = ['order.id', 'order.note']] of [
   mistake(`an optional field in ${name}`, 'VALUE_MAY_BE_NULL', steps, edit, TYPED);
 
 test('a scenario may leave fields out, and may confirm two names that are alike', () => {
-  const steps = pay('a: =order.trial, b: =order.trail, c: =order.street');
-  assert.deepEqual(findingsInBoth(steps, scenario('trial: true, trail: none')), [[], []]);
+  const steps = pay('a: =order.county, b: =order.country, c: =order.street');
+  assert.deepEqual(findingsInBoth(steps, scenario('county: Kent, country: GB')), [[], []]);
 });
 
 test('a handler for one code may read the variables that come with the error', () => {
