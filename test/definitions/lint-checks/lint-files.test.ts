@@ -28,7 +28,7 @@ function flow(from: string, to: string, condition = ''): string {
 
 /** Processes with all mistakes, each so that none hides another. */
 const mistaken = {
-  graph: `<startEvent id="s"><extensionElements><q:source channel="third"/></extensionElements><messageEventDefinition id="m"/></startEvent>
+  graph: `<startEvent id="s"><extensionElements><q:source channel="third" dedupKey="1"/></extensionElements><messageEventDefinition id="m"/></startEvent>
 <exclusiveGateway id="x"/><parallelGateway id="j"/><task id="a"/><endEvent id="e"/>
 <boundaryEvent id="b" attachedToRef="a"><errorEventDefinition id="bd"/></boundaryEvent>
 ${flow('s', 'x')}${flow('x', 'j', 'payload.isGood')}${flow('x', 'a', 'payload.isBad')}${flow('a', 'j')}${flow('j', 'e')}`,
