@@ -77,8 +77,8 @@ interface Watched extends Pick<EditedPackage, 'revision' | 'outcome'> {
 export function useWatched(session: FileSession): Watched {
   const { data, error = null } = useLoad('packages', listPackages);
   const { revision = '', outcome = null } = data?.find(({ name }) => name === session.address.package) ?? {};
-  useLayoutEffect(() => void session.follow(), [revision]);
-  return { revision, outcome, error };
+  useLayoutEffect(() => void session.follow(revision), [revision]);
+  return { revision, outcome: revision === session.outdatedRevision ? null : outcome, error };
 }
 
 export function useSession<Session extends FileSession>(create: () => Session): Session {

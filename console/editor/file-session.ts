@@ -47,6 +47,9 @@ export abstract class FileSession<
   copy: string | null = null;
   fileError: Error | null = null;
   checkError: Error | null = null;
+  /** The package had this revision before the last save, so its deployment says nothing about the saved file. */
+  outdatedRevision: string | null = null;
+  #revision = '';
   /** These are the file as the page wrote it when it was opened, and when it was last saved. */
   #openedText = '';
   #savedText = '';
@@ -74,7 +77,8 @@ export abstract class FileSession<
   protected afterCheck?(edit: Edit | null, isLatest: () => boolean): Promise<void>;
 
   /** Reads the file. Call it at first, and whenever the package has changed. */
-  follow(): Promise<boolean> {
+  follow(revision: string): Promise<boolean> {
+    this.#revision = revision;
     return this.#inTurn(async () => {
       const model = await callEditor<OpenedFile<Editable>>('open', this.address);
       const isSame = model.version === this.model?.version && model.kind === this.model.kind;
@@ -94,6 +98,7 @@ export abstract class FileSession<
       const edit = await this.#readEdit();
       if (edit === null || this.model === null) return;
       if (!this.isDirty && keep === undefined && this.model.version !== null) return;
+      const revision = this.#revision;
       const request = { ...this.address, edit, version: this.model.version, keep };
       const { version, copy } = await callEditor<{ version: string | null; copy: string | null }>(
         'save',
@@ -101,6 +106,7 @@ export abstract class FileSession<
       );
       if (keep === 'disk') await this.#show(await callEditor('open', this.address));
       else {
+        if (version !== this.model.version) this.outdatedRevision = revision;
         this.model = { ...this.model, version };
         this.#savedText = edit.after;
       }
