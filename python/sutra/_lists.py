@@ -1,39 +1,15 @@
 """Checks the list of `enqueue_many` or `send_many`, and sends it in batches."""
 
-import json
-import re
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
-from dataclasses import dataclass, replace
-from email.message import Message
 from typing import Any, TypeVar
 
-from ._engine import PASSING_STATUSES, Engine, Json, dumps, error_of, present
+from ._batch_route import MAX_BATCH_COUNT, MAX_BATCH_LENGTH, BatchRoute, Prepared
+from ._engine import PASSING_STATUSES, Engine
 from ._http import Answer
 from .errors import BulkError, CallError
 
 _Item = TypeVar("_Item")
 _Result = TypeVar("_Result")
-
-JOBS_PATH = "/sutra/jobs"
-# All tries of one call have the same id in this header.
-SUBMISSION_HEADER = "sutra-submission-id"
-# The engine takes no larger batch.
-_MAX_BATCH_COUNT = 100
-# A batch of this size is usually below 1 MB, which is nginx's default limit.
-_MAX_BATCH_LENGTH = 819_200
-# HTTP trims or refuses some other keys, and a key must be the same in a batch as in a header.
-_PLAIN_KEY = re.compile("[!-~]{1,255}")
-_BATCH_HEADERS = {"idempotency-key", SUBMISSION_HEADER}
-
-
-@dataclass(frozen=True)
-class Prepared:
-    """The request of a message or a job."""
-
-    text: str
-    headers: Mapping[str, str]
-
-
 _Prepared = TypeVar("_Prepared", bound=Prepared)
 
 
@@ -68,8 +44,7 @@ class ListSender:
     """Sends one list to a path. After a batch is refused as such, as by an older engine, the items go one by one."""
 
     def __init__(self, engine: Engine, call: Callable[[str, bytes], Answer], path: str) -> None:
-        self._engine, self._call, self._path = engine, call, path
-        self._takes_batches = "?" not in path
+        self._route = BatchRoute(engine, call, path)
 
     def send(
         self,
@@ -82,9 +57,10 @@ class ListSender:
         outcomes: list[_Result | CallError | None] = []
         has_ended = False
         head = list(items[:1]) if is_first_alone else []
-        rest = chunks_of(items[len(head) :], lambda item: len(item.text), _MAX_BATCH_COUNT, _MAX_BATCH_LENGTH)
+        rest = chunks_of(items[len(head) :], lambda item: len(item.text), MAX_BATCH_COUNT, MAX_BATCH_LENGTH)
         for chunk in (head, *rest):
-            answers = {} if has_ended else self._post([(n, item) for n, item in enumerate(chunk) if may_join(item)])
+            joined = [] if has_ended else [(n, item) for n, item in enumerate(chunk) if may_join(item)]
+            answers = self._route.post(joined)
             for index, item in enumerate(chunk):
                 answer = answers.get(index)
                 try:
@@ -98,45 +74,6 @@ class ListSender:
         if len(results) < len(items):
             raise BulkError(outcomes)
         return results
-
-    def _post(self, items: Sequence[tuple[int, Prepared]]) -> Mapping[int, Answer | CallError | None]:
-        """An item without an answer must be sent alone."""
-        messages = {
-            index: present(
-                idempotencyKey=item.headers["idempotency-key"],
-                submissionId=item.headers.get(SUBMISSION_HEADER),
-                body=item.text,
-            )
-            for index, item in items
-            if item.headers.keys() <= _BATCH_HEADERS and _PLAIN_KEY.fullmatch(item.headers["idempotency-key"])
-        }
-        if len(messages) < 2 or not self._takes_batches:
-            return {}
-        listed = list(messages.values())
-        if self._path == JOBS_PATH:
-            path, body = f"{JOBS_PATH}/batch", dumps({"jobs": listed})
-        else:
-            path, body = "/sutra/messages/batch", dumps({"path": self._path, "messages": listed})
-        try:
-            batch = self._call(path, body.encode())
-            entries = zip(messages, json.loads(batch.body)["answers"], strict=True)
-            return {index: self._read(entry, batch) for index, entry in entries}
-        except CallError as error:
-            if error.status in PASSING_STATUSES:
-                return dict.fromkeys(messages, error)
-        except (KeyError, TypeError, ValueError):
-            pass  # The answer is not an engine's.
-        self._takes_batches = False
-        return {}
-
-    def _read(self, entry: Json, batch: Answer) -> Answer | CallError | None:
-        headers = Message()
-        for name, text in entry["headers"].items():
-            headers[name] = text
-        answer = replace(batch, status=entry["status"], headers=headers, body=entry["body"].encode())
-        if answer.status in PASSING_STATUSES:
-            return None
-        return answer if answer.status < 300 else error_of(answer, self._engine.fields_of(answer))
 
 
 def _ends_list(error: CallError) -> bool:

@@ -8,19 +8,22 @@ from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from contextlib import nullcontext, suppress
 from dataclasses import dataclass, field, replace
 from datetime import datetime
+from functools import partial
 from math import inf
 from time import monotonic, sleep, time_ns
 from typing import Any, Literal
 from urllib.parse import quote, urlencode
 
 from ._auth import Auth
+from ._batch_route import JOBS_PATH, SUBMISSION_HEADER, Prepared
 from ._call_timer import CallTimer, Default
 from ._engine import PASSING_STATUSES, Engine, Headers, Json, dumps, is_json_type, present, strange
 from ._http import Answer
 from ._job import CallOrder, Debounce, attempt_fields, job_fields
 from ._job import Retry as Retry
-from ._lists import JOBS_PATH, SUBMISSION_HEADER, ListSender, Prepared, prepare_each
+from ._lists import ListSender, prepare_each
 from ._log import log, warn_once
+from ._send_batches import SendBatches
 from ._time import Backoff, Duration, seconds_of
 from .errors import CallError, StepFailedError
 from .transaction import TransactionClient
@@ -72,6 +75,7 @@ class Client:
     A method raises `CallError` if the engine refuses it or gives no answer. One client can serve many threads.
     Calls that name no `tenant` or `module` of their own use the client's. Give the labels of your package.
     With `exact_duplicates`, `duplicate` is never true only because the client has repeated the call.
+    With `batch_sends`, the messages or jobs that several threads send at the same moment share one request.
     """
 
     def __init__(
@@ -87,6 +91,7 @@ class Client:
         tls: ssl.SSLContext | None = None,
         proxy: str | None = None,
         exact_duplicates: bool = False,
+        batch_sends: bool = False,
         parse_json: Callable[[bytes], Any] = json.loads,
         stringify: Callable[[Any], str] = dumps,
     ) -> None:
@@ -96,6 +101,7 @@ class Client:
         self._retry_for = seconds_of(retry_for, "retry_for")
         self._is_retry_for_asked = retry_for is not _RETRY_FOR
         self._has_exact_duplicates = exact_duplicates
+        self._batches = SendBatches(self._engine, partial(self._try, "POST")) if batch_sends else None
         self._own_place = present(tenant=tenant, module=module)
         self._debouncing = CallOrder()
         self._fallback_until = -inf
@@ -141,7 +147,7 @@ class Client:
 
     def _send(self, path: str, message: _Message, answer: Answer | None = None) -> Sent:
         """Sends the message unless it has its answer from a batch."""
-        answer = answer or self._call(path, message.text.encode(), message.headers)
+        answer = answer or self._submit(path, message)
         if instance_id := answer.headers["sutra-instance-id"]:
             is_json = is_json_type(answer.headers["content-type"] or "")
             reply = self._engine.parse_json(answer.body) if is_json else answer.body
@@ -389,7 +395,7 @@ class Client:
         """
         if answer is None and monotonic() >= self._fallback_until:
             try:
-                answer = self._call(JOBS_PATH, job.text.encode(), job.headers)
+                answer = self._submit(JOBS_PATH, job)
             except CallError as error:
                 if not _lacks_route(error):
                     raise
@@ -510,13 +516,24 @@ class Client:
         method: str | None = None,
         code_of_repeat: str = "",
     ) -> Answer:
-        """An engine before 0.6.0 refuses a repeat with `code_of_repeat` even if it has taken the first try."""
         method = method or ("GET" if body is None else "POST")
+        return self._repeat(partial(self._try, method, path, body, headers), code_of_repeat)
+
+    def _submit(self, path: str, request: Prepared) -> Answer:
+        if self._batches is None:
+            return self._call(path, request.text.encode(), request.headers)
+        return self._repeat(partial(self._batches.send, path, request))
+
+    def _try(self, method: str, path: str, body: bytes | None, headers: Mapping[str, str] | None) -> Answer:
+        return self._engine.call(method, path, body, CallTimer(self._timeout, self._stall), None, headers)
+
+    def _repeat(self, try_once: Callable[[], Answer], code_of_repeat: str = "") -> Answer:
+        """An engine before 0.6.0 refuses a repeat with `code_of_repeat` even if it has taken the first try."""
         backoff, until, may_renew = Backoff(5), self._asked_retry_end(), self._may_renew()
         has_lost_answer = False
         while True:
             try:
-                answer = self._engine.call(method, path, body, CallTimer(self._timeout, self._stall), None, headers)
+                answer = try_once()
                 return replace(answer, follows_lost_answer=True) if has_lost_answer else answer
             except CallError as error:
                 if has_lost_answer and error.code == code_of_repeat and not error.attributes.get("isKeyUnused"):

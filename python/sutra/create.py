@@ -64,6 +64,7 @@ class _WorkerOptions(_SharedOptions, total=False):
 class _ClientOptions(_SharedOptions, total=False):
     retry_for: Duration
     exact_duplicates: bool
+    batch_sends: bool
 
 
 def create_worker(channels: Mapping[str, WorkerHandler | Channel], **options: "Unpack[_WorkerOptions]") -> Worker:
@@ -100,7 +101,8 @@ def _with_worker_defaults(given: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _with_client_defaults(given: Mapping[str, Any]) -> dict[str, Any]:
-    defaults = {"proxy": "env", "exact_duplicates": True}
+    # A batch shares its headers, and a function may give each call its own.
+    defaults = {"proxy": "env", "exact_duplicates": True, "batch_sends": not callable(given.get("headers"))}
     return {**defaults, **_labels(given), **given, **_address(given), **_credential(given)}
 
 

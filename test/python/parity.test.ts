@@ -41,7 +41,7 @@ const ONLY_TYPESCRIPT = {
   HandlerContext: ['signal'],
   'RetryableError.__init__': ['cause'],
   'NonRetryableError.__init__': ['cause'],
-  'Client.__init__': ['batchSends', 'fetch', 'transport'],
+  'Client.__init__': ['fetch', 'transport'],
 };
 
 const snakeCase = (name) =>

@@ -8,8 +8,9 @@ import queue
 import threading
 import time
 import unittest
+from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timedelta, timezone
-from http.server import BaseHTTPRequestHandler, HTTPServer
+from http.server import BaseHTTPRequestHandler, HTTPServer, ThreadingHTTPServer
 from urllib.error import HTTPError
 from urllib.request import Request, urlopen
 
@@ -52,6 +53,65 @@ class SdkTest(unittest.TestCase):
         client = sutra.Client(URL, auth=KEY, headers=lambda: requests.append(None) or {})
         self.addCleanup(client.close)
         return client, requests
+
+    def proxied_client(self, on_batch="pass"):
+        """Returns a recommended client and the paths of its requests. Its proxy can lose or refuse the first batch."""
+        paths = []
+
+        class Proxy(BaseHTTPRequestHandler):
+            def do_POST(self):
+                is_first_batch = self.path.endswith("/batch") and self.path not in paths
+                paths.append(self.path)
+                body = self.rfile.read(int(self.headers["content-length"]))
+                if is_first_batch and on_batch == "refuse":
+                    self.send_error(404)
+                    return
+                try:
+                    answer = urlopen(Request(URL + self.path, body, dict(self.headers)))
+                except HTTPError as error:
+                    answer = error
+                with answer:
+                    if not (is_first_batch and on_batch == "lose"):
+                        self.send_response(answer.status)
+                        for header in answer.headers.items():
+                            self.send_header(*header)
+                        self.end_headers()
+                        self.wfile.write(answer.read())
+
+        class Server(ThreadingHTTPServer):
+            request_queue_size = 64
+
+        server = Server(("127.0.0.1", 0), Proxy)
+        threading.Thread(target=server.serve_forever, daemon=True).start()
+        self.addCleanup(server.shutdown)
+        return sutra.create_client(base_url=f"http://127.0.0.1:{server.server_port}", auth=KEY), paths
+
+    def test_gives_each_thread_its_own_answer_whatever_happens_to_their_batch(self):
+        for on_batch in ("pass", "lose", "refuse"):
+            client, paths = self.proxied_client(on_batch)
+            with ThreadPoolExecutor(16) as threads:
+                sent = list(threads.map(client.send, ["/orders"] * 64, range(64)))
+            self.assertIn("/sutra/messages/batch", paths)
+            orders = [self.client.get_instance(each.instance_id)["variables"]["order"] for each in sent]
+            self.assertEqual(orders, list(range(64)))
+            self.assertFalse(any(each.duplicate for each in sent))
+
+    def test_refuses_only_the_bad_jobs_of_a_shared_request(self):
+        client, paths = self.proxied_client()
+        with ThreadPoolExecutor(16) as threads:
+            calls = [threads.submit(client.enqueue, "shared", n, max_attempts=n % 2) for n in range(64)]
+        self.assertIn("/sutra/jobs/batch", paths)
+        self.assertEqual({call.exception().code for call in calls[::2]}, {"SUTRA.HTTP.FIELD_INVALID"})
+        self.assertEqual(len({call.result().id for call in calls[1::2]}), 32)
+
+    def test_sends_alone_from_one_thread_or_to_a_channel_that_replies(self):
+        client, paths = self.proxied_client()
+        for n in range(3):
+            client.send("/orders", n)
+        with ThreadPoolExecutor(8) as threads:
+            sent = list(threads.map(lambda n: client.send("/quotes", {"count": n}), range(32)))
+        self.assertEqual([each.reply["price"] for each in sent], list(range(0, 96, 3)))
+        self.assertEqual(paths, ["/orders"] * 3 + ["/quotes"] * 32)
 
     def test_adds_a_list_of_jobs_and_tells_the_outcome_of_each(self):
         client, requests = self.counting_client()

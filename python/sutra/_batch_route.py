@@ -1,0 +1,88 @@
+"""Posts several messages or jobs in one request, and reads the answer of each."""
+
+import json
+import re
+from collections.abc import Callable, Mapping, Sequence
+from dataclasses import dataclass, replace
+from email.message import Message
+from math import inf
+from time import monotonic
+
+from ._engine import PASSING_STATUSES, Engine, Json, dumps, error_of, present
+from ._http import Answer
+from .errors import CallError
+
+JOBS_PATH = "/sutra/jobs"
+# All tries of one call have the same id in this header.
+SUBMISSION_HEADER = "sutra-submission-id"
+# The engine takes no larger batch.
+MAX_BATCH_COUNT = 100
+# A batch of this size is usually below 1 MB, which is nginx's default limit.
+MAX_BATCH_LENGTH = 819_200
+# HTTP trims or refuses some other keys, and a key must be the same in a batch as in a header.
+_PLAIN_KEY = re.compile("[!-~]{1,255}")
+_BATCH_HEADERS = {"idempotency-key", SUBMISSION_HEADER}
+# After a refusal, the route is tried again this much later, because the engine may have been upgraded.
+_PAUSE_SECONDS = 60
+
+Outcomes = Mapping[int, Answer | CallError | None]
+"""An item without an outcome must be sent alone."""
+
+
+@dataclass(frozen=True)
+class Prepared:
+    """The request of a message or a job."""
+
+    text: str
+    headers: Mapping[str, str]
+
+
+def fits_batch(item: Prepared) -> bool:
+    return item.headers.keys() <= _BATCH_HEADERS and bool(_PLAIN_KEY.fullmatch(item.headers["idempotency-key"]))
+
+
+class BatchRoute:
+    def __init__(self, engine: Engine, call: Callable[[str, bytes], Answer], path: str) -> None:
+        self._engine, self._call, self.path = engine, call, path
+        self._paused_until = inf if "?" in path else -inf
+
+    def is_usable(self) -> bool:
+        return monotonic() >= self._paused_until
+
+    def post(self, items: Sequence[tuple[int, Prepared]]) -> Outcomes:
+        messages = {
+            index: present(
+                idempotencyKey=item.headers["idempotency-key"],
+                submissionId=item.headers.get(SUBMISSION_HEADER),
+                body=item.text,
+            )
+            for index, item in items
+            if fits_batch(item)
+        }
+        if len(messages) < 2 or not self.is_usable():
+            return {}
+        listed = list(messages.values())
+        if self.path == JOBS_PATH:
+            path, body = f"{JOBS_PATH}/batch", dumps({"jobs": listed})
+        else:
+            path, body = "/sutra/messages/batch", dumps({"path": self.path, "messages": listed})
+        try:
+            batch = self._call(path, body.encode())
+            entries = zip(messages, json.loads(batch.body)["answers"], strict=True)
+            return {index: self._read(entry, batch) for index, entry in entries}
+        except CallError as error:
+            if error.status in PASSING_STATUSES:
+                return dict.fromkeys(messages, error)
+        except (KeyError, TypeError, ValueError):
+            pass  # The answer is not an engine's.
+        self._paused_until = monotonic() + _PAUSE_SECONDS
+        return {}
+
+    def _read(self, entry: Json, batch: Answer) -> Answer | CallError | None:
+        headers = Message()
+        for name, text in entry["headers"].items():
+            headers[name] = text
+        answer = replace(batch, status=entry["status"], headers=headers, body=entry["body"].encode())
+        if answer.status in PASSING_STATUSES:
+            return None
+        return answer if answer.status < 300 else error_of(answer, self._engine.fields_of(answer))
