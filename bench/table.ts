@@ -9,13 +9,13 @@ import { runBenchmark, type Report } from './harness/report.ts';
 import { DriverProcess } from './peers/driver-process.ts';
 import { makePeer } from './peers/make-peer.ts';
 import type { Peer } from './peers/peer.ts';
-import { deployProject } from './peers/project.ts';
+import { deployProject, projectSettings } from './peers/project.ts';
 import { startCountingProxy } from './peers/round-trips.ts';
 import { settingsOf, type Settings } from './peers/settings.ts';
 import { COST_FIGURES, perSecond, RATE, rateFigure, recordUsage } from './peers/usage.ts';
 
 const options = readArguments('npm run bench:table -- [options]', {
-  baseline: optional(String, 'a built checkout of 0.5.0 or later, to measure beside this one'),
+  baseline: optional(String, 'a built checkout of 0.6.0 or later, to measure beside this one'),
   only: option((text) => new RegExp(text), '.', 'a pattern for the names of the rows to measure'),
   seconds: option(wholeNumber, '3', 'the length of each measurement'),
   'warm-up': option(wholeNumber, '12', 'seconds of load before each measurement'),
@@ -41,41 +41,52 @@ function withBaseline(row: Row): Row[] {
   return [{ ...row, name: `${row.name}, baseline`, checkout: resolve(options.baseline) }, row];
 }
 
-const ORDER = { peer: 'sutra-sdk', against: 'pg-boss' };
-const FIVE_CALLS = { fiveCallBytes: 300 };
-const LARGE_CALLS = { fiveCallBytes: 50_000 };
+/** The worker keeps the `concurrency` of the template. A tuned one has 256. */
+const AS_CREATED = { concurrency: 0 };
+const SMALL = { fiveCallBytes: 300 };
+const LARGE = { fiveCallBytes: 50_000 };
 const LISTS = { batchSends: true, senders: 1_000 };
+
+const ORDER = { peer: 'sutra-sdk', against: 'pg-boss' };
+const JOB = { peer: 'sutra-jobs', against: 'pg-boss' };
+const FIVE_CALLS = { peer: 'sutra-sdk', against: 'Restate' };
 
 /** Rows that are compared stand close together, because the machine's speed changes over time. */
 const rows: readonly Row[] = [
   { ...ORDER, name: 'order, Python', peer: 'sutra-python' },
-  { ...ORDER, name: 'order, SDK without options', settings: { hasOptions: false, concurrency: 0 } },
-  { ...ORDER, name: 'order, default concurrency', settings: { concurrency: 0 } },
-  ...withBaseline({ ...ORDER, name: 'order', countsRoundTrips: true }),
+  { ...ORDER, name: 'order, default concurrency', settings: { concurrency: 8 } },
+  ...withBaseline({ ...ORDER, name: 'order, tuned' }),
+  { ...ORDER, name: 'order', settings: AS_CREATED, countsRoundTrips: true },
   { name: 'pg-boss', peer: 'pg-boss' },
-  ...withBaseline({ name: 'job', peer: 'sutra-jobs', against: 'pg-boss', countsRoundTrips: true }),
-  ...withBaseline({
-    name: 'jobs in lists',
+  { ...JOB, name: 'job', settings: AS_CREATED, countsRoundTrips: true },
+  ...withBaseline({ ...JOB, name: 'job, tuned' }),
+  {
+    name: 'jobs in lists, tuned',
     peer: 'sutra-jobs',
     // `enqueueMany` sends a hundred jobs at a time, and a worker has at most 256 slots. pg-boss gains nothing from shorter lists.
     settings: { ...LISTS, listSize: 100, workerCount: 4, maxOpen: 1_000 },
     against: 'pg-boss in bulk',
-  }),
+  },
   { name: 'pg-boss in bulk', peer: 'pg-boss', settings: { ...LISTS, batchSize: 1_000 } },
-  ...withBaseline({ name: 'five calls', peer: 'sutra-sdk', settings: FIVE_CALLS, against: 'Restate' }),
-  { name: 'Restate', peer: 'restate', settings: FIVE_CALLS },
+  ...withBaseline({ ...FIVE_CALLS, name: 'five calls, tuned', settings: SMALL }),
+  { ...FIVE_CALLS, name: 'five calls', settings: { ...SMALL, ...AS_CREATED } },
+  { name: 'Restate', peer: 'restate', settings: SMALL },
   ...withBaseline({
     name: 'five calls, 50 kB',
     peer: 'sutra-sdk',
-    settings: LARGE_CALLS,
+    // This is the template's `concurrency`, which an earlier template lacks.
+    settings: { ...LARGE, concurrency: 64 },
     against: 'Restate, 50 kB',
   }),
-  { name: 'Restate, 50 kB', peer: 'restate', settings: LARGE_CALLS },
+  { name: 'Restate, 50 kB', peer: 'restate', settings: LARGE },
 ].filter(({ name }) => options.only.test(name));
 
 async function countRoundTrips(server: Server, { peer, checkout = root }: Row): Promise<number> {
   const proxy = await startCountingProxy((await Database.create(server)).url);
-  const engine = await startEngine({ SUTRA_DATASOURCE_URL: proxy.url }, { checkout });
+  const engine = await startEngine(
+    { ...projectSettings(checkout), SUTRA_DATASOURCE_URL: proxy.url },
+    { checkout },
+  );
   await deployProject(engine, checkout);
   const settings = settingsOf(peer, WORKERS, { checkout });
   const driver = await DriverProcess.start(peer, {

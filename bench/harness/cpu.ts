@@ -1,4 +1,4 @@
-/** Reads the CPU time of processes from Linux's /proc. It is NaN on other systems, and for a server on another machine. */
+/** Reads the CPU time and memory of processes from Linux's /proc. The time is NaN on other systems, and for a server on another machine. */
 import { readdirSync, readFileSync } from 'node:fs';
 import { sum } from './statistics.ts';
 
@@ -12,7 +12,7 @@ interface Stat {
   readonly endedChildrenMs: number;
 }
 
-function readStat(pid: number): Stat | null {
+function readStat(pid: number | `${number}/task/${string}`): Stat | null {
   try {
     const text = readFileSync(`/proc/${pid}/stat`, 'utf8');
     // The name in parentheses may contain anything. Field 3 of proc(5) follows it.
@@ -33,6 +33,16 @@ function readStat(pid: number): Stat | null {
 /** The CPU time of these processes, without their children. */
 export function cpuMs(pids: readonly number[]): number {
   return sum(pids.map((pid) => readStat(pid)?.ownMs ?? NaN));
+}
+
+/** The CPU time of those running threads of a process whose names match. */
+export function threadCpuMs(pid: number, name: RegExp): number {
+  const threads = readdirSync(`/proc/${pid}/task`).map((id) => readStat(`${pid}/task/${id}`));
+  return sum(threads.map((stat) => (stat !== null && name.test(stat.name) ? stat.ownMs : 0)));
+}
+
+export function residentBytes(pid: number): number {
+  return 1024 * Number(/^VmRSS:\s*(\d+)/m.exec(readFileSync(`/proc/${pid}/status`, 'utf8'))?.[1]);
 }
 
 /** The CPU time of a process with its running and ended children, such as a whole PostgreSQL server. */

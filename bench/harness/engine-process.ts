@@ -37,20 +37,35 @@ export async function startEngine(env: Environment, launch: Launch = {}): Promis
   const { checkout = root, nodeOptions = [], serveFlags = [] } = launch;
   const command = resolvePath(checkout, COMMAND);
   if (!existsSync(command)) throw new Error(`${command} is missing: run \`npm run build\` first`);
-  const child = spawn(process.execPath, [...nodeOptions, command, 'serve', ...serveFlags], {
-    env: { PATH: process.env['PATH'], SUTRA_HTTP_PORT: '0', SUTRA_ADMIN_OPEN: 'true', ...env },
+  return startServer(process.execPath, [...nodeOptions, command, 'serve', ...serveFlags], {
+    SUTRA_HTTP_PORT: '0',
+    SUTRA_ADMIN_OPEN: 'true',
+    ...env,
+  });
+}
+
+/** Resolves when the program prints `ready at <url>`. */
+export async function startServer(
+  program: string,
+  args: readonly string[],
+  env: Environment,
+): Promise<EngineProcess> {
+  const child = spawn(program, args, {
+    env: { PATH: process.env['PATH'], ...env },
     cwd: join(root, 'bench'),
     stdio: ['ignore', 'pipe', 'pipe'],
   });
   const stop = (): Promise<void> => stopProcess(child, 'SIGTERM');
   onCleanup(stop);
   let log = '';
-  child.stderr.on('data', (chunk: Buffer) => (log = (log + chunk.toString()).slice(-KEPT_LOG_LENGTH)));
+  for (const output of [child.stdout, child.stderr])
+    output.on('data', (chunk: Buffer) => (log = (log + chunk.toString()).slice(-KEPT_LOG_LENGTH)));
   const url = await new Promise<string>((resolve, reject) => {
     createInterface(child.stdout).on('line', (line) => {
       const found = /ready at (\S+)/.exec(line)?.[1];
       if (found !== undefined) resolve(found);
     });
+    child.once('error', reject);
     child.once('close', (code) =>
       reject(new Error(`the engine exited with ${String(code)} before it was ready: ${log}`)),
     );

@@ -1,7 +1,6 @@
 /**
  * A minimal HTTP client on plain sockets, which stay open and carry one request at a time. The client shares its cores with the
- * measured server, and a request through `node:http` would cost about as much as it costs the engine. Every response must have a
- * `content-length`.
+ * measured server, and a request through `node:http` would cost about as much as it costs the engine.
  */
 import { connect, type Socket } from 'node:net';
 
@@ -17,6 +16,7 @@ interface Waiting {
 
 const HEADERS_END = Buffer.from('\r\n\r\n');
 const CONTENT_LENGTH = /\r\ncontent-length: (\d+)/i;
+const CHUNKED = /\r\ntransfer-encoding: chunked/i;
 
 export class HttpClient {
   readonly #host: string;
@@ -123,16 +123,17 @@ class Connection {
     const end = this.#received.indexOf(HEADERS_END);
     if (end === -1) return;
     const head = this.#received.toString('latin1', 0, end);
-    const length = CONTENT_LENGTH.exec(head)?.[1];
-    if (length === undefined) {
-      this.#fail(new Error(`an answer without content-length: ${head.slice(0, 200)}`));
+    const status = Number(head.slice(9, 12));
+    const length = status === 204 ? '0' : CONTENT_LENGTH.exec(head)?.[1];
+    if (length === undefined && !CHUNKED.test(head)) {
+      this.#fail(new Error(`an answer without a length: ${head.slice(0, 200)}`));
       return;
     }
-    const start = end + HEADERS_END.length;
-    const whole = start + Number(length);
-    if (this.#received.length < whole) return;
-    const answer = { status: Number(head.slice(9, 12)), text: this.#received.toString('utf8', start, whole) };
-    this.#received = this.#received.subarray(whole);
+    const rest = this.#received.subarray(end + HEADERS_END.length);
+    const body = length === undefined ? joinedChunks(rest) : rest;
+    if (body === null || body.length < Number(length ?? 0)) return;
+    const answer = { status, text: body.toString() };
+    this.#received = rest.subarray(rest.length);
     const waiting = this.#waiting;
     this.#waiting = null;
     waiting?.resolve(answer);
@@ -143,5 +144,20 @@ class Connection {
     const waiting = this.#waiting;
     this.#waiting = null;
     waiting?.reject(error);
+  }
+}
+
+/** Returns a chunked body without its framing, or null if its end has not arrived. */
+function joinedChunks(bytes: Buffer): Buffer | null {
+  const chunks: Buffer[] = [];
+  for (let at = 0; ;) {
+    const lineEnd = bytes.indexOf('\r\n', at);
+    if (lineEnd === -1) return null;
+    const size = Number.parseInt(bytes.toString('latin1', at, lineEnd), 16);
+    const start = lineEnd + 2;
+    at = start + size + 2;
+    if (at > bytes.length) return null;
+    if (size === 0) return Buffer.concat(chunks);
+    chunks.push(bytes.subarray(start, start + size));
   }
 }

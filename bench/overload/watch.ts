@@ -1,16 +1,10 @@
 /** Samples the engine during an overload, and measures how soon it recovers. */
-import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { residentBytes } from '../harness/cpu.ts';
 import { readMetrics, type EngineProcess } from '../harness/engine-process.ts';
 import { HttpClient } from '../harness/http-client.ts';
 import type { Report } from '../harness/report.ts';
 import { mean, quantile } from '../harness/statistics.ts';
-
-/** Megabytes that the process has in memory. Linux only. */
-async function residentMb(pid: number): Promise<number> {
-  const status = await readFile(`/proc/${String(pid)}/status`, 'utf8');
-  return Number(/VmRSS:\s+(\d+) kB/.exec(status)?.[1]) / 1024;
-}
 
 /** Samples the engine's memory and metrics once a second, until `load` settles. */
 export async function watchEngine(
@@ -22,7 +16,7 @@ export async function watchEngine(
   const turnsInFlight: number[] = [];
   const metricsMs: number[] = [];
   const sample = async (): Promise<void> => {
-    memoryMb.push(await residentMb(engine.pid));
+    memoryMb.push(residentBytes(engine.pid) / 2 ** 20);
     const startedAt = performance.now();
     const total = await readMetrics(engine.url);
     metricsMs.push(performance.now() - startedAt);

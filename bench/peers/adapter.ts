@@ -45,6 +45,7 @@ const modules: Readonly<Record<string, string>> = {
   'sutra-jobs': './adapters/sutra-sdk.ts',
   'sutra-python': './adapters/sutra-python.ts',
   'sutra-batch': './adapters/sutra.ts',
+  'camunda-rest': './adapters/camunda-rest.ts',
   'raw-batched': './adapters/raw.ts',
   'pg-boss': './vendors/pg-boss.ts',
   'graphile-worker': './vendors/graphile-worker.ts',

@@ -7,11 +7,11 @@ import { DrivenPeer, type Endpoint } from './driven-peer.ts';
 import type { Options } from './options.ts';
 import type { Peer } from './peer.ts';
 import { createPgbenchPeer } from './pgbench-peer.ts';
-import { deployProject } from './project.ts';
+import { deployProject, projectSettings } from './project.ts';
 import { RestateServer } from './restate-server.ts';
 import { SDK_PEERS, settingsOf, type Settings } from './settings.ts';
 
-const OPEN_INSTANCES = 'SELECT count(*) FROM instance WHERE ended_at IS NULL';
+export const OPEN_INSTANCES = 'SELECT count(*) FROM instance WHERE ended_at IS NULL';
 
 /** Counts the unfinished units of each peer whose unit is not a process instance. */
 const UNFINISHED: Readonly<Record<string, string>> = {
@@ -50,6 +50,7 @@ export async function makePeer(
       {
         SUTRA_DATASOURCE_URL: database.url,
         ...NO_REFUSALS,
+        ...(SDK_PEERS.includes(name) && projectSettings(checkout)),
         ...Object.fromEntries(options['engine-env'] ?? []),
       },
       { checkout },

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { parse, stringify } from 'yaml';
 import { withClientDefaults, withWorkerDefaults } from '../../worker/create.ts';
 import { temporaryFolder } from '../harness/cleanup.ts';
-import { deploy, root, type EngineProcess } from '../harness/engine-process.ts';
+import { deploy, root, type EngineProcess, type Environment } from '../harness/engine-process.ts';
 import { CALL_COUNT } from './unit.ts';
 
 export const PLACE = { tenant: 'my-tenant', module: 'my-package' };
@@ -42,6 +42,11 @@ function inFiveCalls(step: Step): Step[] {
     id: `step-${index + 1}`,
     input: { ...step.input, order: '=request' },
   }));
+}
+
+/** Returns the variable that gives an engine the project's `sutra.yaml`. */
+export function projectSettings(checkout = root): Environment {
+  return { SUTRA_CONFIG: join(checkout, 'cli/templates/typescript/sutra.yaml.tmpl') };
 }
 
 export async function deployProject(engine: EngineProcess, checkout?: string): Promise<void> {

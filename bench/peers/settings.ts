@@ -59,7 +59,7 @@ const table: Readonly<Record<string, (workers: number) => Settings>> = {
 
   /**
    * One `Client` and one `Worker`, with the options of a new project unless `hasOptions` is off. The worker has as many slots as
-   * Restate has calls under way; a `concurrency` of 0 leaves that option out.
+   * Restate has calls under way; a `concurrency` of 0 keeps the template's.
    */
   'sutra-sdk': (workers) => ({
     checkout: root,
@@ -91,6 +91,7 @@ const table: Readonly<Record<string, (workers: number) => Settings>> = {
     checkout: root,
     processes: 1,
     senders: 16,
+    hasBatches: true,
     maxOpen: workers,
     concurrency: workers,
   }),
@@ -175,6 +176,15 @@ const table: Readonly<Record<string, (workers: number) => Settings>> = {
     readBody: false,
   }),
 
+  /** `bench:camunda` gives both engines these settings. Camunda's fetches compete for the same rows, so it gets one at a time. */
+  'camunda-rest': (workers) => ({
+    processes: 1,
+    senders: SENDERS,
+    maxOpen: BACKLOG,
+    fetchers: 1,
+    maxTasks: isSingle(workers) ? 1 : 100,
+  }),
+
   /** `claimers` connections claim up to `batchSize` rows in one statement, and delete them in another. */
   'raw-batched': (workers) => ({
     processes: 1,
@@ -193,4 +203,5 @@ const table: Readonly<Record<string, (workers: number) => Settings>> = {
 /** These peers run the package of a new project. */
 export const SDK_PEERS = ['sutra-sdk', 'sutra-jobs', 'sutra-python'];
 
-export const peerNames = Object.keys(table);
+/** These are the peers of `bench:peers`. */
+export const peerNames = Object.keys(table).filter((name) => name !== 'camunda-rest');

@@ -12,7 +12,7 @@ from concurrent.futures import ThreadPoolExecutor
 import sutra
 
 load = json.loads(os.environ["LOAD"])
-client = sutra.Client(load["url"])
+client = sutra.create_client(base_url=load["url"], **({} if load["hasBatches"] else {"batch_sends": False}))
 
 
 def check(task: sutra.Task, context: sutra.Context) -> object:
@@ -29,7 +29,7 @@ def send() -> None:
     os.write(1, b"a")
 
 
-worker = sutra.Worker(load["url"], {load["channel"]: check}, transport="auto", concurrency=load["concurrency"])
+worker = sutra.create_worker({load["channel"]: check}, base_url=load["url"], concurrency=load["concurrency"])
 worker.on("completed", lambda event: os.write(1, b"c"))
 worker.start()
 worker.wait_ready("PT30S")
