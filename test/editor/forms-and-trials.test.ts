@@ -130,6 +130,23 @@ if (hasBrowser)
       await author.close();
     });
 
+    it('calls a save deployed only once the engine has said so of that save', async () => {
+      const author = await openPurchase('stated');
+      const { page } = author;
+      await author.see('Saved and deployed');
+      let release;
+      const released = new Promise((resolve) => (release = resolve));
+      await page.route('**/admin/editor/packages', (route) => released.then(() => route.continue()));
+      await author.select('step');
+      await author.panel.locator('#bio-properties-panel-name').fill('Decide');
+      await author.see('Not saved');
+      await author.save();
+      await page.getByText('Saved', { exact: true }).waitFor();
+      release();
+      await author.see('Saved and deployed');
+      await page.close();
+    });
+
     it('starts each trial afresh on the current files, unless the author wants a duplicate', async () => {
       const author = await openPurchase('again');
       const { page, button } = author;
