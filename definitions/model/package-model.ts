@@ -169,6 +169,8 @@ export interface PackageModel {
   /** The models use these channels, whether or not `channels.yaml` declares them. */
   readonly channelRequests: readonly ChannelRequest[];
   readonly services?: readonly ServiceSeed[];
+  /** A job lacks these keys of the package's `defaults`, unless the package has its channel. */
+  readonly defaultsThatJobsLack?: readonly string[];
   /** The values at these paths into variables are indexed for search. */
   readonly searchable?: readonly string[];
   /** The package's processes declare these variables as subject keys. */

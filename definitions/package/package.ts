@@ -162,6 +162,7 @@ function* compileUnder(
     channels,
     channelRequests: distinctRequests(found.channelRequests),
     ...(reading.services?.length ? { services: reading.services } : {}),
+    ...(reading.defaults && { defaultsThatJobsLack: reading.defaults.keysThatJobsLack() }),
     ...declarations,
     ...linked,
     processes: withSensitiveNames(withOrigins(linked.processes, labels.deployedWith)),

@@ -60,6 +60,13 @@ export const runCodes = {
     remedy:
       "Give the tenant and module that the message names, or declare the channel in the job's own module.",
   },
+  'SUTRA.RUN.DEFAULTS_NOT_APPLIED': {
+    httpStatus: 422,
+    retry: 'never',
+    meaning:
+      "A warning: the job was added, but without the default task options of its module's package, which lacks the job's channel.",
+    remedy: "Declare the channel in the package's channels.yaml, or correct the channel's name in the job.",
+  },
   'SUTRA.RUN.EARLIER_EDITION': {
     httpStatus: 422,
     retry: 'never',

@@ -62,7 +62,8 @@ export class RunChannels {
   readonly #declarations = new WeakMap<object, ReadonlyMap<string, readonly ChannelAddress[]>>();
   /** The log tells of misplaced jobs once for each channel, so that a busy producer does not flood it. */
   readonly #logged = new WeakSet<ChannelDefinition>();
-  readonly #advice = new WeakMap<ChannelDefinition, readonly JobWarning[]>();
+  /** Each change of the live deployments makes new keys, so no advice outlasts its cause. */
+  readonly #advice = new WeakMap<ServedChannel, readonly JobWarning[]>();
   /** These channels are being created. Jobs that arrive meanwhile wait for the same one. */
   readonly #making = new Map<string, Promise<ServedChannel>>();
 
@@ -91,10 +92,11 @@ export class RunChannels {
       this.#logged.add(served.channel);
       this.#options.log.warn('job.misplaced', { notice: warnings[0].message, ...address });
     }
-    return {
-      served,
-      warnings: [...warnings, ...getOrAdd(this.#advice, served.channel, () => adviceFor(served))],
-    };
+    const advice = getOrAdd(this.#advice, served, () => [
+      ...adviceFor(served),
+      ...(served.source === 'step' ? missedDefaults(address, this.#options.registry.live()) : []),
+    ]);
+    return { served, warnings: [...warnings, ...advice] };
   }
 
   /** Warns if the channel is not declared at this address, but is in another module within `reach`. */
@@ -241,6 +243,22 @@ function adviceFor({ model, channel }: ServedChannel): readonly JobWarning[] {
   const effect = lostJobDefaults(model, channel);
   if (effect === null || !isUsedByProcess(channelUsesOf(model), channel.name)) return [];
   return [{ code: 'SUTRA.RUN.EARLIER_EDITION', message: keptMeaning(effect).message }];
+}
+
+function missedDefaults(
+  { tenant, module, channel }: ChannelAddress,
+  live: readonly LiveDeployment[],
+): readonly JobWarning[] {
+  const active = live.find(
+    ({ state, model: { identity } }) =>
+      state === 'active' && identity.tenant === tenant && identity.module === module,
+  );
+  const keys = active?.model.defaultsThatJobsLack ?? [];
+  if (keys.length === 0) return [];
+  const message =
+    `the package ${tenant}/${module} has no channel ${quoteText(channel)}, so the job does not get its defaults ` +
+    `(${keys.join(', ')}); declare the channel in channels.yaml`;
+  return [{ code: 'SUTRA.RUN.DEFAULTS_NOT_APPLIED', message }];
 }
 
 function declaredElsewhere(

@@ -52,6 +52,26 @@ for (const target of postgresqlOnly()) {
       assert.match(logged[0].notice, NAMED);
     });
 
+    it("gets the package's defaults on a declared channel, and a warning on any other", async (t) => {
+      t.mock.method(console, 'error', () => {});
+      const deploy = (version, task, channel) =>
+        engine.deploy({
+          'package.yaml': `labels: { tenant: south, module: bank, version: '${version}' }\nedition: 5`,
+          'channels.yaml': `defaults: { task: ${task} }\nchannels: [{ name: ${channel}, transport: pull }]`,
+        });
+      const client = clientOf({ tenant: 'south', module: 'bank' });
+      await deploy(1, '{ lost-lock: spends }', 'notify');
+      assert.equal((await client.enqueue('payout', {})).warnings, undefined);
+      await deploy(2, '{ effect: once }', 'transfer');
+      const [warning] = (await client.enqueue('payout', {})).warnings;
+      assert.equal(warning.code, 'SUTRA.RUN.DEFAULTS_NOT_APPLIED');
+      assert.match(warning.message, /no channel "payout".*defaults \(effect\)/);
+      assert.equal((await client.enqueue('payout', {}, { module: 'crm' })).warnings, undefined);
+      await deploy(3, '{ effect: once }', 'payout');
+      const job = await client.enqueue('payout', {});
+      assert.deepEqual([job.warnings, (await client.getStep(job)).policy.effect], [undefined, 'once']);
+    });
+
     it('names no package that the caller cannot reach', async () => {
       const { key } = await principalWith(engine, [{ role: 'producer', tenant: 'north' }]);
       const client = clientOf({ auth: key });

@@ -52,6 +52,13 @@ export class TaskDefaults {
     return { ...readTask(options, context), hasOnlyDefaults: true };
   }
 
+  /** A job on a channel that no package declares has `lost-lock: spends`, and none of the other defaults. */
+  keysThatJobsLack(): readonly string[] {
+    const options = this.#options;
+    const lacking = options.get('lost-lock')?.scalar === 'spends' ? options.without('lost-lock') : options;
+    return lacking.entries.map(({ key }) => key.text);
+  }
+
   #replacedBy(service: string): readonly string[] {
     const services = this.#services?.node;
     return Object.entries(REPLACED_BY_SERVICE).flatMap(([key, replaced]) =>
