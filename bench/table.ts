@@ -32,7 +32,7 @@ interface Row {
   readonly settings?: Settings;
   /** The name of the row by whose rate this one's is divided. */
   readonly against?: string;
-  readonly countsRoundTrips?: true;
+  readonly countsRoundTrips?: boolean;
   readonly checkout?: string;
 }
 
