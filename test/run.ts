@@ -27,7 +27,7 @@ import type { Arguments } from './support/arguments.ts';
 import { hasBrowser } from './support/browser.ts';
 import { runCompiled } from './support/compiled-copy.ts';
 import { hasCorpus } from './support/corpus.ts';
-import { hasCamundaClients } from './support/counterparts.ts';
+import { hasCamundaClients, hasCounterpart, hasGenerators } from './support/counterparts.ts';
 import { hasCurl } from './support/curl.ts';
 import { EVIDENCE_VARIABLE, evidenceParts } from './support/evidence.ts';
 import { allTestFiles, readList } from './support/file-lists.ts';
@@ -148,6 +148,8 @@ function needsOf(file: string, { tier, isFull }: Arguments): (() => boolean)[] {
     'hasBroker(': hasBroker('nats'),
     hasKafka,
     hasCamundaClients,
+    hasGenerators: hasGenerators && isFull,
+    "hasCounterpart('java-worker')": hasCounterpart('java-worker'),
   };
   const needs = Object.entries(guards)
     .filter(([text]) => source.includes(text))

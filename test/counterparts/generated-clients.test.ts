@@ -10,7 +10,7 @@ import { text } from 'node:stream/consumers';
 import { it } from 'node:test';
 import { promisify } from 'node:util';
 import { WORK_PACKAGE } from '../public/release-programs.ts';
-import { counterpartFolder, hasCounterpart } from '../support/counterparts.ts';
+import { counterpartFolder, hasGenerators } from '../support/counterparts.ts';
 import { anyDatabase } from '../support/database.ts';
 import { recordEvidence } from '../support/evidence.ts';
 import { isFullRun } from '../support/full-run.ts';
@@ -82,7 +82,7 @@ async function asLaterRelease(test, engine): Promise<string> {
   return `http://127.0.0.1:${proxy.address().port}`;
 }
 
-if (isFullRun && Object.keys(generators).every(hasCounterpart)) {
+if (isFullRun && hasGenerators) {
   for (const [name, build] of Object.entries(generators))
     it(
       `serves an application on a client from ${name}, also after an upgrade`,

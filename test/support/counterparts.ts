@@ -32,3 +32,7 @@ export const hasCamundaClients =
   ['camunda7-java', 'camunda7-python', 'camunda8-java', 'camunda8-python-9', 'camunda8-python-10'].every(
     hasCounterpart,
   );
+
+export const hasGenerators = ['oapi-codegen', 'openapi-generator', 'openapi-typescript'].every(
+  hasCounterpart,
+);
