@@ -226,14 +226,14 @@ a task's title or excluded users, or a test such as \`if amount > 10000\`. That 
 
 ## How much lint finds
 
-Lint finds 1,189 of 1,293 generated slips (92%), and an incident names 13 more. In a clone, \`npm run slips\` repeats the measurement and lists the rest by kind.
+Lint finds 1,173 of 1,295 generated slips (91%), and an incident names 14 more. In a clone, \`npm run slips -- --seed 2\` repeats the measurement and lists the rest by kind.
 
 The command makes one slip at a time in the flows and BPMN files of all examples and templates, and in each flow converted to BPMN. It changes one letter of each name, code
 and word, drops each \`=\`, input and output, and reads an optional field in place of each one that a JSON Schema requires. It leaves labels, ids and keywords alone.
 A slip counts if the package is refused, or if a scenario's path, requests, reply, user tasks or outcome change. It is found if a new finding stands at its step,
 or quotes the name at another step. Lint sees each example's own scenarios, but not those that were added to judge the slips.
 
-The rules were developed on these slips, so expect less in a package that has neither schemas nor scenarios. Most of the rest leave no trace in the package:
+The rules were developed on the same models with other misspellings, so expect less in a package that has neither schemas nor scenarios. Most of the rest leave no trace in the package:
 
 - An input is dropped, or a word is misspelt, and only the worker knows the right one. Give the channel a schema with \`task: input\`.
 - A group or an error code stands only once. List a worker's codes under \`task: errors\`.
