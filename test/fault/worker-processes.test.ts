@@ -49,8 +49,8 @@ for (const [target, language] of postgresqlOnly().flatMap((each) =>
           audited(scenario, async (crew) => {
             const { ledger } = crew;
             const still = crew.hire('still', { concurrency: 1, blockEvery: 1_000, blockMs });
-            // There at once when it is needed, and not before.
-            const other = crew.hire('other', { isHeld: true });
+            // There at once when it is needed, and not before. Its own lock must not expire on a busy machine.
+            const other = crew.hire('other', { isHeld: true, lockDuration: 'PT20S' });
             await crew.until(() => still.count('polling') > 0 && other.count('up') > 0, 'both are there');
             await crew.order(1);
             await crew.until(() => ledger.runs.length === 1, 'it has begun');
