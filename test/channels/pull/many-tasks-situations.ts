@@ -100,7 +100,7 @@ const lockSituations = (said: Fields): Readonly<Record<string, Situation>> => ({
   WITHDRAWN: order(() => said, cancel),
   TERMINAL: order(() => said, failWith({ retries: 0 })),
   NOT_FOUND: () => Promise.resolve([{ id: randomUUID(), instanceId: randomUUID(), fields: said }]),
-  REQUEST_INVALID: order(() => ({ ...said, lockToken: null })),
+  REQUEST_INVALID: order(() => ({ ...said, lockToken: 7 })),
 });
 
 const result = { result: { n: 1 } };
