@@ -161,8 +161,7 @@ function* compileUnder(
     newKeys: newKeysIn(findings),
     channels,
     channelRequests: distinctRequests(found.channelRequests),
-    ...(reading.services?.length ? { services: reading.services } : {}),
-    ...(reading.defaults && { defaultsThatJobsLack: reading.defaults.keysThatJobsLack() }),
+    ...sharedOptionsOf(reading),
     ...declarations,
     ...linked,
     processes: withSensitiveNames(withOrigins(linked.processes, labels.deployedWith)),
@@ -172,6 +171,16 @@ function* compileUnder(
     files: allFiles,
   };
   return { model: Object.freeze(model), findings: [...findings, ...taskOptionAdvice(model)] };
+}
+
+function sharedOptionsOf({
+  services,
+  defaults,
+}: ChannelsReading): Pick<PackageModel, 'services' | 'defaultsThatJobsLack'> {
+  return {
+    ...(services?.length ? { services } : {}),
+    ...(defaults && { defaultsThatJobsLack: defaults.keysThatJobsLack() }),
+  };
 }
 
 function withImplicitChannels(
