@@ -15,6 +15,7 @@ from typing import Any, cast
 from urllib.parse import urlsplit
 
 from ._call_timer import LARGE_BODY_BYTES, CallTimer
+from ._process_local import ProcessLocal
 from ._proxy import proxy_for, proxy_refusal, unused_proxy_advice
 from ._time import Signal
 from .errors import CallError
@@ -85,7 +86,8 @@ class Http:
         self._proxy = proxy_for(self._url, proxy)
         self.advice = unused_proxy_advice(self._url) if proxy is None else ""
         """The end of the message of a connection that has failed."""
-        self._idle: list[tuple[HTTPConnection, float]] = []
+        # Processes that shared a connection would read each other's answers.
+        self._idle = ProcessLocal[list[tuple[HTTPConnection, float]]](list)
 
     def call(
         self,
@@ -121,7 +123,7 @@ class Http:
             raise CallError(f"no complete answer: {error!r}{self.advice}") from error
         if cancel is not None and cancel.is_set():
             connection.close()
-        self._idle.append((connection, monotonic()))
+        self._idle.get().append((connection, monotonic()))
         return Answer(response.status, response.headers, content, sent_at, headers_at)
 
     def lines(self, path: str, headers: Mapping[str, str], silence: float) -> Generator[bytes, None, Answer]:
@@ -145,7 +147,7 @@ class Http:
     def close(self) -> None:
         with suppress(IndexError):
             while True:
-                self._idle.pop()[0].close()
+                self._idle.get().pop()[0].close()
 
     def tunnel(self, timeout: float | None) -> socket.socket | None:
         """Returns a socket that leads through the proxy to the server, or None if there is no proxy."""
@@ -173,7 +175,7 @@ class Http:
     def _connection(self, timeout: float) -> HTTPConnection:
         with suppress(IndexError):
             while True:
-                connection, since = self._idle.pop()
+                connection, since = self._idle.get().pop()
                 if connection.sock is not None and monotonic() - since < _IDLE_SECONDS and _is_open(connection.sock):
                     return connection
                 connection.close()

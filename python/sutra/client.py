@@ -23,6 +23,7 @@ from ._job import CallOrder, Debounce, attempt_fields, job_fields
 from ._job import Retry as Retry
 from ._lists import ListSender, prepare_each
 from ._log import log, warn_once
+from ._process_local import ProcessLocal
 from ._send_batches import SendBatches
 from ._time import Backoff, Duration, seconds_of
 from .errors import CallError, StepFailedError
@@ -101,9 +102,11 @@ class Client:
         self._retry_for = seconds_of(retry_for, "retry_for")
         self._is_retry_for_asked = retry_for is not _RETRY_FOR
         self._has_exact_duplicates = exact_duplicates
-        self._batches = SendBatches(self._engine, partial(self._try, "POST")) if batch_sends else None
         self._own_place = present(tenant=tenant, module=module)
-        self._debouncing = CallOrder()
+        # In batches and debounced calls, threads wait for each other. A forked process lacks its parent's threads.
+        new_batches = partial(SendBatches, self._engine, partial(self._try, "POST"))
+        self._batches = ProcessLocal(new_batches) if batch_sends else None
+        self._debouncing = ProcessLocal(CallOrder)
         self._fallback_until = -inf
 
     def close(self) -> None:
@@ -355,7 +358,7 @@ class Client:
         job |= present(after=after and {"stepId": after, "status": after_status})
         if after is None and after_status != "SUCCEEDED":
             log.warning("after_status has no effect without after, so the job waits for nothing")
-        with self._debouncing.turn((channel, str(debounce.key))) if debounce else nullcontext():
+        with self._debouncing.get().turn((channel, str(debounce.key))) if debounce else nullcontext():
             if not run_id:
                 return self._add_job(self._job(job, tenant, module))
             # Within a run, the engine derives a key from the job's content, unless the job is debounced.
@@ -522,7 +525,7 @@ class Client:
     def _submit(self, path: str, request: Prepared) -> Answer:
         if self._batches is None:
             return self._call(path, request.text.encode(), request.headers)
-        return self._repeat(partial(self._batches.send, path, request))
+        return self._repeat(partial(self._batches.get().send, path, request))
 
     def _try(self, method: str, path: str, body: bytes | None, headers: Mapping[str, str] | None) -> Answer:
         return self._engine.call(method, path, body, CallTimer(self._timeout, self._stall), None, headers)

@@ -3,6 +3,7 @@
 import asyncio
 import base64
 import json
+import multiprocessing
 import os
 import queue
 import threading
@@ -112,6 +113,48 @@ class SdkTest(unittest.TestCase):
             sent = list(threads.map(lambda n: client.send("/quotes", {"count": n}), range(32)))
         self.assertEqual([each.reply["price"] for each in sent], list(range(0, 96, 3)))
         self.assertEqual(paths, ["/orders"] * 3 + ["/quotes"] * 32)
+
+    def run_forked(self, function, count):
+        """Calls the function in `count` forked processes, with the number of each. All must succeed."""
+        fork = multiprocessing.get_context("fork")
+        children = [fork.Process(target=function, args=(n,), daemon=True) for n in range(count)]
+        for child in children:
+            child.start()
+        for child in children:
+            child.join(PATIENCE / 3)
+            self.assertEqual(child.exitcode, 0)
+
+    def test_gives_each_forked_process_its_own_reply(self):
+        together = multiprocessing.get_context("fork").Barrier(4)
+
+        def ask(count):
+            together.wait()
+            self.assertEqual(self.client.send("/quotes", {"count": count}).reply, {"price": count * 3})
+
+        for _ in range(10):
+            # This leaves an idle connection, which the children inherit.
+            self.client.send("/quotes", {"count": 0})
+            self.run_forked(ask, 4)
+
+    def test_does_not_wait_for_the_threads_of_its_parent_after_a_fork(self):
+        client, ended = sutra.create_client(auth=KEY), threading.Event()
+
+        def enqueue(n):
+            client.enqueue("forked", n, delay="PT1H", debounce=sutra.Debounce("same") if n == 7 else None)
+
+        def repeat(n):
+            while not ended.is_set():
+                enqueue(n)
+
+        # The first call imports modules, and Python cannot finish an import that a fork has interrupted.
+        enqueue(0)
+        with ThreadPoolExecutor(8) as threads:
+            threads.map(repeat, range(8))
+            try:
+                for _ in range(3):
+                    self.run_forked(enqueue, 8)
+            finally:
+                ended.set()
 
     def test_adds_a_list_of_jobs_and_tells_the_outcome_of_each(self):
         client, requests = self.counting_client()
