@@ -96,6 +96,8 @@ class Client:
         parse_json: Callable[[bytes], Any] = json.loads,
         stringify: Callable[[Any], str] = dumps,
     ) -> None:
+        if batch_sends and callable(headers):
+            raise ValueError("batch_sends cannot be combined with a function as headers: a batch shares its headers")
         self._engine = Engine(base_url, auth, headers, tls, proxy, parse_json, stringify)
         self._timeout = seconds_of(call_timeout, "call_timeout", 0.001)
         self._stall = self._timeout if call_timeout is _CALL_TIMEOUT else None

@@ -114,6 +114,12 @@ class SdkTest(unittest.TestCase):
         self.assertEqual([each.reply["price"] for each in sent], list(range(0, 96, 3)))
         self.assertEqual(paths, ["/orders"] * 3 + ["/quotes"] * 32)
 
+    def test_refuses_batches_if_each_call_may_have_its_own_headers(self):
+        with self.assertRaisesRegex(ValueError, "batch_sends cannot be combined with a function as headers"):
+            sutra.create_client(batch_sends=True, headers=lambda: {})
+        client = sutra.create_client(headers=lambda: {"authorization": f"Bearer {KEY}"})
+        self.assertFalse(client.send("/orders", 1).duplicate)
+
     def run_forked(self, function, count):
         """Calls the function in `count` forked processes, with the number of each. All must succeed."""
         fork = multiprocessing.get_context("fork")
