@@ -42,9 +42,11 @@ export function schemaViolation(model: PackageModel, schemaName: string, value: 
 function asMessage(body: Value): [message: InboundMessage, bodyBytes: number] {
   // Facts are remembered only about values that have been measured.
   memorySize(body);
+  // This walk comes first, because it lets the later ones skip the parts that are plain JSON.
+  const bodyBytes = jsonLength(body);
   const payload = asJsonValue(body);
   if (payload !== body) memorySize(payload);
-  return [{ payload, headers: {}, event: {}, messageType: null }, jsonLength(payload)];
+  return [{ payload, headers: {}, event: {}, messageType: null }, bodyBytes];
 }
 
 type Folder = ReadonlyMap<string, unknown>;

@@ -5,6 +5,7 @@ import fc from 'fast-check';
 import { runAtOnce } from '../../base/steps.ts';
 import { asJsonValue, jsonLength } from '../../definitions/data/values/as-json.ts';
 import { parseExactJsonText } from '../../definitions/data/values/exact-json.ts';
+import { memorySize } from '../../definitions/data/values/memory-size.ts';
 import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
 import { Temporal } from '../../definitions/data/values/value.ts';
 import { readSchemas } from '../../definitions/package/schemas.ts';
@@ -108,3 +109,17 @@ for (const [kind, price] of Object.entries({ 'plain values': 1.5, dates: DATE, '
     assert.equal(readCount, 0);
   });
 }
+
+test('the first check reads the lines of a plain order once, if the schema does not look at them', () => {
+  let readCount = 0;
+  const counted = Object.defineProperty({}, 'n', { enumerable: true, get: () => (readCount += 1) });
+  const order = { lines: [counted, ...Array.from({ length: 800 }, () => ({ n: 1 }))] };
+  // The engine measures every variable, whether or not it is checked.
+  memorySize(order);
+  readCount = 0;
+  assert.equal(
+    schemaViolation(modelOf('{"required": ["due"]}', 5), 's', { due: DATE, id: LONG, order }),
+    null,
+  );
+  assert.equal(readCount, 1);
+});

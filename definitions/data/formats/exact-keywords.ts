@@ -7,6 +7,7 @@
  */
 import type { Ajv, AnySchemaObject } from 'ajv';
 import { Decimal } from 'decimal.js';
+import { isKnownPlain } from '../values/as-json.ts';
 import { changedEntries, changedList } from '../values/changed-copy.ts';
 import { LargeValueMemo } from '../values/large-value-memo.ts';
 import { numberLiteral } from '../values/number-literal.ts';
@@ -39,6 +40,7 @@ export function withNearestDoubles(data: unknown): unknown {
 }
 
 function copyOf(data: object, change: (item: unknown) => unknown): object {
+  if (isKnownPlain(data)) return data;
   const copy = Array.isArray(data)
     ? changedList(data, 0, change)
     : changedEntries(data as Record<string, unknown>, 0, change);

@@ -9,8 +9,14 @@ import { Temporal, type Value } from './value.ts';
 
 type Entries = Readonly<Record<string, unknown>>;
 
+interface Summary {
+  length: number;
+  /** True if the value holds no `Decimal` and no `Temporal`. */
+  isPlain: boolean;
+}
+
 const jsonValues = new LargeValueMemo<unknown>();
-const jsonLengths = new LargeValueMemo<number>();
+const summaries = new LargeValueMemo<Readonly<Summary>>();
 
 /**
  * Returns what a reader of the value's JSON would get: each date, time and duration is a string. The other parts are not copied.
@@ -24,6 +30,7 @@ function withTemporalTexts(node: unknown, depth: number): unknown {
   if (typeof node !== 'object' || node === null || node instanceof Decimal) return node;
   if (depth > MAX_JSON_DEPTH) throw tooDeep();
   if (node instanceof Temporal) return node.text;
+  if (isKnownPlain(node)) return node;
   return jsonValues.of(node, () =>
     Array.isArray(node)
       ? changedList(node as readonly unknown[], depth, withTemporalTexts)
@@ -31,20 +38,49 @@ function withTemporalTexts(node: unknown, depth: number): unknown {
   );
 }
 
-/** Returns the length of the value's JSON, without the escapes in strings. The caller has bounded its depth. */
+/**
+ * Returns the length of the value's JSON, without the escapes in strings.
+ * @throws EngineError SUTRA.CODEC.TOO_DEEP
+ */
 export function jsonLength(value: Value): number {
-  if (typeof value === 'string') return value.length + '""'.length;
-  if (typeof value !== 'object' || value === null) return String(value).length;
-  if (value instanceof Decimal) return numberLiteral(value).length;
-  if (value instanceof Temporal) return jsonLength(value.text);
-  return jsonLengths.of(value, () => {
-    let length = '['.length;
-    if (Array.isArray(value)) {
-      for (const item of value as readonly Value[]) length += jsonLength(item) + ','.length;
-    } else {
-      const entries = value as Readonly<Record<string, Value>>;
-      for (const key in entries) length += key.length + jsonLength(entries[key] ?? null) + '"":,'.length;
+  const total = { length: 0, isPlain: true };
+  add(total, value, 0);
+  return total.length;
+}
+
+/** Returns true if the value is large, and `jsonLength` has found no `Decimal` or `Temporal` in it. It does not walk the value. */
+export function isKnownPlain(value: object): boolean {
+  return summaries.get(value)?.isPlain === true;
+}
+
+function add(total: Summary, value: Value, depth: number): void {
+  if (typeof value === 'string') {
+    total.length += value.length + '""'.length;
+  } else if (typeof value !== 'object' || value === null) {
+    total.length += String(value).length;
+  } else if (value instanceof Decimal || value instanceof Temporal) {
+    total.length += value instanceof Decimal ? numberLiteral(value).length : jsonLength(value.text);
+    total.isPlain = false;
+  } else {
+    const { length, isPlain } = summaries.of(value, () => summaryOf(value, depth));
+    total.length += length;
+    total.isPlain &&= isPlain;
+  }
+}
+
+function summaryOf(collection: object, depth: number): Summary {
+  if (depth > MAX_JSON_DEPTH) throw tooDeep();
+  const total = { length: '['.length, isPlain: true };
+  if (Array.isArray(collection)) {
+    total.length += collection.length * ','.length;
+    for (const item of collection as readonly Value[]) add(total, item, depth + 1);
+  } else {
+    const entries = collection as Readonly<Record<string, Value>>;
+    for (const key in entries) {
+      total.length += key.length + '"":,'.length;
+      add(total, entries[key] ?? null, depth + 1);
     }
-    return Math.max(length, '[]'.length);
-  });
+  }
+  total.length = Math.max(total.length, '[]'.length);
+  return total;
 }
