@@ -47,7 +47,7 @@ class Connection:
     def __init__(self, listener: Listener) -> None:
         self.max_body_bytes = 0
         self.error: Exception | None = None
-        # Guards the fields below, and is notified when they change.
+        # Guards the fields below, and is notified when the connection's state changes or a query ends.
         self._changed = threading.Condition()
         self._is_registered = self._is_leaving = self._is_closed = False
         self._pending: dict[int, SimpleQueue[Answer | CallError]] = {}
@@ -153,7 +153,7 @@ class Connection:
         )
         timeout = None
         while True:
-            line, _, body = (await asyncio.wait_for(socket.receive(), timeout)).partition(b"\n")
+            line, _, body = (await socket.receive(timeout)).partition(b"\n")
             head = json.loads(line)
             if head["type"] == "registered":
                 timeout = _MISSED_PINGS * seconds_of(head["pingInterval"], "pingInterval")
@@ -163,7 +163,6 @@ class Connection:
                     continue
                 self._take(head, bytes(self._parts) + body)
                 self._parts, self._first_part_at = bytearray(), None
-                self._changed.notify_all()
             self._leave_if_done()
 
     def _take_part(self, head: Json, body: bytes) -> None:
@@ -196,8 +195,10 @@ class Connection:
                 spawn("query", partial(self._answer, head["queryId"], head["name"], body))
             case "registered":
                 self.max_body_bytes, self._is_registered = head["maxBodyBytes"], True
+                self._changed.notify_all()
             case "reconnect":
                 self._is_leaving = True
+                self._changed.notify_all()
             case "rejected":
                 raise error_of(_answer_of(head, body), json.loads(body))
             case _:

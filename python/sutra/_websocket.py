@@ -66,7 +66,18 @@ class WebSocket:
         if not self._writer.is_closing():
             self._writer.write(bytes([_FINAL | opcode]) + length + key + masked.to_bytes(size, "big"))
 
-    async def receive(self) -> bytes:
+    async def receive(self, timeout: float | None) -> bytes:
+        """After a `TimeoutError`, nothing more can be received."""
+        if timeout is None:
+            return await self._read_message()
+        # Before Python 3.12, `wait_for` would cost each message a task and several rounds of the loop.
+        timer = asyncio.get_running_loop().call_later(timeout, self._reader.set_exception, TimeoutError())
+        try:
+            return await self._read_message()
+        finally:
+            timer.cancel()
+
+    async def _read_message(self) -> bytes:
         message = bytearray()
         while True:
             first, size = await self._reader.readexactly(2)

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { connect, createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, it } from 'node:test';
@@ -10,6 +11,7 @@ import { certificate } from '../support/certificates.ts';
 import { postgresqlOnly } from '../support/database.ts';
 import { freePort } from '../support/engine-process.ts';
 import { eventually } from '../support/eventually.ts';
+import { listen } from '../support/lines.ts';
 import { hasPython } from './python.ts';
 import { PythonWorker } from './remote-worker.ts';
 
@@ -71,6 +73,36 @@ for (const target of hasPython ? postgresqlOnly() : []) {
       await worker.stop();
       await run.interrupt();
       assert.deepEqual(await run.incidents(run.id), ['CORE.OUTCOME_UNKNOWN']);
+    });
+
+    it('lasts while pings come, and is replaced once they stop', async (test) => {
+      const engine = await scene.replica({ SUTRA_MATCHING_PING_INTERVAL: 'PT1S' });
+      const lines = [];
+      const relay = createServer((near) => {
+        const far = connect(Number(new URL(engine.url).port), '127.0.0.1');
+        const line = { far, pingCount: 0 };
+        lines.push(line);
+        near.on('error', () => {}).on('close', () => far.destroy());
+        far.on('error', () => {}).on('data', (bytes) => (line.pingCount += Number(bytes.includes('"ping"'))));
+        near.pipe(far).pipe(near);
+      });
+      const stage = await Stage.deploy(engine, { a: null });
+      const worker = new PythonWorker({
+        baseUrl: `http://127.0.0.1:${await listen(test, relay)}`,
+        transport: 'stream',
+        channels: { [stage.channel('a')]: () => ({}) },
+        concurrency: 1,
+        lockDuration: 'PT10M',
+        drainTimeout: 'PT0S',
+        log: () => {},
+      });
+      test.after(() => worker.stop());
+      await worker.start();
+      await eventually(() => lines[0]?.pingCount >= 5);
+      assert.equal(lines.length, 1);
+      lines[0].far.unpipe();
+      await eventually(() => lines[1]?.pingCount > 0);
+      assert.equal((await engine.ended(await stage.start())).status, 'completed');
     });
 
     it('runs over TLS, and takes its running task along when its replica is replaced', async (test) => {
