@@ -13,7 +13,7 @@ import {
   type EngineProcess,
   type Launch,
 } from '../harness/engine-process.ts';
-import { deployProject, PULL_CHANNEL } from '../peers/project.ts';
+import { deployProject, projectSettings, PULL_CHANNEL } from '../peers/project.ts';
 import { SDK_PEERS, settingsOf, type Settings } from '../peers/settings.ts';
 import { numberedChannels, SMALL_ORDER } from '../peers/unit.ts';
 import { AUTH_REQUIRED, signIn } from './secured-engine.ts';
@@ -37,14 +37,16 @@ export interface Build {
 export function parseBuild(text: string, pollingPeer: string, workers: number): Build {
   const [checkout = '', ...words] = text.split(' ');
   const pairs = words.filter((word) => !word.startsWith('-')).map((word) => word.split('='));
-  const { auth, channels, encrypted, gated, jobs, packed, processes, sdk, ...overrides } = Object.fromEntries(
-    pairs.map(([key = '', value = '']) => [key, value === '0' ? 0 : wholeNumber(value, key)] as const),
-  );
-  const sdkPeer = jobs === 1 ? 'sutra-jobs' : 'sutra-sdk';
-  const ours = sdk === 1 || jobs === 1 ? sdkPeer : pollingPeer;
-  if (ours === sdkPeer && (auth ?? channels) !== undefined)
-    throw new Error('sdk=1 and jobs=1 take neither auth nor channels');
-  const peer = QUEUES.includes(checkout) ? checkout : ours;
+  const { auth, channels, encrypted, gated, jobs, packed, processes, python, sdk, ...overrides } =
+    Object.fromEntries(
+      pairs.map(([key = '', value = '']) => [key, value === '0' ? 0 : wholeNumber(value, key)] as const),
+    );
+  if (python === 1 && jobs === 1) throw new Error('python=1 sends only orders, so it does not take jobs=1');
+  const sdkFlags = { 'sutra-python': python, 'sutra-jobs': jobs, 'sutra-sdk': sdk };
+  const sdkPeer = Object.entries(sdkFlags).find(([, flag]) => flag === 1)?.[0];
+  if (sdkPeer !== undefined && (auth ?? channels) !== undefined)
+    throw new Error('sdk=1, jobs=1 and python=1 take neither auth nor channels');
+  const peer = QUEUES.includes(checkout) ? checkout : (sdkPeer ?? pollingPeer);
   return {
     peer,
     workers,
@@ -68,15 +70,16 @@ export async function startBuild(
 ): Promise<EngineProcess> {
   const { auth, channels, encrypted, gated, packed } = features;
   const keys = `bench:${randomBytes(32).toString('base64')}`;
+  const isProject = SDK_PEERS.includes(peer);
   const env = {
     SUTRA_DATASOURCE_URL: databaseUrl,
     ...NO_REFUSALS,
+    ...(isProject ? projectSettings(launch.checkout) : {}),
     ...(encrypted === 1 ? { SUTRA_ENCRYPTION_KEYS: 'env:KEYS', KEYS: keys } : {}),
     ...(packed === 1 ? { SUTRA_INSTANCE_PACKED: 'true' } : {}),
     ...(auth === 1 ? AUTH_REQUIRED : {}),
   };
   const engine = await startEngine(env, launch);
-  const isProject = SDK_PEERS.includes(peer);
   if (isProject) await deployProject(engine, launch.checkout);
   else if (channels === undefined) await deploy(engine);
   else await deployCopies(engine, channels);

@@ -14,9 +14,11 @@ const USAGE = `npm run bench:builds -- [options] <build> <build>...
 A build is a checkout that is installed and built, or one of ${QUEUES.join(', ')}. All are compared with the first.
 Its argument may also hold options of Node and settings of peers/settings.ts, as in ". --max-semi-space-size=64 maxTasks=20", and:
 
-  sdk=1                the load goes through that build's SDK
+  sdk=1                a new project of that build runs, with its settings and its SDK
+  python=1             the same, with Python's SDK
   jobs=1               the SDK sends jobs instead of orders; with batchSends=1, by enqueueMany
-  fiveCallBytes=50000  an order has that size and goes to five calls; with readBody=1, each reads all of it
+  fiveCallBytes=50000  an order has that size and goes to five calls; with readBody=1, each reads all of it.
+                       Large orders end in waves, so add maxOpen=64 and --slice-ms 2000
   channels=1000        the orders go to so many processes, each with its own pull channel
   encrypted=1          the engine encrypts its payloads
   packed=1             the engine packs snapshots and histories

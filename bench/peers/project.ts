@@ -1,6 +1,6 @@
 /** The package and the SDK options of a new project. They come from the templates of `sutra create --typescript`. */
 import { cp, readFile, writeFile } from 'node:fs/promises';
-import { join } from 'node:path';
+import { join, resolve } from 'node:path';
 import { parse, stringify } from 'yaml';
 import { withClientDefaults, withWorkerDefaults } from '../../worker/create.ts';
 import { temporaryFolder } from '../harness/cleanup.ts';
@@ -46,7 +46,7 @@ function inFiveCalls(step: Step): Step[] {
 
 /** Returns the variable that gives an engine the project's `sutra.yaml`. */
 export function projectSettings(checkout = root): Environment {
-  return { SUTRA_CONFIG: join(checkout, 'cli/templates/typescript/sutra.yaml.tmpl') };
+  return { SUTRA_CONFIG: resolve(checkout, 'cli/templates/typescript/sutra.yaml.tmpl') };
 }
 
 export async function deployProject(engine: EngineProcess, checkout?: string): Promise<void> {
