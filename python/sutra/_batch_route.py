@@ -2,6 +2,7 @@
 
 import json
 import re
+from base64 import b64decode
 from collections.abc import Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from email.message import Message
@@ -82,7 +83,8 @@ class BatchRoute:
         headers = Message()
         for name, text in entry["headers"].items():
             headers[name] = text
-        answer = replace(batch, status=entry["status"], headers=headers, body=entry["body"].encode())
+        body = b64decode(entry["bodyBase64"]) if "bodyBase64" in entry else entry["body"].encode()
+        answer = replace(batch, status=entry["status"], headers=headers, body=body)
         if answer.status in PASSING_STATUSES:
             return None
         return answer if answer.status < 300 else error_of(answer, self._engine.fields_of(answer))

@@ -131,7 +131,7 @@ class Client:
         prepared, has_replies = prepare_each(messages, self._message), False
 
         def finish(message: _Message, answer: Answer | None) -> Sent:
-            """A channel that waits for replies gets no batches, because a batch cannot carry a reply of bytes."""
+            """A channel that waits for replies gets no batches, because those of an older engine spoil binary data."""
             nonlocal has_replies
             sent = self._send(path, message, answer)
             has_replies |= sent.status is not None or sent.reply is not None

@@ -18,12 +18,15 @@ const files = {
   'package.yaml': "labels: { tenant: acme, module: shop, version: '1' }",
   'channels.yaml': `channels:
   - { name: quotes, transport: http, bind: 'POST /quotes' }
+  - { name: labels, transport: http, bind: 'POST /labels' }
   - { name: orders, transport: http, bind: 'POST /orders', ack-mode: on-persist }
   - { name: plain, transport: pull }
   - { name: once@1, transport: pull, task: { effect: once } }
   - { name: charge@1, transport: pull, task: { effect: once, retry-timeout: PT0S, release: '${RELEASE}', credentials: { api: bank } } }`,
   'flows/quote.yaml':
     'steps:\n  - start: quotes\n    variable: asked\n  - reply: "={ price: asked.count * 3 }"',
+  'flows/label.yaml':
+    'steps: [{ start: labels, variable: label }, { reply: =label, content-type: application/octet-stream }]',
   'flows/order.yaml': 'steps: [{ start: orders, variable: order }]',
   'flows/plain.yaml': 'steps:\n  - call: plain\n    input: { n: =n }\n    output: result',
   'flows/review.yaml':

@@ -56,7 +56,10 @@ class SdkTest(unittest.TestCase):
         return client, requests
 
     def proxied_client(self, on_batch="pass"):
-        """Returns a recommended client and the paths of its requests. Its proxy can lose or refuse the first batch."""
+        """Returns a recommended client and the paths of its requests.
+
+        Its proxy can lose or refuse the first batch, or divert it to a channel that replies.
+        """
         paths = []
 
         class Proxy(BaseHTTPRequestHandler):
@@ -67,6 +70,8 @@ class SdkTest(unittest.TestCase):
                 if is_first_batch and on_batch == "refuse":
                     self.send_error(404)
                     return
+                if is_first_batch and on_batch == "divert":
+                    body = body.replace(b"/orders", b"/labels")
                 try:
                     answer = urlopen(Request(URL + self.path, body, dict(self.headers)))
                 except HTTPError as error:
@@ -96,6 +101,13 @@ class SdkTest(unittest.TestCase):
             orders = [self.client.get_instance(each.instance_id)["variables"]["order"] for each in sent]
             self.assertEqual(orders, list(range(64)))
             self.assertFalse(any(each.duplicate for each in sent))
+
+    def test_keeps_the_bytes_of_a_reply_that_comes_in_a_batch(self):
+        for label in (b"\x89PNG\xff\x00", b"\xef\xbb\xbfwith a byte order mark", "café".encode()):
+            client, _ = self.proxied_client("divert")
+            with ThreadPoolExecutor(16) as threads:
+                sent = list(threads.map(client.send, ["/orders"] * 64, [base64.b64encode(label).decode()] * 64))
+            self.assertEqual({each.reply for each in sent}, {None, label})
 
     def test_refuses_only_the_bad_jobs_of_a_shared_request(self):
         client, paths = self.proxied_client()

@@ -218,5 +218,7 @@ function answerView({ status, headers, body }: Answer): unknown {
     body.kind === 'bytes'
       ? [body.contentType, new TextDecoder().decode(body.bytes)]
       : ['application/json', body.kind === 'json' ? toPlainJson(body.value) : ''];
-  return { status, headers: { 'content-type': contentType, ...headers }, body: content };
+  const view = { status, headers: { 'content-type': contentType, ...headers }, body: content };
+  if (body.kind !== 'bytes' || Buffer.from(content).equals(body.bytes)) return view;
+  return { bodyBase64: Buffer.from(body.bytes).toString('base64'), ...view };
 }

@@ -37,7 +37,17 @@ function taskResults(answer: string): Schema {
   return object({ tasks: listOf({ anyOf: [schemaRef(answer), schemaRef('RefusedTask')] }) });
 }
 
-const batchAnswers = listOf(object({ status: count, headers: stringMap, body: text }));
+const batchAnswers = listOf(
+  object({
+    status: count,
+    headers: stringMap,
+    body: text,
+    'bodyBase64?': {
+      ...text,
+      description: 'The exact bytes of a reply that `body` cannot hold, such as an image.',
+    },
+  }),
+);
 
 export const workerSchemas: Readonly<Record<string, Schema>> = {
   StreamFrameHead: { type: 'object', properties: { type: text }, required: ['type'] },
