@@ -128,7 +128,7 @@ export class StoredInstance {
       const partId = this.#timerParts.get(stimulus.waitId);
       return partId === undefined || !this.#parts.has(partId) ? [] : [partId];
     }
-    if (stimulus.kind !== 'message' && stimulus.kind !== 'callError') return [];
+    if (!('key' in stimulus)) return [];
     const { key } = stimulus;
     return this.partIds.filter((id) =>
       this.#part(id, null).waits.some((wait) => wait.kind === 'call' && wait.idempotencyKey === key),
