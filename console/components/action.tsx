@@ -17,7 +17,8 @@ export function Toasts() {
       (event) => setToast({ text: (event as CustomEvent<string>).detail }),
       listening,
     );
-    const timer = setTimeout(() => setToast(undefined), TOAST_MS);
+    // Effects run after the paint, so this timer can still fire when the next message has come.
+    const timer = setTimeout(() => setToast((shown) => (shown === toast ? undefined : shown)), TOAST_MS);
     return () => {
       listening.abort();
       clearTimeout(timer);

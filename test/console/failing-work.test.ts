@@ -53,6 +53,29 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       await page.getByText('Failing deliveries').waitFor({ state: 'detached' });
     });
 
+    it('shows a message that comes just as the time of the last one ends, and hides it later', async (test) => {
+      const { page, see, loaded, close } = await openTab(browser, `${engine.url}/console/`);
+      test.after(close);
+      await loaded();
+      await page.evaluate(`{
+        const show = (detail) => dispatchEvent(new CustomEvent('toast', { detail }));
+        const realTimeout = setTimeout;
+        const repeating = setInterval(() => show('The first message.'), 500);
+        window.setTimeout = (callback, ms) => {
+          if (ms !== 5000 || !document.querySelector('.toasts p')) return realTimeout(callback, ms);
+          window.setTimeout = realTimeout;
+          clearInterval(repeating);
+          return realTimeout(() => {
+            show('The second message.');
+            callback();
+          });
+        };
+        undefined;
+      }`);
+      await see('The second message.');
+      await page.getByText('The second message.').waitFor({ state: 'detached' });
+    });
+
     it('marks the first call of a flow whose send fails, and says that its service is paused', async (test) => {
       await engine.deploy({
         'package.yaml': `edition: 5\nlabels: { tenant: acme, module: twice, version: '1' }`,
