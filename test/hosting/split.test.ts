@@ -15,9 +15,10 @@ import { ADMIN_KEY, AUTH_REQUIRED } from '../support/principals.ts';
 import { call, repeat, Shop, shopFiles } from './split-shop.ts';
 import { follow, PAGE } from './split-steps.ts';
 
+/** The tables are searched for these names, and a name of four letters can occur in encrypted rows by chance. */
 const TENANTS = isFullRun
-  ? { old: ['acme', 'hooli'], new: ['globex', 'initech'] }
-  : { old: ['acme'], new: ['globex'] };
+  ? { old: ['acme-corp', 'hooli-corp'], new: ['globex', 'initech'] }
+  : { old: ['acme-corp'], new: ['globex'] };
 /** Each shop sends so many orders before the split, and again after it. */
 const ORDER_COUNT = isFullRun ? 100 : 6;
 const ORDER_PAUSE_MS = isFullRun ? 5 : 200;
