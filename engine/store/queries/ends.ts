@@ -15,13 +15,17 @@ export interface EndRef {
 /** SQL for the column as a list, which is null if the ends are unknown. */
 export const ENDS_LIST = `string_to_array(NULLIF(ends, '${UNKNOWN_ENDS}'), ' ')`;
 
-/** Builds the condition that an instance has reached one of the ends. */
+/**
+ * Builds the condition that an instance has reached one of the ends.
+ * The offset keeps the planner from making it a join, which may read the whole walk.
+ */
 export function hasReachedAny(ends: readonly EndRef[]): Sql {
   return [
     `EXISTS (
       SELECT FROM jsonb_to_recordset(?::jsonb) AS e (tenant text, module text, "processId" text, "endId" text)
       WHERE (e.tenant, e.module, e."processId") = (instance.tenant, instance.module, instance.process_id)
-        AND e."endId" = ANY (string_to_array(instance.ends, ' ')))`,
+        AND e."endId" = ANY (string_to_array(instance.ends, ' '))
+      OFFSET 0)`,
     JSON.stringify(ends),
   ];
 }

@@ -133,7 +133,9 @@ class Walker {
       const passed = this.#knex.raw(`(? OFFSET 0) AS ${alias}`, [
         passing(this.#knex, walk, this.#request, stoppedAt),
       ]);
-      return builder.clone().clear('select').clear('order').select('id').from(passed).limit(count);
+      const matching = builder.clone().clear('select').clear('order').select('id').from(passed);
+      // The order is repeated, because the planner may turn a filter into a join that loses it.
+      return matching.orderByRaw(orderOf(walk.keys, alias, order)).limit(count);
     });
     const page = builder.clone().clear('where').clear('order').whereRaw('id = ANY (ARRAY(?))', [ids]);
     return { rows: await run<Row>(this.#runner, page.orderBy('id', order)), stoppedAt };
@@ -212,11 +214,16 @@ function passing(
     ...others.map((column) => `r.${column} = g.${column}`),
     ...bounds.map(([operator]) => `r.id ${operator ?? ''} ?::uuid`),
   ];
-  const orders = [...(first === undefined ? [] : [first]), 'id'].map((column) => `r.${column} ${order}`);
   return knex.raw(
-    `SELECT * FROM ${table} AS r WHERE ${conditions.join(' AND ')} ORDER BY ${orders.join(', ')}`,
+    `SELECT * FROM ${table} AS r WHERE ${conditions.join(' AND ')} ORDER BY ${orderOf(keys, 'r', order)}`,
     bounds.map(([, id]) => id ?? null),
   );
+}
+
+function orderOf(keys: Walk['keys'], row: string, order: WalkRequest['order']): string {
+  return [...Object.keys(keys ?? {}).slice(0, 1), 'id']
+    .map((column) => `${row}.${column} ${order}`)
+    .join(', ');
 }
 
 /** Builds the query for the values of an indexed column. It reads one entry for each value. */
