@@ -142,4 +142,12 @@ await runBenchmark('table', options, async (report) => {
   for (const { name, against } of rows)
     if (against !== undefined)
       report.recordRatio(`${name}: ratio to the peer`, rateFigure(name), rateFigure(against));
+  for (const { name } of rows.filter((row) => peers.has(`${row.name}, baseline`))) {
+    for (const figure of [RATE, ...Object.keys(COST_FIGURES)])
+      report.recordRatio(
+        `${name} / baseline: ${figure}`,
+        `${name}: ${figure}`,
+        `${name}, baseline: ${figure}`,
+      );
+  }
 });

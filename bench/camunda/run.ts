@@ -1,6 +1,6 @@
 /**
  * `npm run bench:camunda` runs one BPMN file with one REST driver on Camunda 7 and on Sutra.
- * Both servers stay up through all rounds, because Java's compiler needs minutes to finish.
+ * The servers stay up through all rounds, because Java's compiler needs minutes to finish.
  */
 import { listOf, oneOf, option, readArguments, wholeNumber } from '../harness/arguments.ts';
 import { withCleanup } from '../harness/cleanup.ts';
@@ -16,7 +16,11 @@ import { buildCamunda, deployModel, startCamunda, startSutra } from './servers.t
 
 const options = readArguments('npm run bench:camunda -- [options]', {
   seconds: option(wholeNumber, '8', 'the length of each measurement'),
-  history: option(oneOf(['none', 'activity', 'audit', 'full']), 'audit', "Camunda's history level"),
+  history: option(
+    listOf(oneOf(['none', 'activity', 'audit', 'full'])),
+    'activity,none',
+    "Camunda's history levels; each gets a server",
+  ),
   'pool-size': option(wholeNumber, '10', "Camunda's connections to the database"),
   'java-options': option(listOf(String), '-XX:+UseParallelGC,-Xmx512m', "options of Camunda's JVM"),
   settings: option(
@@ -44,14 +48,12 @@ interface Engine {
   readonly unfinished: string;
 }
 
-const ENGINES: readonly Engine[] = [
-  {
-    name: 'Camunda',
-    start: (database) => startCamunda(database, options),
-    unfinished: 'SELECT count(*) FROM act_ru_execution',
-  },
-  { name: 'Sutra', start: startSutra, unfinished: OPEN_INSTANCES },
-];
+const camundas: readonly Engine[] = options.history.map((history) => ({
+  name: `Camunda, history ${history}`,
+  start: (database) => startCamunda(database, { ...options, history }),
+  unfinished: 'SELECT count(*) FROM act_ru_execution',
+}));
+const engines = [...camundas, { name: 'Sutra', start: startSutra, unfinished: OPEN_INSTANCES }];
 
 interface Running {
   readonly name: string;
@@ -115,16 +117,19 @@ async function measure(report: Report, { name, pid, peer }: Running): Promise<vo
 
 await runBenchmark('camunda', options, async (report) => {
   const figures = [RATE, LATENCY, ...Object.keys(COST_FIGURES), MEMORY, START];
-  report.showAsTable(['Camunda', 'Sutra', 'ratio'], figures);
+  const ratioRow = ({ name }: Engine): string => `Sutra / ${name}`;
+  report.showAsTable([...engines.map(({ name }) => name), ...camundas.map(ratioRow)], figures);
   const server = await findServer(report);
   await buildCamunda();
   const running: Running[] = [];
-  for (const engine of ENGINES) running.push(await start(report, engine, await Database.create(server)));
+  for (const engine of engines) running.push(await start(report, engine, await Database.create(server)));
   for (const each of running) await withCleanup(() => warmUp(report, each));
   for (let round = 1; round <= options.rounds; round += 1) {
     report.note(`round ${round}`);
     for (const each of running) await withCleanup(() => measure(report, each));
   }
-  for (const figure of figures)
-    report.recordRatio(`ratio: ${figure}`, `Sutra: ${figure}`, `Camunda: ${figure}`);
+  for (const camunda of camundas) {
+    for (const figure of figures)
+      report.recordRatio(`${ratioRow(camunda)}: ${figure}`, `Sutra: ${figure}`, `${camunda.name}: ${figure}`);
+  }
 });
