@@ -10,9 +10,18 @@ import type { EngineProcess } from '../harness/engine-process.ts';
 import { runBenchmark, type Report } from '../harness/report.ts';
 import { DrivenPeer } from '../peers/driven-peer.ts';
 import { OPEN_INSTANCES } from '../peers/make-peer.ts';
-import type { Settings } from '../peers/settings.ts';
+import { settingsOf, type Settings } from '../peers/settings.ts';
 import { COST_FIGURES, perSecond, RATE, recordUsage } from '../peers/usage.ts';
 import { buildCamunda, deployModel, startCamunda, startSutra } from './servers.ts';
+
+const WORKERS = 64;
+
+/** Refuses an unknown key at once, because the first driver starts only after minutes. */
+function readOverrides(text: string): Settings {
+  const overrides = JSON.parse(text) as Settings;
+  settingsOf('camunda-rest', WORKERS, overrides);
+  return overrides;
+}
 
 const options = readArguments('npm run bench:camunda -- [options]', {
   seconds: option(wholeNumber, '8', 'the length of each measurement'),
@@ -23,14 +32,9 @@ const options = readArguments('npm run bench:camunda -- [options]', {
   ),
   'pool-size': option(wholeNumber, '10', "Camunda's connections to the database"),
   'java-options': option(listOf(String), '-XX:+UseParallelGC,-Xmx512m', "options of Camunda's JVM"),
-  settings: option(
-    (text) => JSON.parse(text) as Settings,
-    '{}',
-    'overrides for the driver, such as {"fetchers":2}',
-  ),
+  settings: option(readOverrides, '{}', 'overrides for the driver, such as {"fetchers":2}'),
 });
 
-const WORKERS = 64;
 /** A driver is a new process in each turn, so it needs a warm-up of its own. */
 const DRIVER_WARM_UP_SECONDS = 4;
 /** A server is warm once Java's compiler takes less than this share of its CPU time. */
@@ -63,6 +67,7 @@ interface Running {
 
 /** The first start creates the tables, so only the later ones are timed. */
 async function start(report: Report, engine: Engine, database: Database): Promise<Running> {
+  report.note(`${engine.name} starts ${options.rounds + 1} times`);
   let server = await engine.start(database);
   await deployModel(server);
   for (let round = 0; round < options.rounds; round += 1) {
@@ -120,6 +125,7 @@ await runBenchmark('camunda', options, async (report) => {
   const ratioRow = ({ name }: Engine): string => `Sutra / ${name}`;
   report.showAsTable([...engines.map(({ name }) => name), ...camundas.map(ratioRow)], figures);
   const server = await findServer(report);
+  report.note("Maven builds Camunda's server");
   await buildCamunda();
   const running: Running[] = [];
   for (const engine of engines) running.push(await start(report, engine, await Database.create(server)));

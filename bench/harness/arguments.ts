@@ -90,7 +90,9 @@ export function readArguments<Table extends Record<string, Option<unknown>>>(
     ]);
     return { ...Object.fromEntries(entries), operands } as Arguments<Table>;
   } catch (error) {
-    console.error(`${String(error)}; see --help`);
+    // Node's advice on operands that begin with a dash would mislead.
+    const reason = (error as Error).message.replace(/\. To specify a positional.*/s, '');
+    console.error(`${reason}; see --help`);
     return process.exit(2);
   }
 }

@@ -22,6 +22,10 @@ export class Report {
   readonly #notes: string[] = [];
   #table: { readonly rows: readonly string[]; readonly columns: readonly string[] } | null = null;
 
+  get isEmpty(): boolean {
+    return this.#figures.size === 0;
+  }
+
   /** `name` includes the unit. NaN stands for a value that could not be measured. */
   record(name: string, value: number, target?: Target): void {
     this.#figures.set(name, { values: [...this.values(name), value], target });
@@ -126,6 +130,7 @@ export async function runBenchmark(
   );
   cleanUpOnSignals();
   await withCleanup(() => measure(report)).catch((error: unknown) => report.fail(String(error)));
+  if (report.isEmpty) return;
   report.print();
   const time = new Date().toISOString().replaceAll(':', '-');
   await report.write(options.json ?? join(root, 'bench/results', `${name}-${time}.json`), options);
