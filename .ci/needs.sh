@@ -19,6 +19,7 @@ nginx            nginx                                                          
 openssl          initdb,tmpfs                                                             openssl
 patroni          patroni                                                                  patroni python3-etcd
 pgbouncer        pgbouncer                                                                pgbouncer
+pgrep            initdb,patroni,kafka,mqtt,nats,rabbitmq                                  procps
 pip              python-async,camunda-clients                                             python3-pip
 promtool         promtool                                                                 prometheus
 psql             -                                                                        postgresql-client

@@ -1,12 +1,12 @@
 /** Two PostgreSQL servers under Patroni, with etcd, synchronous replication and Patroni's default timers. */
-import { spawn, spawnSync } from 'node:child_process';
-import { once } from 'node:events';
+import { spawn } from 'node:child_process';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePort } from '../support/engine-process.ts';
 import { eventually } from '../support/eventually.ts';
 import { recordEvidence } from '../support/evidence.ts';
 import { folderOf, makeDirectory, serverFolder, user } from '../support/own-servers.ts';
+import { isRunning, killTree } from '../support/process-tree.ts';
 
 export const hasPatroni = serverFolder !== undefined && ['patroni', 'etcd'].every(folderOf);
 
@@ -62,19 +62,17 @@ export class OwnPatroni {
   async kill(name) {
     const child = this.#children.get(name);
     this.#children.delete(name);
-    if (child.kill('SIGKILL')) await once(child, 'exit');
+    if (isRunning(child)) await killTree(child.pid);
     const pidFile = join(this.#directory, name, 'postmaster.pid');
-    if (existsSync(pidFile)) {
-      const [pid] = readFileSync(pidFile, 'utf8').split('\n');
-      const backends = spawnSync('pgrep', ['-P', pid], { encoding: 'utf8' }).stdout.match(/\d+/g) ?? [];
-      spawnSync('kill', ['-KILL', pid, ...backends]);
-    }
+    // Patroni detaches its server, whose file is empty at first.
+    const pid = existsSync(pidFile) ? Number.parseInt(readFileSync(pidFile, 'utf8'), 10) : 0;
+    if (pid > 0) await killTree(pid);
     child.stderr.destroy();
   }
 
   async stop() {
     for (const name of [...this.#children.keys()]) await this.kill(name);
-    rmSync(this.#directory, { recursive: true, force: true, maxRetries: 5 });
+    rmSync(this.#directory, { recursive: true, force: true });
   }
 
   #spawn(name, program, args) {

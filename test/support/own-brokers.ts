@@ -22,6 +22,7 @@ import { javaOptions } from './counterparts.ts';
 import { freePort } from './engine-process.ts';
 import { recordEvidence } from './evidence.ts';
 import { hasKafka, kafkaSettings } from './own-kafka.ts';
+import { isRunning, killTree } from './process-tree.ts';
 
 export const LOGIN = { user: 'sutra', password: 'pässword of the broker' };
 const authority = certificate('brokers');
@@ -89,9 +90,11 @@ export class OwnBroker {
   }
 
   async remove(): Promise<void> {
+    // RabbitMQ starts a second Erlang VM from time to time, which would write its cookie into the emptied folder.
+    if (this.#server !== undefined && isRunning(this.#server)) await killTree(this.#server.pid);
     await end(this.#server, 'SIGKILL');
     await end(this.#portMapper, 'SIGKILL');
-    rmSync(this.#directory, { recursive: true, force: true, maxRetries: 3 });
+    rmSync(this.#directory, { recursive: true, force: true });
   }
 
   /** Evaluates expressions in the running RabbitMQ, as `rabbitmqctl eval` does with far more work. */

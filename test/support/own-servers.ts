@@ -8,6 +8,7 @@ import { promisify } from 'node:util';
 import pg from 'pg';
 import { freePort } from './engine-process.ts';
 import { recordEvidence } from './evidence.ts';
+import { freezeTrees, isRunning, killTree, signalEach } from './process-tree.ts';
 
 const DEBIAN = '/usr/lib/postgresql';
 const folders = [
@@ -57,8 +58,6 @@ function launch(program: string, args: string[], cwd: string, ready: RegExp): Pr
     child.once('error', reject).once('exit', () => reject(new Error(`${program} ended: ${log}`)));
   });
 }
-
-const isRunning = (child: ChildProcess) => child.exitCode === null && child.signalCode === null;
 
 async function end(child: ChildProcess, signal: NodeJS.Signals, directory: string): Promise<void> {
   if (isRunning(child) && child.kill(signal)) await once(child, 'exit');
@@ -202,18 +201,13 @@ export class OwnPostgres {
 
   /** Stops all its processes, so that it falls silent and closes no socket. */
   freeze(): void {
-    const pid = Number(this.#child?.pid);
-    process.kill(pid, 'SIGSTOP');
-    const children = spawnSync('pgrep', ['-P', String(pid)], { encoding: 'utf8' }).stdout.match(/\d+/g) ?? [];
-    this.#frozen = [...children.map(Number), pid];
-    for (const each of this.#frozen) process.kill(each, 'SIGSTOP');
+    this.#frozen = freezeTrees(this.#child.pid);
   }
 
   /** SIGKILL for all its processes. */
   async kill(): Promise<void> {
-    this.freeze();
-    for (const pid of this.#frozen.splice(0)) process.kill(pid, 'SIGKILL');
-    if (this.#child !== null) await once(this.#child, 'exit');
+    this.#frozen = [];
+    await Promise.all([once(this.#child, 'exit'), killTree(this.#child.pid)]);
   }
 
   /** After it has ended, on the same port. */
@@ -223,7 +217,7 @@ export class OwnPostgres {
 
   /** @param signal SIGQUIT does not wait for a standby */
   async stop(signal: 'SIGINT' | 'SIGQUIT' = 'SIGINT'): Promise<void> {
-    for (const pid of this.#frozen.splice(0)) process.kill(pid, 'SIGCONT');
+    signalEach(this.#frozen.splice(0), 'SIGCONT');
     if (this.#child !== null) await end(this.#child, signal, this.directory);
   }
 
