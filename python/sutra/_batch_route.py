@@ -43,8 +43,11 @@ def fits_batch(item: Prepared) -> bool:
 
 
 class BatchRoute:
-    def __init__(self, engine: Engine, call: Callable[[str, bytes], Answer], path: str) -> None:
-        self._engine, self._call, self.path = engine, call, path
+    def __init__(
+        self, engine: Engine, call: Callable[[str, bytes], Answer], path: str, goes_alone: Callable[[CallError], bool]
+    ) -> None:
+        """`goes_alone` tells whether an item that the engine refuses within a batch is then sent alone."""
+        self._engine, self._call, self.path, self._goes_alone = engine, call, path, goes_alone
         self._paused_until = inf if "?" in path else -inf
 
     def is_usable(self) -> bool:
@@ -85,6 +88,7 @@ class BatchRoute:
             headers[name] = text
         body = b64decode(entry["bodyBase64"]) if "bodyBase64" in entry else entry["body"].encode()
         answer = replace(batch, status=entry["status"], headers=headers, body=body)
-        if answer.status in PASSING_STATUSES:
-            return None
-        return answer if answer.status < 300 else error_of(answer, self._engine.fields_of(answer))
+        if answer.status < 300:
+            return answer
+        error = error_of(answer, self._engine.fields_of(answer))
+        return None if self._goes_alone(error) else error

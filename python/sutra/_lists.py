@@ -44,7 +44,7 @@ class ListSender:
     """Sends one list to a path. After a batch is refused as such, as by an older engine, the items go one by one."""
 
     def __init__(self, engine: Engine, call: Callable[[str, bytes], Answer], path: str) -> None:
-        self._route = BatchRoute(engine, call, path)
+        self._route = BatchRoute(engine, call, path, goes_alone=lambda error: error.status in PASSING_STATUSES)
 
     def send(
         self,

@@ -90,4 +90,9 @@ class SendBatches:
 
     def _route(self, path: str) -> BatchRoute:
         """With this header the engine hands back a message whose instance is locked, which would delay the others."""
-        return BatchRoute(self._engine, lambda route, body: self._post(route, body, {"prefer": "send-alone"}), path)
+        return BatchRoute(
+            self._engine,
+            lambda route, body: self._post(route, body, {"prefer": "send-alone"}),
+            path,
+            goes_alone=lambda error: error.code == "SUTRA.INTAKE.INSTANCE_BUSY",
+        )
