@@ -1,12 +1,12 @@
 /** Two PostgreSQL servers under Patroni, with etcd, synchronous replication and Patroni's default timers. */
 import { spawn } from 'node:child_process';
-import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { freePort } from '../support/engine-process.ts';
 import { eventually } from '../support/eventually.ts';
 import { recordEvidence } from '../support/evidence.ts';
 import { folderOf, makeDirectory, serverFolder, user } from '../support/own-servers.ts';
-import { isRunning, killTree } from '../support/process-tree.ts';
+import { isRunning, killTree, pidsWith } from '../support/process-tree.ts';
 
 export const hasPatroni = serverFolder !== undefined && ['patroni', 'etcd'].every(folderOf);
 
@@ -63,10 +63,8 @@ export class OwnPatroni {
     const child = this.#children.get(name);
     this.#children.delete(name);
     if (isRunning(child)) await killTree(child.pid);
-    const pidFile = join(this.#directory, name, 'postmaster.pid');
-    // Patroni detaches its server, whose file is empty at first.
-    const pid = existsSync(pidFile) ? Number.parseInt(readFileSync(pidFile, 'utf8'), 10) : 0;
-    if (pid > 0) await killTree(pid);
+    // Patroni detaches its server.
+    for (const pid of pidsWith(`postgres -D ${join(this.#directory, name)} `)) await killTree(pid);
     child.stderr.destroy();
   }
 

@@ -1,4 +1,4 @@
-/** The engine refuses some messages of a Python client's batch for now. sdk_cases.py has the other tests of batches. */
+/** Some messages of a Python client's batch get a 429 or a 503. sdk_cases.py has the other tests of batches. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
@@ -6,6 +6,8 @@ import { after, before, describe, it } from 'node:test';
 import { postgresqlOnly } from '../support/database.ts';
 import { principalWith, startSecured } from '../support/principals.ts';
 import { hasPython, PYTHON_ENV, pythonFile } from './python.ts';
+
+const BATCHES = 'sutra_http_requests_total{route="/sutra/messages/batch"';
 
 const packageOf = (tenant) => ({
   'package.yaml': `labels: { tenant: ${tenant}, module: shop, version: '1' }`,
@@ -28,24 +30,28 @@ for (const target of hasPython ? postgresqlOnly() : []) {
     });
     after(() => admin.stop());
 
+    async function metric(start) {
+      const lines = (await admin.get('/metrics')).body.split('\n').filter((line) => line.startsWith(start));
+      return lines.reduce((sum, line) => sum + Number(line.split(' ').at(-1)), 0);
+    }
+
     async function sendAtOnce(path, onOutcome = async (_count) => {}) {
+      const batchCount = await metric(BATCHES);
       const { stdout } = spawn('python3', [pythonFile('send_at_once.py'), admin.url, key, path], {
         env: PYTHON_ENV,
         stdio: ['ignore', 'pipe', 'inherit'],
       });
       const outcomes = [];
       for await (const line of createInterface(stdout)) await onOutcome(outcomes.push(line));
+      assert.equal(outcomes.length, 16);
+      assert.ok((await metric(BATCHES)) > batchCount);
       return outcomes;
     }
 
     it('does not send a message again at once when its tenant is over the rate', async () => {
       const refusals = (await sendAtOnce('/slow')).filter((outcome) => outcome !== 'accepted');
       assert.deepEqual(new Set(refusals), new Set(['SUTRA.TENANT.RATE_EXCEEDED']));
-      const { body } = await admin.get('/metrics');
-      assert.equal(
-        /^sutra_tenant_refusals_total\{limit="messages-per-minute"\} (\d+)$/m.exec(body)?.[1],
-        String(refusals.length),
-      );
+      assert.equal(await metric('sutra_tenant_refusals_total'), refusals.length);
     });
 
     it('sends a message alone when its instance is locked, and answers the others meanwhile', async (test) => {

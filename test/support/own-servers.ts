@@ -1,4 +1,5 @@
 /** A PostgreSQL server, a small disk, a PgBouncer and an nginx of a test's own, for what must not be done to the shared server. */
+import assert from 'node:assert/strict';
 import { execFile, execFileSync, spawn, spawnSync, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { chownSync, existsSync, mkdtempSync, readdirSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
@@ -201,11 +202,13 @@ export class OwnPostgres {
 
   /** Stops all its processes, so that it falls silent and closes no socket. */
   freeze(): void {
+    assert.ok(this.isRunning, 'the server has already ended');
     this.#frozen = freezeTrees(this.#child.pid);
   }
 
   /** SIGKILL for all its processes. */
   async kill(): Promise<void> {
+    assert.ok(this.isRunning, 'the server has already ended');
     this.#frozen = [];
     await Promise.all([once(this.#child, 'exit'), killTree(this.#child.pid)]);
   }

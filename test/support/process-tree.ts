@@ -11,6 +11,9 @@ function outputOf(program: string, ...args: string[]): string[] {
   return stdout.match(/\S+/g) ?? [];
 }
 
+/** Finds processes by a pattern for their command line. */
+export const pidsWith = (pattern: string) => outputOf('pgrep', '-f', pattern).map(Number);
+
 export function signalEach(pids: readonly number[], signal: NodeJS.Signals): void {
   for (const pid of pids) {
     try {
