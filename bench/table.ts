@@ -17,8 +17,9 @@ import { COST_FIGURES, perSecond, RATE, rateFigure, recordUsage } from './peers/
 const options = readArguments('npm run bench:table -- [options]', {
   baseline: optional(String, 'a built checkout of 0.6.0 or later, to measure beside this one'),
   only: option((text) => new RegExp(text), '.', 'a pattern for the names of the rows to measure'),
-  seconds: option(wholeNumber, '3', 'the length of each measurement'),
-  'warm-up': option(wholeNumber, '12', 'seconds of load before each measurement'),
+  seconds: option(wholeNumber, '5', 'the length of each measurement'),
+  // On two busy cores, the engine is still far from its full rate after ten seconds.
+  'warm-up': option(wholeNumber, '25', 'seconds of load before each measurement'),
   'data-dir': option(String, tmpdir(), "a folder on a disk, for Restate's data"),
 });
 
