@@ -64,6 +64,12 @@ const rows: readonly Row[] = [
     failures: [/no test ended for 1.5 s; running: hangs/],
   },
   {
+    name: 'a test that holds the thread has the limit of a test, and its file is named',
+    source: `${head} test('holds', () => { Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0); });`,
+    passedCount: 0,
+    failures: [/no test ended for 1.5 s; running: .*row-\d+\.test/],
+  },
+  {
     name: 'a timer that is left open after the last test fails the file',
     source: `${head} test('a', () => { setInterval(() => {}, 1000); });`,
     passedCount: 1,

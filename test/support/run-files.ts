@@ -113,8 +113,9 @@ class FilesRun {
     const reports = child.stdio[REPORT_FD];
     if (reports !== null && reports !== undefined && 'read' in reports) {
       createInterface({ input: reports }).on('line', (line) => {
-        this.#take(JSON.parse(line) as TestLine);
-        this.#watch(child);
+        const report = JSON.parse(line) as TestLine;
+        this.#take(report);
+        this.#watch(child, report);
       });
     }
     const exit = await new Promise<string>((done) => {
@@ -215,12 +216,13 @@ class FilesRun {
   }
 
   /** Starts the wait for the next line again. */
-  #watch(child: ChildProcess): void {
+  #watch(child: ChildProcess, last?: TestLine): void {
     clearTimeout(this.#watchdog);
     const { testTimeoutMs, idleTimeoutMs } = this.#options;
-    const limitMs = this.#running.size > 0 ? testTimeoutMs : idleTimeoutMs;
+    // Synchronous tests hold back their own events, so only the beginning of their file shows that they run.
+    const running = last?.kind === 'file' ? last.file : [...this.#running.keys()].join(', ');
+    const limitMs = running === '' ? idleTimeoutMs : testTimeoutMs;
     this.#watchdog = setTimeout(() => {
-      const running = [...this.#running.keys()].join(', ');
       const seconds = `${limitMs / 1000} s`;
       this.#stop(
         child,
