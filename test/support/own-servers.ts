@@ -202,13 +202,13 @@ export class OwnPostgres {
 
   /** Stops all its processes, so that it falls silent and closes no socket. */
   freeze(): void {
-    assert.ok(this.isRunning, 'the server has already ended');
+    assert.ok(this.#child?.pid !== undefined && this.isRunning, 'the server has already ended');
     this.#frozen = freezeTrees(this.#child.pid);
   }
 
   /** SIGKILL for all its processes. */
   async kill(): Promise<void> {
-    assert.ok(this.isRunning, 'the server has already ended');
+    assert.ok(this.#child?.pid !== undefined && this.isRunning, 'the server has already ended');
     this.#frozen = [];
     await Promise.all([once(this.#child, 'exit'), killTree(this.#child.pid)]);
   }
