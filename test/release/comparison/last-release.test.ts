@@ -19,9 +19,14 @@ const step = (id, ...blocks) => ({ id, kind: id.replace(/\d+$/, ''), blocks });
 if (hasReleases) {
   describe('the comparison of two builds', { timeout: 1_800_000 }, () => {
     for (const [kind, count] of Object.entries(COUNTS)) {
-      it(`finds that each ${kind} runs and looks as it does on the last release`, async () => {
+      it(`finds that each ${kind} runs and looks as it does on the last release`, async (test) => {
         const comparison = new Comparison(releases.at(-1), TODAY);
-        for await (const report of comparison.search(kind, { seed, count })) assert.fail(report);
+        // The whole sample can take longer than the runner allows one test.
+        for (let from = 0; from < count; from += 1) {
+          await test.test(`${kind} ${from}`, async () => {
+            for await (const report of comparison.search(kind, { seed, from, count: 1 })) assert.fail(report);
+          });
+        }
         const { counts } = comparison;
         assert.ok(counts.same >= count / 2 && counts.calls > 0, JSON.stringify(counts));
         recordEvidence('release');
