@@ -12,7 +12,7 @@ const GENERATION = `
   else new net.Socket({ fd: 3 }).pipe(process.stdout);`;
 
 async function startFamily(test) {
-  // Node closes the standard input of a child that exits, which would end its descendants without a kill.
+  // The input has a pipe of its own. Node closes standard input when the child exits, which would end the descendants without a kill.
   const child = spawn(process.execPath, ['-e', GENERATION, '3'], {
     stdio: ['ignore', 'pipe', 'inherit', 'pipe'],
   });
