@@ -19,6 +19,7 @@ import { EngineError } from '../../../base/engine-error.ts';
 import { listenAddress } from '../../../base/http/loopback.ts';
 import { InvariantError } from '../../../base/invariant-error.ts';
 import type { Log, Meter } from '../../../engine/telemetry/observe.ts';
+import { AcceptQueue } from './accept-queue.ts';
 import { answerClientError, answerRaw } from './client-error.ts';
 import { Connection } from './connection.ts';
 import { Exchange, type ExchangeOptions } from './exchange.ts';
@@ -84,6 +85,7 @@ export class HttpServer {
   /** The raw TCP sockets of TLS connections, tracked from before their handshake. */
   readonly #tcpSockets = new Set<Socket>();
   readonly #batch = new RequestBatch();
+  readonly #acceptQueue = new AcceptQueue();
   readonly #keepAliveMs: number;
   readonly #exchangeOptions: ExchangeOptions;
   #idleTimer: NodeJS.Timeout | undefined;
@@ -200,8 +202,10 @@ export class HttpServer {
     const take = (request: IncomingMessage, response: ServerResponse): void => {
       this.#take(request, response);
     };
+    server.on('connection', () => this.#acceptQueue.noteAccepted());
     server.on(this.#options.tls === null ? 'connection' : 'secureConnection', (socket: Socket) => {
       this.#trackSocket(socket);
+      this.#acceptQueue.giveWay(socket);
     });
     server.on('request', take);
     server.on('upgrade', (request: IncomingMessage, _socket: Socket, head: Buffer) => {
@@ -258,7 +262,11 @@ export class HttpServer {
     const exchange = new Exchange(request, response, splitTarget(request.url ?? ''), connection, options);
     connection.open.push(exchange);
     this.#openCount += 1;
+    const { socket } = request;
     response.on('finish', () => {
+      // A stream has no more responses, so it gives way after each read.
+      if (response.statusCode === 101) socket.on('data', () => this.#acceptQueue.giveWay(socket));
+      else this.#acceptQueue.giveWay(socket);
       exchange.finished();
       this.#measure(exchange, performance.now() - exchange.startedAt);
       if (connection.remove(exchange)) this.#settle();
