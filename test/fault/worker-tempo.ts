@@ -1,9 +1,9 @@
 /**
- * "Within 2 s", so that it says something of the worker and not of the machine. The time is that of the event loop on
- * which the worker runs, and the server's: ten steps a second, each also as long as the server takes to commit a
- * turn, as it must before a worker's slot is free. On a machine that keeps up these are two seconds by the clock. One that stands still for a while, or a
- * server that does, adds one step, however long that while was.
+ * Measures "within 2 s" so that it judges the worker and not the machine. A second is ten steps. A step lasts 100 ms on the
+ * worker's event loop, and at least until the server has accepted a connection and committed a turn, since a worker that
+ * recovers needs both. So a standstill of the machine or the server counts as one step, however long it is.
  */
+import { request } from 'node:http';
 import { pause } from '../support/fault-load.ts';
 import { STEP_PATH } from './worker-package.ts';
 
@@ -50,12 +50,13 @@ function nextStep(serverUrl: string): Promise<void> {
   return step;
 }
 
-/** A server that does not answer at all is no reason to wait for ever: the step is what the pause is. */
-async function ask(url: string): Promise<void> {
-  try {
-    const answer = await fetch(`${url}${STEP_PATH}`, { method: 'POST', signal: AbortSignal.timeout(5_000) });
-    await answer.arrayBuffer();
-  } catch {
-    // It is down.
-  }
+/** Uses a new connection, because a kept one would pass those that wait to be accepted. It also resolves if the server is down. */
+function ask(url: string): Promise<void> {
+  return new Promise((resolve) => {
+    request(`${url}${STEP_PATH}`, { method: 'POST', agent: false, signal: AbortSignal.timeout(5_000) })
+      .on('response', (answer) => answer.resume())
+      .on('error', () => resolve())
+      .on('close', resolve)
+      .end();
+  });
 }
