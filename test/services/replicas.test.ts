@@ -11,6 +11,8 @@ import { metric, stage, TASKS } from './stage.ts';
 
 const [MAX_CONCURRENT, PER_MINUTE, WORKERS, TASK_COUNT] = [5, 120, 64, 200];
 const BLOCKED_KEYS = 50;
+/** A kill may cost this much time. Shorter locks expire on a busy machine before their completions arrive. */
+const LOCK_DURATION = 'PT5S';
 
 /** Each hand-out notes how many locks and older tasks its channel or key has, as a statement after the claim sees them. */
 const AUDIT = `
@@ -70,7 +72,7 @@ for (const target of postgresqlOnly()) {
         const demand = {
           channels: ['narrow', 'ordered', 'slow'],
           maxTasks: 1 + (index % 3),
-          lockDuration: 'PT1S',
+          lockDuration: LOCK_DURATION,
           asyncResponseTimeout: 'PT5S',
         };
         while (!stopping.signal.aborted) {
