@@ -19,7 +19,7 @@ const PYTHON_WORKER = `import sutra, sys
 def handler(task, context):
     context.aborted.wait()
     print(f"({context.reason.why})", file=sys.stderr)
-sutra.Worker(sys.argv[1], {sys.argv[2]: handler}, lock_duration="PT3S", drain_timeout="PT5M").run()`;
+sutra.Worker(sys.argv[1], {sys.argv[2]: handler}, lock_duration="PT6S", drain_timeout="PT5M").run()`;
 
 it('infers the reason from the code where an earlier engine gives none', () => {
   const whyOf = (code, attributes = {}) => lossOf({ code: `SUTRA.EXTERNAL_TASK.${code}`, attributes }).why;
@@ -110,7 +110,7 @@ for (const target of anyDatabase()) {
       await eventually(async () => Date.parse((await read()).lockExpiresAt) > firstEnd, 'the handler runs');
       stop();
       await eventually(
-        async () => Date.parse((await read()).lockExpiresAt) > firstEnd + 3_000,
+        async () => Date.parse((await read()).lockExpiresAt) > firstEnd + 6_000,
         'the lock is extended',
       );
       assert.equal((await read()).attempts, 1);
@@ -123,7 +123,7 @@ for (const target of anyDatabase()) {
         baseUrl: engine.url,
         transport,
         channels,
-        lockDuration: 'PT3S',
+        lockDuration: 'PT6S',
         drainTimeout: 'PT1M',
       });
       const lost = nextEvent(worker, 'lock-lost');
@@ -160,7 +160,7 @@ for (const target of anyDatabase()) {
           '--url',
           engine.url,
           '--lock-duration',
-          'PT3S',
+          'PT6S',
           '--drain-timeout',
           'PT1M',
         ]);
