@@ -1,4 +1,4 @@
-/** Clients and engine share one event loop here, so the number of round trips shows who was served first, on any machine. */
+/** Clients and engine share one event loop here, so the number of round trips shows who was served first. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -16,7 +16,7 @@ import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
 import { simpleOrder } from '../../support/packages.ts';
 
-/** Every system's queue of connections has room for this many. */
+/** Some systems queue no more than 128 connections. */
 const BURST = 120;
 const PROBE = 'GET /sutra/health/live HTTP/1.1\r\nHost: localhost\r\n\r\n';
 const authority = certificate('authority');

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as roundEnded } from 'node:timers/promises';
-import { RequestBatch, MAX_BATCH_SIZE } from '../../../server/api/http/request-batch.ts';
+import { RequestBatch, MAX_BATCH_SIZE } from '../../../server/api/http/scheduling/request-batch.ts';
 
 for (const count of [1, MAX_BATCH_SIZE - 1, MAX_BATCH_SIZE, 3 * MAX_BATCH_SIZE + 2]) {
   test(`C1, C2: of ${count} requests full batches begin at once, the others when the round ends`, async () => {
