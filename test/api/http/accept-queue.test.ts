@@ -11,7 +11,7 @@ import { setImmediate as nextIteration } from 'node:timers/promises';
 import { connect as connectTls } from 'node:tls';
 import { WebSocket } from 'ws';
 import { certificate } from '../../support/certificates.ts';
-import { testDatabases } from '../../support/database.ts';
+import { anyDatabase } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
 import { simpleOrder } from '../../support/packages.ts';
@@ -69,7 +69,7 @@ function makesRoundTrips(roundTrips) {
   return eventually(() => roundTrips() >= earlier + 3);
 }
 
-const [target] = testDatabases();
+const [target] = anyDatabase();
 
 for (const scheme of ['http', 'https']) {
   describe(`a burst of connections over ${scheme}`, () => {
