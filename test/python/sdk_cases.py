@@ -3,6 +3,7 @@
 import asyncio
 import base64
 import json
+import logging
 import multiprocessing
 import os
 import queue
@@ -47,6 +48,31 @@ class SdkTest(unittest.TestCase):
         self.assertIn("SUTRA.RUN.INPUT_DIFFERS", logs.output[0])
         self.assertEqual((again.id, again.duplicate), (job.id, True))
         self.assertEqual(self.client.get_run(job.run_id)["status"], "SUCCEEDED")
+
+    def test_warns_once_of_a_mistake_that_two_threads_make_at_once(self):
+        is_logging, may_go_on = threading.Event(), threading.Event()
+
+        def hold_first_line(_record):
+            if not is_logging.is_set():
+                is_logging.set()
+                may_go_on.wait(PATIENCE)
+            return True
+
+        def send(key):
+            self.client.send("/orders", {}, headers={"Idempotency-Key": key})
+
+        logging.getLogger("sutra").addFilter(hold_first_line)
+        self.addCleanup(logging.getLogger("sutra").removeFilter, hold_first_line)
+        with self.assertLogs("sutra") as logs, ThreadPoolExecutor() as pool:
+            first = pool.submit(send, "")
+            self.assertTrue(is_logging.wait(PATIENCE))
+            for key in ("", "used twice", "used twice"):
+                send(key)
+            may_go_on.set()
+            first.result()
+        self.assertEqual(len(logs.output), 2, logs.output)
+        self.assertIn("dropped as a duplicate", logs.output[0])
+        self.assertIn("has no effect", logs.output[1])
 
     def counting_client(self):
         """Returns a client, and a list that gets an entry for each of its requests."""
