@@ -1,7 +1,12 @@
-"""The lock of one task: the calls that are made under it, and the thread that extends it."""
+"""The lock of one task: the calls that are made under it, and the thread that extends it.
 
+A handler's extension may overlap another. The engine keeps whichever it takes last, so only the shortest is certain.
+They are not sent in turn, because a call that hangs would then hold up the one that could save the lock.
+"""
+
+import threading
 from collections.abc import Callable
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from math import inf
 from time import monotonic
 from typing import get_args
@@ -56,6 +61,14 @@ def without_new_field(fields: Json, error: CallError) -> Json | None:
 
 
 @dataclass
+class _Extension:
+    seconds: float
+    certain_seconds: float
+    """The shortest duration of this extension and those that overlapped it."""
+    ended: threading.Event = field(default_factory=threading.Event)
+
+
+@dataclass
 class Lock:
     """A lock's times are computed on the worker's monotonic clock, from the moment at which a call was made."""
 
@@ -79,6 +92,12 @@ class Lock:
     """The task is still on its way, so each extension also begins its timeout anew."""
     had_lost_answer: bool = False
     """A repeated call got no answer at some point, so the engine may have taken it."""
+    _granted_until: float = -inf
+    """The end of the handler's latest extension, once the engine has taken it."""
+    _extended_at: float = -inf
+    """When the newest extension that the engine has taken was sent."""
+    _under_way: tuple[_Extension, ...] = ()
+    _state: threading.Lock = field(default_factory=threading.Lock)
 
     def encode(self, fields: Json) -> bytes:
         return self.engine.encode({"workerId": self.worker_id, "lockToken": self.token, **fields})
@@ -132,9 +151,38 @@ class Lock:
                 refusals += 1
                 self.had_lost_answer |= not is_refusal(error)
 
-    def extend(self, seconds: float, cancel: Signal, timeout: float = inf) -> float:
-        """Returns the lock's new end."""
-        sent_at, timer = monotonic(), CallTimer(min(timeout, self.call_timeout))
+    def extend(self, seconds: float, cancel: Signal) -> None:
+        """Extends the lock by the duration that a handler asks for."""
+        self._granted_until = -inf
+        sent_at = monotonic()
+        certain_seconds = self._request_extension(seconds, cancel)
+        self._granted_until = sent_at + seconds
+        if certain_seconds < seconds:
+            # A shorter extension may have undone this one, and the handler may be about to block the interpreter.
+            for other in self._under_way:
+                other.ended.wait()
+            self._request_extension(seconds, cancel)
+
+    def _request_extension(self, seconds: float, cancel: Signal, timeout: float = inf) -> float:
+        """Moves `expires_at`, and returns how many of the seconds are certain."""
+        sent_at, extension = monotonic(), _Extension(seconds, seconds)
+        with self._state:
+            for other in self._under_way:
+                other.certain_seconds = min(other.certain_seconds, seconds)
+                extension.certain_seconds = min(extension.certain_seconds, other.seconds)
+            self._under_way += (extension,)
+        try:
+            self._send_extension(seconds, cancel, CallTimer(min(timeout, self.call_timeout)))
+            with self._state:
+                self._extended_at = max(self._extended_at, sent_at)
+                self.expires_at = self._extended_at + extension.certain_seconds
+        finally:
+            with self._state:
+                self._under_way = tuple(other for other in self._under_way if other is not extension)
+            extension.ended.set()
+        return extension.certain_seconds
+
+    def _send_extension(self, seconds: float, cancel: Signal, timer: CallTimer) -> None:
         fields = present(
             lockDuration=iso(seconds), stopSeen=self.has_seen_stop or None, arriving=self.is_arriving or None
         )
@@ -144,7 +192,6 @@ class Lock:
             if (older := without_new_field(fields, error)) is None:
                 raise
             self.call("extend-lock", self.encode(older), cancel, timer)
-        return sent_at + seconds
 
     def probe(self, stop: Signal) -> bool:
         """Extends the lock ahead of its time, without shortening it. Returns whether the engine has done so."""
@@ -152,10 +199,9 @@ class Lock:
         if stop.is_set() or left <= 0:
             return False
         try:
-            extended = self.extend(max(self.duration, left), stop, min(_PROBE_SECONDS, left))
+            self._request_extension(max(self.duration, left), stop, min(_PROBE_SECONDS, left))
         except CallError:
             return False
-        self.expires_at = max(extended, self.expires_at)
         return True
 
     def keep(self, stop: Signal, on_lost: Callable[[AbortedError], None]) -> None:
@@ -181,7 +227,10 @@ class Lock:
                 stop.wait(min(due - now, 1))
                 continue
             try:
-                self.expires_at = max(self.extend(self.duration, stop, end - now), self.expires_at)
+                seconds = max(self.duration, self._granted_until - now)
+                certain_seconds = self._request_extension(seconds, stop, end - now)
+                # While a shorter extension hangs, the next one would always be due at once.
+                not_before = now + certain_seconds / 3 if certain_seconds < self.duration else 0
                 backoff.reset()
                 refusals = 0
             except CallError as error:

@@ -102,7 +102,7 @@ class Run:
             self._can_see_abort = True
             raise CallError(str(reason), reason.code, 409, {"cancelRequested": True, "reason": reason.why})
         try:
-            self._lock.expires_at = self._lock.extend(seconds, self._stop_reporting)
+            self._lock.extend(seconds, self._stop_reporting)
         except CallError as error:
             self._refused(error)
             raise

@@ -6,12 +6,15 @@
  * at a time, whose timeout ends with the lock. An unanswered extension is repeated until the lock has run out.
  *
  * `onLost` is called then, or as soon as the engine says that the lock is gone. It is called once, and never after `stop`.
+ *
+ * A handler's extension may overlap another. The engine keeps whichever it takes last, so only the shortest is certain.
+ * They are not sent in turn, because a call that hangs would then hold up the one that could save the lock.
  */
 import { Backoff, type BackoffOptions } from '../backoff.ts';
 import { formatDuration } from '../duration.ts';
 import { LockLostError } from '../errors.ts';
 import type { Reply } from '../http/engine-client.ts';
-import { sleep, startTimer } from '../timing.ts';
+import { startTimer } from '../timing.ts';
 import { lossOf, type Loss } from './refusals.ts';
 
 export interface LockKeeperOptions {
@@ -24,6 +27,13 @@ export interface LockKeeperOptions {
   readonly backoff: BackoffOptions;
   readonly onLost: (loss: Loss) => void;
   readonly log: (line: string) => void;
+}
+
+interface Extension {
+  readonly durationMs: number;
+  /** The shortest duration of this extension and those that overlapped it. */
+  certainMs: number;
+  readonly reply: Promise<Reply>;
 }
 
 /** If the engine refuses a lock's duration, the worker halves it, but not below this minimum. */
@@ -39,7 +49,12 @@ export class LockKeeper {
   readonly #backoff: Backoff;
   #durationMs: number;
   #expiresAt: number;
-  #cancelStart: (() => void) | null = null;
+  /** The end of the handler's latest extension, once the engine has taken it. */
+  #grantedUntil = -Infinity;
+  /** When the newest extension that the engine has taken was sent. */
+  #extendedAt = -Infinity;
+  #underWay: readonly Extension[] = [];
+  #endWait: (() => void) | null = null;
 
   constructor(options: LockKeeperOptions) {
     this.#options = options;
@@ -56,31 +71,48 @@ export class LockKeeper {
   /** Most tasks end before their first extension, and then cost only this timer. */
   start(): void {
     const waitMs = this.#dueAt() - this.#options.backoff.now();
-    if (waitMs > 1) this.#cancelStart = startTimer(waitMs, () => void this.#keep());
-    else void this.#keep();
+    const keep = (): void => {
+      if (!this.#isStopped) void this.#keep();
+    };
+    if (waitMs > 1) this.#wait(waitMs, keep);
+    else keep();
   }
 
   /** Nothing is extended any more, and a call under way is given up. */
   stop(): void {
-    this.#cancelStart?.();
     this.#isStopped = true;
     this.#stopping?.abort();
+    this.#endWait?.();
   }
 
   /** Extends the lock by the duration that a handler asks for. If the engine says that the lock is gone, `onLost` is called too. */
   async extend(durationMs: number): Promise<Reply> {
     const { callTimeoutMs } = this.#options;
-    return this.#requestExtension(durationMs, callTimeoutMs, (expiresAt) => (this.#expiresAt = expiresAt));
+    this.#grantedUntil = -Infinity;
+    const { reply, certainMs } = await this.#requestExtension(durationMs, callTimeoutMs);
+    if (reply.kind !== 'taken') return reply;
+    this.#grantedUntil = reply.sentAt + durationMs;
+    if (certainMs === durationMs) return reply;
+    // A shorter extension may have undone this one, and the handler may be about to block the event loop.
+    await Promise.all(this.#underWay.map((other) => other.reply));
+    return (await this.#requestExtension(durationMs, callTimeoutMs)).reply;
   }
 
   /** Extends the lock ahead of its time, without shortening it, to see whether the engine answers. */
-  probe(): Promise<Reply> {
+  async probe(): Promise<Reply> {
     const leftMs = Math.floor(this.#expiresAt - this.#options.backoff.now());
-    return this.#requestExtension(
-      Math.max(this.#durationMs, leftMs),
-      Math.min(PROBE_TIMEOUT_MS, this.#options.callTimeoutMs, leftMs),
-      (expiresAt) => (this.#expiresAt = Math.max(this.#expiresAt, expiresAt)),
-    );
+    const timeoutMs = Math.min(PROBE_TIMEOUT_MS, this.#options.callTimeoutMs, leftMs);
+    return (await this.#requestExtension(Math.max(this.#durationMs, leftMs), timeoutMs)).reply;
+  }
+
+  /** The wait ends early at a stop, and when the lock's end changes, because a handler may shorten the lock. */
+  #wait(ms: number, onEnd: () => void): void {
+    const cancel = startTimer(ms, () => this.#endWait?.());
+    this.#endWait = () => {
+      cancel();
+      this.#endWait = null;
+      onEnd();
+    };
   }
 
   #dueAt(): number {
@@ -101,8 +133,7 @@ export class LockKeeper {
       const dueAt = Math.max(this.#dueAt(), notBefore);
       const waitMs = Math.min(dueAt, this.#expiresAt) - backoff.now();
       if (waitMs > 1) {
-        // The handler may extend the lock during this sleep, so the time is computed again.
-        await sleep(waitMs, signal);
+        await new Promise<void>((resolve) => this.#wait(waitMs, resolve));
         continue;
       }
       const leftMs = this.#expiresAt - backoff.now();
@@ -110,17 +141,14 @@ export class LockKeeper {
         this.#lose({ reason: new LockLostError('the lock ran out before it was extended'), code: null });
         return;
       }
-      const reply = await this.#requestExtension(
-        this.#durationMs,
+      const { reply, certainMs } = await this.#requestExtension(
+        Math.max(this.#durationMs, Math.floor(this.#grantedUntil - backoff.now())),
         Math.min(callTimeoutMs, leftMs),
-        (expiresAt) => {
-          // A handler may have asked for more while this call was under way.
-          this.#expiresAt = Math.max(this.#expiresAt, expiresAt);
-        },
       );
       if (reply.kind === 'taken') {
         this.#backoff.reset();
-        notBefore = 0;
+        // While a shorter extension hangs, the next one would always be due at once.
+        notBefore = certainMs < this.#durationMs ? reply.sentAt + certainMs / 3 : 0;
       } else {
         if (reply.kind === 'refused') this.#shorten(reply.code, reply.detail);
         const serverWaitMs = reply.kind === 'unanswered' ? reply.retryAfterMs : null;
@@ -132,15 +160,30 @@ export class LockKeeper {
   async #requestExtension(
     durationMs: number,
     timeoutMs: number,
-    taken: (expiresAt: number) => void,
-  ): Promise<Reply> {
+  ): Promise<{ readonly reply: Reply; readonly certainMs: number }> {
     const signal = this.#signal();
-    const reply = await this.#options.extend(formatDuration(durationMs), timeoutMs, signal);
-    if (signal.aborted) return reply;
-    if (reply.kind === 'taken') taken(reply.sentAt + durationMs);
-    const reason = reply.kind === 'refused' ? lossOf(reply) : null;
-    if (reason !== null && reply.kind === 'refused') this.#lose({ reason, code: reply.code });
-    return reply;
+    const extension: Extension = {
+      durationMs,
+      certainMs: Math.min(durationMs, ...this.#underWay.map((other) => other.durationMs)),
+      reply: this.#options.extend(formatDuration(durationMs), timeoutMs, signal),
+    };
+    for (const other of this.#underWay) other.certainMs = Math.min(other.certainMs, durationMs);
+    this.#underWay = [...this.#underWay, extension];
+    const reply = await extension.reply;
+    this.#underWay = this.#underWay.filter((other) => other !== extension);
+    if (!signal.aborted) this.#take(reply, extension.certainMs);
+    return { reply, certainMs: extension.certainMs };
+  }
+
+  #take(reply: Reply, certainMs: number): void {
+    if (reply.kind === 'taken') {
+      this.#extendedAt = Math.max(this.#extendedAt, reply.sentAt);
+      this.#expiresAt = this.#extendedAt + certainMs;
+      this.#endWait?.();
+    } else if (reply.kind === 'refused') {
+      const reason = lossOf(reply);
+      if (reason !== null) this.#lose({ reason, code: reply.code });
+    }
   }
 
   /** The worker only estimates a channel's own duration, so the estimate may be over the ceiling. */

@@ -1,0 +1,67 @@
+/** In both SDKs, a handler's extension holds in whichever order it and the worker's own reach the engine. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { parseDuration } from '../../worker/duration.ts';
+import { Worker } from '../../worker/index.ts';
+import { eventually } from '../support/eventually.ts';
+import { handOut, ScriptedPeer, task, usual } from '../worker/scripted-peer.ts';
+import { hasPython } from './python.ts';
+import { PythonWorker } from './remote-worker.ts';
+
+const WORKERS = { TypeScript: Worker, ...(hasPython && { Python: PythonWorker }) };
+const secondsOf = (call) => parseDuration(call.body.lockDuration) / 1000;
+
+for (const [language, Kind] of Object.entries(WORKERS)) {
+  describe(`a handler's extension in ${language}`, { concurrency: true }, () => {
+    /** Starts a task that runs until the test ends. The test answers its extensions. */
+    async function begin(t, lockDuration) {
+      const peer = await ScriptedPeer.start({
+        'fetch-and-lock': handOut(task('t1')),
+        'extend-lock': () => {},
+      });
+      let context, finish;
+      const work = (_task, given) => new Promise((resolve) => ([context, finish] = [given, resolve]));
+      const options = { lockDuration, concurrency: 1, callTimeout: 'PT1M', log: () => {} };
+      const worker = new Kind({ baseUrl: peer.url, channels: { work }, ...options });
+      t.after(async () => {
+        finish?.({});
+        await worker.stop();
+        await peer.stop();
+      });
+      await worker.start();
+      await eventually(() => context);
+      const calls = () => peer.callsOf('extend-lock');
+      return { context, calls, extension: (index) => eventually(() => calls()[index]) };
+    }
+
+    for (const isHandlerFirst of [true, false]) {
+      it(`is repeated if the worker's own, sent ${isHandlerFirst ? 'later' : 'earlier'}, may have undone it`, async (t) => {
+        const { context, calls, extension } = await begin(t, 'PT15S');
+        if (!isHandlerFirst) await extension(0);
+        const callsAtReturn = context.extend('PT10M').then(() => calls().map(secondsOf));
+        await extension(1);
+        for (const seconds of [600, 15]) usual(calls().find((call) => secondsOf(call) === seconds));
+        usual(await extension(2));
+        assert.deepEqual(await callsAtReturn, isHandlerFirst ? [600, 15, 600] : [15, 600, 600]);
+      });
+    }
+
+    it("is sent once if it is alone, and the worker's own follows only if it has shortened the lock", async (t) => {
+      const { context, calls, extension } = await begin(t, 'PT1H');
+      for (const [index, duration] of ['PT2H', 'PT1M'].entries())
+        await Promise.all([context.extend(duration), extension(index).then(usual)]);
+      await extension(2);
+      assert.deepEqual(calls().map(secondsOf), [7200, 60, 3600]);
+    });
+
+    it("does not hold up the worker's own while it hangs, for longer than the lock lasts", async (t) => {
+      const { context, extension } = await begin(t, 'PT9S');
+      const extended = context.extend('PT9S');
+      for (const index of [1, 2, 3, 4]) usual(await extension(index));
+      usual(await extension(0));
+      await extended;
+      await extension(5);
+      assert.equal(context.signal.aborted, false);
+    });
+  });
+}
