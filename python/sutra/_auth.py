@@ -15,6 +15,7 @@ from urllib.parse import quote, urlencode, urlsplit
 
 from ._call_timer import CallTimer
 from ._http import Http
+from ._process_local import ProcessLocal
 from ._time import spawn
 from .errors import CallError
 
@@ -59,7 +60,7 @@ class Authorizer:
     def __init__(self, auth: Auth, tls: ssl.SSLContext | None, proxy: str | None) -> None:
         self._auth, self._tls, self._proxy = auth, tls, proxy
         self._held = _Held(auth) if isinstance(auth, str) else None
-        self._renewing = threading.Lock()
+        self._renewing = ProcessLocal(threading.Lock)
         self._renewed_at = -inf
         self._has_failed = False
         self.is_fixed = isinstance(auth, str)
@@ -93,7 +94,7 @@ class Authorizer:
 
     def _renew(self, old: _Held | None) -> _Held:
         # A function that never returns must not prevent all later renewals.
-        is_locked = self._renewing.acquire(timeout=_RENEWAL_SECONDS)
+        is_locked = self._renewing.get().acquire(timeout=_RENEWAL_SECONDS)
         try:
             held = self._held
             if held is None or held is old:
@@ -110,7 +111,7 @@ class Authorizer:
             raise CallError(f"no access token: {error}") from error
         finally:
             if is_locked:
-                self._renewing.release()
+                self._renewing.get().release()
 
 
 def _expiry_of_jwt(token: str) -> float:

@@ -114,13 +114,16 @@ class Connection:
             with (cancel or Signal()).calling(give_up):
                 reply = timer.wait(lambda timeout: replies.get(timeout=timeout), Empty)
         except TimeoutError:
-            raise CallError(f"no reply within {timer.seconds} s") from None
+            reply = None
         finally:
             ended.set()
             with self._changed:
                 del self._pending[number]
                 self._timers.discard(timer)
             self._leave_if_done()
+        if reply is None:
+            # A reply may have come between the timeout and the call's removal, and nobody else would take its tasks.
+            reply = CallError(f"no reply within {timer.seconds} s") if replies.empty() else replies.get()
         if isinstance(reply, CallError):
             raise reply
         return reply

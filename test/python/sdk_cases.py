@@ -200,6 +200,30 @@ class SdkTest(unittest.TestCase):
             finally:
                 ended.set()
 
+    def test_renews_a_token_once_after_a_fork_during_its_parents_renewal(self):
+        parent, is_renewing, may_go_on, renewals = os.getpid(), threading.Event(), threading.Event(), []
+
+        def token():
+            renewals.append(os.getpid())
+            if os.getpid() == parent:
+                is_renewing.set()
+                may_go_on.wait(PATIENCE)
+            else:
+                # The child's renewal is slow too, so that its other threads have to wait for it.
+                time.sleep(0.2)
+            return KEY
+
+        def call_in_threads(_):
+            with ThreadPoolExecutor(4) as threads:
+                list(threads.map(client.find_instances, "abcd"))
+            self.assertEqual(renewals, [parent, os.getpid()])
+
+        client = sutra.Client(URL, auth=token)
+        threading.Thread(target=client.find_instances, args=("a",)).start()
+        self.addCleanup(may_go_on.set)
+        self.assertTrue(is_renewing.wait(PATIENCE))
+        self.run_forked(call_in_threads, 1)
+
     def test_adds_a_list_of_jobs_and_tells_the_outcome_of_each(self):
         client, requests = self.counting_client()
         self.assertEqual(client.enqueue_many("listed", []), [])
