@@ -155,8 +155,8 @@ describe('a worker fetches on', () => {
 function loseTimer(context: TestContext, isIt: (ms: number) => boolean): { readonly isLost: () => boolean } {
   const set = globalThis.setTimeout;
   let isLost = false;
-  const losing = (work: () => void, ms = 0): NodeJS.Timeout => {
-    if (isLost || !isIt(ms)) return set(work, ms);
+  const losing = (work: () => void, ms = 0, ...args: []): NodeJS.Timeout => {
+    if (isLost || !isIt(ms)) return set(work, ms, ...args);
     isLost = true;
     return set(() => {}, 0);
   };
