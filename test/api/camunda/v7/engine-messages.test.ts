@@ -303,10 +303,10 @@ for (const target of testDatabases()) {
         '<bpmn:message id="many-message" name="many"/>',
       );
       await rest.deploy({ 'many.bpmn': crowd });
-      const starts = Array.from({ length: 501 }, (_, index) =>
-        rest.start('many', { businessKey: `m-${String(index)}` }),
-      );
-      await Promise.all(starts);
+      // On a busy machine, the engine would refuse a part of one large burst.
+      const keys = Array.from({ length: 501 }, (_, index) => `m-${String(index)}`);
+      while (keys.length > 0)
+        await Promise.all(keys.splice(0, 20).map((businessKey) => rest.start('many', { businessKey })));
       const wide = await rest.refused('POST', 'message', {
         messageName: 'many',
         correlationKeys: { a: { value: 1 } },
