@@ -7,7 +7,7 @@
 import type { Finding } from '../base/engine-error.ts';
 
 /** A key has the format of the release that brought it. */
-export type KeyFormat = 5 | 6 | 7;
+export type KeyFormat = 5 | 6 | 7 | 8;
 
 export interface NewKey {
   readonly name: string;
@@ -15,7 +15,7 @@ export interface NewKey {
 }
 
 const MARK = 'new-key-';
-const NEWEST_FIRST: readonly KeyFormat[] = [7, 6, 5];
+const NEWEST_FIRST: readonly KeyFormat[] = [8, 7, 6, 5];
 
 /** Marks something that earlier releases refuse. @param name the key as the author wrote it, for the refusal beside older replicas */
 export function newKey(name: string, format: KeyFormat): Finding {

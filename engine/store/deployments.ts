@@ -334,7 +334,7 @@ export const READ_DEPLOYMENT_EDITION: Statement = {
 SELECT CASE
   WHEN edition = 1 AND (SELECT count(DISTINCT applied_at) FROM schema_migration WHERE version IN (24, 25)) = 2 THEN 1.5
   WHEN edition = 2 AND writer_format IS NOT NULL THEN 2.5
-  WHEN edition IN (4, 5, 6, 7) THEN 3.5
+  WHEN edition IN (4, 5, 6, 7, 8) THEN 3.5
   ELSE edition
 END::double precision AS edition
 FROM deployment

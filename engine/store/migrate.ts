@@ -97,6 +97,7 @@ import * as actsForUsers from './migrations/0066-acts-for-users.ts';
 import * as evenRates from './migrations/0067-even-rates.ts';
 import * as removedTenants from './migrations/0068-removed-tenants.ts';
 import * as ends from './migrations/0069-ends.ts';
+import * as format8 from './migrations/0070-format-8.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -177,6 +178,7 @@ export const migrations: readonly Migration[] = [
   evenRates,
   removedTenants,
   ends,
+  format8,
 ];
 
 const TAKE_LOCK: Statement = {

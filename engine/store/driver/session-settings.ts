@@ -2,7 +2,7 @@
 import type { Statement } from './database.ts';
 
 /** The newest format of the database that this build reads and writes (`../format/format.ts`). */
-export const NEWEST_FORMAT = 7;
+export const NEWEST_FORMAT = 8;
 
 /** The meaning of statements and the form of results depend on these, so nothing overrides them. Names are in lower case. */
 export const requiredSettings: Readonly<Record<string, string>> = {

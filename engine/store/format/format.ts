@@ -15,6 +15,7 @@ import { NEWEST_FORMAT } from '../driver/session-settings.ts';
 import * as format5 from '../migrations/0045-format-5.ts';
 import * as format6 from '../migrations/0054-format-6.ts';
 import * as format7 from '../migrations/0060-format-7.ts';
+import * as format8 from '../migrations/0070-format-8.ts';
 import { listBackfills } from './backfills.ts';
 import { findOldReplicas } from './old-releases.ts';
 import { describeReplica, listReplicas, type Replica } from './replicas.ts';
@@ -28,11 +29,12 @@ import { describeReplica, listReplicas, type Replica } from './replicas.ts';
  *    and instances may be packed.
  * 6. Release 0.6.0: a key or an option of that release.
  * 7. Release 0.7.0: a key, an option or a setting of that release.
+ * 8. Release 0.8.0: packages of edition 6, and a key or an option of that release.
  */
-export type Format = 1 | 2 | 3 | 4 | 5 | 6 | typeof NEWEST_FORMAT;
+export type Format = 1 | 2 | 3 | 4 | 5 | 6 | 7 | typeof NEWEST_FORMAT;
 
 /** These migrations guard their tables only after their commit (F3). */
-const GUARDING_MIGRATIONS = [format5, format6, format7];
+const GUARDING_MIGRATIONS = [format5, format6, format7, format8];
 
 /** With these codes a request is refused because the format cannot rise yet. */
 export const FORMAT_REFUSALS: readonly string[] = [
