@@ -1,8 +1,8 @@
 /** `npm run bench:split` measures the pause of a split, with the commands of the manual. See bench/README.md. */
 import { randomBytes } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { follow } from '../test/hosting/split-steps.ts';
 import { OwnPostgres, sql } from '../test/support/own-servers.ts';
+import { follow } from '../test/system/hosting/split-steps.ts';
 import { Client, Worker } from '../worker/index.ts';
 import { flag, listOf, option, readArguments, wholeNumber } from './harness/arguments.ts';
 import { onCleanup, withCleanup } from './harness/cleanup.ts';

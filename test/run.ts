@@ -19,9 +19,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { hasPatroni } from './counterparts/own-patroni.ts';
 import { hasPython } from './python/python.ts';
-import { hasReleases } from './release/release-build.ts';
 import { hasServer, readArguments } from './support/arguments.ts';
 import type { Arguments } from './support/arguments.ts';
 import { hasBrowser } from './support/browser.ts';
@@ -41,6 +39,8 @@ import { isCompiled } from './support/program.ts';
 import { runFiles } from './support/run-files.ts';
 import type { Failure, FilesResult } from './support/run-files.ts';
 import { tierFinder } from './support/tiers.ts';
+import { hasPatroni } from './system/counterparts/own-patroni.ts';
+import { hasReleases } from './system/release/release-build.ts';
 
 const ROOT_DIR = fileURLToPath(new URL('..', import.meta.url));
 /** Loading the sources and starting an embedded database take some seconds on a busy machine. */

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { advisoryLocks } from '../../engine/store/advisory-locks.ts';
-import { findStatements } from '../store/store-statements.ts';
+import { findStatements } from '../engine/store/store-statements.ts';
 
 /** Replicas of 0.5.0 take these locks. */
 const RELEASED = {

@@ -122,7 +122,7 @@ describe('seeded violations are reported', () => {
     ['engine/store/a.ts', "import { x } from '../../base/engine-error.ts';"],
     ['engine/core/behaviour/a.ts', "import { x } from '../snapshot.ts';"],
     ['server/a.ts', "import { x } from '../channels/pull/x.ts';"],
-    ['test/store/a.ts', "import { x } from '../../engine/store/x.ts'; import fc from 'fast-check';"],
+    ['test/engine/store/a.ts', "import { x } from '../../engine/store/x.ts'; import fc from 'fast-check';"],
     ['engine/core/a.ts', "// import { x } from 'node:fs';\nexport const text = \"import('node:fs')\";"],
   ];
   for (const [path, text] of allowed) {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { findStatements } from '../store/store-statements.ts';
+import { findStatements } from '../engine/store/store-statements.ts';
 
 /** A new way for an attempt to end belongs in `engine/tasks/end-attempt.ts`, and needs no new writer. */
 const WRITERS = {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { WakeLoop } from '../../base/wake-loop.ts';
-import { keepProcessAlive } from '../relay/fixtures.ts';
+import { keepProcessAlive } from '../engine/relay/fixtures.ts';
 
 keepProcessAlive();
 

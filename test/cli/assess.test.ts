@@ -16,8 +16,8 @@ import {
   io,
   script,
   scriptTask,
-} from '../definitions/dialects/camunda7-file.ts';
-import { node } from '../definitions/dialects/vendor-file.ts';
+} from '../definitions/vendors/camunda7-file.ts';
+import { node } from '../definitions/vendors/vendor-file.ts';
 import { decisionModel, literal } from '../support/decisions.ts';
 
 const of = (files) =>

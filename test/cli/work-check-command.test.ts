@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, describe, it } from 'node:test';
 import { checkCommand, checkMachine } from '../../cli/work/check-machine.ts';
-import { sutra } from '../e2e/command.ts';
+import { sutra } from '../support/command.ts';
 import { freePort } from '../support/engine-process.ts';
 
 const folder = mkdtempSync(join(tmpdir(), 'sutra-work-test-'));

@@ -1,7 +1,7 @@
 /** Cancels with compensation in a real browser. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { call, sagaFiles } from '../core/sagas.ts';
+import { call, sagaFiles } from '../engine/core/sagas.ts';
 import { hasBrowser, launchBrowser } from '../support/browser.ts';
 import { anyDatabase } from '../support/database.ts';
 import { ADMIN_KEY, startSecured } from '../support/principals.ts';

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
-import { purchases, startPurchase } from '../api/ends/purchases.ts';
+import { purchases, startPurchase } from '../server/api/ends/purchases.ts';
 import { hasBrowser, launchBrowser } from '../support/browser.ts';
 import { anyDatabase } from '../support/database.ts';
 import { sutraCommand } from '../support/engine-process.ts';

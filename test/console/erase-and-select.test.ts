@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { begin, shop as stock } from '../api/operations/stock.ts';
-import { ok, shop, start } from '../erasure/people.ts';
+import { ok, shop, start } from '../features/erasure/people.ts';
+import { begin, shop as stock } from '../server/api/operations/stock.ts';
 import { hasBrowser, launchBrowser } from '../support/browser.ts';
 import { anyDatabase } from '../support/database.ts';
 import { keysEnv } from '../support/encryption.ts';

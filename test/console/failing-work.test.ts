@@ -1,7 +1,13 @@
 /** Deliveries that keep failing, and the starts that they block, in a real browser. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { failingPayout, payouts, skipNight, SLOW_RETRIES, startBank } from '../api/monitoring/payouts.ts';
+import {
+  failingPayout,
+  payouts,
+  skipNight,
+  SLOW_RETRIES,
+  startBank,
+} from '../server/api/monitoring/payouts.ts';
 import { hasBrowser, launchBrowser } from '../support/browser.ts';
 import { anyDatabase } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';

@@ -1,7 +1,7 @@
 /** A clerk's day in the inbox, on the example of claims. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { act, list, open, packageOf } from '../api/user-tasks/fixture.ts';
+import { act, list, open, packageOf } from '../server/api/user-tasks/fixture.ts';
 import { hasBrowser, launchBrowser } from '../support/browser.ts';
 import { anyDatabase } from '../support/database.ts';
 import { eventually } from '../support/eventually.ts';

@@ -1,8 +1,8 @@
 /** Operations on sets and explained decisions in a real browser, by the keyboard alone. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { apply, loans } from '../api/decisions/loans.ts';
-import { begin, reached, shop } from '../api/operations/stock.ts';
+import { apply, loans } from '../server/api/decisions/loans.ts';
+import { begin, reached, shop } from '../server/api/operations/stock.ts';
 import { hasBrowser, launchBrowser } from '../support/browser.ts';
 import { anyDatabase } from '../support/database.ts';
 import { ADMIN_KEY, startSecured } from '../support/principals.ts';

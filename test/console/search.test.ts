@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { orders, start } from '../api/search/orders.ts';
+import { orders, start } from '../server/api/search/orders.ts';
 import { hasBrowser, launchBrowser } from '../support/browser.ts';
 import { anyDatabase } from '../support/database.ts';
 import { ADMIN_KEY, principalWith, startSecured } from '../support/principals.ts';

@@ -1,7 +1,7 @@
 /** In a real browser and three locales, a form stores the date, time or number that was typed, or sends nothing. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { open, packageOf } from '../api/user-tasks/fixture.ts';
+import { open, packageOf } from '../server/api/user-tasks/fixture.ts';
 import { hasBrowser, launchBrowser } from '../support/browser.ts';
 import { anyDatabase } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';

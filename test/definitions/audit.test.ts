@@ -4,8 +4,8 @@ import { describe, it } from 'node:test';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
 import { compilePackage } from '../../definitions/package/package.ts';
 import { flows, packageFiles, start } from '../support/packages.ts';
-import { definitions, extensions } from './bpmn/marked-file.ts';
-import { onlyProcess } from './bpmn/model-of.ts';
+import { definitions, extensions } from './notations/bpmn/marked-file.ts';
+import { onlyProcess } from './notations/bpmn/model-of.ts';
 
 const audit = (payload: boolean): string => `<q:audit payload="${payload}"/>`;
 

@@ -1,4 +1,4 @@
-"""Fails each task as its body says, for test/contracts/failure-reports.test.ts."""
+"""Fails each task as its body says, for test/features/contracts/failure-reports.test.ts."""
 
 import sys
 from datetime import datetime

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { it } from 'node:test';
 import ts from '@typescript/typescript6';
 import * as sdk from '../../worker/index.ts';
-import { projectDir } from '../e2e/command.ts';
+import { projectDir } from '../support/command.ts';
 import { hasPython, PYTHON_ENV, pythonFile } from './python.ts';
 
 /** Each TypeScript type is listed with its counterpart in members.py. */

@@ -1,15 +1,15 @@
-/** Runs sdk_cases.py against a real engine that requires authentication. The fault tests of the worker are in test/fault. */
+/** Runs sdk_cases.py against a real engine that requires authentication. The fault tests of the worker are in test/system/fault. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
-import { hasReleases, triedReleases } from '../release/release-build.ts';
 import { anyDatabase } from '../support/database.ts';
 import { recordEvidence } from '../support/evidence.ts';
 import { principalWith, startSecured } from '../support/principals.ts';
 import { created, digestOf } from '../support/releases.ts';
+import { hasReleases, triedReleases } from '../system/release/release-build.ts';
 import { hasPython, PACKAGE_DIR, PYTHON_ENV, pythonFile } from './python.ts';
 
 const RELEASE = digestOf('python');

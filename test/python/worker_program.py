@@ -1,4 +1,4 @@
-"""test/fault/worker-program.ts in Python. It speaks to its parent over Node's IPC channel."""
+"""test/system/fault/worker-program.ts in Python. It speaks to its parent over Node's IPC channel."""
 
 import ctypes
 import itertools

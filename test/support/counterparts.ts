@@ -1,4 +1,4 @@
-/** Finds the programs that `test/counterparts/install.sh` has installed. */
+/** Finds the programs that `test/system/counterparts/install.sh` has installed. */
 import { existsSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { isFullRun } from './full-run.ts';

@@ -4,7 +4,9 @@ import { test } from 'node:test';
 import { listNames, parseList, readList } from './file-lists.ts';
 import { groupsOf } from './groups.ts';
 
-const files = ['a/one', 'a/two', 'b/one', 'b/two', 'fault/kill', 'soak/long'].map((path) => `test/${path}`);
+const files = ['a/one', 'a/two', 'b/one', 'b/two', 'system/fault/kill', 'system/soak/long'].map(
+  (path) => `test/${path}`,
+);
 
 test('a list names files and folders, and takes some out again', () => {
   const listed = parseList('# Why\r\na/\r\n!a/two\r\n\r\nb/two \r\n', files);
@@ -27,6 +29,6 @@ test('each file is in exactly one group, and the demanding and the slow groups b
   const groups = groupsOf(files, tierOf, () => true, 2);
   assert.deepEqual(
     groups.map((group) => group.files),
-    [['test/fault/kill'], ['test/soak/long'], files.slice(0, 2), files.slice(2, 4)],
+    [['test/system/fault/kill'], ['test/system/soak/long'], files.slice(0, 2), files.slice(2, 4)],
   );
 });

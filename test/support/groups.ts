@@ -18,7 +18,7 @@ export interface Group {
  * Files that keep several processes busy while locks run out by the clock. With the share of one place, on a slow machine
  * their engines and workers fall behind their load.
  */
-const DEMANDING = /^test\/fault\/(?:kill|worker-faults|worker-long)/;
+const DEMANDING = /^test\/system\/fault\/(?:kill|worker-faults|worker-long)/;
 
 const KINDS = [
   { kind: 'demanding', maxFiles: 6, placeCount: 2 },

@@ -12,7 +12,7 @@ import type { Peer } from './broker-peers.ts';
 import { javaOptions } from './counterparts.ts';
 import { eventually } from './eventually.ts';
 
-const PRODUCERS = fileURLToPath(new URL('../counterparts/Producers.java', import.meta.url));
+const PRODUCERS = fileURLToPath(new URL('../system/counterparts/Producers.java', import.meta.url));
 /** The records that were heard, because a listener starts at the beginning again after a new connection. */
 const heard = new Set<string>();
 /** Their tests expect one order over all keys, which only a single partition has. */

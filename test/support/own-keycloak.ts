@@ -1,4 +1,4 @@
-/** A Keycloak of a test's own: on loopback, in memory, and without a cluster. `test/counterparts/install.sh keycloak` installs it. */
+/** A Keycloak of a test's own: on loopback, in memory, and without a cluster. `test/system/counterparts/install.sh keycloak` installs it. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { randomUUID } from 'node:crypto';

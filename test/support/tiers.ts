@@ -18,7 +18,7 @@ const SLOW_MODULES: readonly string[] = [
   'node:child_process',
   'playwright-core',
   'test/worker/scene.ts',
-  'test/release/comparison/build-run.ts',
+  'test/system/release/comparison/build-run.ts',
 ];
 const IMPORT = /^(?:import|export) (?!type )(?:[^;'"`=]*? from )?'([^']+)';/gm;
 

@@ -1,4 +1,4 @@
-/** What a worker does for a task with a contract when answers are lost or refused. test/contracts/worker-sdk has the real engine. */
+/** What a worker does for a task with a contract when answers are lost or refused. test/features/contracts/worker-sdk has the real engine. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { eventually } from '../support/eventually.ts';

@@ -4,7 +4,7 @@ import { after, before, describe, it } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { isUnanswered } from '../../worker/attempt/unanswered.ts';
 import { NonRetryableError, RetryableError, Worker } from '../../worker/index.ts';
-import { Stage } from '../contracts/stage.ts';
+import { Stage } from '../features/contracts/stage.ts';
 import { anyDatabase } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';
 import { eventually } from '../support/eventually.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { BpmnError, NonRetryableError, RetryableError, Worker } from '../../worker/index.ts';
-import { Stage } from '../contracts/stage.ts';
+import { Stage } from '../features/contracts/stage.ts';
 import { anyDatabase } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';
 import { eventually } from '../support/eventually.ts';

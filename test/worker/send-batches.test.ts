@@ -4,7 +4,7 @@ import { AsyncLocalStorage } from 'node:async_hooks';
 import { after, before, describe, it } from 'node:test';
 import { context, propagation, ROOT_CONTEXT } from '@opentelemetry/api';
 import { BulkError, Client } from '../../worker/index.ts';
-import { NOW } from '../runs/run-calls.ts';
+import { NOW } from '../engine/runs/run-calls.ts';
 import { anyDatabase, postgresqlOnly } from '../support/database.ts';
 import { principalWith, startSecured } from '../support/principals.ts';
 

@@ -41,8 +41,8 @@ export interface Refusal {
   readonly reason: string;
 }
 
-export const OUTCOMES_FILE = 'test/definitions/bpmn/corpus-outcomes.tsv';
-export const REFUSALS_FILE = 'test/definitions/bpmn/corpus-refusals.tsv';
+export const OUTCOMES_FILE = 'test/definitions/notations/bpmn/corpus-outcomes.tsv';
+export const REFUSALS_FILE = 'test/definitions/notations/bpmn/corpus-refusals.tsv';
 export const DEPLOYS = 'deploys';
 
 export function readPublicModels(): readonly PublicModel[] {

@@ -1,5 +1,5 @@
 /**
- * The record of routes, error codes and metrics, in `test/public/`: one file per release with the entries that it added,
+ * The record of routes, error codes and metrics, in `test/system/public/`: one file per release with the entries that it added,
  * and `unreleased.txt`, which `npm run docs` writes. A release renames that file to its version.
  */
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -9,9 +9,9 @@ import { metricTable } from '../../engine/telemetry/metric-table.ts';
 import { routeTable } from '../../server/api/route-table.ts';
 import { readCodeTables, ROOT_DIR } from './code-tables.ts';
 
-export const RECORD_DIR = join(ROOT_DIR, 'test/public');
+export const RECORD_DIR = join(ROOT_DIR, 'test/system/public');
 const UNRELEASED = 'unreleased.txt';
-/** The record in the commit of 0.2.0 has other kinds too, which test/public/promises.test.ts reads from the build. */
+/** The record in the commit of 0.2.0 has other kinds too, which test/system/public/promises.test.ts reads from the build. */
 const ENTRY = /^(?:route|code|metric) /;
 
 /** Returns the routes of all APIs. Their handlers cannot run, because the services are placeholders. */
@@ -74,7 +74,7 @@ export function compareWithRecord(dir: string, entries: readonly string[]): stri
     ...lostEntries(dir, entries).map((entry) =>
       record.get(entry) === UNRELEASED
         ? `"${entry}" is gone. No release had it: if that is intended, run \`npm run docs\``
-        : `"${entry}" is gone, but test/public/${String(record.get(entry))} promises it to users: restore it`,
+        : `"${entry}" is gone, but test/system/public/${String(record.get(entry))} promises it to users: restore it`,
     ),
     ...entries
       .filter((entry) => !record.has(entry))

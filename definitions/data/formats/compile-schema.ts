@@ -25,7 +25,7 @@ const ajv2019 = onFirstUse<AjvClass>('ajv/dist/2019.js');
 const ajv07 = onFirstUse<AjvClass>('ajv/dist/ajv.js');
 const metaSchema06 = onFirstUse<AnySchemaObject>('ajv/dist/refs/json-schema-draft-06.json');
 const ajvFormats = onFirstUse<(ajv: Ajv) => Ajv>('ajv-formats');
-// These are internals of ajv, so run `test/codec` after upgrading it.
+// These are internals of ajv, so run `test/engine/codec` after upgrading it.
 export const codegen = onFirstUse<typeof Codegen>('ajv/dist/compile/codegen/index.js');
 const ajvCompiler = onFirstUse<typeof Compiler>('ajv/dist/compile/index.js');
 const ajvReferences = onFirstUse<typeof References>('ajv/dist/vocabularies/core/ref.js');

@@ -46,7 +46,7 @@ async function load(): Promise<void> {
 
 /**
  * The library computes the path of every error by counting siblings, so an error in each row takes quadratic time. It has no
- * option against that, so its callback is replaced during validation. Run `test/messages` after upgrading the library.
+ * option against that, so its callback is replaced during validation. Run `test/features/messages` after upgrading the library.
  */
 async function boundedCollector({
   XmlError,

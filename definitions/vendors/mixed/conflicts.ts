@@ -1,7 +1,7 @@
 /**
  * Lists the settings that the translators pass over, or that switch off another, where ours and a vendor's meet.
  *
- * The first row that fits a setting counts. `test/definitions/dialects/mixed-settings.test.ts` removes each setting in turn,
+ * The first row that fits a setting counts. `test/definitions/vendors/mixed-settings.test.ts` removes each setting in turn,
  * and fails if that changes nothing although no row names it.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';

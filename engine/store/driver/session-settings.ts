@@ -28,7 +28,7 @@ export const plannerSettings: Readonly<Record<string, string>> = {
   // A queue table is empty one moment and full the next. A plan that is prepared while the table is empty scans it, and is kept
   // until the next ANALYZE, however the table grows. So sequential scans are off, and every hot statement has its own index. A
   // few small tables without a suitable index are still scanned. The planner may also read an unsuitable index from end to end,
-  // which the statements themselves must prevent (test/store/aged).
+  // which the statements themselves must prevent (test/engine/store/aged).
   enable_seqscan: 'off',
   // A custom plan looks cheaper for one or two rows, so PostgreSQL would plan each execution again, which takes longer than
   // running it. All hot statements are written to work well with a generic plan.

@@ -6,10 +6,10 @@ import { setTimeout } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import { timeOfId } from '../../../base/new-id.ts';
 import * as sdk from '../../../worker/index.ts';
-import { hasReleases, releases } from '../../release/release-build.ts';
 import { postgresqlOnly } from '../../support/database.ts';
 import { EngineProcess, freePort, sutraCommand } from '../../support/engine-process.ts';
 import { simpleOrder } from '../../support/packages.ts';
+import { hasReleases, releases } from '../../system/release/release-build.ts';
 
 const HOUR_MS = 3_600_000;
 const WRONG_CLOCK = new URL('../../support/wrong-clock.js', import.meta.url).href;

@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import fc from 'fast-check';
-import { blockModel } from '../../core/block-models.ts';
-import { blocks } from '../../core/random-blocks.ts';
-import { playAtRandom, replay } from '../../core/random-play.ts';
+import { blockModel } from '../../engine/core/block-models.ts';
+import { blocks } from '../../engine/core/random-blocks.ts';
+import { playAtRandom, replay } from '../../engine/core/random-play.ts';
 import { findImpurities } from '../source-check.ts';
 import { readSources } from '../source-files.ts';
 

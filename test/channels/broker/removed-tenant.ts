@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { readRemovedTenant, stopTenant } from '../../../engine/store/removal/removed-tenants.ts';
 import { takeRemovalStep } from '../../../engine/store/removal/steps.ts';
+import { remove, sql } from '../../features/tenant-removal/tenant-data.ts';
 import { eventually } from '../../support/eventually.ts';
-import { remove, sql } from '../../tenant-removal/tenant-data.ts';
 import { filesOf, STARTS, type Stage } from './stage.ts';
 
 export function removedTenant(stage: Stage): void {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { CloudEvent, HTTP } from 'cloudevents';
 import { compilePackage } from '../../../definitions/package/package.ts';
-import { flowPackage } from '../../perimeter/packages.ts';
+import { flowPackage } from '../../features/perimeter/packages.ts';
 import { anyDatabase } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';

@@ -6,8 +6,8 @@ import type { DmnModel, TypeReference } from '../../../definitions/dmn/model.ts'
 import type { ItemType } from '../../../definitions/dmn/types/item-types.ts';
 import type { FeelType } from '../../../definitions/feel/compile/conformance.ts';
 import type { KnownNames } from '../../../definitions/feel/parse-names.ts';
-import { outline, readMarks } from '../bpmn/marked-file.ts';
 import { show, run } from '../feel/compile-run.ts';
+import { outline, readMarks } from '../notations/bpmn/marked-file.ts';
 import { dmnNamespaces, modelOf, modelText } from './model-text.ts';
 
 interface Resolved {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { readMarks } from '../bpmn/marked-file.ts';
+import { readMarks } from '../notations/bpmn/marked-file.ts';
 import { outlineOf } from './model-outline.ts';
 import { decisionText, dmnNamespaces, literal, modelOf, modelText, readText } from './model-text.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
-import { outline, readMarks } from '../bpmn/marked-file.ts';
+import { outline, readMarks } from '../notations/bpmn/marked-file.ts';
 import { decisionText, literal, modelText, readText } from './model-text.ts';
 import { readRefusals } from './read-refusal-rows.ts';
 

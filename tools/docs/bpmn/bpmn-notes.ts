@@ -1,6 +1,6 @@
 /**
  * The notes on the reference page of BPMN. The status of each element comes from the compiler, and
- * `test/definitions/bpmn/bpmn-page.test.ts` checks every key against the compiler's table.
+ * `test/definitions/notations/bpmn/bpmn-page.test.ts` checks every key against the compiler's table.
  */
 
 /** The notes for executed and documentation-only elements, keyed by the element's name. */

@@ -1,0 +1,188 @@
+/** `sutra lint --to-edition 5`. `flows/program.test.ts` checks on generated flows that its findings are complete. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { lintFiles } from '../../../../definitions/package/report/lint.ts';
+import { packageOf } from '../../../system/fuzz/simulation/write-package.ts';
+
+const call = (id, given = '=1', more = {}) => ({ call: 'work', id, input: { given }, output: id, ...more });
+const each = (...steps) => ({ 'for-each': 'item', in: '=order.items', id: 'each', steps });
+const when = (...steps) => ({ choose: [{ when: '=item > 1', steps }] });
+const UNDONE = call('pay', '=1', { compensate: [call('refund', '=total')] });
+const REPEAT = { repeat: { until: '=poll.ok', 'at-most': 3 }, id: 'again', steps: [call('poll')] };
+
+function changesIn(files, checksEditionMove = true) {
+  const given = Object.entries(files).map(([path, text]) => ({ path, content: Buffer.from(text) }));
+  const findings = lintFiles(given, { checksEditionMove });
+  assert.deepEqual(
+    findings.filter(({ severity }) => severity === 'error'),
+    [],
+  );
+  const changes = findings.filter(({ code }) => code === 'SUTRA.DIALECT.EDITION_CHANGE');
+  assert.ok(changes.every(({ isAdvice }) => isAdvice));
+  return changes.map(({ place, message }) => `${place.elementId ?? place.file}: ${message}`).join('\n');
+}
+
+function filesOf(steps, { edition = 4, channels = [], files = {} } = {}) {
+  return {
+    'package.yaml': JSON.stringify({ labels: { tenant: 't', module: 'm', version: '1' }, edition }),
+    'channels.yaml': JSON.stringify({
+      channels: [{ name: 'orders', transport: 'http' }, { name: 'work', transport: 'pull' }, ...channels],
+    }),
+    'flows/main.yaml': JSON.stringify({ steps: [{ start: 'orders', variable: 'order' }, ...steps] }),
+    ...files,
+  };
+}
+
+const OLD_SCHEMA = JSON.stringify({
+  $schema: 'http://json-schema.org/draft-07/schema#',
+  definitions: { amount: { type: 'number' } },
+  properties: { total: { $ref: '#/definitions/amount', minimum: 0 } },
+});
+
+for (const [name, steps, expected, options] of [
+  ['a step without output', [{ call: 'work', id: 'discount' }], /^discount: .*add merge: true$/],
+  [
+    'the end of each branch',
+    [
+      {
+        parallel: [
+          [call('a'), { end: 'mailed' }],
+          [call('b'), { end: 'charged' }],
+        ],
+      },
+    ],
+    /^end-mailed: .*whole flow.*remove it\nend-charged: /,
+  ],
+  ['an end in a loop', [each(when({ end: 'skip' }), call('a'))], /^end-skip: .*write next instead$/],
+  ['a repeat that may give up', [REPEAT], /^again: .*SUTRA\.REPEAT\.AT_MOST/],
+  [
+    'a value of an earlier run',
+    [{ ...each(when(call('a')), call('b', '=a')), 'one-by-one': true }],
+    /^each: .*declare a: \{ shared: true \}/,
+  ],
+  [
+    'a value that a repeat may not write',
+    [
+      {
+        ...each({ repeat: { while: '=item > 1' }, steps: [call('a')] }, call('b', '=a')),
+        'one-by-one': true,
+      },
+    ],
+    /^each: .*declare a:/,
+  ],
+  [
+    'a variable of a loop that a later call is sent',
+    [each(call('a')), { call: 'work', output: 'b' }],
+    /^each: .*declare a:/,
+  ],
+  [
+    'a read that edition 5 refuses',
+    [each(call('a')), call('b', '=a')],
+    /^b: edition 5 refuses this with SUTRA\.FLOWS\.VARIABLE_OUT_OF_SCOPE/m,
+  ],
+  [
+    'a branch that always fails',
+    [{ parallel: [[call('a'), { fail: 'NO' }], [call('b')]] }, call('c')],
+    /^parallel: .*always fails/,
+  ],
+  [
+    'an undo step that reads a later value',
+    [{ set: { total: 1 } }, UNDONE, call('total'), { compensate: 'all' }],
+    /^refund: .*set: \{ total: =total \}$/,
+  ],
+  [
+    'a call with undo steps that may lose a race',
+    [call('total'), { parallel: { any: [[UNDONE], [call('b')]] } }],
+    /^pay: .*undoes those that have succeeded.*No edit/,
+  ],
+  [
+    'a deadline',
+    [{ try: [call('a')], 'on-timeout': { after: 'PT1M', id: 'late', steps: [] } }],
+    /^late: .*around a failed step/,
+  ],
+  [
+    'the code of a task that is out of attempts',
+    [
+      {
+        try: [call('a')],
+        'on-error': { code: 'SUTRA.EXTERNAL_TASK.TERMINAL', 'code-variable': 'why', id: 'out', steps: [] },
+      },
+    ],
+    /^out: .*last failure/,
+  ],
+  [
+    'the reply of a timer, but not that of a sender',
+    [
+      {
+        parallel: {
+          any: [
+            [{ wait: 'pay' }, { reply: '=1', id: 'paid' }],
+            [{ wait: { timer: 'PT1M' } }, { reply: '=2', id: 'late' }],
+          ],
+        },
+      },
+    ],
+    /^late: .*reply after the branches have met$/,
+    { channels: [{ name: 'pay', transport: 'http' }] },
+  ],
+  [
+    'the defaults of jobs',
+    [call('a')],
+    /^channels\.yaml: .*lost-lock: free/,
+    { channels: [{ name: 'job', transport: 'pull', task: { retry: { attempts: 2 } } }] },
+  ],
+  [
+    'a keyword beside $ref',
+    [call('a')],
+    /^channels\.yaml: .*allOf/,
+    {
+      channels: [{ name: 'bill', transport: 'http', codec: 'urn:bill' }],
+      files: { 'schemas/bill/default.json': OLD_SCHEMA },
+    },
+  ],
+  [
+    'the changes of the oldest editions, without their places',
+    [call('a')],
+    /^package\.yaml: .*from edition 3 to 3\.5.*template-places/,
+    { edition: 3 },
+  ],
+] as const) {
+  test(`the move to edition 5 names ${name}`, () => {
+    assert.match(changesIn(filesOf(steps, options)), expected);
+  });
+}
+
+for (const [notation, expected] of [
+  ['camunda7', /^main: .*moment at which it is fetched[^\n]*$/],
+  ['camunda8', /^main: .*runs by that engine’s rules/m],
+] as const) {
+  test(`the move to edition 5 names a process of ${notation}`, () => {
+    const plan = { notation, edition: 4, steps: [{ id: 'call1', kind: 'call', blocks: [] }], jobs: [] };
+    assert.match(changesIn(packageOf(plan, 'm', '1')), expected);
+  });
+}
+
+for (const [name, steps, options] of [
+  [
+    'steps with an output or merge, and a last end',
+    [call('a'), { call: 'work', merge: true }, { end: 'done' }],
+  ],
+  ['runs that read only their own values', [each(call('a'), call('b', '=a'))]],
+  [
+    'a saga whose values do not change',
+    [call('total'), { try: [UNDONE, call('b')], 'on-error': { steps: [{ compensate: 'all' }] } }],
+  ],
+  [
+    'a repeat whose limit is caught',
+    [{ try: [REPEAT], 'on-error': { code: 'SUTRA.REPEAT.AT_MOST', steps: [] } }],
+  ],
+  ['a package of edition 5', [{ call: 'work' }, REPEAT], { edition: 5 }],
+] as const) {
+  test(`the move to edition 5 is silent about ${name}`, () => {
+    assert.equal(changesIn(filesOf(steps, options)), '');
+  });
+}
+
+test('lint names no change of edition unless it is asked', () => {
+  assert.equal(changesIn(filesOf([{ call: 'work' }]), false), '');
+});

@@ -1,0 +1,58 @@
+/** The remedies of `lint --against`. */
+import { modelOf } from '../../../notations/flows/flow-package.ts';
+import { calls, flow, remedy, start } from './remedy.ts';
+
+const channel = (name, folder) => `{ name: ${name}, transport: pull, task: { input: 'urn:${folder}' } }`;
+const schema = (id) => JSON.stringify({ type: 'object', properties: { id } });
+const booking = (id, value) =>
+  flow(`{ call: book, input: { id: ${value} } }`, {
+    channels: [channel('book', 'old')],
+    'schemas/old/default.json': schema(id),
+  });
+const released = booking({ type: 'string' }, '="A"');
+
+for (const { advice, id, value } of [
+  { advice: 'add "book@2" with the new contract.', id: { type: 'number' }, value: '1' },
+  { advice: 'unless you know that the change is safe', id: { type: 'string', pattern: '^B' }, value: '="B"' },
+]) {
+  const both = flow(`{ call: book@2, input: { id: ${value} } }`, {
+    channels: [channel('book', 'old'), channel('book@2', 'new')],
+    'schemas/new/default.json': schema(id),
+  });
+  remedy(advice, booking(id, value), { ...released, ...both }, calls(start, 'book@2'), {
+    against: modelOf(released),
+  });
+}
+
+remedy(
+  'Keep it in channels.yaml',
+  flow('call: pay'),
+  { channels: ['{ name: book, transport: pull }'] },
+  calls(start, 'pay'),
+  {
+    against: modelOf(flow('call: book')),
+  },
+);
+
+const price = (name) => `inputs: { ${name}: number }\nsteps: [{ call: pay, input: { sum: =${name} } }]`;
+/** A call in a model of Camunda takes the latest version, also from its own package. */
+const calling = (id, name) => ({
+  [`flows/${id}.yaml`]: price(name),
+  'bpmn/p.bpmn': `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:camunda="http://camunda.org/schema/1.0/bpmn" id="d" targetNamespace="t">
+    <process id="p" isExecutable="true">
+      <startEvent id="start"/><sequenceFlow id="a" sourceRef="start" targetRef="ask"/>
+      <callActivity id="ask" calledElement="${id}" camunda:calledElementBinding="latest">
+        <extensionElements><camunda:in sourceExpression="#{1}" target="${name}"/></extensionElements>
+      </callActivity>
+      <sequenceFlow id="b" sourceRef="ask" targetRef="end"/><endEvent id="end"/>
+    </process>
+  </definitions>`,
+});
+
+remedy(
+  'give the changed one a new id',
+  calling('price', 'cents'),
+  { ...calling('price2', 'cents'), 'flows/price.yaml': price('amount') },
+  calls(start, 'pay'),
+  { against: modelOf(calling('price', 'amount')) },
+);

@@ -1,0 +1,40 @@
+/** Small packages of edition 5, from the texts of their files. The main flow is `p`, and every channel that a flow calls exists. */
+import assert from 'node:assert/strict';
+import { compilePackage } from '../../../../definitions/package/package.ts';
+import { lintFiles } from '../../../../definitions/package/report/lint.ts';
+import { Instance } from '../../../engine/core/instance.ts';
+import { file } from './program-steps.ts';
+
+export const PACKAGE = "edition: 5\nlabels: { tenant: acme, module: m, version: '1' }\n";
+export const STRICT = { 'package.yaml': `${PACKAGE}strict-conditions: true\n` };
+export const STABLE = { 'package.yaml': `${PACKAGE}stable-keys: true\n` };
+
+/** `channels` lists further entries of channels.yaml. */
+export function filesOf({ channels = [], ...texts }) {
+  const calls = Object.values(texts).flatMap((text) => [...text.matchAll(/(?:call: |"channel:)([\w-]+)/g)]);
+  const called = [...new Set(calls.map(([, name]) => name))]
+    .filter((name) => !channels.some((entry) => entry.includes(`name: ${name},`)))
+    .map((name) => `{ name: ${name}, transport: pull }`);
+  const entries = [...called, ...channels];
+  const all = {
+    'package.yaml': PACKAGE,
+    ...(entries.length > 0 && { 'channels.yaml': `channels: [${entries.join(', ')}]` }),
+    ...texts,
+  };
+  return Object.entries(all).map(([path, text]) => file(text, path));
+}
+
+export const lint = (texts) => lintFiles(filesOf(texts));
+
+export function modelOf(texts) {
+  const { model, findings } = compilePackage(filesOf(texts));
+  assert.ok(model, JSON.stringify(findings));
+  return model;
+}
+
+export function instanceOf(texts) {
+  const model = modelOf(texts);
+  return new Instance(model.processes.get('p'), { callable: [...model.processes.values()] });
+}
+
+export const callsOf = (instance) => instance.sends.map(({ channel }) => channel);

@@ -1,4 +1,0 @@
-import { postgresqlOnly } from '../support/database.ts';
-import { describeFaults } from './worker-matrix.ts';
-
-for (const target of postgresqlOnly()) describeFaults(target, 'a worker');

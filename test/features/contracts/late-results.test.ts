@@ -1,0 +1,393 @@
+/** The result of an interrupted call is undone once, or a person is told, also when no `compensate` step covers it. */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { after, before, describe, it } from 'node:test';
+import { testDatabases } from '../../support/database.ts';
+import { keysEnv } from '../../support/encryption.ts';
+import { TestEngine } from '../../support/engine.ts';
+import { eventually } from '../../support/eventually.ts';
+import { principalWith, startSecured } from '../../support/principals.ts';
+import { ALL, LOOP, pay, saga, Saga } from './saga.ts';
+import { codeOf } from './stage.ts';
+
+const UNKNOWN = ['CORE.OUTCOME_UNKNOWN'];
+const LET_GO = { action: 'let-go' };
+const WITHDRAWN = '409 EXTERNAL_TASK.WITHDRAWN';
+const race = (step = pay()) => ({ id: 'race', parallel: { any: [[step], [{ call: '$other' }]] } });
+/** The steps end well, so the handler's `compensate` never runs. */
+const guarded = (...steps) => [{ id: 'guard', try: steps, 'on-error': { steps: [ALL] } }];
+
+/** Gives the task of the payment, which has just lost its race. */
+async function loseRace(run) {
+  const task = await run.take('pay');
+  await run.complete(await run.take('other'));
+  return task;
+}
+
+async function incidentOf({ engine, id }) {
+  const { incidents } = (await engine.get(`/sutra/incidents?instanceId=${id}`)).body;
+  assert.equal(incidents.length, 1);
+  return {
+    ...incidents[0],
+    path: `/admin/instances/${id}/interrupted-calls/${incidents[0].callNumber}/resolve`,
+  };
+}
+
+for (const target of testDatabases()) {
+  describe(`late results on ${target.name}`, () => {
+    let engine;
+    before(async () => {
+      const env = { SUTRA_EXTERNAL_TASK_MAX_LOCK_DURATION: 'PT10M', ...keysEnv('a') };
+      engine = await TestEngine.start({ database: await target.open(), env });
+    });
+    after(() => engine.stop());
+    const begin = (steps, options) => Saga.begin(engine, steps, options);
+
+    for (const [name, edition, isTold, report, undone] of [
+      ['a worker that was told', null, true, {}, []],
+      ['a worker that says that its handler saw the stop', null, false, { stopSeen: true }, []],
+      ['a worker that was not told', null, false, {}, ['late']],
+      ['a worker that says that its handler never saw the stop', null, true, { stopSeen: false }, ['late']],
+      ['a handler that saw the stop under edition 4', 4, true, { stopSeen: true }, ['late']],
+    ] as const) {
+      it(`${undone.length > 0 ? 'undoes' : 'asks about'} the result of ${name}`, async () => {
+        const run = await begin([saga(pay())], { edition });
+        const task = await run.take('pay');
+        await run.interrupt();
+        await run.call(task, 'extend-lock', {
+          lockDuration: 'PT1M',
+          ...(!isTold && { workerId: 'stranger' }),
+        });
+        assert.equal((await run.complete(task, { id: 'late' }, report)).status, 200);
+        if (undone.length === 0) await engine.post((await incidentOf(run)).path, LET_GO);
+        assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [undone, []]);
+      });
+    }
+
+    it('lets a result that has seen its deadline wait for the timer of the call', async () => {
+      const run = await begin(guarded(pay({ timeout: 'PT1H' })), { edition: null });
+      const { body } = await run.complete(await run.take('pay'), {}, { stopSeen: true });
+      assert.deepEqual([body.attributes.retryable, await run.status(run.id)], [true, 'running']);
+    });
+
+    for (const edition of [null, 4]) {
+      it(`raises an incident when the instance ends without undoing a success, under edition ${edition ?? 3.5}`, async () => {
+        const run = await begin(guarded(race(), { call: '$beside' }), { edition });
+        const task = await loseRace(run);
+        await run.complete(task, { id: 'loser' });
+        assert.deepEqual(await run.incidents(run.id), []);
+        await run.complete(await run.take('beside'));
+        const { status, interruptedCalls } = await engine.instance(run.id);
+        assert.deepEqual([status, interruptedCalls.map((call) => call.isPastUndoing)], ['completed', [true]]);
+        const { message, path } = await incidentOf(run);
+        assert.ok(message.includes(task.idempotencyKey), message);
+        assert.equal(
+          codeOf(await run.resolve(task, { action: 'undo', result: {} })),
+          '409 CORE.CALL_NOT_RESOLVABLE',
+        );
+        await engine.post(path, { ...LET_GO, dryRun: true });
+        assert.deepEqual(await run.incidents(run.id), UNKNOWN);
+        assert.equal(
+          codeOf(await run.resolve(task, { ...LET_GO, reason: 'refunded by hand' })),
+          '200 completed',
+        );
+        assert.deepEqual(await run.incidents(run.id), []);
+        assert.match(
+          JSON.stringify((await engine.get(`/sutra/instances/${run.id}/history`)).body),
+          /notUndone.*refunded by hand/,
+        );
+        assert.equal(codeOf(await engine.post(path, LET_GO)), '409 CORE.INSTANCE_ENDED');
+      });
+    }
+
+    for (const task of [null, { effect: 'once' }]) {
+      it(`raises one incident for a success after the end, ${task ? 'with' : 'without'} task options`, async () => {
+        const run = await begin(guarded(race()), { task });
+        const loser = await loseRace(run);
+        assert.deepEqual([await run.status(run.id), await run.incidents(run.id)], ['completed', []]);
+        await run.complete(loser);
+        await engine.post((await incidentOf(run)).path, LET_GO);
+        await run.complete(loser);
+        assert.deepEqual(await run.incidents(run.id), []);
+      });
+    }
+
+    it('raises none for a loser that fails, or whose instance was erased', async () => {
+      const [failed, erased] = [await begin(guarded(race())), await begin(guarded(race()))];
+      await failed.fail(await loseRace(failed), 'failed');
+      const task = await loseRace(erased);
+      assert.equal((await engine.post(`/admin/instances/${erased.id}/erase`, {})).status, 200);
+      await erased.complete(task);
+      assert.deepEqual([await failed.incidents(failed.id), await erased.incidents(erased.id)], [[], []]);
+    });
+
+    it('erases the incident with its instance', async () => {
+      const run = await begin(guarded(race()));
+      await run.complete(await loseRace(run));
+      await incidentOf(run);
+      await engine.post(`/admin/instances/${run.id}/erase`, {});
+      assert.deepEqual(await run.incidents(run.id), []);
+    });
+
+    it('keeps the incident of a doubtful result open when the instance ends', async () => {
+      const run = await begin(guarded(race(), { call: '$beside' }), { edition: null });
+      await run.complete(await loseRace(run), {}, { stopSeen: true });
+      const { id } = await incidentOf(run);
+      await run.complete(await run.take('beside'));
+      assert.deepEqual([await run.status(run.id), (await incidentOf(run)).id], ['completed', id]);
+    });
+
+    it('raises an incident for an HTTP response or a callback that comes after the end', async (t) => {
+      const requests = [];
+      const bank = createServer((request, response) =>
+        requests.push({ response, key: request.headers['idempotency-key'] }),
+      );
+      await once(bank.listen(0, '127.0.0.1'), 'listening');
+      t.after(() => bank.close().closeAllConnections());
+      for (const isCallback of [false, true]) {
+        const call = pay(isCallback ? { response: { channel: '$answers' } } : {});
+        const run = await begin(guarded(race(call)), { url: `http://127.0.0.1:${bank.address().port}/` });
+        const { response, key } = await eventually(() => requests.pop());
+        await run.complete(await run.take('other'));
+        if (isCallback) await engine.post(`/answers/${run.module}`, {}, { 'correlation-id': key });
+        else response.writeHead(200, { 'content-type': 'application/json' }).end('{}');
+        await eventually(async () => (await run.incidents(run.id)).length > 0);
+        assert.match(
+          (await incidentOf(run)).message,
+          new RegExp(`on ${run.channel('pay')} succeeded .* ${key}`),
+        );
+      }
+    });
+
+    it('raises none for a response whose result has come by a callback before it', async (t) => {
+      const requests = [];
+      const bank = createServer((request, response) =>
+        requests.push({ response, key: request.headers['idempotency-key'] }),
+      );
+      await once(bank.listen(0, '127.0.0.1'), 'listening');
+      t.after(() => bank.close().closeAllConnections());
+      const call = pay({ response: { channel: '$answers' } });
+      const run = await begin(guarded(call), { url: `http://127.0.0.1:${bank.address().port}/` });
+      const { response, key } = await eventually(() => requests.pop());
+      await engine.post(`/answers/${run.module}`, {}, { 'correlation-id': key });
+      response.writeHead(200, { 'content-type': 'application/json' }).end('{}');
+      await eventually(async () => (await run.events()).includes('resultDropped'));
+      assert.deepEqual([await run.status(run.id), await run.incidents(run.id)], ['completed', []]);
+    });
+
+    it('extends the lock of a worker that has seen the stop, by one ceiling in all', async () => {
+      const run = await begin([saga(pay())]);
+      const task = await run.take('pay');
+      await run.interrupt();
+      const extend = (lockDuration, more) =>
+        run.call(task, 'extend-lock', { lockDuration, stopSeen: true, ...more });
+      for (const more of [{ stopSeen: false }, { workerId: 'stranger' }])
+        assert.equal(codeOf(await extend('PT6M', more)), WITHDRAWN);
+      const [first, last] = [(await extend('PT6M')).body, (await extend('PT10M')).body];
+      assert.equal(Date.parse(last.lockExpiresAt) - Date.parse(first.lockExpiresAt), 240_000);
+      assert.equal(codeOf(await extend('PT10M')), WITHDRAWN);
+      await run.complete(task, { id: 'late' });
+      assert.deepEqual(await run.undoAll(), ['late']);
+    });
+
+    for (const [edition, failure, events, incidents] of [
+      [4, { outcome: 'failed' }, [], []],
+      [4, {}, ['undoSkipped'], []],
+      [4, { doubt: 'unanswered' }, ['undoSkipped'], []],
+      [5, {}, ['undoSkipped'], []],
+      [5, { doubt: 'unanswered', outcome: 'not_started' }, [], []],
+      [5, { doubt: 'unanswered' }, ['outcomeUnknown'], UNKNOWN],
+    ] as const) {
+      it(`has ${JSON.stringify([events, incidents])} for the earlier failure ${JSON.stringify(failure)} under edition ${edition}`, async () => {
+        const run = await begin([saga(pay())], { edition });
+        await run.fail(await run.take('pay'), undefined, failure);
+        await run.fail(await run.take('pay'), 'failed');
+        await run.interrupt();
+        assert.deepEqual([await run.events(), await run.incidents(run.id)], [events, incidents]);
+        const logged = engine.log.lines.filter(
+          (line) => line.includes('call.undo-skipped') && line.includes(run.id),
+        );
+        assert.equal(logged.length, events[0] === 'undoSkipped' ? 1 : 0);
+        for (const line of logged)
+          assert.match(line, failure.doubt ? /by hand.*Edition 5/ : /by hand.*send outcome/);
+      });
+    }
+
+    it('notes a late failure that does not say what became of its work', async () => {
+      const run = await begin([saga(pay())]);
+      const task = await run.take('pay');
+      await run.interrupt();
+      await run.fail(task, undefined);
+      assert.deepEqual(
+        [await run.undoAll(), await run.events()],
+        [[], ['reportAwaited', 'lateFailure', 'undoSkipped']],
+      );
+      assert.ok(
+        engine.log.lines.some(
+          (line) => line.includes('call.undo-skipped') && line.includes(task.idempotencyKey),
+        ),
+      );
+    });
+
+    describe('under edition 5', () => {
+      const wholeUndo = [{ call: '$undo', id: 'undo-whole', input: { id: '="whole"' } }];
+      for (const [name, steps, options] of [
+        ['a flow that ends well', guarded(race())],
+        ['a flow without a compensate step', [race()]],
+        ['a try with undo steps of its own', guarded({ id: 'whole', try: [race()], compensate: wholeUndo })],
+        ['a loop', guarded({ 'for-each': 'item', in: '=[1]', steps: [race()] })],
+        ['a called flow', [{ flow: 'child' }], { child: guarded(race()) }],
+        [
+          'a flow that an end interrupts',
+          guarded({ parallel: [[pay()], [{ call: '$other' }, { end: 'early' }]] }),
+        ],
+      ] as const) {
+        it(`waits for a late success in ${name}, and undoes it once`, async () => {
+          const run = await begin(steps, { edition: 5, ...options });
+          const task = await loseRace(run);
+          assert.equal(await run.status(run.id), 'running');
+          await run.complete(task, { id: 'loser' }, { stopSeen: true });
+          assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [['loser'], []]);
+        });
+      }
+
+      it('undoes at the end only the runs that were interrupted and succeeded', async () => {
+        const run = await begin(guarded(race(LOOP)), { edition: 5 });
+        const [a, b, c] = await run.takeThree();
+        await run.complete(a, { id: 'a' });
+        await run.complete(await run.take('other'));
+        await run.complete(b, { id: 'b' });
+        await run.fail(c, 'failed');
+        assert.deepEqual(await run.undoAll(), ['b']);
+      });
+
+      it('does not undo again what a compensate step has undone', async () => {
+        const run = await begin([race(), ALL], { edition: 5 });
+        await run.complete(await loseRace(run), { id: 'loser' });
+        assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [['loser'], []]);
+      });
+
+      it('migrates an instance that undoes a late success at its end', async () => {
+        const run = await begin(guarded(race()), { edition: 5 });
+        await run.complete(await loseRace(run), { id: 'loser' });
+        const { status, body } = await run.migrate();
+        assert.equal(status, 200, JSON.stringify(body));
+        assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [['loser'], []]);
+      });
+
+      it('does not take an error of its undo steps for one of the steps before', async () => {
+        const run = await begin(guarded(race()), { edition: 5 });
+        await run.complete(await loseRace(run), { id: 'loser' });
+        await run.call(await run.take('undo'), 'bpmn-error', { errorCode: 'NO_REFUND' });
+        assert.equal(await run.status(run.id), 'BPMN_ERROR.UNCAUGHT');
+        await engine.post(`/admin/instances/${run.id}/retry`, {});
+        assert.deepEqual(await run.undoAll(), ['loser']);
+      });
+
+      describe('in a called flow that its caller has interrupted', () => {
+        const child = [
+          { set: { mark: '="child"' } },
+          pay({ compensate: [{ call: '$undo', input: { id: '=mark + paid.id' } }] }),
+        ];
+        const interrupted = (...later) => begin([race({ flow: 'child' }), ...later], { edition: 5, child });
+        const BESIDE = { call: '$beside' };
+
+        it('undoes a late success once, with the variables of that flow', async () => {
+          const run = await interrupted({ set: { mark: '="caller"' } });
+          const task = await loseRace(run);
+          assert.equal(await run.status(run.id), 'running');
+          await run.complete(task, { id: '-1' });
+          assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [['child-1'], []]);
+        });
+
+        it('keeps the success over a migration, and undoes it at the end', async () => {
+          const run = await interrupted(BESIDE);
+          await run.complete(await loseRace(run), { id: '-1' });
+          const { status, body } = await run.migrate();
+          assert.equal(status, 200, JSON.stringify(body));
+          assert.deepEqual(await run.poll('undo'), []);
+          await run.complete(await run.take('beside'));
+          assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [['child-1'], []]);
+        });
+
+        it('forgets the flow when its call has failed', async () => {
+          const run = await interrupted(BESIDE);
+          await run.fail(await loseRace(run), 'failed');
+          await eventually(async () => (await engine.instance(run.id)).scopes.length === 0);
+          assert.equal(await run.status(run.id), 'running');
+        });
+
+        it('undoes each run of a loop that has succeeded', async () => {
+          const loop = { ...LOOP, steps: [{ flow: 'child', input: { item: '=item' } }] };
+          const run = await begin([race(loop)], { edition: 5, child: LOOP.steps });
+          const [a, b, c] = await run.takeThree();
+          await run.complete(await run.take('other'));
+          await run.complete(a, { id: 'a' });
+          await run.fail(b, 'failed');
+          await run.complete(c, { id: 'c' });
+          assert.deepEqual((await run.undoAll()).toSorted(), ['a', 'c']);
+        });
+
+        it('asks an operator if the lock ends without a report', async () => {
+          const run = await interrupted();
+          await run.call(await run.take('pay'), 'extend-lock', { lockDuration: 'PT0.3S' });
+          await run.complete(await run.take('other'));
+          await eventually(async () => (await run.incidents(run.id)).length > 0);
+          await engine.post((await incidentOf(run)).path, { action: 'undo', result: { id: '-found' } });
+          assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [['child-found'], []]);
+        });
+
+        it('tells a person of the success if an operator cancels the instance', async () => {
+          const run = await interrupted(BESIDE);
+          await run.complete(await loseRace(run), { id: '-1' });
+          await engine.post(`/sutra/instances/${run.id}/cancel`, {});
+          assert.deepEqual([await run.status(run.id), await run.incidents(run.id)], ['terminated', UNKNOWN]);
+        });
+      });
+
+      it('stays terminated after it has undone the call', async () => {
+        const ending = [{ call: '$other' }, { end: 'early', terminate: true }];
+        const run = await begin([{ parallel: [[pay()], ending] }], { edition: 5 });
+        await run.complete(await loseRace(run), { id: 'loser' });
+        await run.complete(await run.take('undo'));
+        assert.equal(await run.status(run.id), 'terminated');
+      });
+
+      it('asks an operator if the lock ends without a report', async () => {
+        const run = await begin(guarded(race()), { edition: 5 });
+        await run.call(await run.take('pay'), 'extend-lock', { lockDuration: 'PT0.3S' });
+        await run.complete(await run.take('other'));
+        await eventually(async () => (await run.incidents(run.id)).length > 0);
+        await engine.post((await incidentOf(run)).path, { action: 'undo', result: { id: 'found' } });
+        assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [['found'], []]);
+      });
+
+      it('tells a person of a success that comes after an operator has cancelled the instance', async () => {
+        const run = await begin(guarded(race()), { edition: 5 });
+        const task = await loseRace(run);
+        await engine.post(`/sutra/instances/${run.id}/cancel`, {});
+        assert.deepEqual(
+          [codeOf(await run.complete(task)), await run.incidents(run.id)],
+          [WITHDRAWN, UNKNOWN],
+        );
+      });
+    });
+  });
+
+  it(`lets only its own tenant close the incident of a deleted instance, on ${target.name}`, async (t) => {
+    const env = { SUTRA_INSTANCE_RETENTION: 'PT0S', SUTRA_HISTORY_RETENTION: 'PT0S', ...keysEnv('a') };
+    const admin = await startSecured({ database: await target.open(), env });
+    t.after(() => admin.stop());
+    const run = await Saga.begin(admin, guarded(race()));
+    await run.complete(await loseRace(run));
+    assert.equal((await admin.get(`/sutra/instances/${run.id}`)).status, 404);
+    const { path, message } = await incidentOf(run);
+    assert.match(message, /succeeded after it was interrupted/);
+    assert.doesNotMatch(await run.dump(), /succeeded after/);
+    const operatorOf = (tenant) => principalWith(admin, [{ role: 'operator', tenant }]);
+    assert.equal(codeOf(await (await operatorOf('other')).post(path, LET_GO)), '404 INSTANCE.NOT_FOUND');
+    assert.equal((await (await operatorOf('acme')).post(path, LET_GO)).body.isDeleted, true);
+    assert.deepEqual(await run.incidents(run.id), []);
+  });
+}

@@ -1,0 +1,171 @@
+/** Every kind of worker tells a saga the same about a handler that was stopped, or whose request got no answer. */
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { after, before, describe, it } from 'node:test';
+import { isUnanswered } from '../../../worker/attempt/unanswered.ts';
+import { Worker } from '../../../worker/index.ts';
+import { hasPython } from '../../python/python.ts';
+import { PythonWorker } from '../../python/remote-worker.ts';
+import { anyDatabase } from '../../support/database.ts';
+import { freePort, sutraCommand } from '../../support/engine-process.ts';
+import { TestEngine } from '../../support/engine.ts';
+import { eventually } from '../../support/eventually.ts';
+import { ALL, pay, saga, Saga } from './saga.ts';
+
+const UNKNOWN = ['CORE.OUTCOME_UNKNOWN'];
+const LOCK = 'PT3S';
+const RARE_RETRIES = { 'retry-timeout': 'PT1H' };
+
+describe('the workers of an interrupted saga', () => {
+  const functions = new Map();
+  let engine;
+  before(async () => {
+    engine = await TestEngine.start({
+      database: await anyDatabase()[0].open(),
+      env: { SUTRA_EXTERNAL_TASK_DEFAULT_LOCK_DURATION: LOCK, SUTRA_EXTERNAL_TASK_RETRY_TIMEOUT: 'PT1H' },
+      registered: {
+        pay: async (_input, task) => (await eventually(() => functions.get(task.instanceId)))(task, task),
+      },
+    });
+  });
+  after(() => engine.stop());
+
+  const sdk = (Kind, transport) => async (t, steps, edition, handler) => {
+    const run = await Saga.begin(engine, steps(pay), { edition, task: RARE_RETRIES });
+    const channels = { [run.channel('pay')]: handler };
+    const options = { concurrency: 1, lockDuration: LOCK, drainTimeout: 'PT0S', log: () => {} };
+    const worker = new Kind({ baseUrl: engine.url, transport, channels, ...options });
+    t.after(() => worker.stop());
+    await worker.start();
+    return run;
+  };
+  const registered = async (_t, steps, edition, handler) => {
+    const run = await Saga.begin(
+      engine,
+      steps((more) => pay({ call: 'registered:pay', ...more })),
+      { edition },
+    );
+    functions.set(run.id, handler);
+    return run;
+  };
+  const beside = (call) => [saga(call())];
+  const hasFailed = async ({ id }) =>
+    (await engine.instance(id)).openTasks.some(({ lastError }) => lastError);
+  const hasIncident = async (run) => (await run.incidents(run.id)).length > 0;
+
+  for (const [name, begin] of Object.entries({
+    'a polling worker': sdk(Worker, 'poll'),
+    'a streaming worker': sdk(Worker, 'stream'),
+    'a registered function': registered,
+    ...(hasPython && { 'a Python worker': sdk(PythonWorker, 'poll') }),
+  })) {
+    it(`asks about the result of ${name} that has seen the stop`, async (t) => {
+      let hasBegun;
+      const run = await begin(t, beside, null, async (_task, { signal }) => {
+        hasBegun = true;
+        await once(signal, 'abort');
+        return { id: 'doubtful' };
+      });
+      await eventually(() => hasBegun);
+      await run.interrupt();
+      await eventually(() => hasIncident(run));
+      assert.deepEqual([await run.incidents(run.id), await run.poll('undo')], [UNKNOWN, []]);
+    });
+
+    it(`lets ${name} finish a request that outlasts its lock`, async (t) => {
+      let hasBegun;
+      const run = await begin(t, beside, 4, async () => {
+        hasBegun = true;
+        // The instance awaits the report a second time when the lock that it knew has ended.
+        await eventually(async () => (await run.events()).length > 1);
+        return { id: 'slow' };
+      });
+      await eventually(() => hasBegun);
+      await run.interrupt();
+      await eventually(async () => (await run.events()).length > 1);
+      assert.deepEqual((await run.events()).slice(0, 2), ['reportAwaited', 'reportAwaited']);
+      assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [['slow'], []]);
+    });
+
+    it(`tells a timeout of ${name} from an ordinary exception`, async (t) => {
+      const cases: [Error, string[]][] = [
+        [new DOMException('the bank is slow', 'TimeoutError'), UNKNOWN],
+        [new Error('a bug'), []],
+      ];
+      for (const [error, incidents] of cases) {
+        const run = await begin(t, beside, 5, () => Promise.reject(error));
+        await eventually(() => hasFailed(run));
+        await run.interrupt();
+        assert.deepEqual(await run.incidents(run.id), incidents);
+      }
+    });
+  }
+
+  it('undoes without asking if the handler was told to stop and could not see it', async (t) => {
+    const run = await sdk(Worker, 'stream')(t, beside, null, async () => {
+      await eventually(async () => (await run.events()).length > 1);
+      return { id: 'unaware' };
+    });
+    await eventually(async () =>
+      (await engine.instance(run.id)).openTasks.some(({ attempts }) => attempts > 0),
+    );
+    await run.interrupt();
+    assert.deepEqual(await run.undoAll(), ['unaware']);
+  });
+
+  it('remembers the timeout of a registered function whose call has attempts of its own', async (t) => {
+    const steps = (call) => [
+      {
+        try: [call({ retry: { 'max-attempts': 2, 'non-retryable-codes': ['SUTRA.REGISTERED.FAILED'] } })],
+        'on-error': { steps: [ALL] },
+      },
+    ];
+    const timeOut = () => Promise.reject(new DOMException('the bank is slow', 'TimeoutError'));
+    const [earlier, fifth] = [await registered(t, steps, 4, timeOut), await registered(t, steps, 5, timeOut)];
+    assert.deepEqual([await earlier.undoAll(), await earlier.events()], [[], ['undoSkipped']]);
+    await eventually(() => hasIncident(fifth));
+    assert.deepEqual(await fifth.incidents(fifth.id), UNKNOWN);
+  });
+
+  async function work(t, edition, ...args) {
+    const run = await Saga.begin(engine, [saga(pay())], { edition, task: RARE_RETRIES });
+    const command = [...sutraCommand, 'work', run.channel('pay'), '--url', engine.url, ...args];
+    const child = spawn(process.execPath, command, { stdio: 'ignore' });
+    const exit = once(child, 'exit');
+    t.after(() => child.kill() && exit);
+    return run;
+  }
+
+  it('asks about the result of a command that `sutra work` has stopped', async (t) => {
+    const script = `trap 'echo {}; exit 0' TERM; echo '{"progress": "begun"}' >&3; sleep 600 & wait`;
+    const run = await work(t, null, '--exec', script);
+    await eventually(async () => (await engine.instance(run.id)).openTasks.some(({ progress }) => progress));
+    await run.interrupt();
+    await eventually(() => hasIncident(run));
+    assert.deepEqual([await run.incidents(run.id), await run.poll('undo')], [UNKNOWN, []]);
+  });
+
+  it('does not know the outcome of a command that `sutra work` has timed out', async (t) => {
+    const run = await work(t, 5, '--exec', 'sleep 600', '--timeout', 'PT0.1S');
+    await eventually(() => hasFailed(run));
+    await run.interrupt();
+    assert.deepEqual(await run.incidents(run.id), UNKNOWN);
+  });
+});
+
+it('knows the errors of a request that has left from those of one that has not', async (t) => {
+  const bank = createServer((request) => request.url === '/broken' && request.socket.destroy());
+  await once(bank.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => bank.close().closeAllConnections());
+  const { port } = bank.address();
+  const errorOf = (url, options?) => fetch(url, options).catch((error: unknown) => error);
+  const errors = [
+    await errorOf(`http://127.0.0.1:${port}/broken`),
+    await errorOf(`http://127.0.0.1:${port}/slow`, { signal: AbortSignal.timeout(20) }),
+    await errorOf(`http://127.0.0.1:${await freePort()}/`),
+    new TypeError('a bug'),
+  ];
+  assert.deepEqual(errors.map(isUnanswered), [true, true, false, false]);
+});

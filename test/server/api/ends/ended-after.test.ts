@@ -1,0 +1,111 @@
+/** The lists by the time of ending, and the manual's script that exports them each night. */
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { mkdtempSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, before, describe, it } from 'node:test';
+import { promisify } from 'node:util';
+import { listInstances } from '../../../../engine/store/queries/instances.ts';
+import { work } from '../../../console/shop.ts';
+import { testDatabases } from '../../../support/database.ts';
+import { principalWith, startSecured } from '../../../support/principals.ts';
+import { blockWith } from '../../../system/manual/page-blocks.ts';
+import { checkedCall } from '../../fixture.ts';
+import { purchases, startPurchase } from './purchases.ts';
+
+const LONG_AGO = '2000-01-01T00:00:00Z';
+
+for (const target of testDatabases()) {
+  describe(`lists by the time of ending on ${target.name}`, () => {
+    let admin, check, slow, quick, runId;
+    const get = async (path) => (await check('GET', path, { headers: admin.headers })).json;
+    const sql = (text, ...values) => admin.engine.database.run({ name: '', text }, values);
+    const idsOf = async (list, query) => {
+      const ids = [];
+      for (let cursor = ''; cursor !== null;) {
+        const page = await get(`/sutra/${list}?limit=2&${query}${cursor && `&cursor=${cursor}`}`);
+        ids.push(...page[list].map(({ id }) => id));
+        cursor = page.nextCursor;
+      }
+      return ids;
+    };
+
+    before(async () => {
+      admin = await startSecured({ database: await target.open() });
+      check = checkedCall(admin.url);
+      await admin.deploy(purchases('shop'));
+      slow = await startPurchase(admin, 'shop', 'checked');
+      quick = [];
+      for (const how of ['rejected', 'plain', 'plain', 'plain', 'rejected'])
+        quick.unshift(await startPurchase(admin, 'shop', how));
+      // One commit gives its instances one time, and two commits can be within a millisecond.
+      await sql(
+        `UPDATE instance SET ended_at = date_trunc('second', now()) - interval '1 minute'
+        + CASE WHEN id >= $1 THEN interval '0.7 ms' ELSE interval '0.3 ms' END WHERE ended_at IS NOT NULL`,
+        quick[2],
+      );
+      await work(admin, 'shop-check');
+      await startPurchase(admin, 'shop', 'broken');
+      for (const channel of ['done', 'open']) {
+        const { id } = (await admin.post('/sutra/runs', { name: channel, tenant: 'acme', module: 'mail' }))
+          .body;
+        await admin.post(`/sutra/runs/${id}/steps`, { channel, input: {} });
+        await admin.post(`/sutra/runs/${id}/finish`, {});
+        runId ??= id;
+      }
+      await work(admin, 'done');
+    });
+    after(() => admin.stop());
+
+    it('lists each ended instance once, the latest end first', async () => {
+      assert.deepEqual(await idsOf('instances', `endedAfter=${LONG_AGO}`), [slow, ...quick]);
+      assert.deepEqual(await idsOf('instances', `endedAfter=${LONG_AGO}&ends=rejected`), [
+        quick[0],
+        quick[4],
+      ]);
+      assert.deepEqual(await idsOf('instances', `endedAfter=${LONG_AGO}&key=plain`), quick.slice(1, 4));
+      const between = new Date(Date.parse((await admin.instance(quick[0])).endedAt) + 5).toISOString();
+      assert.deepEqual(await idsOf('instances', `endedAfter=${between}`), [slow]);
+      assert.deepEqual(await idsOf('instances', `endedAfter=${between}&value=plain`), []);
+    });
+
+    it('misses nothing if its pages end early', async () => {
+      const filter = { scope: null, endedAfter: new Date(LONG_AGO), status: 'completed' };
+      const pages = [];
+      for (let cursor = null; pages.length === 0 || cursor !== null;) {
+        const page = await listInstances(admin.engine.database, filter, {
+          limit: 9,
+          cursor,
+          maxScannedRows: 1,
+        });
+        pages.push(page.rows.map(({ id }) => id));
+        cursor = page.nextCursor;
+      }
+      assert.deepEqual(pages, [[slow, ...quick.slice(0, 3)], quick.slice(3), []]);
+    });
+
+    it('lists the runs that have ended', async () => {
+      assert.deepEqual(await idsOf('runs', `endedAfter=${LONG_AGO}`), [runId]);
+      assert.deepEqual(await idsOf('runs', 'endedAfter=2100-01-01T00:00:00Z'), []);
+    });
+
+    it('exports an instance whose commit comes after that of a later one', async (t) => {
+      const cwd = mkdtempSync(join(tmpdir(), 'sutra-export-'));
+      t.after(() => rmSync(cwd, { recursive: true }));
+      writeFileSync(join(cwd, 'export.mjs'), blockWith('docs/reference/operate.md', 'OVERLAP_MS'));
+      const { key } = await principalWith(admin, [{ role: 'viewer', tenant: 'acme' }]);
+      const env = { ENGINE_URL: admin.url, ENGINE_API_KEY: key };
+      const exported = async () => {
+        await promisify(execFile)(process.execPath, ['export.mjs'], { cwd, env });
+        return ['instances', 'runs'].flatMap((list) => readdirSync(join(cwd, list))).toSorted();
+      };
+      const filesOf = (ids) => ids.map((id) => `${id}.json`).toSorted();
+      assert.deepEqual(await exported(), filesOf([slow, ...quick, runId]));
+
+      const late = await startPurchase(admin, 'shop', 'rejected');
+      await sql(`UPDATE instance SET ended_at = ended_at - interval '20 minutes' WHERE id = $1`, late);
+      assert.deepEqual(await exported(), filesOf([slow, ...quick, runId, late]));
+    });
+  });
+}

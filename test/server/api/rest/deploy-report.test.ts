@@ -1,0 +1,177 @@
+/** A deployment reports what it means for the running system, and a dry run reports the same without storing anything. */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { readFormat } from '../../../../engine/store/format/format.ts';
+import { Client } from '../../../../worker/index.ts';
+import { booking, filesOf, number, object, pause } from '../../../definitions/checks/changes/versions.ts';
+import { testDatabases } from '../../../support/database.ts';
+import { ADMIN_KEY, principalWith, startSecured } from '../../../support/principals.ts';
+
+const reportOf = (findings) =>
+  findings.filter(({ code }) => /CHANGE\.|SECRET|VARIABLE_UNSET/.test(code)).map(({ message }) => message);
+
+for (const target of testDatabases()) {
+  describe(`the report of a deployment, ${target.name}`, () => {
+    let made, database, engine, other;
+    before(async () => {
+      made = await target.createInProcess();
+      database = await made.open();
+      const env = { SUTRA_SECRETS_ALLOW: 'env:SHOP_*', SHOP_SET: 'a-secret' };
+      engine = await startSecured({ database, env });
+      other = made.url === null ? engine : await startSecured({ database: await made.open(), env });
+    });
+    after(async () => {
+      for (const each of new Set([engine, other])) await each.stop();
+      await made.drop();
+    });
+
+    const send = (version, query = '', caller = engine) =>
+      caller.post(`/admin/deployments${query}`, {
+        files: Object.entries(filesOf(version)).map(([path, text]) => ({ path, text })),
+      });
+    const dryRun = async (version, caller) => {
+      const { status, body } = await send(version, '?dryRun=true', caller);
+      assert.deepEqual([status, body.isDryRun], [200, true], JSON.stringify(body));
+      return reportOf(body.warnings).join('\n');
+    };
+    const deploy = (version) => engine.deploy(filesOf(version));
+    const start = async (id) => {
+      const { body } = await engine.post(`/sutra/processes/${id}/start`, {});
+      assert.ok(body.instanceId, JSON.stringify(body));
+      return body.instanceId;
+    };
+    const stored = async () => (await engine.get('/sutra/deployments')).body.deployments.map(({ id }) => id);
+
+    it('stores nothing and raises no format in a dry run', async () => {
+      await database.run({ name: 'lower_format', text: 'UPDATE database_format SET number = 5' }, []);
+      const { body } = await send({ flow: { inputs: {} } }, '?dryRun=true');
+      assert.match(JSON.stringify(body.warnings), /would get format 6/);
+      assert.deepEqual([await readFormat(database), await stored()], [5, []]);
+    });
+
+    it('is the same in a dry run, a refusal, the answer and the findings, until the last old instance has ended', async () => {
+      const oldId = await deploy(booking('amount'));
+      const next = booking('cents', { version: '2' });
+      assert.equal(await dryRun(next), '');
+      const instanceId = await start('m');
+      const report = await dryRun(next, other);
+      assert.match(report, new RegExp(`^Channel "book": version 1 \\(${oldId}, 1 instance\\).*"cents"`));
+      const { status, body } = await send(next, '?strict=true');
+      assert.deepEqual(
+        [status, body.code, reportOf(body.attributes.findings)],
+        [409, 'SUTRA.DEPLOYMENT.UNSAFE', [report]],
+      );
+      assert.deepEqual(await stored(), [oldId]);
+      const deployed = await send(next);
+      assert.deepEqual([deployed.status, reportOf(deployed.body.warnings)], [201, [report]]);
+      const findings = async () =>
+        reportOf(
+          (await other.get(`/sutra/deployments/${deployed.body.deploymentId}/findings`)).body.findings,
+        );
+      assert.deepEqual(await findings(), [report]);
+      assert.equal(await dryRun({ ...next, version: '3' }), report);
+      await engine.post(`/sutra/instances/${instanceId}/cancel`, {});
+      assert.deepEqual(await findings(), []);
+      assert.equal((await send({ ...next, version: '3' }, '?strict=true')).status, 201);
+    });
+
+    it('counts the instances that call the flow with the step, and not those of another flow', async () => {
+      const files = {
+        'flows/outer.yaml': { steps: [pause, { flow: 'inner' }] },
+        'flows/apart.yaml': { steps: [pause] },
+      };
+      await deploy(booking('amount', { module: 'inner', files }));
+      await start('apart');
+      assert.equal(await dryRun(booking('cents', { module: 'inner' })), '');
+      await start('outer');
+      assert.match(await dryRun(booking('cents', { module: 'inner' })), /, 1 instance\)/);
+      assert.equal(await dryRun(booking('cents', { module: 'inner', tenant: 'another' })), '');
+    });
+
+    it('counts jobs, also those that wait, and stops at a thousand', async () => {
+      const place = { tenant: 't', module: 'jobs' };
+      await deploy({ ...place, input: object({ amount: number }) });
+      const client = new Client({ baseUrl: engine.url, auth: ADMIN_KEY });
+      const next = booking('cents', place);
+      const { id: runId } = await client.createRun('two', place);
+      const first = await client.enqueue('book', { amount: 1 }, { runId });
+      await client.enqueue('book', { amount: 2 }, { runId, after: first.id });
+      assert.match(await dryRun(next), /, 2 jobs\)/);
+      await client.enqueueMany(
+        'book',
+        Array.from({ length: 1000 }, () => ({ input: { amount: 1 }, ...place })),
+      );
+      assert.match(await dryRun(next), /, more than 1000 jobs\)/);
+    });
+
+    it("compares a flow's inputs and result with the callers that the caller may see", async () => {
+      const price = (inputs, result = { total: 1 }) => ({ module: 'price', flow: { inputs, result } });
+      await deploy(price({ amount: 'number' }));
+      await deploy({
+        module: 'shop',
+        steps: [{ flow: 'price', input: { amount: 1 }, output: 'got' }, { set: { sum: '=got.total' } }],
+      });
+      const renamed = price({ cents: 'number' });
+      assert.match(
+        await dryRun(renamed),
+        /^Process "price": the calls of t\/shop version 1 .*"cents" is required.*"amount" is no input/,
+      );
+      assert.match(await dryRun(price({ amount: 'string' })), /"amount" is an integer, and must be a string/);
+      assert.match(await dryRun(price({ amount: 'number' }, { sum: 1 })), /its result .*"total"/);
+      assert.match(await dryRun(price({ amount: 'number' }, { total: '="1"' })), /"total" may be a string/);
+      assert.match(await dryRun({ module: 'price', files: { 'flows/price.yaml': undefined } }), /it is gone/);
+      assert.equal(
+        await dryRun(
+          price({ amount: 'number', note: { type: 'string', optional: true } }, { total: 2, tax: 1 }),
+        ),
+        '',
+      );
+      const team = await principalWith(engine, [{ role: 'deployer', tenant: 't', module: 'price' }]);
+      assert.equal(await dryRun(renamed, team), '');
+      assert.equal((await send({ module: 'shop' }, '?dryRun=true', team)).status, 403);
+      const id = await deploy(price({ amount: 'string' }));
+      const { findings } = (await engine.get(`/sutra/deployments/${id}/findings`)).body;
+      assert.match(reportOf(findings).join(), /"amount" is a number, and must be a string/);
+    });
+
+    it('names the secrets and variables that the replica lacks, as far as the package may use them', async () => {
+      const using = (name, ...more) => ({
+        module: 'secrets',
+        environment: ['SHOP_HOST'],
+        channels: [
+          { name: 'hook', transport: 'http', auth: { kind: 'bearer', reference: `env:${name}` } },
+          ...more,
+        ],
+      });
+      assert.equal(await dryRun(using('SHOP_SET')), '');
+      assert.match(
+        await dryRun(using('SHOP_TOKEN')),
+        /^Channel "hook" lacks a secret .*SHOP_TOKEN is not set/,
+      );
+      assert.equal((await send(using('SHOP_TOKEN'), '?strict=true')).status, 409);
+      assert.equal(
+        (await send(using('OTHER'), '?dryRun=true')).body.code,
+        'SUTRA.DEPLOYMENT.SECRET_FORBIDDEN',
+      );
+      const leasing = { name: 'pay', transport: 'pull', task: { credentials: { key: 'bank' } } };
+      assert.match(await dryRun(using('SHOP_SET', leasing)), /no entry for t\/secrets\/bank/);
+      const api = { name: 'api', transport: 'http', direction: 'outbound', bind: 'https://${SHOP_HOST}/pay' };
+      const { body } = await send(using('SHOP_TOKEN', api), '?dryRun=true');
+      assert.match(JSON.stringify(body.attributes), /SHOP_HOST.*SHOP_TOKEN/);
+    });
+
+    it('refuses a changed frozen contract in a dry run, and freezes none', async () => {
+      const frozen = (field) => ({
+        module: 'frozen',
+        input: object({ [field]: number }),
+        channels: [{ name: 'book@1', transport: 'pull', task: { input: 'urn:input' } }],
+      });
+      await dryRun(frozen('cents'));
+      await deploy(frozen('amount'));
+      assert.equal(
+        (await send(frozen('cents'), '?dryRun=true')).body.code,
+        'SUTRA.DEPLOYMENT.CONTRACT_CHANGED',
+      );
+    });
+  });
+}

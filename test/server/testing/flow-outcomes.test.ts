@@ -1,0 +1,91 @@
+/** What a flow learns of a worker's last failure and of who completed a task, and what a migration tells an operator. */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { createTestEngine } from '../../../server/testing/index.ts';
+import { NonRetryableError } from '../../../worker/index.ts';
+
+const TERMINAL = 'SUTRA.EXTERNAL_TASK.TERMINAL';
+const CARD = '4111111111111111';
+const AGENT = `variables: { card: { sensitive: true } }
+steps:
+  - try: [{ call: tool, input: { kind: =kind, card: =card }, retry: 2, output: result }]
+    on-error: { code: ${TERMINAL}, code-variable: code, message-variable: why }`;
+
+describe('a flow', () => {
+  let engine;
+  const post = async (path, body) => {
+    const headers = { 'content-type': 'application/json' };
+    return (
+      await fetch(new URL(path, engine.url), { method: 'POST', headers, body: JSON.stringify(body) })
+    ).json();
+  };
+  const deploy = async (edition, module, version, flow) => {
+    const texts = {
+      'package.yaml': `labels: { tenant: acme, module: ${module}, version: '${version}' }\nedition: ${edition}`,
+      'channels.yaml': 'channels: [{ name: tool, transport: pull }]',
+      [`flows/${module}.yaml`]: flow,
+    };
+    const answer = await post('/admin/deployments', {
+      files: Object.entries(texts).map(([path, text]) => ({ path, text })),
+    });
+    assert.ok(answer.deploymentId, JSON.stringify(answer));
+    return answer.deploymentId;
+  };
+  const variablesOf = async ({ instanceId }) => (await engine.client.getInstance(instanceId)).variables;
+
+  before(async () => {
+    const tool = ({ body: { kind, card } }) => {
+      if (kind === 'coded') throw new NonRetryableError(`the card ${card} is blocked`, { code: 'BLOCKED' });
+      throw new Error('the disk is full');
+    };
+    engine = await createTestEngine({ handlers: { tool } });
+  });
+  after(() => engine.stop());
+
+  it('gets the code and the message of a caught failure, without sensitive values', async () => {
+    await deploy(5, 'agent', 1, AGENT);
+    const coded = await engine.client.start('agent', { kind: 'coded', card: CARD });
+    const repeated = await engine.client.start('agent', { kind: 'plain', card: CARD });
+    await engine.advance('PT1H');
+    const [first, second] = [await variablesOf(coded), await variablesOf(repeated)];
+    assert.deepEqual([first.code, second.code], ['BLOCKED', TERMINAL]);
+    assert.match(first.why, /the card \S+ is blocked/);
+    assert.match(second.why, /the disk is full/);
+    const history = await (
+      await fetch(new URL(`/sutra/instances/${coded.instanceId}/history`, engine.url))
+    ).text();
+    assert.ok(history.includes('is blocked') && !(history + first.why).includes(CARD), history);
+  });
+
+  it('gets a fixed code and sentence under edition 4', async () => {
+    await deploy(4, 'earlier', 1, AGENT);
+    const { code, why } = await variablesOf(
+      await engine.client.start('earlier', { kind: 'coded', card: CARD }),
+    );
+    assert.deepEqual([code, why], [TERMINAL, 'the task of the call has spent its budget']);
+  });
+
+  it('gets who completed a user task, whatever that person submits', async () => {
+    await deploy(5, 'approval', 1, 'steps: [{ user-task: Approve, completed-by: approver }]');
+    const started = await engine.client.start('approval');
+    const { userTasks } = await engine.client.listUserTasks({ processId: 'approval' });
+    await engine.client.completeUserTask(userTasks[0], { approver: 'director' }, { user: 'clerk' });
+    assert.equal((await variablesOf(started)).approver, 'clerk');
+  });
+
+  it('that is migrated under edition 4 has its missing variable named by the dry run and by the answer', async () => {
+    const wait = '{ wait: { timer: P1D } }';
+    await deploy(4, 'shop', 1, `steps: [${wait}]`);
+    const path = `/admin/instances/${(await engine.client.start('shop')).instanceId}/migrate`;
+    const deploymentId = await deploy(
+      4,
+      'shop',
+      2,
+      `steps: [{ set: { limit: 9 } }, ${wait}, { set: { most: =limit } }]`,
+    );
+    const { preview } = await post(path, { deploymentId, dryRun: true });
+    const { missingVariables } = await post(path, { deploymentId });
+    const expected = [{ name: 'limit', elementId: 'set-most' }];
+    assert.deepEqual([preview.missingVariables, missingVariables], [expected, expected]);
+  });
+});

@@ -1,0 +1,308 @@
+/**
+ * A world on two replicas, spoken to over HTTP. It uses SQL only to let time pass, by moving every due time back, to see
+ * that the engine has come to rest, and to check the stored rows.
+ */
+import assert from 'node:assert/strict';
+import { Worker } from '../../../../worker/index.ts';
+import { TestEngine } from '../../../support/engine.ts';
+import { eventually } from '../../../support/eventually.ts';
+import { demand } from '../fuzz-failure.ts';
+import type { Plan } from './plan.ts';
+import { checkStoredRows } from './stored-rows.ts';
+import { elementsFor } from './versions.ts';
+import type { Attempt, Message, Report, View, World } from './world.ts';
+import { ERROR_CODE } from './write-bpmn.ts';
+import { TENANT } from './write-package.ts';
+
+const TASKS = '/sutra/external-tasks';
+const PATIENCE_MS = 60_000;
+
+const MOVE_TIMES = `
+WITH timers AS (UPDATE timer SET due_at = due_at - $1::interval)
+UPDATE external_task
+SET visible_at = visible_at - $1::interval, deadline = deadline - $1::interval, locked_at = locked_at - $1::interval`;
+
+const READ_DUE = `
+SELECT EXISTS (SELECT FROM timer WHERE instance_id = $1 AND NOT held AND due_at <= now()) AS "hasTimer",
+  EXISTS (SELECT FROM signal_delivery WHERE NOT held) OR EXISTS (
+    SELECT FROM external_task
+    WHERE lock_owner IS NOT NULL AND visible_at <= now() AND policy -> 'contract' IS NOT NULL
+  ) AS "hasOther"`;
+
+const HAS_DUE_TASK = `
+SELECT FROM external_task
+WHERE channel = $1 AND state = 'open' AND NOT held AND lock_owner IS NULL AND visible_at <= now()
+  AND (deadline IS NULL OR deadline > now() + interval '1 minute')`;
+
+export class ReplicaWorld implements World {
+  readonly #stage;
+  readonly #plan: Plan;
+  readonly #module: string;
+  readonly #deploy: (version: string) => Promise<string>;
+  readonly #deploymentIds: string[] = [];
+  readonly #runIds: string[] = [];
+  readonly #requests: Promise<void>[] = [];
+  #instanceId = '';
+  #passedMs = 0;
+  #version = '1';
+
+  /** @param stage the `ReplicaStage` that makes the calls */
+  constructor(stage, plan: Plan, module: string, deploy: (version: string) => Promise<string>) {
+    this.#stage = stage;
+    this.#plan = plan;
+    this.#module = module;
+    this.#deploy = deploy;
+  }
+
+  get nowMs(): number {
+    return Date.now() + this.#passedMs;
+  }
+
+  async send(message: Message, isTwice: boolean): Promise<boolean> {
+    if (this.#deploymentIds.length === 0) this.#deploymentIds.push(await this.#deploy('1'));
+    const request = (replica?: number) => this.#request(message, replica);
+    await (isTwice ? this.#stage.atOnce(request) : request());
+    await this.#rest();
+    return this.#isRecorded(message);
+  }
+
+  async enqueue({ id: channel, attempts }): Promise<void> {
+    const run = await this.#post('/sutra/runs', { name: channel, tenant: TENANT, module: this.#module });
+    const retry = attempts && { retry: { attempts } };
+    const job = await this.#post(`/sutra/runs/${run.body.id}/steps`, { channel, input: {}, ...retry });
+    assert.ok(job.status < 300, JSON.stringify(job.body));
+    this.#runIds.push(run.body.id);
+  }
+
+  async fetch(channel: string, lockMs: number, workerId: string): Promise<Attempt | null> {
+    const wish = { channels: [channel], maxTasks: 1, lockDuration: `PT${lockMs / 1000}S` };
+    const { body } = await this.#post(`${TASKS}/fetch-and-lock`, {
+      workerId,
+      asyncResponseTimeout: 'PT0S',
+      ...wish,
+    });
+    const [task] = body.tasks;
+    return task === undefined ? null : { taskId: task.id, ...task, workerId };
+  }
+
+  async extend({ taskId, workerId, lockToken }: Attempt, lockMs: number): Promise<boolean> {
+    const wish = { workerId, lockToken, lockDuration: `PT${lockMs / 1000}S` };
+    const path = `${TASKS}/${taskId}/extend-lock`;
+    const { status, body } = await this.#post(path, wish);
+    if (!body.attributes?.cancelRequested) return status < 300;
+    return (await this.#post(path, { ...wish, stopSeen: true })).status < 300;
+  }
+
+  async report({ taskId, workerId, lockToken }: Attempt, report: Report): Promise<boolean> {
+    const { kind, completionId, result, outcome, doubt, retryAfterMs } = report;
+    const retryAfter = retryAfterMs && `PT${retryAfterMs / 1000}S`;
+    const fields = {
+      complete: { completionId, result },
+      'bpmn-error': { completionId, errorCode: ERROR_CODE, errorMessage: `declined${result.note}` },
+      failure: {
+        completionId,
+        errorMessage: `the target is down${result.note}`,
+        outcome,
+        doubt,
+        retryAfter,
+        ...(report.isFinal && { retryable: false }),
+      },
+    };
+    if (result.note !== '')
+      await this.#post(`${TASKS}/${taskId}/publish`, {
+        workerId,
+        lockToken,
+        values: [result.note],
+      });
+    if (kind === 'unlock') return this.#postOnce(`${TASKS}/${taskId}/unlock`, { workerId, lockToken });
+    const answer = await this.#post(`${TASKS}/${taskId}/${kind}`, {
+      workerId,
+      lockToken,
+      ...fields[kind],
+    });
+    if (answer.status === 400) assert.match(answer.body.detail, /lockToken is required/);
+    return answer.status < 300 && answer.body.receipt?.status !== 'ignored';
+  }
+
+  async signal(name: string, payload: object): Promise<boolean> {
+    const headers = { 'idempotency-key': `${this.#module} ${JSON.stringify(payload)}` };
+    return (await this.#post(`/sutra/signals/${name}?tenant=${TENANT}`, payload, headers)).status < 300;
+  }
+
+  async completeUserTask(tokenId: number, variables: object): Promise<boolean> {
+    const path = `/sutra/instances/${this.#instanceId}/user-tasks/${tokenId}/complete`;
+    return (await this.#post(path, { variables })).status < 300;
+  }
+
+  async pass(durationMs: number): Promise<void> {
+    await this.#stage.sql.query(MOVE_TIMES, [`${durationMs} milliseconds`]);
+    this.#passedMs += durationMs;
+    await this.#rest();
+  }
+
+  async repair(tokenIds: readonly number[], variables: object): Promise<void> {
+    for (const tokenId of tokenIds)
+      await this.#post(`/sutra/instances/${this.#instanceId}/variables`, { tokenId, variables });
+    await this.#post(`/admin/instances/${this.#instanceId}/retry`, {});
+  }
+
+  async retryTask(taskId: string): Promise<void> {
+    await this.#post(`/admin/external-tasks/${taskId}/retries`, { retries: 1 });
+  }
+
+  renewTask(taskId: string): Promise<boolean> {
+    return this.#postOnce(`/admin/external-tasks/${taskId}/renew`, {});
+  }
+
+  resolveTask(taskId: string, result: object): Promise<boolean> {
+    return this.#postOnce(`/admin/external-tasks/${taskId}/resolve`, { result });
+  }
+
+  move(move): Promise<boolean> {
+    return this.#postOnce(`/admin/instances/${this.#instanceId}/move`, { moves: [move] });
+  }
+
+  fireTimer(waitId: number): Promise<boolean> {
+    return this.#postOnce(`/sutra/instances/${this.#instanceId}/timers/${waitId}/fire`, {});
+  }
+
+  async resolveCall(number: number, isUndone: boolean, result = {}): Promise<boolean> {
+    const decision = isUndone ? { action: 'undo', result } : { action: 'let-go' };
+    const answer = await this.#post(
+      `/admin/instances/${this.#instanceId}/interrupted-calls/${number}/resolve`,
+      decision,
+    );
+    assert.notEqual(answer.status, 400, JSON.stringify(answer.body));
+    return answer.status < 300;
+  }
+
+  async migrate(): Promise<void> {
+    const version = this.#version === '1' ? '2' : '1';
+    this.#deploymentIds.push(await this.#deploy(version));
+    await this.#post(`/admin/instances/${this.#instanceId}/migrate`, {
+      deploymentId: this.#deploymentIds.at(-1),
+      elements: elementsFor(this.#plan, version),
+    });
+  }
+
+  async cancel(): Promise<void> {
+    await this.#post(`/sutra/instances/${this.#instanceId}/cancel`, {});
+  }
+
+  async view(): Promise<View> {
+    const id = this.#instanceId;
+    const get = async (path: string) => (await this.#stage.call('GET', path)).body;
+    // A lock may expire meanwhile, so each consequence is read before its cause.
+    const { incidents } = await get(`/sutra/incidents?instanceId=${id}`);
+    const instance = await get(`/sutra/instances/${id}`);
+    const [{ entries, nextCursor }, ...lists] = await Promise.all([
+      get(`/sutra/instances/${id}/history?limit=200`),
+      ...[id, ...this.#runIds].map((ownerId) => get(`${TASKS}?instanceId=${ownerId}`)),
+    ]);
+    await checkStoredRows(this.#stage.sql, id);
+    this.#version = instance.version;
+    assert.equal(nextCursor, null, 'the history fits on one page');
+    const history = entries.filter(({ turn }) => turn !== null);
+    return { ...instance, history, incidents, tasks: lists.flatMap(({ tasks }) => tasks) };
+  }
+
+  async readAll() {
+    const id = this.#instanceId;
+    const get = async (path: string) => (await this.#stage.call('GET', path)).body;
+    return {
+      events: await get(`/sutra/events/${id}?wait=false`),
+      history: await get(`/sutra/instances/${id}/history?limit=200`),
+      attempts: await get(`/sutra/instances/${id}/attempts`),
+      instance: await this.view(),
+    };
+  }
+
+  /** Nothing of this world may stay, because the next one has channels and signals of the same names. */
+  async close(): Promise<void> {
+    if (this.#instanceId !== '') await this.cancel();
+    for (const runId of this.#runIds) await this.#post(`/sutra/runs/${runId}/cancel`, {});
+    await Promise.all(this.#requests);
+    for (const id of this.#deploymentIds.slice(-1))
+      await this.#stage.call('DELETE', `/admin/deployments/${id}`);
+    if (this.#instanceId !== '') await this.#letAllGo();
+  }
+
+  /** An instance that has ended has no incident left once a person has dealt with its calls. */
+  async #letAllGo(): Promise<void> {
+    for (const { number } of (await this.view()).interruptedCalls ?? [])
+      await this.resolveCall(number, false);
+    const { incidents } = await this.view();
+    demand(incidents.length === 0, 'rule 6: incident after the end', JSON.stringify(incidents));
+  }
+
+  kill(): void {
+    this.#stage.killSoon();
+  }
+
+  async workWithSdk(channel: string, fail: (task) => Error): Promise<void> {
+    const baseUrl = await this.#stage.liveUrl();
+    if ((await this.#stage.sql.query(HAS_DUE_TASK, [channel])).rowCount === 0) return;
+    let isHandled = false;
+    const handler = (task): never => {
+      isHandled = true;
+      throw fail(task);
+    };
+    const worker = new Worker({ baseUrl, log: () => {}, concurrency: 1, channels: { [channel]: handler } });
+    await worker.start();
+    await eventually(
+      () => isHandled,
+      () => `the SDK got no task of ${channel}`,
+      PATIENCE_MS,
+    ).finally(() => worker.stop());
+    await this.#rest();
+  }
+
+  /** Resolves when the message has been taken or refused. Its answer may come much later. */
+  async #request(message: Message, replica?: number): Promise<void> {
+    const { channel, key, body, answers } = message;
+    const path = `/channels/${TENANT}/${this.#module}/${channel}`;
+    let isAnswered = false;
+    const request = this.#stage
+      .call('POST', path, body, { 'idempotency-key': key }, replica)
+      .then((answer) => {
+        const { instanceId, code, attributes, from } = answer.body;
+        const id = answer.headers.get('sutra-instance-id') ?? instanceId ?? attributes?.instanceId;
+        const isRefused = code !== undefined && (code.startsWith('SUTRA.INBOUND.') || id === undefined);
+        answers.push(isRefused ? { refusal: code } : { instanceId: id, reply: from && { from } });
+        if (!isRefused) this.#instanceId ||= id;
+        isAnswered = true;
+      });
+    this.#requests.push(request);
+    const isTaken = async () => isAnswered || (this.#instanceId !== '' && (await this.#isRecorded(message)));
+    await eventually(isTaken, () => `${channel} was neither taken nor refused`, PATIENCE_MS);
+  }
+
+  async #isRecorded({ channel, key }: Message): Promise<boolean> {
+    const text = 'SELECT FROM inbox WHERE tenant = $1 AND module = $2 AND channel = $3 AND dedup_key = $4';
+    return (await this.#stage.sql.query(text, [TENANT, this.#module, channel, key])).rowCount > 0;
+  }
+
+  /** Unlocks and some repairs have no receipt. So none is sent while a replica is being killed, which could lose its answer. */
+  async #postOnce(path: string, body: object): Promise<boolean> {
+    const answer = await new TestEngine({ url: await this.#stage.liveUrl() }, null).post(path, body);
+    assert.ok(answer.status < 500, `${path}: ${JSON.stringify(answer.body)}`);
+    await this.#rest();
+    return answer.status < 300;
+  }
+
+  async #post(path: string, body: object, headers = {}) {
+    const answer = await this.#stage.call('POST', path, body, headers);
+    assert.ok(answer.status < 500, `${path}: ${JSON.stringify(answer.body)}`);
+    await this.#rest();
+    return answer;
+  }
+
+  async #rest(): Promise<void> {
+    const isAtRest = async (): Promise<boolean> => {
+      const [{ hasTimer, hasOther }] = (await this.#stage.sql.query(READ_DUE, [this.#instanceId])).rows;
+      if (hasTimer) await this.#stage.call('POST', '/sutra/processes/alarm/start?tenant=alarm', {});
+      return !hasTimer && !hasOther;
+    };
+    await eventually(isAtRest, () => 'due work is never done', PATIENCE_MS);
+  }
+}

@@ -1,0 +1,189 @@
+/** Writes a plan as the files of a package. */
+import { stringify } from 'yaml';
+import { compilePackage } from '../../../../definitions/package/package.ts';
+import { allSteps, hasReplies, itemsOf, takesMessage, type Plan, type PlanStep } from './plan.ts';
+import { withSecrets } from './secrets.ts';
+import { planOfVersion, undoIdOf } from './versions.ts';
+import { bpmnFile, DURATIONS, ERROR_CODE } from './write-bpmn.ts';
+
+export const TENANT = 'simulation';
+export const MODULE = 'core';
+
+const ANSWER_SCHEMA = JSON.stringify({
+  type: 'object',
+  required: ['receipt'],
+  properties: { pin: { type: 'string', 'x-secret': true } },
+  additionalProperties: true,
+});
+const PAUSE_INPUT = { pause: { type: 'string', optional: true } };
+/** With tiny storage sizes, this is too large for a part. */
+const PARCEL = { text: 'x'.repeat(600) };
+const JUDGE_FLOW = 'inputs: { risk: number }\nsteps: [{ set: { isRisky: =risk > 80 } }]';
+
+/** Returns null if the compiler refuses the package. */
+export function compilePlan(plan: Plan, version = '1') {
+  const files = Object.entries(packageOf(plan, MODULE, version));
+  return compilePackage(files.map(([path, text]) => ({ path, content: Buffer.from(text) }))).model;
+}
+
+export function packageOf(first: Plan, module: string, version: string): Record<string, string> {
+  const plan = planOfVersion(first, version);
+  const steps = allSteps(plan.steps).map(({ step }) => step);
+  const processes = [
+    { id: 'main', steps: plan.steps },
+    ...steps
+      .filter(({ kind }) => kind === 'child')
+      .map(({ id, blocks, hasInputs, hasParcel }) => ({ id, steps: blocks[0], hasInputs, hasParcel })),
+  ];
+  const settings = {
+    labels: { tenant: TENANT, module, version },
+    ...(plan.edition !== null && { edition: plan.edition }),
+    ...(plan.hasFormat7 && { 'stable-keys': true }),
+    ...(plan.isStrict && { 'strict-conditions': true }),
+    ...(plan.notation === 'camunda7' && { 'unbound-tasks': 'external-task' }),
+  };
+  const models = processes.map(({ id, steps: own, ...form }) =>
+    plan.notation === 'flow'
+      ? [
+          `flows/${id}.yaml`,
+          stringify(withSecrets(plan, id, flowFile(id, own, form)), { aliasDuplicateObjects: false }),
+        ]
+      : [`bpmn/${id}.bpmn`, bpmnFile(plan.notation, id, own)],
+  );
+  for (const step of steps.filter(({ undoneAs }) => undoneAs === 'flow'))
+    models.push([`flows/only-${step.id}.yaml`, stringify({ inputs: PAUSE_INPUT, steps: [bareCall(step)] })]);
+  return {
+    'package.yaml': JSON.stringify(settings),
+    'channels.yaml': JSON.stringify({ channels: channelsOf(plan, steps) }),
+    ...Object.fromEntries(models),
+    ...(steps.some(({ hasSchema }) => hasSchema) && { 'schemas/answer/default.json': ANSWER_SCHEMA }),
+    ...(steps.some(({ check }) => check === 'input') && { 'flows/judge.yaml': JUDGE_FLOW }),
+  };
+}
+
+function channelsOf(plan: Plan, steps: readonly PlanStep[]): object[] {
+  const pull = (name: string, task) => ({ name, transport: 'pull', ...(task && { task }) });
+  const http = (name: string, waits: boolean) => ({
+    name,
+    transport: 'http',
+    'ack-mode': waits ? 'on-complete' : 'on-persist',
+  });
+  return [
+    http('begin', false),
+    ...plan.jobs.map(({ id, options }) => pull(id, options)),
+    ...steps.flatMap((step) => {
+      if (takesMessage(step)) return [http(step.id, hasReplies(plan) && !step.isUnawaited)];
+      if (step.kind !== 'call' && step.kind !== 'code') return [];
+      const remote = { name: step.id, transport: 'http', bind: 'https://bank.example/' };
+      const own = {
+        ...(step.isRemote ? remote : pull(step.id, step.options)),
+        ...(step.hasSchema && { codec: 'urn:answer' }),
+      };
+      return [own, ...(step.undoes ? [pull(`undo-${step.id}`)] : [])];
+    }),
+  ];
+}
+
+function flowFile(id: string, steps: readonly PlanStep[], { hasInputs, hasParcel }): object {
+  if (hasInputs) {
+    const answers = steps.filter(({ kind }) => kind === 'call').map((step) => [step.id, `=${step.id}`]);
+    const result = { from: `="${id}"`, ...Object.fromEntries(answers) };
+    return {
+      inputs: { ...PAUSE_INPUT, ...(hasParcel && { parcel: 'context' }) },
+      result,
+      steps: flowSteps(steps),
+    };
+  }
+  const alias = { key: { expression: '=order.businessKey', unique: true } };
+  const start = id === 'main' ? [{ start: 'begin', variable: 'order', alias }] : [];
+  return { variables: { pause: {} }, steps: [...start, ...flowSteps(steps)] };
+}
+
+function flowSteps(steps: readonly PlanStep[]): object[] {
+  return steps.flatMap((step) => FLOW_STEPS[step.kind](step, step.blocks.map(flowSteps)));
+}
+
+const call = (id: string) => ({ call: id, id, input: { step: `="${id}"` } });
+
+function undoCall(step: PlanStep): object {
+  const { id, passesResult, readsMore, hasParcel } = step;
+  const of = hasParcel ? `=if parcel.text = null then null else ${id}.${id}` : `=${id}.${id}`;
+  const input = { of, ...(readsMore && { receipt: `=${id}.receipt` }) };
+  return { ...call(`undo-${id}`), id: undoIdOf(step), ...(passesResult && { input }) };
+}
+
+/** An operator's repair sets `pause`, after which an answer may lack the field. */
+const riskOf = (id: string): string => `(if pause != null and ${id}.risk = null then 0 else ${id}.risk)`;
+
+function bareCall({ id, hasTimeout, check, attempts, maxAttempts }: PlanStep): object {
+  return {
+    ...call(id),
+    output: id,
+    ...(hasTimeout && { timeout: DURATIONS.timeout }),
+    ...(maxAttempts && { retry: { 'max-attempts': maxAttempts } }),
+    ...(attempts && { retry: { attempts } }),
+    ...(check === 'throws' && { throws: [{ code: ERROR_CODE, when: `=${riskOf(id)} > 80` }] }),
+  };
+}
+
+function callSteps(step: PlanStep): object[] {
+  const { id, undoes, undoneAs = 'call', check, attempts } = step;
+  const risk = riskOf(id);
+  const forms = {
+    call: bareCall(step),
+    try: { try: [bareCall(step)], id: `${id}-whole` },
+    flow: { flow: `only-${id}`, id: `${id}-whole`, input: { pause: '=pause' }, output: { [id]: `=${id}` } },
+  };
+  const own = { ...forms[undoneAs], ...(undoes && { compensate: [undoCall(step)] }) };
+  const handler = { code: 'SUTRA.EXTERNAL_TASK.TERMINAL', steps: [{ fail: ERROR_CODE, id: `throw-${id}` }] };
+  const judges = {
+    choice: {
+      choose: [{ when: `=${risk} > 80`, steps: [{ set: { [`risky_${id}`]: true }, id: `flag-${id}` }] }],
+    },
+    input: { flow: 'judge', input: { risk: `=${risk}` } },
+  };
+  return [
+    attempts ? { try: [own], id: `attempts-${id}`, 'on-error': handler } : own,
+    ...(check in judges ? [{ ...judges[check], id: `judge-${id}` }] : []),
+  ];
+}
+
+const FLOW_STEPS = {
+  call: callSteps,
+  signal: ({ id }) => ({ wait: { signal: id }, id, variable: id }),
+  user: ({ id }) => ({ 'user-task': id, id }),
+  sleep: ({ id }) => ({ wait: { timer: DURATIONS.sleep }, id }),
+  broken: ({ id }) => ({ wait: { timer: { after: '=pause' } }, id }),
+  throw: ({ id }) => ({ fail: ERROR_CODE, id }),
+  ask: ({ id }, [body]) => [
+    {
+      wait: id,
+      id,
+      variable: id,
+      alias: { [id]: { expression: '=order.businessKey', message: `=${id}.businessKey` } },
+    },
+    ...body,
+    { reply: `={from: "${id}"}`, id: `reply-${id}` },
+  ],
+  tell: ({ id }) => ({ reply: `={from: "${id}"}`, id: `reply-${id}` }),
+  parallel: ({ id }, branches) => ({ parallel: branches, id }),
+  race: ({ id }, branches) => ({ parallel: { any: branches }, id }),
+  each: ({ id, isSequential = false, runs }, [steps]) => ({
+    'for-each': `item_${id}`,
+    in: itemsOf({ runs }),
+    id,
+    'one-by-one': isSequential,
+    steps,
+  }),
+  child: ({ id, hasInputs, hasParcel }) => ({
+    flow: id,
+    id,
+    ...(hasInputs && { output: id }),
+    input: { pause: '=pause', ...(hasParcel && { parcel: `=${JSON.stringify(PARCEL)}` }) },
+  }),
+  guard: ({ id, event, continues, undoes }, [body, handler]) => {
+    const steps = [...(undoes ? [{ compensate: 'all', id: `compensate-${id}` }] : []), ...handler];
+    const timer = { after: DURATIONS.deadline, continue: continues === true, steps };
+    return { try: body, id, ...(event === 'error' ? { 'on-error': { steps } } : { 'on-timeout': timer }) };
+  },
+};

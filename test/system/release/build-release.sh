@@ -1,0 +1,19 @@
+#!/usr/bin/env bash
+# Builds each release of releases.json from the repository's history into .cache/release-<version>, unless it is there.
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
+
+releases="$(node -p 'require("./releases.json").map((each) => `${each.version} ${each.commit}`).join("\n")')"
+while read -r version commit; do
+  if ! git cat-file -e "$commit^{commit}" 2>/dev/null; then
+    printf 'this clone lacks commit %s, which is release %s: run `git fetch --unshallow`\n' "$commit" "$version" >&2
+    exit 1
+  fi
+  build=".cache/release-$version"
+  [ ! -f "$build/dist/bin/sutra.js" ] || continue
+  rm -rf "$build" "$build.new"
+  mkdir -p "$build.new"
+  git archive "$commit" | tar -x -C "$build.new"
+  (cd "$build.new" && npm ci --no-audit --no-fund --ignore-scripts=false </dev/null)
+  mv "$build.new" "$build"
+done <<<"$releases"

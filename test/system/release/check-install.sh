@@ -1,0 +1,76 @@
+#!/usr/bin/env bash
+# Installs the packed files as users do, into empty folders. It tries examples/subscription, the commands of the Dockerfile, and the
+# real Jest, vitest, tsc and esbuild in test/fixtures/host. It needs a build and the npm registry.
+# With SUTRA_TEST_FULL=true it also tries Next.js, and installs the last commit from a git URL.
+set -euo pipefail
+cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
+project="$PWD"
+work="$(mktemp -d)"
+trap 'rm -rf "$work"' EXIT
+
+install() { npm install --no-audit --no-fund --prefer-offline --ignore-scripts=false "$@"; }
+
+# at_most KIB FOLDER
+at_most() {
+  local size
+  size="$(du -sk "$2" | cut -f 1)"
+  printf '%s has %s KiB\n' "${2#"$work"/}" "$size"
+  [ "$size" -le "$1" ] || { printf 'that is more than %s KiB\n' "$1" >&2 && return 1; }
+}
+
+# run_example NAME WHAT-TO-INSTALL
+run_example() (
+  mkdir "$work/$1"
+  git ls-files -z examples/subscription | tar -c --null -T - | tar -x --strip-components 2 -C "$work/$1"
+  cd "$work/$1"
+  npm pkg set "dependencies.sutra-engine=$2"
+  install
+  npm test
+)
+
+# A copy without scripts: npm 10 runs `prepare` despite `--ignore-scripts`, which would rebuild dist/ under running tests.
+mkdir "$work/source"
+{ git ls-files -z && printf 'dist\0'; } | tar -c --null -T - | tar -x -C "$work/source"
+(cd "$work/source" && npm pkg delete scripts && npm pack --silent --pack-destination "$work" . ./dist/sutra-worker)
+
+# The limits are 80 MB and 1.5 MB.
+mkdir "$work/engine" "$work/worker"
+(cd "$work/engine" && npm init -y >/dev/null && install "$work"/sutra-engine-*.tgz)
+at_most 78125 "$work/engine/node_modules"
+(cd "$work/worker" && npm init -y >/dev/null && install "$work"/sutra-worker-*.tgz)
+at_most 1464 "$work/worker/node_modules"
+
+# This begins with the tutorial's first steps, which its own test takes without a registry.
+(cd "$work/engine" && bash "$project/test/release/check-first-week.sh")
+
+# The page on upgrading installs the command globally.
+(cd "$work" && install --global --prefix "$work/global" ./sutra-engine-*.tgz && global/bin/sutra db migrate --help >/dev/null)
+
+(cd "$work/worker" && node --input-type=module -e "import { createWorker } from 'sutra-worker';")
+
+cp -r test/fixtures/host "$work/host"
+(
+  cd "$work/host"
+  install "$work"/sutra-engine-*.tgz "$work"/sutra-worker-*.tgz
+  npx sutra create orders >/dev/null
+  npx esbuild worker.mjs --bundle --platform=node --outfile=../bundles/worker.cjs
+  npx esbuild worker.mjs --bundle --platform=node --format=esm --outfile=../bundles/worker.mjs
+  npx esbuild with-engine.mjs --bundle --platform=node --format=esm --external:sutra-engine --outfile=bundled.mjs
+  timeout 900 node bundled.mjs 'npm test && node ../bundles/worker.cjs stream && node ../bundles/worker.mjs auto'
+)
+
+# No container engine runs here, so the Dockerfile's commands run with other folders in the place of /usr/local and /tmp.
+mkdir -p "$work/image/bin"
+sed -n '/^RUN /,/[^\\]$/p' examples/hosting/Dockerfile | sed "s|^RUN ||; s|/tmp/|$work/|g; s|/usr/local|$work/image|g" | sh -e
+(cd "$work/image" && bin/sutra create orders >/dev/null && bin/sutra simulate orders)
+at_most 78125 "$work/image"
+
+run_example packed "file:$(echo "$work"/sutra-engine-*.tgz)"
+
+[ "${SUTRA_TEST_FULL:-}" = true ] || exit 0
+
+cp -r test/fixtures/next "$work/next"
+(cd "$work/next" && install "$work"/sutra-engine-*.tgz)
+bash test/system/release/check-next.sh "$work/next"
+
+run_example from-git "git+file://$project#$(git rev-parse HEAD)"

@@ -1,0 +1,59 @@
+/** The incidents of late results must hold beside a replica of an earlier release, which does not know their rules. */
+import assert from 'node:assert/strict';
+import { it } from 'node:test';
+import { pay, saga, Saga } from '../../features/contracts/saga.ts';
+import { codeOf } from '../../features/contracts/stage.ts';
+import { postgresqlOnly } from '../../support/database.ts';
+import { keysEnv } from '../../support/encryption.ts';
+import { eventually } from '../../support/eventually.ts';
+import { MixedReplicas } from './mixed-replicas.ts';
+import { hasReleases, releases } from './release-build.ts';
+
+for (const target of hasReleases ? postgresqlOnly() : []) {
+  it('keeps the incident of a doubtful result open when a replica of 0.4.0 ends its instance', async (t) => {
+    const replicas = await new MixedReplicas(releases.find(({ version }) => version === '0.4.0')).create(
+      target,
+    );
+    t.after(() => replicas.stop());
+    const old = await replicas.startOld(keysEnv('a'));
+    const run = await Saga.begin(old, [{ id: 'both', parallel: [[saga(pay())], [{ call: '$beside' }]] }], {
+      edition: null,
+    });
+    const [task, beside] = [await run.take('pay'), await run.take('beside')];
+    await run.interrupt();
+
+    const today = await replicas.startNew(keysEnv('a'));
+    run.engine = today;
+    assert.equal((await run.complete(task, { id: 'late' }, { stopSeen: true })).status, 200);
+
+    run.engine = old;
+    await run.complete(beside);
+    assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [[], ['CORE.OUTCOME_UNKNOWN']]);
+
+    run.engine = today;
+    assert.equal(codeOf(await run.resolve(task, { action: 'let-go' })), '200 completed');
+    assert.deepEqual([await run.incidents(run.id), await replicas.format()], [[], 4]);
+  });
+
+  it('lets a replica of 0.5.0 take an overdue report, and close its incident', async (t) => {
+    const replicas = await new MixedReplicas(releases.find(({ version }) => version === '0.5.0')).create(
+      target,
+    );
+    t.after(() => replicas.stop());
+    const old = await replicas.startOld(keysEnv('a'));
+    const run = await Saga.begin(old, [saga(pay())]);
+    const task = await run.take('pay');
+    await run.interrupt();
+    await old.process.kill();
+
+    await replicas.sql('UPDATE timer SET due_at = now()');
+    run.engine = await replicas.startNew(keysEnv('a'));
+    await eventually(async () => (await run.incidents(run.id)).includes('CORE.REPORT_OVERDUE'));
+
+    run.engine = await replicas.startOld(keysEnv('a'));
+    await run.complete(task, { id: 'late' });
+    assert.deepEqual(await run.undoAll(), ['late']);
+    assert.equal(codeOf(await run.resolve(task, { action: 'let-go' })), '200 completed');
+    assert.deepEqual(await run.incidents(run.id), []);
+  });
+}

@@ -1,0 +1,39 @@
+/** The releases of releases.json, oldest first, as build-release.sh builds them. */
+import { existsSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { isFullRun } from '../../support/full-run.ts';
+import { isCompiled } from '../../support/program.ts';
+
+export interface Release {
+  readonly version: string;
+  readonly commit: string;
+  /** The database's format number. */
+  readonly format: number;
+  /** The number of its last migration. */
+  readonly schema: number;
+  readonly snapshot: number;
+  /** The newest edition that it knows. */
+  readonly edition: number;
+  /** The version of PGlite that wrote its data directories. */
+  readonly pglite: string;
+  /** Its built checkout. */
+  readonly dir: string;
+  /** Its `sutra` command. */
+  readonly program: string;
+}
+
+/** Compiled tests run in `.cache/compiled`. */
+const CACHE_DIR = fileURLToPath(new URL(isCompiled ? '../../../../' : '../../../.cache/', import.meta.url));
+
+export const releases: readonly Release[] = JSON.parse(
+  readFileSync(new URL('../../../releases.json', import.meta.url), 'utf8'),
+).map((listed) => {
+  const dir = join(CACHE_DIR, `release-${listed.version}`);
+  return { ...listed, dir, program: join(dir, 'dist/bin/sutra.js') };
+});
+
+/** The releases whose programs and replicas are tried: the last, and all in a full run. Stored data is opened for every release. */
+export const triedReleases = isFullRun ? releases : releases.slice(-1);
+
+export const hasReleases = releases.every(({ program }) => existsSync(program));
