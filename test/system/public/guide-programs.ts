@@ -52,7 +52,7 @@ const finishesItsRequest = async ({ interrupted }) => {
 export const GUIDE_PROGRAMS = [
   {
     advice: 'pass the idempotency key to whatever must not happen twice',
-    guides: ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0'],
+    guides: ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0'],
     steps: [CHARGE, MAIL],
     task: { 'retry-timeout': 'PT0S' },
     pay: ({ task }) => (task.attempts === 1 ? Promise.reject(new Error('the answer was lost')) : {}),
@@ -81,20 +81,20 @@ export const GUIDE_PROGRAMS = [
   },
   {
     advice: 'stop, undo what you can, and throw',
-    guides: ['0.4.0', '0.5.0', '0.6.0'],
+    guides: ['0.4.0', '0.5.0', '0.6.0', '0.7.0'],
     ...cancelledOrder,
     pay: (scene, context) => undoesItself(scene, context).then(() => Promise.reject(new Error('refunded'))),
     needsNoOperator: true,
   },
   {
     advice: 'finish the request, and let the saga undo it',
-    guides: ['0.4.0', '0.5.0', '0.6.0'],
+    guides: ['0.4.0', '0.5.0', '0.6.0', '0.7.0'],
     ...cancelledOrder,
     pay: finishesItsRequest,
   },
   {
     advice: 'finish the request after the stop, and let the saga of edition 4 undo it',
-    guides: ['0.4.0', '0.5.0', '0.6.0'],
+    guides: ['0.4.0', '0.5.0', '0.6.0', '0.7.0'],
     ...cancelledOrder,
     edition: 4,
     pay: async ({ interrupted }, context) => {
@@ -106,7 +106,7 @@ export const GUIDE_PROGRAMS = [
   },
   {
     advice: 'finish the request, as the loser of a race',
-    guides: ['0.4.0', '0.5.0', '0.6.0'],
+    guides: ['0.4.0', '0.5.0', '0.6.0', '0.7.0'],
     ...lostRace,
     edition: 4,
     pay: finishesItsRequest,

@@ -44,6 +44,7 @@ export const acceptedDifferences = {
         namesFailure(newer.views),
     },
   ],
+  '0.7.0': [],
 };
 
 const namesFailure = ({ incidents, instance }): boolean =>
