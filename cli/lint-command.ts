@@ -3,7 +3,7 @@ import { Command, InvalidArgumentError, Option } from 'commander';
 import type { Finding } from '../base/engine-error.ts';
 import { packageVersion } from '../base/package-version.ts';
 import { loadSettings } from '../config/load.ts';
-import { haveSameEdition, NEWEST_EDITION } from '../definitions/edition.ts';
+import { asNamedEdition, hasReached, TARGET_EDITIONS, type Edition } from '../definitions/edition.ts';
 import { PACKAGE_FILE } from '../definitions/package/identity.ts';
 import { findingCodes } from '../definitions/package/report/finding-codes.ts';
 import { countFindings, formatFindings, formatFindingsJson } from '../definitions/package/report/format.ts';
@@ -46,7 +46,7 @@ export function lintCommand(): Command {
       new Option(
         '--to-edition <edition>',
         'also name each place whose meaning may change under that edition, and the edit that keeps it',
-      ).choices([String(NEWEST_EDITION)]),
+      ).choices(TARGET_EDITIONS.map(String)),
     )
     .option(
       '--against <folder>',
@@ -60,21 +60,21 @@ async function lint(targets: readonly string[], options: LintOptions, command: C
   if (options.against !== undefined && targets.length > 1)
     command.error('error: --against compares one package with its earlier version; name only one');
   const earlier = options.against === undefined ? {} : { against: await earlierVersion(options.against) };
-  const checksEditionMove = options.toEdition !== undefined;
-  const findings = await lintTargets(targets, { checksEditionMove, ...earlier, ...operatorOf(options) });
-  for (const target of checksEditionMove ? targets.filter(hasNewestEdition) : [])
-    process.stderr.write(
-      `${target} has edition ${NEWEST_EDITION} already; to see what the move changes, name its earlier edition again\n`,
-    );
+  const toEdition = asNamedEdition(Number(options.toEdition));
+  const findings = await lintTargets(targets, { toEdition, ...earlier, ...operatorOf(options) });
+  if (toEdition !== undefined) for (const target of targets) noteIfMoved(target, toEdition);
   process.stdout.write(`${formats[options.format](findings)}\n`);
   const counted = options.strict ? findings : findings.filter(({ isAdvice }) => isAdvice !== true);
   const { errorCount, warningCount } = countFindings(counted);
   if (errorCount > 0 || warningCount > options.maxWarnings) process.exitCode = 1;
 }
 
-function hasNewestEdition(folder: string): boolean {
+function noteIfMoved(folder: string, toEdition: Edition): void {
   const edition = editionAround(join(folder, PACKAGE_FILE));
-  return edition !== undefined && haveSameEdition({ edition }, { edition: NEWEST_EDITION });
+  if (edition === undefined || !hasReached(edition, toEdition)) return;
+  process.stderr.write(
+    `${folder} has edition ${edition} already; to see what the move changes, name its earlier edition again\n`,
+  );
 }
 
 /** Reads the operator's limits from the configuration file. The environment is ignored, because the engine has another one. */

@@ -38,7 +38,7 @@ async function lintTarget(target: string, options: LintOptions): Promise<readonl
         'SUTRA.CLI.FILE_KIND_UNKNOWN',
         `--against compares whole packages, so it needs a folder instead of ${quoteText(target)}`,
       );
-    if (options.checksEditionMove !== true) return findings;
+    if (options.toEdition === undefined) return findings;
     const message = `an edition applies to a whole package, so --to-edition needs its folder instead of ${quoteText(target)}`;
     throw new EngineError('SUTRA.CLI.FILE_KIND_UNKNOWN', message);
   } catch (error) {

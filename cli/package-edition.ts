@@ -12,9 +12,10 @@ export function rulesAround(path: string): (PackageRules & { readonly edition: E
   if (!existsSync(file)) return folder === dirname(folder) ? undefined : rulesAround(folder);
   const files = [{ path: PACKAGE_FILE, content: readFileSync(file) }];
   const { namedEdition, allowed } = readIdentity(files, undefined);
+  const { stopsAtNullConditions } = allowed;
   return {
     edition: namedEdition ?? CURRENT_EDITION,
-    stopsAtNullConditions: allowed.stopsAtNullConditions === true,
+    ...(stopsAtNullConditions !== undefined && { stopsAtNullConditions }),
   };
 }
 

@@ -7,6 +7,7 @@
  * A change that refuses a file, or gives it another meaning, is a row of `behaviours` under the newest edition. Its code
  * asks for the row by name, and no other file compares editions. A new key needs no row (`new-keys.ts`).
  */
+import type { KeyFormat } from './new-keys.ts';
 
 /** The release that brought each edition. */
 export const editions = {
@@ -19,6 +20,7 @@ export const editions = {
   3.5: '0.4.0, for a package that names no edition',
   4: '0.4.0',
   5: '0.5.0',
+  6: '0.8.0',
 } as const;
 
 export type Edition = keyof typeof editions;
@@ -27,13 +29,22 @@ export type Edition = keyof typeof editions;
 export const CURRENT_EDITION: Edition = 3.5;
 
 /** A package can name these editions. The others are only those of stored deployments. */
-export const NAMED_EDITIONS: readonly Edition[] = [1, 2, 3, 3.5, 4, 5];
+export const NAMED_EDITIONS: readonly Edition[] = [1, 2, 3, 3.5, 4, 5, 6];
 
-/** Release 0.4.0 refuses a package that names 3.5 or 5, and one that names 1 or 2 and has a key of release 0.3.0. */
-export const NAMED_IN_FORMAT_4: readonly Edition[] = [3, 4];
+/**
+ * The format that a package needs because it names an edition.
+ * Release 0.4.0 refuses a package that names 3.5, and one that names 1 or 2 and has a key of release 0.3.0.
+ */
+export const EDITION_FORMATS: Partial<Record<Edition, KeyFormat>> = { 1: 5, 2: 5, 3.5: 5, 5: 5, 6: 8 };
 
 /** The highest edition that a package can name. */
-export const NEWEST_EDITION: Edition = 5;
+export const NEWEST_EDITION: Edition = 6;
+
+/** The edition that we recommend for other engines' files. It has all their rules, and later ones add rules that they lack. */
+export const VENDOR_EDITION: Edition = 5;
+
+/** `sutra lint --to-edition` takes these editions. */
+export const TARGET_EDITIONS: readonly Edition[] = [5, 6];
 
 /** The edition of the packages that the engine generates for runs. They need nothing later, so release 0.2.0 serves them too. */
 export const GENERATED_EDITION: Edition = 2;
@@ -470,6 +481,22 @@ export const behaviours = {
     now: 'Findings that release 0.4.0 did not report count for the exit code of `sutra lint`, and some are errors.',
     before: 'They are warnings that lint shows and does not count.',
   },
+  'default-strict-conditions': {
+    since: 6,
+    now: 'A condition that gives null raises an incident, unless the package has `strict-conditions: false`.',
+    before: 'It counts as false, unless the package has `strict-conditions: true`. The log says so once.',
+  },
+  'default-stable-keys': {
+    since: 6,
+    now: 'An idempotency key follows from the place of its step, unless the package has `stable-keys: false`.',
+    before:
+      'Keys are numbered in the order in which steps begin, unless the package has `stable-keys: true`. Lint says where that matters.',
+  },
+  'default-lost-lock': {
+    since: 6,
+    now: 'Every task has a contract, and its expired lock uses an attempt unless its channel has `lost-lock: free`.',
+    before: 'The expired lock of a call or send uses no attempt, unless its channel has `lost-lock: spends`.',
+  },
 } as const satisfies Record<string, BehaviourRow>;
 
 export type Behaviour = keyof typeof behaviours;
@@ -482,6 +509,11 @@ export function hasBehaviour(
   return (holder?.edition ?? CURRENT_EDITION) >= behaviours[behaviour].since;
 }
 
+/** Whether the edition is `other` or a later one. */
+export function hasReached(edition: Edition, other: Edition): boolean {
+  return edition >= other;
+}
+
 export function haveSameEdition(
   one: { readonly edition: Edition },
   other: { readonly edition: Edition },
@@ -492,9 +524,10 @@ export function haveSameEdition(
 /**
  * The advice for a place where the package's edition gives a result that its author is unlikely to have meant.
  * @param effect what happens there, without a full stop
+ * @param target the first of `TARGET_EDITIONS` that changes it
  */
-export function keptMeaning(effect: string) {
-  const message = `under this package's edition, ${effect}; edition ${NEWEST_EDITION} changes this and more, which sutra lint --to-edition ${NEWEST_EDITION} lists`;
+export function keptMeaning(effect: string, target: Edition = 5) {
+  const message = `under this package's edition, ${effect}; edition ${target} changes this and more, which sutra lint --to-edition ${target} lists`;
   return { code: 'SUTRA.DIALECT.EARLIER_EDITION', severity: 'warning', message } as const;
 }
 

@@ -1,7 +1,7 @@
 /** Finds out what a project's models need in order to run here. Each is compiled as a package of its own, and nothing is run. */
 import type { Finding } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
-import { NEWEST_EDITION } from '../../definitions/edition.ts';
+import { VENDOR_EDITION } from '../../definitions/edition.ts';
 import type { FlowNode } from '../../definitions/model/model.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
 import type { CodeFacts, CodeWork } from '../../definitions/model/vendor-model.ts';
@@ -26,7 +26,7 @@ type Options = readonly (readonly [
   settingValue: string | number | true,
 ])[];
 
-const FOR_ALL: Options = [['edition', NEWEST_EDITION, 'sutra.compat.edition', NEWEST_EDITION]];
+const FOR_ALL: Options = [['edition', VENDOR_EDITION, 'sutra.compat.edition', VENDOR_EDITION]];
 const FOR_CODE: Options = [
   ['unbound-tasks', 'external-task', 'sutra.compat.code-as-tasks', true],
   ['code-channel', CODE_CHANNEL, 'sutra.compat.code-topic', CODE_CHANNEL],

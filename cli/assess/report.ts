@@ -1,5 +1,5 @@
 /** Formats an assessment as text or as a web page. Both show the same outline, and treat a model's strings as plain text. */
-import { NEWEST_EDITION } from '../../definitions/edition.ts';
+import { VENDOR_EDITION } from '../../definitions/edition.ts';
 import type { AssessedModel, Assessment, Handler, Note, Use } from './assessment.ts';
 
 interface Item {
@@ -34,7 +34,7 @@ function outline({
     details: Object.entries(values).map(([key, value]) => `${key}: ${String(value)}`),
   });
   const counts = [
-    `Set sutra.compat.edition: ${NEWEST_EDITION} first. This report assumes it, and without it results can differ from Camunda's.`,
+    `Set sutra.compat.edition: ${VENDOR_EDITION} first. This report assumes it, and without it results can differ from Camunda's.`,
     `Files: ${models.length}`,
     `Run as they are: ${summary.runs}`,
     `Run with the settings and handlers below: ${summary['needs-settings']}`,

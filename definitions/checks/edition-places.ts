@@ -1,15 +1,18 @@
-/** Says where in a package each behaviour of editions 4 and 5 can make a difference, and how to keep the earlier one. */
+/** Says where in a package each behaviour from edition 4 on can make a difference, and how to keep the earlier one. */
 import type { Place } from '../../base/engine-error.ts';
 import type { Behaviour, behaviours } from '../edition.ts';
-import { channelUsesOf, isUsedByProcess } from '../model/channel-uses.ts';
+import { channelUsesOf, isUsedByProcess, sendsOf } from '../model/channel-uses.ts';
 import { lostJobDefaults } from '../model/job-defaults.ts';
 import { isActivity, messageTriggersOf, type FlowNode, type ProcessDefinition } from '../model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../model/package-model.ts';
-import { dialectRules, type DialectRule } from '../model/rules.ts';
+import { dialectRules, type DialectRule, type Rules } from '../model/rules.ts';
+import { DEFAULT_TERMS, editionTermsOf, type TaskTerms } from '../model/task-contract.ts';
 import { canBeInterrupted, startsParallelPath, undoableCallsOf } from '../model/undoable-calls.ts';
 import { namesWrittenBy, readsAndWrites } from '../model/variables/reads-and-writes.ts';
+import { ANY_JOB_TYPE } from '../model/vendor-model.ts';
+import { transportKindOf } from '../notations/channels/transports.ts';
 
-/** @param moved the package under the newest edition, or the same model if that edition refuses it */
+/** @param moved the package under the later edition, or the same model if that edition refuses it */
 type FindPlaces = (model: PackageModel, moved: PackageModel) => readonly Place[];
 
 export interface EditionPlaces {
@@ -19,7 +22,7 @@ export interface EditionPlaces {
 }
 
 type LaterBehaviour = {
-  [Name in Behaviour]: (typeof behaviours)[Name]['since'] extends 4 | 5 ? Name : never;
+  [Name in Behaviour]: (typeof behaviours)[Name]['since'] extends 4 | 5 | 6 ? Name : never;
 }[Behaviour];
 
 const LIST_FUNCTIONS = /\b(?:concatenate|union|distinct values|flatten)\s*\(/;
@@ -66,6 +69,34 @@ const atInterruptibleUndoing = atNodes(
     node.results.some(({ kind }) => kind === 'compensation') &&
     mayBeCutShort(model, process, node.id),
 );
+
+const atLenientConditions: FindPlaces = (model, moved) =>
+  processesGaining('stopsAtNullConditions', model, moved).flatMap(lenientConditionsOf);
+
+const atProcessesThatSend: FindPlaces = (model, moved) =>
+  processesGaining('hasStableKeys', model, moved)
+    .filter(({ nodes }) => [...nodes.values()].some(issuesKeys))
+    .map(({ place }) => place);
+
+const atFreeLostLocks: FindPlaces = (model, moved) => {
+  const uses = channelUsesOf(model);
+  const beginsToSpend = (name: string): boolean =>
+    lostLockOf(model, name) === 'free' && lostLockOf(moved, name) === 'spends';
+  // A channel that no process uses has only jobs, which spend already.
+  const atUsedChannels = atChannels(
+    (channel) =>
+      transportKindOf(channel)?.hasWorkers === true &&
+      (uses.isOpen || channel.name === ANY_JOB_TYPE || isUsedByProcess(uses, channel.name)) &&
+      beginsToSpend(channel.name),
+  );
+  const atFunctions = atNodes(
+    (node) =>
+      'implementation' in node &&
+      node.implementation.kind === 'registered' &&
+      beginsToSpend(`registered:${node.implementation.name}`),
+  );
+  return [...atUsedChannels(model, moved), ...atFunctions(model, moved)];
+};
 
 /** A row is null if the behaviour is reported in another way, or changes nothing that a process does. */
 export const editionPlaces: Readonly<Record<LaterBehaviour, EditionPlaces | null>> = {
@@ -122,6 +153,15 @@ export const editionPlaces: Readonly<Record<LaterBehaviour, EditionPlaces | null
     ),
     edit: 'remove those listeners',
   },
+  'default-strict-conditions': {
+    find: atLenientConditions,
+    edit: 'write strict-conditions: false in package.yaml',
+  },
+  'default-stable-keys': { find: atProcessesThatSend, edit: 'write stable-keys: false in package.yaml' },
+  'default-lost-lock': {
+    find: atFreeLostLocks,
+    edit: "write lost-lock: free under the channel's task, which then holds for its jobs too",
+  },
   // `stepChangesOf` finds these places.
   'flows-as-programs': null,
   // Lint has findings for these, under one edition or the other.
@@ -147,6 +187,53 @@ export function isCalled({ processes }: PackageModel, { id }: ProcessDefinition)
         node.kind === 'callActivity' && (node.called.kind !== 'process' || node.called.processId === id),
     ),
   );
+}
+
+function processesGaining(
+  rule: keyof Rules,
+  model: PackageModel,
+  moved: PackageModel,
+): readonly ProcessDefinition[] {
+  return [...model.processes.values()].filter(
+    ({ id, rules }) => !rules[rule] && moved.processes.get(id)?.rules[rule] === true,
+  );
+}
+
+/** Returns the places of the conditions for which null counts as false. */
+function lenientConditionsOf({ flows, nodes, rules }: ProcessDefinition): readonly Place[] {
+  const choices = [
+    ...[...flows.values()].filter(({ condition }) => condition !== null),
+    ...[...nodes.values()].filter(hasCompletionCondition),
+  ];
+  const others = [...nodes.values()].filter(hasOwnCondition);
+  return (rules.hasStrictConditions ? others : [...choices, ...others]).map(({ place }) => place);
+}
+
+function hasOwnCondition(node: FlowNode): boolean {
+  if (node.kind === 'complexGateway') return node.activationCondition !== null;
+  return (
+    (isActivity(node) && node.loop?.kind === 'standard' && node.loop.condition !== null) ||
+    ('throws' in node && node.throws.length > 0) ||
+    (node.kind === 'callActivity' && node.called.kind === 'dispatch')
+  );
+}
+
+function hasCompletionCondition(node: FlowNode): boolean {
+  return (
+    (isActivity(node) && node.loop?.kind === 'multiInstance' && node.loop.completionCondition !== null) ||
+    (node.kind === 'subProcess' && node.variant.kind === 'adHoc' && node.variant.completionCondition !== null)
+  );
+}
+
+/** A called process gets stable keys from its caller. */
+function issuesKeys(node: FlowNode): boolean {
+  const isCall = 'implementation' in node && ['channel', 'registered'].includes(node.implementation.kind);
+  return isCall || node.kind === 'callActivity' || sendsOf(node).length > 0;
+}
+
+function lostLockOf(model: PackageModel, channel: string): TaskTerms['lostLock'] {
+  const own = model.channels.get(channel)?.task?.contract?.terms;
+  return (own ?? editionTermsOf(model) ?? DEFAULT_TERMS).lostLock;
 }
 
 function mayBeCutShort(model: PackageModel, process: ProcessDefinition, nodeId: string): boolean {

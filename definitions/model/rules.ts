@@ -308,7 +308,7 @@ const editionRules = {
   undoesResultsAfterStop: 'results-after-a-stop',
 } as const satisfies Record<string, Behaviour>;
 
-/** A key of `package.yaml` turns on each of these rules, for every dialect and edition. */
+/** A key of `package.yaml` turns each of these rules on or off, for every dialect. The edition gives its default. */
 export interface PackageRules {
   /** `strict-conditions`: every condition that gives null fails the instance, unless an event waits for it. */
   readonly stopsAtNullConditions?: boolean;
@@ -328,7 +328,11 @@ const records = new Map<string, Rules>();
 export function rulesOf(
   edition: Edition,
   dialects: readonly RuleDialect[] = [],
-  { stopsAtNullConditions = false, hasStableKeys = false, auditsPackage = false }: PackageRules = {},
+  {
+    stopsAtNullConditions = hasBehaviour({ edition }, 'default-strict-conditions'),
+    hasStableKeys = hasBehaviour({ edition }, 'default-stable-keys'),
+    auditsPackage = false,
+  }: PackageRules = {},
 ): Rules {
   const applies = (since: Since | undefined): boolean =>
     since !== undefined && (since === true || hasBehaviour({ edition }, since));

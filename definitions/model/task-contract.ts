@@ -1,4 +1,5 @@
 /** A contract holds the promises of a pull channel about its tasks. See docs/reference/task-options.md. */
+import { hasBehaviour, type Edition } from '../edition.ts';
 
 export const TASK_EFFECTS = ['unknown', 'idempotent', 'once'] as const;
 export type TaskEffect = (typeof TASK_EFFECTS)[number];
@@ -40,6 +41,13 @@ export const DEFAULT_TERMS: TaskTerms = {
   onTerminal: 'wait',
   backoff: null,
 };
+
+const SPENDING_TERMS: TaskTerms = { ...DEFAULT_TERMS, lostLock: 'spends' };
+
+/** Returns the terms that the package's edition gives to a task whose channel states none, or undefined if it gives none. */
+export function editionTermsOf(holder: { readonly edition?: Edition | undefined }): TaskTerms | undefined {
+  return hasBehaviour(holder, 'default-lost-lock') ? SPENDING_TERMS : undefined;
+}
 
 /** A job has these defaults in place of a call's. */
 export const JOB_DEFAULTS = { lostLock: 'spends', badResult: 'terminal' } as const;

@@ -1,6 +1,6 @@
 /** The keys of `package.yaml` other than the labels. */
 import { isValuePath, PATH_RULE } from '../data/values/value-path.ts';
-import { asNamedEdition, hasBehaviour, NAMED_EDITIONS, NAMED_IN_FORMAT_4, type Edition } from '../edition.ts';
+import { asNamedEdition, EDITION_FORMATS, hasBehaviour, NAMED_EDITIONS, type Edition } from '../edition.ts';
 import { newKey } from '../new-keys.ts';
 import { channelNameProblem } from '../notations/bpmn/q-values.ts';
 import { form, optional, required, type Filled, type PartialValues } from '../notations/yaml/forms.ts';
@@ -26,7 +26,8 @@ const edition: Kind<Edition> = {
   read: (value) => {
     const named = asNamedEdition(value.scalar);
     if (named === undefined) return value.invalid(`edition must be ${edition.what}`);
-    if (!NAMED_IN_FORMAT_4.includes(named)) value.file.findings.push(newKey(`edition: ${named}`, 5));
+    const format = EDITION_FORMATS[named];
+    if (format !== undefined) value.file.findings.push(newKey(`edition: ${named}`, format));
     return named;
   },
 };
@@ -70,12 +71,12 @@ export const packageFields = {
   dialect: optional(choice(DIALECTS), 'The engine whose rules the BPMN files follow.', { format: 5 }),
   'strict-conditions': optional(
     flag,
-    'Whether a condition that gives null raises an incident, instead of counting as false.',
+    'Whether a condition that gives null raises an incident, instead of counting as false. Default: true from edition 6 on.',
     { format: 6 },
   ),
   'stable-keys': optional(
     flag,
-    'Whether an idempotency key follows from the place of its step, so that a restore gives it to no other step.',
+    'Whether an idempotency key follows from the place of its step, so that a restore gives it to no other step. Default: true from edition 6 on.',
     { format: 7 },
   ),
   audit: optional(
@@ -127,7 +128,9 @@ export function translateOptionsOf(values: Partial<Values>): TranslateOptions {
     scripts: values.scripts ?? undefined,
     connectors: values.connectors ?? undefined,
     codeChannel: values['code-channel'] ?? undefined,
-    ...(values['strict-conditions'] === true && { stopsAtNullConditions: true }),
+    ...(typeof values['strict-conditions'] === 'boolean' && {
+      stopsAtNullConditions: values['strict-conditions'],
+    }),
     ...(typeof values['stable-keys'] === 'boolean' && { hasStableKeys: values['stable-keys'] }),
     ...(typeof values.audit === 'boolean' && { auditsPackage: values.audit }),
     ...(values['history-time-to-live'] === true && { usesTimeToLive: true }),

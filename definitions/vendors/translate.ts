@@ -66,7 +66,7 @@ export interface TranslateOptions {
   readonly scripts?: Runner | undefined;
   readonly connectors?: Runner | undefined;
   readonly codeChannel?: string | undefined;
-  /** The package has `strict-conditions: true`. */
+  /** This is the package's `strict-conditions`, if it names that key. */
   readonly stopsAtNullConditions?: boolean;
   /** This is the package's `stable-keys`, if it names that key. */
   readonly hasStableKeys?: boolean;

@@ -74,7 +74,7 @@ describe('what lint is given', () => {
 
   it('must be a package for --to-edition', async () => {
     const [{ severity, message }] = await lintTargets([`${root}/good/channels.yaml`], {
-      checksEditionMove: true,
+      toEdition: 5,
     });
     assert.match(`${severity}: ${message}`, /^error: .*--to-edition needs its folder/);
   });

@@ -121,7 +121,7 @@ export const lintCodes = {
   ),
   'SUTRA.LINT.EDITION_MISSING': mistake(
     'Advice: a package with flows, or with BPMN that was written for Sutra, names no edition. It runs by older rules than the manual describes.',
-    'Add `edition: 5` to package.yaml. For a package that is in use, run `sutra lint --to-edition 5` first.',
+    "Add `edition: 6` to package.yaml, or `edition: 5` for other engines' files. For a package that is in use, run `sutra lint --to-edition` with that number first.",
   ),
   'SUTRA.LINT.TASK_FOR_NOBODY': mistake(
     'Advice: a user task has no assignee and no candidates, so it is in no user’s inbox.',

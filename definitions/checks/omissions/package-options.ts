@@ -1,7 +1,7 @@
 /** Reports options whose default is kept only for older packages, where that default is likely to do harm. */
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
-import { CURRENT_EDITION, NEWEST_EDITION } from '../../edition.ts';
+import { CURRENT_EDITION, NEWEST_EDITION, VENDOR_EDITION } from '../../edition.ts';
 import type { PackageModel } from '../../model/package-model.ts';
 import { warning, type LintCheck } from '../lint/lint-check.ts';
 
@@ -18,8 +18,9 @@ export function missingEditionAdvice(
   { processes, isOriginalFormat }: PackageModel,
   file: string,
 ): readonly Finding[] {
-  if (isOriginalFormat === true || [...processes.values()].every(({ isForeign }) => isForeign === true))
-    return [];
-  const message = `The package names no edition, so it runs by the older rules of edition ${CURRENT_EDITION}, and not as the manual says; add edition: ${NEWEST_EDITION} once sutra lint --to-edition ${NEWEST_EDITION} has shown what that changes, or edition: ${CURRENT_EDITION} to keep those rules`;
+  const foreignCount = [...processes.values()].filter(({ isForeign }) => isForeign === true).length;
+  if (isOriginalFormat === true || foreignCount === processes.size) return [];
+  const target = foreignCount === 0 ? NEWEST_EDITION : VENDOR_EDITION;
+  const message = `The package names no edition, so it runs by the older rules of edition ${CURRENT_EDITION}, and not as the manual says; add edition: ${target} once sutra lint --to-edition ${target} has shown what that changes, or edition: ${CURRENT_EDITION} to keep those rules`;
   return [warning('SUTRA.LINT.EDITION_MISSING', { file, line: 1, column: 1 }, message)];
 }

@@ -6,7 +6,13 @@ import type { TaskPolicy } from '../../model/package-model.ts';
 import { DIGEST_FORM, isReleaseDigest } from '../../model/release-digest.ts';
 import { completed, MAX_ATTEMPTS } from '../../model/retry.ts';
 import { MAX_CONCURRENT, MAX_PER_MINUTE, type KeyLimit } from '../../model/service-policy.ts';
-import { DEFAULT_TERMS, JOB_DEFAULTS, TASK_EFFECTS, type TaskContract } from '../../model/task-contract.ts';
+import {
+  DEFAULT_TERMS,
+  editionTermsOf,
+  JOB_DEFAULTS,
+  TASK_EFFECTS,
+  type TaskContract,
+} from '../../model/task-contract.ts';
 import { MAX_TASK_PRIORITY, MIN_TASK_PRIORITY, priorityProblem } from '../../model/task-priority.ts';
 import { channelNameProblem } from '../bpmn/q-values.ts';
 import { filledForm, fillForm, optional, withoutNulls, type Filled } from '../yaml/forms.ts';
@@ -101,7 +107,10 @@ const contractFields = {
   timeout: optional(duration(), 'The longest that one attempt may take.'),
   effect: optional(choice(TASK_EFFECTS), 'Work may be repeated unless this is `once`. Default: `unknown`.'),
   input: optional(inputSchema, "The schema of the task's body, as `urn:<folder under schemas/>`."),
-  'lost-lock': optional(choice(['free', 'spends']), 'With `spends`, an expired lock uses an attempt.'),
+  'lost-lock': optional(
+    choice(['free', 'spends']),
+    'With `spends`, an expired lock uses an attempt. Default: `spends` for jobs, and from edition 6 on for all tasks.',
+  ),
   'bad-result': optional(
     choice(['refuse', 'terminal']),
     'With `refuse`, an invalid result gets 422. With `terminal`, it leaves the task out of attempts.',
@@ -204,11 +213,12 @@ function contractOf(entry: TaskEntry, context: ChannelContext): TaskContract {
     contradict('retries', 'and max-attempts of backoff both set the attempts');
   const attempts = entry.has('retries') || entry.has('retry') ? 0 : (values.backoff?.maxAttempts ?? 0);
   checkAttempts(entry.get('backoff'), attempts, `backoff of task has ${attempts} attempts`, context);
+  const { lostLock } = (isOnce ? undefined : editionTermsOf(entry.file)) ?? DEFAULT_TERMS;
   return {
     terms: {
       effect: values.effect,
       timeoutMs: values.timeout,
-      lostLock: values['lost-lock'] ?? DEFAULT_TERMS.lostLock,
+      lostLock: values['lost-lock'] ?? lostLock,
       badResult: values['bad-result'] ?? DEFAULT_TERMS.badResult,
       onTerminal: values['on-terminal'] ?? DEFAULT_TERMS.onTerminal,
       backoff: values.retry === null ? values.backoff : completed(values.retry),

@@ -11,6 +11,7 @@ import { shown } from '../../data/xml/shown.ts';
 import { AnyDecision } from '../../dmn/decision-directory.ts';
 import { behaviours, CURRENT_EDITION, type Edition } from '../../edition.ts';
 import type { ProcessDefinition } from '../../model/model.ts';
+import { rulesOf } from '../../model/rules.ts';
 import { PRIORITY_OF_HEADER } from '../../model/task-priority.ts';
 import { asAdvice } from '../../new-findings.ts';
 import { withoutNewKeys } from '../../new-keys.ts';
@@ -116,7 +117,7 @@ export function bpmnToFlows(
   if (hasError(compiled.findings)) return { flows: [], findings: withoutNewKeys(compiled.findings) };
   const rule = given === undefined ? findProgramRule(document.root) : null;
   const edition = given ?? (rule === null ? CURRENT_EDITION : behaviours['flows-as-programs'].since);
-  const isStrict = allowed.stopsAtNullConditions === true;
+  const isStrict = rulesOf(edition, [], allowed).stopsAtNullConditions;
   const { flows, findings: noted } = readBpmn(document, edition, isStrict);
   const requested = new Map(channelRequests.map((request) => [request.name, request]));
   const needed = [...requested.values()].map(({ name, place }): Finding => {

@@ -1,8 +1,8 @@
-/** `sutra lint --to-edition`: reports each place of a package whose meaning may change under the newest edition. */
+/** `sutra lint --to-edition`: reports each place of a package whose meaning may change under a later edition. */
 import type { Finding, Place } from '../../../base/engine-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { editionPlaces, isCalled, type EditionPlaces } from '../../checks/edition-places.ts';
-import { behaviours, CURRENT_EDITION, hasBehaviour, NEWEST_EDITION, type Behaviour } from '../../edition.ts';
+import { behaviours, CURRENT_EDITION, hasBehaviour, type Behaviour, type Edition } from '../../edition.ts';
 import type { PackageModel } from '../../model/package-model.ts';
 import { asAdvice } from '../../new-findings.ts';
 import { stepChangesOf } from '../../notations/flows/checks/edition-changes.ts';
@@ -13,12 +13,13 @@ import type { CompiledPackage } from '../package.ts';
 
 /**
  * @param findings lint's findings under the package's own edition
- * @param moved the package and lint's findings under the newest edition
+ * @param moved the package and lint's findings under `edition`
  */
 export function editionMoveFindings(
   model: PackageModel,
   findings: readonly Finding[],
   moved: CompiledPackage,
+  edition: Edition,
 ): readonly Finding[] {
   const counts = ({ isAdvice }: Finding): boolean => isAdvice !== true;
   const known = new Set(findings.filter(counts).map(keyOf));
@@ -27,10 +28,14 @@ export function editionMoveFindings(
     .map(({ severity, code, message, place }) =>
       changeAt(
         place,
-        `edition ${NEWEST_EDITION} ${severity === 'error' ? 'refuses this' : 'makes lint fail here'} with ${code}: ${message}`,
+        `edition ${edition} ${severity === 'error' ? 'refuses this' : 'makes lint fail here'} with ${code}: ${message}`,
       ),
     );
-  const all = [...added, ...flowChanges(model), ...behaviourChanges(model, moved.model ?? model)];
+  const all = [
+    ...added,
+    ...flowChanges(model, edition),
+    ...behaviourChanges(model, moved.model ?? model, edition),
+  ];
   return [...new Map(all.map((finding) => [keyOf(finding), finding])).values()];
 }
 
@@ -42,7 +47,7 @@ function changeAt(place: Place, message: string): Finding {
   return asAdvice({ code: 'SUTRA.DIALECT.EDITION_CHANGE', severity: 'warning', message, place });
 }
 
-function flowChanges(model: PackageModel): readonly Finding[] {
+function flowChanges(model: PackageModel, edition: Edition): readonly Finding[] {
   if (hasBehaviour(model, 'flows-as-programs')) return [];
   const fieldsOf = fieldsIn(model);
   return [...model.processes.values()].flatMap((process) => {
@@ -53,16 +58,18 @@ function flowChanges(model: PackageModel): readonly Finding[] {
       ({ id, change, edit }) =>
         changeAt(
           process.nodes.get(id)?.place ?? process.place,
-          `under edition ${NEWEST_EDITION}, ${change}; to keep the meaning, ${edit}`,
+          `under edition ${edition}, ${change}; to keep the meaning, ${edit}`,
         ),
     );
   });
 }
 
 /** The behaviours that have the same places and the same edit share a finding. */
-function behaviourChanges(model: PackageModel, moved: PackageModel): readonly Finding[] {
+function behaviourChanges(model: PackageModel, moved: PackageModel, edition: Edition): readonly Finding[] {
   const rows: Partial<Record<Behaviour, EditionPlaces | null>> = editionPlaces;
-  const gained = (Object.keys(behaviours) as Behaviour[]).filter((name) => !hasBehaviour(model, name));
+  const gained = (Object.keys(behaviours) as Behaviour[]).filter(
+    (name) => !hasBehaviour(model, name) && hasBehaviour({ edition }, name),
+  );
   const groups = new Map<
     EditionPlaces['find'],
     { readonly edit: string | undefined; readonly names: Behaviour[] }
@@ -78,7 +85,7 @@ function behaviourChanges(model: PackageModel, moved: PackageModel): readonly Fi
         ? 'No edit keeps the meaning, so check that this suits the process'
         : `To keep the meaning, ${edit}`;
     return find(model, moved).map((place) =>
-      changeAt(place, `edition ${NEWEST_EDITION} has other rules here. ${rules} ${remedy}`),
+      changeAt(place, `edition ${edition} has other rules here. ${rules} ${remedy}`),
     );
   });
   const unplaced = gained.filter((name) => rows[name] === undefined);

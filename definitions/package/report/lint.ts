@@ -4,7 +4,7 @@ import { checkOvertakingCalls } from '../../checks/calls/overtaking-calls.ts';
 import { checkUnauditedCalls } from '../../checks/calls/unaudited-calls.ts';
 import { lintModel, type OperatorLimits } from '../../checks/lint/index.ts';
 import { missingEditionAdvice } from '../../checks/omissions/package-options.ts';
-import { NEWEST_EDITION } from '../../edition.ts';
+import { hasBehaviour, hasReached, type Edition } from '../../edition.ts';
 import type { PackageFile, PackageModel } from '../../model/package-model.ts';
 import { markAdvice } from '../../new-findings.ts';
 import { folderNameOf, readPackageFolder } from '../folder.ts';
@@ -21,8 +21,8 @@ import { editionMoveFindings } from './edition-move.ts';
 export interface LintOptions extends Omit<CompileOptions, 'folderName'> {
   /** These are the limits of the engine that the package is meant for. Without them, no limit is checked. */
   readonly operator?: OperatorLimits;
-  /** Also reports each place whose meaning may change under the newest edition. */
-  readonly checksEditionMove?: boolean;
+  /** Also reports each place whose meaning may change under this edition, unless the package has reached it. */
+  readonly toEdition?: Edition | undefined;
   /** Also reports the conflicts with this earlier version of the package. */
   readonly against?: PackageModel;
 }
@@ -40,13 +40,14 @@ export async function lintPackage(dir: string, options: LintOptions = {}): Promi
 /** Lints a package that is already in memory. Lint's own checks run only if it has no errors. */
 export function lintFiles(
   files: readonly PackageFile[],
-  { checksEditionMove = false, against, ...options }: LintOptions & CompileOptions = {},
+  { toEdition, against, ...options }: LintOptions & CompileOptions = {},
 ): readonly Finding[] {
   const { model, findings } = compileAndLint(files, options);
   const all = against === undefined || model === null ? findings : withChanges(findings, against, model);
-  if (!checksEditionMove || model === null) return sortFindings(all);
-  const moved = compileAndLint(files, { ...options, trialEdition: NEWEST_EDITION });
-  return sortFindings([...all, ...editionMoveFindings(model, findings, moved)]);
+  if (toEdition === undefined || model === null || hasReached(model.edition, toEdition))
+    return sortFindings(all);
+  const moved = compileAndLint(files, { ...options, trialEdition: toEdition });
+  return sortFindings([...all, ...editionMoveFindings(model, findings, moved, toEdition)]);
 }
 
 /** A channel that stays for the instances of earlier versions is not unused. */
@@ -78,7 +79,9 @@ function compileAndLint(
     ...unnamedEditionAdvice(model),
     ...((namedEdition ?? options.edition) === undefined ? missingEditionAdvice(model, PACKAGE_FILE) : []),
     ...ofModel,
-    ...(hasStableKeys === undefined ? checkOvertakingCalls(model) : []),
+    ...(hasStableKeys === undefined && !hasBehaviour(model, 'default-stable-keys')
+      ? checkOvertakingCalls(model)
+      : []),
     ...(auditsPackage === undefined ? checkUnauditedCalls(model) : []),
     ...(operator === undefined ? [] : ceilingFindings(model, operator, operator.enforcesCeilings === true)),
     ...checkShownValues(model.processes),

@@ -11,7 +11,7 @@ import {
 } from '../../../definitions/model/package-model.ts';
 import { backoffOfTask } from '../../../definitions/model/retry.ts';
 import type { ServicePolicy } from '../../../definitions/model/service-policy.ts';
-import { DEFAULT_TERMS, type TaskTerms } from '../../../definitions/model/task-contract.ts';
+import { DEFAULT_TERMS, editionTermsOf, type TaskTerms } from '../../../definitions/model/task-contract.ts';
 import { pull } from '../../../definitions/notations/channels/transports.ts';
 import { encodeBody } from '../../codec/codec.ts';
 import type { SendEffect } from '../../core/state/effect.ts';
@@ -51,7 +51,8 @@ export function outboxRows(
     const task = channel?.task ?? null;
     const service =
       channel && followsService(send, transport) ? services.ofChannel(model, channel) : undefined;
-    const terms = termsOf(send, task, service?.policy);
+    const own = task?.contract?.terms ?? (transport === pull.name ? editionTermsOf(model) : undefined);
+    const terms = termsOf(send, task, own, service?.policy);
     // An undefined delay is not stored. Every release reads a missing key like a null.
     const delays = {
       lockDurationMs: atMost(task?.lockDurationMs, externalTask.maxLockDurationMs),
@@ -104,9 +105,9 @@ function channelOfFunction(model: PackageModel | undefined, name: string): Chann
 function termsOf(
   { retry }: SendEffect,
   task: TaskPolicy | null,
+  own: TaskTerms | undefined,
   service: ServicePolicy | undefined,
 ): TaskTerms | undefined {
-  const own = task?.contract?.terms;
   if (service === undefined && retry === undefined) return own;
   const backoff = backoffOfTask(retry, task, service?.backoff ?? null);
   const timeoutMs = own?.timeoutMs ?? service?.timeoutMs ?? null;

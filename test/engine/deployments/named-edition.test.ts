@@ -22,7 +22,7 @@ const rating = (module) => ({
 });
 
 test('an edition that does not exist is refused at its key', () => {
-  for (const edition of [0, 1.5, 2.5, 4.5, 6, '4', 'latest', null])
+  for (const edition of [0, 1.5, 2.5, 4.5, 7, '4', 'latest', null])
     assert.deepEqual(
       lint(packageOf('a', edition)).map(({ code, place }) => [code, place.file]),
       [['SUTRA.PACKAGE.VALUE_INVALID', 'package.yaml']],
@@ -60,11 +60,11 @@ for (const target of testDatabases())
 
     test('is the one that the package names, also after a restart', async () => {
       const ids = [];
-      for (const edition of [undefined, 2, 3, 3.5, 4, 5])
+      for (const edition of [undefined, 2, 3, 3.5, 4, 5, 6])
         ids.push(await engine.deploy(packageOf(`e${edition}`, edition)));
-      assert.deepEqual(await Promise.all(ids.map(editionOf)), [3.5, 2, 3, 3.5, 4, 5]);
+      assert.deepEqual(await Promise.all(ids.map(editionOf)), [3.5, 2, 3, 3.5, 4, 5, 6]);
       await restart();
-      assert.deepEqual(await Promise.all(ids.map(editionOf)), [3.5, 2, 3, 3.5, 4, 5]);
+      assert.deepEqual(await Promise.all(ids.map(editionOf)), [3.5, 2, 3, 3.5, 4, 5, 6]);
       for (const id of ids)
         assert.deepEqual((await engine.get(`/sutra/deployments/${id}/findings`)).body.findings, []);
     });
@@ -101,6 +101,7 @@ for (const target of testDatabases())
         [3.5, 4, [3.5, 5]],
         [2, 4, [2, 5]],
         [5, 4, [5, 5]],
+        [6, 7, [6, 8]],
       ]) {
         await table('database_format').update({ number: format });
         const id = await engine.deploy(packageOf(`e${edition}-in-${format}`, edition));

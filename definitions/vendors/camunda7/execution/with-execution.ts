@@ -1,7 +1,7 @@
 /** Attaches the marks for Camunda 7's rules of execution to a file's processes, and advises where the edition decides those rules. */
 import type { Finding } from '../../../../base/engine-error.ts';
 import type { XmlElement } from '../../../data/xml/document.ts';
-import { keptMeaning, NEWEST_EDITION } from '../../../edition.ts';
+import { keptMeaning, VENDOR_EDITION } from '../../../edition.ts';
 import type { ListenerTask } from '../../../model/element-marks.ts';
 import type { ProcessDefinition } from '../../../model/model.ts';
 import { isOfActivitiOrFlowable } from '../../made-for.ts';
@@ -45,7 +45,7 @@ export function changedRulesAdvice(processes: Iterable<ProcessDefinition>): read
   if (first === undefined) return [];
   const message =
     'the Camunda 7 processes of this package run by that engine’s rules, and release 0.3.0 ran them by those of BPMN; ' +
-    `name edition ${NEWEST_EDITION} or 3.5 to confirm that, or edition 3 to keep the earlier rules`;
+    `name edition ${VENDOR_EDITION} or 3.5 to confirm that, or edition 3 to keep the earlier rules`;
   return [
     {
       code: 'SUTRA.PACKAGE.MEANING_CHANGED',

@@ -10,9 +10,9 @@ const when = (...steps) => ({ choose: [{ when: '=item > 1', steps }] });
 const UNDONE = call('pay', '=1', { compensate: [call('refund', '=total')] });
 const REPEAT = { repeat: { until: '=poll.ok', 'at-most': 3 }, id: 'again', steps: [call('poll')] };
 
-function changesIn(files, checksEditionMove = true) {
+function changesIn(files, options = { toEdition: 5 }) {
   const given = Object.entries(files).map(([path, text]) => ({ path, content: Buffer.from(text) }));
-  const findings = lintFiles(given, { checksEditionMove });
+  const findings = lintFiles(given, options);
   assert.deepEqual(
     findings.filter(({ severity }) => severity === 'error'),
     [],
@@ -184,5 +184,5 @@ for (const [name, steps, options] of [
 }
 
 test('lint names no change of edition unless it is asked', () => {
-  assert.equal(changesIn(filesOf([{ call: 'work' }]), false), '');
+  assert.equal(changesIn(filesOf([{ call: 'work' }]), {}), '');
 });

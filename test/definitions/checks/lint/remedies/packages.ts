@@ -105,7 +105,7 @@ remedy(
   flow(`${CALL}, { call: b, input: { x: =x }, output: r }`, edition(4)),
   ['call: a', '$&, merge: true', 'edition: 4', 'edition: 5'],
   sends((p) => start(p).answer('call-a', { x: 1 }), { x: 1 }),
-  { checksEditionMove: true },
+  { toEdition: 5 },
 );
 
 remedy(

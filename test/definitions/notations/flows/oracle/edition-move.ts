@@ -56,7 +56,7 @@ function edit(flow, { message, place }) {
 export function judgeMove(flow, seed) {
   const edited = structuredClone(flow);
   for (let round = 0; round < MAX_ROUNDS; round += 1) {
-    const findings = lintFiles(filesOf(edited, 4), { checksEditionMove: true });
+    const findings = lintFiles(filesOf(edited, 4), { toEdition: 5 });
     const error = findings.find(({ severity }) => severity === 'error');
     if (error !== undefined)
       return round === 0 ? 'refused' : { kind: 'an edit is refused', story: error.message };
