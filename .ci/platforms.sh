@@ -39,15 +39,17 @@ on_platform() (
     bin="$(dirname "$(command -v initdb)")"
     port="$(node -e 'const server = net.createServer().listen(0, "127.0.0.1", () => { console.log(`${server.address().port}`); server.close(); })')"
     cluster="$(as_database_owner mktemp -d "$(cluster_parent)/sutra-ci-XXXXXX")" || exit
-    trap 'as_database_owner "$bin/pg_ctl" stop -s -m immediate -D "$cluster/data"; rm -rf "$cluster"' EXIT
+    trap 'as_database_owner "$bin/pg_ctl" stop -s -m immediate -D "$cluster/data"; wait; rm -rf "$cluster"' EXIT
     trap 'exit 143' INT TERM
     "$bin/postgres" --version
     as_database_owner "$bin/initdb" -D "$cluster/data" -U postgres -A trust -E UTF8 --locale C.UTF-8 --no-sync >/dev/null || exit
-    if ! as_database_owner "$bin/pg_ctl" start -s -w -D "$cluster/data" -l "$cluster/log" \
-      -o "-p $port -k $cluster -c listen_addresses=127.0.0.1 -c max_connections=300 -c fsync=off"; then
-      cat "$cluster/log"
-      exit 1
-    fi
+    # The server is a child of this shell, so that its CPU time counts. Tests of durability and replication start servers of their own.
+    as_database_owner "$bin/postgres" -D "$cluster/data" -p "$port" -k "$cluster" -h 127.0.0.1 -c max_connections=300 \
+      -c fsync=off -c full_page_writes=off -c wal_level=minimal -c max_wal_senders=0 -c autovacuum=off >"$cluster/log" 2>&1 &
+    until "$bin/pg_isready" -q -h 127.0.0.1 -p "$port" -U postgres; do
+      kill -0 $! 2>/dev/null || { cat "$cluster/log" && exit 1; }
+      sleep 0.2
+    done
     export SUTRA_TEST_DATABASE_URL="postgres://postgres@127.0.0.1:$port/postgres"
   fi
   "${@:2}"

@@ -5,9 +5,9 @@
  *
  *   --all                     every file
  *   --in LIST, --not-in LIST  only the files that are, or are not, in the list `essential`, `both-platforms` or `full-only`
- *   --full                    adds the tests that only a release needs, such as the programs of the earlier releases
- *   --times                   ends with the files that took the most CPU time
- *   --tier fast|db|slow       only that tier (support/tiers.ts); `fast` also makes a tenth of the property runs, without the corpus
+ *   --full                    adds what only a release needs: all inputs of properties, the earlier releases, a process for each command
+ *   --times                   lists the CPU time of every file, not only of the costliest ten
+ *   --tier fast|db|slow       only that tier (support/tiers.ts)
  *   --embedded a,b|none       only paths that contain one of these run on the embedded database; the rest on the server alone
  *   --source                  runs the TypeScript sources instead of a compiled copy
  *   --require postgresql,...  fails unless these parts, or `all`, ran (support/evidence.ts)
@@ -27,6 +27,7 @@ import { runCompiled } from './support/compiled-copy.ts';
 import { hasCorpus } from './support/corpus.ts';
 import { hasCamundaClients, hasCounterpart, hasGenerators } from './support/counterparts.ts';
 import { hasCurl } from './support/curl.ts';
+import { withSourcePlaces } from './support/engine-bundle.ts';
 import { EVIDENCE_VARIABLE, evidenceParts } from './support/evidence.ts';
 import { allTestFiles, readList } from './support/file-lists.ts';
 import { groupsOf } from './support/groups.ts';
@@ -47,7 +48,7 @@ const ROOT_DIR = fileURLToPath(new URL('..', import.meta.url));
 const IDLE_TIMEOUT_MS = 90_000;
 /** While no group of files ends, a line this often shows that the run is alive. */
 const PROGRESS_INTERVAL_MS = 15_000;
-const COSTLIEST_SHOWN = 40;
+const COSTLIEST_SHOWN = 10;
 
 const tierOf = tierFinder(ROOT_DIR);
 
@@ -97,7 +98,6 @@ async function runAll(
         [EVIDENCE_VARIABLE]: evidenceFile,
         SUTRA_TEST_SERVER_ONLY: String(!group.isEmbedded),
         SUTRA_TEST_FULL: String(options.isFull),
-        SUTRA_TEST_FEWER_RUNS: String(options.tier === 'fast'),
       },
       onFile: (file) => {
         begunCount += 1;
@@ -131,11 +131,11 @@ async function runAll(
 }
 
 /** Returns a check for each server, program or data set that the file asks for. Without one of them, it may have no tests. */
-function needsOf(file: string, { tier, isFull }: Arguments): (() => boolean)[] {
+function needsOf(file: string, { isFull }: Arguments): (() => boolean)[] {
   const source = readFileSync(join(ROOT_DIR, file), 'utf8');
   const guards = {
     'postgresqlOnly(': hasServer,
-    'if (hasCorpus)': hasCorpus && tier !== 'fast',
+    'if (hasCorpus)': hasCorpus,
     'if (hasReleases': hasReleases,
     'if (hasPython)': hasPython,
     hasBrowser,
@@ -170,7 +170,7 @@ function printFailure({ file, test, reason }: Failure, { isEmbedded }: Group, op
   if (options.isFromSource) words.push('--source');
   const condition = hasServer ? ', with SUTRA_TEST_DATABASE_URL set' : '';
   console.log(
-    `\nFAILED ${file}: ${test}\n${indent(reason)}\n  to repeat it${condition}: ${words.join(' ')}\n`,
+    `\nFAILED ${file}: ${test}\n${indent(withSourcePlaces(reason))}\n  to repeat it${condition}: ${words.join(' ')}\n`,
   );
 }
 
@@ -199,12 +199,12 @@ function indent(text: string): string {
   return text.replaceAll(/^/gm, '    ');
 }
 
-function printTimes(results: readonly FilesResult[]): void {
+function printTimes(results: readonly FilesResult[], count: number): void {
   console.log('\nthe costliest files, with their duration and (CPU time):');
   const costliest = results
     .flatMap(({ costs }) => costs)
     .sort((one, other) => other.cpuMs - one.cpuMs)
-    .slice(0, COSTLIEST_SHOWN);
+    .slice(0, count);
   for (const { file, durationMs, cpuMs } of costliest) {
     console.log(`  ${seconds(durationMs).padStart(9)} (${seconds(cpuMs)})  ${file}`);
   }
@@ -245,7 +245,7 @@ async function main(): Promise<void> {
       ...(files.length === 0 ? ['no test file matches'] : []),
       ...(ranCount < files.length ? [`${files.length - ranCount} files did not run`] : []),
     ];
-    if (options.showsTimes) printTimes(results);
+    if (files.length > 1) printTimes(results, options.showsTimes ? Infinity : COSTLIEST_SHOWN);
     printSummary(results, ran);
     if (failures.length > 0)
       console.log(`\nfailed:\n${failures.map((failure) => `  ${failure}`).join('\n')}`);

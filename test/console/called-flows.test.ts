@@ -1,11 +1,9 @@
 /** An operator follows one claim through its called flows in a real browser. Each test goes on from the one before. */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { after, before, describe, it } from 'node:test';
-import { promisify } from 'node:util';
 import { hasBrowser, launchBrowser } from '../support/browser.ts';
+import { sutraOrThrow } from '../support/command.ts';
 import { anyDatabase } from '../support/database.ts';
-import { sutraCommand } from '../support/engine-process.ts';
 import { TestEngine } from '../support/engine.ts';
 import { claims, failTask, startClaim } from './claims.ts';
 import { work } from './shop.ts';
@@ -34,8 +32,7 @@ for (const target of hasBrowser ? anyDatabase() : []) {
     });
     after(() => Promise.all([browser.close(), engine.stop()]));
 
-    const sutra = (...args) =>
-      promisify(execFile)(process.execPath, [...sutraCommand, ...args, '--url', engine.url]);
+    const sutra = (...args) => sutraOrThrow([...args, '--url', engine.url]);
     const redShapes = async () => {
       const shapes = tab.page.locator('.djs-shape.is-failed');
       await shapes.first().waitFor();

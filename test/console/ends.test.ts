@@ -1,12 +1,10 @@
 /** A process's owner sees how the purchases have ended, and which ones wait in a called flow. */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { after, before, describe, it } from 'node:test';
-import { promisify } from 'node:util';
 import { purchases, startPurchase } from '../server/api/ends/purchases.ts';
 import { hasBrowser, launchBrowser } from '../support/browser.ts';
+import { sutraOrThrow } from '../support/command.ts';
 import { anyDatabase } from '../support/database.ts';
-import { sutraCommand } from '../support/engine-process.ts';
 import { TestEngine } from '../support/engine.ts';
 import { work } from './shop.ts';
 import { openTab } from './tab.ts';
@@ -69,8 +67,8 @@ for (const target of hasBrowser ? anyDatabase() : []) {
 
     it('prints the ends only if an option asks for them', async () => {
       const list = async (...args) => {
-        const all = [...sutraCommand, 'instance', 'list', ...args, '--url', engine.url];
-        return (await promisify(execFile)(process.execPath, all)).stdout;
+        const all = ['instance', 'list', ...args, '--url', engine.url];
+        return (await sutraOrThrow(all)).stdout;
       };
       assert.match(await list('--ends', 'closed'), /ENDS.*\n.*end-closed, approve\/fail-refused\s*$/);
       assert.doesNotMatch(await list(), /ENDS/);

@@ -1,11 +1,9 @@
 /** Support reads in a real browser why a case ended as it did, and the command prints the same lines. */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { after, before, describe, it } from 'node:test';
-import { promisify } from 'node:util';
 import { hasBrowser, launchBrowser } from '../support/browser.ts';
+import { sutraOrThrow } from '../support/command.ts';
 import { anyDatabase } from '../support/database.ts';
-import { sutraCommand } from '../support/engine-process.ts';
 import { TestEngine } from '../support/engine.ts';
 import { submit } from '../support/step-lines.ts';
 import { work } from './shop.ts';
@@ -55,8 +53,7 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       await lines().first().waitFor();
       await tab.page.locator(`.djs-shape[data-element-id="${id}"] > .djs-hit`).dispatchEvent('click');
     };
-    const sutra = async (...args) =>
-      (await promisify(execFile)(process.execPath, [...sutraCommand, ...args, '--url', engine.url])).stdout;
+    const sutra = async (...args) => (await sutraOrThrow([...args, '--url', engine.url])).stdout;
 
     it('lists the lines that the command prints', async () => {
       await lines().first().waitFor();

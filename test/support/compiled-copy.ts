@@ -18,11 +18,14 @@ import {
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { corpus } from './corpus.ts';
+import { bundleEngine, engineModules } from './engine-bundle.ts';
 
 const PROJECT = fileURLToPath(new URL('../../', import.meta.url));
 const COPY = join(PROJECT, '.cache/compiled');
 /** Exists while every `.js` in the copy matches its `.ts`. */
 const UP_TO_DATE = join(COPY, '.cache/up-to-date');
+const BUNDLED = join(COPY, '.cache/bundled-modules');
+const BUILD_INFO = join(COPY, '.cache/tsbuildinfo');
 const TRANSPILE = [join(PROJECT, 'node_modules/typescript/bin/tsc'), '-p', 'tsconfig.test.json'];
 const LEFT_OUT: readonly string[] = ['.git', '.cache', '.sutra', 'dist', 'node_modules'];
 /** Kept for the next run, or made by the build. */
@@ -46,13 +49,26 @@ export async function runCompiled(args: readonly string[], needsBuild: boolean):
       symlinkSync(join('../..', path.includes('/') ? '..' : '', path), join(COPY, path));
     }
   }
-  if (!existsSync(UP_TO_DATE)) {
-    console.log('compiling');
-    const exitCode = await run(process.execPath, TRANSPILE, { cwd: PROJECT });
-    if (exitCode !== 0) return exitCode;
-    writeFileSync(UP_TO_DATE, '');
-  }
+  const exitCode = await compile();
+  if (exitCode !== 0) return exitCode;
   return run(process.execPath, ['--enable-source-maps', join(COPY, 'test/run.js'), ...args], { cwd: COPY });
+}
+
+async function compile(): Promise<number> {
+  // Coverage is counted for each file.
+  const modules = process.env['NODE_V8_COVERAGE'] === undefined ? engineModules(COPY) : [];
+  const bundled = readFileSync(BUNDLED, { encoding: 'utf8', flag: 'a+' }).match(/.+/g) ?? [];
+  if (existsSync(UP_TO_DATE) && bundled.length === modules.length) return 0;
+  console.log('compiling');
+  rmSync(UP_TO_DATE, { force: true });
+  // The compiler must write a module again that leaves the bundle.
+  if (bundled.some((path) => !modules.includes(path))) rmSync(BUILD_INFO, { force: true });
+  const exitCode = await run(process.execPath, TRANSPILE, { cwd: PROJECT });
+  if (exitCode !== 0) return exitCode;
+  writeFileSync(BUNDLED, modules.join('\n'));
+  await bundleEngine(COPY, modules);
+  writeFileSync(UP_TO_DATE, '');
+  return 0;
 }
 
 /** Makes the folder `to` equal to `from`, but keeps the compiler's output for the sources that still exist. */

@@ -1,12 +1,14 @@
 import assert from 'node:assert/strict';
+import { isFullRun } from './full-run.ts';
 
-/** Set by `npm run test:fast`, which makes a tenth of the property runs and leaves out the corpus. */
-export const hasFewerRuns = process.env['SUTRA_TEST_FEWER_RUNS'] === 'true';
+/** Whether the properties of the present test file try only a tenth of their inputs. The loader of test files sets it. */
+export let hasFewerRuns = false;
 
-/**
- * Asserts that a property met enough interesting inputs to mean something. Such a count only holds for all of its runs, so
- * `npm run test:fast` does not check it.
- */
+export function chooseRuns(needsAllInputs: boolean): void {
+  hasFewerRuns = !isFullRun && !needsAllInputs;
+}
+
+/** Asserts that a property met enough interesting inputs to mean something. Such a count only holds for all of its inputs. */
 export function assertEnoughRuns(isEnough: boolean, message: string): void {
   if (!hasFewerRuns) assert.ok(isEnough, message);
 }

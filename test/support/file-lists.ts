@@ -4,7 +4,7 @@ import { sep } from 'node:path';
 
 const TEST_DIR = new URL('../', import.meta.url);
 
-export const listNames = ['essential', 'both-platforms', 'full-only'] as const;
+export const listNames = ['essential', 'both-platforms', 'full-only', 'all-inputs'] as const;
 export type ListName = (typeof listNames)[number];
 
 /** Returns every test file, by its path from the project's root. */

@@ -22,7 +22,7 @@ const DEMANDING = /^test\/system\/fault\/(?:kill|worker-faults|worker-long)/;
 
 const KINDS = [
   { kind: 'demanding', maxFiles: 6, placeCount: 2 },
-  { kind: 'slow', maxFiles: 8, placeCount: 1 },
+  { kind: 'slow', maxFiles: 12, placeCount: 1 },
   { kind: 'db', maxFiles: 32, placeCount: 1 },
   { kind: 'fast', maxFiles: 50, placeCount: 1 },
 ] as const;

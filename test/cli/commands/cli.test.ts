@@ -8,7 +8,8 @@ import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { runScript, sutra } from '../../support/command.ts';
+import { listedCommands } from '../../../cli/command-loaders.ts';
+import { runScript, sutra, sutraProcess } from '../../support/command.ts';
 import { testDatabases } from '../../support/database.ts';
 import { freePort } from '../../support/engine-process.ts';
 import { TestEngine } from '../../support/engine.ts';
@@ -40,6 +41,14 @@ describe('the command line', { concurrency: 2 }, () => {
     assert.equal(code, 0);
     for (const command of ['serve', 'create', 'lint', 'simulate', 'decide', 'deploy', 'config'])
       assert.match(stdout, new RegExp(`^ +${command} `, 'm'));
+  });
+
+  it('starts each command as a process of its own', async () => {
+    for (const command of await listedCommands()) {
+      const { code, stdout, stderr } = await sutraProcess([command.name(), '--help']);
+      assert.deepEqual([code, stderr], [0, ''], command.name());
+      assert.match(stdout, new RegExp(`^Usage: sutra ${command.name()}\\b`));
+    }
   });
 
   it('explains how to serve, and how to run a second replica', async () => {

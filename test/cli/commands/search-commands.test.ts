@@ -1,18 +1,15 @@
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { it } from 'node:test';
-import { promisify } from 'node:util';
 import { change, orders, start } from '../../server/api/search/orders.ts';
+import { sutraOrThrow } from '../../support/command.ts';
 import { anyDatabase } from '../../support/database.ts';
-import { sutraCommand } from '../../support/engine-process.ts';
 import { TestEngine } from '../../support/engine.ts';
 
 for (const target of anyDatabase()) {
   it(`finds by value and shows timings from the command line on ${target.name}`, async (test) => {
     const engine = await TestEngine.start({ database: await target.open() });
     test.after(() => engine.stop());
-    const sutra = (line) =>
-      promisify(execFile)(process.execPath, [...sutraCommand, ...line.split(' '), '--url', engine.url]);
+    const sutra = (line) => sutraOrThrow([...line.split(' '), '--url', engine.url]);
     await engine.deploy(orders());
     const ids = [];
     for (const orderId of [4711, 4711, 1]) ids.unshift(await start(engine, { order: { orderId } }));

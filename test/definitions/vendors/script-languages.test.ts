@@ -8,7 +8,6 @@ import fc from 'fast-check';
 import { asObject } from '../../../definitions/data/values/java-object.ts';
 import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
 import { TurnBudget } from '../../../definitions/feel.ts';
-import { hasFewerRuns } from '../../support/enough-runs.ts';
 import { recordEvidence } from '../../support/evidence.ts';
 import { file, input, io, scriptTask, started } from './camunda7-file.ts';
 import { compileVendor, node } from './vendor-file.ts';
@@ -114,7 +113,7 @@ const GROOVY_JSON = `def json(value) {
 
 const pathOf = (program: string) => spawnSync('which', [program], { encoding: 'utf8' }).stdout.trim();
 
-if (!hasFewerRuns && pathOf('groovy') !== '') {
+if (pathOf('groovy') !== '') {
   test('a translated Groovy expression gives the result that Groovy gives', () => {
     const variables = { ...SCALARS, ...COLLECTIONS };
     const forms = [

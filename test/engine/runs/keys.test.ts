@@ -5,8 +5,8 @@ import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import { Client } from '../../../worker/index.ts';
 import { hasPython, PYTHON_ENV } from '../../python/python.ts';
+import { sutraOrThrow } from '../../support/command.ts';
 import { testDatabases } from '../../support/database.ts';
-import { sutraCommand } from '../../support/engine-process.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { simpleOrder } from '../../support/packages.ts';
 import { exhaust, publish, succeed, TestRun } from './run-calls.ts';
@@ -28,7 +28,7 @@ for (const target of testDatabases()) {
     const enqueue = (channel, idempotencyKey) => client.enqueue(channel, {}, { idempotencyKey });
     const byCommand = async (channel, key) => {
       const args = ['enqueue', channel, '--idempotency-key', key, '--url', engine.url, '--json'];
-      return JSON.parse((await run(process.execPath, [...sutraCommand, ...args])).stdout);
+      return JSON.parse((await sutraOrThrow([...args])).stdout);
     };
     const byPython = async (expression) => {
       const program = `import sutra, sys\nclient, key = sutra.Client(sys.argv[1]), "\\u20ac" * 255\nprint(${expression})`;
@@ -163,14 +163,7 @@ for (const target of testDatabases()) {
         await steps.add(channel, { idempotencyKey: channel });
         await exhaust(engine, channel);
       }
-      const retrying = run(process.execPath, [
-        ...sutraCommand,
-        'job',
-        'retry',
-        steps.id,
-        '--url',
-        engine.url,
-      ]);
+      const retrying = sutraOrThrow(['job', 'retry', steps.id, '--url', engine.url]);
       await assert.rejects(retrying, { code: 1, stdout: /^retried 1 /, stderr: /may have had its effect/ });
       assert.equal(await steps.statuses(), 'FAILED QUEUED EXHAUSTED');
       assert.equal((await engine.fetchTask('retried')).idempotencyKey, 'retried');

@@ -6,9 +6,10 @@ import { promisify } from 'node:util';
 import { createTestEngine } from '../../../server/testing/index.ts';
 import { Client } from '../../../worker/index.ts';
 import { hasPython, PYTHON_ENV } from '../../python/python.ts';
+import { sutraOrThrow } from '../../support/command.ts';
 import { postgresqlOnly, testDatabases } from '../../support/database.ts';
 import { keysEnv, rekey } from '../../support/encryption.ts';
-import { EngineProcess, freePort, sutraCommand } from '../../support/engine-process.ts';
+import { EngineProcess, freePort } from '../../support/engine-process.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
 import { principalWith, startSecured } from '../../support/principals.ts';
@@ -155,8 +156,7 @@ for (const target of postgresqlOnly()) {
     await Promise.all(replicas.map((replica) => replica.start()));
     const { url } = replicas[0];
     const client = new Client({ baseUrl: url });
-    const sutra = async (...args) =>
-      (await execute(process.execPath, [...sutraCommand, 'schedule', ...args, '--url', url])).stdout;
+    const sutra = async (...args) => (await sutraOrThrow(['schedule', ...args, '--url', url])).stdout;
     await sutra('set', 's0', 'tick', '--cron', EVERY_SECOND, '--retry', '3');
     for (let index = 1; index < 20; index += 1)
       await client.setSchedule(`s${index}`, { cron: EVERY_SECOND, channel: 'tick' });

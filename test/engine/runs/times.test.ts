@@ -5,8 +5,8 @@ import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import { Client } from '../../../worker/index.ts';
 import { hasPython, PYTHON_ENV } from '../../python/python.ts';
+import { sutraOrThrow } from '../../support/command.ts';
 import { testDatabases } from '../../support/database.ts';
-import { sutraCommand } from '../../support/engine-process.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { fail, NOW, succeed, TestRun } from './run-calls.ts';
 
@@ -103,7 +103,7 @@ for (const target of testDatabases()) {
         wanted,
       );
       const args = ['enqueue', 'idle', '--run-at', LATER, '--retry', 'attempts=12,max-delay=PT1H', '--json'];
-      const { stdout } = await execute(process.execPath, [...sutraCommand, ...args, '--url', engine.url]);
+      const { stdout } = await sutraOrThrow([...args, '--url', engine.url]);
       const { runId, stepId } = JSON.parse(stdout);
       assert.deepEqual(await shown({ runId, id: stepId }), wanted);
       if (!hasPython) return;

@@ -1,10 +1,8 @@
 /** Timer starts that skip an overlap, and the operator's list and run. */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { after, before, describe, it } from 'node:test';
-import { promisify } from 'node:util';
+import { sutraOrThrow } from '../../support/command.ts';
 import { postgresqlOnly } from '../../support/database.ts';
-import { sutraCommand } from '../../support/engine-process.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
 
@@ -109,15 +107,7 @@ for (const target of postgresqlOnly()) {
     it('is run and listed by the command', async () => {
       await one.deploy(files('typed', YEARLY));
       const sutra = async (...args) =>
-        (
-          await promisify(execFile)(process.execPath, [
-            ...sutraCommand,
-            'timer-start',
-            ...args,
-            '--url',
-            one.url,
-          ])
-        ).stdout;
+        (await sutraOrThrow(['timer-start', ...args, '--url', one.url])).stdout;
       const [id] = (await sutra('run', 'typed')).split(' ');
       assert.match(
         await sutra('list', '--process', 'typed'),

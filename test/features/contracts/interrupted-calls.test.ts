@@ -1,15 +1,13 @@
 /** A saga undoes the calls that were under way when it was interrupted. */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { after, before, describe, it } from 'node:test';
-import { promisify } from 'node:util';
 import { Worker } from '../../../worker/index.ts';
+import { sutraOrThrow } from '../../support/command.ts';
 import { testDatabases } from '../../support/database.ts';
 import { keysEnv } from '../../support/encryption.ts';
-import { sutraCommand } from '../../support/engine-process.ts';
 import { collectingLog, TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
 import { ALL, DECLINE, LOOP, pay, saga, Saga } from './saga.ts';
@@ -272,7 +270,7 @@ for (const target of testDatabases()) {
         '--undo',
         '{"id":"found"}',
       ];
-      await promisify(execFile)(process.execPath, [...sutraCommand, ...command, '--url', engine.url]);
+      await sutraOrThrow([...command, '--url', engine.url]);
       assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [['found', 'first'], []]);
     });
 

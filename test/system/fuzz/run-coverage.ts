@@ -16,7 +16,7 @@ function runOracles(): string {
   if (!process.env['SUTRA_TEST_DATABASE_URL']) throw new Error('The replicas need SUTRA_TEST_DATABASE_URL.');
   const folder = resolve('.cache/coverage');
   rmSync(folder, { recursive: true, force: true });
-  execFileSync('npm', ['test', '--', ...ORACLES, '--embedded', 'none'], {
+  execFileSync('npm', ['test', '--', ...ORACLES, '--embedded', 'none', '--full'], {
     env: { ...process.env, NODE_V8_COVERAGE: folder },
     stdio: ['ignore', process.stderr, process.stderr],
   });

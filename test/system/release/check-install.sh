@@ -41,7 +41,7 @@ at_most 78125 "$work/engine/node_modules"
 at_most 1464 "$work/worker/node_modules"
 
 # This begins with the tutorial's first steps, which its own test takes without a registry.
-(cd "$work/engine" && bash "$project/test/release/check-first-week.sh")
+(cd "$work/engine" && bash "$project/test/system/release/check-first-week.sh")
 
 # The page on upgrading installs the command globally.
 (cd "$work" && install --global --prefix "$work/global" ./sutra-engine-*.tgz && global/bin/sutra db migrate --help >/dev/null)

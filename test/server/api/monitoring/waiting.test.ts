@@ -1,14 +1,12 @@
 /** Wherever the engine retries or waits without end, an operator is told. The tests of deliveries go on from one another. */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { after, before, describe, it } from 'node:test';
-import { promisify } from 'node:util';
 import { Client } from '../../../../worker/index.ts';
+import { sutraOrThrow } from '../../../support/command.ts';
 import { testDatabases } from '../../../support/database.ts';
 import { keysEnv } from '../../../support/encryption.ts';
-import { sutraCommand } from '../../../support/engine-process.ts';
 import { TestEngine } from '../../../support/engine.ts';
 import { eventually } from '../../../support/eventually.ts';
 import { failingPayout, IBAN, payouts, skipNight, SLOW_RETRIES, sql, startBank } from './payouts.ts';
@@ -35,8 +33,7 @@ for (const target of testDatabases()) {
       return engine.stop();
     });
 
-    const sutra = (...args) =>
-      promisify(execFile)(process.execPath, [...sutraCommand, ...args, '--url', engine.url]);
+    const sutra = (...args) => sutraOrThrow([...args, '--url', engine.url]);
     const listed = async (query) => (await engine.get(`/sutra/deliveries?${query}`)).body.deliveries;
     const tryNow = (delivery) => engine.post(`/admin/deliveries/${delivery.id}/requeue`);
     const untilFailed = (attempt) =>
@@ -194,8 +191,7 @@ for (const target of testDatabases()) {
       };
       const { engine, database, client } = await start(t, files, { env: SLOW_RETRIES });
       const listed = async () => (await engine.get('/sutra/deliveries')).body.deliveries;
-      const sutra = (...args) =>
-        promisify(execFile)(process.execPath, [...sutraCommand, ...args, '--url', engine.url]);
+      const sutra = (...args) => sutraOrThrow([...args, '--url', engine.url]);
       await engine.post('/sutra/processes/pay/start', {});
       await eventually(async () => (await listed())[0].lastError !== null);
       await engine.post('/sutra/processes/pay/start', {});

@@ -1,10 +1,8 @@
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { after, before, describe, it } from 'node:test';
-import { promisify } from 'node:util';
 import { listTenants } from '../../../../engine/store/tenant-list.ts';
+import { sutraOrThrow } from '../../../support/command.ts';
 import { testDatabases } from '../../../support/database.ts';
-import { sutraCommand } from '../../../support/engine-process.ts';
 import { ADMIN_KEY, principalWith } from '../../../support/principals.ts';
 import { checkedCall } from '../../fixture.ts';
 import { order, startTenants } from './two-tenants.ts';
@@ -74,10 +72,8 @@ for (const target of testDatabases()) {
 
     it('is printed by the command, which says what it could not count', async () => {
       await sql('UPDATE receipt SET instance_id = gen_random_uuid()');
-      const args = [...sutraCommand, 'tenant', 'list', '--url', admin.url];
-      const { stdout, stderr } = await promisify(execFile)(process.execPath, args, {
-        env: { ADMIN_API_KEY: ADMIN_KEY },
-      });
+      const args = ['tenant', 'list', '--url', admin.url];
+      const { stdout, stderr } = await sutraOrThrow(args, { ADMIN_API_KEY: ADMIN_KEY });
       assert.match(stdout, /^TENANT +INSTANCES +TASKS +DELIVERIES +SCHEDULES +STARTED +COMPLETED +SHARE\n/);
       assert.match(stdout, /^zeta +1 +2 +0 +0 +1 +0 +\d\d%$/m);
       assert.match(stderr, /count for no tenant, because their instances are deleted: [12]\./);

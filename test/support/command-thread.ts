@@ -1,0 +1,35 @@
+/**
+ * A thread that runs the built `sutra` command again and again, one command line at a time. Only the entry is loaded anew for each.
+ * A command ends as its process would: when nothing is left to do, or by `process.exit`, which ends the thread.
+ */
+import { fileURLToPath } from 'node:url';
+import { parentPort } from 'node:worker_threads';
+
+const ENTRY = new URL('../../dist/bin/sutra.js', import.meta.url);
+
+let output = { stdout: '', stderr: '' };
+let commandCount = 0;
+
+for (const name of ['stdout', 'stderr'] as const) {
+  process[name].write = (text) => {
+    output[name] += String(text);
+    return true;
+  };
+}
+
+parentPort.on('message', ({ args, env }) => {
+  for (const name of Object.keys(process.env)) Reflect.deleteProperty(process.env, name);
+  Object.assign(process.env, env);
+  process.argv = [process.execPath, fileURLToPath(ENTRY), ...args];
+  process.exitCode = 0;
+  output = { stdout: '', stderr: '' };
+  commandCount += 1;
+  parentPort.unref();
+  void import(`${ENTRY.href}?${commandCount}`);
+});
+
+process.on('beforeExit', (code) => {
+  parentPort.ref();
+  parentPort.postMessage({ result: { code, ...output }, hasExited: false });
+});
+process.on('exit', (code) => parentPort.postMessage({ result: { code, ...output }, hasExited: true }));
