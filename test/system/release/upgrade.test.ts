@@ -10,6 +10,7 @@ import * as today from '../../../server/index.ts';
 import { allDatabases, testDatabases, type TestDatabase, type TestTarget } from '../../support/database.ts';
 import { keysEnv, rekey } from '../../support/encryption.ts';
 import { eventually } from '../../support/eventually.ts';
+import { isFullRun } from '../../support/full-run.ts';
 import { AUTH_REQUIRED } from '../../support/principals.ts';
 import { FIXTURES_DIR, fixturesOf, readCompressed, unpackDirectory } from './fixture-files.ts';
 import { releases, triedReleases } from './release-build.ts';
@@ -67,7 +68,10 @@ function variantsOf(release) {
   ];
 }
 
-for (const release of releases) {
+/** The first release's databases pass every migration. Those between it and the last are opened only with `--full`. */
+const opened = isFullRun ? releases : [releases[0], releases.at(-1)];
+
+for (const release of opened) {
   for (const { name: fixtureName, target, isEncrypted, isRotated } of variantsOf(release)) {
     const title = `the ${fixtureName} database of release ${release.version}${isRotated ? ', under a new key' : ''}`;
     describe(title, { timeout: 600_000 }, () => {
