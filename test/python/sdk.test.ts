@@ -7,6 +7,7 @@ import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import { anyDatabase } from '../support/database.ts';
 import { recordEvidence } from '../support/evidence.ts';
+import { KEPT_LOCK } from '../support/locks.ts';
 import { principalWith, startSecured } from '../support/principals.ts';
 import { created, digestOf } from '../support/releases.ts';
 import { hasReleases, triedReleases } from '../system/release/release-build.ts';
@@ -71,6 +72,7 @@ for (const { title, cases, dir } of hasPython ? suites : []) {
         ...PYTHON_ENV,
         PYTHONPATH: dir,
         RELEASE,
+        KEPT_LOCK,
         ENGINE_URL: admin.url,
         KEY: (await principalWith(admin, grants)).key,
       };

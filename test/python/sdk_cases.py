@@ -467,7 +467,7 @@ class SdkTest(unittest.TestCase):
         self.work(
             "slow", lambda _, context: context.aborted.wait() and context.raise_if_aborted(), lock_duration="PT1M"
         )
-        self.client.enqueue("slow", None, timeout="PT1S", max_attempts=1)
+        self.client.enqueue("slow", None, timeout=os.environ["KEPT_LOCK"], max_attempts=1)
         self.assertIsInstance(self.next("lock-lost").error, sutra.DeadlineError)
 
     def test_replaces_a_poll_loop_that_stands_still(self):

@@ -8,6 +8,7 @@ import {
   TaskResult,
   type WorkerHandler,
 } from '../../worker/index.ts';
+import { KEPT_LOCK } from '../support/locks.ts';
 import { done, inTurn, scene, silent, untilAborted, type Options } from './scene.ts';
 import { answer, handOut, refuse, task, usual, type PeerAct, type PeerCall } from './scripted-peer.ts';
 
@@ -135,7 +136,7 @@ describe('a verdict on a completion', () => {
             ['extend-lock'],
           );
         },
-        { lockDuration: 'PT0.3S' },
+        { lockDuration: KEPT_LOCK, callTimeout: KEPT_LOCK },
       );
     });
   }

@@ -4,6 +4,7 @@ import { text } from 'node:stream/consumers';
 import { describe, it } from 'node:test';
 import { Worker, WorkerOptionsError } from '../../worker/index.ts';
 import { eventually } from '../support/eventually.ts';
+import { KEPT_LOCK } from '../support/locks.ts';
 import { done, scene } from './scene.ts';
 import { answer, handOut, refuse, task, usual } from './scripted-peer.ts';
 import { nextEvent } from './watching.ts';
@@ -128,7 +129,7 @@ describe("a worker's credentials", () => {
         assert.match((await stopped).reason.message, /could not be renewed/);
         assert.deepEqual([peer.callsOf('complete').length, peer.callsOf('unlock').length], [1, 0]);
       },
-      { auth: jwtFor(102_000), tokenMargin: 'PT100S', pollTimeout: 'PT0S', lockDuration: 'PT3S' },
+      { auth: jwtFor(102_000), tokenMargin: 'PT100S', pollTimeout: 'PT0S', lockDuration: KEPT_LOCK },
     );
   });
 

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { eventually } from '../support/eventually.ts';
+import { KEPT_LOCK, KEPT_LOCK_MS } from '../support/locks.ts';
 import { done, inTurn, scene, silent, untilAborted } from './scene.ts';
 import { answer, handOut, refuse, task, usual } from './scripted-peer.ts';
 import { nextEvent } from './watching.ts';
@@ -29,7 +30,7 @@ describe('a task with a contract', () => {
         await nextEvent(worker, 'completed');
         assert.equal(new Set(peer.callsOf('complete').map(({ body }) => JSON.stringify(body))).size, 1);
       },
-      { lockDuration: 'PT2S' },
+      { lockDuration: KEPT_LOCK },
     );
   });
 
@@ -45,7 +46,8 @@ describe('a task with a contract', () => {
         await nextEvent(worker, 'completed');
         assert.deepEqual([peer.callsOf('extend-lock').length, peer.callsOf('complete').length], [1, 2]);
       },
-      { lockDuration: 'PT4.5S', callTimeout: 'PT2S' },
+      // The extension is due while the first completion waits, and the second completion long before the lock ends.
+      { lockDuration: `PT${(2 * KEPT_LOCK_MS) / 1_000}S`, callTimeout: KEPT_LOCK },
     ));
 
   it('repeats a report and a request for a credential quickly when the engine is at capacity', () =>

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { Worker } from '../../worker/index.ts';
+import { KEPT_LOCK, KEPT_LOCK_MS } from '../support/locks.ts';
 import { done, inTurn, scene, silent, untilAborted, type Options } from './scene.ts';
 import { answer, handOut, refuse, type ScriptedPeer, task, usual, type PeerAct } from './scripted-peer.ts';
 import { nextEvent, pause } from './watching.ts';
@@ -45,16 +46,16 @@ describe('a lock', () => {
     await scene(
       { 'fetch-and-lock': handOut(task('t1')), 'extend-lock': inTurn(cut, cut, usual) },
       async (_task, { signal }) => {
-        await pause(1_500);
+        await pause(KEPT_LOCK_MS * 1.5);
         return { aborted: signal.aborted };
       },
       async ({ peer, events }) => {
         await events.until('completed');
         assert.deepEqual(peer.callsOf('complete')[0]?.body['result'], { aborted: false });
         const [first] = peer.callsOf('extend-lock');
-        assert.deepEqual([first?.body['lockDuration'], first?.body['lockToken']], ['PT0.9S', 'token-t1']);
+        assert.deepEqual([first?.body['lockDuration'], first?.body['lockToken']], [KEPT_LOCK, 'token-t1']);
       },
-      { lockDuration: 'PT0.9S' },
+      { lockDuration: KEPT_LOCK },
     );
   });
 
@@ -89,10 +90,7 @@ describe('a lock', () => {
           call.taskId === 't1' ? refuse(call, 409, 'SUTRA.EXTERNAL_TASK.LOCK_LOST') : usual(call),
       },
       async (seen) => {
-        if (seen.id === 't1') {
-          const until = performance.now() + 1_500;
-          while (performance.now() < until);
-        }
+        if (seen.id === 't1') Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 1_500);
       },
       async ({ events }) => {
         await events.until('completed');
@@ -113,7 +111,7 @@ describe('a lock', () => {
         await events.until('lock-lost');
         assert.equal((events.payloads[0] as { reason: Error }).reason.name, 'DeadlineError');
       },
-      { lockDuration: 'PT1S' },
+      { lockDuration: KEPT_LOCK },
     );
   });
 

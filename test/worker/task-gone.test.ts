@@ -11,6 +11,7 @@ import { anyDatabase } from '../support/database.ts';
 import { sutraCommand } from '../support/engine-process.ts';
 import { TestEngine } from '../support/engine.ts';
 import { eventually } from '../support/eventually.ts';
+import { KEPT_LOCK, KEPT_LOCK_MS } from '../support/locks.ts';
 import { simpleOrder } from '../support/packages.ts';
 import { untilAborted } from './scene.ts';
 import { nextEvent } from './watching.ts';
@@ -19,7 +20,7 @@ const PYTHON_WORKER = `import sutra, sys
 def handler(task, context):
     context.aborted.wait()
     print(f"({context.reason.why})", file=sys.stderr)
-sutra.Worker(sys.argv[1], {sys.argv[2]: handler}, lock_duration="PT6S", drain_timeout="PT5M").run()`;
+sutra.Worker(sys.argv[1], {sys.argv[2]: handler}, lock_duration="${KEPT_LOCK}", drain_timeout="PT5M").run()`;
 
 it('infers the reason from the code where an earlier engine gives none', () => {
   const whyOf = (code, attributes = {}) => lossOf({ code: `SUTRA.EXTERNAL_TASK.${code}`, attributes }).why;
@@ -110,7 +111,7 @@ for (const target of anyDatabase()) {
       await eventually(async () => Date.parse((await read()).lockExpiresAt) > firstEnd, 'the handler runs');
       stop();
       await eventually(
-        async () => Date.parse((await read()).lockExpiresAt) > firstEnd + 6_000,
+        async () => Date.parse((await read()).lockExpiresAt) > firstEnd + KEPT_LOCK_MS,
         'the lock is extended',
       );
       assert.equal((await read()).attempts, 1);
@@ -123,7 +124,7 @@ for (const target of anyDatabase()) {
         baseUrl: engine.url,
         transport,
         channels,
-        lockDuration: 'PT6S',
+        lockDuration: KEPT_LOCK,
         drainTimeout: 'PT1M',
       });
       const lost = nextEvent(worker, 'lock-lost');
@@ -160,7 +161,7 @@ for (const target of anyDatabase()) {
           '--url',
           engine.url,
           '--lock-duration',
-          'PT6S',
+          KEPT_LOCK,
           '--drain-timeout',
           'PT1M',
         ]);

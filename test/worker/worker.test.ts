@@ -12,6 +12,7 @@ import {
 } from '../../worker/index.ts';
 import { testDatabases } from '../support/database.ts';
 import { TestEngine } from '../support/engine.ts';
+import { KEPT_LOCK, KEPT_LOCK_MS } from '../support/locks.ts';
 import { call, flows, packageFiles, start } from '../support/packages.ts';
 import { eventsOf, nextEvent, pause } from './watching.ts';
 
@@ -151,7 +152,8 @@ for (const target of testDatabases()) {
       await withWorker(
         'plain-work',
         async (_task, { signal }) => {
-          await pause(2_500);
+          // One extension is not enough for this.
+          await pause(KEPT_LOCK_MS * 1.5);
           assert.equal(signal.aborted, false);
           return { done: true };
         },
@@ -161,7 +163,7 @@ for (const target of testDatabases()) {
           assert.equal((await completed).outcome, 'ACCEPTED');
           assert.equal((await engine.ended(id)).variables['done'], true);
         },
-        { lockDuration: 'PT1S' },
+        { lockDuration: KEPT_LOCK },
       );
     });
 
@@ -186,7 +188,7 @@ for (const target of testDatabases()) {
           assert.equal((await lost).code, 'SUTRA.EXTERNAL_TASK.WITHDRAWN');
           assert.equal((reason as Error).name, 'WithdrawnError');
         },
-        { lockDuration: 'PT1S' },
+        { lockDuration: KEPT_LOCK },
       );
     });
 

@@ -359,11 +359,11 @@ for (const target of testDatabases()) {
       });
 
       it('bounds an extension, which is not refused for that', async () => {
-        const task = await locked('urgent', 'urgent-work', { lockDuration: 'PT5S' });
+        const task = await locked('urgent', 'urgent-work', { lockDuration: 'PT20S' });
         assert.ok(Date.parse(task.lockExpiresAt) < Date.parse(task.deadline ?? ''));
         const answer = await tell(task, 'extend-lock', { lockDuration: 'PT1H' });
         assert.equal((answer.body as unknown as LockedTask).lockExpiresAt, task.deadline);
-        const shorter = await tell(task, 'extend-lock', { lockDuration: 'PT5S' });
+        const shorter = await tell(task, 'extend-lock', { lockDuration: 'PT20S' });
         assert.ok(
           Date.parse((shorter.body as unknown as LockedTask).lockExpiresAt) < Date.parse(task.deadline ?? ''),
         );
@@ -371,7 +371,7 @@ for (const target of testDatabases()) {
       });
 
       it('bounds the grace after a refused completion', async () => {
-        const task = await locked('strict', 'checked', { lockDuration: 'PT1S' });
+        const task = await locked('strict', 'checked', { lockDuration: 'PT10S' });
         // The default lock of 30 s is the grace, and longer than the 20 s of the call.
         refused(await tell(task, 'complete', { result: { no: 1 } }), 422, 'COMPLETION_REJECTED');
         assert.equal((await shown(task))['lockExpiresAt'], task.deadline);

@@ -11,6 +11,7 @@ import { projectDir, sutra } from '../../support/command.ts';
 import { anyDatabase, type TestDatabase } from '../../support/database.ts';
 import { EngineProcess, freePort, sutraCommand } from '../../support/engine-process.ts';
 import { eventually } from '../../support/eventually.ts';
+import { KEPT_LOCK, KEPT_LOCK_MS } from '../../support/locks.ts';
 import { call, flows, packageFiles, start } from '../../support/packages.ts';
 
 const CHANNELS = ['cases', 'many', 'slow'] as const;
@@ -370,10 +371,10 @@ for (const target of anyDatabase()) {
 
     it('keeps its locks, and stops a command whose task is not wanted any more', async () => {
       const by = worker([
-        ...['slow', '--lock-duration', 'PT3S', '--concurrency', '2'],
+        ...['slow', '--lock-duration', KEPT_LOCK, '--concurrency', '2'],
         ...[
           '--exec',
-          'trap "echo told >&2; exit 0" TERM; echo "pid $$" >&2; echo "{\\"progress\\": {\\"of\\": 9}}" >&3; for i in 1 2 3 4 5 6 7 8 9; do sleep 0.5; done; echo \'{"n":3}\'',
+          `trap "echo told >&2; exit 0" TERM; echo "pid $$" >&2; echo '{"progress": {"of": 9}}' >&3; for i in 1 2 3 4 5 6 7 8 9; do sleep ${KEPT_LOCK_MS / 6_000}; done; echo slept >&2; echo '{"n":3}'`,
         ],
       ]);
       const kept = await order('slow', 'x');
@@ -386,7 +387,7 @@ for (const target of anyDatabase()) {
       assert.deepEqual(progress, { of: 9 });
       await send(`/sutra/instances/${cancelled}/cancel`, {});
       await eventually(
-        () => by.errors.includes('told'),
+        () => by.errors.includes('told') && by.errors.includes('slept'),
         () => by.errors,
       );
       assert.equal((await completed(kept, by))['n'], 3);

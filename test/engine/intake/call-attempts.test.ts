@@ -5,6 +5,8 @@ import type { AddressInfo } from 'node:net';
 import { after, before, describe, it } from 'node:test';
 import { testDatabases } from '../../support/database.ts';
 import { TestEngine, type InstanceAnswer, type TaskAnswer } from '../../support/engine.ts';
+import { eventually } from '../../support/eventually.ts';
+import { passTime } from '../../support/locks.ts';
 import { call, flows, packageFiles, start } from '../../support/packages.ts';
 
 type Task = TaskAnswer & { readonly idempotencyKey: string };
@@ -22,8 +24,7 @@ const around = (name: string, task: string): string =>
   `${start(name)}${task}<endEvent id="end"/>${flows('start -> run', 'run -> end')}`;
 
 function files(peerUrl: string): Record<string, string> {
-  // Also for the attempt that is to succeed: four requests must fit into it while other tests have the processors.
-  const timeout = '<q:timeout duration="PT1S"/>';
+  const timeout = '<q:timeout duration="PT1M"/>';
   return packageFiles({
     definitions: '<error id="terminal" errorCode="SUTRA.EXTERNAL_TASK.TERMINAL"/>',
     channels: [
@@ -95,6 +96,7 @@ for (const target of testDatabases()) {
     it('a task that is not done in time is withdrawn from its worker, and another takes its place', async () => {
       const instanceId = await begin('slow');
       const first = await fetch();
+      await passTime(engine, instanceId, 'PT1M');
       const second = await fetch();
       assert.equal(second.instanceId, instanceId);
       assert.equal(second.idempotencyKey, `${first.idempotencyKey}.2`);
@@ -111,6 +113,15 @@ for (const target of testDatabases()) {
 
     it('the last attempt that is not done in time fails the instance, and nothing is left of any', async () => {
       const instanceId = await begin('slow');
+      const seen = new Set();
+      const newTask = async () =>
+        (await engine.get(`/sutra/external-tasks?instanceId=${instanceId}`)).body.tasks.find(
+          ({ id }) => !seen.has(id),
+        );
+      while (seen.size < 3) {
+        seen.add((await eventually(newTask)).id);
+        await passTime(engine, instanceId, 'PT1M');
+      }
       const ended = await engine.until(instanceId, ({ status }) => status === 'failed');
       assert.equal(ended.failure?.code, 'SUTRA.CALL.TIMEOUT');
       assert.deepEqual(waitsOf(ended), []);

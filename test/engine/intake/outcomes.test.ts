@@ -4,6 +4,7 @@ import type { AddressInfo } from 'node:net';
 import { after, before, describe, it } from 'node:test';
 import { testDatabases } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
+import { passTime } from '../../support/locks.ts';
 import { call, flows, packageFiles, start } from '../../support/packages.ts';
 
 const post = (name: string, more = ''): string =>
@@ -47,7 +48,7 @@ function files(peerUrl: string): Record<string, string> {
         ${flows('start -> choose')}
         <sequenceFlow id="to-a" sourceRef="choose" targetRef="a"><conditionExpression>payload.way = "a"</conditionExpression></sequenceFlow>
         <sequenceFlow id="to-b" sourceRef="choose" targetRef="b"><conditionExpression>payload.way = "b"</conditionExpression></sequenceFlow>`,
-      late: `${start('late')}${call('price', 'work', '<q:timeout duration="PT0.3S"/>')}
+      late: `${start('late')}${call('price', 'work', '<q:timeout duration="PT1M"/>')}
         <boundaryEvent id="too-late" attachedToRef="price"><errorEventDefinition id="e" errorRef="timeout-error"/></boundaryEvent>
         <endEvent id="end"/><endEvent id="gave-up"><extensionElements><q:reply body="&quot;too late&quot;" contentType="text/plain"/></extensionElements></endEvent>
         ${flows('start -> price', 'price -> end', 'too-late -> gave-up')}`,
@@ -183,6 +184,7 @@ for (const target of testDatabases()) {
     it('withdraws the task of a call that timed out, and tells its worker so', async () => {
       const held = engine.post('/channels/late', {});
       const task = await engine.fetchTask('work');
+      await passTime(engine, task.instanceId, 'PT1M');
       assert.equal((await held).body, 'too late');
       const late = await engine.complete(task, {});
       assert.equal(late.status, 409);

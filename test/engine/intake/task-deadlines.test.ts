@@ -4,9 +4,12 @@ import { after, before, describe, it } from 'node:test';
 import { MAX_ESTIMATE_AGE_MS } from '../../../engine/store/instances/confirm.ts';
 import { testDatabases } from '../../support/database.ts';
 import { TestEngine, type TaskAnswer } from '../../support/engine.ts';
+import { passTime } from '../../support/locks.ts';
 import { call, flows, packageFiles, start } from '../../support/packages.ts';
 
 const LONG = '<q:timeout duration="PT1H"/>';
+/** A longer timeout begins at an estimated time. */
+const SHORT = '<q:timeout duration="PT9S"/>';
 const HOUR_MS = 3_600_000;
 const each =
   '<multiInstanceLoopCharacteristics><loopCardinality>2</loopCardinality></multiInstanceLoopCharacteristics>';
@@ -25,12 +28,9 @@ const ways = {
   sequential: work('c', 'sequential-work', LONG, sequential),
   nested: `<subProcess id="c">${each}<startEvent id="in"/>${work('deep', 'nested-work', LONG)}${flows('in -> deep')}</subProcess>`,
   called: '<callActivity id="c" calledElement="inner"/>',
-  retried: work(
-    'c',
-    'retried-work',
-    '<q:timeout duration="PT1.5S"/><q:retry maxAttempts="2" initialDelay="PT0.01S"/>',
-  ),
-  short: work('c', 'short-work', '<q:timeout duration="PT1S"/>'),
+  retried: work('c', 'retried-work', `${SHORT}<q:retry maxAttempts="2" initialDelay="PT0.01S"/>`),
+  short: work('c', 'short-work', SHORT),
+  unfetched: work('c', 'unfetched-work', '<q:timeout duration="PT1S"/>'),
   open: work('c', 'open-work', ''),
 } as const;
 const late = `<boundaryEvent id="late" attachedToRef="c"><errorEventDefinition id="late-error" errorRef="e-late"/></boundaryEvent><userTask id="review"/>${flows('late -> review', 'review -> end')}`;
@@ -47,7 +47,7 @@ const files = packageFiles({
     ...Object.fromEntries(
       Object.entries(ways).map(([name, inside]) => [
         name,
-        around(name, 'c', name === 'short' ? inside + late : inside),
+        around(name, 'c', name === 'short' || name === 'unfetched' ? inside + late : inside),
       ]),
     ),
     inner: `<startEvent id="begin"/>${work('deep', 'called-work', LONG)}<endEvent id="done"/>${flows('begin -> deep', 'deep -> done')}`,
@@ -127,6 +127,7 @@ for (const target of testDatabases()) {
     it('when one passes, the task is withdrawn by the commit that leads on', async () => {
       const id = await begin('short');
       const task = await engine.fetchTask('short-work');
+      await passTime(engine, id, 'PT9S');
       const { status } = await engine.until(id, ({ tokens }) =>
         tokens.some(({ elementId }) => elementId === 'review'),
       );
@@ -143,10 +144,10 @@ for (const target of testDatabases()) {
     });
 
     it('of a task that nobody has fetched: it is withdrawn as well, and never handed out', async () => {
-      const id = await begin('short');
+      const id = await begin('unfetched');
       await engine.until(id, ({ tokens }) => tokens.some(({ elementId }) => elementId === 'review'));
       assert.deepEqual(await shown(id), []);
-      assert.deepEqual(await engine.fetchTasks('short-work', { asyncResponseTimeout: 'PT0S' }), []);
+      assert.deepEqual(await engine.fetchTasks('unfetched-work', { asyncResponseTimeout: 'PT0S' }), []);
     });
 
     it('each attempt of q:retry has a task of its own, with a deadline of its own', async () => {
@@ -154,14 +155,16 @@ for (const target of testDatabases()) {
       const first = await engine.fetchTask('retried-work');
       const [before] = await shown(id);
       assert.equal(before?.id, first.id);
-      assertDeadline(before, 1_500);
+      assertDeadline(before, 9_000);
+      await passTime(engine, id, 'PT9S');
       const second = await engine.fetchTask('retried-work');
       assert.notEqual(second.id, first.id);
       const [again] = await shown(id);
       assert.equal(again?.id, second.id);
-      assertDeadline(again, 1_500);
+      assertDeadline(again, 9_000);
       const stale = await report(first, 'complete', { result: {} });
       assert.deepEqual([stale.status, stale.body.code], [409, 'SUTRA.EXTERNAL_TASK.WITHDRAWN']);
+      await passTime(engine, id, 'PT9S');
       const failed = await engine.ended(id);
       assert.deepEqual([failed.status, failed.failure?.code], ['failed', 'SUTRA.CALL.TIMEOUT']);
       assert.deepEqual(await shown(id), []);

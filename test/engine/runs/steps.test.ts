@@ -225,7 +225,7 @@ for (const target of testDatabases()) {
       const run = await TestRun.create(engine);
       await run.add('seven', { input: { n: 7 } });
       await run.add('eight', { input: { n: 8 } });
-      const topics = [{ topicName: 'seven', lockDuration: 9_000 }];
+      const topics = [{ topicName: 'seven', lockDuration: 60_000 }];
       const [task] = (
         await engine.post('/engine-rest/external-task/fetchAndLock', { workerId: 'w', maxTasks: 1, topics })
       ).body;
@@ -234,7 +234,7 @@ for (const target of testDatabases()) {
         variables: { n: { value: task.variables.n.value + 1 } },
       });
       const [job] = (
-        await engine.post('/v2/jobs/activation', { type: 'eight', timeout: 9_000, maxJobsToActivate: 1 })
+        await engine.post('/v2/jobs/activation', { type: 'eight', timeout: 60_000, maxJobsToActivate: 1 })
       ).body.jobs;
       await engine.post(`/v2/jobs/${job.jobKey}/completion`, { variables: { n: job.variables.n + 1 } });
       assert.deepEqual(

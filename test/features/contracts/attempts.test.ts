@@ -267,11 +267,11 @@ for (const target of testDatabases()) {
     });
 
     it('lets no lock pass the timeout of its attempt, however it is taken or extended', async () => {
-      const stage = await deploy({ a: { timeout: 'PT10S' } }, undefined, { out: OUTPUT_SCHEMA });
+      const stage = await deploy({ a: { timeout: 'PT25S' } }, undefined, { out: OUTPUT_SCHEMA });
       const { engine } = stage;
       const assertCapped = async (task) => {
         const { lockedAt, lockExpiresAt } = await stage.task(task);
-        assert.equal(Date.parse(lockExpiresAt) - Date.parse(lockedAt), 10_000);
+        assert.equal(Date.parse(lockExpiresAt) - Date.parse(lockedAt), 25_000);
       };
       const waiting = stage.take();
       await eventually(async () =>
@@ -284,7 +284,7 @@ for (const target of testDatabases()) {
       assert.equal(handedOff.attemptDeadline, handedOff.lockExpiresAt);
       await assertCapped(handedOff);
       await stage.call(handedOff, 'unlock');
-      const claimed = await stage.take('a', { lockDuration: 'PT4S' });
+      const claimed = await stage.take('a', { lockDuration: 'PT19S' });
       assert.equal(Date.parse(claimed.attemptDeadline) - Date.parse(claimed.lockExpiresAt), 6_000);
       assert.equal((await stage.complete(claimed, { id: 7 })).status, 422);
       await assertCapped(claimed);

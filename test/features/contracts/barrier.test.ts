@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { testDatabases } from '../../support/database.ts';
 import { eventually } from '../../support/eventually.ts';
+import { KEPT_LOCK } from '../../support/locks.ts';
 import { codeOf, stages } from './stage.ts';
 
 const SUSPENDS = { effect: 'once', 'on-terminal': 'suspend' };
@@ -71,7 +72,7 @@ for (const target of testDatabases()) {
 
     it('applies a kept result before a timeout that passed meanwhile', async () => {
       const stage = await deploy({ a: SUSPENDS, b: SAFE }, [
-        { parallel: [[call('a')], [call('b', { timeout: 'PT1.5S' })]] },
+        { parallel: [[call('a')], [call('b', { timeout: KEPT_LOCK })]] },
       ]);
       const id = await stage.start();
       const [a, b] = [await stage.take(), await stage.take('b')];

@@ -10,6 +10,7 @@ import { testDatabases } from '../../support/database.ts';
 import { keysEnv } from '../../support/encryption.ts';
 import { collectingLog, TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
+import { passTime } from '../../support/locks.ts';
 import { ALL, DECLINE, LOOP, pay, saga, Saga } from './saga.ts';
 import { codeOf } from './stage.ts';
 
@@ -235,8 +236,9 @@ for (const target of testDatabases()) {
 
     it('goes on without an edition when the outcome is unknown, and says so', async () => {
       const run = await begin([saga(pay())], { edition: null });
-      await run.call(await run.take('pay'), 'extend-lock', { lockDuration: 'PT0.5S' });
+      await run.take('pay');
       await run.interrupt();
+      await passTime(engine, run.id, 'PT6M');
       assert.deepEqual(await run.undoAll(), []);
       assert.deepEqual((await run.events()).slice(-2), ['outcomeUnknown', 'undoSkipped']);
       assert.ok(log.lines.some((line) => line.includes('call.outcome-unknown') && line.includes(run.id)));

@@ -7,6 +7,7 @@ import { testDatabases } from '../../support/database.ts';
 import { keysEnv } from '../../support/encryption.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
+import { passTime } from '../../support/locks.ts';
 import { principalWith, startSecured } from '../../support/principals.ts';
 import { ALL, LOOP, pay, saga, Saga } from './saga.ts';
 import { codeOf } from './stage.ts';
@@ -331,8 +332,8 @@ for (const target of testDatabases()) {
 
         it('asks an operator if the lock ends without a report', async () => {
           const run = await interrupted();
-          await run.call(await run.take('pay'), 'extend-lock', { lockDuration: 'PT0.3S' });
-          await run.complete(await run.take('other'));
+          await loseRace(run);
+          await passTime(engine, run.id, 'PT6M');
           await eventually(async () => (await run.incidents(run.id)).length > 0);
           await engine.post((await incidentOf(run)).path, { action: 'undo', result: { id: '-found' } });
           assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [['child-found'], []]);
@@ -356,8 +357,8 @@ for (const target of testDatabases()) {
 
       it('asks an operator if the lock ends without a report', async () => {
         const run = await begin(guarded(race()), { edition: 5 });
-        await run.call(await run.take('pay'), 'extend-lock', { lockDuration: 'PT0.3S' });
-        await run.complete(await run.take('other'));
+        await loseRace(run);
+        await passTime(engine, run.id, 'PT6M');
         await eventually(async () => (await run.incidents(run.id)).length > 0);
         await engine.post((await incidentOf(run)).path, { action: 'undo', result: { id: 'found' } });
         assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [['found'], []]);

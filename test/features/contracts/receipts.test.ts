@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { testDatabases } from '../../support/database.ts';
-import { eventually } from '../../support/eventually.ts';
+import { passTime } from '../../support/locks.ts';
 import { codeOf, OUTPUT_SCHEMA, stages } from './stage.ts';
 
 const SAFE = { effect: 'idempotent' };
@@ -121,12 +121,12 @@ for (const target of testDatabases()) {
       const id = await stage.start();
       const earlier = await stage.take();
       await stage.call(earlier, 'unlock');
-      const [short, plain] = [await stage.take('a', { lockDuration: 'PT0.3S' }), await stage.take('b')];
+      const [expired, plain] = [await stage.take(), await stage.take('b')];
       await stage.engine.post(`/sutra/instances/${id}/cancel`, {});
       assert.equal(codeOf(await stage.complete(earlier)), WITHDRAWN);
       assert.equal(codeOf(await stage.complete(plain)), WITHDRAWN);
-      await eventually(() => Date.now() > Date.parse(short.lockExpiresAt));
-      assert.equal(codeOf(await stage.complete(short)), WITHDRAWN);
+      await passTime(stage.engine, id, 'PT5M');
+      assert.equal(codeOf(await stage.complete(expired)), WITHDRAWN);
     });
 
     it('gives no ignored receipt for a lock that a timer has revoked', async () => {

@@ -4,6 +4,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { after, before, describe, it } from 'node:test';
+import { setTimeout as pause } from 'node:timers/promises';
 import { isUnanswered } from '../../../worker/attempt/unanswered.ts';
 import { Worker } from '../../../worker/index.ts';
 import { hasPython } from '../../python/python.ts';
@@ -12,10 +13,10 @@ import { anyDatabase } from '../../support/database.ts';
 import { freePort, sutraCommand } from '../../support/engine-process.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
+import { KEPT_LOCK, KEPT_LOCK_MS } from '../../support/locks.ts';
 import { ALL, pay, saga, Saga } from './saga.ts';
 
 const UNKNOWN = ['CORE.OUTCOME_UNKNOWN'];
-const LOCK = 'PT3S';
 const RARE_RETRIES = { 'retry-timeout': 'PT1H' };
 
 describe('the workers of an interrupted saga', () => {
@@ -24,7 +25,10 @@ describe('the workers of an interrupted saga', () => {
   before(async () => {
     engine = await TestEngine.start({
       database: await anyDatabase()[0].open(),
-      env: { SUTRA_EXTERNAL_TASK_DEFAULT_LOCK_DURATION: LOCK, SUTRA_EXTERNAL_TASK_RETRY_TIMEOUT: 'PT1H' },
+      env: {
+        SUTRA_EXTERNAL_TASK_DEFAULT_LOCK_DURATION: KEPT_LOCK,
+        SUTRA_EXTERNAL_TASK_RETRY_TIMEOUT: 'PT1H',
+      },
       registered: {
         pay: async (_input, task) => (await eventually(() => functions.get(task.instanceId)))(task, task),
       },
@@ -35,7 +39,7 @@ describe('the workers of an interrupted saga', () => {
   const sdk = (Kind, transport) => async (t, steps, edition, handler) => {
     const run = await Saga.begin(engine, steps(pay), { edition, task: RARE_RETRIES });
     const channels = { [run.channel('pay')]: handler };
-    const options = { concurrency: 1, lockDuration: LOCK, drainTimeout: 'PT0S', log: () => {} };
+    const options = { concurrency: 1, lockDuration: KEPT_LOCK, drainTimeout: 'PT0S', log: () => {} };
     const worker = new Kind({ baseUrl: engine.url, transport, channels, ...options });
     t.after(() => worker.stop());
     await worker.start();
@@ -54,6 +58,11 @@ describe('the workers of an interrupted saga', () => {
   const hasFailed = async ({ id }) =>
     (await engine.instance(id)).openTasks.some(({ lastError }) => lastError);
   const hasIncident = async (run) => (await run.incidents(run.id)).length > 0;
+  /** The instance awaits the report a second time when the lock that it knew has ended. */
+  const outlastLock = async (run) => {
+    await pause((KEPT_LOCK_MS * 2) / 3);
+    await eventually(async () => (await run.events()).length > 1);
+  };
 
   for (const [name, begin] of Object.entries({
     'a polling worker': sdk(Worker, 'poll'),
@@ -62,29 +71,31 @@ describe('the workers of an interrupted saga', () => {
     ...(hasPython && { 'a Python worker': sdk(PythonWorker, 'poll') }),
   })) {
     it(`asks about the result of ${name} that has seen the stop`, async (t) => {
-      let hasBegun;
+      let hasBegun, hasStopped;
       const run = await begin(t, beside, null, async (_task, { signal }) => {
         hasBegun = true;
         await once(signal, 'abort');
+        hasStopped = true;
         return { id: 'doubtful' };
       });
       await eventually(() => hasBegun);
       await run.interrupt();
+      await eventually(() => hasStopped);
       await eventually(() => hasIncident(run));
       assert.deepEqual([await run.incidents(run.id), await run.poll('undo')], [UNKNOWN, []]);
     });
 
     it(`lets ${name} finish a request that outlasts its lock`, async (t) => {
-      let hasBegun;
+      let [hasBegun, mayFinish] = [false, false];
       const run = await begin(t, beside, 4, async () => {
         hasBegun = true;
-        // The instance awaits the report a second time when the lock that it knew has ended.
-        await eventually(async () => (await run.events()).length > 1);
+        await eventually(() => mayFinish);
         return { id: 'slow' };
       });
       await eventually(() => hasBegun);
       await run.interrupt();
-      await eventually(async () => (await run.events()).length > 1);
+      await outlastLock(run);
+      mayFinish = true;
       assert.deepEqual((await run.events()).slice(0, 2), ['reportAwaited', 'reportAwaited']);
       assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [['slow'], []]);
     });
@@ -104,14 +115,17 @@ describe('the workers of an interrupted saga', () => {
   }
 
   it('undoes without asking if the handler was told to stop and could not see it', async (t) => {
+    let mayFinish = false;
     const run = await sdk(Worker, 'stream')(t, beside, null, async () => {
-      await eventually(async () => (await run.events()).length > 1);
+      await eventually(() => mayFinish);
       return { id: 'unaware' };
     });
     await eventually(async () =>
       (await engine.instance(run.id)).openTasks.some(({ attempts }) => attempts > 0),
     );
     await run.interrupt();
+    await outlastLock(run);
+    mayFinish = true;
     assert.deepEqual(await run.undoAll(), ['unaware']);
   });
 

@@ -8,6 +8,7 @@ import { RetryableError, Worker } from '../../../worker/index.ts';
 import { anyDatabase } from '../../support/database.ts';
 import { freePort, sutraCommand } from '../../support/engine-process.ts';
 import { eventually } from '../../support/eventually.ts';
+import { KEPT_LOCK } from '../../support/locks.ts';
 import { principalWith, startSecured } from '../../support/principals.ts';
 import { created, digestOf } from '../../support/releases.ts';
 import { nextEvent } from '../../worker/watching.ts';
@@ -91,7 +92,7 @@ for (const target of anyDatabase()) {
       await admit();
       const worker = await startWorker(stage, (_task, { signal }) => once(signal, 'abort'), {
         release: digest,
-        lockDuration: 'PT6S',
+        lockDuration: KEPT_LOCK,
       });
       const [begun, lost, stopped] = ['task', 'lock-lost', 'stopped'].map((name) => nextEvent(worker, name));
       const instanceId = await stage.start();
@@ -151,7 +152,7 @@ for (const target of anyDatabase()) {
     });
 
     it("aborts a handler at the attempt's deadline", async () => {
-      const stage = await Stage.deploy(admin, { a: { ...ONCE, timeout: 'PT1S' } });
+      const stage = await Stage.deploy(admin, { a: { ...ONCE, timeout: KEPT_LOCK } });
       const worker = await startWorker(
         stage,
         (_task, { signal }) => once(signal, 'abort').then(() => signal.throwIfAborted()),

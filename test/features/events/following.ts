@@ -19,7 +19,7 @@ export const CHAT = {
 `,
   'flows/helper.yaml': 'steps:\n  - call: tool\n    input: {}\n',
   'flows/once.yaml': 'steps:\n  - call: ask\n    input: {}\n',
-  'flows/timed.yaml': 'steps:\n  - call: ask\n    input: {}\n    timeout: PT0.5S\n',
+  'flows/timed.yaml': 'steps:\n  - call: ask\n    input: {}\n    timeout: PT1M\n',
   'flows/many.yaml': `steps:
   - for-each: item
     in: =items

@@ -13,6 +13,7 @@ import { testDatabases } from '../../support/database.ts';
 import { keysEnv } from '../../support/encryption.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
+import { passTime } from '../../support/locks.ts';
 import { principalWith, startSecured } from '../../support/principals.ts';
 import { callAbout, CHAT, connect, eventsSoFar, publish, startProcess, valuesIn } from './following.ts';
 
@@ -263,6 +264,7 @@ for (const target of testDatabases()) {
       await engine.complete(task, {});
       const id = await startProcess(engine, 'timed');
       await callAbout(engine, await engine.fetchTask('ask'), 'unlock', { delay: 'PT1H' });
+      await passTime(engine, id, 'PT1M');
       assert.equal((await engine.ended(id)).failure.elementId, 'call-ask');
     });
   });

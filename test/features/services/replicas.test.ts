@@ -11,8 +11,8 @@ import { metric, stage, TASKS } from './stage.ts';
 
 const [MAX_CONCURRENT, PER_MINUTE, WORKERS, TASK_COUNT] = [5, 120, 64, 200];
 const BLOCKED_KEYS = 50;
-/** A kill may cost this much time. Shorter locks expire on a busy machine before their completions arrive. */
-const LOCK_DURATION = 'PT5S';
+/** Short locks expire on a busy machine before their completions arrive. The test ends those that a kill leaves behind. */
+const LOCK_DURATION = 'PT30S';
 
 /** Each hand-out notes how many locks and older tasks its channel or key has, as a statement after the claim sees them. */
 const AUDIT = `
@@ -93,10 +93,21 @@ for (const target of postgresqlOnly()) {
       const left = async () =>
         (await rows(`SELECT count(*)::integer AS n FROM external_task WHERE channel <> 'slow'`))[0].n -
         2 * BLOCKED_KEYS;
+      const endLocksAt = async (replica) => {
+        const locks = await rows(`SELECT id, lock_owner FROM external_task WHERE lock_owner ~ '^w[0-9]+$'`);
+        for (const { id, lock_owner: workerId } of locks) {
+          if (Number(workerId.slice(1)) % 2 !== replica) continue;
+          await clients[1 - replica].post(`${TASKS}/${id}/extend-lock`, {
+            workerId,
+            lockDuration: 'PT0.001S',
+          });
+        }
+      };
       for (const [index, share] of [0.9, 0.6, 0.3].entries()) {
         await eventually(async () => (await left()) < share * 2 * TASK_COUNT);
         await replicas[index % 2].kill();
         await replicas[index % 2].start();
+        await endLocksAt(index % 2);
       }
       await eventually(async () => (await left()) === 0);
       const [narrow, byKey, slow] = await rows(

@@ -17,6 +17,7 @@ import { eventually } from '../../support/eventually.ts';
 import { recordEvidence } from '../../support/evidence.ts';
 import { FaultProxy } from '../../support/fault-proxy.ts';
 import { isFullRun } from '../../support/full-run.ts';
+import { KEPT_LOCK } from '../../support/locks.ts';
 import { ADMIN_KEY, AUTH_REQUIRED, principalWith, SignedIn } from '../../support/principals.ts';
 import { isInstalled, WorkerProcess } from './worker-process.ts';
 
@@ -47,7 +48,7 @@ const languages = [
   { part: 'java-worker', canRun: hasCounterpart('java-worker'), build: buildJava, exitCode: 143 },
 ].filter(({ canRun }) => canRun);
 
-const SHORT_LOCK = { 'lock-duration': 'PT3S' };
+const SHORT_LOCK = { 'lock-duration': KEPT_LOCK };
 const CHARGE = { call: '$pay', output: 'paid' };
 
 class Order extends Saga {

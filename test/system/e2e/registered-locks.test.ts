@@ -6,11 +6,13 @@ import { pay, saga, Saga } from '../../features/contracts/saga.ts';
 import { testDatabases } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
+import { KEPT_LOCK } from '../../support/locks.ts';
 import { flows, packageFiles } from '../../support/packages.ts';
 
+/** If a slow machine loses this lock, the function's outcome is reported under the next one. */
 const LOCK_MS = 600;
+const RETRIES = { SUTRA_EXTERNAL_TASK_RETRIES: '2', SUTRA_EXTERNAL_TASK_RETRY_TIMEOUT: 'PT0S' };
 const block = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, LOCK_MS + 100);
-const reasons = [];
 let outlastLock;
 const functions = {
   slow: async (_input, task) => {
@@ -27,18 +29,27 @@ const functions = {
     return Object.assign(result, { result });
   },
   wordless: () => Promise.reject(Object.create(null) as Error),
-  waiting: async (_input, { signal }) => {
-    await once(signal, 'abort');
-    reasons.push(signal.reason.why);
-  },
 };
 const processOf = (name) =>
   `<startEvent id="start"/><serviceTask id="run" implementation="registered:${name}"/>${flows('start -> run')}`;
 
+function deploy(engine, names) {
+  const processes = Object.fromEntries(names.map((name) => [name, processOf(name)]));
+  return engine.deploy(packageFiles({ channels: '  - { name: unused, transport: pull }', processes }));
+}
+
 for (const target of testDatabases()) {
+  let engine: TestEngine;
+  const calls: string[] = [];
+  const start = async (name) => (await engine.post(`/sutra/processes/${name}/start`, {})).body.instanceId;
+  const callsOf = (id) => calls.filter((each) => each === id).length;
+  const incidentOf = (id) =>
+    eventually(
+      async () => (await engine.get(`/sutra/incidents?instanceId=${id}`)).body.incidents[0],
+      'an incident',
+    );
+
   describe(`the locks of registered functions on ${target.name}`, () => {
-    let engine: TestEngine;
-    const calls: string[] = [];
     before(async () => {
       const counted = Object.entries(functions).map(([name, run]) => [
         name,
@@ -51,8 +62,7 @@ for (const target of testDatabases()) {
         database: await target.open(),
         env: {
           SUTRA_EXTERNAL_TASK_DEFAULT_LOCK_DURATION: `PT${LOCK_MS / 1000}S`,
-          SUTRA_EXTERNAL_TASK_RETRIES: '2',
-          SUTRA_EXTERNAL_TASK_RETRY_TIMEOUT: 'PT0S',
+          ...RETRIES,
         },
         registered: Object.fromEntries(counted),
       });
@@ -60,18 +70,9 @@ for (const target of testDatabases()) {
         Number(/^sutra_task_lock_extensions_total (\d+)/m.exec((await engine.get('/metrics')).body)?.[1]);
       outlastLock = () =>
         eventually(async () => (await extensions()) >= 5, 'the lock is extended five times');
-      const processes = Object.fromEntries(Object.keys(functions).map((name) => [name, processOf(name)]));
-      await engine.deploy(packageFiles({ channels: '  - { name: unused, transport: pull }', processes }));
+      await deploy(engine, Object.keys(functions));
     });
     after(() => engine.stop());
-
-    const start = async (name) => (await engine.post(`/sutra/processes/${name}/start`, {})).body.instanceId;
-    const callsOf = (id) => calls.filter((each) => each === id).length;
-    const incidentOf = (id) =>
-      eventually(
-        async () => (await engine.get(`/sutra/incidents?instanceId=${id}`)).body.incidents[0],
-        'an incident',
-      );
 
     it('runs a function once that outlasts its lock, also if it blocks the event loop', async () => {
       for (const name of ['slow', 'blocking']) {
@@ -98,19 +99,34 @@ for (const target of testDatabases()) {
       assert.deepEqual([(await incidentOf(id)).kind, callsOf(id)], ['task-terminal', 1]);
     });
 
-    it('does not take it for a success if an interrupted function returns nothing', async () => {
-      const run = await Saga.begin(engine, [saga(pay({ call: 'registered:waiting' }))]);
-      await eventually(() => callsOf(run.id) === 1, 'the function runs');
-      await run.interrupt();
-      assert.equal((await incidentOf(run.id)).kind, 'outcome-unknown');
-      await eventually(() => reasons.pop(), 'the signal is aborted');
-    });
-
     it('does not know the outcome of an undoable function whose result cannot be stored', async () => {
       const run = await Saga.begin(engine, [saga(pay({ call: 'registered:circular' }))]);
       await incidentOf(run.id);
       await run.interrupt();
       assert.deepEqual(await run.incidents(run.id), ['CORE.OUTCOME_UNKNOWN']);
+    });
+  });
+
+  describe(`registered functions that wait for their signal, on ${target.name}`, () => {
+    const reasons = [];
+    const waiting = async (_input, { instanceId, signal }) => {
+      calls.push(instanceId);
+      await once(signal, 'abort');
+      reasons.push(signal.reason.why);
+    };
+    before(async () => {
+      const env = { SUTRA_EXTERNAL_TASK_DEFAULT_LOCK_DURATION: KEPT_LOCK, ...RETRIES };
+      engine = await TestEngine.start({ database: await target.open(), env, registered: { waiting } });
+      await deploy(engine, ['waiting']);
+    });
+    after(() => engine.stop());
+
+    it('does not take it for a success if an interrupted function returns nothing', async () => {
+      const run = await Saga.begin(engine, [saga(pay({ call: 'registered:waiting' }))]);
+      await eventually(() => callsOf(run.id) === 1, 'the function runs');
+      await run.interrupt();
+      await eventually(() => reasons.pop(), 'the signal is aborted');
+      assert.equal((await incidentOf(run.id)).kind, 'outcome-unknown');
     });
 
     it('tells a function why its task is gone', async () => {

@@ -57,9 +57,11 @@ for (const target of anyDatabase()) {
       const targets = new Targets();
       const targetUrl = await targets.start();
       let worker = null;
-      const startWorker = () => {
+      const startWorker = (lockDuration = 'PT2S') => {
         const program = programArguments(new URL('./once-worker.ts', import.meta.url));
-        worker = spawn(process.execPath, [...program, engine.url, targetUrl], { stdio: 'ignore' });
+        worker = spawn(process.execPath, [...program, engine.url, targetUrl, lockDuration], {
+          stdio: 'ignore',
+        });
       };
       const killWorker = async () => {
         const killed = worker;
@@ -130,7 +132,8 @@ for (const target of anyDatabase()) {
       for (const { id, idempotencyKey } of paid.slice(1))
         await api.post(`/admin/external-tasks/${id}/resolve`, { result: { id: idempotencyKey } });
       await cli('retry-task', '--all', '--include-once');
-      startWorker();
+      // Nobody resolves a charge whose lock is lost from here on.
+      startWorker('PT5M');
 
       for (const id of ids) {
         const { variables } = await eventually(async () => {

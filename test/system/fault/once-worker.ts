@@ -1,7 +1,7 @@
-/** A worker whose handlers call a target with the task's idempotency key. Arguments: the engine's URL and the target's. */
+/** A worker whose handlers call a target with the task's idempotency key. Arguments: the engine's URL, the target's, and the lock. */
 import { Worker } from '../../../worker/index.ts';
 
-const [baseUrl, targetUrl] = process.argv.slice(2);
+const [baseUrl, targetUrl, lockDuration] = process.argv.slice(2);
 
 async function callTarget({ channel, attempts }, { idempotencyKey }) {
   const response = await fetch(targetUrl, {
@@ -12,4 +12,4 @@ async function callTarget({ channel, attempts }, { idempotencyKey }) {
 }
 
 const channels = { 'charge@1.0.0': callTarget, 'reserve@1.0.0': callTarget, ship: () => ({}) };
-await new Worker({ baseUrl, channels, concurrency: 4, lockDuration: 'PT2S', maxBackoff: 'PT0.2S' }).start();
+await new Worker({ baseUrl, channels, concurrency: 4, lockDuration, maxBackoff: 'PT0.2S' }).start();

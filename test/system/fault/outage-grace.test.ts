@@ -8,16 +8,16 @@ import { postgresqlOnly, testDatabases } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
 import { pause } from '../../support/fault-load.ts';
+import { KEPT_LOCK, KEPT_LOCK_MS } from '../../support/locks.ts';
 import { sql } from '../../support/own-servers.ts';
 import { WORKER_KINDS } from './worker-kinds.ts';
 
-const LOCK_MS = 4_000;
-const OUTAGE_MS = LOCK_MS + 1_000;
+const OUTAGE_MS = KEPT_LOCK_MS + 1_000;
 const TASKS = '/sutra/external-tasks';
 const LOCK_LOST = 'SUTRA.EXTERNAL_TASK.LOCK_LOST';
 const AT_ONCE = { workerId: 'other', asyncResponseTimeout: 'PT0S' };
 const ENV = {
-  SUTRA_EXTERNAL_TASK_DEFAULT_LOCK_DURATION: 'PT4S',
+  SUTRA_EXTERNAL_TASK_DEFAULT_LOCK_DURATION: KEPT_LOCK,
   SUTRA_COMPAT_CAMUNDA7: 'true',
   SUTRA_COMPAT_CAMUNDA8: 'true',
 };
@@ -38,7 +38,7 @@ function packageWith(tasks) {
 const FILES = packageWith({
   plain: {},
   once: { effect: 'once' },
-  timed: { effect: 'once', timeout: 'PT4S' },
+  timed: { effect: 'once', timeout: KEPT_LOCK },
   keyed: { 'concurrency-key': 'payload.key', 'max-concurrent-per-key': 1 },
 });
 
@@ -53,7 +53,7 @@ async function locked(engine, name, lockDuration = 'PT5M') {
   return engine.fetchTask(name, { lockDuration });
 }
 
-const extend = (engine, { id, lockToken }, lockDuration = 'PT4S') =>
+const extend = (engine, { id, lockToken }, lockDuration = KEPT_LOCK) =>
   engine.post(`${TASKS}/${id}/extend-lock`, { workerId: 'worker-1', lockToken, lockDuration });
 
 /** Repeats a request while the engine replaces its broken connections. */
@@ -97,7 +97,7 @@ for (const target of postgresqlOnly()) {
       const [once, keyed, plain, extended, camunda7, cancelled] = tasks;
       await begin(engine, 'keyed');
       await begin(engine, 'plain');
-      const activation = { type: 'plain', timeout: LOCK_MS, maxJobsToActivate: 1, worker: 'w' };
+      const activation = { type: 'plain', timeout: KEPT_LOCK_MS, maxJobsToActivate: 1, worker: 'w' };
       const [job] = (await engine.post('/v2/jobs/activation', activation)).body.jobs;
       const [timed] = await Promise.all([
         locked(engine, 'timed'),
@@ -127,10 +127,10 @@ for (const target of postgresqlOnly()) {
         engines: [engine],
         proxy,
       } = await startReplicas(t, target, [withGrace()]);
-      const task = await locked(engine, 'once', 'PT3S');
+      const task = await locked(engine, 'once', KEPT_LOCK);
       proxy.partition();
       const report = answered(() => engine.complete(task, {}));
-      await pause(3_500);
+      await pause(OUTAGE_MS);
       proxy.restore();
       assert.equal((await report).body.outcome, 'ACCEPTED');
     });
@@ -146,7 +146,7 @@ for (const target of postgresqlOnly()) {
         await sql(url, 'SET default_transaction_read_only = off', change);
         proxy.cut();
       };
-      const task = await locked(engine, 'once', 'PT4S');
+      const task = await locked(engine, 'once', KEPT_LOCK);
       await setReadOnly('on');
       await pause(OUTAGE_MS);
       assert.equal((await engine.complete(task, {})).status, 503);
@@ -160,7 +160,7 @@ for (const target of postgresqlOnly()) {
         engines: [engine],
         outage,
       } = await startReplicas(t, target, [withGrace('PT2S')]);
-      const task = await locked(engine, 'plain', 'PT4S');
+      const task = await locked(engine, 'plain', KEPT_LOCK);
       await outage();
       const backAt = Date.now();
       const request = { workerId: 'other', channels: ['plain'], lockDuration: 'PT1M' };
@@ -250,7 +250,7 @@ for (const target of postgresqlOnly()) {
         outage,
         url,
       } = await startReplicas(t, target, [{}]);
-      const task = await locked(engine, 'plain', 'PT4S');
+      const task = await locked(engine, 'plain', KEPT_LOCK);
       await outage();
       assert.equal((await answered(() => engine.complete(task, {}))).body.code, LOCK_LOST);
       assert.deepEqual(await sql(url, 'SELECT FROM outage_grace'), []);
@@ -368,7 +368,7 @@ for (const target of testDatabases()) {
       await database.drop();
     });
     await engine.deploy(FILES);
-    const task = await locked(engine, 'once', 'PT4S');
+    const task = await locked(engine, 'once', KEPT_LOCK);
     await engine.stop();
     await pause(OUTAGE_MS);
     engine = await start();

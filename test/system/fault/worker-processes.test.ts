@@ -114,7 +114,7 @@ for (const [target, language] of postgresqlOnly().flatMap((each) =>
     it('drains on SIGTERM: what runs ends, nothing is begun, and the process ends by itself', limit, () =>
       audited('drained', async (crew) => {
         const { ledger } = crew;
-        const drained = crew.hire('drained', { concurrency: 8, workMs: 800, lockDuration: 'PT5S' });
+        const drained = crew.hire('drained', { concurrency: 8, workMs: 800, lockDuration: 'PT20S' });
         await crew.order(20);
         await crew.until(() => ledger.runs.length >= 8, 'it works');
         drained.signal('SIGTERM');

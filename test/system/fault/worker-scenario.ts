@@ -35,6 +35,7 @@ const WINDOW_MS = 1_200;
 /** Of the worker: more of them with more orders, so that each fault meets the more of them while it is there. */
 const LEAST_SLOTS = 8;
 const ORDERS_A_SLOT = 5;
+/** No assertion needs this lock to be kept: the audit allows any run to be lost, and its order to be run again. */
 const LOCK_DURATION = 'PT3S';
 /** Of who leaves: a machine that is late with extending must not take from it what it is to give back. */
 const LEAVING_LOCK_DURATION = 'PT8S';

@@ -6,6 +6,7 @@ import { createInterface } from 'node:readline';
 import { after, before, describe, it } from 'node:test';
 import { anyDatabase } from '../../../support/database.ts';
 import { eventually } from '../../../support/eventually.ts';
+import { passTime } from '../../../support/locks.ts';
 import { principalWith, startSecured } from '../../../support/principals.ts';
 import { programArguments } from '../../../support/program.ts';
 import { prefixOf, project, shown, WEAVE } from './project.ts';
@@ -67,10 +68,11 @@ for (const database of anyDatabase()) {
     }
 
     it('is followed by generation 2 with the same operation key, so the target records one customer', async () => {
-      const task = 'effect: idempotent, lock-duration: PT2S';
+      const task = 'effect: idempotent, lock-duration: PT1M';
       const { start, releaseId, complete } = await project(admin, worker, 'crash', { task });
       const instanceId = await start();
       const dead = await crash('crash', releaseId);
+      await passTime(admin, instanceId, 'PT1M');
       const { child, exited, lease } = await runWorker('crash', releaseId);
       assert.equal(shown(await complete(dead, { customerId: 1 })), '409 WV-LEASE');
       child.stdin.end('go\n');

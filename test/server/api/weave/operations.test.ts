@@ -4,6 +4,7 @@ import { after, before, describe, it } from 'node:test';
 import { anyDatabase, postgresqlOnly } from '../../../support/database.ts';
 import { TestEngine } from '../../../support/engine.ts';
 import { eventually } from '../../../support/eventually.ts';
+import { passTime } from '../../../support/locks.ts';
 import { startProvider } from '../../../support/oidc-provider.ts';
 import { call, flows } from '../../../support/packages.ts';
 import { anonymous, principalWith, SignedIn, startSecured } from '../../../support/principals.ts';
@@ -136,10 +137,11 @@ for (const target of anyDatabase()) {
     });
 
     it('keeps the operation key when the model retries the call', async () => {
-      const process = `${call('record', CHANNEL, '<q:retry maxAttempts="2" initialDelay="PT0.001S"/><q:timeout duration="PT1S"/>')}<endEvent id="end"/>${flows('start -> record', 'record -> end')}`;
+      const process = `${call('record', CHANNEL, '<q:retry maxAttempts="2" initialDelay="PT0.001S"/><q:timeout duration="PT1M"/>')}<endEvent id="end"/>${flows('start -> record', 'record -> end')}`;
       const { start, take } = await project(admin, worker, 'retried', { process });
-      await start();
+      const instanceId = await start();
       const first = await take();
+      await passTime(admin, instanceId, 'PT1M');
       const second = await take();
       assert.notEqual(second.proof.task_id, first.proof.task_id);
       assert.equal(second.operation_key, first.operation_key);

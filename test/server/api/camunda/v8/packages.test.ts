@@ -108,7 +108,7 @@ for (const target of testDatabases()) {
       await client.createProcessInstance({ processDefinitionId: 'notes' as never });
       const answer = await engine.call('POST', '/v2/jobs/activation', {
         type: 'notes',
-        timeout: 1_000,
+        timeout: 60_000,
         maxJobsToActivate: 3,
       });
       const { jobs } = answer.body as unknown as {

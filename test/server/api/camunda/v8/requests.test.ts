@@ -535,13 +535,13 @@ for (const target of testDatabases()) {
       });
       const { jobs } = await client.activateJobs({
         type: 'reserve-stock',
-        timeout: 5_000,
+        timeout: 50_000,
         maxJobsToActivate: 5,
         fetchVariable: ['orderId'],
       });
       const [first, second] = jobs;
       assert.ok(first !== undefined && second !== undefined, 'two jobs');
-      await first.modifyJobTimeout({ newTimeoutMs: 6_000 });
+      await first.modifyJobTimeout({ newTimeoutMs: 60_000 });
       await first.modifyRetries({ retries: 4 });
       await first.error({ errorCode: 'OUT_OF_STOCK' });
       await second.fail({ errorMessage: 'no', retries: 1, retryBackOff: 0 });
@@ -549,7 +549,7 @@ for (const target of testDatabases()) {
         await client.activateJobs({
           type: 'reserve-stock',
           worker: 'w',
-          timeout: 5_000,
+          timeout: 50_000,
           maxJobsToActivate: 1,
         })
       ).jobs;
@@ -571,12 +571,12 @@ for (const target of testDatabases()) {
         'POST /v2/deployments form',
         'POST /v2/process-instances {"processDefinitionId":"order","variables":{"orderId":"x"},"tenantId":"<default>"}',
         'POST /v2/process-instances {"processDefinitionKey":"{key}","tenantId":"<default>"}',
-        'POST /v2/jobs/activation {"type":"reserve-stock","timeout":5000,"maxJobsToActivate":5,"fetchVariable":["orderId"]}',
-        'PATCH /v2/jobs/{key} {"changeset":{"timeout":6000}}',
+        'POST /v2/jobs/activation {"type":"reserve-stock","timeout":50000,"maxJobsToActivate":5,"fetchVariable":["orderId"]}',
+        'PATCH /v2/jobs/{key} {"changeset":{"timeout":60000}}',
         'PATCH /v2/jobs/{key} {"changeset":{"retries":4}}',
         'POST /v2/jobs/{key}/error {"errorCode":"OUT_OF_STOCK"}',
         'POST /v2/jobs/{key}/failure {"errorMessage":"no","retries":1,"retryBackOff":0}',
-        'POST /v2/jobs/activation {"type":"reserve-stock","worker":"w","timeout":5000,"maxJobsToActivate":1}',
+        'POST /v2/jobs/activation {"type":"reserve-stock","worker":"w","timeout":50000,"maxJobsToActivate":1}',
         'POST /v2/jobs/{key}/completion {"variables":{"reserved":true}}',
         'POST /v2/messages/publication {"name":"payment received","correlationKey":"y","messageId":"m-1","timeToLive":0,"tenantId":"<default>"}',
         'POST /v2/process-instances/{key}/cancellation {}',
