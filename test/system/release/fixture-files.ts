@@ -6,7 +6,7 @@
  *   <kind>.json.br      what each story's client remembers, and how the release showed its instance
  *
  * A name that ends in `-encrypted` is of a database that the release wrote with the key `k1` of support/encryption.ts.
- * From format 5 on, its instances are packed too.
+ * From format 5 on, its instances are packed too, and from format 7 on it has had an outage grace.
  */
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';

@@ -13,6 +13,7 @@ import { serviceStories } from './service-stories.ts';
 import { stableKeyStories } from './stable-key-stories.ts';
 import { SOON, type Story } from './story.ts';
 import { taskStories } from './task-stories.ts';
+import { tenantStories } from './tenant-stories.ts';
 import { waitingStories } from './waiting-stories.ts';
 
 export const isTimed = ({ steps = '', movesByItself }: Story): boolean =>
@@ -33,6 +34,7 @@ export const stories = [
   ...stableKeyStories,
   ...calledFlowStories,
   ...answerStories,
+  ...tenantStories,
   ...lateResultStories,
   ...waitingStories,
 ].sort((one, other) => Number(isTimed(one)) - Number(isTimed(other)));

@@ -93,7 +93,8 @@ async function onEmbedded(env) {
 const files = {};
 for (const { name, kind, isEncrypted } of fixturesOf(listed)) {
   const packing = listed.format >= 5 ? { SUTRA_INSTANCE_PACKED: 'true' } : {};
-  const env = isEncrypted ? { ...keysEnv('k1'), ...packing } : {};
+  const grace = listed.format >= 7 ? { SUTRA_EXTERNAL_TASK_OUTAGE_GRACE: 'PT1S' } : {};
+  const env = isEncrypted ? { ...keysEnv('k1'), ...packing, ...grace } : {};
   const written = kind === 'embedded' ? await onEmbedded(env) : await onPostgresql(serverUrl, env);
   for (const [ending, content] of Object.entries(written)) files[`${name}.${ending}`] = content;
 }
