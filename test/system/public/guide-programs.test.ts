@@ -1,6 +1,7 @@
 /** Programs that follow a release's guide keep their effects. The guide upgrades the command first, so today's must suit the last engine. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { NEWEST_EDITION } from '../../../definitions/edition.ts';
 import * as todaysSdk from '../../../worker/index.ts';
 import { Saga, saga, pay } from '../../features/contracts/saga.ts';
 import { hasPython } from '../../python/python.ts';
@@ -46,6 +47,13 @@ describe("the programs of the guides on today's engine", () => {
       assert.deepEqual(await wrongEffects(GUIDE_PROGRAMS, todaysSdk, engine, { transport }), {});
     });
   }
+
+  if (hasReleases)
+    it("have the right effects in the newest edition, with the last release's SDK", async () => {
+      const last = releases.at(-1);
+      const programs = programsOf(last).map((program) => ({ ...program, edition: NEWEST_EDITION }));
+      assert.deepEqual(await wrongEffects(programs, await importFrom(last, 'worker/index.js'), engine), {});
+    });
 
   for (const release of hasReleases ? releases : []) {
     it(`have the right effects with the SDK of their release ${release.version}`, async () => {

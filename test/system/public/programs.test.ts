@@ -17,6 +17,7 @@ import { hasReleases, releases, triedReleases } from '../release/release-build.t
 import { importFrom, settingsOf } from './release-faces.ts';
 import {
   lintAndSimulate,
+  NEWEST_WORK_PACKAGE,
   packagesIn,
   run,
   useClient,
@@ -26,12 +27,12 @@ import {
 } from './release-programs.ts';
 
 /** Today's engine with the settings object of the release, which is all that a program of that release could build. */
-async function startWithSettingsOf(release): Promise<TestEngine> {
+async function startWithSettingsOf(release, files = WORK_PACKAGE): Promise<TestEngine> {
   const env = { SUTRA_HTTP_PORT: '0', SUTRA_ADMIN_OPEN: 'true' };
   const { settings, secrets } = (await settingsOf(release)).loadSettings({ env, cwd: import.meta.dirname });
   const [log, database] = [collectingLog(), await anyDatabase()[0].open()];
   const engine = new TestEngine(await startEngine({ settings, secrets, log, database }), log);
-  await engine.deploy(WORK_PACKAGE);
+  await engine.deploy(files);
   return engine;
 }
 
@@ -81,6 +82,17 @@ if (hasReleases) {
       });
     });
   }
+
+  it("the last release's programs work while the new keys are in use", { timeout: 300_000 }, async (t) => {
+    const last = releases.at(-1);
+    const engine = await startWithSettingsOf(last, NEWEST_WORK_PACKAGE);
+    t.after(() => engine.stop());
+    const sdk = await importFrom(last, 'worker/index.js');
+    await useWorker(sdk, engine.url);
+    await useWorker(sdk, engine.url, { transport: 'stream' });
+    await useClient(sdk, engine.url);
+    await useCommand([...shortLifeArguments, last.program], engine.url);
+  });
 
   it("the same programs work with today's SDK and command", { timeout: 300_000 }, async (t) => {
     const engine = await startWithSettingsOf(releases.at(-1));

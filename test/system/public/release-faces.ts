@@ -3,6 +3,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';
+import { placeholderServices } from '../../../tools/docs/public-record.ts';
 import { EngineProcess, freePort } from '../../support/engine-process.ts';
 import { shortLifeArguments } from '../../support/program.ts';
 import type { Release } from '../release/release-build.ts';
@@ -40,6 +41,13 @@ export async function openApiOf({ program }: Release) {
     await engine.kill();
     rmSync(directory, { recursive: true });
   }
+}
+
+/** Gives the same document as `openApiOf` without starting an engine. It knows the modules of 0.6.0 and later. */
+export async function describedBy(release: Release) {
+  const { openApiDocument } = await importFrom(release, 'server/api/rest/openapi.js');
+  const { restRoutes } = await importFrom(release, 'server/api/route-table.js');
+  return openApiDocument(restRoutes(placeholderServices()));
 }
 
 export const manifestOf = (dir: string) => JSON.parse(readFileSync(join(dir, 'package.json'), 'utf8'));

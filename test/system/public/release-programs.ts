@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { existsSync, readdirSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
+import { NEWEST_EDITION } from '../../../definitions/edition.ts';
 import { sutraCommand } from '../../support/engine-process.ts';
 import { eventually } from '../../support/eventually.ts';
 import { programArguments } from '../../support/program.ts';
@@ -44,6 +45,12 @@ export const WORK_PACKAGE = {
     'steps:\n  - start: quotes\n    variable: asked\n  - reply: "={ price: asked.count * 3 }"',
   'flows/double.yaml': 'steps:\n  - call: double\n    input: { n: =n }\n    output: result',
   'flows/shell.yaml': 'steps:\n  - call: shell\n    input: { n: =n }\n    output: result',
+};
+
+/** This package needs the newest format. Add each key of the coming release that changes what a program gets. */
+export const NEWEST_WORK_PACKAGE = {
+  ...WORK_PACKAGE,
+  'package.yaml': `edition: ${NEWEST_EDITION}\n${WORK_PACKAGE['package.yaml']}`,
 };
 
 async function start(url: string, process: string, n: number): Promise<string> {

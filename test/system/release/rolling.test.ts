@@ -30,7 +30,9 @@ const hasHeartbeat = (release) => release.format >= 3;
 function tooNewFor(release, name) {
   const files = packageOf({ name, steps: ` [{ call: ${name} }]` });
   files['package.yaml'] +=
-    { 4: 'edition: 5', 5: 'strict-conditions: true', 6: 'stable-keys: true' }[release.format] ?? '';
+    { 4: 'edition: 5', 5: 'strict-conditions: true', 6: 'stable-keys: true', 7: 'edition: 6' }[
+      release.format
+    ] ?? '';
   return files;
 }
 
@@ -98,6 +100,8 @@ function whileBothRun(target, release) {
     'erased',
     'debounced',
     'followed-job',
+    'removed',
+    'portal',
   ];
   const shared = stories.filter(
     (story) => !isTimed(story) && (story.format ?? 1) <= release.format && !ofFixtures.includes(story.name),
@@ -114,8 +118,9 @@ function whileBothRun(target, release) {
 
       await eventually(async () => (await onOld.instance(kept.id)).status !== 'running');
       const { status, variables } = await onNew.instance(kept.id);
-      assert.equal(status, 'completed');
-      for (const [name, value] of Object.entries(story.variables)) assert.deepEqual(variables[name], value);
+      assert.equal(status, story.isCancelled ? 'terminated' : 'completed');
+      for (const [name, value] of Object.entries(story.variables ?? {}))
+        assert.deepEqual(variables[name], value);
     });
 
   if (release.format === 1) besideFirstRelease(replicas, clientsOf, () => old);

@@ -142,7 +142,11 @@ for (const target of postgresqlOnly())
     });
   });
 
-const NEXT_KEYS = { '0.5.0': 'strict-conditions: true', '0.6.0': 'stable-keys: true' };
+const NEXT_KEYS = {
+  '0.5.0': 'edition: 5\nstrict-conditions: true',
+  '0.6.0': 'edition: 5\nstable-keys: true',
+  '0.7.0': 'edition: 6',
+};
 
 for (const target of hasReleases ? postgresqlOnly() : [])
   for (const release of triedReleases.filter(({ format }) => format >= 5))
@@ -165,7 +169,7 @@ for (const target of hasReleases ? postgresqlOnly() : [])
       await old.process.kill('SIGTERM');
 
       const second = await replicas.startNew();
-      const tooNew = withKeys(`edition: 5\n${NEXT_KEYS[release.version]}`, '3.0.0');
+      const tooNew = withKeys(NEXT_KEYS[release.version], '3.0.0');
       assert.equal((await second.post('/admin/deployments', tooNew)).status, 201);
       await assert.rejects(old.process.start(), /FORMAT_UNKNOWN/);
     });
