@@ -16,6 +16,7 @@ import type { DeliveryState } from '../../engine/store/queries/deliveries.ts';
 import { readGates, readListedGates } from '../../engine/store/services/gates.ts';
 import {
   changeService,
+  type ServiceChange,
   type ServiceName,
   type ServiceRow,
   type ServiceSettings,
@@ -35,6 +36,13 @@ export interface ServiceFilter {
   readonly scope: Scope;
   readonly tenant: string | null;
   readonly module: string | null;
+}
+
+export interface PolicyChange {
+  readonly policy: ServicePolicy;
+  readonly expectedVersion: number;
+  /** A program of 0.7.0 removes the limit in this way, and an older one does not know of it. The engine cannot tell them apart. */
+  readonly omitsPerSecond: boolean;
 }
 
 interface LiveService extends ServiceName {
@@ -80,21 +88,32 @@ export class ServiceCommands {
   async setPolicy(
     name: string,
     filter: ServiceFilter,
-    policy: ServicePolicy,
-    expectedVersion: number,
-  ): Promise<ServiceReading> {
+    { policy, expectedVersion, omitsPerSecond }: PolicyChange,
+  ): Promise<ServiceReading & { readonly warnings: readonly string[] }> {
+    const { database, log } = this.#options;
     if (policy.perSecond !== undefined)
-      await this.#options.database.transaction((transaction) =>
-        requireFormat(transaction, 7, "a service's per-second"),
-      );
-    return change(this.#options, name, filter, 'service.policy-set', ({ policyVersion }) => {
+      await database.transaction((transaction) => requireFormat(transaction, 7, "a service's per-second"));
+    let replaced = NO_POLICY;
+    const decide = ({ policyVersion, policy: stored }: ServiceSettings): ServiceChange => {
+      replaced = stored;
       if (policyVersion === expectedVersion) return { policyVersion: policyVersion + 1, policy };
       throw new EngineError(
         'SUTRA.SERVICE.VERSION_CONFLICT',
         `the policy of service ${quoteText(name)} has version ${policyVersion}, not ${expectedVersion}`,
         { attributes: { policyVersion, expectedVersion } },
       );
+    };
+    const warnings: string[] = [];
+    const reading = await change(this.#options, name, filter, 'service.policy-set', decide, (place) => {
+      const { perSecond } = replaced;
+      if (!omitsPerSecond || perSecond === undefined) return;
+      const notice =
+        `The per-second limit of ${perSecond} was removed, because the request has no rateLimitPerSecond. ` +
+        'Programs before release 0.7.0 never send it. Set the limit again if you need it; null removes it without a warning.';
+      warnings.push(notice);
+      log.warn('service.limit-removed', { ...place, perSecond, notice });
     });
+    return { ...reading, warnings };
   }
 
   pause(name: string, filter: ServiceFilter, reason: string | null): Promise<ServiceReading> {
@@ -207,6 +226,7 @@ async function change(
   filter: ServiceFilter,
   event: string,
   decide: Parameters<typeof changeService>[2],
+  onCommit?: (place: Readonly<Record<string, string>>) => void,
 ): Promise<ServiceReading> {
   const { database, registry, log } = options;
   const service = await findOne(options, name, filter);
@@ -214,7 +234,9 @@ async function change(
     await requireFormat(transaction, 2, "a service's policy or pause");
     return changeService(transaction, service, decide);
   });
-  log.info(event, { tenant: service.tenant, module: service.module, service: name });
+  const place = { tenant: service.tenant, module: service.module, service: name };
+  log.info(event, place);
+  onCommit?.(place);
   // The notification is only a hint, because the other replicas poll too.
   await database.notify(DEPLOYMENTS_CHANGED, '').catch(() => undefined);
   await afterCommit(registry.services.refresh());

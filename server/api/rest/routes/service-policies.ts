@@ -13,12 +13,12 @@ import {
   MAX_PER_SECOND,
   BACKOFF_OF_PRESET,
   POLICY_PRESETS,
-  type ServicePolicy,
 } from '../../../../definitions/model/service-policy.ts';
 import type { Backoff } from '../../../../definitions/model/task-contract.ts';
 import { delayExcess } from '../../../../definitions/package/over-ceilings.ts';
 import { FORMAT_REFUSALS } from '../../../../engine/store/format/format.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
+import type { PolicyChange } from '../../service-commands.ts';
 import type { Services } from '../../services.ts';
 import { policyView, serviceView, type ServiceReading } from '../../views/service-view.ts';
 import * as about from '../concerns.ts';
@@ -46,6 +46,7 @@ const customFields = {
   jitterPercent: nullish(between(0, 100)),
 };
 
+/** A field that is added here must keep its stored value when it is absent, because older programs cannot send it. */
 const policyFields = object({
   expectedVersion: count(upTo(2 ** 31 - 2, 0)).describe(
     'The `policyVersion` that was read; 0 for the first policy.',
@@ -57,7 +58,9 @@ const policyFields = object({
   defaultTimeout: nullish(duration(upTo(Number.MAX_SAFE_INTEGER))),
   maxConcurrent: nullish(count(upTo(MAX_CONCURRENT))),
   rateLimitPerMinute: nullish(count(upTo(MAX_PER_MINUTE))),
-  rateLimitPerSecond: nullish(count(upTo(MAX_PER_SECOND))),
+  rateLimitPerSecond: count(upTo(MAX_PER_SECOND))
+    .nullish()
+    .describe('Null removes the limit. So does leaving it out, with a warning.'),
   circuit: nullish(
     object({ failures: count(upTo(MAX_CIRCUIT_FAILURES)), openFor: duration(upTo(MAX_CIRCUIT_OPEN_MS)) }),
   ),
@@ -90,9 +93,7 @@ function backoffOf(given: z.output<typeof policyFields>, context: z.core.ParsePa
   );
 }
 
-function policyRequest(ceilings: {
-  readonly maxRetries: number;
-}): z.ZodType<{ expectedVersion: number; policy: ServicePolicy }> {
+function policyRequest(ceilings: { readonly maxRetries: number }): z.ZodType<PolicyChange> {
   return policyFields.transform((given, context) => {
     const { expectedVersion, preset, defaultTimeout, maxConcurrent, rateLimitPerMinute, circuit } = given;
     const backoff = backoffOf(given, context);
@@ -106,16 +107,17 @@ function policyRequest(ceilings: {
         'preset',
       );
     }
+    const perSecond = given.rateLimitPerSecond;
     const policy = {
       preset,
       backoff,
       timeoutMs: defaultTimeout,
       maxConcurrent,
       perMinute: rateLimitPerMinute,
-      ...(given.rateLimitPerSecond !== null && { perSecond: given.rateLimitPerSecond }),
+      ...(typeof perSecond === 'number' && { perSecond }),
       circuit: circuit && { failures: circuit.failures, openMs: circuit.openFor },
     };
-    return { expectedVersion, policy };
+    return { expectedVersion, policy, omitsPerSecond: perSecond === undefined };
   });
 }
 
@@ -186,8 +188,11 @@ export function servicePolicyRoutes(deps: Deps): readonly RestRoute[] {
 
 function policyRoutes({ policies, settings }: Deps): readonly RestRoute[] {
   const path = '/admin/services/{name}/policy';
-  const answer = ({ tenant, module, name, settings: own }: ServiceReading): Answer =>
-    jsonAnswer(200, { tenant, module, name, ...policyView(own) });
+  const answer = (
+    { tenant, module, name, settings: own }: ServiceReading,
+    warnings: readonly string[] = [],
+  ): Answer =>
+    jsonAnswer(200, { tenant, module, name, ...policyView(own), ...(warnings.length > 0 && { warnings }) });
   return [
     defineRoute({
       ...ofOne,
@@ -213,7 +218,7 @@ function policyRoutes({ policies, settings }: Deps): readonly RestRoute[] {
       body: jsonBody('ServicePolicyRequest', policyRequest(settings.externalTask)),
       answers: { 200: jsonDoc('In force on every replica.', 'ServicePolicyAnswer') },
       codes: [...CHANGE_CODES, 'SUTRA.SERVICE.VERSION_CONFLICT'],
-      auditDetail: ({ query, body }) => ({ ...query, ...body }),
+      auditDetail: ({ query, body: { expectedVersion, policy } }) => ({ ...query, expectedVersion, policy }),
       handle: async ({ params, query, body, scope }, { ceilingUse }) => {
         const filter = { scope, ...query };
         const excess = delayExcess(
@@ -222,7 +227,8 @@ function policyRoutes({ policies, settings }: Deps): readonly RestRoute[] {
           settings.externalTask,
         );
         if (excess !== null) ceilingUse.admit(await policies.get(params.name, filter), excess, 'preset');
-        return answer(await policies.setPolicy(params.name, filter, body.policy, body.expectedVersion));
+        const changed = await policies.setPolicy(params.name, filter, body);
+        return answer(changed, changed.warnings);
       },
     }),
   ];

@@ -29,7 +29,14 @@ const policy = {
 };
 
 export const serviceSchemas: Readonly<Record<string, Schema>> = {
-  ServicePolicyAnswer: object({ ...name, ...policy }),
+  ServicePolicyAnswer: object({
+    ...name,
+    ...policy,
+    'warnings?': {
+      ...listOf(text),
+      description: 'They name a limit that the request may have removed by accident.',
+    },
+  }),
   Service: object({
     ...name,
     channels: { ...listOf(text), description: 'Its pull channels.' },
