@@ -588,12 +588,49 @@ export type Operation = {
     command: string | null;
   }>;
   warnings?: ReadonlyArray<string>;
+  isDryRun?: boolean;
+  isCut?: boolean;
 };
 
 export type OperationDryRun = {
+  id?: string;
   action: "retry" | "cancel" | "migrate" | "move";
-  isDryRun: boolean;
+  state?: "running" | "paused" | "cancelled" | "done";
   matched: number;
+  succeeded?: number;
+  failed?: number;
+  isSelecting?: boolean;
+  isOpen?: boolean;
+  pausedBy?: {
+    code: string;
+    meaning: string;
+  } | null;
+  filter?: Readonly<Record<string, unknown>>;
+  deploymentId?: string | null;
+  moves?: ReadonlyArray<{
+    from: string;
+    tokenId?: number | null;
+    to: string;
+  }> | null;
+  compensate?: boolean;
+  reason?: string | null;
+  actor?: string | null;
+  createdAt?: string;
+  updatedAt?: string;
+  reasons?: ReadonlyArray<{
+    code: string;
+    count: number;
+    meaning: string;
+  }>;
+  kept?: ReadonlyArray<{
+    kind: string;
+    id: string;
+    reason: "same-text" | "other-addressee" | "other-people" | "former-value";
+    columns: ReadonlyArray<string>;
+    command: string | null;
+  }>;
+  warnings?: ReadonlyArray<string>;
+  isDryRun: boolean;
   isCut: boolean;
   check?: {
     checked: number;

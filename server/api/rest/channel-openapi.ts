@@ -1,6 +1,7 @@
 /** The incoming HTTP channels of one deployment as OpenAPI 3.1, for those who send to them. */
 import { inboundPathOf } from '../../../channels/http/bindings.ts';
 import { credentialHeaderOf } from '../../../channels/http/credentials.ts';
+import { senderOf } from '../../../channels/http/webhooks.ts';
 import { messageTriggersOf } from '../../../definitions/model/model.ts';
 import {
   schemaFileOf,
@@ -10,8 +11,9 @@ import {
   type PackageModel,
 } from '../../../definitions/model/package-model.ts';
 import { PROBLEM_CONTENT_TYPE } from '../errors/problem.ts';
-import { answerSchemas } from './schemas/operator.ts';
 import { schemaRef, type Schema } from './schemas/parts.ts';
+import { problemSchemas } from './schemas/problem.ts';
+import { publishedAnswers } from './schemas/published.ts';
 
 const MEDIA_TYPES: Readonly<Record<Codec, string>> = {
   json: 'application/json',
@@ -37,12 +39,14 @@ const RECEIPT: Schema = {
     buffered: { const: true },
     messageId: { type: 'string' },
   },
+  // Without this keyword, a generated Java client throws at a later release's field, after its message was taken.
+  additionalProperties: true,
 };
 
 /** @param needsPrincipal authentication is required, so a channel without `auth` needs a producer's key */
 export function channelOpenApi(model: PackageModel, needsPrincipal: boolean): Schema {
   const { tenant, module, version } = model.identity;
-  const schemas: Record<string, unknown> = { Problem: answerSchemas['Problem'], Receipt: RECEIPT };
+  const schemas: Record<string, unknown> = { ...publishedAnswers(problemSchemas), Receipt: RECEIPT };
   const securitySchemes: Record<string, Schema> = {};
   const paths: Record<string, Schema> = {};
   for (const channel of model.channels.values()) {
@@ -136,13 +140,16 @@ function asComponent(name: string, schema: unknown): unknown {
 function responses(model: PackageModel, channel: ChannelDefinition): Schema {
   const receipt = { 'application/json': { schema: schemaRef('Receipt') } };
   const problem = { [PROBLEM_CONTENT_TYPE]: { schema: schemaRef('Problem') } };
+  // It has no schema, because a generated Java client reads every successful answer by that of the first.
   const ended = {
-    description: "The process's reply, or a receipt if the instance has ended without one.",
+    description:
+      "The process's reply. Without one, it is a receipt, or empty for a sender that shows it to a person.",
     content: { '*/*': {} },
   };
   const isHeld = channel.ackMode === 'on-complete' || hasHeldStart(model, channel.name);
+  const isShown = senderOf(channel.auth?.kind ?? '')?.showsAnswer === true;
   return {
-    ...(isHeld && { 200: ended }),
+    ...((isHeld || isShown) && { 200: ended }),
     202: { description: 'Accepted and stored. The work goes on.', content: receipt },
     429: {
       description: 'Not taken, for lack of room. Send it again.',

@@ -120,7 +120,7 @@ export const operationRoutes: readonly RestRoute[] = [
     grant: 'read',
     operationId: 'getOperation',
     summary: 'How far an operation has got, and why instances have failed or what an erasure keeps.',
-    handle: (call, services) => answerWith(call, services, 200, call.params.id),
+    handle: (call, services) => answerWith(call, services, call.params.id),
   }),
   defineRoute({
     ...ofOne,
@@ -178,7 +178,7 @@ export const operationRoutes: readonly RestRoute[] = [
       if (!isOpenErasure)
         return steer(call, services, () => stopOperation(services.database, id, 'cancelled'));
       await closeErasure(services.database, id);
-      return answerWith(call, services, 200, id);
+      return answerWith(call, services, id);
     },
   }),
 ];
@@ -210,7 +210,9 @@ async function start(
   const operation = { id, action, request, scope, stopWhenFailing: body.stopWhenFailing, ...ownerOf(caller) };
   await insertOperation(services.database, operation, first);
   services.operations.wake();
-  return answerWith({ caller, scope: null }, services, 202, id);
+  const begun = await viewOf({ caller, scope: null }, services, id);
+  // A generated Java client reads this answer as that of a dry run, and throws without these fields.
+  return jsonAnswer(202, { ...begun, isDryRun: false, isCut: first.nextCursor !== null });
 }
 
 async function dryRun(
@@ -294,7 +296,7 @@ async function steer(
       },
     );
   await change(operation);
-  return answerWith(call, services, 200, id);
+  return answerWith(call, services, id);
 }
 
 const meaningOf = (code: string): string =>
@@ -319,19 +321,18 @@ function summaryOf(services: Services, operation: OperationRow): object {
   };
 }
 
-async function answerWith(
-  call: OperationCall,
-  services: Services,
-  status: number,
-  id: string,
-): Promise<Answer> {
+async function answerWith(call: OperationCall, services: Services, id: string): Promise<Answer> {
+  return jsonAnswer(200, await viewOf(call, services, id));
+}
+
+async function viewOf(call: OperationCall, services: Services, id: string): Promise<object> {
   const operation = await find(services, call, id);
   const list = operation.isOpenErasure
     ? await readKeptList(services.database, id, call.caller.scope('admin'))
     : null;
   const failures = operation.failed === 0 ? [] : await countItemFailures(services.database, operation.id);
   const reasons = failures.map(({ code, count }) => ({ code, count, meaning: meaningOf(code) }));
-  return jsonAnswer(status, { ...summaryOf(services, operation), reasons, ...(list && keptView(list)) });
+  return { ...summaryOf(services, operation), reasons, ...(list && keptView(list)) };
 }
 
 function itemView({ refusal, warnings, ...item }: ItemRow): object {

@@ -10,6 +10,7 @@ import {
   listOf,
   object,
   oneOf,
+  optional,
   orNull,
   page,
   text,
@@ -52,6 +53,13 @@ const checkReasons = listOf(
     'So many instances have this code at this element. The message is that of the one which is named.',
   ),
 );
+
+const operation = {
+  ...summary,
+  reasons: listOf(object({ code: text, count, meaning: text })),
+  'kept?': kept,
+  'warnings?': listOf(text),
+};
 
 export const operationSchemas: Readonly<Record<string, Schema>> = {
   Hold: object(
@@ -97,30 +105,34 @@ export const operationSchemas: Readonly<Record<string, Schema>> = {
   OperationSummary: object(summary),
   OperationPage: page('operations', 'OperationSummary'),
   Operation: object({
-    ...summary,
-    reasons: listOf(object({ code: text, count, meaning: text })),
-    'kept?': kept,
-    'warnings?': listOf(text),
+    ...operation,
+    'isDryRun?': { ...flag, description: 'Only in the answer that begins it: false.' },
+    'isCut?': { ...flag, description: 'Only in the answer that begins it: more may match.' },
   }),
-  OperationDryRun: object({
-    action: oneOf(ACTIONS),
-    isDryRun: flag,
-    matched: count,
-    isCut: { ...flag, description: 'Counting took too long; more may match.' },
-    'check?': object({
-      checked: {
-        ...count,
-        description: 'Busy instances are left out, and so is the rest after ten seconds.',
-      },
-      refused: count,
-      reasons: checkReasons,
-      warnings: {
-        ...checkReasons,
-        description:
-          'These instances would be changed, but then be failed, lack a variable or get a warning.',
-      },
-    }),
-  }),
+  // A generated Java client reads every successful answer of a route as the first one.
+  OperationDryRun: object(
+    {
+      ...optional(operation),
+      action: oneOf(ACTIONS),
+      isDryRun: flag,
+      matched: count,
+      isCut: { ...flag, description: 'Counting took too long; more may match.' },
+      'check?': object({
+        checked: {
+          ...count,
+          description: 'Busy instances are left out, and so is the rest after ten seconds.',
+        },
+        refused: count,
+        reasons: checkReasons,
+        warnings: {
+          ...checkReasons,
+          description:
+            'These instances would be changed, but then be failed, lack a variable or get a warning.',
+        },
+      }),
+    },
+    'The answer to a dry run. If `isDryRun` is false, the operation has begun, and the answer has its fields too.',
+  ),
   OperationItem: object({
     instanceId: uuid,
     outcome: oneOf(ITEM_OUTCOMES),

@@ -46,6 +46,13 @@ export function object(properties: Readonly<Record<string, Schema>>, description
   };
 }
 
+/** Makes all properties of an `object` optional. */
+export function optional(properties: Readonly<Record<string, Schema>>): Readonly<Record<string, Schema>> {
+  return Object.fromEntries(
+    Object.entries(properties).map(([key, schema]) => [key.replace(/\??$/, '?'), schema]),
+  );
+}
+
 export function page(field: string, item: string): Schema {
   return object({ [field]: listOf(schemaRef(item)), nextCursor: orNull(text) });
 }
