@@ -103,6 +103,9 @@ export interface TaskServiceOptions {
   readonly log: Log;
 }
 
+const FREE_ATTEMPT =
+  'the attempt was not counted, so a task that crashes every worker can repeat for ever; lost-lock: spends, the default of edition 6, counts it';
+
 export class TaskService {
   readonly limits: TaskLimits;
   readonly brokenTransfers: BrokenTransfers;
@@ -186,12 +189,13 @@ export class TaskService {
     return calls.settleLostLocks(taskIds).map(async (settled) => {
       const ended = await settled;
       if (typeof ended === 'string') return ended;
-      const { taskId, channel, instanceId, hasContract, standing } = ended;
+      const { taskId, channel, instanceId, hasContract, isFree, standing } = ended;
       const isFailure = hasContract === true || standing?.isTerminal === true;
       const { isTerminal } = await this.#leftUnlocked(ended, isFailure ? 'failure' : 'neutral');
       meter.add('sutra_task_lost_locks_total', 1, { status: isTerminal ? 'TERMINAL' : 'PENDING' });
       const warning = 'the attempt gave no outcome, and its side effects may have happened';
-      log.warn('external-task.lock-lost', { taskId, channel, instanceId, warning });
+      const notice = isFree === true && !isTerminal && { notice: FREE_ATTEMPT };
+      log.warn('external-task.lock-lost', { taskId, channel, instanceId, warning, ...notice });
       return 'done';
     });
   }

@@ -203,6 +203,8 @@ export interface TaskFacts {
   readonly receipt?: TaskReceipt;
   /** This says whether the task has a contract, and is set only for a lost lock. */
   readonly hasContract?: boolean;
+  /** This says whether the task has `lost-lock: free`, and is set only for a lost lock. */
+  readonly isFree?: boolean;
   /** This is set if the call has left the task in place without a lock. */
   readonly standing?: TaskStanding;
 }

@@ -144,7 +144,8 @@ export function endAttempt(known: KnownTask, call: TaskCall, rules: EndRules): D
     return lockStatus === 'WITHDRAWN' ? refused(lockStatus) : repair(held, action);
   if (action.kind === 'lockLost') {
     const end = ended(held, afterLostLock(task, rules.retryDefaults), LOST);
-    return { ...end, facts: { hasContract: task.terms !== null, ...end.facts } };
+    const isFree = task.terms?.lostLock !== 'spends';
+    return { ...end, facts: { hasContract: task.terms !== null, isFree, ...end.facts } };
   }
   if (lockStatus !== 'HOLDS_LOCK') return refused(lockStatus);
   if (action.kind === 'unlocked') {

@@ -1,4 +1,4 @@
-/** `sutra lint --to-edition 5`. `flows/program.test.ts` checks on generated flows that its findings are complete. */
+/** `sutra lint --to-edition`. `flows/program.test.ts` checks on generated flows that its findings are complete. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { lintFiles } from '../../../../definitions/package/report/lint.ts';
@@ -185,4 +185,65 @@ for (const [name, steps, options] of [
 
 test('lint names no change of edition unless it is asked', () => {
   assert.equal(changesIn(filesOf([{ call: 'work' }]), {}), '');
+});
+
+const SET = { set: { isLarge: true } };
+const CHOICE = { choose: [{ when: '=order.total > 1', steps: [SET] }], id: 'size' };
+const changesTo6 = (files) => changesIn(files, { toEdition: 6 });
+const withKeys = (files, keys) => ({
+  ...files,
+  'package.yaml': JSON.stringify({ ...JSON.parse(files['package.yaml']), ...keys }),
+});
+
+test('the move to edition 6 names each condition, process and channel that gets another default', () => {
+  const lines = changesTo6(filesOf([CHOICE, REPEAT], { edition: 5 })).split('\n');
+  assert.deepEqual(
+    lines.map((line) =>
+      /^(\S+): edition 6 .*To keep the meaning, write (\S+ \w+)/.exec(line).slice(1).join(' '),
+    ),
+    [
+      'channels.yaml lost-lock: free',
+      'main stable-keys: false',
+      'size-to-set-islarge strict-conditions: false',
+      'again strict-conditions: false',
+    ],
+  );
+});
+
+test('the move to edition 6 is silent about the keys that a package states, with either value', () => {
+  for (const [value, task] of [
+    [true, { 'lost-lock': 'spends' }],
+    [false, { 'lost-lock': 'free' }],
+    [true, { effect: 'once' }],
+  ]) {
+    const channels = [
+      { name: 'pay', transport: 'pull', task },
+      { name: 'only-jobs', transport: 'pull', task: {} },
+    ];
+    const files = filesOf([CHOICE, { call: 'pay' }], { edition: 5, channels });
+    assert.equal(changesTo6(withKeys(files, { 'strict-conditions': value, 'stable-keys': value })), '');
+  }
+});
+
+test('the move from edition 4 to 6 has the changes of both editions, and the move to 5 only its own', () => {
+  const files = filesOf([{ call: 'work', id: 'discount' }]);
+  assert.match(changesTo6(files), /lost-lock: free.*discount: under edition 6, .*add merge: true/s);
+  assert.doesNotMatch(changesIn(files), /edition 6|lost-lock|stable-keys/);
+});
+
+test('a package of edition 6 has no move to make', () => {
+  const files = filesOf([CHOICE, REPEAT], { edition: 6 });
+  assert.deepEqual([changesIn(files), changesTo6(files)], ['', '']);
+});
+
+test('the move to edition 6 names the undeclared topics of another engine, but not its strict conditions', () => {
+  const plan = {
+    notation: 'camunda7',
+    edition: 5,
+    steps: [{ id: 'call1', kind: 'call', blocks: [] }],
+    jobs: [],
+  };
+  const changes = changesTo6(packageOf(plan, 'm', '1'));
+  assert.match(changes, /lost-lock: free/);
+  assert.doesNotMatch(changes, /strict-conditions/);
 });
