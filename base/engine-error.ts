@@ -12,6 +12,8 @@ export interface CodeRow {
   readonly retry: 'safe' | 'never' | 'after-change';
   readonly meaning: string;
   readonly remedy: string;
+  /** A warning with this code fails no command or request below this edition (`definitions/new-findings.ts`). */
+  readonly countsFrom?: number;
 }
 
 /** A folder's codes. Declare with `as const satisfies CodeTable` so that keys stay literal types. */
@@ -35,6 +37,8 @@ export interface Finding {
   readonly place: Place;
   /** Lint shows such a warning, but does not count it for its exit code. */
   readonly isAdvice?: true;
+  /** The warning is newer than the package's edition. Until the package has this one, not even `--strict` counts it. */
+  readonly countsFrom?: number;
 }
 
 export interface EngineErrorOptions {

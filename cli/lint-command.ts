@@ -4,6 +4,7 @@ import type { Finding } from '../base/engine-error.ts';
 import { packageVersion } from '../base/package-version.ts';
 import { loadSettings } from '../config/load.ts';
 import { asNamedEdition, hasReached, TARGET_EDITIONS, type Edition } from '../definitions/edition.ts';
+import { isCounted } from '../definitions/new-findings.ts';
 import { PACKAGE_FILE } from '../definitions/package/identity.ts';
 import { findingCodes } from '../definitions/package/report/finding-codes.ts';
 import { countFindings, formatFindings, formatFindingsJson } from '../definitions/package/report/format.ts';
@@ -41,7 +42,7 @@ export function lintCommand(): Command {
     .argument('<path...>', 'package folders, or files of a package: these are checked by themselves')
     .addOption(new Option('--format <format>', 'how to print').choices(Object.keys(formats)).default('text'))
     .option('--max-warnings <number>', 'exit code 0 for up to this many warnings', wholeNumber, 0)
-    .option('--strict', 'count advice for the exit code too; a later release may find more')
+    .option('--strict', "count advice for the exit code too, unless it is newer than the package's edition")
     .addOption(
       new Option(
         '--to-edition <edition>',
@@ -64,7 +65,7 @@ async function lint(targets: readonly string[], options: LintOptions, command: C
   const findings = await lintTargets(targets, { toEdition, ...earlier, ...operatorOf(options) });
   if (toEdition !== undefined) for (const target of targets) noteIfMoved(target, toEdition);
   process.stdout.write(`${formats[options.format](findings)}\n`);
-  const counted = options.strict ? findings : findings.filter(({ isAdvice }) => isAdvice !== true);
+  const counted = findings.filter(options.strict ? isCounted : ({ isAdvice }) => isAdvice !== true);
   const { errorCount, warningCount } = countFindings(counted);
   if (errorCount > 0 || warningCount > options.maxWarnings) process.exitCode = 1;
 }

@@ -1,14 +1,16 @@
 /** Lists the error codes for mistakes in an expression, a payload or a package. */
 import type { CodeRow, CodeTable } from '../base/engine-error.ts';
 
+type Novelty = Pick<CodeRow, 'countsFrom'>;
+
 /** Builds the row of an error or a warning that goes away once the author has corrected its cause. */
-export function mistake(meaning: string, remedy: string): CodeRow {
-  return { httpStatus: 422, retry: 'after-change', meaning, remedy };
+export function mistake(meaning: string, remedy: string, novelty: Novelty = {}): CodeRow {
+  return { httpStatus: 422, retry: 'after-change', meaning, remedy, ...novelty };
 }
 
 /** Builds the row of an error that refuses the whole package and leaves running deployments untouched. */
-export function refusal(meaning: string, remedy: string): CodeRow {
-  return mistake(meaning, `Nothing was deployed. ${remedy}`);
+export function refusal(meaning: string, remedy: string, novelty: Novelty = {}): CodeRow {
+  return mistake(meaning, `Nothing was deployed. ${remedy}`, novelty);
 }
 
 export const definitionsCodes = {

@@ -497,6 +497,11 @@ export const behaviours = {
     now: 'Every task has a contract, and its expired lock uses an attempt unless its channel has `lost-lock: free`.',
     before: 'The expired lock of a call or send uses no attempt, unless its channel has `lost-lock: spends`.',
   },
+  'newest-findings-count': {
+    since: 6,
+    now: 'Findings and conflicts that release 0.7.0 did not report count like any other.',
+    before: 'They are shown, but count neither for an exit code nor for any `--strict`.',
+  },
 } as const satisfies Record<string, BehaviourRow>;
 
 export type Behaviour = keyof typeof behaviours;
@@ -510,7 +515,7 @@ export function hasBehaviour(
 }
 
 /** Whether the edition is `other` or a later one. */
-export function hasReached(edition: Edition, other: Edition): boolean {
+export function hasReached(edition: Edition, other: number): boolean {
   return edition >= other;
 }
 
@@ -528,7 +533,8 @@ export function haveSameEdition(
  */
 export function keptMeaning(effect: string, target: Edition = 5) {
   const message = `under this package's edition, ${effect}; edition ${target} changes this and more, which sutra lint --to-edition ${target} lists`;
-  return { code: 'SUTRA.DIALECT.EARLIER_EDITION', severity: 'warning', message } as const;
+  const novelty = target > 5 && { countsFrom: target };
+  return { code: 'SUTRA.DIALECT.EARLIER_EDITION', severity: 'warning', message, ...novelty } as const;
 }
 
 /** Returns undefined unless a package can name this edition. */

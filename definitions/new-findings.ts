@@ -1,13 +1,15 @@
 /**
- * A finding that a release adds must not fail a pipeline that passed. Below that release's edition, such a finding is
- * advice: a warning that lint shows, but does not count for its exit code. A release without an edition adds only advice.
+ * A finding that a release adds must not fail a pipeline that passed, even a strict one. So the row of its code has `countsFrom`,
+ * the first edition that the last release lacks. A new finding with an older code has that field itself.
+ *
+ * Releases up to 0.7.0 spared only pipelines without `--strict`. Their findings are advice, which `--strict` counts.
  */
 import type { Finding } from '../base/engine-error.ts';
-import { hasBehaviour, type Edition } from './edition.ts';
+import { hasBehaviour, hasReached, type Edition } from './edition.ts';
 
 type EditionHolder = { readonly edition?: Edition | undefined } | null | undefined;
 
-/** Each warning with one of these codes counts from this edition on. A new finding with an older code needs `newFinding`. */
+/** Each warning with one of these codes is advice below this edition. The list is closed. */
 export const NEW_CODES: Readonly<Record<string, 4 | 5>> = {
   'SUTRA.PACKAGE.ORIGINAL_UNSUPPORTED': 4,
   'SUTRA.TEMPLATE.ESCAPING_UNKNOWN': 4,
@@ -19,7 +21,7 @@ export const NEW_CODES: Readonly<Record<string, 4 | 5>> = {
   'SUTRA.LINT.ERROR_NOT_CAUGHT': 5,
 };
 
-/** Each warning with one of these codes is advice under every edition. A new finding with an older code needs `asAdvice`. */
+/** Each warning with one of these codes is advice under every edition. `asAdvice` marks a single finding. */
 export const ADVICE_CODES: readonly string[] = [
   'SUTRA.CHANNELS.EFFECT_DROPPED',
   // `keptMeaning` reports this code.
@@ -62,12 +64,19 @@ export function newFinding(holder: EditionHolder, finding: Finding, since: 4 | 5
   return asAdvice(finding);
 }
 
-/** Applies `newFinding` to the warnings that have one of `NEW_CODES`, and `asAdvice` to those with one of `ADVICE_CODES`. */
-export function markAdvice(holder: EditionHolder, findings: readonly Finding[]): readonly Finding[] {
-  return findings.map((finding) => {
-    if (finding.severity !== 'warning') return finding;
-    if (ADVICE_CODES.includes(finding.code)) return asAdvice(finding);
-    const since = NEW_CODES[finding.code];
-    return since === undefined ? finding : newFinding(holder, finding, since);
-  });
+/**
+ * Returns the finding as it is from that edition on, and below it as a warning that counts for nothing.
+ * @param countsFrom may be an edition that no release has yet
+ */
+export function countedFrom(
+  { edition }: { readonly edition: Edition },
+  { countsFrom: _, ...finding }: Finding,
+  countsFrom: number,
+): Finding {
+  return hasReached(edition, countsFrom) ? finding : { ...asAdvice(finding), countsFrom };
+}
+
+/** Whether a finding that `markAdvice` has seen can fail a command or a request, at least a strict one. */
+export function isCounted({ countsFrom }: Finding): boolean {
+  return countsFrom === undefined;
 }

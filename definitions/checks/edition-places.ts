@@ -168,6 +168,7 @@ export const editionPlaces: Readonly<Record<LaterBehaviour, EditionPlaces | null
   'stated-dialects': null,
   'new-findings-count': null,
   'newer-findings-count': null,
+  'newest-findings-count': null,
   'computed-values-hidden': null,
   // These refuse a message or a command, and name the cause.
   'exact-schema-numbers': null,

@@ -16,7 +16,6 @@ import type { ModelExpression } from '../model/expression-use.ts';
 import type { ProcessDefinition } from '../model/model.ts';
 import type { PackageFile, PackageIdentity, PackageModel } from '../model/package-model.ts';
 import type { ChannelRequest } from '../model/vendor-model.ts';
-import { markAdvice } from '../new-findings.ts';
 import { newKey, newKeysIn, withoutNewKeys } from '../new-keys.ts';
 import { addImplicitChannels, functionRequestsOf } from '../notations/channels/implicit-channels.ts';
 import {
@@ -43,6 +42,7 @@ import { checkEventConstants } from './event-constants.ts';
 import { deploymentIdOf, readIdentity, withLabels, type IdentityReading } from './identity.ts';
 import { CHANNELS_FILE, layOut, type PackageLayout } from './layout.ts';
 import type { PackageParts } from './package-parts.ts';
+import { markAdvice } from './report/mark-advice.ts';
 import { retentionOf } from './retention.ts';
 import type { SchemasReading } from './schemas.ts';
 import { checkSearchable } from './searchable.ts';

@@ -15,7 +15,7 @@ import { runInSlices } from '../../base/steps.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
-import { asAdvice } from '../../definitions/new-findings.ts';
+import { asAdvice, isCounted } from '../../definitions/new-findings.ts';
 import { listensAt } from '../../definitions/notations/channels/bind.ts';
 import { transportKindOf } from '../../definitions/notations/channels/transports.ts';
 import { VARIABLE_UNSET } from '../../definitions/notations/channels/variables.ts';
@@ -28,6 +28,7 @@ import {
   type CompiledPackage,
   type TaskCeilings,
 } from '../../definitions/package/package.ts';
+import { markAdvice } from '../../definitions/package/report/mark-advice.ts';
 import { savedPackageSteps, withStandardPaths } from '../../definitions/package/standard-names.ts';
 import { isInScope, type Scope } from '../ports/scope.ts';
 import type { Transport } from '../ports/transport.ts';
@@ -184,7 +185,8 @@ export class Deployer {
     const unset = faults.map((fault): Finding => ({ ...fault, severity: 'warning' }));
     this.#checkBinds(model, scope);
     if (!this.#isActive(model)) await registry.heap.requireRoom(parts, () => registry.loadAll());
-    return { model, warnings: [...findings, ...overCeilings, ...unset, ...pathWarnings(model), ...report] };
+    const warnings = [...findings, ...overCeilings, ...unset, ...pathWarnings(model), ...report];
+    return { model, warnings: [...markAdvice(model, warnings)] };
   }
 
   /** Refuses what storing the package would refuse, as far as that can be known without a write. */
@@ -389,7 +391,7 @@ function invalid(findings: readonly Finding[], warnings: readonly Finding[] = []
 
 /** @throws EngineError SUTRA.DEPLOYMENT.UNSAFE */
 function refuseRisks(warnings: readonly Finding[]): void {
-  const findings = warnings.filter(isAboutRunningSystem);
+  const findings = warnings.filter(isAboutRunningSystem).filter(isCounted);
   if (findings.length === 0) return;
   const count = findings.length === 1 ? 'a warning' : `${findings.length} warnings`;
   throw new EngineError(

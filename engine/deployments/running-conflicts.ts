@@ -58,7 +58,7 @@ export async function runningConflicts(
     for (const group of groupConflicts(conflicts))
       found.push(...(await withWork(database, { ...live, model }, isEarlier, group)));
   }
-  return conflictFindings(found);
+  return conflictFindings(found, next);
 }
 
 function keepsContracts(before: PackageModel, after: PackageModel): boolean {

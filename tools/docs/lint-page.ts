@@ -200,8 +200,8 @@ characters. Output is coloured only in a terminal, and not if \`NO_COLOR\` is se
 
 \`--format sarif\`: SARIF 2.1.0, for code scanners and editors. Each code is a rule.
 
-The **exit code** is 1 if there is an error, or more warnings than \`--max-warnings\` (default 0). A finding that is newer than the package's
-[edition](editions.md) does not count. It is _advice_, which the JSON marks with \`isAdvice\`. \`--strict\` counts advice too, so a later release may fail a package that passes today. The exit code is 2 if the configuration
+The **exit code** is 1 if there is an error, or more warnings than \`--max-warnings\` (default 0). Some warnings are _advice_, which the JSON marks with \`isAdvice\`, and which only \`--strict\` counts.
+A warning that is [newer than the package's edition](editions.md#new-findings) is never counted. It has \`countsFrom\` in the JSON, and the level \`note\` in SARIF. The exit code is 2 if the configuration
 is invalid, and otherwise 0.
 
 \`\`\`

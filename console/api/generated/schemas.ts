@@ -282,6 +282,7 @@ export type FindingList = {
       elementId?: string;
     };
     isAdvice?: boolean;
+    countsFrom?: number;
   }>;
 };
 

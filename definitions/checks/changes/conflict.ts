@@ -22,4 +22,6 @@ export interface Conflict {
   readonly processId: string | null;
   /** This is a place in the new version. */
   readonly place: Place;
+  /** A conflict that the last release did not report, and that has an older code, needs this (`new-findings.ts`). */
+  readonly countsFrom?: number;
 }

@@ -8,6 +8,8 @@ import { channelConflicts } from '../../checks/changes/channel-conflicts.ts';
 import type { Conflict, ConflictKind } from '../../checks/changes/conflict.ts';
 import { channelUsesOf, isUsedByProcess } from '../../model/channel-uses.ts';
 import type { PackageModel } from '../../model/package-model.ts';
+import { isCounted } from '../../new-findings.ts';
+import { markAdvice } from './mark-advice.ts';
 
 export { callConflicts, channelConflicts, type Conflict };
 
@@ -103,6 +105,7 @@ export function changeFindings(before: PackageModel, after: PackageModel): reado
     conflicts
       .filter(({ processId, name }) => processId !== null || !isUsedByProcess(uses, name))
       .map((conflict) => ({ ...conflict, version: `version ${before.identity.version}` })),
+    after,
   );
 }
 
@@ -116,8 +119,13 @@ export function groupConflicts<Each extends Conflict>(
   return [...groups.values()];
 }
 
-export function conflictFindings(conflicts: readonly VersionConflict[]): readonly Finding[] {
-  const findings = groupConflicts(conflicts).flatMap(findingOf);
+/** The edition of the new version decides which findings count. Those come first, so that the others cannot crowd them out. */
+export function conflictFindings(
+  conflicts: readonly VersionConflict[],
+  after: PackageModel,
+): readonly Finding[] {
+  const marked = markAdvice(after, groupConflicts(conflicts).flatMap(findingOf));
+  const findings = [...marked.filter(isCounted), ...marked.filter((finding) => !isCounted(finding))];
   const next = findings[MAX_FINDINGS];
   if (next === undefined) return findings;
   const message = `Only ${MAX_FINDINGS} of ${findings.length} conflicts with running versions are listed.`;
@@ -141,12 +149,14 @@ function findingOf(group: readonly VersionConflict[]): readonly Finding[] {
   const cause = details.length === 0 ? '' : `: ${listed(details, MAX_MISMATCHES, '; ')}`;
   const isUnknown = mismatches.length > 0 && mismatches.every(({ kind }) => kind === 'unknown');
   const message = `${subject} ${quoteText(first.name)}: ${harm(versions)}${cause}. ${remedy(first.name)}${isUnknown ? ', unless you know that the change is safe' : ''}.`;
+  const countsFrom = group.reduce((lowest, each) => Math.min(lowest, each.countsFrom ?? 0), Infinity);
   return [
     {
       code: isUnknown ? 'SUTRA.CHANGE.NOT_COMPARABLE' : code,
       severity: 'warning',
       message,
       place: first.place,
+      ...(countsFrom > 0 && { countsFrom }),
     },
   ];
 }

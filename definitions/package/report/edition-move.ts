@@ -4,7 +4,7 @@ import { getOrAdd } from '../../../base/get-or-add.ts';
 import { editionPlaces, isCalled, type EditionPlaces } from '../../checks/edition-places.ts';
 import { behaviours, CURRENT_EDITION, hasBehaviour, type Behaviour, type Edition } from '../../edition.ts';
 import type { PackageModel } from '../../model/package-model.ts';
-import { asAdvice } from '../../new-findings.ts';
+import { asAdvice, isCounted } from '../../new-findings.ts';
 import { stepChangesOf } from '../../notations/flows/checks/edition-changes.ts';
 import { readFlow } from '../../notations/flows/read/read-flow.ts';
 import { fieldsIn } from '../compile/check-flows.ts';
@@ -31,8 +31,15 @@ export function editionMoveFindings(
         `edition ${edition} ${severity === 'error' ? 'refuses this' : 'makes lint fail here'} with ${code}: ${message}`,
       ),
     );
+  const uncounted = new Set(findings.filter((finding) => !isCounted(finding)).map(keyOf));
+  const strict = moved.findings
+    .filter((finding) => !counts(finding) && isCounted(finding) && uncounted.has(keyOf(finding)))
+    .map(({ code, message, place }) =>
+      changeAt(place, `edition ${edition} makes lint --strict fail here with ${code}: ${message}`),
+    );
   const all = [
     ...added,
+    ...strict,
     ...flowChanges(model, edition),
     ...behaviourChanges(model, moved.model ?? model, edition),
   ];

@@ -12,9 +12,8 @@ import { lintProcess } from '../../checks/lint/index.ts';
 import { checkTables } from '../../checks/tables/check-tables.ts';
 import { AnyDecision } from '../../dmn/decision-directory.ts';
 import { compileDecisions } from '../../dmn/decisions.ts';
-import { CURRENT_EDITION, type Edition } from '../../edition.ts';
+import { CURRENT_EDITION, hasBehaviour, type Edition } from '../../edition.ts';
 import type { PackageFile, PackageIdentity } from '../../model/package-model.ts';
-import { markAdvice } from '../../new-findings.ts';
 import { withoutNewKeys } from '../../new-keys.ts';
 import { readChannels } from '../../notations/channels/read-channels.ts';
 import { compileBpmn, type BpmnResult } from '../compile/compile-bpmn.ts';
@@ -23,6 +22,7 @@ import { PACKAGE_FILE, readIdentity, SCENARIOS_FOLDER } from '../identity.ts';
 import { CHANNELS_FILE } from '../layout.ts';
 import { standardFileName } from '../standard-names.ts';
 import { sortFindings } from './lint.ts';
+import { markAdvice } from './mark-advice.ts';
 
 /** @param beside other files that this one may import, which are decision models */
 type Lint = (file: PackageFile, beside: readonly PackageFile[], edition: Edition) => readonly Finding[];
@@ -44,9 +44,10 @@ export function lintFile(
   edition: Edition = CURRENT_EDITION,
 ): readonly Finding[] | null {
   const kind = kinds.find(({ isOf }) => isOf(file.path));
-  return kind === undefined
-    ? null
-    : sortFindings(markAdvice(null, withoutNewKeys(kind.lint(file, beside, edition))));
+  if (kind === undefined) return null;
+  // Under editions 4 and 5, a single file has never counted the findings that they brought.
+  const counted = { edition: hasBehaviour({ edition }, 'newest-findings-count') ? edition : CURRENT_EDITION };
+  return sortFindings(markAdvice(counted, withoutNewKeys(kind.lint(file, beside, edition))));
 }
 
 /** A scenario cannot be checked without its package. */

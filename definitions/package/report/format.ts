@@ -33,8 +33,8 @@ export function formatFindings(
 
 /** Formats the findings as docs/reference/lint.md describes. Each has its remedy, or null. */
 export function formatFindingsJson(findings: readonly Finding[], codes: CodeTable): string {
-  const listed = findings.map(({ code, severity, message, place, isAdvice }) => {
-    return { code, severity, message, remedy: remedyOf(code, codes, place), place, isAdvice };
+  const listed = findings.map(({ code, severity, message, place, isAdvice, countsFrom }) => {
+    return { code, severity, message, remedy: remedyOf(code, codes, place), place, isAdvice, countsFrom };
   });
   return JSON.stringify({ ...countFindings(findings), findings: listed }, null, 2);
 }
@@ -73,13 +73,14 @@ function inWords(number: number, noun: string): string {
 
 const colours = { error: 31, warning: 33 } as const satisfies Record<Finding['severity'], number>;
 
-function formatFinding({ code, severity, message, place }: Finding, isColoured: boolean): string {
+function formatFinding({ code, severity, message, place, countsFrom }: Finding, isColoured: boolean): string {
   const position = [place.file ?? '(package)', place.line, place.column]
     .filter((part) => part !== undefined)
     .join(':');
   const element = place.elementId === undefined ? '' : ` [${place.elementId}]`;
+  const novelty = countsFrom === undefined ? '' : ` (counts from edition ${countsFrom})`;
   const shown = isColoured ? `\u001b[${colours[severity]}m${severity}\u001b[39m` : severity;
-  return `${onOneLine(position)} ${shown} ${code}${onOneLine(`${element} ${message}`)}`;
+  return `${onOneLine(position)} ${shown} ${code}${onOneLine(`${element} ${message}`)}${novelty}`;
 }
 
 /** Replaces line breaks and control characters, so that a message cannot forge a line or control the terminal. */

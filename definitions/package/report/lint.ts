@@ -6,7 +6,6 @@ import { lintModel, type OperatorLimits } from '../../checks/lint/index.ts';
 import { missingEditionAdvice } from '../../checks/omissions/package-options.ts';
 import { hasBehaviour, hasReached, type Edition } from '../../edition.ts';
 import type { PackageFile, PackageModel } from '../../model/package-model.ts';
-import { markAdvice } from '../../new-findings.ts';
 import { folderNameOf, readPackageFolder } from '../folder.ts';
 import { PACKAGE_FILE, readIdentity } from '../identity.ts';
 import { ceilingFindings } from '../over-ceilings.ts';
@@ -17,6 +16,7 @@ import { checkShownSettings, checkShownValues } from '../sensitive-names.ts';
 import { compileSavedPackage } from '../standard-names.ts';
 import { changeFindings } from './changes.ts';
 import { editionMoveFindings } from './edition-move.ts';
+import { markAdvice } from './mark-advice.ts';
 
 export interface LintOptions extends Omit<CompileOptions, 'folderName'> {
   /** These are the limits of the engine that the package is meant for. Without them, no limit is checked. */

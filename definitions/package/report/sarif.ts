@@ -7,6 +7,7 @@
  * Source: OASIS, Static Analysis Results Interchange Format (SARIF) 2.1.0.
  */
 import type { CodeTable, Finding, Place } from '../../../base/engine-error.ts';
+import { isCounted } from '../../new-findings.ts';
 import { remedyOf } from './format.ts';
 
 export interface SarifOptions {
@@ -17,7 +18,7 @@ export interface SarifOptions {
 
 const SCHEMA = 'https://json.schemastore.org/sarif-2.1.0.json';
 
-/** This maps each severity to its SARIF level. */
+/** This maps each severity to its SARIF level. A finding that counts for nothing is a `note`. */
 const levels = { error: 'error', warning: 'warning' } as const satisfies Record<Finding['severity'], string>;
 
 export function formatFindingsSarif(findings: readonly Finding[], options: SarifOptions): string {
@@ -50,11 +51,12 @@ function ruleOf(code: string, place: Place, codes: CodeTable): unknown {
   };
 }
 
-function resultOf({ code, severity, message, place }: Finding, ruleIndex: number): unknown {
+function resultOf(finding: Finding, ruleIndex: number): unknown {
+  const { code, severity, message, place } = finding;
   return {
     ruleId: code,
     ruleIndex,
-    level: levels[severity],
+    level: isCounted(finding) ? levels[severity] : 'note',
     message: { text: message },
     locations: [locationOf(place)],
   };

@@ -79,8 +79,9 @@ export function migrate(
   emitMigration(step, next, pairs);
   checkVariables(step, next, reasons, isStrict);
   const warnings = [...undoData.warnings, ...unrecordedWork(step, pairs), ...newlyUnfitFields(step, next)];
-  if (isStrict) for (const { elementId, message } of warnings) reasons.add(elementId, null, message);
-  else emitWarnings(next, warnings);
+  for (const { elementId, message, isCounted } of warnings)
+    if (isStrict && isCounted) reasons.add(elementId, null, message);
+  emitWarnings(next, warnings);
   rearm(next, events, reasons);
   return reasons.isEmpty() ? continueMigrated(step, next) : refused(step, deploymentId, reasons);
 }

@@ -75,7 +75,7 @@ export function unrecordedWork(step: Step, pairs: ProcessPairs): readonly Migrat
       const finished = history === null ? 'may have finished' : 'has finished';
       const steps = undoStepIds(pair.to, handlerId).join(', ');
       const message = `${node.id} ${finished} without a record for undoing it, so the new model's ${steps} will not run for that work; if the instance compensates, undo it by hand`;
-      return { processId: pair.to.process.id, elementId: node.id, message };
+      return { processId: pair.to.process.id, elementId: node.id, message, isCounted: true };
     }),
   );
 }

@@ -9,6 +9,8 @@ export interface MigrationWarning {
   readonly processId: string;
   readonly elementId: string;
   readonly message: string;
+  /** Without this, the warning refuses nothing. A warning that a release adds takes it from a rule that the release adds. */
+  readonly isCounted: boolean;
 }
 
 export class MigrationReasons {

@@ -182,7 +182,12 @@ export class UndoData {
         path,
         `takes it from ${name}, although the history cannot tell whether that has changed; ${consent}`,
       );
-      this.#warnings.set(message, { processId: undo.pair.to.process.id, elementId: undo.handlerId, message });
+      this.#warnings.set(message, {
+        processId: undo.pair.to.process.id,
+        elementId: undo.handlerId,
+        message,
+        isCounted: true,
+      });
     }
     // The new model would not keep a copy either, as for an undo step that sends all variables.
     const wanted = undo.pair.to.undoVariables.snapshots.get(undo.pair.nodeId(undo.handlerId));

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compilePackage } from '../../../../definitions/package/package.ts';
-import { changeFindings } from '../../../../definitions/package/report/changes.ts';
+import { changeFindings, conflictFindings } from '../../../../definitions/package/report/changes.ts';
 import { booking, filesOf, number, object, pause, string } from './versions.ts';
 
 function modelOf(version) {
@@ -190,3 +190,26 @@ for (const [name, [before, after, expected]] of Object.entries(changes)) {
     if (expected !== null) assert.match(lines[0], expected);
   });
 }
+
+test('new conflicts with an older code count from their edition, and neither hide nor crowd out an older one', () => {
+  const conflict = (name, more) => ({
+    kind: 'channel-gone',
+    name,
+    mismatches: [],
+    place: {},
+    version: 'version 1',
+    ...more,
+  });
+  const novel = Array.from({ length: 60 }, (_, index) => conflict(`c${index}`, { countsFrom: 6 }));
+  const countedIn = (edition) =>
+    conflictFindings([...novel, conflict('c59')], modelOf({ edition })).filter(
+      ({ countsFrom }) => countsFrom === undefined,
+    );
+  assert.match(
+    countedIn(5)
+      .map(({ message }) => message)
+      .join('\n'),
+    /^Channel "c59"[^\n]*$/,
+  );
+  assert.equal(countedIn(6).length, 51);
+});

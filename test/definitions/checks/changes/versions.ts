@@ -21,6 +21,7 @@ export function filesOf({
   tenant = 't',
   module = 'm',
   version = '1',
+  edition = 5,
   input,
   answer,
   message,
@@ -36,7 +37,7 @@ export function filesOf({
   };
   const paid = { name: 'paid', transport: 'http', codec: 'urn:message' };
   const files = {
-    'package.yaml': { labels: { tenant, module, version }, edition: 5, environment: more.environment },
+    'package.yaml': { labels: { tenant, module, version }, edition, environment: more.environment },
     'channels.yaml': { channels: more.channels ?? [book, ...(message ? [paid] : [])] },
     [`flows/${module}.yaml`]: { steps: steps ?? [pause], ...more.flow },
     'schemas/input/default.json': input,

@@ -1,6 +1,7 @@
 /** A deployment reports what it means for the running system, and a dry run reports the same without storing anything. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { findingCodes } from '../../../../definitions/package/report/finding-codes.ts';
 import { readFormat } from '../../../../engine/store/format/format.ts';
 import { Client } from '../../../../worker/index.ts';
 import { booking, filesOf, number, object, pause } from '../../../definitions/checks/changes/versions.ts';
@@ -172,6 +173,20 @@ for (const target of testDatabases()) {
         (await send(frozen('cents'), '?dryRun=true')).body.code,
         'SUTRA.DEPLOYMENT.CONTRACT_CHANGED',
       );
+    });
+
+    it('lets a conflict that is new in this release refuse a strict deployment only in edition 6', async (t) => {
+      const row = findingCodes['SUTRA.CHANGE.CONTRACT_BROKEN'];
+      row.countsFrom = 6;
+      t.after(() => delete row.countsFrom);
+      await deploy(booking('amount', { module: 'novel' }));
+      await start('novel');
+      const strictly = (more) =>
+        send(booking('cents', { module: 'novel', version: '2', ...more }), '?strict=true');
+      assert.equal((await strictly({ edition: 6 })).body.code, 'SUTRA.DEPLOYMENT.UNSAFE');
+      const { status, body } = await strictly({ edition: 5 });
+      const { countsFrom } = body.warnings.find(({ code }) => code === 'SUTRA.CHANGE.CONTRACT_BROKEN');
+      assert.deepEqual([status, countsFrom], [201, 6]);
     });
   });
 }
