@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { editions } from '../../definitions/edition.ts';
+import { editions, VENDOR_EDITION } from '../../definitions/edition.ts';
 import { GENERATED } from '../../tools/docs/markdown.ts';
 
 const docs = new URL('../../docs/', import.meta.url);
@@ -18,8 +18,14 @@ const EARLIER = [
   /\b(?:releases?|before|than|of|since) 0\.\d+\.0\b/i,
 ];
 
+/** The setting for uploads has the edition that we recommend for other engines' files. */
+const FOR_UPLOADS = new RegExp(
+  `compat\\.edition: ${VENDOR_EDITION}\\b|edition: ${VENDOR_EDITION} # run uploads`,
+  'g',
+);
+
 function mentionsEarlier(line: string): boolean {
-  const prose = line.replaceAll(/\]\([^)]*\)|[[`]/g, '');
+  const prose = line.replaceAll(/\]\([^)]*\)|[[`]/g, '').replaceAll(FOR_UPLOADS, '');
   return EARLIER.some((pattern) => pattern.test(prose));
 }
 
@@ -39,6 +45,8 @@ test('no other written page describes an earlier edition or release', () => {
 test('canary: each way to mention one is reported, but not the key that a user writes today', () => {
   const earlier = [
     'It needs `edition: 4`.',
+    'Write `edition: 5`.',
+    'Set `sutra.compat.edition: 4`.',
     'Below [edition](editions.md) 5, it waits.',
     'A package without `edition` skips it.',
     'Releases before 0.5.0 wrote none.',
