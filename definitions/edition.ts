@@ -494,7 +494,7 @@ export const behaviours = {
   },
   'default-lost-lock': {
     since: 6,
-    now: 'Every task has a contract, and its expired lock uses an attempt unless its channel has `lost-lock: free`.',
+    now: 'Every pull channel and task has a contract. An expired lock uses an attempt unless the channel has `lost-lock: free`.',
     before: 'The expired lock of a call or send uses no attempt, unless its channel has `lost-lock: spends`.',
   },
   'newest-findings-count': {

@@ -2,6 +2,8 @@
 import { createHash } from 'node:crypto';
 import { withSortedKeys } from '../data/formats/compile-schema.ts';
 import type { ChannelDefinition, PackageModel } from '../model/package-model.ts';
+import { editionTermsOf, type TaskTerms } from '../model/task-contract.ts';
+import { transportKindOf } from '../notations/channels/transports.ts';
 
 export interface ContractDocument {
   readonly effect: string;
@@ -9,6 +11,12 @@ export interface ContractDocument {
   readonly input: Readonly<Record<string, unknown>> | null;
   /** Schemas by message type, or the name of a codec. */
   readonly output: Readonly<Record<string, unknown>> | string | null;
+}
+
+/** Returns the terms of the channel's contract, which its keys or the package's edition give it, or undefined if it has none. */
+export function contractTermsOf(model: PackageModel, channel: ChannelDefinition): TaskTerms | undefined {
+  const hasWorkers = transportKindOf(channel)?.hasWorkers === true;
+  return channel.task?.contract?.terms ?? (hasWorkers ? editionTermsOf(model) : undefined);
 }
 
 export function contractDocumentOf(model: PackageModel, channel: ChannelDefinition): ContractDocument {

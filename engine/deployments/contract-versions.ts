@@ -5,6 +5,7 @@ import {
   contractDifferences,
   contractDigest,
   contractDocumentOf,
+  contractTermsOf,
   type ContractDocument,
 } from '../../definitions/package/contract-document.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
@@ -16,7 +17,7 @@ import { findContracts, insertContracts } from '../store/contracts.ts';
  */
 export async function recordContracts(runner: StatementRunner, model: PackageModel): Promise<void> {
   const declared = versionedIn(model)
-    .filter(({ task }) => task?.contract !== undefined)
+    .filter((channel) => contractTermsOf(model, channel) !== undefined)
     .map((channel) => {
       const document = contractDocumentOf(model, channel);
       return { channel: channel.name, digest: contractDigest(document), document: JSON.stringify(document) };

@@ -2,7 +2,11 @@
 import { EngineError } from '../../../base/engine-error.ts';
 import { channelOfTask, type PackageModel } from '../../../definitions/model/package-model.ts';
 import { pull } from '../../../definitions/notations/channels/transports.ts';
-import { contractDifferences, contractDocumentOf } from '../../../definitions/package/contract-document.ts';
+import {
+  contractDifferences,
+  contractDocumentOf,
+  contractTermsOf,
+} from '../../../definitions/package/contract-document.ts';
 import { MigrationReasons } from '../../core/migration/reasons.ts';
 import type { CoreCode } from '../../core/state/codes.ts';
 import type { AdvanceResult } from '../../core/state/effect.ts';
@@ -113,7 +117,7 @@ function contractChange(
   const bare = declared && { ...declared, task: null, schemaName: null };
   const [old, other] = [before ?? bare, after ?? bare];
   if (from === undefined || to === undefined || old === undefined || other === undefined) return null;
-  if (old.task?.contract === undefined && other.task?.contract === undefined) return null;
+  if ((contractTermsOf(from, old) ?? contractTermsOf(to, other)) === undefined) return null;
   const changed = contractDifferences(contractDocumentOf(from, old), contractDocumentOf(to, other));
   return changed.length === 0 ? null : changed.join(' and ');
 }

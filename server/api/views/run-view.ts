@@ -4,7 +4,11 @@ import { formatDuration } from '../../../base/iso8601.ts';
 import { parseExactJson } from '../../../definitions/data/values/exact-json.ts';
 import { serviceOf } from '../../../definitions/model/service-policy.ts';
 import { DEFAULT_TERMS, type TaskTerms } from '../../../definitions/model/task-contract.ts';
-import { contractDigest, contractDocumentOf } from '../../../definitions/package/contract-document.ts';
+import {
+  contractDigest,
+  contractDocumentOf,
+  contractTermsOf,
+} from '../../../definitions/package/contract-document.ts';
 import type { JobWarning } from '../../../engine/runs/refusals.ts';
 import { splitVersion, type ReplayPreview, type Upgrade } from '../../../engine/runs/replay.ts';
 import type { ServedChannel } from '../../../engine/runs/run-channels.ts';
@@ -75,7 +79,7 @@ export function contractView({ model, channel, source }: ServedChannel): View {
     digest: contractDigest(contractDocumentOf(model, channel)),
     inputSchema: schemaOf(channel.task?.contract?.inputSchemaName),
     outputSchema: schemaOf(channel.schemaName),
-    ...policyView(channel.task?.contract?.terms ?? DEFAULT_TERMS),
+    ...policyView(contractTermsOf(model, channel) ?? DEFAULT_TERMS),
   };
 }
 

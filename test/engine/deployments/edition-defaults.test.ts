@@ -127,6 +127,33 @@ for (const target of testDatabases())
       }
     });
 
+    test('a plain pull channel has a contract in edition 6, so its version freezes its schema', async () => {
+      for (const [edition, status, listed] of [
+        [5, 201, []],
+        [6, 409, ['book@1']],
+      ] as const) {
+        const module = `frozen${edition}`;
+        const send = (type) => {
+          const files = {
+            'package.yaml': { edition, labels: { tenant: 'default', module, version: type } },
+            'channels.yaml': { channels: [{ name: 'book@1', transport: 'pull', codec: 'urn:answer' }] },
+            [`flows/${module}.yaml`]: { steps: [{ call: 'book@1', id: 'book' }] },
+            'schemas/answer/default.json': { type },
+          };
+          return engine.post('/admin/deployments', {
+            files: Object.entries(files).map(([path, data]) => ({ path, text: JSON.stringify(data) })),
+          });
+        };
+        await send('object');
+        const { contracts } = (await engine.get(`/sutra/contracts?module=${module}`)).body;
+        assert.deepEqual(
+          contracts.map(({ channel }) => channel),
+          listed,
+        );
+        assert.equal((await send('string')).status, status);
+      }
+    });
+
     test('an upload has them under sutra.compat.edition: 6, on a channel that nobody declared', async () => {
       const model = camundaModel({ uploaded: inARow({ a: externalTask('a', 'topic') }) });
       await new CamundaRest(engine).deploy({ 'uploaded.bpmn': model });

@@ -7,6 +7,7 @@ import { quoteText } from '../../../../base/quote-text.ts';
 import { MAX_NAME_LENGTH, type TaskLimits } from '../../../../channels/pull/task-limits.ts';
 import { BACKOFF_OF_PRESET, POLICY_PRESETS } from '../../../../definitions/model/service-policy.ts';
 import { TASK_EFFECTS, type Backoff } from '../../../../definitions/model/task-contract.ts';
+import { contractTermsOf } from '../../../../definitions/package/contract-document.ts';
 import { requirePlace } from '../../../../engine/deployments/scope-checks.ts';
 import { isInScope } from '../../../../engine/ports/scope.ts';
 import { splitVersion } from '../../../../engine/runs/replay.ts';
@@ -100,7 +101,8 @@ function publishRoute({ runChannels, tasks }: Deps): RestRoute {
   });
 }
 
-const isContract = ({ channel }: ServedChannel): boolean => channel.task?.contract !== undefined;
+const isContract = ({ model, channel }: ServedChannel): boolean =>
+  contractTermsOf(model, channel) !== undefined;
 const placeOf = ({
   model: { identity },
   channel,
