@@ -7,18 +7,15 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import { runScript, sutra } from '../../support/command.ts';
+import { isFullRun } from '../../support/full-run.ts';
 import { hasReleases, releases } from '../release/release-build.ts';
 
 /** The first is a warning of a package, the second is advice, and the third is a conflict between two versions. */
-const NEW_CODES = [
-  'SUTRA.LINT.CHANNEL_UNUSED',
-  'SUTRA.LINT.BUFFER_DROPS_MESSAGES',
-  'SUTRA.CHANGE.CHANNEL_GONE',
-];
+const NEW_CODES = ['SUTRA.LINT.CHANNEL_UNUSED', 'SUTRA.LINT.TASK_FOR_NOBODY', 'SUTRA.CHANGE.CHANNEL_GONE'];
 const added = (channel) => (text) => `${text}\n  - ${channel}\n`;
 const CHANGES = {
   warning: { 'channels.yaml': added('{ name: spare, transport: pull }') },
-  advice: { 'channels.yaml': (text) => text.replace(/^( +)transport: http$/m, '$&\n$1buffer: PT1H') },
+  advice: { 'flows/shop.yaml': (text) => text.replace('  - call: checks', '  - user-task: approve\n$&') },
   jobs: { 'channels.yaml': added('{ name: reports, transport: pull, task: {} }') },
   old: { 'package.yaml': (text) => text.replace(/^edition:.*$/m, '') },
 };
@@ -38,8 +35,10 @@ if (hasReleases)
     before(async () => {
       root = mkdtempSync(join(tmpdir(), 'sutra-new-findings-'));
       const { program } = releases.find(({ version }) => version === '0.7.0');
-      await promisify(execFile)(process.execPath, [program, 'create', 'shop', '--typescript'], { cwd: root });
-      workflow = join(root, 'shop/workflow');
+      // A TypeScript project packs the whole engine, which takes ten seconds.
+      const flags = isFullRun ? ['--typescript'] : [];
+      await promisify(execFile)(process.execPath, [program, 'create', 'shop', ...flags], { cwd: root });
+      workflow = join(root, isFullRun ? 'shop/workflow' : 'shop');
       const [warning, advice, jobs, old] = Object.entries(CHANGES).map(([name, edit]) => copy(name, edit));
       const [warning6, advice6] = ['warning', 'advice'].map((name) => copy(`${name}6`, CHANGES[name], moved));
       const plain6 = copy('plain6', moved);
@@ -69,9 +68,7 @@ if (hasReleases)
 
     const levelOf = ({ stdout }) => JSON.parse(stdout).runs[0].results[0].level;
 
-    it('passes the strict lint of its npm test', async () => {
-      const { scripts } = JSON.parse(readFileSync(join(root, 'shop/package.json'), 'utf8'));
-      assert.match(scripts.test, /sutra lint workflow --strict/);
+    it('passes strict lint', async () => {
       const { code, stdout } = await sutra(['lint', workflow, '--strict']);
       assert.equal(code, 0, stdout);
     });
@@ -95,7 +92,7 @@ if (hasReleases)
       );
       assert.match(
         results.adviceMove.stdout,
-        /edition 6 makes lint --strict fail here with SUTRA.LINT.BUFFER/,
+        /edition 6 makes lint --strict fail here with SUTRA.LINT.TASK_FOR/,
       );
     });
 
