@@ -28,6 +28,10 @@ const CALL_SECONDS = 1;
 const BOUND_SECONDS = 1;
 /** A third of the lock, a call's time and a pause fit into it twice. */
 const LOCK_DURATION = 'PT12S';
+/** The first report stays struck until the last order's is, which takes long on a busy machine. */
+const REPORT_LOCK_DURATION = 'PT1M';
+/** With all scenarios at once, a busy machine answers no call within its timeout. */
+const SIDE_BY_SIDE = 4;
 /** Longer than the lock: without the extension that is repeated it would end too late. */
 const LONG_MS = 12_500;
 const UNHEALTHY_SECONDS = 1;
@@ -221,7 +225,7 @@ async function saysUnhealthyOnce(scene: Scene, fault: FaultName): Promise<void> 
 }
 
 for (const target of postgresqlOnly()) {
-  describe(`a worker under long faults, on ${target.name}`, { concurrency: true }, () => {
+  describe(`a worker under long faults, on ${target.name}`, { concurrency: SIDE_BY_SIDE }, () => {
     let stage: WorkerStage;
     before(async () => {
       stage = await WorkerStage.start(target, scenarios);
@@ -238,7 +242,9 @@ for (const target of postgresqlOnly()) {
 
       for (const [call, kind] of struckCalls) {
         it(`leaves a ${call} that stays ${fault} for ever, and makes the same call again`, limit, () =>
-          audited(stage, `${call}-${fault}`, (scene) => repeatsSilentCall(scene, fault, call, kind)),
+          audited(stage, `${call}-${fault}`, (scene) => repeatsSilentCall(scene, fault, call, kind), {
+            lockDuration: call === 'extend-lock' ? LOCK_DURATION : REPORT_LOCK_DURATION,
+          }),
         );
       }
     }

@@ -24,9 +24,9 @@ const ordersAWindow = Number(
 );
 /** Their ends are the scenario's: after an endless one a worker is there again only when its own patience is over. */
 const allFaults = faultNames.filter((fault) => !isEndless(fault));
-/** Side by side all their waits cost the time of one; beyond some hundred orders each, it is the processor that counts. */
 const isLarge = ordersAWindow * windowNames.length > 2 * leastOrders;
-const sideBySide = isLarge ? 3 : allFaults.length;
+/** Scenarios that run side by side share their waits. But with all at once, a slow machine loses their locks. */
+const sideBySide = isLarge ? 3 : 8;
 /** Against a hang only: a scenario ends by itself when nothing moves any more. On a busy machine it takes minutes. */
 const limitMs = isLarge ? 3_000_000 : 570_000;
 /** Longer than a lock, which is what an order may have to wait for. */
