@@ -45,12 +45,7 @@ export const SAMPLES: Readonly<Record<string, readonly string[]>> = {
     'intake/deadlines-of-failures',
   ],
   '0.6.0': ['worker/context', 'intake/called-flows', 'runs/lists', 'contracts/overdue-reports'],
-  '0.7.0': [
-    'intake/migrate-warnings',
-    'intake/stable-keys',
-    'services/http-channels',
-    'worker/ignored-errors',
-  ],
+  '0.7.0': ['intake/stable-keys', 'services/http-channels', 'worker/ignored-errors'],
 };
 
 interface Difference {

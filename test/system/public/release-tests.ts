@@ -9,6 +9,8 @@ import type { Release } from '../release/release-build.ts';
 
 /** These modules of a release are replaced by today's: its public entries, and the helpers that start a database or an engine. */
 const TODAYS = {
+  // The helper of 0.7.0 imports it to start a held engine, which no sample does.
+  'config/ceilings.ts': 'config/ceilings.ts',
   'config/load.ts': 'server/index.ts',
   'server/engine.ts': 'server/index.ts',
   'server/index.ts': 'server/index.ts',

@@ -54,7 +54,7 @@ const RECORDS = {
   },
   putRecord: {
     path: () => '/admin/data-stores/notes/records/a?tenant=acme',
-    body: () => ({ value: { day: '2027-03-01' }, keepTypes: true, types: { day: 'date' } }),
+    body: () => ({ value: { day: '2027-03-01' }, keepTypes: true, types: { 'value.day': 'date' } }),
     read: async (get, path) => ({ ...(await get(path)), updatedAt: null, revision: null }),
   },
   updatePrincipal: {
