@@ -265,7 +265,7 @@ export function receiveCallError(step: Step, stimulus: StimulusOf<'callError'>):
   return run(step);
 }
 
-function takeCallError(step: Step, wait: Wait, { code, message, variables }: CallError): void {
+function takeCallError(step: Step, wait: Wait, { code, message, shownMessage, variables }: CallError): void {
   const token = tokenOf(step, wait);
   const node = token.scope.graph.node(wait.elementId);
   // Look for sensitive values before the variables change: the message may quote a value that the worker now overwrites.
@@ -276,7 +276,13 @@ function takeCallError(step: Step, wait: Wait, { code, message, variables }: Cal
   if (!isForCatcher) assignAll(token.scope, variables);
   attempt(step, token, () => {
     const uncaughtAs = 'SUTRA.BPMN_ERROR.UNCAUGHT';
-    const error = { code, message, uncaughtAs, reported: isShown ? 'shown' : 'withheld' } as const;
+    const error = {
+      code,
+      message,
+      shownMessage,
+      uncaughtAs,
+      reported: isShown ? 'shown' : 'withheld',
+    } as const;
     if (isForCatcher) throwBpmnError(step, token, error, variables);
     else throwBpmnError(step, token, { variableNames: Object.keys(variables), ...error });
   });
@@ -288,7 +294,7 @@ function takeCallError(step: Step, wait: Wait, { code, message, variables }: Cal
  */
 export function receiveCallFailure(step: Step, stimulus: StimulusOf<'callFailed'>): AdvanceResult {
   const { before } = step;
-  const { key, code, message, doubt, minDelayMs = 0 } = stimulus;
+  const { key, code, message, shownMessage, doubt, minDelayMs = 0 } = stimulus;
   const wait = findCall(step, key);
   if (wait === undefined) return callGone(step);
   const token = tokenOf(step, wait);
@@ -298,7 +304,7 @@ export function receiveCallFailure(step: Step, stimulus: StimulusOf<'callFailed'
     if (handled === undefined) return refusal('SUTRA.CORE.CALL_NOT_RETRIED', `${node.id} has no q:retry`);
     if (before.status === 'failed') return failedRefusal(before);
     attempt(step, token, () => {
-      failTerminalRequest(step, token, handled, { code, message });
+      failTerminalRequest(step, token, handled, { code, message, shownMessage });
     });
     return run(step);
   }
@@ -307,6 +313,7 @@ export function receiveCallFailure(step: Step, stimulus: StimulusOf<'callFailed'
     failAttempt(step, token, node, {
       code,
       message,
+      shownMessage,
       minDelayMs,
       doubt,
       uncaughtAs: 'SUTRA.CALL.FAILED',

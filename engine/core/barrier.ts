@@ -58,8 +58,12 @@ export function meetBarrier(step: Step, stimulus: Stimulus): AdvanceResult | nul
 
 function keptOutcome(stimulus: StimulusOf<'message' | 'callError'>, sequence: number): KeptOutcome {
   if (stimulus.kind === 'message') return { sequence, kind: 'result', message: stimulus.message };
-  const { code, message, variables } = stimulus;
-  return { sequence, kind: 'error', error: { code, message, variables } };
+  const { code, message, shownMessage, variables } = stimulus;
+  return {
+    sequence,
+    kind: 'error',
+    error: { code, message, variables, ...(shownMessage && { shownMessage }) },
+  };
 }
 
 export function suspendCall(step: Step, { key, variables }: StimulusOf<'callSuspended'>): AdvanceResult {

@@ -11,10 +11,12 @@ import { decodeVariables, type DecodedChannel } from '../codec/codec.ts';
 import { decodeMessage } from '../codec/decode.ts';
 import { withKey } from '../codec/dedup.ts';
 import { channelOfResult, decodedAhead, deliveryOfResult } from '../codec/task-result.ts';
+import { withoutSpans, WITHHELD_TEXT } from '../core/hiding/hidden-spans.ts';
 import { publicKeyOf } from '../core/keys/public-key.ts';
 import type { InboundMessage } from '../core/state/stimulus.ts';
+import { hasSecrets } from '../deployments/plain-deployments.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
-import type { Outcome, TaskResult } from '../ports/task-completion.ts';
+import type { CallFailure, FindSensitive, Outcome, TaskResult } from '../ports/task-completion.ts';
 import type { TaskRecord } from '../store/tasks/settle.ts';
 import { NO_TARGETS, type CompletionPlan, type PlanCompletion } from '../tasks/end-attempt.ts';
 import { storedText } from '../tasks/failure-text.ts';
@@ -31,7 +33,7 @@ export function planCompletion(
   costLimits: CostLimits,
   log: Log = silentLog,
 ): PlanCompletion {
-  return (task, outcome, nowMs) => {
+  return (task, outcome, nowMs, find) => {
     const model = deployments.loadedModel(task.deploymentId);
     const channel = channelOfResult(model, task.channel);
     if (model === undefined || channel === null) {
@@ -44,8 +46,12 @@ export function planCompletion(
       );
     }
     if (outcome.kind === 'callFailed')
-      return toCall(task, { key: task.idempotencyKey, ...outcome, message: storedText(outcome.message) });
-    if (outcome.kind === 'bpmnError') return toCall(task, callErrorOf(task, outcome));
+      return toCall(task, {
+        key: task.idempotencyKey,
+        ...outcome,
+        ...messagesOf(outcome.message, model, find),
+      });
+    if (outcome.kind === 'bpmnError') return toCall(task, callErrorOf(task, outcome, model, find));
     if (task.terms?.isStep === true && outcome.result === null) return NO_TARGETS;
     // The worker may have got other variables than the stored ones, which then must not come back and undo a correction.
     const hasOutdatedBody = task.expectsAnswer && getsCurrentInput(model, task);
@@ -85,6 +91,8 @@ function withScopes(given: InboundMessage, result: TaskResult | null): InboundMe
 function callErrorOf(
   task: TaskRecord,
   { code, message, variables }: Extract<Outcome, { kind: 'bpmnError' }>,
+  model: PackageModel,
+  find: FindSensitive | undefined,
 ): InstanceTarget['stimulus'] {
   if (!task.expectsAnswer) {
     const why =
@@ -101,9 +109,20 @@ function callErrorOf(
     kind: 'callError',
     key: task.idempotencyKey,
     code,
-    message: message && storedText(message),
+    ...(message === null ? { message } : messagesOf(message, model, find)),
     variables: variables === null ? {} : decodeVariables(variables),
   };
+}
+
+/** A report comes without `find` if this replica had not heard of the task's secrets before the turn. People then get no message. */
+function messagesOf(
+  reported: string,
+  model: PackageModel,
+  find: FindSensitive | undefined,
+): Pick<CallFailure, 'message' | 'shownMessage'> {
+  const message = storedText(reported);
+  if (find !== undefined) return { message, shownMessage: withoutSpans(message, find(message)) };
+  return hasSecrets({ model }) ? { message, shownMessage: WITHHELD_TEXT } : { message };
 }
 
 function toCall({ instanceId }: TaskRecord, stimulus: InstanceTarget['stimulus']): CompletionPlan {

@@ -3,18 +3,16 @@
  * and published values. It looks for the values of the instance, and for those in the request itself, which may outlive its
  * variables. If the values cannot be read, the whole text is withheld.
  */
-import { parseExactJson, parseExactJsonText } from '../../definitions/data/values/exact-json.ts';
+import { parseExactJsonText } from '../../definitions/data/values/exact-json.ts';
 import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
-import type { PackageModel } from '../../definitions/model/package-model.ts';
-import { ANYTHING, mentionsOf } from '../../definitions/package/sensitive-names.ts';
+import { ANYTHING } from '../../definitions/package/sensitive-names.ts';
 import type { RowCache } from '../commit/read/row-cache.ts';
 import { WITHHELD_TEXT } from '../core/hiding/hidden-spans.ts';
 import { OrdinaryData } from '../core/hiding/ordinary-data.ts';
-import { countQuoted } from '../core/hiding/quoted-values.ts';
 import { SensitiveValues } from '../core/hiding/sensitive-values.ts';
-import type { NamedValue, Snapshot } from '../core/state/snapshot.ts';
-import { isPlainBeside, plainDeploymentIds } from '../deployments/plain-deployments.ts';
+import type { Snapshot } from '../core/state/snapshot.ts';
+import { hasSecrets, isPlainBeside, plainDeploymentIds } from '../deployments/plain-deployments.ts';
 import { summaryOf } from '../deployments/version-summary.ts';
 import type { FindSensitive, NoteHiding } from '../ports/task-completion.ts';
 import type { Delivery } from '../ports/transport.ts';
@@ -22,23 +20,16 @@ import { isDamage } from '../store/encryption/open-rows.ts';
 import { readExternalTask } from '../store/queries/tasks.ts';
 import { partOfKey } from '../turns/implicit-key.ts';
 import { readInstanceSecrets, type SensitiveDeps } from './instance-secrets.ts';
-
-type SentRequest = Pick<
-  Delivery,
-  'instanceId' | 'deploymentId' | 'elementId' | 'channel' | 'idempotencyKey' | 'headers' | 'body'
-> & { readonly quotedCount?: number | null };
+import { valuesInRequest, type SentRequest } from './request-values.ts';
 
 interface RequestSecretsDeps extends SensitiveDeps {
   readonly remembered: RowCache;
 }
 
-interface Secrets {
+export interface Secrets {
   readonly values: SensitiveValues;
   readonly names: ReadonlySet<string>;
 }
-
-/** A request's texts are split into words only up to this size of its body. */
-const MAX_SPLIT_BYTES = 1024 * 1024;
 
 /** With more plain deployments, it is cheaper to read a task's deployment than to send all their ids. The number is a guess. */
 const MAX_OFFERED_IDS = 16;
@@ -54,6 +45,11 @@ export class RequestSecrets implements NoteHiding {
   isKnownPlain(taskId: string): boolean {
     const { deployments, remembered } = this.#deps;
     return plainDeploymentIds(deployments.live()).has(remembered.deploymentOf(taskId) ?? '');
+  }
+
+  /** Whether the texts of any task may need hiding. */
+  get isInUse(): boolean {
+    return this.#deps.deployments.live().some(hasSecrets);
   }
 
   plainDeploymentIdsFor(taskId: string): readonly string[] {
@@ -78,24 +74,12 @@ export class RequestSecrets implements NoteHiding {
   }
 
   async hiddenNote(taskId: string, json: string, form: 'value' | 'list'): Promise<string> {
-    const secrets = await this.#ofTask(taskId).catch(nullIfDamaged);
-    const hidden = (value: Value): Value => {
-      if (secrets === null) return WITHHELD_TEXT;
-      return typeof value === 'string'
-        ? secrets.values.hide(value)
-        : secrets.values.hideIn(value, secrets.names);
-    };
-    const parsed = parseExactJsonText(json);
-    // No view shows a note that it cannot parse.
-    if (!parsed.ok) return json;
-    return toPlainJson(
-      form === 'list' ? (parsed.value as readonly Value[]).map(hidden) : hidden(parsed.value as Value),
-    );
+    return withHiddenNote(json, form, await this.#ofTask(taskId).catch(nullIfDamaged));
   }
 
   async hiddenError(delivery: Delivery, error: string): Promise<string> {
     if (!(await this.needsHiding(delivery.deploymentId))) return error;
-    const secrets = await this.#of(delivery).catch(nullIfDamaged);
+    const secrets = await this.of(delivery).catch(nullIfDamaged);
     return secrets?.values.hide(error) ?? WITHHELD_TEXT;
   }
 
@@ -103,10 +87,10 @@ export class RequestSecrets implements NoteHiding {
     const task = await readExternalTask(this.#deps.database, taskId);
     // A job has no variables.
     if (task?.terms?.isStep === true) return { values: new SensitiveValues(), names: new Set() };
-    return task && this.#of(task);
+    return task && this.of(task);
   }
 
-  async #of(request: SentRequest): Promise<Secrets> {
+  async of(request: SentRequest): Promise<Secrets> {
     const { instanceId, deploymentId, idempotencyKey } = request;
     const own = await this.#deps.deployments.model(deploymentId);
     const found = await readInstanceSecrets(this.#deps, instanceId, partOfKey(idempotencyKey));
@@ -116,66 +100,29 @@ export class RequestSecrets implements NoteHiding {
     );
     const formerNames = found?.formerNames ?? [];
     for (const name of formerNames) names.add(name);
-    const isAwaited = own !== null && found !== null && awaits(found.snapshot, idempotencyKey);
-    values.addQuoted(
-      isAwaited
-        ? ordinary.secretsAmong(valuesInCall(request, own, formerNames).collected(values))
-        : valuesInUnawaited(request, names, values, ordinary),
+    const isAwaited = found !== null && awaits(found.snapshot, idempotencyKey);
+    const hasForeignSecrets = models.some(
+      (model) => model?.deploymentId !== deploymentId && (model === null || hasSecrets({ model })),
     );
+    const sender = { values, ordinary, names, formerNames, hasForeignSecrets, isAwaited };
+    values.addQuoted(valuesInRequest(request, own, sender));
     return { values, names };
   }
 }
 
-/** Collects a call's inputs that come from a sensitive variable, which may be transient or have been overwritten. */
-function valuesInCall(
-  { body, elementId }: SentRequest,
-  model: PackageModel,
-  formerNames: readonly string[],
-): SensitiveValues {
-  const hiddenNames = [...summaryOf(model).hiddenNames, ...formerNames];
-  const nodes = [...model.processes.values()].flatMap((process) => process.nodes.get(elementId) ?? []);
-  const inputs = nodes
-    .flatMap((node) => ('implementation' in node ? node.params : []))
-    .filter(({ expression }) => hiddenNames.some((name) => mentionsOf(expression).has(name)));
-  const [values, parsed] = [new SensitiveValues(), parseExactJson(body)];
-  if (parsed.ok)
-    values.collect(parsed.value as Value, new Set([...hiddenNames, ...inputs.map(({ name }) => name)]));
-  return values;
-}
-
-/** The scope of a send or an interrupted call may have ended, so this collects all that the view of its task withholds. */
-function valuesInUnawaited(
-  { body, headers, channel, idempotencyKey, quotedCount }: SentRequest,
-  names: ReadonlySet<string>,
-  known: SensitiveValues,
-  ordinary: OrdinaryData,
-): readonly NamedValue[] {
-  const values = new SensitiveValues();
-  const [first = null] = names;
-  const holders = idempotencyKey.includes('call-') ? [] : [`channel:${channel}`, 'channel:*'];
-  const parsed = parseExactJson(body);
-  const isWhollyHidden =
-    !parsed.ok ||
-    [ANYTHING, ...holders].some((name) => names.has(name)) ||
-    countQuoted(parsed.value as Value, known, names) < (quotedCount ?? 0);
-  values.collect(
-    parsed.ok ? (parsed.value as Value) : Buffer.from(body).toString(),
-    names,
-    isWhollyHidden ? first : null,
+export function withHiddenNote(json: string, form: 'value' | 'list', secrets: Secrets | null): string {
+  const hidden = (value: Value): Value => {
+    if (secrets === null) return WITHHELD_TEXT;
+    return typeof value === 'string'
+      ? secrets.values.hide(value)
+      : secrets.values.hideIn(value, secrets.names);
+  };
+  const parsed = parseExactJsonText(json);
+  // No view shows a note that it cannot parse.
+  if (!parsed.ok) return json;
+  return toPlainJson(
+    form === 'list' ? (parsed.value as readonly Value[]).map(hidden) : hidden(parsed.value as Value),
   );
-  if (names.has('header')) values.collect(headers, names, first);
-  const texts = values.collected();
-  // Any word of a text such as "Pay DE89…" may be the value.
-  for (const [text, name] of texts)
-    values.collect(body.length > MAX_SPLIT_BYTES ? text : withWords(text), names, name);
-  if (texts.every(([text]) => known.quotedIn(text).length === 0)) return values.collected();
-  // The instance still knows a secret of the request, and so it also knows what stood beside it.
-  const neighbours = new Set(ordinary.neighbours().flatMap(withWords));
-  return ordinary.secretsAmong(values.collected(known).filter(([text]) => !neighbours.has(text)));
-}
-
-function withWords(text: string): readonly string[] {
-  return [text, ...text.split(/[\s<>"',;:=&()]+|\.(?!\S)/)];
 }
 
 function awaits(snapshot: Snapshot, key: string): boolean {

@@ -5,13 +5,14 @@
  * The row comes from the row cache if it is there, and is read otherwise.
  * C2 Every other call is a turn, which locks the row and decides again. So is a call whose statement did not apply.
  * C3 A refused call fails no other call.
- * C4 If a failure may quote a sensitive value, its task's secrets are read before it is decided.
+ * C4 If a failure or a BPMN error may quote a sensitive value, its task's secrets are read before it is decided.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { InvariantError } from '../../base/invariant-error.ts';
 import type { RowCache } from '../commit/read/row-cache.ts';
 import {
   byNoWorker,
+  outcomeOf,
   type CurrentTasks,
   type FindSensitive,
   type HandedTask,
@@ -169,7 +170,12 @@ export class TaskCalls implements TaskCallPort {
   }
 
   #lacksFinder(call: TaskCall): boolean {
-    return call.action.kind === 'failed' && !this.#finders.has(call);
+    if (this.#finders.has(call)) return false;
+    if (call.action.kind === 'failed') return true;
+    // An outcome needs no read of its own before its turn, so only a task that may have secrets gets one.
+    const outcome = outcomeOf(call);
+    if (outcome === null || outcome.kind === 'completed' || outcome.message === null) return false;
+    return this.secrets.isInUse && !this.secrets.isKnownPlain(call.taskId);
   }
 
   #withFinder(call: TaskCall): TaskCall {

@@ -82,6 +82,8 @@ export type Outcome =
 export interface CallFailure {
   readonly code: string;
   readonly message: string;
+  /** The message without the sensitive values that it quotes. */
+  readonly shownMessage?: string;
   /** The next attempt waits at least this long. */
   readonly minDelayMs?: number;
   readonly doubt?: Doubt;
@@ -116,7 +118,7 @@ export type Repair =
 
 export interface TaskCall extends TaskReport {
   readonly action: Ending | Repair;
-  /** A failure has this if its text may quote a sensitive value. */
+  /** A failure or a BPMN error has this if its text may quote a sensitive value. */
   readonly findSensitive?: FindSensitive | undefined;
 }
 

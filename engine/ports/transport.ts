@@ -63,6 +63,8 @@ export interface Delivery extends Omit<Sent, 'version' | 'processId'>, SentConte
   readonly undoableCall?: UndoableCall | null;
   /** The `retry` of a call or of its service. Any other delivery follows the operator's settings. */
   readonly retry?: DeliveryRetry | null;
+  /** The body of a send quoted this many sensitive values when it was stored. */
+  readonly quotedCount?: number | null;
 }
 
 export interface DeliveryRetry {

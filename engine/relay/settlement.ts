@@ -124,13 +124,18 @@ export class Settlement {
   /** Gives a delivery up and raises an incident under `code`, unless its call's own retry policy or handler takes over (E3, E4). */
   async poisoned(delivery: Delivery, code: string, error: string, mayBeHandled = false): Promise<void> {
     const { id, attempt, expectsAnswer } = delivery;
+    const hidden = await this.#hidden(delivery, error);
     if (expectsAnswer) {
       const { loopback } = this.#options;
       const terminal = mayBeHandled && delivery.retry ? ({ isTerminal: true } as const) : {};
-      if (await loopback.failFromOutbox(delivery, { code, message: redactSecrets(error), ...terminal }))
-        return;
+      const failure = {
+        code,
+        message: redactSecrets(error),
+        shownMessage: redactSecrets(hidden),
+        ...terminal,
+      };
+      if (await loopback.failFromOutbox(delivery, failure)) return;
     }
-    const hidden = await this.#hidden(delivery, error);
     await this.#poisonings.submit({ id, attempt, code, error: hidden, incidentId: newId() });
   }
 

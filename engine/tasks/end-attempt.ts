@@ -18,6 +18,7 @@ import {
   byNoWorker,
   type Ending,
   type Failed,
+  type FindSensitive,
   type Outcome,
   type Repair,
   type Report,
@@ -64,7 +65,12 @@ export interface CompletionPlan {
 export const NO_TARGETS: CompletionPlan = { targets: [], isBroadcast: false, settlesOnly: true };
 
 /** @throws EngineError when the inbound path refuses the outcome. */
-export type PlanCompletion = (task: TaskRecord, outcome: Outcome, nowMs: number) => CompletionPlan;
+export type PlanCompletion = (
+  task: TaskRecord,
+  outcome: Outcome,
+  nowMs: number,
+  find?: FindSensitive,
+) => CompletionPlan;
 
 export interface EndRules {
   /** The database's time. It is NaN if it was not read, and an attempt then ends at the time of the transaction that stores it. */
@@ -326,9 +332,13 @@ function rejectionOf(
 }
 
 /** Plans where the outcome goes, or returns its refusal. @param isKept a failed instance keeps the outcome until its repair */
-function planOf({ task, rules }: Case, outcome: Outcome, isKept: boolean): CompletionPlan | EngineError {
+function planOf(
+  { task, call, rules }: Case,
+  outcome: Outcome,
+  isKept: boolean,
+): CompletionPlan | EngineError {
   try {
-    const plan = rules.planCompletion(task, outcome, rules.nowMs);
+    const plan = rules.planCompletion(task, outcome, rules.nowMs, call.findSensitive);
     return isKept && task.expectsAnswer ? { ...plan, targets: plan.targets.map(kept) } : plan;
   } catch (error) {
     if (error instanceof EngineError) return error;

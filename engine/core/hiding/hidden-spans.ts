@@ -17,6 +17,17 @@ export function withoutSpans(text: string, spans: readonly Span[]): string {
   return starts.map((start, index) => text.slice(start, spans[index]?.[0])).join(WITHHELD_TEXT);
 }
 
+/** Puts spans in order, and joins those that overlap. */
+export function joinedSpans(spans: readonly Span[]): readonly Span[] {
+  const joined: [number, number][] = [];
+  for (const [from, to] of spans.toSorted(([one], [other]) => one - other)) {
+    const last = joined.at(-1);
+    if (last !== undefined && from <= last[1]) last[1] = Math.max(last[1], to);
+    else joined.push([from, to]);
+  }
+  return joined;
+}
+
 /** Returns null if nothing is hidden. */
 export function hiddenSpansOf(text: string, spans: readonly Span[]): HiddenSpans | null {
   const end = spans.at(-1)?.[1];

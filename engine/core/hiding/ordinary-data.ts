@@ -61,6 +61,11 @@ export class OrdinaryData {
     return all.filter((text) => this.#declaredValues().quotedIn(text).length === 0);
   }
 
+  /** Whether a lower-case text contains the value of a variable that is declared sensitive. */
+  hasSecretIn(text: string): boolean {
+    return this.#declaredValues().foundIn(text).length > 0;
+  }
+
   #declaredValues(): SensitiveValues {
     if (this.#declared !== undefined) return this.#declared;
     const processes = new Set(this.#scopes.map(({ process }) => process));

@@ -3,7 +3,8 @@
  * history (audit.ts) to data that is stored in full, such as a task's body or a worker's error message.
  *
  * A view hides every occurrence of a value that a variable holds, because that ends with the variable. Whatever is stored, or
- * outlasts the variable, hides only quotations (short-fields.ts, ordinary-data.ts).
+ * outlasts the variable, hides only quotations (short-fields.ts, ordinary-data.ts). In what is said about a request, every
+ * occurrence of a value that the request has held is one (intake/request-values.ts).
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { knownMemorySize } from '../../../definitions/data/values/memory-size.ts';
@@ -152,7 +153,8 @@ export class SensitiveValues {
 
   /** Finds the sensitive values in the text, including fragments that truncation has left. */
   spansIn(text: string, purpose: Purpose = 'store'): readonly Span[] {
-    const lower = text.toLowerCase();
+    // A text may be searched again, and a word inside a placeholder is no secret.
+    const lower = text.toLowerCase().replaceAll(WITHHELD_TEXT, '\0'.repeat(WITHHELD_TEXT.length));
     const found = this.#quotedInOne(lower, purpose);
     const fragmented = mayBeCut(lower) ? this.#wanted((table) => table.fragmented, purpose) : [];
     const cut = cutValuesIn(
@@ -177,9 +179,14 @@ export class SensitiveValues {
     return spans;
   }
 
+  /** Returns the values that occur anywhere in a lower-case text, each as it is written there. */
+  foundIn(text: string): readonly NamedValue[] {
+    return this.#wanted((table) => table.formsIn(text), 'store');
+  }
+
   /** Returns the values that lower-case texts quote, each as it is written there. The texts are joined by NUL. */
   quotedIn(joined: string): readonly NamedValue[] {
-    const found = this.#wanted((table) => table.formsIn(joined), 'store');
+    const found = this.foundIn(joined);
     const quoted = new ValueTable(found.filter(([, , field]) => field === undefined));
     // A short field is judged by the one text in which it stands.
     if (found.some(([, , field]) => field !== undefined))

@@ -30,7 +30,7 @@ export function throwBpmnError(
   payload: Context | null = null,
 ): void {
   const catcher = errorCatcher(thrower, error.code);
-  const visibleMessage = shownMessage(step, thrower, error, catcher);
+  const visibleMessage = visibleMessageOf(step, thrower, error, catcher);
   const reported =
     error.reported === undefined || visibleMessage === null ? {} : { message: cut(visibleMessage) };
   step.historyOf(thrower.scope, 'errorThrown', thrower.elementId, { code: error.code, ...reported });
@@ -65,7 +65,7 @@ function passVariablesUp({ scope }: LiveToken, catcher: Catcher, error: BpmnErro
   passVariablesUp(flow.owner, catcher, error);
 }
 
-function keepForRethrow(token: LiveToken, error: BpmnError): void {
+function keepForRethrow(token: LiveToken, { shownMessage: _, ...error }: BpmnError): void {
   const catcherId = token.elementId;
   if (!token.scope.graph.rethrownIds.includes(catcherId)) return;
   const others = token.caught?.filter((each) => each.catcherId !== catcherId) ?? [];
@@ -124,12 +124,13 @@ export function errorCatcher(thrower: LiveToken, code: string): Catcher | null {
 }
 
 /** Returns the message as the history and an incident may show it, or null if it must be withheld. */
-function shownMessage(
+function visibleMessageOf(
   step: Step,
   { scope }: LiveToken,
-  { message, reported }: BpmnError,
+  error: BpmnError,
   catcher: Catcher | null,
 ): string | null {
+  const { reported, shownMessage: message = error.message } = error;
   if (message === null || reported === undefined) return message;
   if (reported === 'withheld') return null;
   const variable = catcher?.trigger.kind === 'error' ? catcher.trigger.messageVariable : null;

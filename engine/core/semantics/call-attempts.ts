@@ -16,13 +16,13 @@ import { keepFailedAttempt, keepInterruptedCall } from '../compensation/interrup
 import type { CoreCode } from '../state/codes.ts';
 import type { Doubt } from '../state/interrupted-call.ts';
 import type { LiveToken } from '../state/live-state.ts';
-import type { CallAttempt, Wait, WaitOf } from '../state/snapshot.ts';
+import type { BpmnError, CallAttempt, Wait, WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { throwBpmnError } from './bpmn-error.ts';
 import { channelsAt } from './send.ts';
 
 /** Why an attempt has failed. */
-export interface AttemptFailure {
+export interface AttemptFailure extends Pick<BpmnError, 'shownMessage'> {
   /** The failure's code. It is thrown as a BPMN error if no attempt is left. */
   readonly code: string;
   readonly message: string;

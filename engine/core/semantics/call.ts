@@ -24,13 +24,14 @@ import { jobRetries, jobType } from '../data/task-settings.ts';
 import { loopCounts } from '../data/task-variables.ts';
 import { holdForInlineWork } from '../depth-first/inline-work.ts';
 import { withoutSensitiveValues } from '../hiding/failure-message.ts';
+import { shownText } from '../hiding/hidden-spans.ts';
 import type { SendEffect } from '../state/effect.ts';
 import { NOT_BEGUN } from '../state/interrupted-call.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { BpmnError, CallAttempt } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { errorCatcher, throwBpmnError } from './bpmn-error.ts';
-import { catchesExactly, failAttempt } from './call-attempts.ts';
+import { catchesExactly, failAttempt, type AttemptFailure } from './call-attempts.ts';
 import { channelsAt, emitSend, newIdempotencyKey } from './send.ts';
 
 /** A call throws this BPMN error when its task is out of attempts. */
@@ -206,7 +207,7 @@ export function failTerminalRequest(
   step: Step,
   token: LiveToken,
   handledCode: string,
-  failure: { readonly code: string; readonly message: string },
+  failure: Pick<AttemptFailure, 'code' | 'message' | 'shownMessage'>,
 ): void {
   // The row still looks as if it were in flight, but no response can follow.
   keepInterruptedCall(step, token, null, (_, key) => ({
@@ -216,10 +217,9 @@ export function failTerminalRequest(
   const call = token.waits.find((each) => each.kind === 'call');
   if (call !== undefined) step.satisfyWait(call);
   step.withdrawWaits(token);
-  const { message } = withoutSensitiveValues({ message: failure.message }, [...step.scopes.values()]);
   throwBpmnError(step, token, {
+    ...redactedMessages(step, failure.message, failure.shownMessage),
     code: handledCode,
-    message,
     uncaughtAs: 'SUTRA.CALL.FAILED',
     reported: 'shown',
     workerCode: failure.code,
@@ -243,10 +243,22 @@ export function failTerminalCall(step: Step, token: LiveToken): void {
 function lastFailureOf(step: Step, { scope, waits }: LiveToken): Partial<BpmnError> {
   const wait = waits.find((each) => each.kind === 'call');
   if (wait === undefined || !scope.graph.rules.passesOnWorkerFailures) return {};
-  const { failureMessage = null, failureCode = null } = requestStateOf(step, wait.idempotencyKey) ?? {};
+  const request = requestStateOf(step, wait.idempotencyKey);
+  const { failureMessage = null, failureCode = null, hiddenSpans = null } = request ?? {};
   if (failureMessage === null) return {};
-  const { message } = withoutSensitiveValues({ message: failureMessage }, [...step.scopes.values()]);
-  return { message, reported: 'shown', workerCode: failureCode };
+  const shown = hiddenSpans && shownText(failureMessage, hiddenSpans);
+  return { ...redactedMessages(step, failureMessage, shown), reported: 'shown', workerCode: failureCode };
+}
+
+/** Takes the values that variables hold out of both forms of a request's last error. */
+function redactedMessages(
+  step: Step,
+  message: string,
+  shownMessage: string | null = null,
+): Pick<BpmnError, 'message' | 'shownMessage'> {
+  const redacted = (text: string): string =>
+    withoutSensitiveValues({ message: text }, [...step.scopes.values()]).message;
+  return { message: redacted(message), shownMessage: redacted(shownMessage ?? message) };
 }
 
 /** Fails a call's attempt because no response came in time. The last attempt throws a BPMN error that the model can catch. */

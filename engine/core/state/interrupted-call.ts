@@ -9,6 +9,7 @@
  * it leaves an incident behind.
  */
 import type { Context } from '../../../definitions/data/values/value.ts';
+import type { HiddenSpans } from '../hiding/hidden-spans.ts';
 
 export const INTERRUPTED_CALL_STATES = ['awaited', 'succeeded', 'failed', 'unknown', 'incident'] as const;
 
@@ -77,6 +78,8 @@ export interface RequestState {
   /** A task that is out of attempts has the message of its last failure, and the code if its worker gave one. */
   readonly failureMessage?: string | null;
   readonly failureCode?: string | null;
+  /** That message quotes sensitive values at these positions. */
+  readonly hiddenSpans?: HiddenSpans | null;
   /** This is the strongest doubt of any failed attempt. */
   readonly doubt?: Doubt | null;
 }

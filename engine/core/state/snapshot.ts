@@ -163,6 +163,8 @@ export interface BpmnError {
   readonly uncaughtAs: CoreCode;
   /** Set if the message comes from a worker or an expression. It says whether the history may show it or must withhold it. */
   readonly reported?: 'shown' | 'withheld';
+  /** People get this text in place of the message, which may quote a sensitive value of its request. The flow gets the message. */
+  readonly shownMessage?: string | undefined;
   /** A worker has sent these variables along, and they have been set where the error was thrown. */
   readonly variableNames?: readonly string[];
 }
@@ -384,7 +386,7 @@ export type KeptOutcome = { readonly sequence: number } & (
 );
 
 /** A BPMN error that a worker reports. */
-export interface CallError {
+export interface CallError extends Pick<BpmnError, 'shownMessage'> {
   readonly code: string;
   readonly message: string | null;
   readonly variables: Context;

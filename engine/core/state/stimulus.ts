@@ -82,6 +82,7 @@ export type Stimulus =
       readonly key: string;
       readonly code: string;
       readonly message: string;
+      readonly shownMessage?: CallError['shownMessage'];
       /** The call's request has attempts of its own, and has been given up. A handler that names the failure takes it. */
       readonly isTerminal?: true;
       readonly minDelayMs?: number;

@@ -4,20 +4,24 @@
  * Such a row stays until its report comes or its timer fires, so a late report takes the way of any other. Its deadline
  * has passed, which keeps it from every claim.
  */
+import type { HiddenSpans } from '../../core/hiding/hidden-spans.ts';
 import type { Place } from '../../ports/scope.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Doubt } from '../../ports/task-completion.ts';
 import type { Statement } from '../driver/database.ts';
 import { returningNothing, returningRows } from '../driver/returning.ts';
+import { opening } from '../encryption/open-rows.ts';
 import { HAS_LOST_ATTEMPT } from '../outbox/delivery.ts';
 
 export interface LockedRequest {
+  readonly id: string;
   readonly idempotencyKey: string;
   readonly busyUntilMs: number | null;
   readonly isInDoubt: boolean;
   readonly isTerminal: boolean;
   readonly failureMessage: string | null;
   readonly failureCode: string | null;
+  readonly hiddenSpans: HiddenSpans | null;
   readonly doubt: Doubt | null;
 }
 
@@ -33,32 +37,33 @@ export const LOCK_REQUESTS: Statement = {
   name: 'lock_requests',
   text: `
 WITH deliveries AS (
-  SELECT o.idempotency_key, o.visible_at,
+  SELECT o.id, o.idempotency_key, o.visible_at,
     o.state <> 'poisoned' AND o.attempts > COALESCE((o.policy ->> 'failedAttempt')::integer, 0) AS has_begun,
     o.policy @> '{"isInDoubt": true}' OR (o.state <> 'poisoned' AND ${HAS_LOST_ATTEMPT}) AS is_in_doubt,
     CASE WHEN (o.policy ->> 'failedAttempt')::integer > 0 THEN 'unstated' END AS doubt,
-    o.state = 'poisoned' AS is_terminal, NULL AS failure_message, NULL AS failure_code
+    o.state = 'poisoned' AS is_terminal, NULL AS failure_message, NULL AS failure_code, NULL::jsonb AS hidden_spans
   FROM outbox AS o
   WHERE o.instance_id = ANY ($1::uuid[]) AND o.expects_answer AND ${isAskedFor('o')}
   FOR UPDATE
 ),
 tasks AS (
-  SELECT t.idempotency_key, t.visible_at, t.lock_owner IS NOT NULL,
+  SELECT t.id, t.idempotency_key, t.visible_at, t.lock_owner IS NOT NULL,
     t.policy @> '{"isInDoubt": true}' OR t.lost_locks > 0,
     COALESCE(t.policy ->> 'doubt', CASE WHEN t.failures > 0 AND t.policy ->> 'isUndoable' IS NULL THEN 'unstated' END),
     t.state = 'failed',
     CASE WHEN t.state = 'failed' THEN t.last_error END,
     CASE WHEN t.state = 'failed' THEN
-      (SELECT a.error_code FROM task_attempt AS a WHERE a.task_id = t.id AND a.generation = t.generation) END
+      (SELECT a.error_code FROM task_attempt AS a WHERE a.task_id = t.id AND a.generation = t.generation) END,
+    t.policy -> 'hidden' -> 'message'
   FROM external_task AS t
   WHERE t.instance_id = ANY ($1::uuid[]) AND t.expects_answer AND ${isAskedFor('t')}
   FOR UPDATE
 )
-SELECT idempotency_key AS "idempotencyKey",
+SELECT id, idempotency_key AS "idempotencyKey",
   CASE WHEN has_begun AND visible_at > now() THEN ceil(extract(epoch FROM visible_at) * 1000)::double precision END
     AS "busyUntilMs",
   is_in_doubt OR (has_begun AND visible_at <= now()) AS "isInDoubt", doubt, is_terminal AS "isTerminal",
-  failure_message AS "failureMessage", failure_code AS "failureCode"
+  failure_message AS "failureMessage", failure_code AS "failureCode", hidden_spans AS "hiddenSpans"
 FROM (TABLE deliveries UNION ALL TABLE tasks) AS request`,
 };
 
@@ -68,6 +73,7 @@ export const lockRequests = returningRows<LockedRequest, [owners: readonly strin
     [...new Set(owners.map((owner) => owner.split(':')[0]))],
     JSON.stringify(Object.fromEntries(owners.map((owner) => [owner, true]))),
   ],
+  open: opening<LockedRequest>(({ id }) => id, ['failureMessage']),
 });
 
 /** This uses `outbox_pkey`. */

@@ -30,7 +30,8 @@ const RETRY = `NULLIF(policy -> 'contract' -> 'backoff', 'null') || jsonb_build_
 
 export const COLUMNS = `id, deployment_id AS "deploymentId", tenant, module, channel, instance_id AS "instanceId",
   element_id AS "elementId", idempotency_key AS "idempotencyKey", headers, content_type AS "contentType", body,
-  expects_answer AS "expectsAnswer", ${undoableCallOf('outbox')} AS "undoableCall", ${RETRY} AS retry`;
+  expects_answer AS "expectsAnswer", ${undoableCallOf('outbox')} AS "undoableCall", ${RETRY} AS retry,
+  (policy ->> 'quotedCount')::integer AS "quotedCount"`;
 
 export interface DueDelivery extends Delivery {
   /** The row has been due for this long. A claim gives all its rows the time of the oldest. */

@@ -22,11 +22,11 @@ export class Readers {
     });
   }
 
-  /** The package has one channel, with the name of its module. */
-  deploy(module, flows, version = 1) {
+  /** The package's first channel has the name of its module. */
+  deploy(module, flows, version = 1, { channels = [], edition = 5 } = {}) {
     return this.engine.deploy({
-      'package.yaml': `edition: 5\nlabels: { tenant: main, module: ${module}, version: '${version}' }`,
-      'channels.yaml': JSON.stringify({ channels: [{ name: module, transport: 'pull' }] }),
+      'package.yaml': `edition: ${edition}\nlabels: { tenant: main, module: ${module}, version: '${version}' }`,
+      'channels.yaml': JSON.stringify({ channels: [{ name: module, transport: 'pull' }, ...channels] }),
       ...Object.fromEntries(
         Object.entries(flows).map(([id, flow]) => [`flows/${id}.yaml`, JSON.stringify(flow)]),
       ),
@@ -81,6 +81,9 @@ export class Readers {
     const paths = [
       ...['', '/history', '/attempts'].map((rest) => `/sutra/instances/${id}${rest}`),
       `/sutra/incidents?instanceId=${id}`,
+      `/sutra/deliveries?instanceId=${id}`,
+      `/engine-rest/incident?processInstanceId=${id}`,
+      `/engine-rest/external-task?processInstanceId=${id}`,
       `/sutra/events/${id}?wait=false`,
       `/engine-rest/history/variable-instance?processInstanceId=${id}`,
       ...tasks.map((task) => `/sutra/external-tasks/${task.id}`),

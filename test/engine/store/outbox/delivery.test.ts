@@ -45,6 +45,7 @@ for (const target of testDatabases()) {
           expectsAnswer: true,
           undoableCall: null,
           retry: null,
+          quotedCount: null,
           lateMs: claimed.lateMs,
         },
       );

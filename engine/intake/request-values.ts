@@ -1,0 +1,213 @@
+/**
+ * Finds the sensitive values that a request has held. The shape of a text cannot tell "G-483920" from "ORD-2027-0042", but
+ * whoever got a value may quote it in any way. So none of these values counts as a short field (core/hiding/short-fields.ts).
+ */
+import { unescape } from 'node:querystring';
+import { parseExactJson } from '../../definitions/data/values/exact-json.ts';
+import type { Value } from '../../definitions/data/values/value.ts';
+import type { CompiledExpression } from '../../definitions/feel.ts';
+import { sendsOf } from '../../definitions/model/channel-uses.ts';
+import { URL_HEADER, type Computed, type Connector } from '../../definitions/model/connector.ts';
+import type { FlowNode, ServiceTask } from '../../definitions/model/model.ts';
+import type { PackageModel } from '../../definitions/model/package-model.ts';
+import { ANYTHING, mentionsOf } from '../../definitions/package/sensitive-names.ts';
+import { countQuoted, shownTextOf } from '../core/hiding/quoted-values.ts';
+import { SensitiveValues } from '../core/hiding/sensitive-values.ts';
+import type { Secrets } from '../core/hiding/snapshot-values.ts';
+import type { NamedValue } from '../core/state/snapshot.ts';
+import { summaryOf } from '../deployments/version-summary.ts';
+import type { Delivery } from '../ports/transport.ts';
+
+export type SentRequest = Pick<
+  Delivery,
+  | 'instanceId'
+  | 'deploymentId'
+  | 'elementId'
+  | 'channel'
+  | 'idempotencyKey'
+  | 'headers'
+  | 'body'
+  | 'quotedCount'
+>;
+
+/** Describes the instance that has sent a request, as it is now. */
+export interface Sender extends Secrets {
+  /** The sensitive names of all its packages, including derived and former ones. */
+  readonly names: ReadonlySet<string>;
+  readonly formerNames: readonly string[];
+  /** Another of its packages has secrets, and no model follows those through the request's package. */
+  readonly hasForeignSecrets: boolean;
+  /** A call still waits for the request. */
+  readonly isAwaited: boolean;
+}
+
+/** A request's texts are split into words only up to this size of its body. */
+const MAX_SPLIT_BYTES = 1024 * 1024;
+
+/** @param model is null if this replica cannot read the request's package */
+export function valuesInRequest(
+  request: SentRequest,
+  model: PackageModel | null,
+  sender: Sender,
+): readonly NamedValue[] {
+  const parsed = parseExactJson(request.body);
+  const body = parsed.ok ? (parsed.value as Value) : Buffer.from(request.body).toString();
+  const content = { request, body, isJson: parsed.ok };
+  const text = shownTextOf([body, request.headers], new Set());
+  const isCall = model !== null && sender.isAwaited;
+  return [
+    ...(isCall ? valuesInCall(content, model, sender) : valuesInUnawaited(content, sender)),
+    ...(model === null ? [] : valuesInReshaped(content, model, sender)),
+    ...(sender.hasForeignSecrets ? sender.values.foundIn(text) : sender.values.quotedIn(text)),
+  ].map(([value, name]) => [value, name]);
+}
+
+interface Content {
+  readonly request: SentRequest;
+  readonly body: Value;
+  readonly isJson: boolean;
+}
+
+/** Collects a call's inputs that come from a sensitive variable, which may be transient or have been overwritten. */
+function valuesInCall(content: Content, model: PackageModel, sender: Sender): readonly NamedValue[] {
+  const { values, ordinary, names, formerNames } = sender;
+  const calls = nodesOf(content.request, model).filter((node) => 'implementation' in node);
+  const secret = partsFrom([...summaryOf(model).hiddenNames, ...formerNames], calls, content);
+  const derived = partsFrom([...names], calls, content);
+  // Such a worker gets the variables of the moment, and not the stored body.
+  const getsCurrent =
+    calls.some(passesAllVariables) &&
+    [...model.processes.values()].some(({ rules }) => rules.handsOutCurrentVariables);
+  return [
+    ...withWordsIfUnknown(ordinary.secretsAmong(secret), content.request, sender),
+    ...values.foundIn(textOfValues(ordinary.secretsAmong(derived))),
+    ...(getsCurrent ? ordinary.secretsAmong(values.collected()) : []),
+  ];
+}
+
+/** A URL, a connector's body or another format than JSON does not tell where an input went, or how it was escaped. */
+function valuesInReshaped(content: Content, model: PackageModel, sender: Sender): readonly NamedValue[] {
+  const { request, body } = content;
+  const { values, ordinary, names } = sender;
+  const source = sourceOfReshaped(content, model, [...summaryOf(model).hiddenNames, ...sender.formerNames]);
+  if (source === undefined) return [];
+  const held = ordinary.secretsAmong(values.collected());
+  const whole = new SensitiveValues();
+  whole.collect([body, pathAndQueryOf(request)], names, source);
+  const texts = whole.collected();
+  if (ordinary.hasSecretIn(textOfValues(texts))) return held;
+  return [...withWordsIfUnknown(ordinary.secretsAmong(texts), request, sender), ...held];
+}
+
+/** Returns one of the names if the request has been reshaped, and was made from a value under that name. */
+function sourceOfReshaped(
+  { request, body, isJson }: Content,
+  model: PackageModel,
+  names: readonly string[],
+): string | undefined {
+  const nodes = nodesOf(request, model);
+  const calls = nodes.filter((node) => 'implementation' in node);
+  const connector = model.channels.get(request.channel)?.connector;
+  if (isJson && connector === undefined && !calls.some((call) => call.hasOriginalRequest)) return undefined;
+  const bodies = nodes.flatMap(sendsOf).map((send) => send.body);
+  const inputs = [...bodies, ...calls.flatMap(({ params }) => params.map(({ expression }) => expression))];
+  const passesAll = bodies.includes(null) || calls.some(passesAllVariables);
+  const read = [...inputs, ...(passesAll && connector ? partsOf(connector) : [])];
+  return names.find(
+    (name) =>
+      read.some((part) => part !== null && typeof part !== 'string' && mentionsOf(part).has(name)) ||
+      (passesAll && typeof body === 'string' && body.includes(name)),
+  );
+}
+
+function partsOf({ url, path, query, headers, body }: Connector): readonly (Computed | null)[] {
+  return [url, ...path, ...query.values(), ...headers.values(), body];
+}
+
+function nodesOf({ elementId }: SentRequest, { processes }: PackageModel): readonly FlowNode[] {
+  return [...processes.values()].flatMap(({ nodes }) => nodes.get(elementId) ?? []);
+}
+
+function passesAllVariables({ params, hasNoInput }: ServiceTask): boolean {
+  return params.length === 0 && !hasNoInput;
+}
+
+/** Collects the properties that have one of the names, and the inputs and headers that are computed from one. */
+function partsFrom(
+  names: readonly string[],
+  nodes: readonly ServiceTask[],
+  { request, body }: Content,
+): readonly NamedValue[] {
+  const headerNames = nodes
+    .flatMap(({ headers }) => headers.filter(({ value }) => mentionsAny(value, names)))
+    .flatMap(({ name }) => [name, name.toLowerCase()]);
+  const inputs = nodes.flatMap(({ params }) =>
+    params.filter(({ expression }) => mentionsAny(expression, names)),
+  );
+  const parts = new SensitiveValues();
+  parts.collect(body, new Set([...names, ...inputs.map(({ name }) => name)]));
+  parts.collect(request.headers, new Set(headerNames));
+  return parts.collected();
+}
+
+function mentionsAny(expression: CompiledExpression, names: readonly string[]): boolean {
+  return names.some((name) => mentionsOf(expression).has(name));
+}
+
+function pathAndQueryOf({ headers }: SentRequest): readonly string[] {
+  const url = URL.parse(headers[URL_HEADER] ?? '');
+  return url === null
+    ? []
+    : [...url.pathname.split('/').map((part) => unescape(part)), ...url.searchParams.values()];
+}
+
+/** The scope of a send or an interrupted call may have ended, so this collects all that the view of its task withholds. */
+function valuesInUnawaited({ request, body, isJson }: Content, sender: Sender): readonly NamedValue[] {
+  const { headers, channel, idempotencyKey, quotedCount } = request;
+  const { names, values: known, ordinary } = sender;
+  const values = new SensitiveValues();
+  const [first = null] = names;
+  const holders = idempotencyKey.includes('call-') ? [] : [`channel:${channel}`, 'channel:*'];
+  const isWhollyHidden =
+    !isJson ||
+    [ANYTHING, ...holders].some((name) => names.has(name)) ||
+    countQuoted(body, known, names) < (quotedCount ?? 0);
+  values.collect(body, names, isWhollyHidden ? first : null);
+  if (names.has('header')) values.collect(headers, names, first);
+  const texts = values.collected();
+  // Any word of a text such as "Pay DE89…" may be the value.
+  if (request.body.length <= MAX_SPLIT_BYTES)
+    for (const [text, name] of texts) values.collect(withWords(text), names, name);
+  if (known.quotedIn(textOfValues(texts)).length === 0 && !ordinary.hasSecretIn(textOfValues(texts)))
+    return withWordsIfUnknown(values.collected(), request, sender);
+  // The instance still knows a secret of the request, and so it also knows what stood beside it.
+  const neighbours = new Set(ordinary.neighbours().flatMap(withWords));
+  const secrets = ordinary.secretsAmong(values.collected().filter(([text]) => !neighbours.has(text)));
+  return [...secrets, ...known.foundIn(textOfValues(secrets))];
+}
+
+/** If the instance no longer knows the secret from which "G-483920" was made, any run of letters or digits may be that secret. */
+function withWordsIfUnknown(
+  texts: readonly NamedValue[],
+  { body }: SentRequest,
+  { ordinary }: Sender,
+): readonly NamedValue[] {
+  const unknown = body.length > MAX_SPLIT_BYTES ? [] : texts.filter(([text]) => !ordinary.hasSecretIn(text));
+  if (unknown.length === 0) return texts;
+  const words = new SensitiveValues();
+  for (const [text, name] of unknown) words.collect(runsIn(text), new Set(), name);
+  const neighbours = new Set(ordinary.neighbours().flatMap(runsIn));
+  return [...words.collected().filter(([word]) => !neighbours.has(word)), ...texts];
+}
+
+function withWords(text: string): readonly string[] {
+  return [text, ...text.split(/[\s<>"',;:=&()]+|\.(?!\S)/)];
+}
+
+function runsIn(text: string): readonly string[] {
+  return text.match(/[\p{L}\d]+/gu) ?? [];
+}
+
+function textOfValues(values: readonly NamedValue[]): string {
+  return values.map(([text]) => text).join('\0');
+}

@@ -1,0 +1,248 @@
+/** Whoever got a short secret may quote it inside a longer word. Whoever did not get it can only resemble it. */
+import assert from 'node:assert/strict';
+import { createServer } from 'node:http';
+import { describe, test } from 'node:test';
+import { keysEnv } from '../../support/encryption.ts';
+import { eventually } from '../../support/eventually.ts';
+import { listen } from '../../support/lines.ts';
+import { Readers } from './readers.ts';
+
+const person = { code: 'q83920', illness: 'asthma', year: 2027 };
+const order = { id: 'ORD-2027-0042' };
+const variables = { person: { sensitive: true } };
+const SECRETS = /.{0,60}(?:q83920|asthma)/i;
+const QUOTE = 'G-q83920 is in xq83920.pdf';
+const HIDDEN = /\[withheld\] is in x\[withheld\]\.pdf/;
+
+const lookUp = (call) => ({ call, id: 'look-up', input: 'none', output: 'person' });
+const clear = { set: { person: '=null' } };
+const look = { 'user-task': 'Look' };
+
+describe('a short secret that a request has held', () => {
+  const readers = new Readers(keysEnv('first'));
+
+  /** Starts the flow of the module's name, and gives it the person. */
+  async function begin(name, flows, options?) {
+    await readers.deploy(name, flows, 1, options);
+    const id = await readers.start(name, { order });
+    await readers.answer(name, person);
+    return id;
+  }
+
+  const overwrite = (id) => readers.post(`/sutra/instances/${id}/variables`, { variables: { person: null } });
+
+  async function assertHidden(id, expected = HIDDEN) {
+    const shown = await readers.read(id);
+    assert.equal(SECRETS.exec(shown)?.[0], undefined);
+    assert.match(shown, expected);
+  }
+
+  for (const [name, request] of Object.entries({
+    whole: { input: { person: '=person' } },
+    all: {},
+    field: { input: { code: '=person.code' } },
+    text: { input: { text: '="Enter G-" + person.code' } },
+    header: { input: 'none', headers: { 'X-Code': '="G-" + person.code' } },
+  })) {
+    test(`is hidden after its flow has returned: ${name}`, async () => {
+      const id = await begin(name, {
+        [name]: { steps: [{ flow: `${name}-inner` }] },
+        [`${name}-inner`]: { inputs: {}, variables, steps: [lookUp(name), { call: name, ...request }] },
+      });
+      await readers.retry(await readers.complain(name, QUOTE));
+      await readers.answer(name);
+      assert.equal((await readers.engine.instance(id)).status, 'completed');
+      await assertHidden(id);
+    });
+
+    test(`is hidden if its variable has gone before the report: ${name}`, async () => {
+      const call = `gone-${name}`;
+      const id = await begin(call, { [call]: { variables, steps: [lookUp(call), { call, ...request }] } });
+      await overwrite(id);
+      await readers.complain(call, QUOTE);
+      await assertHidden(id);
+    });
+  }
+
+  test('is hidden after its run has ended, and after new input', async () => {
+    const steps = [lookUp('runs'), { call: 'runs', input: { person: '=person' } }];
+    const id = await begin('runs', {
+      runs: {
+        variables: { person: { sensitive: true, 'per-run': true } },
+        steps: [{ 'for-each': 'n', in: '=[1]', steps }, look],
+      },
+    });
+    const task = await readers.complain('runs', QUOTE);
+    await readers.post(`/admin/external-tasks/${task.id}/renew`, {});
+    await readers.answer('runs');
+    await assertHidden(id);
+  });
+
+  for (const edition of [3, 5]) {
+    test(`is hidden if a caller has put it into a text, under edition ${edition}`, async () => {
+      const name = `caller-${edition}`;
+      const called = (call) => ({ steps: [{ call, input: { message: '=text + "!"' } }] });
+      await readers.deploy(`far-${edition}`, { [`far-${edition}`]: called(`far-${edition}`) });
+      const calls = ['near', 'far'].map((to) => ({
+        flow: `${to}-${edition}`,
+        input: { text: '="G-" + person.code' },
+        output: { done: '=true' },
+      }));
+      const flows = {
+        [name]: { variables, steps: [lookUp(name), ...calls, clear] },
+        [`near-${edition}`]: called(name),
+      };
+      const id = await begin(name, flows, { edition });
+      for (const channel of [name, `far-${edition}`]) {
+        await readers.retry(await readers.complain(channel, QUOTE));
+        await readers.answer(channel);
+      }
+      await assertHidden(id);
+    });
+  }
+
+  test('is hidden after a migration has dropped its variable', async () => {
+    const steps = [lookUp('moved'), { call: 'moved', id: 'tell', input: { to: '=person' } }, clear, look];
+    const id = await begin('moved', { moved: { variables, steps } });
+    const plain = [{ call: 'moved', id: 'tell', input: 'none' }, clear, look];
+    const deploymentId = await readers.deploy('moved', { moved: { steps: plain } }, 2);
+    await readers.post(`/admin/instances/${id}/migrate`, { deploymentId });
+    await readers.retry(await readers.complain('moved', QUOTE));
+    await readers.answer('moved');
+    await assertHidden(id);
+  });
+
+  for (const [name, last] of Object.entries({ 'send-held': look, 'send-gone': clear })) {
+    test(`is hidden in the texts of a send: ${name}`, async () => {
+      const send = { send: name, body: '={text: "Enter G-" + person.code}' };
+      const id = await begin(name, {
+        [name]: { variables, steps: [lookUp(name), send, last, { wait: { timer: 'P1D' } }] },
+      });
+      await readers.complain(name, QUOTE);
+      await overwrite(id);
+      await assertHidden(id);
+    });
+  }
+
+  for (const [name, handler] of Object.entries({
+    uncaught: null,
+    rethrown: { steps: [{ call: 'rethrown', id: 'between', input: 'none' }, 'rethrow'] },
+  })) {
+    test(`is hidden in a BPMN error that is ${name} after its variable has gone`, async () => {
+      const call = { call: name, input: { person: '=person' } };
+      const steps = [lookUp(name), handler === null ? call : { try: [call], 'on-error': handler }];
+      const id = await begin(name, { [name]: { variables, steps } });
+      await overwrite(id);
+      const error = { errorCode: 'NO', errorMessage: QUOTE };
+      await readers.report(await readers.engine.fetchTask(name), 'bpmn-error', error);
+      if (handler !== null) await readers.answer(name);
+      assert.equal((await readers.engine.instance(id)).status, 'failed');
+      await assertHidden(id);
+    });
+  }
+
+  test('is hidden in the last error of a task, which its handler gets as it was reported', async () => {
+    const handler = {
+      code: 'SUTRA.EXTERNAL_TASK.TERMINAL',
+      'message-variable': 'why',
+      steps: [{ call: 'spent', id: 'tell', input: { why: '=why' } }, { set: { why: '=null' } }],
+    };
+    const steps = [
+      lookUp('spent'),
+      { try: [{ call: 'spent', input: { person: '=person' }, retry: 2 }], 'on-error': handler },
+    ];
+    const id = await begin('spent', { spent: { variables, steps } });
+    await overwrite(id);
+    const failure = { errorMessage: QUOTE, outcome: 'failed', retryable: false };
+    await readers.report(await readers.engine.fetchTask('spent'), 'failure', failure);
+    const task = await readers.engine.fetchTask('spent');
+    assert.deepEqual(task.body, { why: QUOTE });
+    await readers.report(task, 'complete', { result: {} });
+    await assertHidden(id);
+  });
+
+  const input = { code: '=person.code' };
+  for (const [name, { request, codec, step, isTransient }] of Object.entries({
+    json: {},
+    path: { request: { method: 'GET', path: '/codes/G-{code}' } },
+    repeated: { step: { call: 'peer', retry: { 'max-attempts': 2, 'initial-delay': 'PT0.001S' } } },
+    implicit: {
+      request: { method: 'GET', path: '/codes/{person.code}' },
+      step: { call: 'peer' },
+      isTransient: true,
+    },
+    form: { codec: 'form', isTransient: true },
+    sent: {
+      request: { method: 'GET', path: '/codes/G-{code}' },
+      step: { send: 'peer', body: '={code: person.code}' },
+      isTransient: true,
+    },
+    transient: { request: { method: 'POST', body: '={text: "G-" + code}' }, isTransient: true },
+  })) {
+    test(`is hidden in the error of a call by HTTP: ${name}`, async (t) => {
+      const port = await listen(
+        t,
+        createServer((_, response) => response.writeHead(400).end(QUOTE)),
+      );
+      const channel = { name: 'peer', transport: 'http', bind: `http://127.0.0.1:${port}/`, request, codec };
+      const steps = [lookUp(name), step ?? { call: 'peer', input }, look];
+      const declared = { person: { sensitive: true, transient: isTransient } };
+      const id = await begin(name, { [name]: { variables: declared, steps } }, { channels: [channel] });
+      await eventually(
+        async () => (await readers.get(`/sutra/incidents?instanceId=${id}`)).incidents.length > 0,
+      );
+      await overwrite(id);
+      await assertHidden(id);
+      assert.doesNotMatch(readers.engine.log.lines.join(), SECRETS);
+    });
+  }
+
+  for (const [name, given] of Object.entries({
+    nothing: { order: '=order' },
+    other: { order: '=order', code: '=person.code' },
+    beside: { all: '={id: order.id, code: person.code}' },
+  })) {
+    test(`hides nothing for a task that did not get it: ${name}`, async () => {
+      const steps = [lookUp(name), { call: name, input: given }, clear, look];
+      const id = await begin(name, { [name]: { variables, steps } });
+      await readers.retry(await readers.complain(name, `${order.id} is sold out`));
+      await readers.answer(name);
+      assert.doesNotMatch(await readers.read(id), /ORD-\[|"withheld"/);
+    });
+  }
+
+  test('hides nothing for an HTTP request that was made without it', async (t) => {
+    const port = await listen(
+      t,
+      createServer((_, response) => response.writeHead(400).end(`no ${order.id}`)),
+    );
+    const request = { method: 'GET', path: '/orders/{order.id}' };
+    const channels = [{ name: 'peer', transport: 'http', bind: `http://127.0.0.1:${port}/`, request }];
+    const id = await begin(
+      'asked',
+      { asked: { variables, steps: [lookUp('asked'), { call: 'peer' }] } },
+      { channels },
+    );
+    await eventually(
+      async () => (await readers.get(`/sutra/incidents?instanceId=${id}`)).incidents.length > 0,
+    );
+    await overwrite(id);
+    await assertHidden(id, /answered 400: no ORD-2027-0042/);
+  });
+
+  test('hides nothing in variables, results, user tasks and searches', async () => {
+    const pack = { 'user-task': 'Pack', title: '="Pack " + order.id' };
+    const steps = [lookUp('kept'), { call: 'kept', output: 'receipt' }, clear, pack];
+    const id = await begin('kept', { kept: { variables, steps } });
+    await readers.retry(await readers.complain('kept', `${order.id} is late`));
+    await readers.answer('kept', { text: `paid ${order.id}` });
+    const shown = (await readers.engine.instance(id)).variables;
+    assert.deepEqual([shown.order, shown.receipt], [order, { text: `paid ${order.id}` }]);
+    assert.equal(
+      (await readers.get(`/sutra/user-tasks?instanceId=${id}`)).userTasks[0].name,
+      `Pack ${order.id}`,
+    );
+    assert.ok(await readers.finds(id, `variable=order.id&value=${order.id}`));
+    assert.match(await readers.read(id), /ORD-\[withheld\]-0042 is late/);
+  });
+});
