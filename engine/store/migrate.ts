@@ -98,6 +98,7 @@ import * as evenRates from './migrations/0067-even-rates.ts';
 import * as removedTenants from './migrations/0068-removed-tenants.ts';
 import * as ends from './migrations/0069-ends.ts';
 import * as format8 from './migrations/0070-format-8.ts';
+import * as requestSecrets from './migrations/0071-request-secrets.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -179,6 +180,7 @@ export const migrations: readonly Migration[] = [
   removedTenants,
   ends,
   format8,
+  requestSecrets,
 ];
 
 const TAKE_LOCK: Statement = {

@@ -91,7 +91,8 @@ if (hasReleases)
         const id = await start('slow', 'last');
         await old.process.kill('SIGTERM');
         engine = await replicas.startNew(keysEnv('k1'));
-        await eventually(async () => (await replicas.sql('SELECT FROM backfill')).length === 0);
+        const ofFormat = 'SELECT FROM backfill WHERE format <= (SELECT number FROM database_format)';
+        await eventually(async () => (await replicas.sql(ofFormat)).length === 0);
         assert.equal((await found('key=last'))[0]?.id, id);
       });
     });

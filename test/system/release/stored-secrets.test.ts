@@ -1,0 +1,86 @@
+/** Release 0.7.0 has stored short secrets in the texts of tasks and deliveries. It needs build-release.sh. */
+import assert from 'node:assert/strict';
+import { createServer } from 'node:http';
+import { it } from 'node:test';
+import { postgresqlOnly } from '../../support/database.ts';
+import { keysEnv } from '../../support/encryption.ts';
+import { eventually } from '../../support/eventually.ts';
+import { listen } from '../../support/lines.ts';
+import { MixedReplicas } from './mixed-replicas.ts';
+import { hasReleases, releases } from './release-build.ts';
+
+/** The second secret is a part of the placeholder, which no pass may hide again. */
+const person = { code: 'q83920', word: 'held' };
+const QUOTE = 'G-q83920 of ACCOUNT-17 is wrong';
+const FLOW = `
+variables: { person: { sensitive: true }, account: { sensitive: true } }
+steps:
+  - parallel:
+      - [{ call: work, input: { person: =person } }]
+      - [{ call: peer, input: { person: =person } }]`;
+
+if (hasReleases)
+  for (const target of postgresqlOnly())
+    it('hides the secrets that 0.7.0 has stored before an upgrade or during it', async (t) => {
+      const replicas = await new MixedReplicas(releases.find(({ version }) => version === '0.7.0')).create(
+        target,
+      );
+      t.after(() => replicas.stop());
+      const port = await listen(
+        t,
+        createServer((_, response) => response.writeHead(400).end(QUOTE)),
+      );
+      const old = await replicas.startOld(keysEnv('first'));
+      await old.deploy({
+        'package.yaml': "edition: 5\nlabels: { tenant: main, module: codes, version: '1' }",
+        'channels.yaml': `channels:
+          - { name: work, transport: pull, task: { effect: idempotent } }
+          - { name: peer, transport: http, bind: 'http://127.0.0.1:${port}/' }`,
+        'flows/codes.yaml': FLOW,
+      });
+
+      async function quoteOnOld() {
+        const variables = { person, account: 'ACCOUNT-17' };
+        const { instanceId } = (await old.post('/sutra/processes/codes/start', { variables })).body;
+        const { id, lockToken } = await old.fetchTask('work');
+        for (const [kind, body] of Object.entries({
+          progress: { progress: QUOTE },
+          publish: { values: [QUOTE, { note: QUOTE }, 'nothing'] },
+          failure: { errorMessage: QUOTE, errorDetails: QUOTE, retryable: false },
+        }))
+          await old.post(`/sutra/external-tasks/${id}/${kind}`, { workerId: 'worker-1', lockToken, ...body });
+        const incidents = `/sutra/incidents?instanceId=${instanceId}`;
+        await eventually(async () => (await old.get(incidents)).body.incidents.length === 2);
+        await old.post(`/sutra/instances/${instanceId}/variables`, {
+          variables: { person: null, account: null },
+        });
+        const paths = [
+          ...['', '/history', '/attempts'].map((rest) => `/sutra/instances/${instanceId}${rest}`),
+          `/sutra/events/${instanceId}?wait=false`,
+          `/sutra/external-tasks/${id}`,
+          incidents,
+        ];
+        return async () =>
+          JSON.stringify(await Promise.all(paths.map(async (path) => (await old.get(path)).body)));
+      }
+
+      const readEarlier = await quoteOnOld();
+      assert.match(await readEarlier(), /G-q83920 of \[withheld\] is wrong/);
+      const engine = await replicas.startNew(keysEnv('first'));
+      await eventually(async () => !(await readEarlier()).includes('q83920'));
+      // Only the old replica may deliver the next request.
+      await engine.stop();
+      const readLater = await quoteOnOld();
+      assert.match(await readLater(), /G-q83920/);
+      await replicas.sql('UPDATE backfill SET due_at = now()');
+      await replicas.startNew(keysEnv('first'));
+      await eventually(async () => !(await readLater()).includes('q83920'));
+
+      for (const shown of [await readEarlier(), await readLater()]) {
+        assert.doesNotMatch(shown, /ACCOUNT-17|\[with\[/);
+        for (const field of ['lastErrorDetails', 'errorMessage', 'message'])
+          assert.ok(shown.includes(`"${field}":"G-[withheld] of [withheld] is wrong"`), field);
+        assert.match(shown, /nothing/);
+      }
+      assert.equal(await replicas.format(), 7);
+    });
