@@ -8,6 +8,7 @@ import { TestEngine } from '../../../support/engine.ts';
 import { eventually } from '../../../support/eventually.ts';
 import { demand } from '../fuzz-failure.ts';
 import type { Plan } from './plan.ts';
+import { quoteInError } from './secrets.ts';
 import { checkStoredRows } from './stored-rows.ts';
 import { elementsFor } from './versions.ts';
 import type { Attempt, Message, Report, View, World } from './world.ts';
@@ -93,26 +94,28 @@ export class ReplicaWorld implements World {
     return (await this.#post(path, { ...wish, stopSeen: true })).status < 300;
   }
 
-  async report({ taskId, workerId, lockToken }: Attempt, report: Report): Promise<boolean> {
+  async report(attempt: Attempt, report: Report): Promise<boolean> {
+    const { taskId, workerId, lockToken } = attempt;
+    const quote = quoteInError(attempt);
     const { kind, completionId, result, outcome, doubt, retryAfterMs } = report;
     const retryAfter = retryAfterMs && `PT${retryAfterMs / 1000}S`;
     const fields = {
       complete: { completionId, result },
-      'bpmn-error': { completionId, errorCode: ERROR_CODE, errorMessage: `declined${result.note}` },
+      'bpmn-error': { completionId, errorCode: ERROR_CODE, errorMessage: `declined${quote}` },
       failure: {
         completionId,
-        errorMessage: `the target is down${result.note}`,
+        errorMessage: `the target is down${quote}`,
         outcome,
         doubt,
         retryAfter,
         ...(report.isFinal && { retryable: false }),
       },
     };
-    if (result.note !== '')
+    if (quote !== '')
       await this.#post(`${TASKS}/${taskId}/publish`, {
         workerId,
         lockToken,
-        values: [result.note],
+        values: [quote],
       });
     if (kind === 'unlock') return this.#postOnce(`${TASKS}/${taskId}/unlock`, { workerId, lockToken });
     const answer = await this.#post(`${TASKS}/${taskId}/${kind}`, {

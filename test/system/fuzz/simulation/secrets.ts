@@ -12,6 +12,7 @@ import { ADDED_STEP } from './versions.ts';
 import type { Attempt, World } from './world.ts';
 
 const CARD = { colour: 'plum', word: 'shush' };
+export const SECRETS = /HUSH-[\w-]+!|shush/gi;
 const ORDINARY = {
   id: 'ORD-plum-0042',
   trade: 'plumbing',
@@ -19,7 +20,7 @@ const ORDINARY = {
   other: 'unlike any secret',
 };
 
-/** The plans that are compared with a release have no cards, because release 0.6.0 hides too much around them. */
+/** Release 0.6.0 hides too much around a card, so the generated plans that are compared with it have none. */
 export const withCards = (plan: Plan) => ({ ...plan, hasCards: true });
 
 /** Adds the sensitive variables to a flow's file. Below edition 5, the runs of a loop would share theirs. */
@@ -76,14 +77,23 @@ export function quoteOf({ body }: Attempt): string {
     .join('');
 }
 
-export async function checkSecrets({ notation, edition, hasCards }, world: World): Promise<void> {
-  if (notation !== 'flow' || (edition ?? 0) < 5) return;
+/** Errors and published values also quote the card's short field inside a longer word. A result would show that. */
+export function quoteInError(attempt: Attempt): string {
+  const word = attempt.body?.word;
+  return quoteOf(attempt) + (typeof word === 'string' ? `, see G-${word} and a_${word}.pdf` : '');
+}
+
+export const hasSecrets = ({ notation, edition }: Plan): boolean =>
+  notation === 'flow' && (edition ?? 0) >= 5;
+
+export async function checkSecrets(plan: Plan, world: World): Promise<void> {
+  if (!hasSecrets(plan)) return;
   const views = await world.readAll();
   for (const [place, shown] of Object.entries(views)) {
-    const found = /HUSH-[\w-]+!|shush/i.exec(JSON.stringify(shown));
+    const found = JSON.stringify(shown).match(SECRETS);
     if (found !== null) throw new FuzzFailure(`rule 7: ${place}`, `a reader sees ${found[0]}`);
   }
-  if (hasCards) checkOrdinaryData(views.instance);
+  if (plan.hasCards) checkOrdinaryData(views.instance);
 }
 
 function checkOrdinaryData({ variables: { ordinary }, scopes }): void {

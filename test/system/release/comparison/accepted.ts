@@ -1,6 +1,7 @@
 /**
  * Lists the ways in which today's build may differ from the last release. The runs may go separate ways after a
- * difference, so a line that matches ends its comparison. Keep each `matches` narrow.
+ * difference, so after a line that matches only their secrets are compared. Keep each `matches` narrow. No line can accept
+ * that a build shows more of a secret (`leaks.ts`).
  */
 import { isDeepStrictEqual } from 'node:util';
 import { changesBetween } from './changes.ts';

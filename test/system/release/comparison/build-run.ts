@@ -178,19 +178,39 @@ export class BuildRun {
   async report(
     channel: string,
     index: number,
-    { kind, result, code, variables, outcome, retryAfterMs, isFinal, message = 'the target is down' },
+    {
+      kind,
+      result,
+      code,
+      variables,
+      outcome,
+      retryAfterMs,
+      isFinal,
+      quote = '',
+      message = `the target is down${quote}`,
+    },
   ): Promise<void> {
     const attempt = this.attempts.filter((each) => each.channel === channel)[index];
     if (attempt === undefined) return;
     const [{ held }] = this.attempts.splice(this.attempts.indexOf(attempt), 1);
     const { BpmnError, NonRetryableError, RetryableError } = this.#sdk;
     const delay = retryAfterMs && { retryAfter: `PT${retryAfterMs / 1000}S` };
+    // The engine stores an error's stack, which would name the run.
+    const fail = (error: Error) => held.fail(Object.assign(error, { stack: String(error) }));
+    if (quote !== '') await this.#publish(held.task, quote);
     if (kind === 'complete') await held.complete(result);
     else if (kind === 'unlock') await held.loseLock();
-    else if (kind === 'bpmn-error') await held.fail(new BpmnError(code, variables));
-    else if (outcome === undefined) await held.fail(new DOMException('no answer', 'TimeoutError'));
-    else if (isFinal) await held.fail(new NonRetryableError(message, { outcome }));
-    else await held.fail(new RetryableError(message, { outcome, ...delay }));
+    else if (kind === 'bpmn-error')
+      await fail(new BpmnError(code, variables, quote === '' ? undefined : `declined${quote}`));
+    else if (outcome === undefined) await fail(new DOMException('no answer', 'TimeoutError'));
+    else if (isFinal) await fail(new NonRetryableError(message, { outcome }));
+    else await fail(new RetryableError(message, { outcome, ...delay }));
+  }
+
+  /** A held task has no lock token, so the engine refuses this for a task that needs one. */
+  async #publish({ id }, value: string): Promise<void> {
+    const { lockOwner: workerId } = (await this.#api.get(`/sutra/external-tasks/${id}`)).body;
+    await this.#api.post(`/sutra/external-tasks/${id}/publish`, { workerId, values: [value] });
   }
 
   async pass(durationMs: number): Promise<void> {

@@ -2,6 +2,7 @@
 import { acceptedDifferences } from './accepted.ts';
 import { BuildRun } from './build-run.ts';
 import { changesBetween, type Change } from './changes.ts';
+import { leaksBetween, onlyHides } from './leaks.ts';
 import { generators, type Subject } from './subjects.ts';
 
 const MAX_REPORTED_CHANGES = 12;
@@ -13,6 +14,8 @@ export interface Difference {
   /** The keys under which `older` and `newer` differ, such as `calls` or `replies`. */
   readonly aspects: readonly string[];
   readonly changes: readonly Change[];
+  /** The newer build shows more of a secret, at the places in `changes`. */
+  readonly isLeak?: true;
   readonly older: object;
   readonly newer: object;
 }
@@ -50,18 +53,19 @@ export class Comparison {
   }
 
   reasonFor(difference: Difference): string | undefined {
+    if (difference.isLeak) return undefined;
     return acceptedDifferences[this.#older.version]?.find(({ matches }) => matches(difference))?.reason;
   }
 
   #differenceOf(subject: Subject, actions, older, newer): Difference | null {
     const changes = Object.keys(older)
       .filter((aspect) => this.#aspects?.includes(aspect) ?? true)
-      .flatMap((aspect) => changesBetween(older[aspect], newer[aspect], aspect));
-    const aspects = [...new Set(changes.map(({ path }) => path.split('.')[0]))];
-    return changes.length === 0 ? null : { subject, actions, aspects, changes, older, newer };
+      .flatMap((aspect) => changesBetween(older[aspect], newer[aspect], aspect))
+      .filter((change) => subject.secrets === undefined || !onlyHides(change, subject.secrets));
+    return differenceWith(changes, { subject, actions, older, newer });
   }
 
-  /** The runs go separate ways after a difference, so the comparison ends there. */
+  /** The runs go separate ways after a difference, so from there on only their secrets are compared. A leak takes precedence. */
   async firstDifference(subject: Subject): Promise<Difference | null> {
     const runs = [];
     try {
@@ -82,15 +86,20 @@ export class Comparison {
     const { counts } = this;
     const actions = [];
     const [incidents, replies] = [new Set(), new Set()];
+    let first: Difference | null = null;
     for (const action of allActions(subject, runs[0], this.#aspects)) {
       actions.push(action);
       const [older, newer] = await Promise.all(runs.map((run) => run.act(action).then(() => run.observe())));
-      const difference = this.#differenceOf(subject, actions, older, newer);
-      if (difference !== null) return difference;
+      const leaks = subject.secrets === undefined ? [] : leaksBetween(older, newer, subject.secrets);
+      if (leaks.length > 0)
+        return { ...differenceWith(leaks, { subject, actions, older, newer }), isLeak: true };
+      first ??= this.#differenceOf(subject, actions, older, newer);
+      if (first !== null && subject.secrets === undefined) break;
       counts.calls += older.calls.handedOut.length;
       for (const incident of older.incidents) incidents.add(incident);
       for (const [index, { reply }] of older.replies.entries()) if (reply !== undefined) replies.add(index);
     }
+    if (first !== null) return first;
     counts.same += 1;
     counts.actions += actions.length;
     counts.incidents += incidents.size;
@@ -98,10 +107,11 @@ export class Comparison {
     return null;
   }
 
-  #report({ subject, actions, changes }: Difference): string {
+  #report({ subject, actions, changes, isLeak }: Difference): string {
     return [
       subject.text,
       ...actions.map((action) => `  ${JSON.stringify(action)}`),
+      ...(isLeak ? [`${this.#newer.version} shows more of a secret than ${this.#older.version}:`] : []),
       ...changes
         .slice(0, MAX_REPORTED_CHANGES)
         .flatMap(({ path, older, newer }) => [
@@ -110,6 +120,11 @@ export class Comparison {
         ]),
     ].join('\n');
   }
+}
+
+function differenceWith(changes: readonly Change[], { actions, ...seen }): Difference | null {
+  const aspects = [...new Set(changes.map(({ path }) => path.split('.')[0]))];
+  return changes.length === 0 ? null : { ...seen, actions: [...actions], aspects, changes };
 }
 
 function* allActions(subject: Subject, run: BuildRun, aspects?: readonly string[]) {

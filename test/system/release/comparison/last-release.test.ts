@@ -3,11 +3,12 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { recordEvidence } from '../../../support/evidence.ts';
 import { isFullRun } from '../../../support/full-run.ts';
+import { QUOTING_STORY } from '../../fuzz/simulation/secrets.ts';
 import { TOURS } from '../../fuzz/simulation/tours.ts';
 import { hasReleases, releases } from '../release-build.ts';
 import { TODAY } from './build-run.ts';
 import { Comparison } from './compare.ts';
-import { checkout, SAGAS } from './sagas.ts';
+import { CARD, checkout, SAGAS } from './sagas.ts';
 import { storySubject } from './subjects.ts';
 
 const seed = process.env['SUTRA_TEST_SEED'] ?? '1';
@@ -64,6 +65,21 @@ if (hasReleases) {
         comparison.reasonFor(await comparison.firstDifference(checkout(2027))),
         /year of a sensitive card/,
       );
+    });
+
+    it('finds the short secret that 0.7.0 showed, although an accepted difference comes first', async () => {
+      const comparison = new Comparison(release('0.6.0'), release('0.7.0'));
+      assert.match(
+        await comparison.judge(checkout(2027, ` for G-${CARD.pin}`)),
+        /0\.7\.0 shows more of a secret than 0\.6\.0:\n[^]*lastError \(qzxw\) of 0\.7\.0: .*G-qzxw/,
+      );
+    });
+
+    it('finds such a secret in a story too, and none on today’s build', async () => {
+      const subject = await storySubject(QUOTING_STORY.plan, QUOTING_STORY.events);
+      const leakOf = async (build) =>
+        (await new Comparison(release('0.6.0'), build).firstDifference(subject))?.isLeak;
+      assert.deepEqual([await leakOf(release('0.7.0')), await leakOf(TODAY)], [true, undefined]);
     });
 
     it('finds and accepts the undo step of a call that fails after its answer', async () => {

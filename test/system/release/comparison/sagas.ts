@@ -8,7 +8,7 @@ export const ORDER = {
   total: 120,
   lines: ['ink', 'pen', 'pad'],
 };
-export const CARD = { number: '4111111111111111', month: 6, year: 2029 };
+export const CARD = { number: '4111111111111111', month: 6, year: 2029, pin: 'qzxw' };
 
 const CHANNELS = `
 channels:
@@ -139,21 +139,25 @@ function booking(edition: number): Subject {
 }
 
 /** The order has the year 2027 in its id and in its date. */
-export function checkout(cardYear: number): Subject {
-  return saga('edition: 5', CHECKOUT, [
+export function checkout(cardYear: number, quote = ` for ${CARD.number}`): Subject {
+  const subject = saga('edition: 5', CHECKOUT, [
     success('work', { ...CARD, year: cardYear }),
-    failure('bank', { isFinal: true, message: `card ${CARD.number} is busy` }),
+    failure('bank', { isFinal: true, quote }),
     [['retry', 'bank']],
     success('bank', { id: 'P1' }),
     [['finish', 'pack', { box: 'small' }]],
     [['search', 'order.id', ORDER.id]],
   ]);
+  return { ...subject, secrets: new RegExp(`${CARD.number}|${CARD.pin}`, 'gi') };
 }
 
 export const SAGAS = {
   'a saga retries its calls, and undoes them in reverse': booking(5),
   'the same saga runs under edition 4': booking(4),
-  'a clerk packs an order that was paid with a sensitive card': checkout(CARD.year),
+  'a clerk packs an order that was paid with a sensitive card': checkout(
+    CARD.year,
+    ` for ${CARD.number}, see pin_of_${CARD.pin}.pdf`,
+  ),
   'flows with inputs are migrated and undone': saga('edition: 5\nstrict-conditions: true', INSTALMENTS, [
     ...['P1', 'P2'].flatMap((id) => [success('bank', { id, risk: 1 }), success('work')]),
     [['migrate']],

@@ -5,6 +5,7 @@ import { allIn } from '../../../definitions/notations/flows/oracle/steps.ts';
 import { Random } from '../../fuzz/random.ts';
 import { coreStage } from '../../fuzz/simulation/core-world.ts';
 import { planLines, randomPlan, widePlan, type Plan } from '../../fuzz/simulation/plan.ts';
+import { hasSecrets, quoteInError, SECRETS, withCards } from '../../fuzz/simulation/secrets.ts';
 import { Story } from '../../fuzz/simulation/story.ts';
 import { elementsFor } from '../../fuzz/simulation/versions.ts';
 import { ERROR_CODE } from '../../fuzz/simulation/write-bpmn.ts';
@@ -14,6 +15,8 @@ import type { BuildRun } from './build-run.ts';
 export interface Subject {
   readonly text: string;
   readonly labels: { readonly tenant: string; readonly module: string };
+  /** A global pattern for the sensitive values that the subject's workers get. */
+  readonly secrets?: RegExp;
   filesOf(version: string): Record<string, string>;
   /** Maps the ids of the other version's elements to those of this one, for a migration. */
   elementsFor?(version: string): Record<string, string>;
@@ -29,7 +32,7 @@ export const generators = {
   story(seed: string, { edition: newestEdition, format }): Promise<Subject | null> {
     const plan = (format >= 6 ? widePlan : randomPlan)(new Random(seed, 'plan'));
     const edition = plan.edition && Math.min(plan.edition, newestEdition);
-    return storySubject({ ...plan, edition }, new Random(seed, 'events'));
+    return storySubject({ ...(format >= 7 ? withCards(plan) : plan), edition }, new Random(seed, 'events'));
   },
 
   async flow(seed: string, { edition: newestEdition, format }): Promise<Subject> {
@@ -61,7 +64,12 @@ export async function storySubject(plan: Plan, script: readonly string[] | Rando
     send: ({ channel, body }) => ['send', channel, body],
     enqueue: ({ id, attempts }) => ['enqueue', id, attempts],
     fetch: (channel, lockMs) => ['fetch', [channel], lockMs],
-    report: ({ channel }, report) => ['report', channel, 0, { code: ERROR_CODE, ...report }],
+    report: (attempt, report) => [
+      'report',
+      attempt.channel,
+      0,
+      { code: ERROR_CODE, quote: quoteInError(attempt), ...report },
+    ],
     signal: (name, payload) => ['signal', name, payload],
     completeUserTask: (_, variables) => ['finish', Object.keys(variables)[0], variables],
     pass: (durationMs) => ['pass', durationMs],
@@ -92,6 +100,7 @@ export async function storySubject(plan: Plan, script: readonly string[] | Rando
   return {
     text: planLines(plan).join('\n'),
     labels: { tenant: TENANT, module: MODULE },
+    ...(hasSecrets(plan) && { secrets: SECRETS }),
     filesOf: (version) => packageOf(plan, MODULE, version),
     elementsFor: (version) => elementsFor(plan, version),
     actionsFor: () => actions,
