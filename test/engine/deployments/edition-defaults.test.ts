@@ -14,8 +14,9 @@ for (const target of testDatabases())
     let engine;
     let count = 0;
     before(async () => {
+      const registered = { broken: () => Promise.reject(new Error('down')) };
       const env = { SUTRA_COMPAT_CAMUNDA7: 'true', SUTRA_COMPAT_EDITION: '6' };
-      engine = await TestEngine.start({ database: await target.open(), env });
+      engine = await TestEngine.start({ database: await target.open(), env, registered });
     });
     after(() => engine.stop());
 
@@ -112,6 +113,13 @@ for (const target of testDatabases())
         const lost = await loseLock(called);
         assert.deepEqual([lost.spent, STABLE.test(lost.idempotencyKey)], [spent, true]);
       }
+    });
+
+    test('the task of a registered function has them without a channel', async () => {
+      const id = await start(await deploy({ edition: 6 }, () => [{ call: 'registered:broken' }]));
+      const [task] = (await engine.instance(id)).openTasks;
+      const { contract, idempotencyKey } = (await engine.get(`/sutra/external-tasks/${task.id}`)).body;
+      assert.deepEqual([contract.lostLock, STABLE.test(idempotencyKey)], ['spends', true]);
     });
 
     test('a job spends a lost lock unless its channel says otherwise', async () => {

@@ -70,3 +70,14 @@ for (const step of [
     assertPassed((await runAll(filesOf(step), { waits })).get('waits'));
   });
 }
+
+for (const [edition, seconds] of [
+  [5, 0],
+  [6, 10],
+]) {
+  it(`in edition ${edition}, a call returns ${seconds} seconds after a lost lock`, () => {
+    const files = filesOf('{ call: a }');
+    files['package.yaml'] += `\nedition: ${edition}`;
+    return assertCompletesAfter(seconds, files, 'a', '[{ lost-lock: true }, { result: {} }]');
+  });
+}
