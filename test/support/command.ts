@@ -74,7 +74,7 @@ export function sutra(
   input?: string,
 ): Promise<CommandResult> {
   const isReadByNode = Object.keys(env).some((name) => name.startsWith('NODE_') || name === 'TZ');
-  const needsProcess = OWN_PROCESS.includes(args[0]) || isReadByNode || input !== undefined;
+  const needsProcess = OWN_PROCESS.includes(args[0] ?? '') || isReadByNode || input !== undefined;
   if (needsProcess || isFullRun || !isCompiled) return sutraProcess(args, env, input);
   const result = lastCommand.then(() => runInThread(args, env));
   lastCommand = result.catch(() => {});
