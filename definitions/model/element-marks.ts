@@ -39,7 +39,7 @@ export const NO_MARKS: ElementMarks = {
   independentInputIds: new Set(),
   loopInputIds: new Set(),
   keyPassingIds: new Set(),
-  keyReaderIds: [],
+  keyReaderIds: Object.freeze([]),
   finalOutputs: new Map(),
   scriptResults: new Map(),
   conditions: new Map(),
