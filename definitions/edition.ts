@@ -502,6 +502,12 @@ export const behaviours = {
     now: 'Findings and conflicts that release 0.7.0 did not report count like any other.',
     before: 'They are shown, but count neither for an exit code nor for any `--strict`.',
   },
+  'schema-references': {
+    since: 6,
+    now: 'XML, CSV and forms get their types through every `$ref` of a JSON Schema, also through an anchor, an `$id` or an escape.',
+    before:
+      'A message gets the types behind such a reference only if it is invalid without them. A finding or conflict that shows only behind an anchor or an `$id` does not count.',
+  },
 } as const satisfies Record<string, BehaviourRow>;
 
 export type Behaviour = keyof typeof behaviours;

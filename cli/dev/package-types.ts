@@ -14,7 +14,7 @@ const PATH_BIND = /^\s*POST +(?=\/)/;
 const UNKNOWN = 'unknown';
 
 export function packageTypes(model: PackageModel): string {
-  const { text, names } = declareSchemas(model.schemas);
+  const { text, names } = declareSchemas(model);
   const channels = [...model.channels.values()];
   const tasks = channels
     .filter((channel) => transportKindOf(channel)?.hasWorkers === true)

@@ -5,6 +5,7 @@
  * The library never sees prose. It finds unions by counting quotes and brackets, and a description would confuse that count.
  */
 import { generate } from '@fumari/json-schema-ts';
+import { hasBehaviour } from '../../definitions/edition.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
 import { isRow, type Row } from '../client/row.ts';
 import { onOneLine } from '../operate/table.ts';
@@ -22,13 +23,14 @@ const MAPS = new Set(['properties', 'patternProperties', '$defs', 'definitions',
 const PROSE = new Set(['title', 'description', 'default', 'examples']);
 const OPTIONS = { name: RESERVED[0], readOnly: true, writeOnly: true };
 
-export function declareSchemas(schemas: PackageModel['schemas']): SchemaDeclarations {
+export function declareSchemas({ schemas, edition }: PackageModel): SchemaDeclarations {
+  const readsOldAnchors = hasBehaviour({ edition }, 'schema-references');
   const comments: string[] = [];
   const ids = new Set<unknown>([undefined]);
   const $defs: Record<string, unknown> = { [RESERVED[1]]: true };
   const declare = (words: string, schema: unknown): string => {
     const name = freeName(words, (taken) => taken === RESERVED[0] || Object.hasOwn($defs, taken));
-    const plain = withoutProse(schema, comments);
+    const plain = withoutProse(readsOldAnchors ? withNewAnchors(schema) : schema, comments);
     // Each file gets its own `$id`, so that its references resolve within that file.
     const $id = isRow(plain) && !ids.has(plain['$id']) ? plain['$id'] : `${name}.json`;
     ids.add($id);
@@ -63,6 +65,11 @@ function freeName(words: string, isTaken: (name: string) => boolean): string {
   let name = base;
   for (let count = 2; isTaken(name); count += 1) name = `${base}${String(count)}`;
   return name;
+}
+
+/** The library does not know the anchors of draft-07, which are written as an `$id`. */
+function withNewAnchors(schema: unknown): unknown {
+  return JSON.parse(JSON.stringify(schema).replaceAll(/"\$id":"#(?=[A-Za-z])/g, () => '"$anchor":"'));
 }
 
 /** A schema with a reference that the library cannot follow, such as one to a meta-schema, allows anything. */

@@ -96,7 +96,7 @@ export class VariableDeclarations {
 
   /** Returns the type of the variables that complete a task. A field that the form may hide is optional. */
   completionOf(task: UserTask): string {
-    const { fields, isOpen } = fieldsOfTask(task, this.#facts.parts.forms);
+    const { fields, isOpen } = fieldsOfTask(task, this.#facts.parts);
     const required = this.#demandsFields ? requiredNamesOf(task, this.#facts.parts.forms) : [];
     this.#objectCount = 0;
     const types = new Map<string, string[]>();

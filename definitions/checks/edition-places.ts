@@ -1,5 +1,6 @@
 /** Says where in a package each behaviour from edition 4 on can make a difference, and how to keep the earlier one. */
 import type { Place } from '../../base/engine-error.ts';
+import { hasPlainReferences } from '../data/formats/plain-references.ts';
 import type { Behaviour, behaviours } from '../edition.ts';
 import { channelUsesOf, isUsedByProcess, sendsOf } from '../model/channel-uses.ts';
 import { lostJobDefaults } from '../model/job-defaults.ts';
@@ -161,6 +162,14 @@ export const editionPlaces: Readonly<Record<LaterBehaviour, EditionPlaces | null
   'default-lost-lock': {
     find: atFreeLostLocks,
     edit: "write lost-lock: free under the channel's task, which then holds for its jobs too",
+  },
+  'schema-references': {
+    find: atChannels(
+      ({ codec, schemas }) =>
+        [null, 'xml', 'csv', 'form'].includes(codec) &&
+        ![...(schemas?.values() ?? [])].every(hasPlainReferences),
+    ),
+    edit: 'allow only a string behind that reference wherever a value must stay text',
   },
   // `stepChangesOf` finds these places.
   'flows-as-programs': null,

@@ -91,6 +91,8 @@ export interface ChannelDefinition {
   readonly schemaName: string | null;
   /** The schemas of `schemaName` are here if the codec needs them to tell types. */
   readonly schemas?: ReadonlyMap<string, unknown> | undefined;
+  /** The package has this edition, which lacks `schema-references`. It decides which reading of a text is valid. */
+  readonly earlierEdition?: Edition;
   /** The folder of `schemaName` is here if it has XSD files or lists its formats. */
   readonly folder?: CodecFolder;
   /** An element that receives from the channel has `q:onValidation`, so an invalid message is not refused at once. */

@@ -26,6 +26,8 @@ export function withReaders(
       const added: Partial<ChannelDefinition> = {
         // CSV, XML and forms are read by their schema.
         ...(schemaName !== null && { schemas: schemas.get(schemaName) }),
+        ...(schemaName !== null &&
+          !hasBehaviour({ edition }, 'schema-references') && { earlierEdition: edition }),
         ...(folder !== undefined && { folder }),
         ...(routing.has(name) && { routesIssues: true }),
         ...(keeping.has(name) && { keepsText: true }),

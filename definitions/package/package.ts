@@ -63,6 +63,8 @@ export interface CompileOptions {
   readonly edition?: Edition;
   /** The package is read as if it named this edition. */
   readonly trialEdition?: Edition;
+  /** The checks follow every `$ref`, whatever the edition. */
+  readonly followsAllReferences?: true;
   /** This bounds all expressions of one BPMN or DMN file. It has no default, because a stored package must always open. */
   readonly maxExpressionLength?: number;
   /** The engine has generated the package for one channel, so it needs no model. */
@@ -118,7 +120,7 @@ function* compileUnder(
   labels: IdentityReading,
   options: CompileOptions,
 ): Steps<CompiledPackage> {
-  const { maxExpressionLength = Infinity, isGenerated = false, parts } = options;
+  const { maxExpressionLength = Infinity, isGenerated = false, parts, followsAllReferences } = options;
   const stores = readStores(files, edition);
   const layout = layOut(stores.others);
   const reading = channelsOf(layout.channels, labels, options.ceilings, edition);
@@ -142,7 +144,7 @@ function* compileUnder(
   const channels = withReaders(implicit.channels, schemas.schemas, schemas.folders, processes, edition);
   findings.push(...templates.finish(), ...implicit.findings, ...checkForms(forms, problems, processes));
   const expressions = { channelExpressions: reading.expressions, modelExpressions: found.expressions };
-  const checked = { channels, schemas, forms, edition, isOriginalFormat, processes, ...expressions };
+  const checked = { channels, schemas, forms, processes, followsAllReferences, ...terms, ...expressions };
   options.onDraft?.(withDrafts({ channels, schemas: schemas.schemas, forms, decisions, processes }, found));
   // A stored package has passed the checks, which take most of the time.
   if (parts?.isStored !== true)

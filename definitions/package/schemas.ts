@@ -1,13 +1,12 @@
 /** Reads `schemas/<folder>/<name>.json` with exact numbers, and compiles each schema once to check it. */
 import type { Finding } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
+import { SchemaFiles } from '../../base/schema-references.ts';
 import type { Steps } from '../../base/steps.ts';
 import { allowAnyEscapes, schemaError, type CompiledDefinitions } from '../data/formats/compile-schema.ts';
 import { withNearestDoubles } from '../data/formats/exact-keywords.ts';
 import { SchemaBundles } from '../data/formats/schema-bundles.ts';
-import { SchemaFiles } from '../data/formats/schema-files.ts';
 import { defaultJsonLimits, parseExactJsonFile } from '../data/values/exact-json.ts';
-import type { Value } from '../data/values/value.ts';
 import { hasBehaviour, type Edition } from '../edition.ts';
 import type { PackageFile, PackageModel } from '../model/package-model.ts';
 import { newKey } from '../new-keys.ts';
@@ -38,7 +37,7 @@ export function* readSchemas(
       ...defaultJsonLimits,
       numbers,
     });
-    if (parsed.ok) return parsed.value as Value;
+    if (parsed.ok) return parsed.value;
     unreadable.set(path, invalid(`cannot be read: ${parsed.message}`, path, parsed.line, parsed.column));
     return undefined;
   });

@@ -9,9 +9,9 @@
  * alternative is therefore secret in all.
  */
 import type { Ajv, ValidateFunction } from 'ajv';
+import { SCHEMA_MAPS } from '../../base/schema-references.ts';
 import type { Steps } from '../../base/steps.ts';
 import { allowAnyEscapes, schemaSteps } from '../data/formats/compile-schema.ts';
-import { SCHEMA_MAPS } from '../data/formats/schema-files.ts';
 
 type Entries = Readonly<Record<string, unknown>>;
 

@@ -3,6 +3,7 @@ import { EngineError } from '../../base/engine-error.ts';
 import { namedCharset } from '../../base/http/charset.ts';
 import { bodyText } from '../../definitions/data/formats/body-text.ts';
 import { formatOf } from '../../definitions/data/formats/media-format.ts';
+import { hasPlainReferences } from '../../definitions/data/formats/plain-references.ts';
 import type { ChannelDefinition } from '../../definitions/model/package-model.ts';
 import type { InboundMessage } from '../core/state/inbound-message.ts';
 import type { InboundDelivery } from '../ports/transport.ts';
@@ -21,9 +22,9 @@ export function checkedMessage(
 ): InboundMessage {
   const { body, contentType } = delivery;
   const message =
-    channel.routesIssues === true ? withIssues(model, channel, delivery) : decodeMessage(channel, delivery);
-  if (channel.routesIssues !== true && model !== undefined)
-    validatePayload(model, channel, message, body.length);
+    channel.routesIssues === true
+      ? withIssues(model, channel, delivery)
+      : validMessage(model, channel, delivery);
   if (channel.keepsText !== true || message.check?.isUnreadable === true || channel.codec === 'bytes')
     return message;
   const text = asCodecErrors(channel, 'text', () =>
@@ -32,6 +33,24 @@ export function checkedMessage(
       : bodyText(body, namedCharset(contentType) ?? channel.charset ?? null),
   );
   return { ...message, check: { text, ...message.check } };
+}
+
+function validMessage(
+  model: Schemas | undefined,
+  channel: CheckedChannel,
+  delivery: InboundDelivery,
+): InboundMessage {
+  try {
+    const message = decodeMessage(channel, delivery);
+    if (model !== undefined) validatePayload(model, channel, message, delivery.body.length);
+    return message;
+  } catch (error) {
+    // A reading that misses a reference would blame a value that is right, so the refusal is that of the full reading.
+    const { earlierEdition, ...current } = channel;
+    if (earlierEdition !== undefined && ![...(channel.schemas?.values() ?? [])].every(hasPlainReferences))
+      validMessage(model, current, delivery);
+    throw error;
+  }
 }
 
 function withIssues(

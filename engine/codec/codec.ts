@@ -13,7 +13,7 @@ import { multipartBody } from '../../definitions/data/formats/write-body.ts';
 import { defaultJsonLimits, parseExactJson } from '../../definitions/data/values/exact-json.ts';
 import { toPlainJson, toPlainJsonBytes } from '../../definitions/data/values/plain-json.ts';
 import { isContext, type Context, type Value } from '../../definitions/data/values/value.ts';
-import { schemaFileOf, type ChannelDefinition, type Codec } from '../../definitions/model/package-model.ts';
+import type { ChannelDefinition, Codec } from '../../definitions/model/package-model.ts';
 import { decodeTextFormat } from './text-formats.ts';
 import { yamlToJson } from './yaml-body.ts';
 
@@ -23,7 +23,16 @@ const BODY_LIMITS = { ...defaultJsonLimits, isOnlyCopy: true, isImmutable: true 
 /** These settings of a channel decide how its bodies are read. */
 export type DecodedChannel = Pick<
   ChannelDefinition,
-  'name' | 'codec' | 'schemaName' | 'schemas' | 'csv' | 'charset' | 'eventMode' | 'hasStrictEvents' | 'folder'
+  | 'name'
+  | 'codec'
+  | 'schemaName'
+  | 'schemas'
+  | 'csv'
+  | 'charset'
+  | 'eventMode'
+  | 'hasStrictEvents'
+  | 'folder'
+  | 'earlierEdition'
 > &
   Partial<Pick<ChannelDefinition, 'auth'>>;
 
@@ -81,8 +90,7 @@ export function decodeBody(
 ): Value {
   const codec = codecOf(channel, contentType, given);
   if (codec === 'csv' || codec === 'xml' || codec === 'form') {
-    const schema = channel.schemas?.get(schemaFileOf(channel.schemas, messageType) ?? '');
-    const value = decodeTextFormat(codec, channel, schema, contentType, given);
+    const value = decodeTextFormat(codec, channel, messageType, contentType, given);
     return codec === 'form' ? withoutWrapping(channel, value) : value;
   }
   if (codec === 'bytes') return Buffer.from(given).toString('base64');

@@ -19,7 +19,7 @@ export function inputViolation(model: PackageModel, name: string, body: Value): 
   const schemaName = channelOfTask(model, name)?.task?.contract?.inputSchemaName ?? null;
   if (schemaName === null) return null;
   try {
-    validatePayload(model, { name, codec: null, schemaName }, ...asMessage(body));
+    validatePayload(model, { name, schemaName }, ...asMessage(body));
     return null;
   } catch (error) {
     if (error instanceof EngineError) return error.message;
@@ -30,7 +30,7 @@ export function inputViolation(model: PackageModel, name: string, body: Value): 
 /** Returns why the schema of a folder refuses the JSON of a value, as the rest of a sentence about that value, or null. */
 export function schemaViolation(model: PackageModel, schemaName: string, value: Value): string | null {
   try {
-    const [first] = issuesOf(model, { name: schemaName, codec: null, schemaName }, ...asMessage(value));
+    const [first] = issuesOf(model, { name: schemaName, schemaName }, ...asMessage(value));
     if (first === undefined) return null;
     return `does not satisfy urn:${schemaName}${first.path === '' ? '' : ` at ${first.path}`}: ${first.message}`;
   } catch (error) {

@@ -26,12 +26,17 @@ import {
 } from '../../definitions/data/formats/schema-violation.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
 import { hasBehaviour } from '../../definitions/edition.ts';
-import { schemaFileOf, type PackageModel } from '../../definitions/model/package-model.ts';
+import {
+  schemaFileOf,
+  type ChannelDefinition,
+  type PackageModel,
+} from '../../definitions/model/package-model.ts';
 import type { InboundMessage, Issue } from '../core/state/inbound-message.ts';
 import { boundedCheck } from './bounded-check.ts';
-import type { DecodedChannel } from './codec.ts';
 
 export type Schemas = Pick<PackageModel, 'schemas' | 'edition'>;
+
+type ValidatedChannel = Pick<ChannelDefinition, 'name' | 'schemaName' | 'folder'>;
 
 /** Returns null if the value is valid. */
 export type Validator = (value: Value, bodyBytes: number) => SchemaViolation | 'too-costly' | null;
@@ -110,7 +115,7 @@ export function* validatorsOf(
 /** @throws EngineError SUTRA.INBOUND.VALIDATION_FAILED */
 export function validatePayload(
   model: Schemas,
-  channel: DecodedChannel,
+  channel: ValidatedChannel,
   message: InboundMessage,
   bodyBytes: number,
 ): void {
@@ -132,7 +137,7 @@ const JSON_VIOLATION = 'SUTRA.PARSE.JSON.SCHEMA_VIOLATION';
 /** Returns the issues that an XSD found in decoding, or the first one by the JSON Schema. @throws EngineError if that takes too long */
 export function issuesOf(
   model: Schemas,
-  channel: DecodedChannel,
+  channel: ValidatedChannel,
   message: InboundMessage,
   bodyBytes: number,
 ): readonly (Issue & { readonly keyword?: string })[] {
@@ -163,7 +168,7 @@ function validatorOf(model: Schemas, schemaName: string, messageType: string | n
   return validators.get(folder)?.byFile.get(name) ?? runAtOnce(validatorsOf(folder, model, [name])).get(name);
 }
 
-function tooCostly({ name, schemaName }: DecodedChannel): EngineError {
+function tooCostly({ name, schemaName }: ValidatedChannel): EngineError {
   return new EngineError(
     'SUTRA.INBOUND.VALIDATION_FAILED',
     `The payload on channel ${name} cannot be checked against schemas/${schemaName ?? ''} within ${heapLimits.schemaCheckMs} ms and as much for each MiB. Look for a pattern or format that meets a long string, or a recursive oneOf.`,

@@ -319,7 +319,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   'server/simulator': { ours: [...api, 'server'], packages: ['node:'] },
   'server/testing': { ours: [...api, 'server', 'server/simulator', 'worker'], packages: ['node:'] },
   console: {
-    ours: ['base/operate'],
+    ours: ['base/get-or-add.ts', 'base/operate', 'base/schema-references.ts'],
     packages: [
       'preact',
       'bpmn-js',

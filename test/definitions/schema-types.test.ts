@@ -91,7 +91,7 @@ const rows: readonly (readonly [schema: unknown, expected: string])[] = [
     },
     '{b: any}',
   ],
-  [{ type: 'object', properties: { a: { $id: 'x', type: 'string' } } }, '{a: any, ?}'],
+  [{ type: 'object', properties: { a: { $id: 'x', type: 'string' } } }, '{a: string, ?}'],
   [{ type: 'no type' }, 'any'],
 ];
 

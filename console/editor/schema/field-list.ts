@@ -15,7 +15,8 @@ import {
   unfold,
   type JsonPath,
 } from './json-text.ts';
-import { locationOf, referencesInto, rulesNaming, valuesNaming } from './mentions.ts';
+import { locationOf, rulesNaming, valuesNaming } from './mentions.ts';
+import { referencesInto } from './references.ts';
 
 export function addField(
   given: string,
@@ -69,9 +70,11 @@ export function renameField(text: string, group: JsonPath, from: string, to: str
   const pointers = new Map<Node, readonly string[]>();
   for (const mention of mentions) {
     const path = getNodePath(mention).map(String);
-    for (const reference of referencesInto(root, path)) {
-      const keys = pointers.get(reference) ?? String(reference.value).split('/');
-      pointers.set(reference, keys.with(path.length, inPointer));
+    for (const { node, target, namedCount } of referencesInto(root, path)) {
+      // An id or an anchor within the field moves with it.
+      if (namedCount >= path.length) continue;
+      const keys = pointers.get(node) ?? String(node.value).split('/');
+      pointers.set(node, keys.with(path.length - target.length - 1, inPointer));
     }
   }
   return replaceNodes(text, [
@@ -83,10 +86,11 @@ export function renameField(text: string, group: JsonPath, from: string, to: str
 export function removeField(given: string, group: JsonPath, name: string): string {
   let text = setMember(setRequired(given, group, name, false), [...group, 'properties'], name, undefined);
   const root = parseObject(text);
-  const [use] = [
-    ...rulesNaming(root, group, name, true),
-    ...referencesInto(root, [...group, 'properties', name]),
-  ];
+  const before = parseObject(given);
+  const path = [...group, 'properties', name];
+  const isOutside = (node: Node): boolean => path.some((key, index) => getNodePath(node)[index] !== key);
+  const references = referencesInto(before, path).map(({ node }) => node);
+  const [use] = [...rulesNaming(root, group, name, true), ...references.filter(isOutside)];
   if (use) throw usedAt(use, name);
   for (const key of valuesNaming(root, group, name))
     text = setMember(text, getNodePath(key).slice(0, -1), name, undefined);

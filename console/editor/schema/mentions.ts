@@ -1,6 +1,7 @@
 /** Finds the places at which a JSON Schema names a field, so that a new name reaches all of them. */
 import { getNodePath, type Node } from 'jsonc-parser';
 import { childrenOf, entriesOf, itemsOf, memberOf, type JsonPath } from './json-text.ts';
+import { targetOf } from './references.ts';
 
 const DEPENDENCIES = ['dependencies', 'dependentRequired', 'dependentSchemas'];
 
@@ -29,14 +30,6 @@ export function rulesNaming(
 /** Lists the field's keys in examples, defaults and constants. */
 export function valuesNaming(root: Node, group: JsonPath, name: string): readonly Node[] {
   return describing(root, group, false).values.flatMap((value) => keyIn(value, name));
-}
-
-/** Lists the values of `$ref` that lead to the schema at `path`, or into it. */
-export function referencesInto(node: Node, path: JsonPath): readonly Node[] {
-  const reference = memberOf(node, '$ref');
-  const target = pointerOf(reference);
-  const own = reference && target && path.every((key, index) => target[index] === key) ? [reference] : [];
-  return [...own, ...childrenOf(node).flatMap((child) => referencesInto(child, path))];
 }
 
 /** Says where a key or a value stands, such as `/allOf/0/required/1`. */
@@ -91,24 +84,6 @@ function statedValues(schema: Node): readonly Node[] {
     ...membersOf(schema, ['default', 'const']),
     ...membersOf(schema, ['examples', 'enum']).flatMap(itemsOf),
   ];
-}
-
-function targetOf(root: Node, schema: Node): Node | undefined {
-  return pointerOf(memberOf(schema, '$ref'))?.reduce(
-    (node: Node | undefined, key) => memberOf(node, node?.type === 'array' ? Number(key) : key),
-    root,
-  );
-}
-
-/** Returns null unless the reference is a valid pointer into its own file. */
-function pointerOf(reference: Node | undefined): readonly string[] | null {
-  const [start, ...keys] = String(reference?.value).split('/');
-  if (start !== '#') return null;
-  try {
-    return keys.map((key) => decodeURIComponent(key).replaceAll('~1', '/').replaceAll('~0', '~'));
-  } catch {
-    return null;
-  }
 }
 
 function membersOf(schema: Node, keywords: readonly string[]): readonly Node[] {

@@ -9,6 +9,7 @@ import { getOrAdd } from '../../../base/get-or-add.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { Steps } from '../../../base/steps.ts';
 import { comparableText } from '../../data/formats/exact-keywords.ts';
+import { followsAll } from '../../data/formats/plain-references.ts';
 import { schemaFileOf, type ChannelDefinition, type PackageModel } from '../../model/package-model.ts';
 import type { Origin } from '../../model/variables/reads-and-writes.ts';
 import { transportKindOf } from '../../notations/channels/transports.ts';
@@ -29,7 +30,7 @@ interface Side {
 /** A job may have any input that its schema allows. */
 const JOB: Request = { processId: null, isAnswered: true, fieldNames: null, schema: () => ({}) };
 
-export function* channelConflicts(before: PackageModel, after: PackageModel): Steps<readonly Conflict[]> {
+export function* conflictsOfChannels(before: PackageModel, after: PackageModel): Steps<readonly Conflict[]> {
   const [steps, newSteps] = [new ChannelSteps(before), new ChannelSteps(after)];
   const conflicts: Conflict[] = [];
   for (const [name, channel] of before.channels) {
@@ -81,12 +82,13 @@ export function* channelConflicts(before: PackageModel, after: PackageModel): St
 class ChannelChange {
   readonly #before: Side;
   readonly #after: Side;
-  readonly #comparison = new SchemaComparison();
+  readonly #comparison: SchemaComparison;
   #received: ReceivedValue | undefined;
 
   constructor(before: Side, after: Side) {
     this.#before = before;
     this.#after = after;
+    this.#comparison = new SchemaComparison(followsAll(after.model));
   }
 
   ofRequest(request: Request): readonly Mismatch[] {

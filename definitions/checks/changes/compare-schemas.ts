@@ -9,7 +9,7 @@
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { comparableText } from '../../data/formats/exact-keywords.ts';
-import { referredIn, type SchemaObject } from '../expressions/schema-types.ts';
+import type { SchemaObject } from '../expressions/schema-types.ts';
 import {
   fieldOf,
   isTuple,
@@ -87,9 +87,14 @@ export function mismatch(kind: Mismatch['kind'], text: string, ...path: readonly
 
 /** All comparisons of one instance share one bound on their work. */
 export class SchemaComparison {
-  readonly #shapes = new SchemaShapes();
+  readonly #shapes: SchemaShapes;
   readonly #ids = new Map<unknown, number>();
   readonly #known = new Map<string, readonly Mismatch[]>();
+
+  /** @param followsAll without it, a reference that is no JSON Pointer is a keyword that is not understood */
+  constructor(followsAll = true) {
+    this.#shapes = new SchemaShapes(followsAll);
+  }
 
   /** @param given the value satisfies all of these */
   compare(given: readonly Part[], wanted: Part): readonly Mismatch[] {
@@ -179,7 +184,7 @@ export class SchemaComparison {
   }
 
   #isUnderstood(keyword: string, part: Part<SchemaObject>): boolean {
-    if (keyword === '$ref') return referredIn(part.root, part.schema[keyword]) !== undefined;
+    if (keyword === '$ref') return this.#shapes.referredBy(part) !== undefined;
     if (keyword === 'items') return !isTuple(part.schema);
     return keyword === 'oneOf' && this.#shapes.areExclusive(part);
   }

@@ -1,8 +1,10 @@
 /** Takes JSON Schemas apart for a comparison: it follows references, and multiplies out `allOf`, `anyOf` and `oneOf`. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
+import { resolutionIn } from '../../../base/schema-references.ts';
 import { comparableText, originalOf } from '../../data/formats/exact-keywords.ts';
+import { referredByPointer } from '../../data/formats/plain-references.ts';
 import { isFeelNumber, toDecimal } from '../../data/values/number.ts';
-import { isObject, listIn, referredIn, type SchemaObject } from '../expressions/schema-types.ts';
+import { isObject, listIn, type SchemaObject } from '../expressions/schema-types.ts';
 
 /** A schema, or a piece of one, with the document that its references point into. */
 export interface Part<Schema = unknown> {
@@ -31,6 +33,16 @@ export function documentOf(schema: unknown): Part {
 export class SchemaShapes {
   #work = 0;
   readonly #equal = new Map<object, Set<object>>();
+  readonly #followsAll: boolean;
+
+  constructor(followsAll: boolean) {
+    this.#followsAll = followsAll;
+  }
+
+  /** Returns the target of the part's `$ref`, or undefined if it has none that can be followed. */
+  referredBy({ schema, root }: Part<SchemaObject>): unknown {
+    return this.#followsAll ? resolutionIn(root, schema)?.schema : referredByPointer(root, schema);
+  }
 
   /** @throws TooComplex */
   spend(units: number, depth = 0): void {
@@ -43,16 +55,14 @@ export class SchemaShapes {
     return this.#product(parts.map((part) => this.#ofPart(part, depth)));
   }
 
-  #ofPart(part: Part, depth: number): readonly Shape[] {
-    const { schema } = part;
+  #ofPart({ schema, root }: Part, depth: number): readonly Shape[] {
     this.spend(1, depth);
     if (!isObject(schema)) return schema === false ? [] : [[]];
-    const root = rootOf(part);
     const inner = (each: unknown): readonly Shape[] => this.#ofPart({ schema: each, root }, depth + 1);
     const choices = ['anyOf', 'oneOf'].filter((keyword) => keyword in schema);
     return this.#product([
       [[{ schema, root }]],
-      inner(referredIn(root, schema['$ref'])),
+      inner(this.referredBy({ schema, root })),
       ...listIn(schema, 'allOf').map(inner),
       ...choices.map((keyword) => listIn(schema, keyword).flatMap(inner)),
     ]);
@@ -72,9 +82,11 @@ export class SchemaShapes {
   /** Tells whether two parts have the same text, and so has everything that they refer to. */
   areEqual(first: Part, second: Part): boolean {
     const seen = new Map<object, Set<object>>();
-    const pairs: (readonly [Part, Part])[] = [[first, second]];
-    for (const [left, right] of pairs) {
-      const [one, other] = [left.schema, right.schema];
+    // A reference that cannot be followed may mean any part of the document.
+    const targetOf = (schema: SchemaObject, key: string, { root }: Part): unknown =>
+      (key === '$ref' ? this.referredBy({ schema, root }) : undefined) ?? root;
+    const pairs: (readonly [unknown, unknown])[] = [[first.schema, second.schema]];
+    for (const [one, other] of pairs) {
       if (!isContainer(one) || !isContainer(other)) {
         if (one === other || (isFeelNumber(one) && isFeelNumber(other) && toDecimal(one).eq(other))) continue;
         return false;
@@ -87,9 +99,9 @@ export class SchemaShapes {
         return false;
       for (const key of keys) {
         if (!Object.hasOwn(other, key)) return false;
-        pairs.push([memberOf(left, one[key]), memberOf(right, other[key])]);
+        pairs.push([one[key], other[key]]);
         if (/^\$(?:ref|dynamicRef|recursiveRef)$/.test(key))
-          pairs.push([targetOf(left, one[key], first), targetOf(right, other[key], second)]);
+          pairs.push([targetOf(one, key, first), targetOf(other, key, second)]);
       }
     }
     for (const [one, others] of seen) this.#equal.set(one, others);
@@ -118,22 +130,6 @@ export class SchemaShapes {
 
 function isContainer(value: unknown): value is SchemaObject {
   return typeof value === 'object' && value !== null && !isFeelNumber(value);
-}
-
-/** An `$id` begins a document of its own, unless it is an anchor of draft 7. */
-function rootOf({ schema, root }: Part): unknown {
-  const id = isObject(schema) ? schema['$id'] : undefined;
-  return typeof id === 'string' && !id.startsWith('#') ? schema : root;
-}
-
-function memberOf(part: Part, schema: unknown): Part {
-  return { schema, root: rootOf(part) };
-}
-
-/** A reference that is no JSON Pointer may mean any part of the outer document. */
-function targetOf(part: Part, reference: unknown, outer: Part): Part {
-  const target = referredIn(rootOf(part), reference);
-  return target === undefined ? documentOf(outer.root) : memberOf(part, target);
 }
 
 export function kindOfValue(value: unknown): Kind {

@@ -2,6 +2,7 @@
 import type { Finding, Place } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { Steps } from '../../../base/steps.ts';
+import type { ReferenceHolder } from '../../data/formats/plain-references.ts';
 import type { Edition } from '../../edition.ts';
 import { checkExpression, type FeelFinding } from '../../feel/check/check-expression.ts';
 import { anyType, type StaticType } from '../../feel/check/static-type.ts';
@@ -25,7 +26,7 @@ import { PayloadTypes } from './payload-types.ts';
 /** The findings are cut off at this number, because nobody corrects thousands at once. */
 const MAX_FINDINGS = 500;
 
-export interface CheckedParts {
+export interface CheckedParts extends ReferenceHolder {
   readonly channels: PackageModel['channels'];
   readonly schemas: PackageModel['schemas'];
   readonly forms?: PackageModel['forms'];
@@ -38,7 +39,7 @@ export interface CheckedParts {
 
 /** The findings are not sorted. */
 export function* checkUses(parts: CheckedParts): Steps<readonly Finding[]> {
-  const payloads = new PayloadTypes(parts.channels, parts.schemas);
+  const payloads = new PayloadTypes(parts);
   const all = [...parts.processes];
   const facts = new PackageFacts({
     forms: new Map(),

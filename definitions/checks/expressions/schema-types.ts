@@ -10,6 +10,8 @@
  *
  * Source: JSON Schema, draft 2020-12.
  */
+import { referredBy } from '../../../base/schema-references.ts';
+import { referredByPointer } from '../../data/formats/plain-references.ts';
 import {
   anyType,
   listOf,
@@ -43,8 +45,13 @@ const MAX_COMBINED = 100_000;
 
 export type SchemaReading = 'basic' | 'full';
 
-export function typeOfSchema(schema: unknown, reading: SchemaReading = 'basic'): StaticType {
-  return new SchemaReader(schema, reading).typeOf(schema, 0);
+/** @param followsAll without it, a part with an `$id` may be anything, and so may a reference that is no JSON Pointer */
+export function typeOfSchema(
+  schema: unknown,
+  reading: SchemaReading = 'basic',
+  followsAll = true,
+): StaticType {
+  return new SchemaReader(schema, reading, followsAll).typeOf(schema, 0);
 }
 
 /**
@@ -55,12 +62,14 @@ export function payloadTypeOf(
   folder: ReadonlyMap<string, unknown>,
   messageType: string | null,
   reading: SchemaReading = 'basic',
+  followsAll = true,
 ): StaticType {
+  const typeOf = (schema: unknown): StaticType => typeOfSchema(schema, reading, followsAll);
   const ofType = messageType === null ? undefined : folder.get(messageType);
-  if (ofType !== undefined) return typeOfSchema(ofType, reading);
+  if (ofType !== undefined) return typeOf(ofType);
   const otherwise = folder.get('default');
-  if (messageType !== null && otherwise !== undefined) return typeOfSchema(otherwise, reading);
-  return unionOf([...folder.values()].map((schema) => typeOfSchema(schema, reading)));
+  if (messageType !== null && otherwise !== undefined) return typeOf(otherwise);
+  return unionOf([...folder.values()].map(typeOf));
 }
 
 class SchemaReader {
@@ -68,11 +77,13 @@ class SchemaReader {
   /** A schema is `pending` while it is being read, unless it is already known to describe an object. */
   readonly #known = new Map<SchemaObject, StaticType | 'pending'>();
   readonly #isFull: boolean;
+  readonly #followsAll: boolean;
   /** These schemas have been read, and allow null. */
   readonly #nullable = new Set<unknown>();
   #combinedCount = 0;
 
-  constructor(root: unknown, reading: SchemaReading) {
+  constructor(root: unknown, reading: SchemaReading, followsAll: boolean) {
+    this.#followsAll = followsAll;
     this.#isFull = reading === 'full';
     this.#root = root;
   }
@@ -90,23 +101,20 @@ class SchemaReader {
 
   #allowsNull(schema: SchemaObject): boolean {
     if (schema['nullable'] === true || typeNamesOf(schema)?.includes('null') === true) return true;
-    const parts = [
-      ...alternativesOf(schema),
-      ...listIn(schema, 'allOf'),
-      referredIn(this.#root, schema['$ref']),
-    ];
+    const parts = [...alternativesOf(schema), ...listIn(schema, 'allOf'), this.#referredBy(schema)];
     return parts.some((part) => this.#nullable.has(part));
   }
 
+  #referredBy(schema: SchemaObject): unknown {
+    return (this.#followsAll ? referredBy : referredByPointer)(this.#root, schema);
+  }
+
   #read(schema: SchemaObject, depth: number): StaticType {
-    // A nested `$id` changes the base of references, which this reader does not follow.
-    if (schema !== this.#root && Object.hasOwn(schema, '$id')) return anyType;
+    if (!this.#followsAll && schema !== this.#root && Object.hasOwn(schema, '$id')) return anyType;
     const parts = [
       this.#own(schema, depth),
       ...listIn(schema, 'allOf').map((part) => this.typeOf(part, depth + 1)),
-      ...(Object.hasOwn(schema, '$ref')
-        ? [this.typeOf(referredIn(this.#root, schema['$ref']), depth + 1)]
-        : []),
+      ...(Object.hasOwn(schema, '$ref') ? [this.typeOf(this.#referredBy(schema), depth + 1)] : []),
     ];
     const type = parts.length === 1 ? (parts[0] ?? anyType) : this.#combined(parts);
     if (this.#isFull && type.kind === 'any')
@@ -181,30 +189,6 @@ class SchemaReader {
     const listed = Object.hasOwn(schema, 'const') ? [schema['const']] : listIn(schema, 'enum');
     const values = listed.filter((value): value is Choice => typeof value === kind);
     return this.#isFull && values.length > 0 ? { kind, values } : simple(kind);
-  }
-}
-
-/** Follows a reference within the schema. Returns undefined for any other reference, or if its target is missing. */
-export function referredIn(root: unknown, reference: unknown): unknown {
-  if (reference === '#') return root;
-  if (typeof reference !== 'string' || !reference.startsWith('#/')) return undefined;
-  let target = root;
-  for (const step of reference.slice(2).split('/')) {
-    const key = unescaped(step);
-    if (key === null) return undefined;
-    if (isObject(target) && Object.hasOwn(target, key)) target = target[key];
-    else if (Array.isArray(target)) target = target[Number(key)] as unknown;
-    else return undefined;
-  }
-  return target;
-}
-
-/** Decodes one segment of a JSON pointer in a URI fragment. Returns null if it is malformed. */
-function unescaped(step: string): string | null {
-  try {
-    return decodeURIComponent(step).replaceAll('~1', '/').replaceAll('~0', '~');
-  } catch {
-    return null;
   }
 }
 

@@ -131,6 +131,11 @@ export const lintCodes = {
     'Advice: a plain BPMN task does nothing, and an instance passes it at once.',
     'Choose its kind. A manual task stands for work that the engine does not wait for.',
   ),
+  'SUTRA.LINT.REFERENCE_NOT_FOLLOWED': mistake(
+    'The schema of an XML, CSV or form channel has a reference that gives no types, so the values behind it stay text.',
+    'Copy its target into the package, and name it with `$ref`.',
+    { countsFrom: 6 },
+  ),
   'SUTRA.LINT.ZONE_MISSING': mistake(
     'Advice: a deadline has no time zone. A user task or a cron expression then uses UTC, and a timer’s date fails its instance.',
     'Add the zone or the offset, as in 2026-05-01T17:00:00@Europe/Berlin.',

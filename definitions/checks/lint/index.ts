@@ -36,6 +36,7 @@ import type { LintCheck, LintContext, ProcessCheck } from './lint-check.ts';
 import { checkMergedResults } from './merged-results.ts';
 import { checkMessageWaits } from './message-waits.ts';
 import { checkMissingDefaults } from './missing-defaults.ts';
+import { checkSchemaReferences } from './schema-references.ts';
 import { checkTransientVariables } from './transient-variables.ts';
 import { checkUnjoinedBranches } from './unjoined-branches.ts';
 import { checkUnusedBuffers } from './unused-buffers.ts';
@@ -78,6 +79,7 @@ const packageChecks: readonly LintCheck[] = [
   checkMissingInputs,
   checkLostUndoSteps,
   checkSplitFlows,
+  checkSchemaReferences,
 ];
 
 /** Runs the checks that need nothing else of the package. The findings are not sorted. */

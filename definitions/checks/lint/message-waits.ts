@@ -95,13 +95,13 @@ function isRegisteredElsewhere(
 
 /** Tells whether an alias's expression may have a value when the wait begins, before its message has come. */
 function mayHaveValue(
-  { channels, schemas }: PackageModel,
+  model: PackageModel,
   process: ProcessDefinition,
   { node }: MessageWait,
   { expression }: AliasDefinition,
 ): boolean {
   if (valueOfNothing(expression) !== null) return true;
-  if (!variablesOf(process, new PayloadTypes(channels, schemas)).isComplete) return true;
+  if (!variablesOf(process, new PayloadTypes(model)).isComplete) return true;
   return [...process.nodes.values()].some((other) => {
     // The variables that the wait itself writes exist only after it.
     if (other === node) return false;

@@ -197,8 +197,9 @@ export class VariableNulls {
   }
 
   #inForm(task: UserTask, { lack, path: [name = '', ...path] }: Question): Cause | null {
-    const { forms } = this.#facts.parts;
-    const type = fieldsOfTask(task, forms).fields.find((field) => field.path.join('.') === name)?.value.type;
+    const { parts } = this.#facts;
+    const { forms } = parts;
+    const type = fieldsOfTask(task, parts).fields.find((field) => field.path.join('.') === name)?.value.type;
     if (type === undefined || type.kind === 'any') return null;
     // A checkbox of form-js submits false if it is not ticked, and can be required only to be ticked.
     if (type.kind === 'boolean' && formOf(task, forms)?.jsonSchema === null) return null;

@@ -1,4 +1,5 @@
 /** Finds the variables that the form of a user task writes, by the rules of engine/codec/form-check.ts. */
+import { followsAll, type ReferenceHolder } from '../../data/formats/plain-references.ts';
 import { isContext, type Context, type Value } from '../../data/values/value.ts';
 import { anyType, listOf, simple, type StaticType } from '../../feel/check/static-type.ts';
 import type { UserTask } from '../../model/model.ts';
@@ -12,6 +13,8 @@ export interface Fields {
   readonly fields: readonly Field[];
   readonly isOpen: boolean;
 }
+
+type FormParts = { readonly forms: Forms } & ReferenceHolder;
 
 /** A row with more columns gets no type, because adding a column copies the type of the row. */
 const MAX_COLUMNS = 200;
@@ -46,27 +49,27 @@ function requiredIn({ components = [] }: Context, variable: string | null): read
   });
 }
 
-export function fieldsOfTask(task: UserTask, forms: Forms): Fields {
-  const form = formOf(task, forms);
+export function fieldsOfTask(task: UserTask, parts: FormParts): Fields {
+  const form = formOf(task, parts.forms);
   if (form === null) return { fields: [], isOpen: true };
   const { schema, jsonSchema } = form;
   const isOpen = task.listeners !== undefined;
   if (jsonSchema === null) return { fields: fieldsOfComponents(schema, []), isOpen };
   return {
-    fields: fieldsOfSchema(jsonSchema, typeOfSchema(jsonSchema, 'full'), []),
+    fields: fieldsOfSchema(jsonSchema, typeOfSchema(jsonSchema, 'full', followsAll(parts)), []),
     isOpen: isOpen || allowsOthers(jsonSchema),
   };
 }
 
 /** Returns the type of the variable that takes the task's `output`. */
-export function typeOfSubmission(task: UserTask, forms: Forms): StaticType {
-  const { fields, isOpen } = fieldsOfTask(task, forms);
+export function typeOfSubmission(task: UserTask, parts: FormParts): StaticType {
+  const { fields, isOpen } = fieldsOfTask(task, parts);
   if (fields.length === 0 || fields.length > MAX_COLUMNS) return anyType;
   // A nested object also has the properties that the form does not show.
   const entries = new Map(
     fields.map(({ path: [name = '', ...inner], value }) => [name, inner.length === 0 ? value.type : anyType]),
   );
-  const required = requiredNamesOf(task, forms).filter((name) => typeof name === 'string');
+  const required = requiredNamesOf(task, parts.forms).filter((name) => typeof name === 'string');
   return { kind: 'context', entries, required, others: isOpen ? 'possible' : 'impossible' };
 }
 

@@ -323,7 +323,7 @@ export class VariableTypes {
 
   #merged(write: PlacedWrite): Fields {
     const { origin } = write;
-    if (origin.kind === 'person') return fieldsOfTask(origin.task, this.facts.parts.forms);
+    if (origin.kind === 'person') return fieldsOfTask(origin.task, this.facts.parts);
     if (origin.kind === 'called') {
       const called = this.inside(origin.call);
       if (called === null) return anyFields;
@@ -363,7 +363,7 @@ export class VariableTypes {
       case 'store':
         return this.#shared(this.facts.shared.byStore.get(origin.store.store) ?? [], origin.store.field);
       case 'person':
-        return declared(typeOfSubmission(origin.task, this.facts.parts.forms));
+        return declared(typeOfSubmission(origin.task, this.facts.parts));
       case 'answer':
         return declared(this.facts.typeOfAnswer(origin.task));
       case 'decision': {

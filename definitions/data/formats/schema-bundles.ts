@@ -7,10 +7,6 @@
  * - Bundles share the objects of their definitions, so a common file is held and compiled once.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
-import type { Steps } from '../../../base/steps.ts';
-import { hasBehaviour, type Edition } from '../../edition.ts';
-import { isContext, type Context, type Value } from '../values/value.ts';
-import { draftProblem, isUnicodePattern } from './compile-schema.ts';
 import {
   DATA_KEYWORDS,
   SCHEMA_MAPS,
@@ -18,10 +14,14 @@ import {
   type SchemaFile,
   type SchemaFiles,
   type Target,
-} from './schema-files.ts';
+} from '../../../base/schema-references.ts';
+import type { Steps } from '../../../base/steps.ts';
+import { hasBehaviour, type Edition } from '../../edition.ts';
+import { isContext, type Context, type Value } from '../values/value.ts';
+import { draftOf, draftProblem, isUnicodePattern } from './compile-schema.ts';
 
 export interface Bundle {
-  readonly schema: Value;
+  readonly schema: unknown;
   /** Names what made a bundle necessary. Release 0.4.0 refuses such a schema. */
   readonly feature: string | undefined;
   /** Says why no bundle can be made. */
@@ -29,6 +29,7 @@ export interface Bundle {
 }
 
 interface Definition extends Target {
+  readonly draft: string | undefined;
   readonly uses: Set<Definition>;
   name?: string;
   copy?: Value;
@@ -48,7 +49,7 @@ const META_SCHEMA = /^https?:\/\/json-schema\.org\//;
 export class SchemaBundles {
   readonly #files: SchemaFiles;
   readonly #followsDraft: boolean;
-  readonly #definitions = new Map<Value, Definition>();
+  readonly #definitions = new Map<unknown, Definition>();
   readonly #names = new Set<string>();
 
   constructor(files: SchemaFiles, edition: Edition | undefined) {
@@ -62,7 +63,7 @@ export class SchemaBundles {
     const reached = new Set([root]);
     for (const each of reached) {
       if (each.copy === undefined) yield;
-      each.copy ??= this.#copy(each.schema, each);
+      each.copy ??= this.#copy(each.schema as Value, each);
       for (const inner of each.uses) {
         used.add(inner);
         reached.add(inner);
@@ -78,8 +79,10 @@ export class SchemaBundles {
 
   #definitionOf(target: Target): Definition {
     return getOrAdd(this.#definitions, target.schema, () => {
-      const problem = draftProblem(target.file.draft);
+      const draft = draftOf(target.file.root);
+      const problem = draftProblem(draft);
       return {
+        draft,
         uses: new Set(),
         ...target,
         ...(problem !== null && { problem: `in ${target.file.path}, ${problem}` }),
@@ -113,7 +116,7 @@ export class SchemaBundles {
 
   /** Returns the keywords that count in the schema's own draft, under the names that they have in draft 2020-12. */
   #effective(schema: Context, within: Definition): readonly Entry[] {
-    const { draft } = within.file;
+    const { draft } = within;
     const isOld = draft === 'draft-06' || draft === 'draft-07';
     const isTuple = Array.isArray(schema['items']) && draft !== 'draft/2020-12';
     return Object.entries(schema).flatMap(([keyword, value]): Entry[] => {

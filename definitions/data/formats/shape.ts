@@ -1,7 +1,10 @@
 /** Finds the types that a JSON Schema gives. CSV and XML have only text, and need them to tell numbers, booleans and lists. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
+import { referredBy } from '../../../base/schema-references.ts';
 
 type Schema = Readonly<Record<string, unknown>>;
+
+type Follow = (root: unknown, schema: Schema) => unknown;
 
 function isSchema(value: unknown): value is Schema {
   return typeof value === 'object' && value !== null;
@@ -16,6 +19,7 @@ export class Shape {
   readonly root: unknown;
   /** Holds the schemas that apply to this shape, including those that `$ref`, `allOf`, `anyOf` and `oneOf` lead to. */
   readonly #parts = new Set<Schema>();
+  readonly #follow: Follow;
   readonly #types: ReadonlySet<unknown>;
   readonly #properties = new Map<string, Shape>();
   #items: Shape | undefined;
@@ -23,12 +27,19 @@ export class Shape {
   #known = new Map<Schema | undefined, Shape[]>();
 
   /** @param names gives the order of the properties, which an object cannot keep because it puts numeric keys first */
-  constructor(root: unknown, schemas: readonly unknown[] = [root], names?: readonly string[]) {
+  constructor(
+    root: unknown,
+    schemas: readonly unknown[] = [root],
+    names?: readonly string[],
+    follow: Follow = referredBy,
+  ) {
     this.root = root;
+    this.#follow = follow;
     for (const schema of schemas.filter(isSchema)) this.#parts.add(schema);
     // A set's iterator also visits the entries that are added during the loop.
-    for (const { $ref, allOf, anyOf, oneOf } of this.#parts) {
-      for (const inner of [referred(root, $ref), allOf, anyOf, oneOf].flat().filter(isSchema))
+    for (const part of this.#parts) {
+      const { allOf, anyOf, oneOf } = part;
+      for (const inner of [follow(root, part), allOf, anyOf, oneOf].flat().filter(isSchema))
         this.#parts.add(inner);
     }
     this.#types = new Set(this.#under('type').flat());
@@ -56,7 +67,7 @@ export class Shape {
   }
 
   get items(): Shape {
-    return (this.#items ??= this.#shared(new Shape(this.root, this.#under('items'))));
+    return (this.#items ??= this.#shared(this.#under('items')));
   }
 
   property(name: string): Shape {
@@ -65,11 +76,12 @@ export class Shape {
       this.#under('properties')
         .filter(isSchema)
         .map((each) => each[name]);
-    return getOrAdd(this.#properties, name, () => this.#shared(new Shape(this.root, schemas())));
+    return getOrAdd(this.#properties, name, () => this.#shared(schemas()));
   }
 
   /** Equal schemas share one shape. A recursive schema would otherwise keep one for each path that a sender chooses. */
-  #shared(shape: Shape): Shape {
+  #shared(schemas: readonly unknown[]): Shape {
+    const shape = new Shape(this.root, schemas, undefined, this.#follow);
     const parts = [...shape.#parts];
     const similar = getOrAdd(this.#known, parts[0], () => []);
     const equal = similar.find(
@@ -84,14 +96,4 @@ export class Shape {
   #under(keyword: string): unknown[] {
     return [...this.#parts].map((part) => part[keyword]);
   }
-}
-
-/** Follows a JSON pointer within the file. */
-function referred(root: unknown, reference: unknown): unknown {
-  if (typeof reference !== 'string' || !reference.startsWith('#')) return null;
-  const steps = reference
-    .split('/')
-    .slice(1)
-    .map((step) => step.replaceAll('~1', '/').replaceAll('~0', '~'));
-  return steps.reduce((found, step) => (isSchema(found) ? found[step] : null), root);
 }

@@ -31,6 +31,7 @@ export function typedValue(text: string, shape: Shape, decimal: DecimalSign, pla
     (shape.is('number') ? numberOf(trimmed, decimal, place) : null) ??
     (shape.is('boolean') ? BOOLEANS.get(trimmed.toLowerCase()) : null);
   if (value !== null && value !== undefined) return value;
+  if (shape.lists(text) === true) return text;
   const wanted = shape.is('number')
     ? `a plain number of at most 34 digits, without a ${decimal === 'xml' ? 'comma, ' : ''}unit or currency`
     : 'true or false';

@@ -55,7 +55,7 @@ export function fieldsIn(parts: TypedParts): (process: ProcessDefinition) => Fie
   const typesOf = VariableTypes.ofPackage(new PackageFacts(parts));
   return (process) => (node) =>
     node.kind === 'userTask'
-      ? fieldsOfTask(node, parts.forms).fields.map(({ path }) => path)
+      ? fieldsOfTask(node, parts).fields.map(({ path }) => path)
       : mergedPathsOf(typesOf(process), node);
 }
 

@@ -1,4 +1,5 @@
 /** Makes up a message from a channel's JSON Schema, as a start for a person who then edits it. */
+import { referredBy } from '../../../base/schema-references.ts';
 import { toPlainJson } from '../../data/values/plain-json.ts';
 
 type Schema = Readonly<Record<string, unknown>>;
@@ -21,17 +22,11 @@ export function sampleOf(schemas: ReadonlyMap<string, unknown> = new Map()): str
   let valueCount = 0;
   const sample = (given: unknown, name: string): unknown => {
     const schema = asSchema(given);
-    const { $ref, properties, items, minimum, format } = schema;
+    const { properties, items, minimum, format } = schema;
     const stated = first(schema['examples']) ?? schema['default'] ?? schema['const'] ?? first(schema['enum']);
     if (stated !== undefined || ++valueCount > MAX_VALUES) return stated ?? null;
-    if (typeof $ref === 'string')
-      return sample(
-        $ref
-          .split('/')
-          .slice(1)
-          .reduce((part: unknown, key) => asSchema(part)[key], root),
-        name,
-      );
+    const referred = referredBy(root, schema);
+    if (referred !== undefined) return sample(referred, name);
     const type = first(schema['type']) ?? schema['type'];
     if (type === 'string') return STRINGS.get(format) ?? `${name}-1`;
     if (type === 'number' || type === 'integer') return minimum || 1;

@@ -4,8 +4,10 @@ import { checkOvertakingCalls } from '../../checks/calls/overtaking-calls.ts';
 import { checkUnauditedCalls } from '../../checks/calls/unaudited-calls.ts';
 import { lintModel, type OperatorLimits } from '../../checks/lint/index.ts';
 import { missingEditionAdvice } from '../../checks/omissions/package-options.ts';
+import { arePlain, followsAll } from '../../data/formats/plain-references.ts';
 import { hasBehaviour, hasReached, type Edition } from '../../edition.ts';
 import type { PackageFile, PackageModel } from '../../model/package-model.ts';
+import { countedFrom } from '../../new-findings.ts';
 import { folderNameOf, readPackageFolder } from '../folder.ts';
 import { PACKAGE_FILE, readIdentity } from '../identity.ts';
 import { ceilingFindings } from '../over-ceilings.ts';
@@ -42,7 +44,7 @@ export function lintFiles(
   files: readonly PackageFile[],
   { toEdition, against, ...options }: LintOptions & CompileOptions = {},
 ): readonly Finding[] {
-  const { model, findings } = compileAndLint(files, options);
+  const { model, findings } = lintBehindReferences(files, options);
   const all = against === undefined || model === null ? findings : withChanges(findings, against, model);
   if (toEdition === undefined || model === null || hasReached(model.edition, toEdition))
     return sortFindings(all);
@@ -62,6 +64,20 @@ function withChanges(
   return [...findings.filter((finding) => !isAboutKept(finding)), ...changeFindings(before, after)];
 }
 
+/** What shows only behind the references that the package's edition does not follow counts from edition 6 on. */
+function lintBehindReferences(
+  files: readonly PackageFile[],
+  options: LintOptions & CompileOptions,
+): CompiledPackage {
+  const { model, findings } = compileAndLint(files, options);
+  if (model === null || followsAll(model) || arePlain(model.schemas)) return { model, findings };
+  const keyOf = ({ code, place }: Finding): string => JSON.stringify([code, place]);
+  const known = new Set(findings.map(keyOf));
+  const all = compileAndLint(files, { ...options, followsAllReferences: true }).findings;
+  const added = all.filter((each) => !known.has(keyOf(each))).map((each) => countedFrom(model, each, 6));
+  return { model, findings: [...findings, ...added] };
+}
+
 function compileAndLint(
   files: readonly PackageFile[],
   { operator, ...options }: LintOptions & CompileOptions,
@@ -71,7 +87,8 @@ function compileAndLint(
   if (model === null) return { model, findings };
   const { scenarios, findings: ofScenarios } = readScenarios(files, model);
   const samples = scenarios.flatMap(samplesOf);
-  const ofModel = lintModel(model, { operator: operator ?? null, samples, reported: findings });
+  const onTrial = { ...model, followsAllReferences: options.followsAllReferences };
+  const ofModel = lintModel(onTrial, { operator: operator ?? null, samples, reported: findings });
   const { namedEdition, allowed } = readIdentity(model.files, undefined);
   const { hasStableKeys, auditsPackage } = allowed;
   const all = [

@@ -85,6 +85,29 @@ describe('the list of fields', () => {
     assert.deepEqual(JSON.parse(removeField(written, [], '10')).required, ['total']);
   });
 
+  it('follows an anchor or an id as the validator does', () => {
+    const text = JSON.stringify({
+      $id: 'https://example.com/order',
+      properties: {
+        a: { $anchor: 'first' },
+        b: { $ref: '#first' },
+        c: { $ref: 'order#/properties/a' },
+        d: { $id: 'inner', properties: { a: {}, b: { $ref: '#/properties/a' } } },
+        e: { $ref: '#money', properties: { cents: {} } },
+      },
+      $defs: { money: { $anchor: 'money', required: ['cents'] } },
+    });
+    const renamed = text.replace('"a":{"$', '"z":{"$').replace('order#/properties/a', 'order#/properties/z');
+    assert.equal(renameField(text, [], 'a', 'z'), renamed);
+    assert.equal(
+      renameField(text, ['properties', 'd'], 'a', 'z'),
+      text.replace('"a":{}', '"z":{}').replace('"#/properties/a', '"#/properties/z'),
+    );
+    assert.throws(() => removeField(text, [], 'a'), /at \/properties\/b\/\$ref/);
+    assert.doesNotMatch(removeField(text, [], 'd'), /inner/);
+    assert.throws(() => renameField(text, ['properties', 'e'], 'cents', 'p'), /at \/\$defs\/money/);
+  });
+
   it('writes a limit with all its digits, and refuses one with separators', () => {
     const limit = (typed) => setSetting(written, ['properties', 'total'], 'maximum', typed);
     assert.equal(

@@ -1,22 +1,30 @@
-/** Finds the target of a `$ref` among the JSON Schemas of a package, by its path or its `$id`. Nothing is fetched. */
-import { getOrAdd } from '../../../base/get-or-add.ts';
-import { quoteText } from '../../../base/quote-text.ts';
-import { isContext, type Context, type Value } from '../values/value.ts';
-import { draftOf } from './compile-schema.ts';
+/**
+ * Finds the target of a `$ref`: in its own JSON Schema, or among those of a package by a path or an `$id`. Nothing is fetched.
+ * Whatever reads a schema, other than to validate, follows references through this file. Its results are those of ajv.
+ */
+import { getOrAdd } from './get-or-add.ts';
+import { quoteText } from './quote-text.ts';
+
+type Members = Readonly<Record<string, unknown>>;
 
 export interface SchemaFile {
   readonly path: string;
-  readonly root: Value;
-  readonly draft: string | undefined;
+  readonly root: unknown;
   /** The schemas that have an id or an anchor, by their URI. */
-  readonly named: Map<string, Set<Value>>;
+  readonly named: Map<string, Set<unknown>>;
   /** The URI against which each schema's references are resolved. */
-  readonly bases: Map<Value, string>;
+  readonly bases: Map<unknown, string>;
 }
 
 export interface Target {
   readonly file: SchemaFile;
-  readonly schema: Value;
+  readonly schema: unknown;
+}
+
+export interface Resolution extends Target {
+  /** The reference names this schema by its file, id or anchor. `keys` lead from there to the target. */
+  readonly start: unknown;
+  readonly keys: readonly string[];
 }
 
 /** The value of these keywords maps names to schemas. */
@@ -36,11 +44,11 @@ export class SchemaFiles {
   /** The files that another file refers to. */
   readonly referredPaths = new Set<string>();
   readonly #paths: ReadonlySet<string>;
-  readonly #parse: (path: string) => Value | undefined;
+  readonly #parse: (path: string) => unknown;
   readonly #files = new Map<string, SchemaFile | null>();
 
   /** @param parse returns undefined for a file that is not JSON */
-  constructor(paths: Iterable<string>, parse: (path: string) => Value | undefined) {
+  constructor(paths: Iterable<string>, parse: (path: string) => unknown) {
     this.#paths = new Set(paths);
     this.#parse = parse;
   }
@@ -49,14 +57,14 @@ export class SchemaFiles {
     return getOrAdd(this.#files, path, () => {
       const root = this.#parse(path);
       if (root === undefined) return null;
-      const file = { path, root, draft: draftOf(root), named: new Map(), bases: new Map() };
-      index(file, root, isContext(root) && root['$id'] !== undefined ? RELATIVE_IDS : urlOf(path));
+      const file = { path, root, named: new Map(), bases: new Map() };
+      index(file, root, isObject(root) && root['$id'] !== undefined ? RELATIVE_IDS : urlOf(path));
       return file;
     });
   }
 
   /** Returns the target of a reference in the schema `from`, or says why there is none. */
-  resolve(reference: string, { file, schema }: Target): Target | string {
+  resolve(reference: string, { file, schema }: Target): Resolution | string {
     const [address = '', fragment = ''] = reference.split('#');
     const uri = resolved(address, file.bases.get(schema) ?? urlOf(file.path));
     const [resource, twin] = this.#resources(uri, address, file);
@@ -65,10 +73,14 @@ export class SchemaFiles {
       return `${subject} is neither the relative path nor the $id of a readable .json file under schemas/`;
     if (twin !== undefined) return `${subject} is an $id in both ${resource.file.path} and ${twin.file.path}`;
     if (resource.file !== file) this.referredPaths.add(resource.file.path);
-    const [found, other] = /^(?:\/|$)/.test(fragment)
-      ? [pointedAt(resource.schema, fragment)]
-      : (resource.file.named.get(`${resource.file.bases.get(resource.schema) ?? ''}#${fragment}`) ?? []);
-    if (found !== undefined && other === undefined) return { file: resource.file, schema: found };
+    const anchor = `${resource.file.bases.get(resource.schema) ?? ''}#${decoded(fragment)}`;
+    const [start, other] = /^(?:\/|$)/.test(fragment)
+      ? [resource.schema]
+      : (resource.file.named.get(anchor) ?? []);
+    const keys = fragment === '/' ? [] : keysOf(fragment.split('/').map(decoded));
+    const found = memberAt(start, keys);
+    if (found !== undefined && other === undefined)
+      return { file: resource.file, schema: found, start, keys };
     return `${subject} names ${found === undefined ? 'nothing' : 'several schemas'} in ${resource.file.path}`;
   }
 
@@ -88,8 +100,57 @@ export class SchemaFiles {
   }
 }
 
-function index(file: SchemaFile, schema: Value, outerBase: string): void {
-  if (!isContext(schema)) return;
+const documents = new WeakMap<object, SchemaFiles>();
+const DOCUMENT = 'schema.json';
+
+/** Resolves the `$ref` of a part of the self-contained schema `root`. Returns undefined if it has none, or one that leads outside. */
+export function resolutionIn(root: unknown, schema: unknown): Resolution | undefined {
+  if (!isObject(root) || !isObject(schema) || typeof schema['$ref'] !== 'string') return undefined;
+  const files = filesOf(root);
+  const file = files.at(DOCUMENT);
+  const found = file && files.resolve(schema['$ref'], { file, schema });
+  return found === null || typeof found === 'string' ? undefined : found;
+}
+
+/** Returns the schema to which a part of `root` refers. ajv follows a dynamic reference correctly only to an anchor at the top. */
+export function referredBy(root: unknown, schema: unknown): unknown {
+  if (!isObject(root) || !isObject(schema) || '$ref' in schema) return resolutionIn(root, schema)?.schema;
+  const { $dynamicAnchor, $recursiveAnchor } = root;
+  const isToTop =
+    (typeof $dynamicAnchor === 'string' && schema['$dynamicRef'] === `#${$dynamicAnchor}`) ||
+    ($recursiveAnchor === true && schema['$recursiveRef'] === '#');
+  return isToTop ? root : undefined;
+}
+
+/** Lists the self-contained schema and all its parts. */
+export function partsOf(root: unknown): readonly Members[] {
+  return isObject(root) ? [...(filesOf(root).at(DOCUMENT)?.bases.keys() ?? [])].filter(isObject) : [];
+}
+
+function filesOf(root: Members): SchemaFiles {
+  return getOrAdd(documents, root, () => new SchemaFiles([DOCUMENT], () => root));
+}
+
+/** @param steps a JSON Pointer, split at its slashes */
+export function keysOf(steps: readonly string[]): readonly string[] {
+  return steps.slice(1).map((step) => step.replaceAll('~1', '/').replaceAll('~0', '~'));
+}
+
+export function memberAt(root: unknown, keys: readonly string[]): unknown {
+  let found = root;
+  for (const key of keys) {
+    if (typeof found !== 'object' || found === null || !Object.hasOwn(found, key)) return undefined;
+    found = (found as Members)[key];
+  }
+  return found;
+}
+
+function isObject(value: unknown): value is Members {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
+
+function index(file: SchemaFile, schema: unknown, outerBase: string): void {
+  if (!isObject(schema)) return;
   const name = (uri: string): unknown => getOrAdd(file.named, uri, () => new Set()).add(schema);
   // Up to draft-07, an anchor is written as the fragment of an id.
   const [id = '', idAnchor] = typeof schema['$id'] === 'string' ? schema['$id'].split('#') : [];
@@ -102,23 +163,13 @@ function index(file: SchemaFile, schema: Value, outerBase: string): void {
     if (DATA_KEYWORDS.test(keyword)) continue;
     const isMany = Array.isArray(value)
       ? SUBSCHEMAS.test(keyword)
-      : SCHEMA_MAPS.test(keyword) && isContext(value);
-    for (const inner of isMany ? Object.values(value as Context) : [value]) index(file, inner, base);
+      : SCHEMA_MAPS.test(keyword) && isObject(value);
+    for (const inner of isMany ? Object.values(value as Members) : [value]) index(file, inner, base);
   }
 }
 
 function namedIn(file: SchemaFile | null, uri: string): readonly Target[] {
   return file === null ? [] : [...(file.named.get(uri) ?? [])].map((schema) => ({ file, schema }));
-}
-
-function pointedAt(root: Value, pointer: string): Value | undefined {
-  let found: Value | undefined = root;
-  for (const step of pointer === '/' ? [] : pointer.split('/').slice(1)) {
-    const key = decoded(step).replaceAll('~1', '/').replaceAll('~0', '~');
-    if (typeof found !== 'object' || found === null || !Object.hasOwn(found, key)) return undefined;
-    found = (found as Context)[key];
-  }
-  return found;
 }
 
 function sharedFolders(one: SchemaFile, other: SchemaFile): number {
