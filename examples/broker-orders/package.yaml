@@ -1,5 +1,4 @@
-edition: 5
-strict-conditions: true
+edition: 6
 labels:
   tenant: acme
   module: broker-orders

@@ -1,5 +1,4 @@
-edition: 5
-strict-conditions: true
+edition: 6
 # The history keeps each step's input and result, also those of the called flows.
 audit: true
 labels:

@@ -1,6 +1,4 @@
-edition: 5
-strict-conditions: true
-stable-keys: true
+edition: 6
 labels:
   tenant: acme
   module: settlement

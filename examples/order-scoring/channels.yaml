@@ -11,7 +11,6 @@ channels:
     task:
       lock-duration: PT30S
       retry: { attempts: 3, delay: PT5S } # each further delay is twice as long
-      lost-lock: spends # a task that crashes its worker uses an attempt too
 
   # A person's decision about an order whose score was low.
   - name: reviews

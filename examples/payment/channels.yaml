@@ -15,6 +15,6 @@ channels:
   # The warehouse deduplicates by the idempotency key, so this one may be repeated.
   - name: reserve@1.0.0
     transport: pull
-    task: { effect: idempotent, timeout: PT1M, lost-lock: spends, retry: aggressive }
+    task: { effect: idempotent, timeout: PT1M, retry: aggressive }
 
   - { name: ship, transport: pull }

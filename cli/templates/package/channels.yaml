@@ -1,8 +1,3 @@
-# Every pull channel gets these options, unless it sets its own.
-defaults:
-  task:
-    lost-lock: spends # a task that crashes its worker uses an attempt too
-
 channels:
   # Requests come in over HTTP. The answer is sent as soon as the request is stored.
   - name: requests

@@ -1,7 +1,5 @@
 # yaml-language-server: $schema=../node_modules/sutra-engine/docs/package.schema.json
-edition: 5
-strict-conditions: true
-stable-keys: true
+edition: 6
 labels:
   tenant: acme
   module: subscription

@@ -33,11 +33,11 @@ const copied = [...blocks, ...files.filter(({ path }) => !path.startsWith('examp
 const captures = (text, pattern) => [...text.matchAll(pattern)].map((match) => match[1]);
 const pathsWith = (pattern) => copied.filter(({ text }) => pattern.test(text)).map(({ path }) => path);
 
-it('every package has edition 5 and strict conditions', () => {
+it('every package has edition 6, and repeats none of its defaults', () => {
   const packages = copied.filter(({ path }) => path.endsWith('/package.yaml'));
   assert.ok(packages.length > 15);
-  for (const { path, text } of packages)
-    assert.deepEqual([parse(text).edition, parse(text)['strict-conditions']], [5, true], path);
+  for (const { path, text } of packages) assert.equal(parse(text).edition, 6, path);
+  assert.deepEqual(pathsWith(/(?:strict-conditions|stable-keys): true|lost-lock: spends/), []);
 });
 
 it('no file or block has an older key', () => {
@@ -137,7 +137,7 @@ it('the channels that a page shows without a package have no findings, except th
     const environment = captures(text, /\${(\w+)/g);
     const texts = {
       'package.yaml': stringify({
-        edition: 5,
+        edition: 6,
         labels: { tenant: 'a', module: 'b', version: 'c' },
         environment,
       }),

@@ -17,10 +17,7 @@ async function packageFiles(): Promise<{ path: string; text: string }[]> {
     paths.map(async (path) => ({
       path: relative(example, path).split(sep).join('/'),
       // Only under the older keys may a worker ask for an immediate retry.
-      text: (await readFile(path, 'utf8')).replace(
-        /retry: .*\n( +)lost-lock: .*/,
-        'retries: 3\n$1retry-timeout: PT5S',
-      ),
+      text: (await readFile(path, 'utf8')).replace(/( +)retry: .*/, '$1retries: 3\n$1retry-timeout: PT5S'),
     })),
   );
 }
