@@ -5,7 +5,7 @@
 import type { Finding } from '../../../base/engine-error.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { withoutNewKeys } from '../../../definitions/new-keys.ts';
-import { compileBpmn } from '../../../definitions/package/compile/compile-bpmn.ts';
+import { compileBpmn, type BpmnOptions } from '../../../definitions/package/compile/compile-bpmn.ts';
 import { codeRegistry } from '../../../server/api/errors/code-registry.ts';
 import type { CallWatch } from './call-watch.ts';
 import { FuzzFailure } from './fuzz-failure.ts';
@@ -27,12 +27,13 @@ type Report = (failure: FuzzFailure) => void;
  */
 export function checkCompile(
   bytes: Uint8Array,
+  options: BpmnOptions,
   isRepeated: boolean,
   watch: CallWatch,
   report: Report,
 ): Compiled {
   const before = Buffer.from(bytes);
-  const compiled = watch.time('compile', () => compileBpmn({ path: FILE, content: bytes }));
+  const compiled = watch.time('compile', () => compileBpmn({ path: FILE, content: bytes }, options));
   const expect = (holds: boolean, check: string, message: string): void => {
     if (!holds) report(new FuzzFailure(check, message));
   };
@@ -46,7 +47,7 @@ export function checkCompile(
   for (const finding of findings) checkFinding(finding, bytes.length, report);
   for (const process of processes) checkModel(process, expect);
   if (processes.length === 0 && !isRepeated) return compiled;
-  const again = compileBpmn({ path: FILE, content: before });
+  const again = compileBpmn({ path: FILE, content: before }, options);
   const hasSameFindings = JSON.stringify(again.findings) === JSON.stringify(compiled.findings);
   expect(hasSameFindings, 'findings differ', 'the same bytes gave other findings the second time');
   const hasSameModels = processes.length === 0 || outline(again.processes) === outline(processes);

@@ -1,15 +1,22 @@
-/** Release 0.7.0 is the first to store the places from which stable keys are made. */
+/** Release 0.7.0 is the first to store the places from which stable keys are made. Edition 6 has them without a key. */
 import assert from 'node:assert/strict';
 import { inEdition, type Story } from './story.ts';
 
 export const stableKeyStories: readonly Story[] = [
-  {
-    name: 'stable-keys',
-    format: 7,
-    files: { 'package.yaml': `${inEdition(5, 'stable-keys')['package.yaml']}\nstable-keys: true` },
+  storyOf('stable-keys', 7, {
+    'package.yaml': `${inEdition(5, 'stable-keys')['package.yaml']}\nstable-keys: true`,
+  }),
+  storyOf('edition-6', 8, inEdition(6, 'edition-6')),
+];
+
+function storyOf(name: string, format: number, files: Story['files']): Story {
+  return {
+    name,
+    format,
+    files,
     steps: `
-  - { call: stable-keys, id: book, compensate: [{ call: stable-keys, id: unbook }] }
-  - { for-each: n, in: '=[1, 2]', one-by-one: true, steps: [{ call: stable-keys, id: pay }] }
+  - { call: ${name}, id: book, compensate: [{ call: ${name}, id: unbook }] }
+  - { for-each: n, in: '=[1, 2]', one-by-one: true, steps: [{ call: ${name}, id: pay }] }
   - compensate: all`,
     begin: async (client) => {
       const id = await client.start();
@@ -25,5 +32,5 @@ export const stableKeyStories: readonly Story[] = [
         ['c7kgz3u8pko7bkrvs', 'ce4fud94hwjl9rah4', 'c6w2ifyx8o1u0u7un', 'caupc4htpxs2xit53'],
       );
     },
-  },
-];
+  };
+}

@@ -22,7 +22,10 @@ describe('the diagrams of generated flows', () => {
     const random = new Random(seed);
     samples = [
       ...fc.sample(flowTexts(), { seed, numRuns: COUNT }).map((text) => ({ text, edition: 4 })),
-      ...Array.from({ length: COUNT }, () => ({ text: JSON.stringify(generateFlow(random)), edition: 5 })),
+      ...Array.from({ length: COUNT }, (_, index) => ({
+        text: JSON.stringify(generateFlow(random)),
+        edition: 5 + (index % 2),
+      })),
     ]
       .filter(({ text, edition }) => compiled(text, edition).processes.length > 0)
       .map(({ text, edition }) => ({

@@ -17,7 +17,7 @@ import { ValueRows, withTinySizes } from '../../../support/tiny-storage.ts';
 import { FuzzFailure } from '../fuzz-failure.ts';
 import { checkSnapshot, reloaded } from '../play-model.ts';
 import { CoreTasks } from './core-tasks.ts';
-import { newestPlan, type Plan } from './plan.ts';
+import { isOfEdition6, newestPlan, type Plan } from './plan.ts';
 import type { Stage } from './simulate.ts';
 import { elementsFor } from './versions.ts';
 import type { Attempt, Message, Report, Request, View, World } from './world.ts';
@@ -287,7 +287,7 @@ class CoreWorld implements World {
     const context = {
       hasFormat5: true,
       hasFormat6: true,
-      hasFormat7: this.#plan.hasFormat7,
+      hasFormat7: this.#plan.hasFormat7 || isOfEdition6(this.#plan),
       instanceId: INSTANCE_ID,
       deploymentId,
       nowMs: this.nowMs,

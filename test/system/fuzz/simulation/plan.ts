@@ -79,10 +79,12 @@ export interface Plan {
   readonly jobs: readonly PlanJob[];
   /** A wide plan may use the keys of format 6. Its model changes in a migration, its undo steps throw errors, and it gets every repair. */
   readonly isWide?: boolean;
-  /** The package has `strict-conditions`. */
+  /** The package has strict conditions, by their key or by its edition. */
   readonly isStrict?: boolean;
   /** The package has `stable-keys`, and an operator may block its instance, or cancel it with compensation. */
   readonly hasFormat7?: boolean;
+  /** Only the second version has the plan's edition. The first has edition 5, with keys for its conditions and lost locks. */
+  readonly movesFrom5?: boolean;
 }
 
 const MAX_DEPTH = 3;
@@ -149,6 +151,17 @@ export function newestPlan(random: Random): Plan {
     };
   };
   return { ...plan, steps: plan.steps.map((step) => widen(step, false)), hasFormat7: true };
+}
+
+/** Most plans of edition 5 get edition 6, from the start or by their migration. The files of other engines stay on 5. */
+export function withEdition6(plan: Plan, random: Random): Plan {
+  if (plan.edition !== 5 || plan.notation.startsWith('camunda') || !random.chance(2 / 3)) return plan;
+  return {
+    ...plan,
+    edition: 6,
+    isStrict: true,
+    ...(plan.isWide && random.chance(0.4) && { movesFrom5: true }),
+  };
 }
 
 function widerCall(random: Random, step: PlanStep, isProgram: boolean): Partial<PlanStep> {
@@ -306,6 +319,7 @@ export const itemsOf = ({ runs = 2 }: PlanStep): string =>
 export const takesMessage = ({ kind, event }: PlanStep): boolean => kind === 'ask' || event === 'message';
 
 export const isOfEdition5 = ({ edition }: Plan): boolean => (edition ?? 0) >= 5;
+export const isOfEdition6 = ({ edition }: Plan): boolean => (edition ?? 0) >= 6;
 
 /** Whether the step can run more than once in an instance. */
 export function repeats({ step, around }: PlacedStep): boolean {
@@ -356,10 +370,18 @@ function smallerSteps(step: PlanStep): PlanStep[] {
 }
 
 /** Writes the plan as an indented outline. */
-export function planLines({ notation, edition, isStrict, hasFormat7, steps, jobs }: Plan): string[] {
+export function planLines({
+  notation,
+  edition,
+  isStrict,
+  hasFormat7,
+  movesFrom5,
+  steps,
+  jobs,
+}: Plan): string[] {
   const jobLines = jobs.map(({ id, ...settings }) => `  ${id} ${JSON.stringify(settings)}`);
   return [
-    `${notation}, edition ${edition ?? 'not named'}${isStrict ? ', strict' : ''}${hasFormat7 ? ', format 7' : ''}:`,
+    `${notation}, edition ${movesFrom5 ? '5, then ' : ''}${edition ?? 'not named'}${isStrict ? ', strict' : ''}${hasFormat7 ? ', format 7' : ''}:`,
     ...stepLines(steps, '  '),
     ...jobLines,
   ];

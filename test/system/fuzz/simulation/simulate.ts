@@ -2,7 +2,7 @@
 import { shorten } from '../../../../server/testing/shorten.ts';
 import { failureOf, type Failure } from '../fuzz-failure.ts';
 import { Random } from '../random.ts';
-import { planLines, smallerPlans, widePlan, type Plan } from './plan.ts';
+import { planLines, smallerPlans, widePlan, withEdition6, type Plan } from './plan.ts';
 import { withCards } from './secrets.ts';
 import { Story } from './story.ts';
 import type { World } from './world.ts';
@@ -38,7 +38,8 @@ export class Simulation {
 
   /** Plays the stories of the plan that seed and index decide, up to the first one that breaks a rule. */
   async run(seed: number, index: number): Promise<Finding | null> {
-    const plan = withCards((this.#stage.planOf ?? widePlan)(new Random(seed, index, 'plan')));
+    const drawn = (this.#stage.planOf ?? widePlan)(new Random(seed, index, 'plan'));
+    const plan = withCards(withEdition6(drawn, new Random(seed, index, 'edition')));
     const makeWorld = await this.#stage.worldsFor(plan);
     this.counts[makeWorld === null ? 'refusedPlans' : 'plans'] += 1;
     for (let number = 0; makeWorld !== null && number < this.#stage.storiesPerPlan; number += 1) {

@@ -29,14 +29,15 @@ function planWith(settings: Partial<PlanStep>): Plan {
   const branches = [[step('call1', [], { ...payment, ...settings })], [step('call2'), step('broken3')]];
   const saga = step('guard5', [[step('parallel4', branches)], []], { event: 'error', undoes: true });
   const steps = [step('guard6', [[saga], []], { event: 'timer', undoes: true })];
-  return { notation: 'flow', edition: 5, isWide: true, isStrict: true, hasFormat7: true, steps, jobs: [] };
+  return { notation: 'flow', edition: 6, isWide: true, isStrict: true, hasFormat7: true, steps, jobs: [] };
 }
 
+/** Every other plan has edition 5, where a lost lock is free unless its options say otherwise. */
 export const SITUATION_PLANS = [
   {},
   { options: { effect: 'once' }, attempts: 2 },
   ...WIDE_OPTIONS.map((options, index) => ({ options, undoneAs: ['flow', 'try'][index] })),
-].map(planWith);
+].map((settings, index) => ({ ...planWith(settings), edition: index % 2 === 0 ? 6 : 5 }));
 
 const withEachEnding = (events: string): string[][] =>
   Object.keys(ENDINGS).map((verb) => events.replaceAll('END', `${verb} call1`).split('; '));

@@ -1,7 +1,7 @@
 /** Rule 4: the attempts, delays, keys and locks of tasks. Each method throws a `FuzzFailure` if what it notes breaks the rule. */
 import { getOrAdd } from '../../../../base/get-or-add.ts';
 import { demand } from '../fuzz-failure.ts';
-import { isOfEdition5, type PlacedStep, type Plan } from './plan.ts';
+import { isOfEdition5, isOfEdition6, type PlacedStep, type Plan } from './plan.ts';
 import type { Attempt, Report, View } from './world.ts';
 
 /** Jitter may shorten a delay to this share. */
@@ -147,7 +147,8 @@ export class TaskAccounts {
   optionsOf(channel: string) {
     const job = this.#plan.jobs.find(({ id }) => id === channel);
     const { options, attempts } = job ?? this.#steps.get(channel)?.step ?? {};
-    const isSpending = job !== undefined && (options === undefined || isOfEdition5(this.#plan));
+    const isSpending =
+      isOfEdition6(this.#plan) || (job !== undefined && (options === undefined || isOfEdition5(this.#plan)));
     return {
       ...options,
       attempts: attempts ?? options?.retry?.attempts ?? (job === undefined ? 3 : 5),

@@ -12,8 +12,12 @@ const saga = (...steps) => step('guard1', [steps, []], { event: 'error', undoes:
 const inTime = (...steps) => step('guard2', [steps, []], { event: 'timer' });
 
 function tour(notation, steps, events: string): Script {
+  const edition =
+    notation === 'flow'
+      ? { edition: 6, isStrict: true, movesFrom5: events.includes('migrate') }
+      : { edition: 5 };
   return {
-    plan: { notation, edition: 5, isWide: true, isStrict: notation === 'flow', steps, jobs: [] },
+    plan: { notation, ...edition, isWide: true, steps, jobs: [] },
     events: events.split(/;\s+/),
   };
 }

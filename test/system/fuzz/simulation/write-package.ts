@@ -1,7 +1,15 @@
 /** Writes a plan as the files of a package. */
 import { stringify } from 'yaml';
 import { compilePackage } from '../../../../definitions/package/package.ts';
-import { allSteps, hasReplies, itemsOf, takesMessage, type Plan, type PlanStep } from './plan.ts';
+import {
+  allSteps,
+  hasReplies,
+  isOfEdition6,
+  itemsOf,
+  takesMessage,
+  type Plan,
+  type PlanStep,
+} from './plan.ts';
 import { withSecrets } from './secrets.ts';
 import { planOfVersion, undoIdOf } from './versions.ts';
 import { bpmnFile, DURATIONS, ERROR_CODE } from './write-bpmn.ts';
@@ -35,11 +43,13 @@ export function packageOf(first: Plan, module: string, version: string): Record<
       .filter(({ kind }) => kind === 'child')
       .map(({ id, blocks, hasInputs, hasParcel }) => ({ id, steps: blocks[0], hasInputs, hasParcel })),
   ];
+  const isBeforeMove = plan.movesFrom5 && version === '1';
+  const needsKeys = isBeforeMove || !isOfEdition6(plan);
   const settings = {
     labels: { tenant: TENANT, module, version },
-    ...(plan.edition !== null && { edition: plan.edition }),
-    ...(plan.hasFormat7 && { 'stable-keys': true }),
-    ...(plan.isStrict && { 'strict-conditions': true }),
+    ...(plan.edition !== null && { edition: isBeforeMove ? 5 : plan.edition }),
+    ...(needsKeys && plan.hasFormat7 && { 'stable-keys': true }),
+    ...(needsKeys && plan.isStrict && { 'strict-conditions': true }),
     ...(plan.notation === 'camunda7' && { 'unbound-tasks': 'external-task' }),
   };
   const models = processes.map(({ id, steps: own, ...form }) =>
@@ -54,7 +64,10 @@ export function packageOf(first: Plan, module: string, version: string): Record<
     models.push([`flows/only-${step.id}.yaml`, stringify({ inputs: PAUSE_INPUT, steps: [bareCall(step)] })]);
   return {
     'package.yaml': JSON.stringify(settings),
-    'channels.yaml': JSON.stringify({ channels: channelsOf(plan, steps) }),
+    'channels.yaml': JSON.stringify({
+      ...(isBeforeMove && { defaults: { task: { 'lost-lock': 'spends' } } }),
+      channels: channelsOf(plan, steps),
+    }),
     ...Object.fromEntries(models),
     ...(steps.some(({ hasSchema }) => hasSchema) && { 'schemas/answer/default.json': ANSWER_SCHEMA }),
     ...(steps.some(({ check }) => check === 'input') && { 'flows/judge.yaml': JUDGE_FLOW }),

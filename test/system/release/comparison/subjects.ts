@@ -4,7 +4,7 @@ import { generateFlow } from '../../../definitions/notations/flows/oracle/genera
 import { allIn } from '../../../definitions/notations/flows/oracle/steps.ts';
 import { Random } from '../../fuzz/random.ts';
 import { coreStage } from '../../fuzz/simulation/core-world.ts';
-import { planLines, randomPlan, widePlan, type Plan } from '../../fuzz/simulation/plan.ts';
+import { planLines, randomPlan, widePlan, withEdition6, type Plan } from '../../fuzz/simulation/plan.ts';
 import { hasSecrets, quoteInError, SECRETS, withCards } from '../../fuzz/simulation/secrets.ts';
 import { Story } from '../../fuzz/simulation/story.ts';
 import { elementsFor } from '../../fuzz/simulation/versions.ts';
@@ -30,14 +30,15 @@ const MAX_FLOW_TURNS = 30;
 /** Each generator keeps to the editions and keys that the older build knows. It returns null if today's compiler refuses the package. */
 export const generators = {
   story(seed: string, { edition: newestEdition, format }): Promise<Subject | null> {
-    const plan = (format >= 6 ? widePlan : randomPlan)(new Random(seed, 'plan'));
+    const drawn = (format >= 6 ? widePlan : randomPlan)(new Random(seed, 'plan'));
+    const plan = newestEdition >= 6 ? withEdition6(drawn, new Random(seed, 'edition')) : drawn;
     const edition = plan.edition && Math.min(plan.edition, newestEdition);
     return storySubject({ ...(format >= 7 ? withCards(plan) : plan), edition }, new Random(seed, 'events'));
   },
 
   async flow(seed: string, { edition: newestEdition, format }): Promise<Subject> {
     const random = new Random(seed, 'flow');
-    const edition = Math.min(random.pick([3, 4, 5, 5]), newestEdition);
+    const edition = Math.min(random.pick([3, 4, 5, 6]), newestEdition);
     const hasFunctions = edition >= 5 && format >= 6 && random.chance(0.5);
     const flow = generateFlow(random, { isForEdition4: edition < 5, hasFunctions, endsUndone: true });
     // Over HTTP, a message finds its instance only by a correlation key.

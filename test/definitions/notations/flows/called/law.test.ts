@@ -165,7 +165,7 @@ function assertLaw(placeName, blockName, edition, storyCount = 6) {
     );
 }
 
-for (const [shift, edition] of [5, 4, undefined].entries())
+for (const [shift, edition] of [5, 4, undefined, 6].entries())
   for (const [row, place] of Object.keys(places).entries())
     test(`blocks in ${place}, under edition ${edition ?? 'none'}`, () => {
       for (const [column, block] of Object.keys(blocks).entries())

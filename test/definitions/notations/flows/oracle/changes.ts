@@ -170,10 +170,10 @@ export function changeOf(version, random) {
   return { ...change, next: withInputs(next) };
 }
 
-export function compileVersion({ flow, contract }) {
+export function compileVersion({ flow, contract }, edition) {
   const channels = `{ name: source, transport: pull, codec: 'urn:source' },
     { name: typed, transport: pull, codec: 'urn:answer', task: { input: 'urn:input' } }, `;
-  const files = filesOf(flow, 5).map(({ path, content }) => ({
+  const files = filesOf(flow, edition).map(({ path, content }) => ({
     path,
     content:
       path === 'channels.yaml'

@@ -75,7 +75,7 @@ function pickOf(order) {
 
 /** Returns the program that has followed one run of the engine, and how they differ, or null. */
 export function compare(flow, model, seed, isTame) {
-  const world = worldOf(flow, seed, isTame);
+  const world = { ...worldOf(flow, seed, isTame), isStrict: model.edition >= 6 };
   const run = new EngineRun(model, world);
   const turns = play(run, world, seed);
   const random = new Random(seed, 'orders');

@@ -13,7 +13,7 @@ import {
   typedVersion,
 } from './changes.ts';
 import { play, worldOf } from './compare.ts';
-import { EngineRun } from './engine-run.ts';
+import { earlierEditionOf, EngineRun } from './engine-run.ts';
 
 const ajv = new Ajv({ validateSchema: false });
 /** ajv compiles each schema object only once. */
@@ -51,11 +51,12 @@ function harmsOf(version, model, next, seed, hasOptional) {
 }
 
 /** @param findingsOf stands in for the comparison, to show that the oracle notices a wrong one */
-export function judgeDeployment(flow, seed, findingsOf = changeFindings) {
+export function judgeDeployment(flow, seed, edition, findingsOf = changeFindings) {
   const random = new Random(seed, 'change');
   const version = typedVersion(flow, random);
   const { next, isSafe, ...change } = changeOf(version, random);
-  const [before, after] = [version, next].map((each) => compileVersion(each).model);
+  const before = compileVersion(version, earlierEditionOf(edition, seed)).model;
+  const after = compileVersion(next, edition).model;
   if (before === null || after === null) return 'refused';
   const [finding] = findingsOf(before, after);
   const story = (text) => `${JSON.stringify(change)} of ${JSON.stringify(version.contract)}\n${text}`;

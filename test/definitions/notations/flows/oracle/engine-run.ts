@@ -14,6 +14,7 @@ import { checkInvariants, contentsOf } from '../../../../engine/core/invariants.
 import { takeTurn } from '../../../../engine/core/stored-instance.ts';
 import { decisionModel, inputData, literal } from '../../../../support/decisions.ts';
 import { ValueRows, withTinySizes } from '../../../../support/tiny-storage.ts';
+import { Random } from '../../../../system/fuzz/random.ts';
 import { allIn, callLabel } from './steps.ts';
 
 const fileOf = (path, text) => ({ path, content: new TextEncoder().encode(text) });
@@ -83,6 +84,9 @@ export function compile(flow, edition, notation = 'flow') {
   const text = textOf(flow);
   return compilePackage(packageOf(modelsOf(flow, edition, notation), text, edition));
 }
+
+/** Half of the earlier versions have edition 5, so that their instances also move to a later one. */
+export const earlierEditionOf = (edition, seed) => new Random(seed, 'edition').pick([5, edition]);
 
 export function filesOf(flow, edition) {
   const text = textOf(flow);

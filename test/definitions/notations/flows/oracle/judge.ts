@@ -57,10 +57,10 @@ function meaningOf(flow, seed, edition, notationNames) {
 /** Each check returns a fault, or a word that says how the flow has passed. */
 export const checks = {
   /** The flow does what the program does. */
-  meaning: { judge: (flow, seed, edition = 5) => meaningOf(flow, seed, edition, ['flow']) },
+  meaning: { judge: (flow, seed, edition) => meaningOf(flow, seed, edition, ['flow']) },
 
   /** So do its BPMN, and the flow that is read back from that. */
-  convert: { judge: (flow, seed, edition = 5) => meaningOf(flow, seed, edition, Object.keys(notations)) },
+  convert: { judge: (flow, seed, edition) => meaningOf(flow, seed, edition, Object.keys(notations)) },
 
   /** A migration from an earlier version, and the retry of a failed undo step, change no call. */
   repairs: { judge: judgeRepairs },
@@ -68,11 +68,11 @@ export const checks = {
   /** The flow still does what the program does when blocks of it are moved into flows with inputs. */
   law: {
     options: { endsUndone: true },
-    judge(flow, seed) {
+    judge(flow, seed, edition) {
       const moved = split(flow, seed);
       if (!allIn(moved.steps).some(({ signature }) => signature)) return 'nothing can be moved';
-      const compiled = compile(moved, 5);
-      if (compiled.model === null && compile(flow, 5).model === null) return 'refused';
+      const compiled = compile(moved, edition);
+      if (compiled.model === null && compile(flow, edition).model === null) return 'refused';
       const story =
         errorsOf(compiled)[0]?.message ?? firstDifference(flow, compiled.model, ordersOf(seed, 3));
       if (story === null) return 'same';
@@ -85,27 +85,27 @@ export const checks = {
 
   'meaning-of-long-loops': {
     generate: generateLongLoop,
-    judge: (flow, seed) => meaningOf(flow, seed, 5, ['flow']),
+    judge: (flow, seed, edition) => meaningOf(flow, seed, edition, ['flow']),
   },
   'repairs-of-long-loops': { generate: generateLongLoop, judge: judgeRepairs },
 
   /** A change to a flow and its schemas harms an old instance only if it has a finding, and a safe one has none. */
   deployments: {
     options: { hasFunctions: true, endsUndone: true },
-    judge: (flow, seed) => judgeDeployment(flow, seed),
+    judge: judgeDeployment,
   },
 
   /** The same holds for an instance that is migrated, and the warnings of its migration. */
   migrations: {
     options: { hasFunctions: true, endsUndone: true },
-    judge: (flow, seed) => judgeMigration(flow, seed),
+    judge: judgeMigration,
   },
 
   /** A careless flow is refused, or has no race and does what the program does. */
   races: {
     options: { isCareless: true },
-    judge(flow, seed) {
-      const compiled = compile(flow, 5);
+    judge(flow, seed, edition) {
+      const compiled = compile(flow, edition);
       if (compiled.model === null) return `refused with ${errorsOf(compiled)[0].code}`;
       const [name] = programsOf(flow, seed, 5).flatMap(({ races }) => [...races]);
       if (name !== undefined) return fault('race is accepted', name);
@@ -116,8 +116,8 @@ export const checks = {
 
   /** A step that lint calls idle or unreachable has no effect in any run. */
   lint: {
-    judge(flow, seed) {
-      const findings = lint(flow, 5).filter(({ code }) => code === UNREACHABLE || IDLE.test(code));
+    judge(flow, seed, edition) {
+      const findings = lint(flow, edition).filter(({ code }) => code === UNREACHABLE || IDLE.test(code));
       if (findings.length === 0) return 'no such finding';
       const programs = programsOf(flow, seed, 40);
       const wrong = findings.find(({ code, place: { elementId } }) =>
@@ -181,12 +181,13 @@ function verdictOf(check, flow, seed, edition) {
   }
 }
 
-/** Judges flows, and counts the verdicts. The first `maxShrunk` faults are shrunk and reported. */
-export function campaign(check, { seed, count, from = 0, maxShrunk = 1, edition }) {
+/** Judges flows, and counts the verdicts. Unless `edition` is given, every third flow has edition 5 and the others 6. The first `maxShrunk` faults are shrunk and reported. */
+export function campaign(check, { seed, count, from = 0, maxShrunk = 1, edition: given }) {
   const counts = {};
   const reports = [];
   for (let index = from; index < from + count; index += 1) {
     const own = `${seed}-${index}`;
+    const edition = given ?? (index % 3 === 2 ? 5 : 6);
     const flow = (check.generate ?? generateFlow)(new Random(own), check.options);
     const verdict = verdictOf(check, flow, own, edition);
     const { kind = verdict } = verdict;

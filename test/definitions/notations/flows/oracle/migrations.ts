@@ -11,7 +11,7 @@ import {
   typedVersion,
 } from './changes.ts';
 import { play, worldOf } from './compare.ts';
-import { EngineRun } from './engine-run.ts';
+import { earlierEditionOf, EngineRun } from './engine-run.ts';
 
 const ajv = new Ajv({ validateSchema: false });
 
@@ -69,11 +69,14 @@ function chosenChange(version, random) {
   return changes.find(({ key, name }) => isRead(key) && /^(rename|move|change)/.test(name)) ?? changes[0];
 }
 
-export function judgeMigration(flow, seed) {
+export function judgeMigration(flow, seed, edition) {
   const random = new Random(seed, 'change');
   const version = typedVersion(flow, random);
   const { next, name, sideName, key } = chosenChange(version, random);
-  const models = [version, next].map((each) => compileVersion(each).model);
+  const models = [
+    compileVersion(version, earlierEditionOf(edition, seed)).model,
+    compileVersion(next, edition).model,
+  ];
   if (models.includes(null)) return 'refused';
   const runs = [true, false].flatMap(
     (hasOptional, index) => migratedRun([version, next], models, `${seed}.${index}`, hasOptional) ?? [],

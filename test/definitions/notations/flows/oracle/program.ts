@@ -62,7 +62,7 @@ export class Program {
   #scopes;
   #variables;
 
-  /** @param world has the start's payload, and tells which calls a worker has taken */
+  /** @param world has the start's payload, and tells which calls a worker has taken and whether conditions are strict */
   constructor(flow, world) {
     this.#world = world;
     this.#scopes = scopesOf(flow);
@@ -167,7 +167,7 @@ export class Program {
     wait: (step, at) => this.#wait(step, at),
     'user-task': (step, at) => this.#userTask(step, at),
     choose: (step, at) => {
-      const chosen = step.choose.find(({ when }) => when === undefined || this.#value(when, at) === true);
+      const chosen = step.choose.find(({ when }) => when === undefined || this.#holds(when, at));
       return this.#steps(chosen?.steps ?? chosen?.else ?? [], at);
     },
     parallel: (step, at) =>
@@ -199,6 +199,14 @@ export class Program {
       this.#access(at, name, 'read');
       return at.scope.get(name) ?? null;
     });
+  }
+
+  /** From edition 6 on, a condition that gives null fails the instance, and no handler catches that. */
+  #holds(condition, at) {
+    const value = this.#value(condition, at);
+    if (value !== null || !this.#world.isStrict) return value === true;
+    this.end = 'failed';
+    throw new Jump('failed');
   }
 
   #inputOf(step, at) {
@@ -284,7 +292,7 @@ export class Program {
     for (const [name, value] of Object.entries(first.answer.variables ?? {})) at.scope.set(name, value);
     if (first.answer.error !== undefined) this.#throw(first.answer.error, at);
     this.#output(step, at, first.answer.result);
-    const thrown = step.throws?.find(({ when }) => this.#value(when, at) === true);
+    const thrown = step.throws?.find(({ when }) => this.#holds(when, at));
     if (thrown !== undefined) this.#throw(thrown.code, at);
   }
 
@@ -386,7 +394,7 @@ export class Program {
       const isBroken = yield* this.#run(step, inside);
       if (isLeft) return;
       finished[index] = scope;
-      isLeft = isBroken || (step.until !== undefined && this.#value(step.until, inside) === true);
+      isLeft = isBroken || (step.until !== undefined && this.#holds(step.until, inside));
       if (!isLeft) startNext();
     }.bind(this);
     const startNext = () => paths.length < items.length && paths.push(this.#paths.start(run(paths.length)));
@@ -414,15 +422,15 @@ export class Program {
     const at = isPassedOn ? outer : { ...outer, blocks: [...outer.blocks, loop] };
     try {
       for (let count = 0; count < atMost; count += 1) {
-        if (before !== undefined && this.#value(before, at) !== true) return;
+        if (before !== undefined && !this.#holds(before, at)) return;
         if (yield* this.#run(step, at)) return;
-        if (after !== undefined && this.#value(after, at) === true) return;
+        if (after !== undefined && this.#holds(after, at)) return;
       }
     } finally {
       loop.isRunning = false;
     }
     // Rule 3: a `repeat` that reaches `at-most` before its `until` holds throws an error.
-    if (after !== undefined || (before !== undefined && this.#value(before, at) === true))
+    if (after !== undefined || (before !== undefined && this.#holds(before, at)))
       this.#throw('SUTRA.REPEAT.AT_MOST', at);
   }
 

@@ -4,7 +4,7 @@
  */
 import { Random } from '../../../../system/fuzz/random.ts';
 import { play, seenOf, worldOf } from './compare.ts';
-import { compile, EngineRun } from './engine-run.ts';
+import { compile, earlierEditionOf, EngineRun } from './engine-run.ts';
 import { allIn } from './steps.ts';
 
 const RUN_COUNT = 3;
@@ -22,14 +22,15 @@ function earlierVersionOf(flow) {
   return earlier;
 }
 
-export function judgeRepairs(given, seed) {
+export function judgeRepairs(given, seed, edition) {
   // Most flows never undo anything by themselves.
   const steps = given.steps.filter((step) => !('end' in step));
   const pause = { wait: { timer: 'PT1M' }, id: 'beforeUndoing' };
   const flow = { ...given, steps: [...steps, pause, { compensate: 'all', id: 'undoAll' }] };
   const undoIds = undoCallsOf(flow).map(({ id }) => id);
   if (undoIds.length === 0) return 'no undo call';
-  const [earlier, model] = [earlierVersionOf(flow), flow].map((each) => compile(each, 5).model);
+  const earlier = compile(earlierVersionOf(flow), earlierEditionOf(edition, seed)).model;
+  const { model } = compile(flow, edition);
   if (earlier === null || model === null) return 'not accepted';
   const verdicts = Array.from({ length: RUN_COUNT }, (_, index) =>
     judgeRun({ flow, earlier, model, undoIds }, `${seed}.${index}`),

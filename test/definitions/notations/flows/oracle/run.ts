@@ -10,7 +10,7 @@ const { values, positionals } = parseArgs({
     count: number(1000),
     from: number(0),
     maxShrunk: number(3),
-    edition: number(5),
+    edition: { type: 'string' },
   },
 });
 const options = Object.fromEntries(Object.entries(values).map(([name, text]) => [name, Number(text)]));

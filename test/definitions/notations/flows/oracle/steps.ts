@@ -86,8 +86,10 @@ export function evaluate(text, read) {
       .map((item) => evaluate(item, read));
   if (source.includes(' or ')) return source.split(' or ').some((each) => evaluate(each, read) === true);
   const [left, operator, right] = source.split(' ');
-  if (left.endsWith('.ok')) return read(left.slice(0, -3))?.ok === (right === 'true');
-  const value = read(left);
+  const value = read(left.replace(/\.ok$/, ''));
+  // A list cannot be compared with a boolean or a number.
+  if (Array.isArray(value)) return null;
+  if (left.endsWith('.ok')) return value?.ok === (right === 'true');
   if (operator === '=') return value === Number(right);
   if (typeof value !== 'number') return null;
   return operator === '+' ? value + Number(right) : value > Number(right);
