@@ -21,6 +21,7 @@ const WRITERS = {
     'tasks/adjust.ts': 'sets retries, priority or lock duration for the Camunda APIs',
     'tasks/replay.ts': 'moves a task to another version of its contract',
     'tasks/lower-policies.ts': "applies the operator's ceilings",
+    'tasks/reported-texts.ts': 'hides the secrets that release 0.7.0 has left in a text',
     'streams/locks.ts': 'lets the lock of a broken stream expire',
     'workers/revoke.ts': 'lets the locks of a revoked worker expire',
     'runs/jobs.ts': 'holds, releases and skips the tasks of waiting jobs',
@@ -30,6 +31,7 @@ const WRITERS = {
   },
   task_attempt: {
     'tasks/end-attempts.ts': 'keeps an attempt',
+    'tasks/reported-texts.ts': 'hides the secrets that release 0.7.0 has left in a text',
     'maintenance/purge.ts': 'applies retention',
     'erasure/instance-rows.ts': 'erases an instance',
   },

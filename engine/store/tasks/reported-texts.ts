@@ -80,7 +80,8 @@ FROM (
   UNION ALL
   SELECT 'attempt', generation, error, NULL FROM task_attempt WHERE task_id = $1::uuid
   UNION ALL
-  SELECT 'incident', row_number() OVER (ORDER BY id), message, NULL FROM incident WHERE instance_id = $2::uuid AND subject_id = $1::uuid
+  SELECT 'incident', row_number() OVER (ORDER BY id), message, NULL
+  FROM (SELECT id, message FROM incident WHERE instance_id = $2::uuid AND subject_id = $1::uuid OFFSET 0) AS own
   UNION ALL
   SELECT 'published', number, data, NULL FROM instance_event WHERE instance_id = $2::uuid AND stream_id = $2::uuid AND task_id = $1::uuid
 ) AS texts
