@@ -8,6 +8,8 @@ import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { startEngine } from '../../../server/index.ts';
 import * as todaysSdk from '../../../worker/index.ts';
+import { hasPython } from '../../python/python.ts';
+import { PythonWorker } from '../../python/remote-worker.ts';
 import { anyDatabase } from '../../support/database.ts';
 import { sutraCommand } from '../../support/engine-process.ts';
 import { collectingLog, TestEngine } from '../../support/engine.ts';
@@ -34,6 +36,31 @@ async function startWithSettingsOf(release, files = WORK_PACKAGE): Promise<TestE
   const engine = new TestEngine(await startEngine({ settings, secrets, log, database }), log);
   await engine.deploy(files);
   return engine;
+}
+
+/** The release's Python worker fails once, extends its lock, and completes. */
+async function usePythonWorker({ dir }, engine: TestEngine): Promise<void> {
+  const double = async ({ body, attempts }, context) => {
+    if (attempts === 1) throw new Error('once more');
+    await context.extend('PT1M');
+    return 2 * body.n;
+  };
+  const env = { PYTHONPATH: join(dir, 'python') };
+  const worker = new PythonWorker({
+    baseUrl: engine.url,
+    channels: { double },
+    concurrency: 1,
+    log: () => {},
+    env,
+  });
+  await worker.start();
+  try {
+    const { instanceId } = (await engine.post('/sutra/processes/double/start', { variables: { n: 21 } }))
+      .body;
+    assert.equal((await engine.ended(instanceId)).variables.result, 42);
+  } finally {
+    await worker.stop();
+  }
 }
 
 if (hasReleases) {
@@ -92,6 +119,7 @@ if (hasReleases) {
     await useWorker(sdk, engine.url, { transport: 'stream' });
     await useClient(sdk, engine.url);
     await useCommand([...shortLifeArguments, last.program], engine.url);
+    if (hasPython) await usePythonWorker(last, engine);
   });
 
   it("the same programs work with today's SDK and command", { timeout: 300_000 }, async (t) => {
