@@ -6,7 +6,7 @@
  * - A `traceparent` header that the model sets is left alone.
  * - Spans end only after the commit, so a batch that is rolled back or run again exports none.
  */
-import { partsOf, type TraceContext } from '../../base/trace-context.ts';
+import { partsOf, type TraceContext } from '../../base/http/trace-context.ts';
 import type { SendEffect } from '../core/state/effect.ts';
 import type { Span, SpanAttributes, SpanStart, Tracer } from '../telemetry/tracer.ts';
 import type { InstanceWork, JournalEntry } from '../turns/instance-work.ts';

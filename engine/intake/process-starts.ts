@@ -4,8 +4,8 @@
  */
 import { createHash } from 'node:crypto';
 import { databaseNowMs } from '../../base/database-time.ts';
+import type { TraceContext } from '../../base/http/trace-context.ts';
 import { newId } from '../../base/new-id.ts';
-import type { TraceContext } from '../../base/trace-context.ts';
 import { parseWithValues } from '../../definitions/data/values/value-codec.ts';
 import { ownProperty, type Context, type Value } from '../../definitions/data/values/value.ts';
 import { TurnBudget, type CostLimits } from '../../definitions/feel.ts';

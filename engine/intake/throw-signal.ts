@@ -5,7 +5,7 @@
  * second signal.
  */
 import { randomUUID } from 'node:crypto';
-import type { TraceContext } from '../../base/trace-context.ts';
+import type { TraceContext } from '../../base/http/trace-context.ts';
 import { encodeValue } from '../../definitions/data/values/value-codec.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';

@@ -1,5 +1,5 @@
 /** Records a span for each attempt to deliver, and makes it the parent of the remote service's spans. */
-import { traceOf } from '../../base/trace-context.ts';
+import { traceOf } from '../../base/http/trace-context.ts';
 import type { NetworkSink } from '../ports/transport.ts';
 import type { Tracer } from '../telemetry/tracer.ts';
 

@@ -4,7 +4,7 @@
  * T1 Attempts come from the job, else the channel, else its service, else the preset `standard`. The timeout likewise.
  * T2 A job's task always follows the rules of contracts, so every attempt is recorded and ends in a turn.
  */
-import type { TraceContext } from '../../base/trace-context.ts';
+import type { TraceContext } from '../../base/http/trace-context.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
 import { BACKOFF_PRESETS } from '../../definitions/model/backoff.ts';
 import { jobTermsOf } from '../../definitions/model/job-defaults.ts';

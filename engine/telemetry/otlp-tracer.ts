@@ -19,7 +19,7 @@ import {
   resourceFromAttributes,
 } from '@opentelemetry/resources';
 import { BasicTracerProvider, BatchSpanProcessor, type SpanExporter } from '@opentelemetry/sdk-trace-base';
-import { partsOf, type TraceContext } from '../../base/trace-context.ts';
+import { partsOf, type TraceContext } from '../../base/http/trace-context.ts';
 import type { Log } from './observe.ts';
 import type { Tracer } from './tracer.ts';
 

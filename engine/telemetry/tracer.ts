@@ -1,5 +1,5 @@
 /** The interface through which the engine records spans. Components get null instead of a tracer if no exporter is configured. */
-import type { TraceContext } from '../../base/trace-context.ts';
+import type { TraceContext } from '../../base/http/trace-context.ts';
 
 /** Attributes hold ids, names and codes, and never a payload, a header value or an error message. */
 export type SpanAttributes = Readonly<Record<string, string | number | undefined>>;

@@ -7,7 +7,7 @@
  *    that it needs (S6 of `engine/core/state/snapshot.ts`).
  * W3 Maps and sets are null until their first entry, because most instances need none of them.
  */
-import { traceOf, type TraceContext } from '../../base/trace-context.ts';
+import { traceOf, type TraceContext } from '../../base/http/trace-context.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
 import { encodeBody } from '../codec/codec.ts';
 import { publicKeyOf } from '../core/keys/public-key.ts';

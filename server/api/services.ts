@@ -35,6 +35,8 @@ import type { Log } from '../../engine/telemetry/observe.ts';
 import type { Identity } from './identity/identity.ts';
 import type { ServiceCommands } from './service-commands.ts';
 
+export type { PolicyChange } from './service-commands.ts';
+
 export interface Services {
   readonly settings: Settings;
   readonly database: Database;

@@ -168,7 +168,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
       'base/operate/ceiling-excess.ts',
       'base/quote-text.ts',
       'base/redact-secrets.ts',
-      'base/trace-context.ts',
+      'base/http/trace-context.ts',
       ...definitionsForEngine,
     ],
     packages: [],

@@ -13,7 +13,7 @@
  *    Only an interrupted call may refer to a part, which it then names.
  * Optional properties are absent, not null, when they are unused: most snapshots have none of them.
  */
-import type { TraceContext } from '../../../base/trace-context.ts';
+import type { TraceContext } from '../../../base/http/trace-context.ts';
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { Schedule } from '../../../definitions/model/time/timer-times.ts';
 import type { TaskListenerEvent, UserTaskFacts } from '../../../definitions/model/user-task.ts';

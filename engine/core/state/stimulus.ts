@@ -1,5 +1,5 @@
 /** A stimulus is the input of `advance`: one thing that has happened to one instance. */
-import type { TraceContext } from '../../../base/trace-context.ts';
+import type { TraceContext } from '../../../base/http/trace-context.ts';
 import type { Context, TemporalKind, Value } from '../../../definitions/data/values/value.ts';
 import type { Decision } from '../../../definitions/dmn/decisions.ts';
 import type { CompiledExpression, CostLimits } from '../../../definitions/feel.ts';

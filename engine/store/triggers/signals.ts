@@ -6,7 +6,7 @@
  * D3 A delivery to a failed instance is `held`. The commit that repairs the instance releases it, and the commit that ends the
  *    instance deletes it. All of this happens under the instance's row lock, so no release is missed.
  */
-import type { TraceContext } from '../../../base/trace-context.ts';
+import type { TraceContext } from '../../../base/http/trace-context.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { returningCount, returningIds, returningNothing } from '../driver/returning.ts';
 import { notSetAside } from './set-aside.ts';

@@ -1,4 +1,4 @@
-import { traceOf } from '../../../base/trace-context.ts';
+import { traceOf } from '../../../base/http/trace-context.ts';
 import type { Requester } from '../../../engine/intake/process-starts.ts';
 import { submissionIdOf } from '../../../engine/turns/delivery-checks.ts';
 import type { Call } from './route.ts';

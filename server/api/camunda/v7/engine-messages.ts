@@ -11,8 +11,8 @@
  */
 import { EngineError } from '../../../../base/engine-error.ts';
 import { heapLimits } from '../../../../base/heap-limits.ts';
+import { traceOf } from '../../../../base/http/trace-context.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
-import { traceOf } from '../../../../base/trace-context.ts';
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import type { Context } from '../../../../definitions/data/values/value.ts';
 import { channelOfMessage } from '../../../../definitions/model/vendor-model.ts';

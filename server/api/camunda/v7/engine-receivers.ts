@@ -1,7 +1,7 @@
+import type { TraceContext } from '../../../../base/http/trace-context.ts';
 /** Finds the possible receivers of a message: the waits of live instances, and message start events. */
 import { isUuid } from '../../../../base/new-id.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
-import type { TraceContext } from '../../../../base/trace-context.ts';
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import type { Context } from '../../../../definitions/data/values/value.ts';
 import { channelsOfMessage, type PackageModel } from '../../../../definitions/model/package-model.ts';

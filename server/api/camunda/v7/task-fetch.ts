@@ -4,7 +4,7 @@
  * F1 A poll without `asyncResponseTimeout` is answered at once. Any other ends by that timeout.
  * F2 A task that does not reach the client is unlocked.
  */
-import { traceOf } from '../../../../base/trace-context.ts';
+import { traceOf } from '../../../../base/http/trace-context.ts';
 import { simplifyTerms } from '../../../../channels/pull/dispatch/channel-terms.ts';
 import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.ts';
 import { parseExactJson } from '../../../../definitions/data/values/exact-json.ts';

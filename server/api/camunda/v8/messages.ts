@@ -9,9 +9,9 @@
  * M5 The request needs the credentials of every receiver's channel that has `auth`, before anything is delivered.
  */
 import { EngineError } from '../../../../base/engine-error.ts';
+import { traceOf } from '../../../../base/http/trace-context.ts';
 import { formatDuration } from '../../../../base/iso8601.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
-import { traceOf } from '../../../../base/trace-context.ts';
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import { channelsOfMessage } from '../../../../definitions/model/package-model.ts';
 import { channelOfMessage } from '../../../../definitions/model/vendor-model.ts';

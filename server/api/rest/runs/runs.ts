@@ -1,8 +1,8 @@
 /** Routes of runs and their jobs. See docs/reference/jobs.md. */
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
+import { traceOf } from '../../../../base/http/trace-context.ts';
 import * as lists from '../../../../base/operate/list-filters.ts';
-import { traceOf } from '../../../../base/trace-context.ts';
 import { nameViolation, type Violation } from '../../../../channels/pull/task-limits.ts';
 import { requirePlace } from '../../../../engine/deployments/scope-checks.ts';
 import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';

@@ -1,5 +1,5 @@
 /** The route that adds a job with a run of its own. See docs/reference/jobs.md. */
-import { traceOf } from '../../../../base/trace-context.ts';
+import { traceOf } from '../../../../base/http/trace-context.ts';
 import { nameViolation, type TaskLimits } from '../../../../channels/pull/task-limits.ts';
 import { requirePlace } from '../../../../engine/deployments/scope-checks.ts';
 import { submissionIdOf } from '../../../../engine/turns/delivery-checks.ts';
