@@ -1,4 +1,4 @@
-/** The tutorial works as written. It stands apart from the other pages of the guide, because `npm test` always runs it. */
+/** The tutorial works as written. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { it } from 'node:test';

@@ -16,7 +16,7 @@ import {
 } from './situations.ts';
 
 const SEED = Number(process.env['SUTRA_TEST_SEED'] ?? 1);
-const PLAN_COUNT = hasFewerRuns ? 18 : 180;
+const PLAN_COUNT = hasFewerRuns ? 45 : 180;
 
 test(
   'the seven rules hold in random processes under random orders of events',
@@ -55,7 +55,7 @@ test(
 );
 
 test('the rules hold however and whenever an attempt of a payment ends', { timeout: 600_000 }, async () => {
-  for (const plan of SITUATION_PLANS.slice(0, hasFewerRuns ? 1 : undefined)) {
+  for (const plan of SITUATION_PLANS) {
     const finding = await new Simulation(coreStage).replayAll(plan, SITUATION_EVENTS);
     assert.equal(finding && storyText(finding), null);
   }
