@@ -73,7 +73,7 @@ export const dialectCodes = {
   ),
   'SUTRA.DIALECT.EARLIER_EDITION': warning(
     'Advice: the edition of the package gives a result here that its author is unlikely to have meant.',
-    'If you meant it, change nothing. Otherwise change this place, or check the package with `sutra lint --to-edition 5` and then write `edition: 5` in package.yaml. For an upload, set `sutra.compat.edition` and change a file.',
+    'If you meant it, change nothing. Otherwise change this place, or check the package with `sutra lint --to-edition` for the edition that the message names, and then write that `edition` in package.yaml. For an upload, set `sutra.compat.edition` and change a file.',
   ),
   'SUTRA.DIALECT.EDITION_CHANGE': warning(
     'Advice of `sutra lint --to-edition`: the meaning of this place may change under that edition.',

@@ -146,7 +146,7 @@ const NOTE: FlowCode = 'SUTRA.FLOWS.CONVERSION_NOTE';
 const NOT_CONVERTIBLE: FlowCode = 'SUTRA.FLOWS.NOT_CONVERTIBLE';
 
 function needsEdition(place: Finding['place']): Finding {
-  const message = 'the flow keeps the meaning of this process only in a package with edition: 5';
+  const message = 'the flow keeps the meaning of this process only in a package with edition: 5 or later';
   return { code: NOTE, severity: 'warning', message, place };
 }
 

@@ -10,6 +10,8 @@ import { isCounted } from '../../../definitions/new-findings.ts';
 import { sampleOf } from '../../../definitions/package/editing/sample-message.ts';
 import { compilePackage } from '../../../definitions/package/package.ts';
 import { changeFindings } from '../../../definitions/package/report/changes.ts';
+import { findingCodes } from '../../../definitions/package/report/finding-codes.ts';
+import { formatFindingsJson } from '../../../definitions/package/report/format.ts';
 import { lintFiles } from '../../../definitions/package/report/lint.ts';
 import { checkedMessage } from '../../../engine/codec/checked-message.ts';
 import { channelData, channelOf } from '../../../engine/codec/thread/protocol.ts';
@@ -264,4 +266,5 @@ test('lint names a reference that gives no types, and one whose types depend on 
     [codes(lint(anchored)), lint(anchored, { edition: 6 })],
     [['SUTRA.DIALECT.EARLIER_EDITION'], []],
   );
+  assert.doesNotMatch(formatFindingsJson(lint(anchored), findingCodes), /edition:? 5/);
 });

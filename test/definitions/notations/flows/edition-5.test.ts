@@ -350,7 +350,7 @@ describe('a conversion that would change the meaning', () => {
     );
   for (const [name, steps, from, to, expected] of [
     ['to an earlier edition', [call()], 5, 4, /^error: .*edition: 5/],
-    ['to no package', [call()], 5, undefined, /^warning: .*edition: 5/],
+    ['to no package', [call()], 5, undefined, /^warning: .*edition: 5 or later/],
     [
       'of an end that leaves only its block',
       [{ try: [when('a', [{ end: 'early' }]), call()] }, call()],

@@ -1,5 +1,6 @@
 /** Applies the remedies for channels and aliases. A setting that only the engine's storage obeys is read from the model. */
 import assert from 'node:assert/strict';
+import { checkedMessage } from '../../../../../engine/codec/checked-message.ts';
 import { PACKAGE } from '../../../notations/flows/flow-package.ts';
 import { calls, flow, IN, KEY, LATER, receive, remedy, start } from './remedy.ts';
 
@@ -188,3 +189,27 @@ for (const [advice, options, effect] of [
     assert.equal(channels.get('a').task.contract.terms.effect, effect),
   );
 }
+
+const DRAFT_07 = 'http://json-schema.org/draft-07/schema';
+const counting = (target, definitions = {}) =>
+  flow('{ start: in, variable: o }', {
+    'package.yaml': PACKAGE,
+    channels: ['{ name: in, transport: http, codec: xml, schema: order }'],
+    'schemas/order/default.json': JSON.stringify({
+      $schema: `${DRAFT_07}#`,
+      type: 'object',
+      properties: { count: { $ref: target } },
+      definitions: { nonNegativeInteger: { type: 'integer', ...definitions } },
+    }),
+  });
+const readsCount = (_, model) => {
+  const delivery = { headers: {}, contentType: null, body: Buffer.from('<count>2</count>') };
+  assert.deepEqual(checkedMessage(model, model.channels.get('in'), delivery).payload, { count: 2 });
+};
+remedy(
+  'copy its target into the package',
+  counting(`${DRAFT_07}#/definitions/nonNegativeInteger`),
+  [`${DRAFT_07}#/`, '#/'],
+  readsCount,
+);
+remedy('--to-edition 6', counting('#n', { $id: '#n' }), ['edition: 5', 'edition: 6'], readsCount);

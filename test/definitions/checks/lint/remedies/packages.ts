@@ -92,7 +92,7 @@ remedy(
 
 const edition = (number) => ({ 'package.yaml': PACKAGE.replace('5', number) });
 remedy(
-  'then write `edition: 5`',
+  'then write that `edition`',
   flow(
     '{ try: [{ call: book, compensate: [{ call: unbook }] }, { call: pay }], on-timeout: { after: P1D, steps: [{ compensate: all }] } }',
     edition(3),
