@@ -46,7 +46,7 @@ on_platform() (
     # The server is a child of this shell, so that its CPU time counts. Tests of durability and replication start servers of their own.
     as_database_owner "$bin/postgres" -D "$cluster/data" -p "$port" -k "$cluster" -h 127.0.0.1 -c max_connections=300 \
       -c fsync=off -c full_page_writes=off -c wal_level=minimal -c max_wal_senders=0 -c autovacuum=off >"$cluster/log" 2>&1 &
-    until "$bin/pg_isready" -q -h 127.0.0.1 -p "$port" -U postgres; do
+    until grep -qs ^ready "$cluster/data/postmaster.pid"; do
       kill -0 $! 2>/dev/null || { cat "$cluster/log" && exit 1; }
       sleep 0.2
     done
