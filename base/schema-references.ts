@@ -183,7 +183,9 @@ function urlOf(path: string): string {
 
 function resolved(address: string, base: string): string {
   if (address === '') return base;
-  return URL.canParse(address, base) ? new URL(address, base).href : address;
+  if (URL.canParse(address, base)) return new URL(address, base).href;
+  // A relative id inside a URN is no base.
+  return URL.canParse(address) ? new URL(address).href : address;
 }
 
 /** A `%` that begins no escape stays. */
