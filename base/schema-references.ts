@@ -124,7 +124,14 @@ export function referredBy(root: unknown, schema: unknown): unknown {
 
 /** Lists the self-contained schema and all its parts. */
 export function partsOf(root: unknown): readonly Members[] {
-  return isObject(root) ? [...(filesOf(root).at(DOCUMENT)?.bases.keys() ?? [])].filter(isObject) : [];
+  const file: SchemaFile = { path: DOCUMENT, root, named: new Map(), bases: new Map() };
+  index(file, root, FILES);
+  // A pointer may lead to what looks like data, such as `components/schemas/type`. The iterator also visits the added parts.
+  for (const part of file.bases.keys()) {
+    const target = referredBy(root, part);
+    if (!file.bases.has(target)) index(file, target, FILES);
+  }
+  return [...file.bases.keys()].filter(isObject);
 }
 
 function filesOf(root: Members): SchemaFiles {

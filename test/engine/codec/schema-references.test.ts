@@ -188,6 +188,20 @@ test('a message that is valid without the types behind a reference keeps its val
   assert.deepEqual(read(modelOf(SPELLINGS.anchor(around, {})), '<v>a</v>'), { v: { '#text': 'a' } });
 });
 
+test('a reference counts also in a part that only a pointer reaches', () => {
+  const schema = (v) => ({
+    ...object({ v: { $ref: `#/components/${v}` } }),
+    components: { type: { $ref: '#/$defs/a%20b' }, list: [{ allOf: [{ $ref: '#/$defs/a%20b' }] }] },
+    $defs: { 'a b': { anyOf: [NUMBER, { pattern: '^0' }] } },
+  });
+  for (const place of ['type', 'list/0'])
+    assert.deepEqual(
+      [5, 6].map((edition) => read(modelOf(schema(place), { edition }), '<v>007</v>')),
+      [{ v: '007' }, { v: 7 }],
+      place,
+    );
+});
+
 test('a wrong message is refused for its own mistake, and keeps its values where the process takes it', () => {
   const line = object({ amount: NUMBER, count: { type: 'integer', minimum: 1 } });
   const schema = SPELLINGS.escaped((to) => object({ line: to }), line);
