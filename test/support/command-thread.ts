@@ -6,9 +6,12 @@ import { fileURLToPath } from 'node:url';
 import { parentPort } from 'node:worker_threads';
 
 const ENTRY = new URL('../../dist/bin/sutra.js', import.meta.url);
+/** Node exits with this code if a program awaits something that can no longer happen. */
+const UNSETTLED_AWAIT = 13;
 
 let output = { stdout: '', stderr: '' };
 let commandCount = 0;
+let hasReturned = false;
 
 for (const name of ['stdout', 'stderr'] as const) {
   process[name].write = (text) => {
@@ -24,11 +27,17 @@ parentPort.on('message', ({ args, env }) => {
   process.exitCode = 0;
   output = { stdout: '', stderr: '' };
   commandCount += 1;
+  hasReturned = false;
   parentPort.unref();
-  void import(`${ENTRY.href}?${commandCount}`);
+  void import(`${ENTRY.href}?${commandCount}`).then(() => (hasReturned = true));
 });
 
+process.on('uncaughtException', (error) => {
+  output.stderr += `${error.stack}\n`;
+  process.exit(1);
+});
 process.on('beforeExit', (code) => {
+  if (!hasReturned) process.exit(UNSETTLED_AWAIT);
   parentPort.ref();
   parentPort.postMessage({ result: { code, ...output }, hasExited: false });
 });
