@@ -10,6 +10,7 @@
  * Flattening does not count for that, or `string(order.id)` would hide the id of every order.
  */
 import type { Finding } from '../../base/engine-error.ts';
+import { getOrAdd } from '../../base/get-or-add.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { warning } from '../checks/lint/lint-check.ts';
 import { hasBehaviour } from '../edition.ts';
@@ -146,9 +147,7 @@ function computedIn(
 ): readonly (PlacedDerivation & { readonly source: string })[] {
   const declared = all.flatMap(declaredIn).flatMap(({ name, isSensitive }) => (isSensitive ? [name] : []));
   if (declared.length === 0) return [];
-  const derivations = all
-    .flatMap((process) => derivationsIn(process, openNamesOf(process)))
-    .filter(({ isOutward }) => isOutward !== true);
+  const derivations = derivationsInside(all);
   const reached = spread(declared, derivations);
   return derivations.flatMap((each) => {
     const source = each.reads.find((name) => name !== ANYTHING && reached.has(name));
@@ -156,6 +155,20 @@ function computedIn(
     const names = each.isMerged === true ? [ANYTHING] : each.names.filter((name) => !name.includes(':'));
     return [{ source, ...each, names }];
   });
+}
+
+const innerDerivations = new WeakMap<Processes, readonly Derivation[]>();
+
+/** Returns the given names, and those of the variables that are computed from them. */
+export function namesComputedFrom(names: readonly string[], processes: Processes): ReadonlySet<string> {
+  const derivations = getOrAdd(innerDerivations, processes, () => derivationsInside([...processes.values()]));
+  return spread(names, derivations);
+}
+
+function derivationsInside(all: readonly ProcessDefinition[]): readonly PlacedDerivation[] {
+  return all
+    .flatMap((process) => derivationsIn(process, openNamesOf(process)))
+    .filter(({ isOutward }) => isOutward !== true);
 }
 
 export function openNamesOf(process: ProcessDefinition): readonly string[] {

@@ -10,7 +10,8 @@ import { sendsOf } from '../../definitions/model/channel-uses.ts';
 import { URL_HEADER, type Computed, type Connector } from '../../definitions/model/connector.ts';
 import type { FlowNode, ServiceTask } from '../../definitions/model/model.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
-import { ANYTHING, mentionsOf } from '../../definitions/package/sensitive-names.ts';
+import { ANYTHING, mentionsOf, namesComputedFrom } from '../../definitions/package/sensitive-names.ts';
+import { declaredSecretsOf } from '../core/hiding/ordinary-data.ts';
 import { countQuoted, shownTextOf } from '../core/hiding/quoted-values.ts';
 import { SensitiveValues } from '../core/hiding/sensitive-values.ts';
 import type { Secrets } from '../core/hiding/snapshot-values.ts';
@@ -74,12 +75,19 @@ function valuesInCall(content: Content, model: PackageModel, sender: Sender): re
   const calls = nodesOf(content.request, model).filter((node) => 'implementation' in node);
   const secret = partsFrom([...summaryOf(model).hiddenNames, ...formerNames], calls, content);
   const derived = partsFrom([...names], calls, content);
+  // An input that is made from a declared secret may hold an earlier value of it, beside one that is still known.
+  const unsure = partsFrom(
+    [...declaredNamesOf(model), ...lostNamesOf(model, secret, sender)],
+    calls,
+    content,
+  );
   // Such a worker gets the variables of the moment, and not the stored body.
   const getsCurrent =
     calls.some(passesAllVariables) &&
     [...model.processes.values()].some(({ rules }) => rules.handsOutCurrentVariables);
   return [
     ...withWordsIfUnknown(ordinary.secretsAmong(secret), content.request, sender),
+    ...unknownWordsIn(ordinary.secretsAmong(unsure), content.request, sender),
     ...values.foundIn(textOfValues(ordinary.secretsAmong(derived))),
     ...(getsCurrent ? ordinary.secretsAmong(values.collected()) : []),
   ];
@@ -95,8 +103,26 @@ function valuesInReshaped(content: Content, model: PackageModel, sender: Sender)
   const whole = new SensitiveValues();
   whole.collect([body, pathAndQueryOf(request)], names, source);
   const texts = whole.collected();
-  if (ordinary.hasSecretIn(textOfValues(texts))) return held;
-  return [...withWordsIfUnknown(ordinary.secretsAmong(texts), request, sender), ...held];
+  const hasLostSource = sourceOfReshaped(content, model, lostNamesOf(model, texts, sender)) !== undefined;
+  if (!hasLostSource && ordinary.hasSecretIn(textOfValues(texts))) return held;
+  const secrets = ordinary.secretsAmong(texts);
+  return [...unknownWordsIn(secrets, request, sender), ...secrets, ...held];
+}
+
+function declaredNamesOf({ processes }: PackageModel): readonly string[] {
+  return [...processes.values()].flatMap(declaredSecretsOf);
+}
+
+/** Returns the names of the secrets whose present value the texts lack, and of the hidden variables that are computed from them. */
+function lostNamesOf(
+  model: PackageModel,
+  texts: readonly NamedValue[],
+  { ordinary }: Sender,
+): readonly string[] {
+  const found = new Set(ordinary.secretsIn(textOfValues(texts)).map(([, name]) => name));
+  const gone = declaredNamesOf(model).filter((name) => !found.has(name));
+  const computed = namesComputedFrom(gone, model.processes);
+  return summaryOf(model).hiddenNames.filter((name) => computed.has(name));
 }
 
 /** Returns one of the names if the request has been reshaped, and was made from a value under that name. */
@@ -183,21 +209,35 @@ function valuesInUnawaited({ request, body, isJson }: Content, sender: Sender): 
   // The instance still knows a secret of the request, and so it also knows what stood beside it.
   const neighbours = new Set(ordinary.neighbours().flatMap(withWords));
   const secrets = ordinary.secretsAmong(values.collected().filter(([text]) => !neighbours.has(text)));
-  return [...secrets, ...known.foundIn(textOfValues(secrets))];
+  return [...withWordsIfUnknown(secrets, request, sender), ...known.foundIn(textOfValues(secrets))];
 }
 
 /** If the instance no longer knows the secret from which "G-483920" was made, any run of letters or digits may be that secret. */
 function withWordsIfUnknown(
   texts: readonly NamedValue[],
+  request: SentRequest,
+  sender: Sender,
+): readonly NamedValue[] {
+  const unknown = texts.filter(([text]) => !sender.ordinary.hasSecretIn(text));
+  return [...unknownWordsIn(unknown, request, sender), ...texts];
+}
+
+/** Returns the runs of letters or digits that belong neither to a known secret nor to what the model puts beside one. */
+function unknownWordsIn(
+  texts: readonly NamedValue[],
   { body }: SentRequest,
   { ordinary }: Sender,
 ): readonly NamedValue[] {
-  const unknown = body.length > MAX_SPLIT_BYTES ? [] : texts.filter(([text]) => !ordinary.hasSecretIn(text));
-  if (unknown.length === 0) return texts;
+  if (body.length > MAX_SPLIT_BYTES) return [];
   const words = new SensitiveValues();
-  for (const [text, name] of unknown) words.collect(runsIn(text), new Set(), name);
+  for (const [text, name] of texts) {
+    const known = new Set(ordinary.secretsIn(text).flatMap(([secret]) => runsIn(secret)));
+    const unknown = runsIn(text).filter((word) => !known.has(word));
+    words.collect(unknown, new Set(), name);
+  }
+  if (words.isEmpty) return [];
   const neighbours = new Set(ordinary.neighbours().flatMap(runsIn));
-  return [...words.collected().filter(([word]) => !neighbours.has(word)), ...texts];
+  return words.collected().filter(([word]) => !neighbours.has(word));
 }
 
 function withWords(text: string): readonly string[] {

@@ -61,9 +61,13 @@ export class OrdinaryData {
     return all.filter((text) => this.#declaredValues().quotedIn(text).length === 0);
   }
 
-  /** Whether a lower-case text contains the value of a variable that is declared sensitive. */
+  /** Returns the values of variables that are declared sensitive, as a lower-case text contains them. */
+  secretsIn(text: string): readonly NamedValue[] {
+    return this.#declaredValues().foundIn(text);
+  }
+
   hasSecretIn(text: string): boolean {
-    return this.#declaredValues().foundIn(text).length > 0;
+    return this.secretsIn(text).length > 0;
   }
 
   #declaredValues(): SensitiveValues {

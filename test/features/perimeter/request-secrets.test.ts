@@ -29,7 +29,8 @@ describe('a short secret that a request has held', () => {
     return id;
   }
 
-  const overwrite = (id) => readers.post(`/sutra/instances/${id}/variables`, { variables: { person: null } });
+  const overwrite = (id, value: unknown = null) =>
+    readers.post(`/sutra/instances/${id}/variables`, { variables: { person: value } });
 
   async function assertHidden(id, expected = HIDDEN) {
     const shown = await readers.read(id);
@@ -63,6 +64,58 @@ describe('a short secret that a request has held', () => {
       await assertHidden(id);
     });
   }
+
+  const text = '"Enter G-" + person.code + " for " + card';
+  const withCard = { ...variables, card: { sensitive: true } };
+  const setCard = { set: { card: '="4111111111111111"' } };
+  for (const [name, steps] of Object.entries({
+    'two-input': [{ call: 'two-input', input: { text: `=${text}` } }],
+    'two-set': [{ set: { note: `=${text}` } }, clear, { call: 'two-set', input: { text: '=note' } }],
+    'two-new': [{ set: { note: `=${text}` } }, { call: 'two-new', input: { text: '=note' } }],
+    'two-send': [{ send: 'two-send', body: `={text: ${text}}` }, look],
+  })) {
+    test(`is hidden if it has gone, and another secret of the same text has not: ${name}`, async () => {
+      const flow = { variables: withCard, steps: [lookUp(name), setCard, ...steps] };
+      const id = await begin(name, { [name]: flow });
+      await overwrite(id, name === 'two-new' ? { code: 'z11111' } : null);
+      await readers.complain(name, QUOTE);
+      await assertHidden(id);
+    });
+  }
+
+  test('is hidden if its variable has a new value, which shares a field with the old one', async () => {
+    const call = { call: 'renewed', input: { text: '="G-" + person.code + " " + person.illness' } };
+    const id = await begin('renewed', { renewed: { variables, steps: [lookUp('renewed'), call] } });
+    await overwrite(id, { ...person, code: 'z11111' });
+    await readers.complain('renewed', QUOTE);
+    await assertHidden(id);
+  });
+
+  test('is hidden if it is transient, and stood in a URL beside a secret that is not', async (t) => {
+    const port = await listen(
+      t,
+      createServer((_, response) => response.writeHead(400).end(QUOTE)),
+    );
+    const request = { method: 'GET', path: '/cards/{card}/codes/{code}' };
+    const channels = [{ name: 'peer', transport: 'http', bind: `http://127.0.0.1:${port}/`, request }];
+    const flow = {
+      variables: { ...withCard, person: { sensitive: true, transient: true } },
+      steps: [setCard, lookUp('two-url'), { call: 'peer', input: { code: '=person.code', card: '=card' } }],
+    };
+    const id = await begin('two-url', { 'two-url': flow }, { channels });
+    await eventually(
+      async () => (await readers.get(`/sutra/incidents?instanceId=${id}`)).incidents.length > 0,
+    );
+    await assertHidden(id);
+  });
+
+  test('hides no other word of a text whose secrets are all known', async () => {
+    const letter = { set: { letter: '=if order = null then "" else "Your parcel has code " + person.code' } };
+    const steps = [lookUp('letter'), letter, { call: 'letter', input: { text: '=letter' } }];
+    const id = await begin('letter', { letter: { variables: withCard, steps } });
+    await readers.complain('letter', `Your parcel: ${QUOTE}`);
+    await assertHidden(id, /Your parcel: G-\[withheld\]/);
+  });
 
   test('is hidden after its run has ended, and after new input', async () => {
     const steps = [lookUp('runs'), { call: 'runs', input: { person: '=person' } }];
