@@ -94,7 +94,7 @@ export async function startEngine(given: GivenOptions): Promise<MountableEngine>
     // An older replica would not know the short keys that this one gives out.
     if (options.settings.compat.camunda8 && servesAllClients(options.settings))
       await database.transaction((transaction) =>
-        requireFormat(transaction, 5, `sutra.compat.edition: ${options.settings.compat.edition}`),
+        requireFormat(transaction, 5, `sutra.compat.edition: ${String(options.settings.compat.edition)}`),
       );
     // An older replica would hand out the tasks that this one keeps for their workers.
     if (options.settings.externalTask.outageGraceMs > 0)

@@ -1,4 +1,4 @@
-"""Tries `in_transaction` with the real drivers. test/features/send/libraries.test.ts prepares the database and runs this."""
+"""Tries `in_transaction` with the real drivers. test/features/send/libraries.test.ts runs this."""
 
 import json
 import os

@@ -41,18 +41,17 @@ export function outboxRows(
         : channelOfFunction(model, send.channel);
     // `registered:` functions fetch tasks like any worker.
     const transport = send.registeredName === null ? channel?.transport : pull.name;
-    if (model === undefined || transport === undefined) {
+    if (model === undefined || transport === undefined)
       throw new Error(
         `deployment ${send.deploymentId} sends to channel ${send.channel}, which it does not declare`,
       );
-    }
-    const referring = values && transport === pull.name ? encodeTaskBody(send, values) : null;
+    const isTask = transport === pull.name;
+    const referring = values && isTask ? encodeTaskBody(send, values) : null;
     const encoded = referring ?? encodeBody(send.contentType, send.body);
     const task = channel?.task ?? null;
     const service =
       channel && followsService(send, transport) ? services.ofChannel(model, channel) : undefined;
-    const own = task?.contract?.terms ?? (transport === pull.name ? editionTermsOf(model) : undefined);
-    const terms = termsOf(send, task, own, service?.policy);
+    const terms = termsOf(send, task, service?.policy, isTask ? editionTermsOf(model) : undefined);
     // An undefined delay is not stored. Every release reads a missing key like a null.
     const delays = {
       lockDurationMs: atMost(task?.lockDurationMs, externalTask.maxLockDurationMs),
@@ -101,13 +100,14 @@ function channelOfFunction(model: PackageModel | undefined, name: string): Chann
   return hasBehaviour(model, 'registered-task-options') ? model?.channels.get(name) : undefined;
 }
 
-/** A call's terms override its channel's, which override the service's. Returns undefined for a task without a contract. */
+/** A call's terms override its channel's, which override the edition's and the service's. Returns undefined for a task without a contract. */
 function termsOf(
   { retry }: SendEffect,
   task: TaskPolicy | null,
-  own: TaskTerms | undefined,
   service: ServicePolicy | undefined,
+  ofEdition: TaskTerms | undefined,
 ): TaskTerms | undefined {
+  const own = task?.contract?.terms ?? ofEdition;
   if (service === undefined && retry === undefined) return own;
   const backoff = backoffOfTask(retry, task, service?.backoff ?? null);
   const timeoutMs = own?.timeoutMs ?? service?.timeoutMs ?? null;
