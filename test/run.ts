@@ -137,6 +137,7 @@ function needsOf(file: string, { isFull }: Arguments): (() => boolean)[] {
     'postgresqlOnly(': hasServer,
     'if (hasCorpus)': hasCorpus,
     'if (hasReleases': hasReleases,
+    'hasRelease(': hasReleases && isFull,
     'if (hasPython)': hasPython,
     hasBrowser,
     hasCurl,

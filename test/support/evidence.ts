@@ -5,7 +5,7 @@
 import { appendFileSync } from 'node:fs';
 
 /** The parts that only `--full` runs. */
-export const fullRunParts = ['keycloak', 'camunda-clients', 'generators', 'patroni'] as const;
+export const fullRunParts = ['kafka', 'keycloak', 'camunda-clients', 'generators', 'patroni'] as const;
 
 export const evidenceParts = [
   'embedded',
@@ -30,7 +30,6 @@ export const evidenceParts = [
   'rabbitmq',
   'nats',
   'mqtt',
-  'kafka',
   'release',
   ...fullRunParts,
 ] as const;

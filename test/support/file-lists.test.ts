@@ -20,7 +20,7 @@ test('a line that matches no file is refused, and the lists have none', () => {
 
 test('no essential test needs the earlier releases, which .ci/run builds while those tests run', () => {
   const read = (file) => readFileSync(new URL(`../../${file}`, import.meta.url), 'utf8');
-  const needy = [...readList('essential')].filter((file) => read(file).includes('hasReleases'));
+  const needy = [...readList('essential')].filter((file) => read(file).includes('hasRelease'));
   assert.deepEqual(needy, []);
 });
 

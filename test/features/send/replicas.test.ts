@@ -6,7 +6,7 @@ import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
 import { sql } from '../../support/own-servers.ts';
 import { MixedReplicas } from '../../system/release/mixed-replicas.ts';
-import { hasReleases, releases } from '../../system/release/release-build.ts';
+import { hasRelease, releases } from '../../system/release/release-build.ts';
 import { count, grant, taken, turnstile } from './shop.ts';
 
 /** Without keys, so that only the queue itself keeps one from being taken twice. */
@@ -47,7 +47,7 @@ for (const target of postgresqlOnly()) {
     });
 
     const release = releases.find(({ version }) => version === '0.2.0');
-    if (!hasReleases) return;
+    if (!hasRelease('0.2.0')) return;
 
     it('works beside a replica of 0.2.0, which serves the tasks and shows the dead letters', async (t) => {
       const replicas = await new MixedReplicas(release).create(target);

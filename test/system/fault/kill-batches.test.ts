@@ -14,7 +14,7 @@ import { killCount } from '../../support/kill-count.ts';
 import { sql } from '../../support/own-servers.ts';
 import { AUTH_REQUIRED, ADMIN_KEY, principalWith, SignedIn } from '../../support/principals.ts';
 import { MixedReplicas } from '../release/mixed-replicas.ts';
-import { hasReleases, releases } from '../release/release-build.ts';
+import { hasRelease, releases } from '../release/release-build.ts';
 import { startKillStage } from './kill-stage.ts';
 
 const PYTHON_JOBS = `import sys, sutra
@@ -81,7 +81,7 @@ for (const target of postgresqlOnly()) {
     },
   );
 
-  if (hasReleases) {
+  if (hasRelease('0.3.0')) {
     test(`an engine of release 0.3.0 gets the messages one by one on ${target.name}`, async (t) => {
       const { program } = releases.find(({ version }) => version === '0.3.0');
       const create = async () => {

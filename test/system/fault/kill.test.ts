@@ -7,10 +7,11 @@ import { describe, it } from 'node:test';
 import { postgresqlOnly } from '../../support/database.ts';
 import { allEnded, audit } from '../../support/fault-audit.ts';
 import { FaultLoad, faultPackage, pause } from '../../support/fault-load.ts';
+import { isFullRun } from '../../support/full-run.ts';
 import { killCount } from '../../support/kill-count.ts';
 import { startKillStage } from './kill-stage.ts';
 
-const leastKills = killCount(12);
+const leastKills = killCount(isFullRun ? 12 : 4);
 const leastOrders = 100 * leastKills;
 
 for (const target of postgresqlOnly()) {

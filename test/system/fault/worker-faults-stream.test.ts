@@ -1,5 +1,6 @@
 import { Worker } from '../../../worker/index.ts';
 import { postgresqlOnly } from '../../support/database.ts';
+import { isFullRun } from '../../support/full-run.ts';
 import { describeFaults } from './worker-matrix.ts';
 
 for (const target of postgresqlOnly())
@@ -7,4 +8,7 @@ for (const target of postgresqlOnly())
     target,
     'a worker with a stream',
     (options) => new Worker({ ...options, transport: 'stream' }),
+    isFullRun
+      ? undefined
+      : ['drop-before', 'drop-after', 'delay-after', 'half-open-before', 'half-open-after', 'garbage'],
   );

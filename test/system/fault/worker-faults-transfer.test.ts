@@ -12,7 +12,7 @@ import { eventually } from '../../support/eventually.ts';
 import { isFullRun } from '../../support/full-run.ts';
 import { listen, passOn, slowLine } from '../../support/lines.ts';
 import { importFrom } from '../public/release-faces.ts';
-import { hasReleases, releases } from '../release/release-build.ts';
+import { hasRelease, releases } from '../release/release-build.ts';
 import { WORKER_KINDS } from './worker-kinds.ts';
 
 const LARGE = { account: 'a', text: 'x'.repeat(500_000) };
@@ -23,7 +23,7 @@ const SDKS = WORKER_KINDS.filter(({ name, isSdk }) => isSdk && (isFullRun || nam
 
 /** These SDKs unlock after a broken poll without saying why. */
 async function silentSdks() {
-  if (!hasReleases) return [];
+  if (!hasRelease('0.6.0')) return [];
   const release = releases.find(({ version }) => version === '0.6.0');
   const { Worker } = await importFrom(release, 'worker/index.js');
   const env = { PYTHONPATH: join(release.dir, 'python') };

@@ -10,7 +10,7 @@ import { restRoutes } from '../../../server/api/route-table.ts';
 import { testDeps } from '../../server/fixture.ts';
 import { anyDatabase } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
-import { hasReleases, releases } from '../release/release-build.ts';
+import { hasRelease, releases } from '../release/release-build.ts';
 import { openApiOf } from './release-faces.ts';
 
 /** The fields and values that workers can newly get, each with the key, setting or option that turns it on. */
@@ -38,7 +38,7 @@ function membersOf(schema, schemas, place = ''): string[] {
   ];
 }
 
-if (hasReleases)
+if (hasRelease('0.6.0'))
   describe('a worker that was generated from 0.6.0', { timeout: 300_000 }, () => {
     let old, engine;
     before(async () => {

@@ -8,7 +8,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import { anyDatabase } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
-import { hasReleases, releases } from '../release/release-build.ts';
+import { hasRelease, releases } from '../release/release-build.ts';
 import { describedBy, openApiAt } from './release-faces.ts';
 
 const PACKAGE = {
@@ -97,7 +97,7 @@ describe('a generated Java client', () => {
       assert.equal(channels.components.schemas[name].additionalProperties, true, name);
   });
 
-  if (hasReleases)
+  if (hasRelease('0.7.0'))
     it('reads the answer to a bulk cancellation if it was generated from 0.7.0, whose type has no id', async () => {
       const old = await describedBy(releases.find(({ version }) => version === '0.7.0'));
       assert.ok(misfits(old).includes('startOperation 202: the type cannot read id'));

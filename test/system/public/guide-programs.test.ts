@@ -12,7 +12,7 @@ import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
 import { recordEvidence } from '../../support/evidence.ts';
 import { shortLifeArguments } from '../../support/program.ts';
-import { hasReleases, releases } from '../release/release-build.ts';
+import { hasReleases, releases, triedReleases } from '../release/release-build.ts';
 import { effectsOf, GUIDE_PROGRAMS } from './guide-programs.ts';
 import { importFrom } from './release-faces.ts';
 import { useClient, useCommand, useWorker, WORK_PACKAGE } from './release-programs.ts';
@@ -55,7 +55,7 @@ describe("the programs of the guides on today's engine", () => {
       assert.deepEqual(await wrongEffects(programs, await importFrom(last, 'worker/index.js'), engine), {});
     });
 
-  for (const release of hasReleases ? releases : []) {
+  for (const release of hasReleases ? triedReleases : []) {
     it(`have the right effects with the SDK of their release ${release.version}`, async () => {
       const sdk = await importFrom(release, 'worker/index.js');
       const transports = release.format >= 2 ? [{}, { transport: 'stream' }] : [{}];

@@ -9,7 +9,7 @@ import { packageTypes } from '../../../cli/dev/package-types.ts';
 import { compilePackage } from '../../../definitions/package/package.ts';
 import { call, filesOf } from '../../definitions/notations/flows/called/package.ts';
 import { projectDir } from '../../support/command.ts';
-import { hasReleases, releases } from '../release/release-build.ts';
+import { hasRelease, releases } from '../release/release-build.ts';
 
 const HEAD = `
 import { Worker, type ChannelOptions, type Handler, type Task, type TaskContext, type WorkerOptions } from 'sutra-engine/worker';
@@ -98,9 +98,9 @@ function compilerErrors(t, packageDir: string, program: string): string {
   return stdout + stderr;
 }
 
-for (const { version, dir } of hasReleases ? releases.filter((each) => each.version in PROGRAMS) : [])
+for (const { version, dir } of releases.filter((each) => each.version in PROGRAMS))
   it(`the handlers of a program of ${version} compile`, (t) => {
-    assert.equal(compilerErrors(t, dir, PROGRAMS[version]), '', 'with its release');
+    if (hasRelease(version)) assert.equal(compilerErrors(t, dir, PROGRAMS[version]), '', 'with its release');
     assert.equal(compilerErrors(t, projectDir, PROGRAMS[version]), '');
   });
 

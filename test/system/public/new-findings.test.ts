@@ -8,7 +8,7 @@ import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import { runScript, sutra } from '../../support/command.ts';
 import { isFullRun } from '../../support/full-run.ts';
-import { hasReleases, releases } from '../release/release-build.ts';
+import { hasRelease, releases } from '../release/release-build.ts';
 
 /** The first is a warning of a package, the second is advice, and the third is a conflict between two versions. */
 const NEW_CODES = ['SUTRA.LINT.CHANNEL_UNUSED', 'SUTRA.LINT.TASK_FOR_NOBODY', 'SUTRA.CHANGE.CHANNEL_GONE'];
@@ -20,7 +20,7 @@ const CHANGES = {
   old: { 'package.yaml': (text) => text.replace(/^edition:.*$/m, '') },
 };
 
-if (hasReleases)
+if (hasRelease('0.7.0'))
   describe('a project that release 0.7.0 has created', () => {
     let root, workflow, results;
     const copy = (name, ...edits) => {

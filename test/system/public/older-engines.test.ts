@@ -10,7 +10,7 @@ import { postgresqlOnly } from '../../support/database.ts';
 import { isFullRun } from '../../support/full-run.ts';
 import { FIXTURES_DIR, readCompressed } from '../release/fixture-files.ts';
 import { MixedReplicas } from '../release/mixed-replicas.ts';
-import { hasReleases, releases } from '../release/release-build.ts';
+import { hasRelease, hasReleases, releases } from '../release/release-build.ts';
 import { lastingEnv } from '../release/stage.ts';
 import { Client, packageOf } from '../release/story.ts';
 
@@ -101,7 +101,7 @@ const wordsOf = (text: string) => new Set(text.replaceAll(OWN_WORDS, '').match(/
 const withoutKeys = (json: string) => json.replaceAll(/"\w+":/g, '');
 
 /** Release 0.3.0 answers an erasure in a form of its own. */
-const tried = isFullRun ? releases : [releases[2], releases.at(-1)];
+const tried = releases.filter(({ version }) => hasRelease(version));
 
 for (const target of hasReleases ? postgresqlOnly() : [])
   for (const release of tried)

@@ -12,7 +12,7 @@ import { anyDatabase } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { recordEvidence } from '../../support/evidence.ts';
 import { FIXTURES_DIR } from '../release/fixture-files.ts';
-import { hasReleases, releases } from '../release/release-build.ts';
+import { hasReleases, releases, triedReleases } from '../release/release-build.ts';
 import { commandBreaks } from './command-breaks.ts';
 import { unexcused } from './contradictions.ts';
 import { openApiBreaks } from './openapi-breaks.ts';
@@ -41,7 +41,7 @@ it('settings that lack `buffer`, as those of 0.1.0 do, get its defaults', () => 
 });
 
 if (hasReleases) {
-  for (const release of releases) {
+  for (const release of triedReleases) {
     describe(`today's build, held against release ${release.version}`, { timeout: 300_000 }, () => {
       const { version, dir } = release;
       before(() => recordEvidence('release'));

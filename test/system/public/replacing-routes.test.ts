@@ -6,7 +6,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { anyDatabase } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
-import { hasReleases, releases } from '../release/release-build.ts';
+import { hasRelease, hasReleases, releases } from '../release/release-build.ts';
 import { describedBy, openApiAt } from './release-faces.ts';
 
 const PACKAGE = {
@@ -156,6 +156,8 @@ describe('the routes that replace a record', () => {
       assert.deepEqual(rewritten, stored, operationId);
     }
   });
+
+  if (!hasRelease('0.6.0')) return;
 
   it('lose only the rate for each second to a program of 0.6.0, and say so', async () => {
     const known = replacingRoutes(await describedBy(releases.find(({ version }) => version === '0.6.0')));

@@ -6,13 +6,13 @@ import { postgresqlOnly } from '../../support/database.ts';
 import { keysEnv } from '../../support/encryption.ts';
 import { eventually } from '../../support/eventually.ts';
 import { MixedReplicas } from './mixed-replicas.ts';
-import { hasReleases, releases } from './release-build.ts';
+import { hasRelease, releases } from './release-build.ts';
 import { Client, packageOf } from './story.ts';
 
 /** More than two batches. */
 const COUNT = 230;
 
-if (hasReleases)
+if (hasRelease('0.1.0'))
   for (const target of postgresqlOnly())
     describe('the instances of release 0.1.0', { timeout: 300_000 }, () => {
       const replicas = new MixedReplicas();

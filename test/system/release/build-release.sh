@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # Builds each release of releases.json from the repository's history into .cache/release-<version>, unless it is there.
+# With a number, it builds only that many of the last releases.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
 
-releases="$(node -p 'require("./releases.json").map((each) => `${each.version} ${each.commit}`).join("\n")')"
+releases="$(node -p 'require("./releases.json").slice(-process.argv[1]).map((each) => `${each.version} ${each.commit}`).join("\n")' "${1:-0}")"
 while read -r version commit; do
   if ! git cat-file -e "$commit^{commit}" 2>/dev/null; then
     printf 'this clone lacks commit %s, which is release %s: run `git fetch --unshallow`\n' "$commit" "$version" >&2

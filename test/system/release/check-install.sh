@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
-# Installs the packed files as users do, into empty folders. It tries examples/subscription, the commands of the Dockerfile, and the
-# real Jest, vitest, tsc and esbuild in test/fixtures/host. It needs a build and the npm registry.
-# With SUTRA_TEST_FULL=true it also tries Next.js, and installs the last commit from a git URL.
+# Installs the packed files as users do, into empty folders, and tries examples/subscription. It needs a build and the npm registry.
+# With SUTRA_TEST_FULL=true it also tries a new project's first week, the commands of the Dockerfile, the real Jest, vitest, tsc
+# and esbuild in test/fixtures/host, Next.js, and an install of the last commit from a git URL.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
 project="$PWD"
@@ -40,13 +40,17 @@ at_most 78125 "$work/engine/node_modules"
 (cd "$work/worker" && npm init -y >/dev/null && install "$work"/sutra-worker-*.tgz)
 at_most 1464 "$work/worker/node_modules"
 
+(cd "$work/worker" && node --input-type=module -e "import { createWorker } from 'sutra-worker';")
+
+run_example packed "file:$(echo "$work"/sutra-engine-*.tgz)"
+
+[ "${SUTRA_TEST_FULL:-}" = true ] || exit 0
+
 # This begins with the tutorial's first steps, which its own test takes without a registry.
 (cd "$work/engine" && bash "$project/test/system/release/check-first-week.sh")
 
 # The page on upgrading installs the command globally.
 (cd "$work" && install --global --prefix "$work/global" ./sutra-engine-*.tgz && global/bin/sutra db migrate --help >/dev/null)
-
-(cd "$work/worker" && node --input-type=module -e "import { createWorker } from 'sutra-worker';")
 
 cp -r test/fixtures/host "$work/host"
 (
@@ -64,10 +68,6 @@ mkdir -p "$work/image/bin"
 sed -n '/^RUN /,/[^\\]$/p' examples/hosting/Dockerfile | sed "s|^RUN ||; s|/tmp/|$work/|g; s|/usr/local|$work/image|g" | sh -e
 (cd "$work/image" && bin/sutra create orders >/dev/null && bin/sutra simulate orders)
 at_most 78125 "$work/image"
-
-run_example packed "file:$(echo "$work"/sutra-engine-*.tgz)"
-
-[ "${SUTRA_TEST_FULL:-}" = true ] || exit 0
 
 cp -r test/fixtures/next "$work/next"
 (cd "$work/next" && install "$work"/sutra-engine-*.tgz)

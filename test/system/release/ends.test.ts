@@ -5,9 +5,9 @@ import { work } from '../../console/shop.ts';
 import { purchases, startPurchase } from '../../server/api/ends/purchases.ts';
 import { postgresqlOnly } from '../../support/database.ts';
 import { MixedReplicas } from './mixed-replicas.ts';
-import { hasReleases, releases } from './release-build.ts';
+import { hasRelease, releases } from './release-build.ts';
 
-for (const target of hasReleases ? postgresqlOnly() : []) {
+for (const target of hasRelease('0.6.0') ? postgresqlOnly() : []) {
   it('gives an instance no ends if a replica of 0.6.0 has run one of its turns', async (t) => {
     const replicas = await new MixedReplicas(releases.find(({ version }) => version === '0.6.0')).create(
       target,

@@ -7,9 +7,9 @@ import { postgresqlOnly } from '../../support/database.ts';
 import { keysEnv } from '../../support/encryption.ts';
 import { eventually } from '../../support/eventually.ts';
 import { MixedReplicas } from './mixed-replicas.ts';
-import { hasReleases, releases } from './release-build.ts';
+import { hasRelease, releases } from './release-build.ts';
 
-for (const target of hasReleases ? postgresqlOnly() : []) {
+for (const target of hasRelease('0.4.0') ? postgresqlOnly() : []) {
   it('keeps the incident of a doubtful result open when a replica of 0.4.0 ends its instance', async (t) => {
     const replicas = await new MixedReplicas(releases.find(({ version }) => version === '0.4.0')).create(
       target,

@@ -33,7 +33,15 @@ export const releases: readonly Release[] = JSON.parse(
   return { ...listed, dir, program: join(dir, 'dist/bin/sutra.js') };
 });
 
-/** The releases whose programs and replicas are tried: the last, and all in a full run. Stored data is opened for every release. */
+/** The releases whose programs and replicas are tried: the last, and all in a full run. */
 export const triedReleases = isFullRun ? releases : releases.slice(-1);
 
-export const hasReleases = releases.every(({ program }) => existsSync(program));
+/** Each build costs most of a minute, so only a full run has them all. */
+const builtReleases = isFullRun ? releases : releases.slice(-2);
+
+export const hasReleases = builtReleases.every(({ program }) => existsSync(program));
+
+/** A test that needs one particular release asks this. It moves to the full run by itself when that release grows old. */
+export function hasRelease(version: string): boolean {
+  return hasReleases && builtReleases.some((release) => release.version === version);
+}

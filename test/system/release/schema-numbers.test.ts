@@ -7,7 +7,7 @@ import { runAtOnce } from '../../../base/steps.ts';
 import { withNearestDoubles } from '../../../definitions/data/formats/exact-keywords.ts';
 import { parseExactJsonText } from '../../../definitions/data/values/exact-json.ts';
 import { compileValidator } from '../../../engine/codec/validate.ts';
-import { hasReleases, releases } from './release-build.ts';
+import { hasRelease, releases } from './release-build.ts';
 
 const BOUNDS = ['0', '0.07', '0.01', '0.1', '3', '19.99', '100', '9007199254740992', '1e21', '1e-7'];
 
@@ -71,7 +71,7 @@ async function judgeOf(version, valuesFolder, isRounding) {
   };
 }
 
-if (hasReleases)
+if (hasRelease('0.3.0'))
   test('a number passes below edition 4 if it passed in either release, and from then on if it passed in 0.4.0', async () => {
     const rounding = await judgeOf('0.3.0', 'definitions/values', true);
     const exacting = await judgeOf('0.4.0', 'definitions/data/values', false);

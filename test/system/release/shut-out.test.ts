@@ -23,11 +23,11 @@ import {
 } from '../../support/own-servers.ts';
 import { simpleOrder } from '../../support/packages.ts';
 import { MixedReplicas } from './mixed-replicas.ts';
-import { hasReleases, releases } from './release-build.ts';
+import { hasRelease, releases } from './release-build.ts';
 
 const AUTHENTICATED = { SUTRA_AUTH_MODE: 'required', SUTRA_ADMIN_OPEN: 'false' };
 
-if (hasReleases && hasPgBouncer && hasServerPrograms && postgresqlOnly().length > 0) {
+if (hasRelease('0.1.0') && hasPgBouncer && hasServerPrograms && postgresqlOnly().length > 0) {
   describe('a replica of release 0.1.0 that is idle behind a pooler', { timeout: 300_000 }, () => {
     const replicas = new MixedReplicas();
     let server: OwnPostgres, pooler, old, task;
@@ -131,7 +131,7 @@ if (hasReleases && hasPgBouncer && hasServerPrograms && postgresqlOnly().length 
   });
 }
 
-if (hasReleases)
+if (hasRelease('0.1.0'))
   it('knows every statement with which release 0.1.0 writes', async () => {
     const list = `import { findStatements } from './test/store/store-statements.ts';
       console.log(JSON.stringify((await findStatements()).map(({ statement }) => statement.text)));`;

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { postgresqlOnly } from '../../support/database.ts';
 import { MixedReplicas } from './mixed-replicas.ts';
-import { hasReleases, releases } from './release-build.ts';
+import { hasRelease, releases } from './release-build.ts';
 
 const MODEL = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:camunda="http://camunda.org/schema/1.0/bpmn" id="d" targetNamespace="t">
   <process id="pack" isExecutable="true">
@@ -23,7 +23,7 @@ async function firstLoopCounter(engine) {
     ?.value;
 }
 
-if (hasReleases)
+if (hasRelease('0.1.0'))
   for (const target of postgresqlOnly())
     for (const [between, expected] of [
       [[], 1],

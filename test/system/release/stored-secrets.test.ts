@@ -7,7 +7,7 @@ import { keysEnv } from '../../support/encryption.ts';
 import { eventually } from '../../support/eventually.ts';
 import { listen } from '../../support/lines.ts';
 import { MixedReplicas } from './mixed-replicas.ts';
-import { hasReleases, releases } from './release-build.ts';
+import { hasRelease, releases } from './release-build.ts';
 
 /** The second secret is a part of the placeholder, which no pass may hide again. */
 const person = { code: 'q83920', word: 'held' };
@@ -19,7 +19,7 @@ steps:
       - [{ call: work, input: { person: =person } }]
       - [{ call: peer, input: { person: =person } }]`;
 
-if (hasReleases)
+if (hasRelease('0.7.0'))
   for (const target of postgresqlOnly())
     it('hides the secrets that 0.7.0 has stored before an upgrade or during it', async (t) => {
       const replicas = await new MixedReplicas(releases.find(({ version }) => version === '0.7.0')).create(

@@ -7,12 +7,12 @@ import { postgresqlOnly } from '../../support/database.ts';
 import { eventually } from '../../support/eventually.ts';
 import { sql } from '../../support/own-servers.ts';
 import { MixedReplicas } from './mixed-replicas.ts';
-import { hasReleases, releases } from './release-build.ts';
+import { hasRelease, releases } from './release-build.ts';
 
 const KEYS = 50;
 
 for (const target of postgresqlOnly()) {
-  if (hasReleases)
+  if (hasRelease('0.5.0'))
     it('a watch finds the keys that 0.5.0 has freed, and that release alone takes what is sent', async (t) => {
       const replicas = await new MixedReplicas(releases.find(({ version }) => version === '0.5.0')).create(
         target,

@@ -7,7 +7,7 @@ import { eventually } from '../../../support/eventually.ts';
 import { sql as runSql } from '../../../support/own-servers.ts';
 import { ADMIN_KEY, AUTH_REQUIRED, SignedIn, startSecured } from '../../../support/principals.ts';
 import { MixedReplicas } from '../../../system/release/mixed-replicas.ts';
-import { hasReleases, releases } from '../../../system/release/release-build.ts';
+import { hasRelease, releases } from '../../../system/release/release-build.ts';
 
 let count = 0;
 const change = async (replica) =>
@@ -172,7 +172,7 @@ for (const target of postgresqlOnly()) {
     });
   });
 
-  if (hasReleases)
+  if (hasRelease('0.2.0'))
     it('chains what release 0.2.0 wrote before the upgrade and beside it, also if it is killed', async (t) => {
       const replicas = await new MixedReplicas(releases.find(({ version }) => version === '0.2.0')).create(
         target,

@@ -5,7 +5,7 @@ import { recordEvidence } from '../../../support/evidence.ts';
 import { isFullRun } from '../../../support/full-run.ts';
 import { QUOTING_STORY } from '../../fuzz/simulation/secrets.ts';
 import { TOURS } from '../../fuzz/simulation/tours.ts';
-import { hasReleases, releases } from '../release-build.ts';
+import { hasRelease, hasReleases, releases } from '../release-build.ts';
 import { TODAY } from './build-run.ts';
 import { Comparison } from './compare.ts';
 import { CARD, checkout, SAGAS } from './sagas.ts';
@@ -51,21 +51,7 @@ if (hasReleases) {
       });
     }
 
-    it('finds the order that 0.6.0 hid because a card had the same year', async () => {
-      const comparison = new Comparison(release('0.5.0'), release('0.6.0'), ['ends', 'userTasks']);
-      assert.match(
-        await comparison.judge(checkout(2027)),
-        /order\.id of 0\.5\.0: "ORD-2027-0042"\n.*order\.id of 0\.6\.0: \{"withheld":"card"\}/,
-      );
-    });
-
-    it('finds and accepts that today’s build shows this order again', async () => {
-      const comparison = new Comparison(release('0.6.0'), TODAY);
-      assert.match(
-        comparison.reasonFor(await comparison.firstDifference(checkout(2027))),
-        /year of a sensitive card/,
-      );
-    });
+    if (!hasRelease('0.6.0')) return;
 
     it('finds the short secret that 0.7.0 showed, although an accepted difference comes first', async () => {
       const comparison = new Comparison(release('0.6.0'), release('0.7.0'));
@@ -80,6 +66,24 @@ if (hasReleases) {
       const leakOf = async (build) =>
         (await new Comparison(release('0.6.0'), build).firstDifference(subject))?.isLeak;
       assert.deepEqual([await leakOf(release('0.7.0')), await leakOf(TODAY)], [true, undefined]);
+    });
+
+    if (!hasRelease('0.4.0')) return;
+
+    it('finds the order that 0.6.0 hid because a card had the same year', async () => {
+      const comparison = new Comparison(release('0.5.0'), release('0.6.0'), ['ends', 'userTasks']);
+      assert.match(
+        await comparison.judge(checkout(2027)),
+        /order\.id of 0\.5\.0: "ORD-2027-0042"\n.*order\.id of 0\.6\.0: \{"withheld":"card"\}/,
+      );
+    });
+
+    it('finds and accepts that today’s build shows this order again', async () => {
+      const comparison = new Comparison(release('0.6.0'), TODAY);
+      assert.match(
+        comparison.reasonFor(await comparison.firstDifference(checkout(2027))),
+        /year of a sensitive card/,
+      );
     });
 
     it('finds and accepts the undo step of a call that fails after its answer', async () => {

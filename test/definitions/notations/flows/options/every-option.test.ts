@@ -11,7 +11,7 @@ import { bpmnToFlows, flowToBpmn } from '../../../../../definitions/package/comp
 import { compilePackage } from '../../../../../definitions/package/package.ts';
 import { lintFiles } from '../../../../../definitions/package/report/lint.ts';
 import { saidBy } from '../../../../support/same-process.ts';
-import { hasReleases, releases } from '../../../../system/release/release-build.ts';
+import { hasRelease, hasReleases, releases } from '../../../../system/release/release-build.ts';
 import { file } from '../program-steps.ts';
 import { allOptions, packageWith } from './samples.ts';
 
@@ -158,7 +158,8 @@ test('lint checks the fields and the type of each expression', () => {
 });
 
 /** The last release shows only that a new option lacks its format. It takes the earlier ones to show that an old option has lost it. */
-const releasesFrom = (first) => (hasReleases ? releases.filter(({ format }) => format >= first) : []);
+const releasesFrom = (first) =>
+  releases.filter(({ format, version }) => format >= first && hasRelease(version));
 
 for (const release of releasesFrom(5)) {
   test(`an option needs a format after ${release.format} exactly if ${release.version} refuses it`, async () => {
