@@ -46,7 +46,8 @@ if (hasReleases) {
     for (const [name, { plan, events }] of Object.entries(TOURS).slice(0, isFullRun ? undefined : 2)) {
       it(`finds only accepted differences when ${name}`, async () => {
         const comparison = new Comparison(releases.at(-1), TODAY);
-        assert.ifError(await comparison.judge(await storySubject(plan, events)));
+        const edition = Math.min(plan.edition, releases.at(-1).edition);
+        assert.ifError(await comparison.judge(await storySubject({ ...plan, edition }, events)));
         assert.ok(comparison.counts.calls > 0);
       });
     }
