@@ -13,6 +13,8 @@ type Path = readonly string[];
 export interface Neighbours {
   readonly strings: readonly string[];
   readonly paths: readonly Path[];
+  /** The expressions read these fields of the secrets themselves. */
+  readonly secretKeys: readonly string[];
 }
 
 const known = new WeakMap<ProcessDefinition, Map<string, Neighbours>>();
@@ -23,9 +25,12 @@ export function neighboursIn(process: ProcessDefinition, names: ReadonlySet<stri
     const trees = expressionsOf(process)
       .filter((expression) => [...mentionsOf(expression)].some((name) => names.has(name)))
       .map(({ tree }) => tree);
+    const paths = trees.flatMap(pathsIn);
+    const isSecret = (path: Path): boolean => path.some((name) => names.has(name));
     return {
       strings: trees.flatMap(fixedStringsIn),
-      paths: trees.flatMap(pathsIn).filter((path) => !path.some((name) => names.has(name))),
+      paths: paths.filter((path) => !isSecret(path)),
+      secretKeys: paths.flatMap((path) => path.filter((_, index) => isSecret(path.slice(0, index)))),
     };
   });
 }

@@ -17,7 +17,7 @@ function cutText(text: string): string {
 }
 
 /** Returns null if the history does not record this end of an attempt. */
-export function taskEntry({ task, next, call }: AttemptEnd): JournalEntry | null {
+export function taskEntry({ task, next, call, plan }: AttemptEnd): JournalEntry | null {
   // A job has no instance, and so no history.
   if (task === undefined || task.terms?.isStep === true) return null;
   const { action, completionId } = call;
@@ -51,7 +51,9 @@ export function taskEntry({ task, next, call }: AttemptEnd): JournalEntry | null
   // If earlier attempts have failed, the entry keeps the last of their errors.
   const lastError = shownText(task.lastError, task.policy.hidden?.message);
   if (lastError !== null) detail['lastError'] = cutText(lastError);
-  if (outcome.kind !== 'completed') detail['code'] = outcome.code;
+  const stimulus = plan.targets[0]?.stimulus;
+  if (stimulus?.kind === 'callError' || stimulus?.kind === 'callFailed')
+    detail['code'] = stimulus.shownCode ?? stimulus.code;
   if (action.kind !== 'resolve') return { event: EVENTS[outcome.kind], elementId, detail };
   return {
     event: 'taskResolved',

@@ -13,6 +13,8 @@ import { findCall, findWait, isSpentKey, sourceOf, type MessageWait } from './da
 import { assignAll } from './data/scope-variables.ts';
 import { placesOfAnswer } from './data/take-answer.ts';
 import { attempt, runToQuiescence } from './execute.ts';
+import { hidingProcessOf } from './hiding/former-names.ts';
+import { WITHHELD_TEXT } from './hiding/hidden-spans.ts';
 import { publicKeyOf } from './keys/public-key.ts';
 import { admitMessage } from './messages/admit-message.ts';
 import { adHocAt } from './semantics/ad-hoc.ts';
@@ -72,9 +74,17 @@ export function takeKeptOutcomes(step: Step, waits: readonly Wait[], isFresh: bo
   }
   for (const { wait, kept } of outcomes) {
     if (kept.kind !== 'error' || !step.waits.has(wait.id)) continue;
-    takeCallError(step, wait, kept.error);
+    takeCallError(step, wait, withShownMessage(step, kept.error));
     runToQuiescence(step);
   }
+}
+
+/** Release 0.7.0 kept an error without a text for people, and the values that its request held may have gone since. */
+function withShownMessage({ scopes }: Step, error: CallError): CallError {
+  const hasSecrets = [...scopes.values()].some(
+    (scope) => hidingProcessOf(scope).sensitiveNames !== undefined,
+  );
+  return hasSecrets && error.message ? { shownMessage: WITHHELD_TEXT, ...error } : error;
 }
 
 interface KeptResult {
@@ -265,7 +275,11 @@ export function receiveCallError(step: Step, stimulus: StimulusOf<'callError'>):
   return run(step);
 }
 
-function takeCallError(step: Step, wait: Wait, { code, message, shownMessage, variables }: CallError): void {
+function takeCallError(
+  step: Step,
+  wait: Wait,
+  { code, message, shownMessage, shownCode, variables }: CallError,
+): void {
   const token = tokenOf(step, wait);
   const node = token.scope.graph.node(wait.elementId);
   // Look for sensitive values before the variables change: the message may quote a value that the worker now overwrites.
@@ -280,6 +294,7 @@ function takeCallError(step: Step, wait: Wait, { code, message, shownMessage, va
       code,
       message,
       shownMessage,
+      ...(shownCode && { shownCode }),
       uncaughtAs,
       reported: isShown ? 'shown' : 'withheld',
     } as const;
@@ -294,7 +309,7 @@ function takeCallError(step: Step, wait: Wait, { code, message, shownMessage, va
  */
 export function receiveCallFailure(step: Step, stimulus: StimulusOf<'callFailed'>): AdvanceResult {
   const { before } = step;
-  const { key, code, message, shownMessage, doubt, minDelayMs = 0 } = stimulus;
+  const { key, code, message, shownMessage, shownCode, doubt, minDelayMs = 0 } = stimulus;
   const wait = findCall(step, key);
   if (wait === undefined) return callGone(step);
   const token = tokenOf(step, wait);
@@ -314,6 +329,7 @@ export function receiveCallFailure(step: Step, stimulus: StimulusOf<'callFailed'
       code,
       message,
       shownMessage,
+      ...(shownCode && { shownCode }),
       minDelayMs,
       doubt,
       uncaughtAs: 'SUTRA.CALL.FAILED',

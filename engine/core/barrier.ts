@@ -58,11 +58,17 @@ export function meetBarrier(step: Step, stimulus: Stimulus): AdvanceResult | nul
 
 function keptOutcome(stimulus: StimulusOf<'message' | 'callError'>, sequence: number): KeptOutcome {
   if (stimulus.kind === 'message') return { sequence, kind: 'result', message: stimulus.message };
-  const { code, message, shownMessage, variables } = stimulus;
+  const { code, message, shownMessage, shownCode, variables } = stimulus;
   return {
     sequence,
     kind: 'error',
-    error: { code, message, variables, ...(shownMessage && { shownMessage }) },
+    error: {
+      code,
+      message,
+      variables,
+      ...(shownMessage && { shownMessage }),
+      ...(shownCode && { shownCode }),
+    },
   };
 }
 

@@ -13,18 +13,20 @@ import { withKey } from '../codec/dedup.ts';
 import { channelOfResult, decodedAhead, deliveryOfResult } from '../codec/task-result.ts';
 import { withoutSpans, WITHHELD_TEXT } from '../core/hiding/hidden-spans.ts';
 import { publicKeyOf } from '../core/keys/public-key.ts';
+import type { CallError } from '../core/state/snapshot.ts';
 import type { InboundMessage } from '../core/state/stimulus.ts';
 import { hasSecrets } from '../deployments/plain-deployments.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
 import type { CallFailure, FindSensitive, Outcome, TaskResult } from '../ports/task-completion.ts';
 import type { TaskRecord } from '../store/tasks/settle.ts';
 import { NO_TARGETS, type CompletionPlan, type PlanCompletion } from '../tasks/end-attempt.ts';
-import { storedText } from '../tasks/failure-text.ts';
+import { shownCodeOf, storedText } from '../tasks/failure-text.ts';
 import { warnOfMissingResult } from '../tasks/missing-result.ts';
 import { silentLog, type Log } from '../telemetry/observe.ts';
 import { planMessage, startsOf } from '../turns/message-targets.ts';
 import type { InstanceTarget } from '../turns/turn.ts';
 import { getsCurrentInput } from './current-input.ts';
+import { isNamedCode } from './named-codes.ts';
 
 const NO_VARIABLES: TaskResult = { contentType: 'application/json', body: Buffer.from('{}'), isNamed: true };
 
@@ -49,6 +51,7 @@ export function planCompletion(
       return toCall(task, {
         key: task.idempotencyKey,
         ...outcome,
+        ...codesOf(outcome.code, model, find),
         ...messagesOf(outcome.message, model, find),
       });
     if (outcome.kind === 'bpmnError') return toCall(task, callErrorOf(task, outcome, model, find));
@@ -108,7 +111,7 @@ function callErrorOf(
   return {
     kind: 'callError',
     key: task.idempotencyKey,
-    code,
+    ...codesOf(code, model, find),
     ...(message === null ? { message } : messagesOf(message, model, find)),
     variables: variables === null ? {} : decodeVariables(variables),
   };
@@ -123,6 +126,16 @@ function messagesOf(
   const message = storedText(reported);
   if (find !== undefined) return { message, shownMessage: withoutSpans(message, find(message)) };
   return hasSecrets({ model }) ? { message, shownMessage: WITHHELD_TEXT } : { message };
+}
+
+function codesOf(
+  code: string,
+  model: PackageModel,
+  find: FindSensitive | undefined,
+): Pick<CallError, 'code' | 'shownCode'> {
+  const isUnjudged = find === undefined && hasSecrets({ model }) && !isNamedCode(code, [model]);
+  const shownCode = isUnjudged ? WITHHELD_TEXT : shownCodeOf(code, find);
+  return shownCode === code ? { code } : { code, shownCode };
 }
 
 function toCall({ instanceId }: TaskRecord, stimulus: InstanceTarget['stimulus']): CompletionPlan {

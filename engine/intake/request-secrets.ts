@@ -6,6 +6,7 @@
 import { parseExactJsonText } from '../../definitions/data/values/exact-json.ts';
 import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
+import type { PackageModel } from '../../definitions/model/package-model.ts';
 import { ANYTHING } from '../../definitions/package/sensitive-names.ts';
 import type { RowCache } from '../commit/read/row-cache.ts';
 import { WITHHELD_TEXT } from '../core/hiding/hidden-spans.ts';
@@ -20,6 +21,7 @@ import { isDamage } from '../store/encryption/open-rows.ts';
 import { readExternalTask } from '../store/queries/tasks.ts';
 import { partOfKey } from '../turns/implicit-key.ts';
 import { readInstanceSecrets, type SensitiveDeps } from './instance-secrets.ts';
+import { isNamedCode } from './named-codes.ts';
 import { valuesInRequest, type SentRequest } from './request-values.ts';
 
 interface RequestSecretsDeps extends SensitiveDeps {
@@ -29,6 +31,7 @@ interface RequestSecretsDeps extends SensitiveDeps {
 export interface Secrets {
   readonly values: SensitiveValues;
   readonly names: ReadonlySet<string>;
+  readonly models: readonly (PackageModel | null)[];
 }
 
 /** With more plain deployments, it is cheaper to read a task's deployment than to send all their ids. The number is a guess. */
@@ -70,7 +73,10 @@ export class RequestSecrets implements NoteHiding {
 
   async finderFor(taskId: string): Promise<FindSensitive> {
     const secrets = await this.#ofTask(taskId).catch(nullIfDamaged);
-    return (text) => secrets?.values.spansIn(text) ?? [[0, text.length]];
+    return (text, kind) => {
+      const spans = secrets?.values.spansIn(text) ?? [[0, text.length]];
+      return kind === 'code' && spans.length > 0 && isNamedCode(text, secrets?.models ?? []) ? [] : spans;
+    };
   }
 
   async hiddenNote(taskId: string, json: string, form: 'value' | 'list'): Promise<string> {
@@ -86,7 +92,7 @@ export class RequestSecrets implements NoteHiding {
   async #ofTask(taskId: string): Promise<Secrets | null> {
     const task = await readExternalTask(this.#deps.database, taskId);
     // A job has no variables.
-    if (task?.terms?.isStep === true) return { values: new SensitiveValues(), names: new Set() };
+    if (task?.terms?.isStep === true) return { values: new SensitiveValues(), names: new Set(), models: [] };
     return task && this.of(task);
   }
 
@@ -106,7 +112,7 @@ export class RequestSecrets implements NoteHiding {
     );
     const sender = { values, ordinary, names, formerNames, hasForeignSecrets, isAwaited };
     values.addQuoted(valuesInRequest(request, own, sender));
-    return { values, names };
+    return { values, names, models: [own, ...models] };
   }
 }
 

@@ -77,7 +77,7 @@ function valuesInCall(content: Content, model: PackageModel, sender: Sender): re
   const derived = partsFrom([...names], calls, content);
   // An input that is made from a declared secret may hold an earlier value of it, beside one that is still known.
   const unsure = partsFrom(
-    [...declaredNamesOf(model), ...lostNamesOf(model, secret, sender)],
+    [...declaredNamesOf(model), ...lostNamesOf(content, model, secret, sender)],
     calls,
     content,
   );
@@ -103,7 +103,8 @@ function valuesInReshaped(content: Content, model: PackageModel, sender: Sender)
   const whole = new SensitiveValues();
   whole.collect([body, pathAndQueryOf(request)], names, source);
   const texts = whole.collected();
-  const hasLostSource = sourceOfReshaped(content, model, lostNamesOf(model, texts, sender)) !== undefined;
+  const hasLostSource =
+    sourceOfReshaped(content, model, lostNamesOf(content, model, texts, sender)) !== undefined;
   if (!hasLostSource && ordinary.hasSecretIn(textOfValues(texts))) return held;
   const secrets = ordinary.secretsAmong(texts);
   return [...unknownWordsIn(secrets, request, sender), ...secrets, ...held];
@@ -115,14 +116,47 @@ function declaredNamesOf({ processes }: PackageModel): readonly string[] {
 
 /** Returns the names of the secrets whose present value the texts lack, and of the hidden variables that are computed from them. */
 function lostNamesOf(
+  content: Content,
   model: PackageModel,
   texts: readonly NamedValue[],
   { ordinary }: Sender,
 ): readonly string[] {
-  const found = new Set(ordinary.secretsIn(textOfValues(texts)).map(([, name]) => name));
+  const { hiddenNames } = summaryOf(model);
+  const text = textOfValues(texts);
+  // A secret's new value may share one field with the old one, so each field is judged by itself.
+  const fields = ordinary.fieldsIn(text);
+  const lostKeys = [...fields.keys()].filter((key) => fields.get(key) === false);
+  if (readsField(content.request, model, lostKeys) || listsLostField(content.request, fields))
+    return hiddenNames;
+  const found = new Set(ordinary.secretsIn(text).map(([, name]) => name));
   const gone = declaredNamesOf(model).filter((name) => !found.has(name));
-  const computed = namesComputedFrom(gone, model.processes);
-  return summaryOf(model).hiddenNames.filter((name) => computed.has(name));
+  const computed = namesComputedFrom([...gone, ...lostKeys], model.processes);
+  return hiddenNames.filter((name) => computed.has(name));
+}
+
+/** Whether one of the request's own expressions names both a secret and one of the keys. */
+function readsField(request: SentRequest, model: PackageModel, keys: readonly string[]): boolean {
+  const { hiddenNames } = summaryOf(model);
+  const nodes = nodesOf(request, model);
+  const params = nodes.flatMap((node) => ('implementation' in node ? node.params : []));
+  const copies = params.filter(({ expression }) => mentionsAny(expression, hiddenNames));
+  const names = [...hiddenNames, ...copies.map(({ name }) => name)];
+  const connector = model.channels.get(request.channel)?.connector;
+  return [
+    ...copies.map(({ expression }) => expression),
+    ...nodes.flatMap(sendsOf).map(({ body }) => body),
+    ...(connector ? partsOf(connector) : []),
+  ].some(
+    (part) =>
+      part !== null && typeof part !== 'string' && mentionsAny(part, keys) && mentionsAny(part, names),
+  );
+}
+
+/** An object that was sent whole shows its keys: a lost one then stands beside one whose value is still there. */
+function listsLostField({ body, headers }: SentRequest, fields: ReadonlyMap<string, boolean>): boolean {
+  const text = `${Buffer.from(body.subarray(0, MAX_SPLIT_BYTES)).toString()} ${headers[URL_HEADER] ?? ''}`;
+  const listed = new Set(text.match(/\b\w+(?=\\?"?[:=>])/g)?.map((key) => fields.get(key)));
+  return listed.has(false) && listed.has(true);
 }
 
 /** Returns one of the names if the request has been reshaped, and was made from a value under that name. */
@@ -209,7 +243,7 @@ function valuesInUnawaited({ request, body, isJson }: Content, sender: Sender): 
   // The instance still knows a secret of the request, and so it also knows what stood beside it.
   const neighbours = new Set(ordinary.neighbours().flatMap(withWords));
   const secrets = ordinary.secretsAmong(values.collected().filter(([text]) => !neighbours.has(text)));
-  return [...withWordsIfUnknown(secrets, request, sender), ...known.foundIn(textOfValues(secrets))];
+  return [...unknownWordsIn(secrets, request, sender), ...secrets, ...known.foundIn(textOfValues(secrets))];
 }
 
 /** If the instance no longer knows the secret from which "G-483920" was made, any run of letters or digits may be that secret. */

@@ -174,7 +174,7 @@ export class TaskCalls implements TaskCallPort {
     if (call.action.kind === 'failed') return true;
     // An outcome needs no read of its own before its turn, so only a task that may have secrets gets one.
     const outcome = outcomeOf(call);
-    if (outcome === null || outcome.kind === 'completed' || outcome.message === null) return false;
+    if (outcome === null || outcome.kind === 'completed') return false;
     return this.secrets.isInUse && !this.secrets.isKnownPlain(call.taskId);
   }
 

@@ -118,12 +118,12 @@ export type Repair =
 
 export interface TaskCall extends TaskReport {
   readonly action: Ending | Repair;
-  /** A failure or a BPMN error has this if its text may quote a sensitive value. */
+  /** A failure or a BPMN error has this if its text or its code may quote a sensitive value. */
   readonly findSensitive?: FindSensitive | undefined;
 }
 
-/** Returns the positions of the sensitive values in a text, in order. */
-export type FindSensitive = (text: string) => readonly (readonly [from: number, to: number])[];
+/** Returns the positions of the sensitive values in a text, in order. A `code` that the model names has none. */
+export type FindSensitive = (text: string, kind?: 'code') => readonly (readonly [from: number, to: number])[];
 
 /** Hides sensitive values in a worker's progress notes and published values. */
 export interface NoteHiding {

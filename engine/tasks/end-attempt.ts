@@ -30,7 +30,7 @@ import type { Attempt } from '../store/tasks/receipts.ts';
 import type { TaskRecord } from '../store/tasks/settle.ts';
 import { instanceTarget } from '../turns/turn-answers.ts';
 import type { InstanceTarget, Target, TurnAnswer } from '../turns/turn.ts';
-import { lateText, withHiddenError } from './failure-text.ts';
+import { lateText, shownCodeOf, withHiddenError } from './failure-text.ts';
 import {
   afterBadResult,
   afterFailure,
@@ -167,9 +167,11 @@ export function endAttempt(known: KnownTask, call: TaskCall, rules: EndRules): D
 
 function endWithFailure(held: Case, failure: Failed): Decision {
   const { task, call, rules } = held;
-  const change = afterFailure(task, failure, rules.retryDefaults);
-  if (change instanceof EngineError) return { kind: 'refused', error: change };
-  const noted = keepsAttempt(task, call) ? reported('failed', failure) : null;
+  const next = afterFailure(task, failure, rules.retryDefaults);
+  if (next instanceof EngineError) return { kind: 'refused', error: next };
+  const noted = keepsAttempt(task, call) ? reported('failed', failure, call.findSensitive) : null;
+  const { code } = failure;
+  const change = code === null || code === noted?.errorCode ? next : { reportedCode: code, ...next };
   if (failure.variables === undefined) return ended(held, change, noted);
   try {
     const variables = variablesOf(held, failure, failure.variables);
@@ -305,7 +307,7 @@ function lateReport(
   const attempt = attemptOf({ ...withdrawal, id, lockTokenHash, tenant, module }, call, nowMs, {
     error: report.kind === 'failed' ? lateText(report.message, call.findSensitive) : null,
     ...(rejection === null
-      ? reported('ignored', report)
+      ? reported('ignored', report, call.findSensitive)
       : { status: 'rejected', reasonCode: rejection.code }),
   });
   return {
@@ -364,10 +366,11 @@ type AttemptOutcome = Pick<Attempt, 'status'> & Partial<Attempt>;
 
 const LOST: AttemptOutcome = { status: 'lost' };
 
-function reported(status: Attempt['status'], report: Report): AttemptOutcome {
+function reported(status: Attempt['status'], report: Report, find?: FindSensitive): AttemptOutcome {
   const bodyHash = reportHash(report);
   if (report.kind !== 'failed') return { status, bodyHash };
-  return { status, bodyHash, errorCode: report.code, outcome: report.outcome ?? 'unknown' };
+  const errorCode = report.code && shownCodeOf(report.code, find);
+  return { status, bodyHash, errorCode, outcome: report.outcome ?? 'unknown' };
 }
 
 function ended(

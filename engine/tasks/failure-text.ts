@@ -43,6 +43,11 @@ export function withHiddenError(change: TaskChange, find: FindSensitive | undefi
   return { ...change, shownMessage: shownText(message, hidden.message), marks: { hidden, ...marks } };
 }
 
+/** Returns a reported code as people may see it. */
+export function shownCodeOf(code: string, find: FindSensitive | undefined): string {
+  return withoutSpans(code, find?.(code, 'code') ?? []);
+}
+
 /** Prepares the message of a failure that came after its task was removed. */
 export function lateText(message: string, find: FindSensitive | undefined): string {
   return storedText(withoutSpans(message, find?.(message) ?? []));

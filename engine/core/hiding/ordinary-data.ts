@@ -12,8 +12,9 @@ import { neighboursIn } from '../../../definitions/package/neighbours.ts';
 import { declaredIn } from '../../../definitions/package/sensitive-names.ts';
 import type { NamedValue } from '../state/snapshot.ts';
 import { shownTextOf } from './quoted-values.ts';
-import { SensitiveValues } from './sensitive-values.ts';
+import { searchableText, SensitiveValues } from './sensitive-values.ts';
 import { wordsIn } from './short-fields.ts';
+import { MIN_CHARACTERS } from './text-search.ts';
 
 export interface ScopeData {
   readonly variables: Context;
@@ -68,6 +69,27 @@ export class OrdinaryData {
 
   hasSecretIn(text: string): boolean {
     return this.secretsIn(text).length > 0;
+  }
+
+  /** Maps each key that a declared secret has, or that a model reads from one, to whether the lower-case text has its value. */
+  fieldsIn(text: string): ReadonlyMap<string, boolean> {
+    const found = new Set(this.secretsIn(text).map(([secret]) => secret));
+    const fields = new Map<string, boolean>();
+    const visit = (value: Value): boolean => {
+      if (Array.isArray(value)) return (value as readonly Value[]).map(visit).includes(true);
+      if (!isContext(value)) {
+        const own = searchableText(value);
+        return value !== null && (own.length < MIN_CHARACTERS || found.has(own));
+      }
+      const results = Object.entries(value).map(([key, inner]) => [key, visit(inner)] as const);
+      for (const [key, isFound] of results) if (fields.get(key) !== true) fields.set(key, isFound);
+      return results.some(([, isFound]) => isFound);
+    };
+    for (const { variables, process, names } of this.#scopes) {
+      for (const key of neighboursIn(process, names).secretKeys) if (!fields.has(key)) fields.set(key, false);
+      for (const name of declaredSecretsOf(process)) visit(ownProperty(variables, name) ?? null);
+    }
+    return fields;
   }
 
   #declaredValues(): SensitiveValues {

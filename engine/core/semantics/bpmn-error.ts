@@ -33,14 +33,15 @@ export function throwBpmnError(
   const visibleMessage = visibleMessageOf(step, thrower, error, catcher);
   const reported =
     error.reported === undefined || visibleMessage === null ? {} : { message: cut(visibleMessage) };
-  step.historyOf(thrower.scope, 'errorThrown', thrower.elementId, { code: error.code, ...reported });
+  const { shownCode = error.code } = error;
+  step.historyOf(thrower.scope, 'errorThrown', thrower.elementId, { code: shownCode, ...reported });
   passResultsUp(step, thrower, catcher);
   if (catcher === null) {
     if (payload !== null && !thrower.scope.graph.rules.errorVariablesNeedMappings)
       assignAll(thrower.scope, payload);
     if (error.uncaughtAs === 'SUTRA.BPMN_ERROR.UNCAUGHT' && abandon(step, thrower)) return;
     const why = visibleMessage === null ? '' : `: ${visibleMessage}`;
-    throw new ElementFailure(error.uncaughtAs, `nothing catches the BPMN error ${error.code}${why}`);
+    throw new ElementFailure(error.uncaughtAs, `nothing catches the BPMN error ${shownCode}${why}`);
   }
   passVariablesUp(thrower, catcher, error);
   const caught = step.compensations.causedBy(thrower, () => runCatcher(step, catcher));

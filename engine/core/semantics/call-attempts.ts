@@ -22,7 +22,7 @@ import { throwBpmnError } from './bpmn-error.ts';
 import { channelsAt } from './send.ts';
 
 /** Why an attempt has failed. */
-export interface AttemptFailure extends Pick<BpmnError, 'shownMessage'> {
+export interface AttemptFailure extends Pick<BpmnError, 'shownMessage' | 'shownCode'> {
   /** The failure's code. It is thrown as a BPMN error if no attempt is left. */
   readonly code: string;
   readonly message: string;
@@ -77,7 +77,7 @@ export function failAttempt(step: Step, token: LiveToken, node: ServiceTask, fai
   const attempt = call.attempt + 1;
   step.historyOf(token.scope, 'attemptFailed', node.id, {
     attempt: call.attempt,
-    code: failure.code,
+    code: failure.shownCode ?? failure.code,
     dueAtMs,
   });
   step.addWait(token, {

@@ -165,6 +165,8 @@ export interface BpmnError {
   readonly reported?: 'shown' | 'withheld';
   /** People get this text in place of the message, which may quote a sensitive value of its request. The flow gets the message. */
   readonly shownMessage?: string | undefined;
+  /** People get this in place of a code that quotes such a value. */
+  readonly shownCode?: string;
   /** A worker has sent these variables along, and they have been set where the error was thrown. */
   readonly variableNames?: readonly string[];
 }
@@ -386,7 +388,7 @@ export type KeptOutcome = { readonly sequence: number } & (
 );
 
 /** A BPMN error that a worker reports. */
-export interface CallError extends Pick<BpmnError, 'shownMessage'> {
+export interface CallError extends Pick<BpmnError, 'shownMessage' | 'shownCode'> {
   readonly code: string;
   readonly message: string | null;
   readonly variables: Context;

@@ -83,6 +83,7 @@ export type Stimulus =
       readonly code: string;
       readonly message: string;
       readonly shownMessage?: CallError['shownMessage'];
+      readonly shownCode?: string;
       /** The call's request has attempts of its own, and has been given up. A handler that names the failure takes it. */
       readonly isTerminal?: true;
       readonly minDelayMs?: number;

@@ -41,7 +41,9 @@ export interface TaskChange {
   /** The call's boundary event takes the place of the incident: a timer that is due at once lets it throw. */
   readonly isCaught: boolean;
   /** The task's policy is to remember that this attempt may have had its effect, what its error hides, and its broken transfers. */
-  readonly marks?: Pick<StoredPolicy, 'isInDoubt' | 'doubt' | 'hidden' | 'brokenTransfers'>;
+  readonly marks?: Pick<StoredPolicy, 'isInDoubt' | 'doubt' | 'hidden' | 'brokenTransfers' | 'reportedCodes'>;
+  /** This is the failure's code, if its attempt's row hides a part of it. */
+  readonly reportedCode?: string;
   /** This is the last error without its sensitive values. It is absent if the task's errors have had none. */
   readonly shownMessage?: string | null;
 }
@@ -182,6 +184,12 @@ export async function endAttempts(
           message: storableText(runner, next.message),
           shownMessage: storableText(runner, next.shownMessage ?? null),
           details: storableText(runner, next.details),
+          ...(next.reportedCode && {
+            marks: {
+              reportedCodes: { [next.task.generation]: storableText(runner, next.reportedCode) },
+              ...next.marks,
+            },
+          }),
         },
   );
   const kept = ends.flatMap(({ attempt }) =>

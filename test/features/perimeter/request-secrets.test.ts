@@ -1,5 +1,6 @@
 /** Whoever got a short secret may quote it inside a longer word. Whoever did not get it can only resemble it. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { describe, test } from 'node:test';
 import { keysEnv } from '../../support/encryption.ts';
@@ -90,6 +91,44 @@ describe('a short secret that a request has held', () => {
     await readers.complain('renewed', QUOTE);
     await assertHidden(id);
   });
+
+  const both = '"G-" + person.code + "-" + person.illness';
+  const noted = (name, note) => [{ set: { note: `=${note}` } }, { call: name, input: { text: '=note' } }];
+  for (const [name, [steps, next = { ...person, code: 'z11111' }]] of Object.entries({
+    'shared-set': [noted('shared-set', both)],
+    'shared-less': [noted('shared-less', both), { illness: person.illness }],
+    'shared-whole': [noted('shared-whole', 'string(person)')],
+    'shared-send': [[{ send: 'shared-send', body: `={text: ${both}}` }, look]],
+  })) {
+    test(`is hidden if a text was computed from it and from a field that its successor shares: ${name}`, async () => {
+      const id = await begin(name, { [name]: { variables, steps: [lookUp(name), ...steps] } });
+      await overwrite(id, next);
+      await readers.complain(name, QUOTE);
+      await assertHidden(id);
+    });
+  }
+
+  for (const [name, [next, expected]] of Object.entries({
+    'url-new': [{ ...person, code: 'z11111' }, HIDDEN],
+    'url-same': [{ ...person, year: 2031 }, /no such codes: G-\[withheld\]/],
+  })) {
+    test(`is hidden if it stood in a URL, and its object was replaced meanwhile: ${name}`, async (t) => {
+      const server = createServer();
+      const asked = once(server, 'request');
+      const port = await listen(t, server);
+      const request = { method: 'GET', path: '/codes/{who.code}/{who.illness}' };
+      const channels = [{ name: 'peer', transport: 'http', bind: `http://127.0.0.1:${port}/`, request }];
+      const steps = [lookUp(name), { call: 'peer', input: { who: '=person' } }];
+      const id = await begin(name, { [name]: { variables, steps } }, { channels });
+      const [, response] = await asked;
+      await overwrite(id, next);
+      response.writeHead(400).end(`no such codes: ${QUOTE}`);
+      await eventually(
+        async () => (await readers.get(`/sutra/incidents?instanceId=${id}`)).incidents.length > 0,
+      );
+      await assertHidden(id, expected);
+    });
+  }
 
   test('is hidden if it is transient, and stood in a URL beside a secret that is not', async (t) => {
     const port = await listen(
@@ -213,6 +252,63 @@ describe('a short secret that a request has held', () => {
     await readers.report(task, 'complete', { result: {} });
     await assertHidden(id);
   });
+
+  for (const [name, [code, shown, named]] of Object.entries({
+    quoting: ['E-q83920', 'E-[withheld]'],
+    ordinary: ['CARD_DECLINED', 'CARD_DECLINED'],
+    named: ['EXPIRES_2027', 'EXPIRES_2027', 'EXPIRES_2027'],
+  })) {
+    const assertCode = async (id, count) => {
+      const text = await readers.read(id);
+      assert.doesNotMatch(text + readers.engine.log.lines.join(), SECRETS);
+      assert.equal(text.split(`"code":"${shown}"`).length - 1, count);
+    };
+
+    test(`is hidden in the code of a BPMN error, which the flow gets as it was reported: ${name}`, async () => {
+      const call = `thrown-${name}`;
+      const tell = { call, id: 'tell', input: { why: '=why' } };
+      const handler = {
+        code: named,
+        'code-variable': 'why',
+        steps: [tell, { set: { why: '=null' } }, 'rethrow'],
+      };
+      const steps = [lookUp(call), { try: [{ call, input: { person: '=person' } }], 'on-error': handler }];
+      const id = await begin(call, { [call]: { variables, steps } });
+      await overwrite(id);
+      const task = await readers.engine.fetchTask(call);
+      const error = { errorCode: code, completionId: 'once' };
+      await readers.report(task, 'bpmn-error', error);
+      await readers.report(task, 'bpmn-error', error);
+      const told = await readers.engine.fetchTask(call);
+      assert.deepEqual(told.body, { why: code });
+      await readers.report(told, 'complete', { result: {} });
+      assert.ok((await readers.engine.instance(id)).failure.message.endsWith(shown));
+      await assertCode(id, 3);
+    });
+
+    test(`is hidden in the code of a failure, which the flow gets as it was reported: ${name}`, async () => {
+      const call = `failed-${name}`;
+      const terminal = {
+        code: 'SUTRA.EXTERNAL_TASK.TERMINAL',
+        'code-variable': 'why',
+        steps: [{ call, id: 'tell', input: { why: '=why' } }, { set: { why: '=null' } }],
+      };
+      const handlers = [terminal, { code: named ?? 'OTHER', steps: [look] }];
+      const steps = [
+        lookUp(call),
+        { try: [{ call, input: { person: '=person' }, retry: 2 }], 'on-error': handlers },
+      ];
+      const id = await begin(call, { [call]: { variables, steps } });
+      const task = await readers.engine.fetchTask(call);
+      const failure = { errorMessage: 'no', code, outcome: 'failed', retryable: false };
+      await readers.report(task, 'failure', failure);
+      await readers.report(task, 'failure', failure);
+      const told = await readers.engine.fetchTask(call);
+      assert.deepEqual(told.body, { why: code });
+      await readers.report(told, 'complete', { result: {} });
+      await assertCode(id, 1);
+    });
+  }
 
   const input = { code: '=person.code' };
   for (const [name, { request, codec, step, isTransient }] of Object.entries({

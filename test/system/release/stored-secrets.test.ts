@@ -84,3 +84,55 @@ if (hasRelease('0.7.0'))
       }
       assert.equal(await replicas.format(), 7);
     });
+
+if (hasReleases)
+  for (const target of postgresqlOnly())
+    it('withholds the message of a BPMN error that 0.7.0 has kept, if the package has secrets', async (t) => {
+      const replicas = await new MixedReplicas(releases.find(({ version }) => version === '0.7.0')).create(
+        target,
+      );
+      t.after(() => replicas.stop());
+      const old = await replicas.startOld();
+      const ids = {};
+      for (const [name, sensitive] of Object.entries({ secret: true, plain: false })) {
+        const tell = { call: name, id: 'tell', input: { why: '=why' } };
+        const ask = {
+          try: [{ call: name, input: { person: '=person' } }],
+          'on-error': { 'message-variable': 'why', steps: [tell] },
+        };
+        const fail = [{ call: name, id: 'other', input: 'none' }];
+        await old.deploy({
+          'package.yaml': `edition: 5\nlabels: { tenant: main, module: ${name}, version: '1' }`,
+          'channels.yaml': `channels: [{ name: ${name}, transport: pull, task: { effect: idempotent } }]`,
+          [`flows/${name}.yaml`]: JSON.stringify({
+            variables: { person: { sensitive } },
+            steps: [{ parallel: [[ask], fail] }],
+          }),
+        });
+        const { instanceId } = (await old.post(`/sutra/processes/${name}/start`, { variables: { person } }))
+          .body;
+        const tasks = [await old.fetchTask(name), await old.fetchTask(name)];
+        await old.post(`/sutra/instances/${instanceId}/variables`, { variables: { person: null } });
+        // Nothing catches the first error, so the instance fails and keeps the second.
+        for (const isOther of [true, false]) {
+          const { id, lockToken } = tasks.find(({ elementId }) => (elementId === 'other') === isOther);
+          const error = { errorCode: 'NO', errorMessage: isOther ? 'no' : QUOTE };
+          await old.post(`/sutra/external-tasks/${id}/bpmn-error`, {
+            workerId: 'worker-1',
+            lockToken,
+            ...error,
+          });
+        }
+        ids[name] = instanceId;
+      }
+
+      const engine = await replicas.startNew();
+      for (const [name, shown] of Object.entries({ secret: '[withheld]', plain: QUOTE })) {
+        assert.equal((await engine.post(`/admin/instances/${ids[name]}/retry`, {})).status, 200);
+        const { entries } = (await engine.get(`/sutra/instances/${ids[name]}/history`)).body;
+        assert.ok(entries.some(({ event }) => event === 'outcomeKept'));
+        assert.equal(entries.findLast(({ event }) => event === 'errorThrown').detail.message, shown);
+        const tasks = [await engine.fetchTask(name), await engine.fetchTask(name)];
+        assert.deepEqual(tasks.find(({ elementId }) => elementId === 'tell').body, { why: QUOTE });
+      }
+    });
