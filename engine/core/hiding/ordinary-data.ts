@@ -71,24 +71,35 @@ export class OrdinaryData {
     return this.secretsIn(text).length > 0;
   }
 
-  /** Maps each key that a declared secret has, or that a model reads from one, to whether the lower-case text has its value. */
+  /**
+   * Maps the name of each declared secret, and each key that it has or that a model reads from it, to whether the lower-case text
+   * surely has its value. That is never sure for a list, which may have had other items, nor if another value of the key is missing.
+   */
   fieldsIn(text: string): ReadonlyMap<string, boolean> {
     const found = new Set(this.secretsIn(text).map(([secret]) => secret));
     const fields = new Map<string, boolean>();
+    const note = (key: string, value: Value): boolean => {
+      const isFound = visit(value);
+      fields.set(key, isFound && fields.get(key) !== false);
+      return isFound;
+    };
     const visit = (value: Value): boolean => {
-      if (Array.isArray(value)) return (value as readonly Value[]).map(visit).includes(true);
+      if (Array.isArray(value)) return false;
       if (!isContext(value)) {
         const own = searchableText(value);
         return value !== null && (own.length < MIN_CHARACTERS || found.has(own));
       }
-      const results = Object.entries(value).map(([key, inner]) => [key, visit(inner)] as const);
-      for (const [key, isFound] of results) if (fields.get(key) !== true) fields.set(key, isFound);
-      return results.some(([, isFound]) => isFound);
+      return Object.entries(value)
+        .map(([key, inner]) => note(key, inner))
+        .includes(true);
     };
-    for (const { variables, process, names } of this.#scopes) {
+    for (const { variables, process } of this.#scopes)
+      for (const name of declaredSecretsOf(process)) {
+        const value = ownProperty(variables, name);
+        if (value !== undefined) note(name, value);
+      }
+    for (const { process, names } of this.#scopes)
       for (const key of neighboursIn(process, names).secretKeys) if (!fields.has(key)) fields.set(key, false);
-      for (const name of declaredSecretsOf(process)) visit(ownProperty(variables, name) ?? null);
-    }
     return fields;
   }
 

@@ -108,6 +108,37 @@ describe('a short secret that a request has held', () => {
     });
   }
 
+  for (const [name, [wrap, list]] of Object.entries({
+    'list-top': [(codes) => codes, 'person'],
+    'list-field': [(codes) => ({ codes, year: 2027 }), 'person.codes'],
+  })) {
+    test(`is hidden if a text was computed from a list that has since lost the item: ${name}`, async () => {
+      const steps = [lookUp(name), ...noted(name, `"G-" + ${list}[1] + "-" + ${list}[2]`)];
+      await readers.deploy(name, { [name]: { variables, steps } }, 1);
+      const id = await readers.start(name, { order });
+      await readers.answer(name, wrap([person.code, person.illness]));
+      await overwrite(id, wrap([person.illness]));
+      await readers.complain(name, QUOTE);
+      await assertHidden(id);
+    });
+  }
+
+  test('is hidden if it was replaced, while another secret still has a value under the same key', async () => {
+    const name = 'same-key';
+    const other = { set: { partner: '={code: "asthma"}' } };
+    const steps = [
+      lookUp(name),
+      other,
+      ...noted(name, '"G-" + person.code + "-" + partner.code + "-" + string(person.year)'),
+    ];
+    const id = await begin(name, {
+      [name]: { variables: { ...variables, partner: { sensitive: true } }, steps },
+    });
+    await overwrite(id, { ...person, code: 'z11111' });
+    await readers.complain(name, QUOTE);
+    await assertHidden(id);
+  });
+
   for (const [name, [next, expected]] of Object.entries({
     'url-new': [{ ...person, code: 'z11111' }, HIDDEN],
     'url-same': [{ ...person, year: 2031 }, /no such codes: G-\[withheld\]/],
