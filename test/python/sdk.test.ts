@@ -7,6 +7,7 @@ import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import { anyDatabase } from '../support/database.ts';
 import { recordEvidence } from '../support/evidence.ts';
+import { isFullRun } from '../support/full-run.ts';
 import { KEPT_LOCK } from '../support/locks.ts';
 import { principalWith, startSecured } from '../support/principals.ts';
 import { created, digestOf } from '../support/releases.ts';
@@ -45,10 +46,10 @@ const suites = [{ title: 'the Python SDK', cases: CASES, dir: PACKAGE_DIR }];
 for (const { version, dir } of hasReleases ? triedReleases : []) {
   const cases = join(dir, 'test/python/sdk_cases.py');
   if (!existsSync(cases)) continue;
-  suites.push(
-    { title: `the Python SDK of release ${version}`, cases, dir: join(dir, 'python') },
-    { title: `the Python SDK, in the programs of release ${version}`, cases, dir: PACKAGE_DIR },
-  );
+  suites.push({ title: `the Python SDK of release ${version}`, cases, dir: join(dir, 'python') });
+  // Today's cases include nearly all of these.
+  if (isFullRun)
+    suites.push({ title: `the Python SDK, in the programs of release ${version}`, cases, dir: PACKAGE_DIR });
 }
 
 for (const { title, cases, dir } of hasPython ? suites : []) {
