@@ -15,12 +15,12 @@ export const checkSchemaReferences: LintCheck = ({ channels }) =>
       warning(
         'SUTRA.LINT.REFERENCE_NOT_FOLLOWED',
         place,
-        `${reference} in the schema of channel ${quoteText(name)} gives no types, so a number, boolean or list behind it is read as text; copy its target into the package, and name it with $ref`,
+        `${reference} in the schema of channel ${quoteText(name)} gives no types, so a number, boolean or list behind it is read as text; copy its target into the package, and name it with $ref.`,
       ),
     );
     if (earlierEdition === undefined || roots.every(hasPlainReferences)) return findings;
     const effect = `a message on channel ${quoteText(name)} gets the types behind an anchor, $id or escaped $ref only if it is invalid without them`;
-    return [...findings, { ...keptMeaning(effect, 6), place, countsFrom: 6 }];
+    return [...findings, { ...keptMeaning(effect, 6), place }];
   });
 
 function unfollowedIn(root: unknown): readonly string[] {

@@ -57,6 +57,7 @@ const channels = `  - { name: orders, transport: http, bind: 'POST /channels/ord
   - { name: others, transport: http, bind: 'POST /channels/others' }
   - { name: third, transport: http, bind: 'POST /channels/third', buffer: PT1H }
   - { name: unused, transport: http, bind: 'POST /channels/unused' }
+  - { name: xml, transport: http, bind: 'POST /channels/xml', codec: xml, schema: meta }
   - { name: near, transport: local }
   - { name: slips, transport: pull }
   - { name: work, transport: pull, task: { lock-duration: PT30S } }`;
@@ -72,6 +73,8 @@ steps: [{ wait: { timer: { at: =until } } }, { call: slips, input: { untl: =unti
     'flows/codes.yaml': 'steps: [{ try: [{ fail: SOLD_OUT }], on-error: { code: SOLDOUT } }]',
     'flows/caller.yaml': 'audit: true\nsteps: [{ flow: called, input: { paid: [] } }, { compensate: all }]',
     ...APPROVER,
+    'schemas/meta/default.json':
+      '{ "properties": { "a": { "$ref": "https://json-schema.org/draft/2020-12/schema" } } }',
     'flows/omitted.yaml': `inputs: { id: string }
 steps:
   - { decide: approver, output: level }
