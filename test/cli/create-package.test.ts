@@ -6,6 +6,7 @@ import { after, before, describe, it } from 'node:test';
 import { fileURLToPath, pathToFileURL } from 'node:url';
 import { createPackage, type Notation } from '../../cli/create-package.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
+import { contractTermsOf } from '../../definitions/package/contract-document.ts';
 import { readPackageFolder } from '../../definitions/package/folder.ts';
 import { compilePackage } from '../../definitions/package/package.ts';
 import { lintPackage } from '../../definitions/package/report/lint.ts';
@@ -78,9 +79,9 @@ describe('a package that is created', () => {
         await writeFile(join(folder, 'channels.yaml'), '  - { name: ship, transport: pull }\n', {
           flag: 'a',
         });
-        const { channels } = compilePackage(await readPackageFolder(folder)).model;
+        const { model } = compilePackage(await readPackageFolder(folder));
         for (const name of ['checks', 'ship'])
-          assert.equal(channels.get(name).task.contract.terms.lostLock, 'spends');
+          assert.equal(contractTermsOf(model, model.channels.get(name)).lostLock, 'spends');
       });
 
       it('has nothing of the template left in it', async () => {
@@ -154,7 +155,7 @@ describe('a package that is created', () => {
       await schemasOf({ folder, paths }),
       names.map((name) => join(installed, name)),
     );
-    assert.equal((await modelOf(folder)).edition, 5);
+    assert.equal((await modelOf(folder)).edition, 6);
   });
 
   it('is the same process in both notations', async () => {

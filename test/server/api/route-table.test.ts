@@ -106,9 +106,11 @@ describe("the concerns of a route's row", () => {
       ['read', 'instances:write', 'operate'].includes(grant),
     )) {
       // An operation itself belongs to no instance. Only the answer of its dry run names some.
-      const answers =
-        route.operationId === 'startOperation' ? [route.answers[200]] : Object.values(route.answers ?? {});
-      const paths = answers.flatMap(({ schema }) => pathsOf(schema, 'answer'));
+      const ofOperation =
+        route.operationId === 'startOperation' ? pathsOf(route.answers[202].schema, 'answer') : [];
+      const paths = Object.values(route.answers ?? {})
+        .flatMap(({ schema }) => pathsOf(schema, 'answer'))
+        .filter((path) => !ofOperation.includes(path));
       if (!paths.some((path) => /\.(instanceId|businessKey)$/.test(path))) continue;
       const { rows = [], fields = [] } = route.concerns.freeText ?? {};
       const declared = rows.flatMap((row) => fields.map((field) => `${row}.${field.path ?? field}`));
