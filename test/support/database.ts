@@ -194,13 +194,17 @@ async function empty(database: Database): Promise<void> {
 // --- PostgreSQL ---------------------------------------------------------------------------------
 
 let template: Promise<string> | null = null;
+/** Copying files takes half the CPU time of the default, but needs checkpoints, which are cheap only without `fsync`. */
+let strategy = '';
 
 function postgresTarget(serverUrl: string): TestTarget {
   const create = async (): Promise<TestDatabase & { readonly url: string }> => {
     const name = `sutra_test_p${process.pid}_${randomBytes(6).toString('hex')}`;
     const copy = async (): Promise<void> => {
       const from = await (template ??= makeTemplate(serverUrl));
-      await administer(serverUrl, (admin) => admin.query(`CREATE DATABASE ${name} TEMPLATE ${from}`));
+      await administer(serverUrl, (admin) =>
+        admin.query(`CREATE DATABASE ${name} TEMPLATE ${from} ${strategy}`),
+      );
     };
     await copy().catch((error: unknown) => {
       // A run of a checkout with another schema has dropped the template.
@@ -231,6 +235,8 @@ async function makeTemplate(serverUrl: string): Promise<string> {
   const draft = `${name}_new`;
   await administer(serverUrl, async (admin) => {
     await admin.query(`SELECT pg_advisory_lock(hashtext('sutra_test_template'))`);
+    const mayCopyFiles = `SELECT WHERE current_setting('server_version_num')::integer >= 150000 AND current_setting('fsync') = 'off'`;
+    if ((await admin.query(mayCopyFiles)).rowCount === 1) strategy = 'STRATEGY FILE_COPY';
     await dropLeftOvers(admin, name);
     const found = await admin.query('SELECT 1 FROM pg_database WHERE datname = $1', [name]);
     if (found.rowCount !== 0) return;
