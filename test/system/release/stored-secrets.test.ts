@@ -85,7 +85,7 @@ if (hasRelease('0.7.0'))
       assert.equal(await replicas.format(), 7);
     });
 
-if (hasReleases)
+if (hasRelease('0.7.0'))
   for (const target of postgresqlOnly())
     it('withholds the message of a BPMN error that 0.7.0 has kept, if the package has secrets', async (t) => {
       const replicas = await new MixedReplicas(releases.find(({ version }) => version === '0.7.0')).create(
