@@ -8,6 +8,11 @@ export const hasPython =
 export const PACKAGE_DIR = fileURLToPath(new URL('../../python', import.meta.url));
 /** Hundreds of programs load the SDK. Its bytecode is kept for them, but not beside the source. */
 const BYTECODE_DIR = fileURLToPath(new URL('../../.cache/python-bytecode', import.meta.url));
-export const PYTHON_ENV = { ...process.env, PYTHONPATH: PACKAGE_DIR, PYTHONPYCACHEPREFIX: BYTECODE_DIR };
+export const PYTHON_ENV = {
+  ...process.env,
+  PYTHONPATH: PACKAGE_DIR,
+  PYTHONDONTWRITEBYTECODE: '',
+  PYTHONPYCACHEPREFIX: BYTECODE_DIR,
+};
 
 export const pythonFile = (name: string) => fileURLToPath(new URL(name, import.meta.url));

@@ -256,7 +256,7 @@ export const coreCodes = {
     httpStatus: 422,
     retry: 'after-change',
     meaning:
-      'A condition gave neither true nor false. Null counts as false, except with `strict-conditions`, which is on by default from edition 6 on, or under the rule hasStrictConditions.',
+      'A condition gave neither true nor false. Null counts as false, except with `strict-conditions`, which new packages have by default, or under the rule hasStrictConditions.',
     remedy: `The instance is kept at the element. Correct the variables ${WITH_SET} and retry it, or deploy a corrected model.`,
   },
   'SUTRA.CORE.NO_FLOW_TAKEN': {
