@@ -372,7 +372,7 @@ export class DeploymentRegistry implements Service {
     const rows = listed.filter((row) => row.state !== 'removed');
     await this.removed.polled(listed.filter((row) => row.state === 'removed').map(({ id }) => id));
     // Services are read before a new deployment is published, so that its tasks cannot pass a gate that came with it.
-    await (rows[0] === undefined ? null : this.services.polled(rows[0].servicesRevision, askedAt));
+    await (rows[0] === undefined ? null : this.services.polled(rows[0].servicesHash, askedAt));
     const signature = JSON.stringify([this.#broken.size, rows.map((row) => [row.id, row.state])]);
     if (signature === this.#signature) return;
     this.#noticeRetired(new Set(rows.map((row) => row.id)));

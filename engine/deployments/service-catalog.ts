@@ -26,8 +26,8 @@ export class ServiceCatalog {
   readonly #database: Database;
   readonly #changed: () => void;
   #rows: ReadonlyMap<string, ServiceRow> = new Map();
-  /** The sum of the revisions of all service rows. It changes when any service does. */
-  #revision = 0;
+  /** The `SERVICES_HASH` of those rows. */
+  #hash = '';
   /** The list of services was last known to be current at this time of `performance.now()`. */
   #rightAt = -Infinity;
   #reading: Promise<unknown> = Promise.resolve();
@@ -64,9 +64,9 @@ export class ServiceCatalog {
     return this.#inTurn(() => true);
   }
 
-  /** Takes the sum of revisions from a poll that began at `askedAt`, and reads the services again if it has changed. */
-  async polled(revision: number, askedAt: number): Promise<void> {
-    if (revision === this.#revision) this.#rightAt = Math.max(this.#rightAt, askedAt);
+  /** Takes the hash from a poll that began at `askedAt`, and reads the services again if it has changed. */
+  async polled(hash: string, askedAt: number): Promise<void> {
+    if (hash === this.#hash) this.#rightAt = Math.max(this.#rightAt, askedAt);
     else await this.refresh();
   }
 
@@ -80,10 +80,10 @@ export class ServiceCatalog {
   async #read(): Promise<void> {
     const askedAt = performance.now();
     const rows = await listServices(this.#database);
-    const revision = rows.reduce((sum, row) => sum + row.revision, 0);
+    const hash = rows[0]?.servicesHash ?? '';
     this.#rightAt = Math.max(this.#rightAt, askedAt);
-    if (revision === this.#revision) return;
-    this.#revision = revision;
+    if (hash === this.#hash) return;
+    this.#hash = hash;
     this.#rows = new Map(rows.map((row) => [serviceKey(row), row]));
     this.#changed();
   }

@@ -4,6 +4,7 @@ import { advisoryLocks } from '../advisory-locks.ts';
 import type { DeploymentFile } from '../deployments.ts';
 import type { Statement } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
+import { SERVICES_HASH } from '../services/policies.ts';
 
 export interface RunChannelRow {
   readonly id: string;
@@ -77,8 +78,8 @@ export interface ServedRow {
   readonly deployedAt: Date;
   /** This is null for a package that somebody deployed. */
   readonly generatedFor: 'contract' | 'step' | null;
-  /** All rows have the same revision. It changes with the settings of any service, so replicas need no separate poll for those. */
-  readonly servicesRevision: number;
+  /** All rows have the same hash. It changes with the settings of any service, so replicas need no separate poll for those. */
+  readonly servicesHash: string;
 }
 
 type RemovalRow = Omit<ServedRow, 'state'> & { readonly state: 'removed' };
@@ -90,7 +91,7 @@ type RemovalRow = Omit<ServedRow, 'state'> & { readonly state: 'removed' };
 export const LIST_SERVED_DEPLOYMENTS: Statement = {
   name: 'list_served_deployments',
   text: `
-SELECT id, state, "deployedAt", "generatedFor", (SELECT COALESCE(sum(revision), 0) FROM service) AS "servicesRevision"
+SELECT id, state, "deployedAt", "generatedFor", ${SERVICES_HASH} AS "servicesHash"
 FROM (
   SELECT id, state, deployed_at AS "deployedAt", NULL AS "generatedFor"
   FROM deployment

@@ -27,22 +27,26 @@ export interface ServiceSettings {
 
 export interface ServiceRow extends ServiceName, ServiceSettings {
   readonly id: string;
-  /** Grows with every change of the settings. */
-  readonly revision: number;
 }
 
-const COLUMNS = `id, tenant, module, name, revision, policy_version AS "policyVersion", policy, paused_at AS "pausedAt",
+const COLUMNS = `id, tenant, module, name, policy_version AS "policyVersion", policy, paused_at AS "pausedAt",
   pause_reason AS "pauseReason"`;
+
+/**
+ * SQL for a hash of which services exist, and of their revisions. A sum of revisions could come back to an earlier value, because
+ * the removal of a tenant deletes rows. A service that is created again has a new id. Without services the hash is ''.
+ */
+export const SERVICES_HASH = `(SELECT COALESCE(sum(hashtextextended(id::text, revision))::text, '') FROM service)`;
 
 /** Scans the table, which has at most one row for each service. */
 export const LIST_SERVICES: Statement = {
   name: 'list_services',
   text: `
-SELECT ${COLUMNS}
+SELECT ${COLUMNS}, ${SERVICES_HASH} AS "servicesHash"
 FROM service`,
 };
 
-export const listServices = returningRows<ServiceRow>(LIST_SERVICES);
+export const listServices = returningRows<ServiceRow & { readonly servicesHash: string }>(LIST_SERVICES);
 
 /** Uses `service_name`. The update changes nothing; it locks a row that exists. */
 export const LOCK_SERVICE: Statement = {
