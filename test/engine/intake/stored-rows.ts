@@ -15,13 +15,13 @@ export async function rowsOf(
 
 /**
  * Every row of every table, by table. Left out: the audit log, which also records requests that change nothing,
- * and the lists of pollers and replicas, which are written every few seconds.
+ * and the tables that the engine's loops write by the clock.
  */
 export async function contentsOf(database: Database): Promise<Readonly<Record<string, readonly string[]>>> {
   const tables = await database.run<{ name: string }>(
     {
       name: '',
-      text: `SELECT tablename::text AS name FROM pg_tables WHERE schemaname = 'public' AND tablename NOT IN ('audit_entry', 'audit_link', 'ceiling_use', 'poller', 'replica') ORDER BY 1`,
+      text: `SELECT tablename::text AS name FROM pg_tables WHERE schemaname = 'public' AND tablename NOT IN ('audit_entry', 'audit_link', 'ceiling_use', 'poller', 'replica', 'purge_progress', 'backfill', 'outage_grace') ORDER BY 1`,
     },
     [],
   );
