@@ -41,7 +41,7 @@ import { runFiles } from './support/run-files.ts';
 import type { Failure, FilesResult } from './support/run-files.ts';
 import { tierFinder } from './support/tiers.ts';
 import { hasPatroni } from './system/counterparts/own-patroni.ts';
-import { hasReleases } from './system/release/release-build.ts';
+import { hasRelease, hasReleases, releases } from './system/release/release-build.ts';
 
 const ROOT_DIR = fileURLToPath(new URL('..', import.meta.url));
 /** Loading the sources and starting an embedded database take some seconds on a busy machine. */
@@ -137,7 +137,10 @@ function needsOf(file: string, { isFull }: Arguments): (() => boolean)[] {
     'postgresqlOnly(': hasServer,
     'if (hasCorpus)': hasCorpus,
     'if (hasReleases': hasReleases,
-    'hasRelease(': hasReleases && isFull,
+    'hasRelease(version)': hasReleases,
+    ...Object.fromEntries(
+      releases.map(({ version }) => [`hasRelease('${version}')`, hasRelease(version, isFull)]),
+    ),
     'if (hasPython)': hasPython,
     hasBrowser,
     hasCurl,

@@ -37,11 +37,11 @@ export const releases: readonly Release[] = JSON.parse(
 export const triedReleases = isFullRun ? releases : releases.slice(-1);
 
 /** Each build costs most of a minute, so only a full run has them all. */
-const builtReleases = isFullRun ? releases : releases.slice(-2);
+const builtReleases = (isFull: boolean) => (isFull ? releases : releases.slice(-2));
 
-export const hasReleases = builtReleases.every(({ program }) => existsSync(program));
+export const hasReleases = builtReleases(isFullRun).every(({ program }) => existsSync(program));
 
 /** A test that needs one particular release asks this. It moves to the full run by itself when that release grows old. */
-export function hasRelease(version: string): boolean {
-  return hasReleases && builtReleases.some((release) => release.version === version);
+export function hasRelease(version: string, isFull = isFullRun): boolean {
+  return hasReleases && builtReleases(isFull).some((release) => release.version === version);
 }
