@@ -1,8 +1,9 @@
 /**
- * Hides the short secrets that release 0.7.0 has left in errors, progress notes and published values. Only a request tells which
- * secrets those may quote, so this reaches the texts of the tasks and deliveries that still exist.
+ * Hides the short secrets that release 0.7.0 has left in errors, their codes, progress notes and published values. Only a request
+ * tells which secrets those may quote, so this reaches the texts of the tasks and deliveries that still exist.
  */
 import { hiddenSpansOf, joinedSpans } from '../engine/core/hiding/hidden-spans.ts';
+import { isNamedCode } from '../engine/intake/named-codes.ts';
 import { withHiddenNote, type RequestSecrets, type Secrets } from '../engine/intake/request-secrets.ts';
 import type { Backfill } from '../engine/scheduler/backfill-loop.ts';
 import { errorLabel, isOutage } from '../engine/scheduler/refusal.ts';
@@ -13,6 +14,7 @@ import {
   readReportedTexts,
   readSentRequest,
   replaceHiddenSpans,
+  replaceReportedCode,
   replaceReportedText,
   type ReportedRequest,
   type ReportedText,
@@ -71,6 +73,11 @@ async function hideText(
     // The positions that are hidden already may be those of values that are no longer known.
     const spans = joinedSpans([...(hidden?.[place]?.spans ?? []), ...secrets.values.spansIn(text)]);
     await replaceHiddenSpans(database, reported, hiddenSpansOf(text, spans));
+    return;
+  }
+  if (place === 'code') {
+    if (!isNamedCode(text, secrets.models))
+      await replaceReportedCode(database, reported, secrets.values.hide(text));
     return;
   }
   const isNote = place === 'progress' || place === 'published';

@@ -46,7 +46,7 @@ export const endEvent: Behaviour<EndEvent> = {
           ? null
           : `thrown by the end event ${node.id}`;
         throwBpmnError(step, token, {
-          code: computedCode(step, token, result) ?? result.errorCode,
+          ...(computedCode(step, token, result) ?? { code: result.errorCode }),
           message: typeof ownMessage === 'string' ? ownMessage : defaultMessage,
           // An author's message may quote variables, which the history must not show.
           ...(typeof ownMessage === 'string' ? { reported: 'withheld' } : {}),

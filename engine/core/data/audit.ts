@@ -20,6 +20,7 @@ import type {
 } from '../../../definitions/model/model.ts';
 import { ANYTHING, mentionsOf } from '../../../definitions/package/sensitive-names.ts';
 import { hidingProcessOf } from '../hiding/former-names.ts';
+import { WITHHELD_TEXT } from '../hiding/hidden-spans.ts';
 import { Redactions } from '../messages/redactions.ts';
 import type { HistoryEffect } from '../state/effect.ts';
 import type { LiveScope } from '../state/live-state.ts';
@@ -109,6 +110,17 @@ export function auditText(
   return typeof value === 'string' ? value : null;
 }
 
+/** Returns a computed code as the history may show it. It is withheld if its expression mentions a sensitive name, or it holds a sensitive value. */
+export function auditComputed(
+  step: Step,
+  scope: LiveScope,
+  text: string,
+  expression: CompiledExpression,
+): string {
+  const value = shown(step, scope, text, (names) => mentionedIn(names, expression));
+  return typeof value === 'string' ? value : WITHHELD_TEXT;
+}
+
 /** Returns a received message's channel name for the history. A computed name is withheld if it holds a sensitive value. */
 export function auditChannel(
   step: Step,
@@ -118,7 +130,7 @@ export function auditChannel(
   trigger: number | undefined,
 ): string {
   if (sourceOf(node, trigger)?.computedName === undefined) return channel;
-  return auditText(step, scope, channel, null) ?? '[withheld]';
+  return auditText(step, scope, channel, null) ?? WITHHELD_TEXT;
 }
 
 /** Finds the sensitive values among a decision's inputs and outputs. It searches the visible variables once, outside the budget. */

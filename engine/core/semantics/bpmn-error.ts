@@ -147,8 +147,12 @@ function cut(text: string): string {
  * Throws an escalation. Only the nearest catcher takes it; when there is none it is ignored, and in either
  * case the thrower goes on unless it was interrupted. BPMN 2.0.2 §10.5.6.
  */
-export function throwEscalation(step: Step, thrower: LiveToken, code: string | null): void {
-  step.historyOf(thrower.scope, 'escalationThrown', thrower.elementId, { code });
+export function throwEscalation(
+  step: Step,
+  thrower: LiveToken,
+  { code, shownCode }: { readonly code: string | null; readonly shownCode?: string },
+): void {
+  step.historyOf(thrower.scope, 'escalationThrown', thrower.elementId, { code: shownCode ?? code });
   const catcher = findCatcher(thrower, (trigger) =>
     trigger.kind === 'escalation' ? fit(trigger.escalationCode, code) : null,
   );

@@ -3,9 +3,11 @@ import type { ThrowDefinition } from '../../../definitions/model/model.ts';
 import type { CodeOptions } from '../../../definitions/model/vendor-model.ts';
 import { throwCompensation } from '../compensation/compensation.ts';
 import { keepStoppedSteps } from '../compensation/nested-compensation.ts';
+import { auditComputed } from '../data/audit.ts';
 import { evaluateName } from '../data/evaluate.ts';
 import { unwind } from '../depth-first/unwinding.ts';
 import { isGone, type LiveToken } from '../state/live-state.ts';
+import type { BpmnError } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { throwEscalation } from './bpmn-error.ts';
 import { removeTokensOf } from './interrupt.ts';
@@ -45,12 +47,19 @@ export function throwResults(step: Step, token: LiveToken, results: readonly Thr
     } else if (result.kind === 'signal') {
       throwSignal(step, token, result);
     } else if (result.kind === 'escalation') {
-      throwEscalation(step, token, computedCode(step, token, result) ?? result.escalationCode);
+      throwEscalation(step, token, computedCode(step, token, result) ?? { code: result.escalationCode });
     }
   }
 }
 
 /** Evaluates the code of an error or escalation. Returns null if the code is a constant. @throws ElementFailure */
-export function computedCode(step: Step, token: LiveToken, options: CodeOptions): string | null {
-  return options.computedCode === undefined ? null : evaluateName(step, token, options.computedCode, 'code');
+export function computedCode(
+  step: Step,
+  token: LiveToken,
+  { computedCode: expression }: CodeOptions,
+): Pick<BpmnError, 'code' | 'shownCode'> | null {
+  if (expression === undefined) return null;
+  const code = evaluateName(step, token, expression, 'code');
+  const shownCode = auditComputed(step, token.scope, code, expression);
+  return shownCode === code ? { code } : { code, shownCode };
 }

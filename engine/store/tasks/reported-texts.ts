@@ -52,7 +52,15 @@ export const readSentRequest = returningFirst<Delivery, [id: string]>(READ_SENT_
 export interface ReportedText {
   readonly requestId: string;
   /** The texts of `progress` and `published` are JSON. */
-  readonly place: 'attempt' | 'delivery' | 'details' | 'incident' | 'message' | 'progress' | 'published';
+  readonly place:
+    | 'attempt'
+    | 'code'
+    | 'delivery'
+    | 'details'
+    | 'incident'
+    | 'message'
+    | 'progress'
+    | 'published';
   /** Orders the texts of one place. */
   readonly number: number;
   readonly text: string;
@@ -79,6 +87,8 @@ FROM (
   SELECT 'delivery', 0, last_error, NULL FROM outbox WHERE id = $1::uuid
   UNION ALL
   SELECT 'attempt', generation, error, NULL FROM task_attempt WHERE task_id = $1::uuid
+  UNION ALL
+  SELECT 'code', generation, error_code, NULL FROM task_attempt WHERE task_id = $1::uuid
   UNION ALL
   SELECT 'incident', row_number() OVER (ORDER BY id), message, NULL
   FROM (SELECT id, message FROM incident WHERE instance_id = $2::uuid AND subject_id = $1::uuid OFFSET 0) AS own
@@ -117,6 +127,27 @@ export async function replaceReportedText(
 ): Promise<void> {
   const sealed = connection.cipher.seal(storableText(connection, text), id);
   await connection.run(REPLACE_REPORTED_TEXT, [id, instanceId, place, stored, sealed]);
+}
+
+/** Uses the primary keys. It masks the code of attempt $2. If that is the task's last attempt, the policy keeps the reported code for the flow. */
+export const REPLACE_REPORTED_CODE: Statement = {
+  name: 'replace_reported_code',
+  text: `
+WITH masked AS (
+  UPDATE task_attempt SET error_code = $4::text WHERE task_id = $1::uuid AND generation = $2::integer AND error_code = $3::text
+  RETURNING generation
+)
+UPDATE external_task
+SET policy = policy || jsonb_build_object('reportedCodes', jsonb_build_object($2::text, $3))
+WHERE id = $1 AND generation = (SELECT generation FROM masked) AND policy -> 'reportedCodes' -> $2::text IS NULL`,
+};
+
+export async function replaceReportedCode(
+  connection: Connection,
+  { requestId, number, stored }: ReportedText,
+  code: string,
+): Promise<void> {
+  await connection.run(REPLACE_REPORTED_CODE, [requestId, number, stored, code]);
 }
 
 /** Uses `external_task_pkey`. It replaces the hidden positions of the task's `message` or `details`, if that is still the text $3. */

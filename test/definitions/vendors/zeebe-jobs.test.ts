@@ -236,6 +236,24 @@ describe('a name that is an expression', () => {
     );
   });
 
+  for (const kind of ['error', 'escalation'])
+    test(`of a thrown ${kind} is withheld from people only if it comes from a secret`, () => {
+      const secret = `<bpmn:extensionElements><q:variables xmlns:q="urn:sutra:q:1.0">
+        <q:variable name="pin" sensitive="true"/></q:variables></bpmn:extensionElements>`;
+      const thrower = node('endEvent', '', job, `<bpmn:${kind}EventDefinition ${kind}Ref="any"/>`);
+      const shownOf = (code) => {
+        const file = zeebeFile(thrower, `<bpmn:${kind} id="any" ${kind}Code='${code}'/>`);
+        const { effects, snapshot } = instanceOf(file.replace('<bpmn:startEvent', `${secret}$&`)).start({
+          variables: { pin: 'q83920', why: 'LATE', echo: 'E-q83920' },
+        });
+        const { code: shown } = effects.find(({ event }) => event === `${kind}Thrown`).detail;
+        if (kind === 'error') assert.ok(snapshot.failure.message.includes(`BPMN error ${shown}`));
+        return shown;
+      };
+      const codes = ['="E-" + substring(pin, 2)', '=echo', '=why', 'FIXED'];
+      assert.deepEqual(codes.map(shownOf), ['[withheld]', '[withheld]', 'LATE', 'FIXED']);
+    });
+
   test('of a message may be a constant, and must be one to start a process', () => {
     const waiting = (name: string): string =>
       vendorFile(node('receiveTask', 'messageRef="m"'), `<bpmn:message id="m" name="${name}"/>`);

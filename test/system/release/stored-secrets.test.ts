@@ -46,7 +46,7 @@ if (hasRelease('0.7.0'))
         for (const [kind, body] of Object.entries({
           progress: { progress: QUOTE },
           publish: { values: [QUOTE, { note: QUOTE }, 'nothing'] },
-          failure: { errorMessage: QUOTE, errorDetails: QUOTE, retryable: false },
+          failure: { errorMessage: QUOTE, errorDetails: QUOTE, code: 'E-q83920', retryable: false },
         }))
           await old.post(`/sutra/external-tasks/${id}/${kind}`, { workerId: 'worker-1', lockToken, ...body });
         const incidents = `/sutra/incidents?instanceId=${instanceId}`;
@@ -81,7 +81,16 @@ if (hasRelease('0.7.0'))
         for (const field of ['lastErrorDetails', 'errorMessage', 'message'])
           assert.ok(shown.includes(`"${field}":"G-[withheld] of [withheld] is wrong"`), field);
         assert.match(shown, /nothing/);
+        assert.match(shown, /"E-\[withheld\]"/);
       }
+      const policies = await replicas.sql(
+        `SELECT policy -> 'reportedCodes' ->> '1' AS code FROM external_task`,
+      );
+      assert.deepEqual(
+        policies,
+        [{ code: 'E-q83920' }, { code: 'E-q83920' }],
+        'the flow keeps the true code',
+      );
       assert.equal(await replicas.format(), 7);
     });
 
