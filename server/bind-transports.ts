@@ -81,6 +81,8 @@ function endpointsOf(
           connector: {
             isAnyHost: connector.isAnyHost,
             ruleOf: (status: number) => statusRuleOf(connector, status).kind,
+            // A model's own connector hands every status to the model.
+            namesStatus: (status: number) => connector.isOfModel ?? connector.statuses.has(String(status)),
           },
         }),
       };

@@ -13,6 +13,7 @@ import {
   type ChannelName,
   type ConnectionStatus,
   type Delivery,
+  type DeliveryFailure,
   type DeliveryResult,
   type Transport,
 } from '../../engine/ports/transport.ts';
@@ -21,7 +22,15 @@ import { asCloudEvent } from '../http/cloud-events.ts';
 import { UnsendableError, type BrokerAdapter, type Publish } from './adapter.ts';
 import { Consumer, type ConsumerOptions } from './consumer.ts';
 import { Leftovers, type LeftoverOptions } from './leftovers.ts';
-import { Link, missingClient, pause, reasonOf, unlessAborted, type BrokerEndpoint } from './link.ts';
+import {
+  Link,
+  missingClient,
+  pause,
+  reasonOf,
+  unlessAborted,
+  UnresolvedError,
+  type BrokerEndpoint,
+} from './link.ts';
 import { outgoing } from './messages.ts';
 
 /** A deployment waits at most this long to learn that a broker is down. A refused connection is noticed sooner. */
@@ -213,19 +222,27 @@ export class BrokerTransport implements Transport {
   }
 
   async #deliver(delivery: Delivery, signal: AbortSignal): Promise<DeliveryResult> {
+    let marks: Pick<DeliveryFailure, 'isAmbiguous' | 'isUntried'> = {};
     try {
-      await unlessAborted(this.#send(delivery), signal);
+      await unlessAborted(
+        this.#send(delivery, () => (marks = { isAmbiguous: true })),
+        signal,
+      );
       return { kind: 'delivered' };
     } catch (error) {
       if (error instanceof UnsendableError) return { kind: 'refused', error: reasonOf(error) };
+      if (error instanceof UnresolvedError) marks = { isUntried: true };
+      // A send that has timed out may still be published.
+      if (signal.aborted) marks = { isAmbiguous: true };
       const reason = signal.aborted ? 'it was not confirmed in time' : reasonOf(error);
-      return { kind: 'retry', error: `not sent over ${this.name}: ${reason}`, retryAfterMs: null };
+      return { kind: 'retry', error: `not sent over ${this.name}: ${reason}`, retryAfterMs: null, ...marks };
     }
   }
 
-  async #send(delivery: Delivery): Promise<void> {
+  async #send(delivery: Delivery, onPublish: () => void): Promise<void> {
     const outlet = this.#outlets.get(destinationKey(delivery.deploymentId, delivery.channel));
-    if (outlet === undefined) throw new Error(`no live deployment here has channel ${delivery.channel}`);
+    if (outlet === undefined)
+      throw new UnresolvedError(`no live deployment here has channel ${delivery.channel}`);
     const { endpoint, link, replies } = outlet;
     const { cloudEvent, broker } = endpoint;
     const { idempotencyKey: id, expectsAnswer } = delivery;
@@ -239,6 +256,7 @@ export class BrokerTransport implements Transport {
     });
     await link.use(async (publish) => {
       if ((await replies?.hasSubscribed()) === false) throw new Error('replies cannot be received yet');
+      onPublish();
       await publish(target === undefined ? message : { target, ...message });
     });
   }

@@ -32,6 +32,11 @@ export class StandbyError extends Error {
   override readonly name = 'StandbyError';
 }
 
+/** Reports that this replica lacks the channel, or one of its secrets or variables. */
+export class UnresolvedError extends Error {
+  override readonly name = 'UnresolvedError';
+}
+
 export interface LinkOptions<Session> {
   readonly adapter: BrokerAdapter;
   readonly endpoint: BrokerEndpoint;
@@ -128,7 +133,8 @@ export class Link<Session> {
     }
     this.#stopped.signal.removeEventListener('abort', stop);
     const cause: unknown = ended.signal.reason;
-    this.#current = cause instanceof UnsendableError ? cause : new Error(reasonOf(cause));
+    const isOwn = cause instanceof UnsendableError || cause instanceof UnresolvedError;
+    this.#current = isOwn ? cause : new Error(reasonOf(cause));
     if (!this.#stopped.signal.aborted)
       this.#enter(cause instanceof StandbyError ? 'standby' : 'down', reasonOf(cause));
     await within(CLOSE_TIMEOUT_MS, runSteps(steps), null);
@@ -141,14 +147,14 @@ export class Link<Session> {
   ): Promise<Session> {
     const { adapter, endpoint, access, open } = this.#options;
     const { auth, broker: address } = endpoint;
-    if (endpoint.unresolved !== undefined) throw new Error(endpoint.unresolved);
+    if (endpoint.unresolved !== undefined) throw new UnresolvedError(endpoint.unresolved);
     const url = new URL(endpoint.bind);
     const refusalOf = (other: URL): string | null => access.destinationRefusal(endpoint, other);
     const refusal = refusalOf(url);
     if (refusal !== null) throw new UnsendableError(refusal);
     const secretOf = (found: PackageSecret): string => {
       if (found.ok) return found.secret;
-      throw found.isForbidden ? new UnsendableError(found.message) : new Error(found.message);
+      throw found.isForbidden ? new UnsendableError(found.message) : new UnresolvedError(found.message);
     };
     const login = auth && { user: auth.name, secret: secretOf(authSecret(access, endpoint, auth)) };
     const tls = Object.fromEntries(

@@ -9,7 +9,7 @@ import type { OAuthClient } from '../../base/http/channel-auth.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
 import type { ChannelEndpoint } from '../../engine/ports/transport.ts';
 import { TokenCache } from './oauth.ts';
-import { refused, retry, type Failure } from './responses.ts';
+import { refused, untried, type Failure } from './responses.ts';
 
 export interface ClientOptions {
   readonly access: PackageAccess;
@@ -55,14 +55,14 @@ export class Clients {
     const pems: Record<string, string> = {};
     for (const [key, reference] of Object.entries(endpoint.tls)) {
       const found = access.secret(endpoint, reference);
-      if (!found.ok) return (found.isForbidden ? refused : retry)(`${key} of tls: ${found.message}`);
+      if (!found.ok) return (found.isForbidden ? refused : untried)(`${key} of tls: ${found.message}`);
       pems[key] = found.secret;
     }
     const { fetches } = this.#of(endpoint);
     const [known, text] = [fetches.get(trustsPublic), JSON.stringify(pems)];
     if (known?.pems === text) return known.fetch;
     const context = contextOf(pems, trustsPublic);
-    const fetchOrFailure = typeof context === 'string' ? retry(context) : fetchWith(context);
+    const fetchOrFailure = typeof context === 'string' ? untried(context) : fetchWith(context);
     fetches.set(trustsPublic, { pems: text, fetch: fetchOrFailure });
     return fetchOrFailure;
   }

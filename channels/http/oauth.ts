@@ -13,9 +13,9 @@ import {
   retry,
   retryAsAsked,
   refused,
-  plainRuleOf,
   type Failure,
 } from './responses.ts';
+import { isTemporary } from './statuses.ts';
 
 /** This timeout leaves most of a delivery's default time for the request that uses the token. */
 const TOKEN_TIMEOUT_MS = 15_000;
@@ -103,7 +103,7 @@ async function requestToken(
   try {
     const response = await send(tokenUrl, { method: 'POST', headers, body: form.toString(), signal });
     if (response.status >= 300) {
-      const isPassing = plainRuleOf(response.status) === 'retry';
+      const isPassing = isTemporary(response.status);
       const failure = await failureOf('the token endpoint', response, isPassing, [secret, basic]);
       // OAuth refuses with 400 or 401. Another status at an address that has worked comes from a gateway or a maintenance page.
       const isGateway = hasWorked && ![400, 401].includes(response.status) && !REFUSAL.test(failure.error);

@@ -2,12 +2,9 @@
 import { isError } from '../../base/as-error.ts';
 import { parseRetryAfter } from '../../base/http/retry-after.ts';
 import { redactSecrets } from '../../base/redact-secrets.ts';
-import type { DeliveryResult, OnReceived } from '../../engine/ports/transport.ts';
+import type { DeliveryFailure, OnReceived } from '../../engine/ports/transport.ts';
 
-export type Failure = Extract<DeliveryResult, { kind: 'retry' | 'refused' }>;
-
-/** These statuses below 500 report a temporary failure. */
-const RETRYABLE_STATUSES: ReadonlySet<number> = new Set([408, 425, 429]);
+export type Failure = DeliveryFailure;
 
 /** A failure quotes at most this many characters of a response. */
 export const MAX_QUOTED_LENGTH = 1_000;
@@ -18,13 +15,12 @@ const QUOTE_WAIT_MS = 1_000;
 /** A shorter secret is not hidden, because it would match too many words. The length is a guess. */
 const MIN_HIDDEN_LENGTH = 4;
 
-export function plainRuleOf(status: number): 'accept' | 'wait' | 'retry' | 'fail' {
-  if (status < 300) return status === 200 ? 'accept' : 'wait';
-  return status >= 500 || RETRYABLE_STATUSES.has(status) ? 'retry' : 'fail';
-}
-
 export function retry(error: string): Failure {
   return { kind: 'retry', error, retryAfterMs: null };
+}
+
+export function untried(error: string): Failure {
+  return { ...retry(error), isUntried: true };
 }
 
 export function refused(error: string): Failure {
@@ -52,8 +48,6 @@ export function retryAsAsked(error: string, response: Response): Failure {
       response.headers.get('retry-after'),
       Date.parse(response.headers.get('date') ?? '') || Date.now(),
     ),
-    // A gateway that has given up waiting does not know what the service behind it did.
-    ...(response.status === 504 && { mayHaveArrived: true }),
   };
 }
 

@@ -22,15 +22,8 @@ import { Clients, type ClientOptions } from './clients.ts';
 import { asCloudEvent } from './cloud-events.ts';
 import { credentialHeaders, resolveCredentials, secretsIn, type Credentials } from './credentials.ts';
 import { answerHeaders, HeaderUnsendableError, outboundHeaders } from './headers.ts';
-import {
-  failureOf,
-  unanswered,
-  plainRuleOf,
-  readBounded,
-  refused,
-  retry,
-  type Failure,
-} from './responses.ts';
+import { failureOf, unanswered, readBounded, refused, untried, type Failure } from './responses.ts';
+import { meaningOf } from './statuses.ts';
 
 export interface HttpSinkOptions extends ClientOptions {
   readonly maxPayloadBytes: number;
@@ -82,15 +75,11 @@ export class HttpSink implements NetworkSink {
 
   async #attempt(delivery: Delivery, signal: AbortSignal, onReceived?: OnReceived): Promise<DeliveryResult> {
     const service = this.#services.get(destinationKey(delivery.deploymentId, delivery.channel));
-    if (service === undefined) {
-      return {
-        isUnbound: true,
-        ...retry(`channel ${delivery.channel} has no URL bound by a live deployment here`),
-      };
-    }
+    if (service === undefined)
+      return untried(`channel ${delivery.channel} has no URL bound by a live deployment here`);
     const { access } = this.#options;
     const { connector, cloudEvent, keyHeader, unresolved } = service.endpoint;
-    if (unresolved !== undefined) return retry(unresolved);
+    if (unresolved !== undefined) return untried(unresolved);
     const { ':method': method = 'POST', ':url': target, ':base': base, ...own } = delivery.headers;
     const headers = keyHeader === undefined ? own : { ...own, [keyHeader]: delivery.idempotencyKey };
     const url = targetOf(service, target, base);
@@ -103,7 +92,7 @@ export class HttpSink implements NetworkSink {
     if (credentials.kind === 'unresolved') {
       if (credentials.isForbidden)
         return refused(`the secret behind the auth of channel ${delivery.channel} is not allowed`);
-      return retry(`the secret behind the auth of channel ${delivery.channel} is not set`);
+      return untried(`the secret behind the auth of channel ${delivery.channel} is not set`);
     }
     if (service.url.username !== '' || service.url.password !== '') {
       return refused('the URL of the channel carries credentials; declare them as auth');
@@ -157,11 +146,11 @@ export class HttpSink implements NetworkSink {
   async #read(
     { response, secrets }: Awaited<ReturnType<Send>>,
     delivery: Delivery,
-    { url, endpoint: { connector } }: RemoteService,
+    { url, endpoint }: RemoteService,
     onReceived?: OnReceived,
   ): Promise<DeliveryResult> {
     const { status, headers } = response;
-    const rule = connector?.ruleOf(status) ?? plainRuleOf(status);
+    const { rule, marks } = meaningOf(status, endpoint, delivery);
     if (delivery.expectsAnswer && (rule === 'accept' || rule === 'error')) {
       const { maxPayloadBytes } = this.#options;
       const body = await readBounded(response, maxPayloadBytes, onReceived);
@@ -170,7 +159,8 @@ export class HttpSink implements NetworkSink {
           mayHaveArrived: true,
           ...refused(`the answer of the peer exceeds ${String(maxPayloadBytes)} bytes`),
         };
-      if (body.byteLength === 0 && connector === undefined) return { kind: 'delivered' };
+      const takesEmpty = endpoint.connector !== undefined || endpoint.completesAtSuccess === true;
+      if (body.byteLength === 0 && !takesEmpty) return { kind: 'delivered' };
       return {
         kind: 'answered',
         status,
@@ -179,8 +169,14 @@ export class HttpSink implements NetworkSink {
         body,
       };
     }
-    if (rule !== 'accept' && rule !== 'wait')
-      return failureOf('the peer', response, rule === 'retry', [...secrets, ...secretsOfBind(url)]);
+    if (rule !== 'accept' && rule !== 'wait') {
+      const failure = await failureOf('the peer', response, rule === 'retry', [
+        ...secrets,
+        ...secretsOfBind(url),
+      ]);
+      // A gateway that has given up waiting does not know what the service behind it did.
+      return { ...failure, ...marks, ...(status === 504 && rule === 'retry' && { mayHaveArrived: true }) };
+    }
     // An unread body would hold its connection. A failure to cancel changes nothing about the delivery.
     await response.body?.cancel().catch(() => {});
     return { kind: 'delivered' };

@@ -314,7 +314,7 @@ export function receiveCallFailure(step: Step, stimulus: StimulusOf<'callFailed'
   if (wait === undefined) return callGone(step);
   const token = tokenOf(step, wait);
   const node = token.scope.graph.node(wait.elementId);
-  if (!('retry' in node) || node.retry === null) {
+  if (!('retry' in node) || node.retry === null || stimulus.keepsKey === true) {
     const handled = stimulus.isTerminal === true ? handledCodeOf(token, code) : undefined;
     if (handled === undefined) return refusal('SUTRA.CORE.CALL_NOT_RETRIED', `${node.id} has no q:retry`);
     if (before.status === 'failed') return failedRefusal(before);

@@ -65,6 +65,23 @@ export interface Delivery extends Omit<Sent, 'version' | 'processId'>, SentConte
   readonly retry?: DeliveryRetry | null;
   /** The body of a send quoted this many sensitive values when it was stored. */
   readonly quotedCount?: number | null;
+  readonly terms?: DeliveryTerms | null;
+  /** An earlier attempt may have had its effect. The first such attempt began this long before the claim. */
+  readonly doubtMs?: number | null;
+  /** So many earlier attempts count towards no limit. Both `attempt` and the `maxAttempts` of `retry` include them. */
+  readonly freeAttempts?: number;
+}
+
+/** The rules that a request over HTTP is stored with. Later deployments do not change them. */
+export interface DeliveryTerms {
+  /** The request has no effect, so it is never in doubt. */
+  readonly isReadOnly?: true;
+  /** While an attempt is in doubt, only a success or a conclusive refusal decides the outcome. */
+  readonly heedsDoubt?: true;
+  /** The channel has `effect: once`. */
+  readonly isOnce?: true;
+  /** The service recognises a repeated request for this long. */
+  readonly keyLifetimeMs?: number;
 }
 
 export interface DeliveryRetry {
@@ -76,7 +93,7 @@ export interface DeliveryRetry {
 }
 
 export interface RemoteResponse {
-  /** This is an HTTP status. It is always 200, except in a connector's response. */
+  /** This is an HTTP status. It is a 2xx, except in a connector's response. */
   readonly status: number;
   readonly contentType: string | null;
   readonly headers: Readonly<Record<string, string>>;
@@ -88,6 +105,9 @@ export type DeliveryResult =
   | { readonly kind: 'delivered' }
   /** The delivery succeeded with a response, which enters the engine under the delivery's idempotency key. */
   | ({ readonly kind: 'answered' } & RemoteResponse)
+  | DeliveryFailure;
+
+export type DeliveryFailure =
   /** The delivery failed and is retried after a backoff. `retryAfterMs` is the delay that the remote service asked for. */
   | ({ readonly kind: 'retry'; readonly retryAfterMs: number | null } & FailedDelivery)
   /** The remote service will never take the delivery, so it is poisoned at once. */
@@ -97,8 +117,18 @@ interface FailedDelivery {
   readonly error: string;
   /** The request has left and no usable response came, so the service may have done the work. */
   readonly mayHaveArrived?: true;
-  /** This replica does not know the channel yet, so the failure says nothing about the remote service. */
-  readonly isUnbound?: true;
+  /** The service may have done the work too, but a saga counts that only if the delivery heeds doubt. */
+  readonly isAmbiguous?: true;
+  /** The channel's author has declared that this refusal means that no attempt has done the work. */
+  readonly isConclusive?: true;
+  /** This replica lacks the channel, or one of its secrets or variables, so the failure says nothing about the remote service. */
+  readonly isUntried?: true;
+  /** The relay has sent no request, because the delivery's terms or attempts allow none. */
+  readonly isWithheld?: true;
+  /** The engine itself has failed, so no handler of the call may take the failure. */
+  readonly isOfEngine?: true;
+  /** A refusal by the engine has the code of its incident. */
+  readonly code?: string;
 }
 
 /** Returns the key under which the requests of all versions of a channel are counted. */
@@ -250,7 +280,11 @@ export interface ChannelEndpoint {
   readonly connector?: {
     readonly isAnyHost: boolean;
     ruleOf(status: number): 'accept' | 'error' | 'wait' | 'retry' | 'fail';
+    /** The rule is for this very status, and not for its class. */
+    namesStatus(status: number): boolean;
   };
+  /** Without a connector, every 2xx but 202 is the result of a call. Otherwise only a 200 with a body is. */
+  readonly completesAtSuccess?: true;
 }
 
 export interface ChannelName {

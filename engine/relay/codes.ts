@@ -18,4 +18,20 @@ export const relayCodes = {
     remedy:
       'The incident names what the receiver said. Correct the channel or the receiver, then retry the delivery, or cancel the instance.',
   },
+  'SUTRA.OUTBOX.OUTCOME_UNKNOWN': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning:
+      'An incident: a request over HTTP may have had its effect. It has effect: once, or its last attempt got a refusal that says nothing about that effect.',
+    remedy:
+      'Look the request up at the service. Run `sutra delivery resolve` with what you found, or `sutra delivery retry` if nothing happened.',
+  },
+  'SUTRA.OUTBOX.KEY_EXPIRED': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning:
+      "An incident: a request over HTTP may have had its effect, and the channel's key-lifetime has passed since. The service may take a repetition for a new request, so none is sent.",
+    remedy:
+      'Look the request up at the service. Run `sutra delivery resolve` with what you found, or `sutra delivery retry` if nothing happened.',
+  },
 } as const satisfies CodeTable;

@@ -129,7 +129,7 @@ export class GatedClaims {
    * that a failure has opened. A refusal does not count, because it says that the request itself is wrong.
    */
   async record(gate: ServiceGate, { id }: Delivery, result: DeliveryResult): Promise<void> {
-    if (!gate.hasCircuit || result.kind === 'refused' || 'isUnbound' in result) return;
+    if (!gate.hasCircuit || result.kind === 'refused' || 'isUntried' in result) return;
     await within(MAX_RECORDING_WAIT_MS, this.#circuits.record(gate, id, result.kind === 'retry'), null);
   }
 

@@ -13,6 +13,7 @@ import { errorLabel, refusalKind } from '../scheduler/refusal.ts';
 import { PositionedScan } from '../scheduler/scan-position.ts';
 import { openDelivery, peekSealedDeliveries } from '../store/outbox/delivery.ts';
 import type { SettledTurn } from '../turns/ports.ts';
+import { engineFailure } from './attempt-outcome.ts';
 import type { DeliveryPass, DeliveryPassOptions } from './delivery-pass.ts';
 
 /** A batch has so many rows. This is a guess: it bounds the bodies in memory, and fills a batch of turns. */
@@ -54,10 +55,10 @@ export class LoopbackPass implements DeliveryPass {
       const kind = refusalKind(error);
       if (kind === 'outage' || kind === 'pressed') throw error;
       if (kind === 'refused' && error instanceof EngineError) {
-        await settlement.poisoned(delivery, error.code, error.message);
+        await settlement.failed(delivery, engineFailure(error.message, error.code));
       } else {
         this.#warn(delivery, error);
-        await settlement.failed(delivery, `the inbound path failed: ${errorLabel(error)}`);
+        await settlement.failed(delivery, engineFailure(`the inbound path failed: ${errorLabel(error)}`));
       }
       return 'gone';
     }

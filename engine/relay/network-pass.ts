@@ -40,6 +40,7 @@ import {
   type ClaimedDelivery,
   type ClaimRoom,
 } from '../store/outbox/delivery.ts';
+import { withheldResultOf } from './attempt-outcome.ts';
 import type { DeliveryPass, DeliveryPassOptions } from './delivery-pass.ts';
 import { withoutReservedHeaders } from './delivery-pass.ts';
 import { GatedClaims } from './gated-claims.ts';
@@ -75,14 +76,6 @@ const MAX_SENDS_IN_A_ROW = 100;
 const RESULT_BYTES = 8 * 1024;
 
 const NO_GATES: ChannelGates = new Map();
-
-/** A call gets no more requests than its `retry` allows, even if a replica died during the last one. */
-const LOST_LAST_ATTEMPT: DeliveryResult = {
-  kind: 'retry',
-  error: 'its outcome was lost, as when a replica is killed',
-  retryAfterMs: null,
-  mayHaveArrived: true,
-};
 
 /** Tells whether a claim may have left rows behind, because it has taken a large body or used all the room of a channel. */
 function fillsRoom(deliveries: readonly Delivery[], { byChannel, ofOthers }: ClaimRoom): boolean {
@@ -227,10 +220,10 @@ export class NetworkPass implements DeliveryPass {
     // A claim at a gate has hidden its rows for long enough.
     const needsLonger = gate === undefined && visibilityMs > this.#limits.visibilityMs;
     if (needsLonger && !(await this.#prolong(delivery, visibilityMs))) return;
-    const isSpent = delivery.attempt > (delivery.retry?.maxAttempts ?? Infinity);
-    const result = isSpent ? LOST_LAST_ATTEMPT : await this.#send(delivery, timeoutMs, place);
-    if (result.kind !== 'retry') this.#places.noteAnswer(place);
-    if (gate !== undefined && !isSpent) await this.#gated.record(gate, delivery, result);
+    const withheld = withheldResultOf(delivery);
+    const result = withheld ?? (await this.#send(delivery, timeoutMs, place));
+    if (withheld === null && result.kind !== 'retry') this.#places.noteAnswer(place);
+    if (gate !== undefined && withheld === null) await this.#gated.record(gate, delivery, result);
     await storeResult(this.#options, delivery, result, {
       untilMs: claimedAt + visibilityMs,
       halt: this.#halt.signal,

@@ -2,34 +2,32 @@
  * Stores the outcome of delivery attempts: the outbox row is deleted, rescheduled or poisoned. Every kind of pass uses it,
  * and it batches the writes of many deliveries.
  *
- * E1 A failed attempt is rescheduled with backoff and jitter. Retries are unlimited unless the operator set an attempt
- *    ceiling; the attempt that reaches it poisons the row.
+ * E1 `attempt-outcome.ts` decides whether a failed attempt is rescheduled or poisoned.
  * E2 If a method resolves, its write is durable. If it rejects, nothing changed, and the row is due again at its `visible_at`.
  * E3 The request of a call with `q:retry` is not poisoned. Its instance is told of the failure, and that turn deletes the row.
- * E4 A call's own `retry` replaces the operator's delays, and its last attempt ends the delivery too. A handler of the call may take
- *    that failure, unless the service has answered and the answer was unusable: the model would take that for work not done.
+ * E4 A handler may take the last failure of a call that has a `retry` of its own, in place of an incident.
  */
-import { backoffDelayMs } from '../../base/backoff.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
 import { redactSecrets } from '../../base/redact-secrets.ts';
-import type { Settings } from '../../config/settings.ts';
-import { backoffMs } from '../../definitions/model/backoff.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
-import type { Delivery } from '../ports/transport.ts';
+import type { Delivery, DeliveryFailure } from '../ports/transport.ts';
 import { isOutage } from '../scheduler/refusal.ts';
+import { markDeliveryInDoubt } from '../store/instances/interrupted-calls.ts';
 import {
   countCurrentAttempts,
-  grantDeliveryAttempt,
   poisonDeliveries,
   rescheduleDeliveries,
   type DeliveryAttempt,
+  type FailedAttempt,
   type Poisoning,
   type Reschedule,
 } from '../store/outbox/delivery.ts';
+import { clearDeliveryDoubt } from '../store/outbox/doubt.ts';
 import { deleteOutboxRows } from '../store/outbox/outbox.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
 import type { LoopbackPort } from '../turns/ports.ts';
+import { afterFailure, isLeftInDoubt, outcomeOf, type GivingUp, type RetryRules } from './attempt-outcome.ts';
 import { Batcher } from './batcher.ts';
 import { FailureLog } from './failure-log.ts';
 
@@ -41,15 +39,11 @@ export interface ErrorHiding {
   hiddenError(delivery: Delivery, error: string): Promise<string>;
 }
 
-export interface SettlementOptions {
+export interface SettlementOptions extends RetryRules {
   readonly secrets?: ErrorHiding | undefined;
   readonly transport: string;
   readonly runner: StatementRunner;
-  readonly retry: Settings['outbox']['retry'];
   readonly loopback: LoopbackPort;
-  readonly random: () => number;
-  /** The source of jitter for a call's `retry`, where 0.5 means none. Default: `random`. */
-  readonly callJitter?: () => number;
   readonly meter: Meter;
   readonly log: Log;
   /** Asks for another pass after a delay. */
@@ -82,61 +76,50 @@ export class Settlement {
     this.#count('sutra_outbox_delivered_total');
   }
 
-  /**
-   * Reschedules a failed delivery, or poisons it at the attempt ceiling (E1). `retryAfterMs` is the delay that the receiver asked
-   * for. It counts only up to the longest backoff, so that a receiver cannot postpone a delivery indefinitely.
-   * @param mayBeHandled the call's handler may take the failure (E4)
-   */
-  async failed(
-    delivery: Delivery,
-    error: string,
-    retryAfterMs: number | null = null,
-    mayBeHandled = false,
-  ): Promise<void> {
-    const { retry, random, wakeIn } = this.#options;
-    const { attempt, retry: own = null } = delivery;
-    const maxAttempts = Math.min(retry.maxAttempts ?? Infinity, own?.maxAttempts ?? Infinity);
-    if (attempt >= maxAttempts) {
-      const last = Math.min(attempt, own?.maxAttempts ?? Infinity);
-      const ceiling = `attempt ${String(last)} of at most ${String(maxAttempts)} failed: ${error}`;
-      return this.poisoned(delivery, 'SUTRA.OUTBOX.ATTEMPTS_EXHAUSTED', ceiling, mayBeHandled);
-    }
-    const scheduledMs =
-      own === null
-        ? backoffDelayMs(retry, attempt, random)
-        : backoffMs(own, attempt, this.#options.callJitter?.() ?? random());
-    const longestMs = Math.max(retry.maxDelayMs, own?.maxMs ?? 0);
-    const delayMs = Math.max(scheduledMs, Math.min(retryAfterMs ?? 0, longestMs));
-    const hidden = await this.#hidden(delivery, error);
-    await this.#reschedules.submit({ id: delivery.id, attempt: delivery.attempt, delayMs, error: hidden });
+  /** Stores an attempt that has brought no usable response (E1). */
+  async failed(delivery: Delivery, failure: DeliveryFailure): Promise<void> {
+    const { id, attempt } = delivery;
+    const outcome = outcomeOf(delivery, failure);
+    const next = afterFailure(delivery, failure, this.#options);
+    await this.#noteDoubt(delivery, failure);
+    const ended = { id, attempt, isUnknown: outcome === 'unknown' };
+    if (next.kind === 'give-up')
+      return this.#giveUp(delivery, next, { ...ended, isFree: outcome === 'lost' });
+    const { delayMs, isFree } = next;
+    const error = await this.#hidden(delivery, failure.error);
+    await this.#reschedules.submit({ ...ended, isFree, delayMs, error });
     this.#count('sutra_outbox_retried_total');
-    this.#failureLog.note(delivery, hidden);
-    wakeIn(delayMs);
+    this.#failureLog.note(delivery, error);
+    this.#options.wakeIn(delayMs);
   }
 
-  /** Reschedules a delivery that this replica could not try. That uses none of the attempts of a call's `retry`. */
-  async untried(delivery: Delivery, error: string): Promise<void> {
-    if (delivery.retry)
-      await grantDeliveryAttempt(this.#options.runner, delivery.id, delivery.retry.maxAttempts);
-    await this.failed({ ...delivery, retry: null }, error);
+  /** The turn that takes a failure reads the row before it is settled, so a saga's doubt is stored first. */
+  async #noteDoubt(delivery: Delivery, failure: DeliveryFailure): Promise<void> {
+    const { id, attempt, terms, expectsAnswer, doubtMs = null } = delivery;
+    const { runner } = this.#options;
+    const isInDoubt = terms?.heedsDoubt === true ? isLeftInDoubt(delivery, failure) : failure.mayHaveArrived;
+    if (failure.isConclusive === true && doubtMs !== null) await clearDeliveryDoubt(runner, id, attempt);
+    else if (isInDoubt === true && expectsAnswer) await markDeliveryInDoubt(runner, id);
   }
 
-  /** Gives a delivery up and raises an incident under `code`, unless its call's own retry policy or handler takes over (E3, E4). */
-  async poisoned(delivery: Delivery, code: string, error: string, mayBeHandled = false): Promise<void> {
-    const { id, attempt, expectsAnswer } = delivery;
+  /** Raises an incident, unless the call's own retry policy or handler takes over (E3, E4). */
+  async #giveUp(
+    delivery: Delivery,
+    { code, error, mayBeHandled, keepsKey }: GivingUp,
+    ended: Omit<FailedAttempt, 'error'>,
+  ): Promise<void> {
     const hidden = await this.#hidden(delivery, error);
-    if (expectsAnswer) {
-      const { loopback } = this.#options;
-      const terminal = mayBeHandled && delivery.retry ? ({ isTerminal: true } as const) : {};
+    if (delivery.expectsAnswer) {
       const failure = {
         code,
         message: redactSecrets(error),
         shownMessage: redactSecrets(hidden),
-        ...terminal,
+        ...(mayBeHandled && delivery.retry && { isTerminal: true as const }),
+        ...(keepsKey && { keepsKey }),
       };
-      if (await loopback.failFromOutbox(delivery, failure)) return;
+      if (await this.#options.loopback.failFromOutbox(delivery, failure)) return;
     }
-    await this.#poisonings.submit({ id, attempt, code, error: hidden, incidentId: newId() });
+    await this.#poisonings.submit({ ...ended, code, error: hidden, incidentId: newId() });
   }
 
   /** Credentials are redacted first, because one may no longer be recognised once a word beside it is hidden. */

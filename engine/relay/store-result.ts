@@ -13,7 +13,8 @@ import type { Delivery, DeliveryResult, RemoteResponse } from '../ports/transpor
 import { errorLabel, refusalKind } from '../scheduler/refusal.ts';
 import { raiseNotUndone } from '../store/instances/call-incidents.ts';
 import { findInboxRows } from '../store/instances/inbox.ts';
-import { markDeliveryInDoubt, noteDroppedResult } from '../store/instances/interrupted-calls.ts';
+import { noteDroppedResult } from '../store/instances/interrupted-calls.ts';
+import { engineFailure } from './attempt-outcome.ts';
 import type { DeliveryPassOptions } from './delivery-pass.ts';
 
 /** The pause between tries grows, because a busy instance is free within milliseconds and a database is not. It is a guess. */
@@ -70,19 +71,7 @@ async function trySettle(
   try {
     if (result.kind === 'answered' && delivery.expectsAnswer)
       return await enterAnswer(options, delivery, result);
-    if ('mayHaveArrived' in result && delivery.expectsAnswer)
-      await markDeliveryInDoubt(options.runner, delivery.id);
-    if (result.kind === 'retry' && result.isUnbound === true)
-      await settlement.untried(delivery, result.error);
-    else if (result.kind === 'retry')
-      await settlement.failed(delivery, result.error, result.retryAfterMs, true);
-    else if (result.kind === 'refused')
-      await settlement.poisoned(
-        delivery,
-        'SUTRA.OUTBOX.REFUSED',
-        result.error,
-        result.mayHaveArrived !== true,
-      );
+    if ('error' in result) await settlement.failed(delivery, result);
     else await settlement.delivered(delivery);
     return null;
   } catch (error) {
@@ -106,10 +95,11 @@ async function enterAnswer(
   } catch (error) {
     const kind = refusalKind(error);
     if (kind === 'outage' || kind === 'pressed') return errorLabel(error);
-    await markDeliveryInDoubt(options.runner, delivery.id);
-    if (kind === 'refused' && error instanceof EngineError)
-      await settlement.poisoned(delivery, error.code, error.message);
-    else await settlement.failed(delivery, `taking the answer in failed: ${errorLabel(error)}`);
+    const failure =
+      kind === 'refused' && error instanceof EngineError
+        ? engineFailure(error.message, error.code)
+        : engineFailure(`taking the answer in failed: ${errorLabel(error)}`);
+    await settlement.failed(delivery, { ...failure, mayHaveArrived: true });
     return null;
   }
 }

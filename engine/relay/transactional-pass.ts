@@ -8,6 +8,7 @@
 import type { TransactionalSink } from '../ports/transport.ts';
 import { errorLabel, isOutage } from '../scheduler/refusal.ts';
 import { peekDeliveries } from '../store/outbox/delivery.ts';
+import { engineFailure } from './attempt-outcome.ts';
 import type { DeliveryPass, DeliveryPassOptions } from './delivery-pass.ts';
 
 /** One statement moves this many rows. It is a guess: large enough to share a commit, and small enough to hold no lock for long. */
@@ -62,6 +63,6 @@ export class TransactionalPass implements DeliveryPass {
     const [first] = await peekDeliveries(runner, transport, 1);
     if (first === undefined) throw error;
     log.warn('outbox.delivery-put-off', { transport, deliveryId: first.id, cause: errorLabel(error) });
-    await settlement.failed(first, `moving the delivery failed: ${errorLabel(error)}`);
+    await settlement.failed(first, engineFailure(`moving the delivery failed: ${errorLabel(error)}`));
   }
 }

@@ -99,6 +99,7 @@ import * as removedTenants from './migrations/0068-removed-tenants.ts';
 import * as ends from './migrations/0069-ends.ts';
 import * as format8 from './migrations/0070-format-8.ts';
 import * as requestSecrets from './migrations/0071-request-secrets.ts';
+import * as deliveryDoubt from './migrations/0072-delivery-doubt.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -181,6 +182,7 @@ export const migrations: readonly Migration[] = [
   ends,
   format8,
   requestSecrets,
+  deliveryDoubt,
 ];
 
 const TAKE_LOCK: Statement = {

@@ -12,12 +12,13 @@ import {
 import { backoffOfTask } from '../../../definitions/model/retry.ts';
 import type { ServicePolicy } from '../../../definitions/model/service-policy.ts';
 import { DEFAULT_TERMS, editionTermsOf, type TaskTerms } from '../../../definitions/model/task-contract.ts';
-import { pull } from '../../../definitions/notations/channels/transports.ts';
+import { http, pull } from '../../../definitions/notations/channels/transports.ts';
 import { encodeBody } from '../../codec/codec.ts';
 import type { SendEffect } from '../../core/state/effect.ts';
 import type { ServiceCatalog } from '../../deployments/service-catalog.ts';
 import type { OutboxRow } from '../../store/outbox/outbox.ts';
 import type { InstanceOrigin } from '../../turns/instance-work.ts';
+import { deliveryTermsOf } from './delivery-terms.ts';
 import type { StoredValues } from './stored-values.ts';
 import { encodeTaskBody } from './task-body.ts';
 
@@ -35,10 +36,7 @@ export function outboxRows(
   services: Pick<ServiceCatalog, 'ofChannel'>,
 ): OutboxRowOf {
   return (origin, send, model, values) => {
-    const channel =
-      send.registeredName === null
-        ? channelOfTask(model, send.channel)
-        : channelOfFunction(model, send.channel);
+    const channel = (send.registeredName === null ? channelOfTask : channelOfFunction)(model, send.channel);
     // `registered:` functions fetch tasks like any worker.
     const transport = send.registeredName === null ? channel?.transport : pull.name;
     if (model === undefined || transport === undefined)
@@ -61,7 +59,8 @@ export function outboxRows(
     const keyed =
       send.fairnessKey === undefined ? agreed : { fairnessKey: keyHash(send.fairnessKey), ...agreed };
     const counted = send.quotedCount === undefined ? keyed : { quotedCount: send.quotedCount, ...keyed };
-    const policy = send.isUndoable === true ? { isUndoable: true, ...counted } : counted;
+    const ruled = transport === http.name ? { terms: deliveryTermsOf(send), ...counted } : counted;
+    const policy = send.isUndoable === true ? { isUndoable: true, ...ruled } : ruled;
     return {
       id: newId(),
       transport,

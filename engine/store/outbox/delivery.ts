@@ -16,13 +16,14 @@
 import { redactSecrets } from '../../../base/redact-secrets.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Delivery } from '../../ports/transport.ts';
-import { returningCount, returningNothing } from '../driver/returning.ts';
+import { returningCount } from '../driver/returning.ts';
 import { storableText } from '../driver/storable-text.ts';
 import { opening, withoutDamaged } from '../encryption/open-rows.ts';
 import { CALL_OF_KEY } from '../queries/called-instances.ts';
 import { reportIncidents, RETURNING_INCIDENT, type WithIncident } from '../raised-incidents.ts';
 import { undoableCallOf } from '../tasks/contract-rules.ts';
 import { notSetAside } from '../triggers/set-aside.ts';
+import { BEGIN_ATTEMPT, judgeAttempt } from './doubt.ts';
 import { UNLOCKED_IDS } from './outbox.ts';
 
 /** The attempts are those of `retries`, to which the operator's ceiling has been applied. */
@@ -31,7 +32,8 @@ const RETRY = `NULLIF(policy -> 'contract' -> 'backoff', 'null') || jsonb_build_
 export const COLUMNS = `id, deployment_id AS "deploymentId", tenant, module, channel, instance_id AS "instanceId",
   element_id AS "elementId", idempotency_key AS "idempotencyKey", headers, content_type AS "contentType", body,
   expects_answer AS "expectsAnswer", ${undoableCallOf('outbox')} AS "undoableCall", ${RETRY} AS retry,
-  (policy ->> 'quotedCount')::integer AS "quotedCount"`;
+  (policy ->> 'quotedCount')::integer AS "quotedCount", policy -> 'terms' AS terms, free_attempts AS "freeAttempts",
+  (extract(epoch FROM now() - doubt_since) * 1000)::double precision AS "doubtMs"`;
 
 export interface DueDelivery extends Delivery {
   /** The row has been due for this long. A claim gives all its rows the time of the oldest. */
@@ -89,7 +91,7 @@ WITH found AS MATERIALIZED (
   FOR UPDATE SKIP LOCKED
 )
 UPDATE outbox
-SET visible_at = now() + $3::double precision * interval '1 millisecond', attempts = attempts + 1
+SET visible_at = now() + $3::double precision * interval '1 millisecond', ${BEGIN_ATTEMPT}
 WHERE id = ANY(ARRAY(
   SELECT id
   FROM (
@@ -129,7 +131,7 @@ export const CLAIM_NEXT_DELIVERY = {
   name: 'claim_next_delivery',
   text: `
 UPDATE outbox
-SET visible_at = now() + $2::double precision * interval '1 millisecond', attempts = attempts + 1
+SET visible_at = now() + $2::double precision * interval '1 millisecond', ${BEGIN_ATTEMPT}
 WHERE id = (
   SELECT due.id
   FROM outbox AS due
@@ -253,6 +255,10 @@ export interface FailedAttempt {
   readonly attempt: number;
   /** This text is kept in `last_error`. It may quote a remote service's answer, so it is never logged. */
   readonly error: string;
+  /** The attempt may have had its effect. */
+  readonly isUnknown?: boolean;
+  /** The attempt counts towards no limit. */
+  readonly isFree?: boolean;
 }
 
 export interface Reschedule extends FailedAttempt {
@@ -278,6 +284,9 @@ const policyAfter = (attempt: string): string => `
       'failedAttempt', ${attempt},
       'isInDoubt', o.policy @> '{"isInDoubt": true}' OR ${HAS_LOST_ATTEMPT}) END`;
 
+/** This is 1 for a free attempt `r` that the row `o` has not counted yet, so that a write can be repeated. */
+const NEWLY_FREE = `(r.is_free AND o.judged_attempt <> r.attempt)::integer`;
+
 /**
  * Uses `outbox_pkey`. A claimed row's `attempts` equals the attempt's number, and a peeked row's is one less (O2). An interrupted
  * call is not tried again, so a timer that is due at once tells its instance of the failure.
@@ -289,8 +298,10 @@ WITH rescheduled AS (
   UPDATE outbox AS o
   SET visible_at = now() + r.delay_ms * interval '1 millisecond', attempts = r.attempt, last_error = r.error,
     failed_attempt = r.attempt, failing_since = COALESCE(o.failing_since, now()),
-    policy = ${policyAfter('r.attempt')}
-  FROM unnest($1::uuid[], $2::integer[], $3::double precision[], $4::text[]) AS r (id, attempt, delay_ms, error)
+    policy = ${policyAfter('r.attempt')}, ${judgeAttempt('r.attempt', 'r.is_unknown')},
+    free_attempts = o.free_attempts + ${NEWLY_FREE}, retries = o.retries + ${NEWLY_FREE}
+  FROM unnest($1::uuid[], $2::integer[], $3::double precision[], $4::text[], $5::boolean[], $6::boolean[])
+    AS r (id, attempt, delay_ms, error, is_unknown, is_free)
   WHERE o.id = ANY(${UNLOCKED_IDS})
     AND o.id = r.id
     AND o.state <> 'poisoned'
@@ -320,22 +331,11 @@ export async function rescheduleDeliveries(
     reschedules.map((reschedule) =>
       runner.cipher.seal(storableError(runner, reschedule.error), reschedule.id),
     ),
+    reschedules.map((reschedule) => reschedule.isUnknown === true),
+    reschedules.map((reschedule) => reschedule.isFree === true),
   ]);
   return rows.length;
 }
-
-/** Uses `outbox_pkey`. */
-export const GRANT_DELIVERY_ATTEMPT = {
-  name: 'grant_delivery_attempt',
-  text: `
-UPDATE outbox
-SET retries = retries + 1
-WHERE id = $1::uuid AND retries = $2::integer`,
-};
-
-/** Gives a call one more attempt than `maxAttempts`, in place of one that was never made. It is safe to repeat. */
-export const grantDeliveryAttempt =
-  returningNothing<[id: string, maxAttempts: number]>(GRANT_DELIVERY_ATTEMPT);
 
 export interface Poisoning extends FailedAttempt {
   readonly incidentId: string;
@@ -343,19 +343,19 @@ export interface Poisoning extends FailedAttempt {
   readonly code: string;
 }
 
-/**
- * Uses `outbox_pkey`. A poisoned row stays for an operator, and is never claimed. A requeue counts attempts from 0. The claim that
- * finds a call's last attempt lost sends nothing, so it is not counted.
- */
+/** A claim that sends nothing is not counted. */
+const COUNTED_ATTEMPT = `LEAST(p.attempt - p.is_free::integer, ((${RETRY}) ->> 'maxAttempts')::integer)`;
+
+/** Uses `outbox_pkey`. A poisoned row stays for an operator, and is never claimed. A requeue counts attempts from 0. */
 export const POISON_DELIVERIES = {
   name: 'poison_deliveries',
   text: `
 WITH poisoned AS (
   UPDATE outbox AS o
-  SET state = 'poisoned', attempts = LEAST(p.attempt, ((${RETRY}) ->> 'maxAttempts')::integer), last_error = p.error,
-    policy = ${policyAfter('0')}
-  FROM unnest($1::uuid[], $2::integer[], $3::text[], $4::text[], $5::uuid[])
-    AS p (id, attempt, error, code, incident_id)
+  SET state = 'poisoned', attempts = ${COUNTED_ATTEMPT}, last_error = p.error,
+    policy = ${policyAfter('0')}, ${judgeAttempt(COUNTED_ATTEMPT, 'p.is_unknown')}
+  FROM unnest($1::uuid[], $2::integer[], $3::text[], $4::text[], $5::uuid[], $6::boolean[], $7::boolean[])
+    AS p (id, attempt, error, code, incident_id, is_unknown, is_free)
   WHERE o.id = ANY(${UNLOCKED_IDS})
     AND o.id = p.id
     AND o.state <> 'poisoned'
@@ -381,6 +381,8 @@ export async function poisonDeliveries(
     poisonings.map((poisoning) => runner.cipher.seal(storableError(runner, poisoning.error), poisoning.id)),
     poisonings.map((poisoning) => poisoning.code),
     poisonings.map((poisoning) => poisoning.incidentId),
+    poisonings.map((poisoning) => poisoning.isUnknown === true),
+    poisonings.map((poisoning) => poisoning.isFree === true),
   ]);
   reportIncidents(runner, rows);
   return rows.map((row) => row.subject_id);

@@ -7,6 +7,7 @@ import type { Delivery } from '../../ports/transport.ts';
 import { returningOne, returningRows } from '../driver/returning.ts';
 import { withoutDamaged } from '../encryption/open-rows.ts';
 import { CHANNEL_KEY, COLUMNS, isDue, lateness, openDeliveries } from './delivery.ts';
+import { BEGIN_ATTEMPT } from './doubt.ts';
 
 /**
  * The row `o` has passed a gate, and its request is under way. The claim notes until when it has hidden the row. So this ends
@@ -58,7 +59,7 @@ export const CLAIM_GATED_DELIVERIES = {
   name: 'claim_gated_deliveries',
   text: `
 UPDATE outbox
-SET visible_at = ${HIDDEN_UNTIL}, attempts = attempts + 1,
+SET visible_at = ${HIDDEN_UNTIL}, ${BEGIN_ATTEMPT},
   policy = policy || jsonb_build_object('claimedUntil', extract(epoch FROM ${HIDDEN_UNTIL}))
 WHERE id = ANY(ARRAY(
   SELECT due.id

@@ -3,6 +3,7 @@
  * incident always has its row. An operator can also end the wait of a failing delivery for its next attempt.
  */
 import { returningFirst } from '../driver/returning.ts';
+import { doubtSinceOf } from './doubt.ts';
 
 /** The row that was requeued or discarded. */
 export interface RepairedDelivery {
@@ -29,11 +30,25 @@ WITH repaired AS (
 SELECT id, transport, channel, instance_id AS "instanceId"
 FROM repaired`;
 
-/** Resets the attempt count, so that the delivery gets all its retries again. */
+/** Uses `incident_instance`. */
+const HAS_EXPIRY_INCIDENT = `EXISTS (
+    SELECT FROM (SELECT subject_id, code, resolved_at FROM incident WHERE instance_id = outbox.instance_id OFFSET 0) AS i
+    WHERE i.subject_id = outbox.id AND i.code = 'SUTRA.OUTBOX.KEY_EXPIRED' AND i.resolved_at IS NULL)`;
+
+/**
+ * Resets the attempt count, so that the delivery gets all its retries again. With `effect: once`, the retry says that nothing has
+ * happened. The lifetime of a key begins anew only if the incident has told the operator of its end.
+ */
 export const REQUEUE_DELIVERY = {
   name: 'requeue_delivery',
   text: repairing(
-    `UPDATE outbox SET state = 'open', visible_at = now(), attempts = 0, failed_attempt = NULL`,
+    `UPDATE outbox
+  SET state = 'open', visible_at = now(), attempts = 0, failed_attempt = NULL, judged_attempt = 0,
+    retries = GREATEST(retries - free_attempts, 0), free_attempts = 0,
+    doubt_since = CASE
+      WHEN policy -> 'terms' -> 'isOnce' IS NOT NULL THEN NULL
+      WHEN ${HAS_EXPIRY_INCIDENT} THEN now()
+      ELSE ${doubtSinceOf('outbox')} END`,
   ),
 };
 

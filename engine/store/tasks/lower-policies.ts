@@ -18,7 +18,7 @@ const lowered = (key: string, ceiling: string): string =>
   `CASE WHEN (t.policy ->> '${key}')::double precision > ${ceiling} THEN jsonb_build_object('${key}', ${ceiling}) ELSE '{}' END`;
 
 /** Uses the primary key. Skips locked rows: a turn locks tasks in its own order, and waiting could deadlock with it. */
-const lowering = (table: string): string => `
+const lowering = (table: string, maxRetries = '$5::integer'): string => `
 WITH due AS (
   SELECT id
   FROM ${table}
@@ -26,13 +26,13 @@ WITH due AS (
     AND deployment_id = ANY ($2::text[])
     AND ((policy ->> 'lockDurationMs')::double precision > $3::double precision
       OR (policy ->> 'retryTimeoutMs')::double precision > $4::double precision
-      OR retries > $5::integer)
+      OR retries > ${maxRetries})
   ORDER BY id
   LIMIT ${CHUNK_ROWS}
 ),
 changed AS (
   UPDATE ${table} AS t
-  SET retries = LEAST(t.retries, $5::integer),
+  SET retries = LEAST(t.retries, ${maxRetries}),
     policy = t.policy || ${lowered('lockDurationMs', '$3::double precision')}
       || ${lowered('retryTimeoutMs', '$4::double precision')}
   WHERE t.id = ANY (ARRAY(SELECT id FROM ${table} WHERE id = ANY (ARRAY(SELECT id FROM due)) FOR UPDATE SKIP LOCKED))
@@ -41,7 +41,10 @@ changed AS (
 SELECT (SELECT id FROM due ORDER BY id DESC LIMIT 1) AS "lastId", (SELECT count(*) FROM due) AS "dueCount",
   (SELECT count(*) FROM changed) AS "changedCount"`;
 
-export const LOWER_OUTBOX_POLICIES: Statement = { name: 'lower_outbox_policies', text: lowering('outbox') };
+export const LOWER_OUTBOX_POLICIES: Statement = {
+  name: 'lower_outbox_policies',
+  text: lowering('outbox', '$5::integer + free_attempts'),
+};
 export const LOWER_TASK_POLICIES: Statement = {
   name: 'lower_task_policies',
   text: lowering('external_task'),

@@ -74,7 +74,7 @@ for (const target of testDatabases()) {
     test("a replica that lacks the channel uses none of a call's attempts", async () => {
       const backoff = { maxAttempts: 1, initialMs: 1, multiplier: 1, maxMs: 1, jitterPercent: 0 };
       await insertRows(database, 1, { retries: 1, policy: { contract: { backoff } } });
-      const unbound = { kind: 'retry', error: 'no URL', retryAfterMs: null, isUnbound: true };
+      const unbound = { kind: 'retry', error: 'no URL', retryAfterMs: null, isUntried: true };
       network.answer = ({ attempt }) => (attempt === 1 ? unbound : { kind: 'delivered' });
       await started({ settings: { ...quietSettings, retry: { ...quietSettings.retry, baseDelayMs: 1 } } });
       await network.signal.until(() => network.requests.length === 2);

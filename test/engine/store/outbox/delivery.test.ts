@@ -46,6 +46,9 @@ for (const target of testDatabases()) {
           undoableCall: null,
           retry: null,
           quotedCount: null,
+          terms: null,
+          doubtMs: null,
+          freeAttempts: 0,
           lateMs: claimed.lateMs,
         },
       );

@@ -1,0 +1,37 @@
+/**
+ * The stored fact that an attempt of a delivery is in doubt: the remote service may have done the work.
+ *
+ * D1 An attempt is in doubt from its claim until its outcome is stored. So a request in flight is, and one whose replica has died.
+ * D2 Doubt outlasts later failures. It ends with the row, with a conclusive refusal, or with a person's retry under `effect: once`.
+ * D3 A request that only reads is never in doubt.
+ */
+import { returningNothing } from '../driver/returning.ts';
+
+/** Builds SQL for the start of the first attempt of the outbox row that is in doubt, or null. */
+export const doubtSinceOf = (row: string): string => `COALESCE(${row}.doubt_since,
+    CASE WHEN ${row}.attempts <> ${row}.judged_attempt AND ${row}.policy -> 'terms' -> 'isReadOnly' IS NULL
+      THEN COALESCE(${row}.claimed_at, ${row}.created_at) END)`;
+
+/** Builds the condition that an attempt of the outbox row is in doubt, which includes one that is under way (D1). */
+export const isInDoubt = (row: string): string => `(${doubtSinceOf(row)} IS NOT NULL)`;
+
+/** Every claim of a network transport makes these assignments to `outbox`. */
+export const BEGIN_ATTEMPT = `attempts = attempts + 1, doubt_since = ${doubtSinceOf('outbox')}, claimed_at = now()`;
+
+/** Builds the assignments that store the outcome of an attempt in the row `o`. */
+export const judgeAttempt = (attempt: string, isUnknown: string): string => `judged_attempt = ${attempt},
+    doubt_since = COALESCE(o.doubt_since, CASE WHEN ${isUnknown} THEN COALESCE(o.claimed_at, o.created_at) END)`;
+
+/** Uses `outbox_pkey`. A saga forgets its doubt too if the call heeds doubt. */
+export const CLEAR_DELIVERY_DOUBT = {
+  name: 'clear_delivery_doubt',
+  text: `
+UPDATE outbox
+SET doubt_since = NULL,
+  policy = CASE WHEN policy @> '{"isUndoable": true, "terms": {"heedsDoubt": true}}'
+    THEN policy || jsonb_build_object('isInDoubt', false, 'failedAttempt', attempts - 1) ELSE policy END
+WHERE id = $1::uuid AND attempts = $2::integer`,
+};
+
+/** Ends the doubt about the attempts before this one (D2). */
+export const clearDeliveryDoubt = returningNothing<[id: string, attempt: number]>(CLEAR_DELIVERY_DOUBT);
