@@ -1,10 +1,11 @@
-/** The gauges of work that has an incident, keeps failing, is skipped or is overdue. They are counted in the database. */
+/** The gauges of work that has an incident, keeps failing, is stopped, is skipped or is overdue. They are counted in the database. */
 import type { DeploymentRegistry } from '../engine/deployments/registry.ts';
 import { timerStartsOf, withBlockers } from '../engine/deployments/timer-starts.ts';
 import type { Database } from '../engine/store/driver/database.ts';
 import { countFailingDeliveries } from '../engine/store/queries/deliveries.ts';
 import { readLateness } from '../engine/store/queries/lateness.ts';
 import { countScheduleSkips } from '../engine/store/runs/schedules.ts';
+import { listStoppedServices, type StoppedService } from '../engine/store/services/gates.ts';
 import type { GaugeValue, Meter } from '../engine/telemetry/observe.ts';
 import { SharedReading } from '../engine/telemetry/shared-reading.ts';
 import { MAX_NAMED } from '../engine/telemetry/work-metrics.ts';
@@ -47,7 +48,18 @@ export function workGauges(
   lateness.gauge(meter, 'sutra_overdue_seconds', (rows) =>
     rows.map(({ work, seconds: value }) => ({ labels: { work }, value })),
   );
-  return [incidentGauges(database, meter), failing, schedules, starts, lateness];
+
+  const services = new SharedReading(() => listStoppedServices(database, MAX_NAMED));
+  services.gauge(meter, 'sutra_service_circuit_open', byService('isCircuitOpen'));
+  services.gauge(meter, 'sutra_service_paused', byService('isPaused'));
+  return [incidentGauges(database, meter), failing, schedules, starts, lateness, services];
+}
+
+function byService(state: 'isCircuitOpen' | 'isPaused'): (rows: readonly StoppedService[]) => GaugeValue[] {
+  return (rows) =>
+    rows
+      .filter((row) => row[state])
+      .map(({ tenant, module, name: service }) => ({ labels: { tenant, module, service }, value: 1 }));
 }
 
 type OfChannel = Readonly<Record<'tenant' | 'module' | 'channel', string>>;

@@ -261,6 +261,16 @@ export const metricTable = {
     kind: 'counter',
     help: 'Times that the circuit of a service opened, also after a failed probe.',
   },
+  sutra_service_circuit_open: {
+    kind: 'gauge',
+    help: 'Is 1 for a service whose circuit is open or half-open, and absent for any other.',
+    labels: ['tenant', 'module', 'service'],
+  },
+  sutra_service_paused: {
+    kind: 'gauge',
+    help: 'Is 1 for a service that an operator has paused, and absent for any other.',
+    labels: ['tenant', 'module', 'service'],
+  },
   sutra_task_failures_total: {
     kind: 'counter',
     help: 'Failures that workers reported, by the resulting status of the task: PENDING or TERMINAL.',

@@ -104,6 +104,29 @@ tests:
               summary: 'A delivery to acme/shop/bank has been failing for over ten minutes. Run: sutra delivery list --failing'
   - interval: 1m
     input_series:
+      - series: 'sutra_service_circuit_open{instance="a", tenant="acme", module="shop", service="bank"}'
+        values: 1x70
+      - series: 'sutra_service_circuit_open{instance="a", tenant="acme", module="shop", service="flaky"}'
+        values: 1x3 stale
+      - series: 'sutra_service_paused{instance="a", tenant="acme", module="shop", service="mail"}'
+        values: 1x70
+    alert_rule_test:
+      - { eval_time: 9m, alertname: SutraCircuitOpen, exp_alerts: [] }
+      - eval_time: 11m
+        alertname: SutraCircuitOpen
+        exp_alerts:
+          - exp_labels: { severity: warning, tenant: acme, module: shop, service: bank }
+            exp_annotations:
+              summary: 'The circuit of acme/shop/bank has been open for over ten minutes. Run: sutra service list'
+      - { eval_time: 59m, alertname: SutraServicePaused, exp_alerts: [] }
+      - eval_time: 61m
+        alertname: SutraServicePaused
+        exp_alerts:
+          - exp_labels: { severity: warning, tenant: acme, module: shop, service: mail }
+            exp_annotations:
+              summary: 'The service acme/shop/mail has been paused for over an hour. Run: sutra service list'
+  - interval: 1m
+    input_series:
       - series: 'sutra_start_timer_skips{tenant="acme", module="shop", process="payout"}'
         values: 1x10 2x20
       - series: 'sutra_start_timer_skips{tenant="acme", module="shop", process="slow"}'

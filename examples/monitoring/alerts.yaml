@@ -32,6 +32,18 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: 'A delivery to {{ $labels.tenant }}/{{ $labels.module }}/{{ $labels.channel }} has been failing for over ten minutes. Run: sutra delivery list --failing'
+      - alert: SutraCircuitOpen
+        expr: max by (tenant, module, service) (sutra_service_circuit_open) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: 'The circuit of {{ $labels.tenant }}/{{ $labels.module }}/{{ $labels.service }} has been open for over ten minutes. Run: sutra service list'
+      - alert: SutraServicePaused
+        expr: max by (tenant, module, service) (sutra_service_paused) > 0
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: 'The service {{ $labels.tenant }}/{{ $labels.module }}/{{ $labels.service }} has been paused for over an hour. Run: sutra service list'
       - alert: SutraStartsSkipped
         expr: max by (tenant, module, process) (sutra_start_timer_skips) >= 2
         for: 15m

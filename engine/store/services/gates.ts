@@ -7,11 +7,12 @@
  */
 import type { ServicePolicy } from '../../../definitions/model/service-policy.ts';
 import type { Connection, Statement } from '../driver/database.ts';
-import { returningIdSet } from '../driver/returning.ts';
+import { returningIdSet, returningRows } from '../driver/returning.ts';
 import { IS_IN_FLIGHT } from '../outbox/gated-delivery.ts';
 import { isQueuedOn, LEVELS, maxLevels } from '../tasks/claim.ts';
 import { IS_LOCKED } from '../tasks/contract-rules.ts';
 import type { LivePair } from '../tasks/fetch.ts';
+import type { ServiceName } from './policies.ts';
 
 const epochMs = (instant: string): string => `(EXTRACT(EPOCH FROM ${instant}) * 1000)::double precision`;
 
@@ -224,3 +225,22 @@ export async function recordOutcomes(
   const [row] = await connection.run<{ isOpen: boolean; failures: number }>(statement, [id, taskIds]);
   return row ?? null;
 }
+
+export interface StoppedService extends ServiceName {
+  readonly isPaused: boolean;
+  readonly isCircuitOpen: boolean;
+}
+
+/** Scans the table, which has at most one row for each service. */
+export const LIST_STOPPED_SERVICES: Statement = {
+  name: 'list_stopped_services',
+  text: `
+SELECT tenant, module, name, paused_at IS NOT NULL AS "isPaused", open_until IS NOT NULL AS "isCircuitOpen"
+FROM service
+WHERE paused_at IS NOT NULL OR open_until IS NOT NULL
+ORDER BY id
+LIMIT $1::integer`,
+};
+
+/** Lists the services that are paused, or whose circuit no probe has closed yet. */
+export const listStoppedServices = returningRows<StoppedService, [limit: number]>(LIST_STOPPED_SERVICES);

@@ -47,7 +47,7 @@ export const READ_NOTHING_AGED = names(`
   confirm_tenants find_removed_tasks lock_tenant_writers read_removed_tenant read_table_shape stop_tenant
   list_replicas_by_hold list_keeping_erasures lock_kept_lists replace_search
   advance_erasure close_erasure find_erasure lock_erasure_request read_erasure write_erasure begin_key_watch purge_key_watches
-  note_skipped_start read_skipped_starts
+  list_stopped_services note_skipped_start read_skipped_starts
 `);
 
 export const USUAL = names(`

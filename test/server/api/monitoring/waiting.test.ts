@@ -215,8 +215,14 @@ for (const target of testDatabases()) {
           (name) => sum(all, name) >= 3_600,
         ),
       );
-      assertFiring(metrics, ['SutraWorkOverdue', 'SutraQueueOld']);
-      assert.equal(bank.keys.length, 1);
+      assertFiring(metrics, ['SutraWorkOverdue', 'SutraQueueOld', 'SutraCircuitOpen']);
+      assert.deepEqual(
+        [bank.keys.length, sum(metrics, 'sutra_service_circuit_open', 'service="bank"')],
+        [1, 1],
+      );
+      bank.status = 200;
+      await engine.post('/admin/services/bank/resume');
+      await scrapeWith(engine, (all) => sum(all, 'sutra_service_circuit_open') === 0);
     });
 
     it('tells of a secret that is missing, for an incoming and for an outgoing channel', async (t) => {
@@ -301,7 +307,7 @@ for (const target of testDatabases()) {
           sum(metrics, 'sutra_task_queue_oldest_age_seconds', `channel="${channel}"`) >= 3_600,
           channel,
         );
-      assertFiring(metrics, ['SutraTaskRepeating', 'SutraQueueOld']);
+      assertFiring(metrics, ['SutraTaskRepeating', 'SutraQueueOld', 'SutraServicePaused']);
     });
 
     it('alerts on due work of every kind that no loop takes', async (t) => {
