@@ -15,8 +15,9 @@ import { placesOfAnswer } from './data/take-answer.ts';
 import { attempt, runToQuiescence } from './execute.ts';
 import { hidingProcessOf } from './hiding/former-names.ts';
 import { WITHHELD_TEXT } from './hiding/hidden-spans.ts';
+import { keepCallFailure, takeKeptFailure } from './kept-failures.ts';
 import { publicKeyOf } from './keys/public-key.ts';
-import { admitMessage } from './messages/admit-message.ts';
+import { admitMessage, type Admission } from './messages/admit-message.ts';
 import { adHocAt } from './semantics/ad-hoc.ts';
 import { throwBpmnError } from './semantics/bpmn-error.ts';
 import { failAttempt, isOfDeadAttempt } from './semantics/call-attempts.ts';
@@ -74,7 +75,9 @@ export function takeKeptOutcomes(step: Step, waits: readonly Wait[], isFresh: bo
   }
   for (const { wait, kept } of outcomes) {
     if (kept.kind !== 'error' || !step.waits.has(wait.id)) continue;
-    takeCallError(step, wait, withShownMessage(step, kept.error));
+    const error = withShownMessage(step, kept.error);
+    if (kept.request === undefined) takeCallError(step, wait, error);
+    else takeKeptFailure(step, tokenOf(step, wait), error, kept.request);
     runToQuiescence(step);
   }
 }
@@ -105,12 +108,15 @@ function takeKeptResults(step: Step, results: readonly KeptResult[]): readonly K
     const token = tokenOf(step, wait);
     if (placesOfAnswer(token, kept.message.payload).some((place) => usedPlaces.has(place)))
       left.push({ wait, kept });
-    else
+    else {
+      // The result was admitted when it arrived, so this only sets the variables that describe it.
+      admit(step, wait, kept.message);
       takeMessage(step, wait, {
         channel: wait.requestChannel,
         key: wait.idempotencyKey,
         message: kept.message,
       });
+    }
     if (!step.waits.has(wait.id)) for (const place of placesOfAnswer(token)) usedPlaces.add(place);
   }
   return left;
@@ -177,16 +183,19 @@ export function admit(
   wait: MessageWait,
   message: StimulusOf<'message'>['message'],
 ): AdvanceResult | null {
-  const scope = step.scopeOf(wait);
-  const admission = admitMessage(
-    step.budget,
-    scope,
-    sourceOf(scope.graph.node(wait.elementId), wait.trigger),
-    message,
-  );
+  const admission = admissionOf(step, wait, message);
   if (admission.kind === 'refused') return admission;
-  assignAll(scope, admission.variables);
+  assignAll(step.scopeOf(wait), admission.variables);
   return null;
+}
+
+export function admissionOf(
+  step: Step,
+  wait: MessageWait,
+  message: StimulusOf<'message'>['message'],
+): Admission {
+  const scope = step.scopeOf(wait);
+  return admitMessage(step.budget, scope, sourceOf(scope.graph.node(wait.elementId), wait.trigger), message);
 }
 
 export function takeMessage(
@@ -317,13 +326,13 @@ export function receiveCallFailure(step: Step, stimulus: StimulusOf<'callFailed'
   if (!('retry' in node) || node.retry === null || stimulus.keepsKey === true) {
     const handled = stimulus.isTerminal === true ? handledCodeOf(token, code) : undefined;
     if (handled === undefined) return refusal('SUTRA.CORE.CALL_NOT_RETRIED', `${node.id} has no q:retry`);
-    if (before.status === 'failed') return failedRefusal(before);
+    if (before.status === 'failed') return whileFailed(step, wait, stimulus, handled);
     attempt(step, token, () => {
       failTerminalRequest(step, token, handled, { code, message, shownMessage });
     });
     return run(step);
   }
-  if (before.status === 'failed') return failedRefusal(before);
+  if (before.status === 'failed') return whileFailed(step, wait, stimulus, null);
   attempt(step, token, () => {
     failAttempt(step, token, node, {
       code,
@@ -337,6 +346,17 @@ export function receiveCallFailure(step: Step, stimulus: StimulusOf<'callFailed'
     });
   });
   return run(step);
+}
+
+function whileFailed(
+  step: Step,
+  wait: WaitOf<'call'>,
+  failure: StimulusOf<'callFailed'>,
+  handledCode: string | null,
+): AdvanceResult {
+  if (failure.isKept !== true) return failedRefusal(step.before);
+  keepCallFailure(step, tokenOf(step, wait), wait, failure, handledCode);
+  return step.finish();
 }
 
 export function signalInstance(step: Step, { name, payload }: StimulusOf<'signal'>): AdvanceResult {

@@ -4,12 +4,13 @@
  *
  * - A terminal task with `on-terminal: suspend` fails its instance. Its token keeps waiting, so the task keeps its id and
  *   its idempotency key.
- * - A failed instance keeps the outcome of a contract's task in the call's wait. All kept outcomes are applied by the
+ * - A failed instance keeps the outcome of a contract's task or of an HTTP request in the call's wait. All kept outcomes are applied by the
  *   turn that removes the last failure, before any timer that became due meanwhile.
  * - Resuming one call leaves every other failure as it is.
  * - A blocked instance is failed permanently. It can only be cancelled.
  */
 import {
+  admissionOf,
   endedRefusal,
   isEnded,
   refusal,
@@ -46,12 +47,16 @@ export function meetBarrier(step: Step, stimulus: Stimulus): AdvanceResult | nul
         BLOCKED,
         `instance ${instanceId} is blocked; it can only be cancelled without compensation`,
       );
-    if (stimulus.kind === 'cancel' || HELD_KINDS.has(stimulus.kind)) return null;
+    // No repair follows, so an outcome that waited for one would have its request sent again and again.
+    const isHeld = HELD_KINDS.has(stimulus.kind) && !('isKept' in stimulus);
+    if (stimulus.kind === 'cancel' || isHeld) return null;
     return refusal(BLOCKED, `instance ${instanceId} is blocked; it can only be cancelled`);
   }
   if ((stimulus.kind !== 'message' && stimulus.kind !== 'callError') || stimulus.isKept !== true) return null;
   const wait = stimulus.key === null ? undefined : findCall(step, stimulus.key);
   if (wait === undefined) return null;
+  const admission = stimulus.kind === 'message' ? admissionOf(step, wait, stimulus.message) : null;
+  if (admission?.kind === 'refused') return admission;
   if (wait.isSuspended !== true) step.historyOf(step.scopeOf(wait), 'outcomeKept', wait.elementId);
   return release(step, { ...wait, kept: keptOutcome(stimulus, step.allocate()) });
 }

@@ -50,7 +50,7 @@ import { checkBodySize, submissionIdOf } from '../turns/delivery-checks.ts';
 import { planMessage, shardKeyOf, startsOf } from '../turns/message-targets.ts';
 import { orderValuesOf } from '../turns/order-keys.ts';
 import type { LoopbackPort, SettledTurn, TimerPort } from '../turns/ports.ts';
-import { busyError, instanceTarget, settledTurn } from '../turns/turn-answers.ts';
+import { busyError, instanceTarget, keptIfFailed, settledTurn } from '../turns/turn-answers.ts';
 import { TurnQueue } from '../turns/turn-queue.ts';
 import {
   isFollower,
@@ -123,7 +123,7 @@ const notTakenOver: ReadonlySet<string> = new Set([
   'SUTRA.CORE.CALL_NOT_RETRIED',
   'SUTRA.CORE.WAIT_GONE',
   'SUTRA.CORE.INSTANCE_ENDED',
-  'SUTRA.INBOUND.INSTANCE_FAILED',
+  'SUTRA.CORE.BLOCKED',
   'SUTRA.INBOUND.NOT_CORRELATED',
 ]);
 
@@ -404,7 +404,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     { id, instanceId, idempotencyKey: key }: Delivery,
     failure: CallFailure,
   ): Promise<boolean> {
-    const target = instanceTarget(instanceId, { kind: 'callFailed', key, ...failure });
+    const target = instanceTarget(instanceId, { kind: 'callFailed', key, isKept: true, ...failure });
     const answer = await this.#queue.submit(turnFor(target, { kind: 'outbox', id }));
     if (answer.kind === 'busy') throw busyError(instanceId);
     if (answer.kind !== 'refused') return true;
@@ -555,7 +555,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
             this.#budget(),
           );
     const dedup = { tenant, module, channel, dedupKey: idempotencyKey };
-    return { ...turnFor(instanceTarget(instanceId, stimulus)), dedup };
+    return { ...turnFor(keptIfFailed(instanceTarget(instanceId, stimulus))), dedup };
   }
 
   #outcome(

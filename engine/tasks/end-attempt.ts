@@ -28,7 +28,7 @@ import {
 import type { TaskChange } from '../store/tasks/end-attempts.ts';
 import type { Attempt } from '../store/tasks/receipts.ts';
 import type { TaskRecord } from '../store/tasks/settle.ts';
-import { instanceTarget } from '../turns/turn-answers.ts';
+import { instanceTarget, keptIfFailed } from '../turns/turn-answers.ts';
 import type { InstanceTarget, Target, TurnAnswer } from '../turns/turn.ts';
 import { lateText, shownCodeOf, withHiddenError } from './failure-text.ts';
 import {
@@ -341,18 +341,11 @@ function planOf(
 ): CompletionPlan | EngineError {
   try {
     const plan = rules.planCompletion(task, outcome, rules.nowMs, call.findSensitive);
-    return isKept && task.expectsAnswer ? { ...plan, targets: plan.targets.map(kept) } : plan;
+    return isKept && task.expectsAnswer ? { ...plan, targets: plan.targets.map(keptIfFailed) } : plan;
   } catch (error) {
     if (error instanceof EngineError) return error;
     throw error;
   }
-}
-
-function kept(target: Target): Target {
-  if (target.kind !== 'instance') return target;
-  const { stimulus } = target;
-  const isOutcome = stimulus.kind === 'message' || stimulus.kind === 'callError';
-  return isOutcome ? { ...target, stimulus: { ...stimulus, isKept: true } } : target;
 }
 
 function toCall(task: TaskRecord, stimulus: InstanceTarget['stimulus']): CompletionPlan {

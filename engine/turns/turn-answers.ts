@@ -2,7 +2,7 @@
 import { EngineError } from '../../base/engine-error.ts';
 import type { Stimulus } from '../core/state/stimulus.ts';
 import type { SettledTurn } from './ports.ts';
-import type { InstanceTarget, TurnAnswer } from './turn.ts';
+import type { InstanceTarget, Target, TurnAnswer } from './turn.ts';
 
 /** Builds a target that reaches the instance by its id, whichever tenant and module it belongs to. */
 export function instanceTarget(
@@ -10,6 +10,14 @@ export function instanceTarget(
   stimulus: Exclude<Stimulus, { kind: 'start' }>,
 ): InstanceTarget {
   return { kind: 'instance', instanceId, scope: null, stimulus };
+}
+
+/** Has a failed instance keep the outcome of a call until its repair. */
+export function keptIfFailed<Of extends Target>(target: Of): Of {
+  if (target.kind !== 'instance') return target;
+  const { stimulus } = target;
+  const isOutcome = stimulus.kind === 'message' || stimulus.kind === 'callError';
+  return isOutcome ? { ...target, stimulus: { ...stimulus, isKept: true } } : target;
 }
 
 /** @throws EngineError if the turn was refused */

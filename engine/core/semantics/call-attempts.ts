@@ -66,9 +66,9 @@ export function attemptOf(wait: Wait): CallAttempt | null {
 export function failAttempt(step: Step, token: LiveToken, node: ServiceTask, failure: AttemptFailure): void {
   const call = endFailedAttempt(step, token, failure);
   const delayMs =
-    call === undefined || catchesExactly(token, failure.code)
-      ? null
-      : delayAfter(step, token, node, call, failure);
+    call !== undefined && hasNextAttempt(token, node, call, failure.code)
+      ? delayAfter(step, token, node, call)
+      : null;
   if (call === undefined || delayMs === null) {
     throwBpmnError(step, token, failure);
     return;
@@ -120,16 +120,26 @@ export function catchesExactly({ scope, elementId }: LiveToken, code: string): b
     );
 }
 
-/** Returns the delay until the next attempt in milliseconds, or null if there is none. */
+/** Whether the model asks for another attempt after this one has failed with the code. */
+export function hasNextAttempt(
+  token: LiveToken,
+  { retry }: ServiceTask,
+  { attempt }: WaitOf<'call'>,
+  code: string,
+): boolean {
+  if (retry === null || catchesExactly(token, code)) return false;
+  return attempt < retry.maxAttempts && !retry.nonRetryableCodes.includes(code);
+}
+
+/** Returns the delay until the next attempt in milliseconds, or null if a ceiling forbids one. */
 function delayAfter(
   step: Step,
   token: LiveToken,
   node: ServiceTask,
   { attempt, channel }: WaitOf<'call'>,
-  { code }: AttemptFailure,
 ): number | null {
   const { retry, id: elementId } = node;
-  if (retry === null || attempt >= retry.maxAttempts || retry.nonRetryableCodes.includes(code)) return null;
+  if (retry === null) return null;
   const delayMs = Math.round(
     growingDelayMs(attempt, retry.initialDelayMs, retry.maxDelayMs, retry.backoffCoefficient),
   );

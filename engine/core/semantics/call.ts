@@ -209,11 +209,7 @@ export function failTerminalRequest(
   handledCode: string,
   failure: Pick<AttemptFailure, 'code' | 'message' | 'shownMessage'>,
 ): void {
-  // The row still looks as if it were in flight, but no response can follow.
-  keepInterruptedCall(step, token, null, (_, key) => ({
-    ...(requestStateOf(step, key) ?? NOT_BEGUN),
-    busyUntilMs: null,
-  }));
+  keepTerminalRequest(step, token);
   const call = token.waits.find((each) => each.kind === 'call');
   if (call !== undefined) step.satisfyWait(call);
   step.withdrawWaits(token);
@@ -224,6 +220,15 @@ export function failTerminalRequest(
     reported: 'shown',
     workerCode: failure.code,
   });
+}
+
+/** Tells compensation of a request that was given up. @throws NeedsRequests */
+export function keepTerminalRequest(step: Step, token: LiveToken): void {
+  // The row still looks as if it were in flight, but no response can follow.
+  keepInterruptedCall(step, token, null, (_, key) => ({
+    ...(requestStateOf(step, key) ?? NOT_BEGUN),
+    busyUntilMs: null,
+  }));
 }
 
 /** Throws a BPMN error at a call whose task is out of attempts. */

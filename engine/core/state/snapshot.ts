@@ -381,11 +381,18 @@ export interface TaskChange {
   readonly assignee?: string;
 }
 
-/** A worker's result or BPMN error that arrived while the instance was failed. `sequence` orders the arrivals. */
+/** A call's result or BPMN error that arrived while the instance was failed. `sequence` orders the arrivals. */
 export type KeptOutcome = { readonly sequence: number } & (
   | { readonly kind: 'result'; readonly message: InboundMessage }
-  | { readonly kind: 'error'; readonly error: CallError }
+  | { readonly kind: 'error'; readonly error: CallError; readonly request?: KeptRequest }
 );
+
+/** A kept error stands for this request, which was given up (kept-failures.ts). */
+export interface KeptRequest {
+  readonly code: string;
+  /** A handler takes the failure, and not the call's `q:retry`. */
+  readonly isHandled: boolean;
+}
 
 /** A BPMN error that a worker reports. */
 export interface CallError extends Pick<BpmnError, 'shownMessage' | 'shownCode'> {

@@ -88,6 +88,7 @@ export type Stimulus =
       readonly isTerminal?: true;
       /** The request may have had its effect, so `q:retry` must not repeat it under a new key. */
       readonly keepsKey?: true;
+      readonly isKept?: true;
       readonly minDelayMs?: number;
       readonly doubt?: Doubt;
     }
