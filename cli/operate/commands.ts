@@ -21,7 +21,7 @@ import { setCommand } from './set-command.ts';
 import { deadLetterCommand, instanceCommand, taskCommand } from './show-commands.ts';
 import { tenantListCommand } from './tenants/list-command.ts';
 import { tenantRemovalCommands } from './tenants/removal-commands.ts';
-import { fireTimerCommand, runTimerStartCommand } from './timer-command.ts';
+import { fireTimerCommand, runTimerStartCommand, skipTimerStartCommand } from './timer-command.ts';
 import { timingsCommand } from './timings-command.ts';
 import { userTaskCommands } from './user-task-commands.ts';
 
@@ -38,6 +38,7 @@ export function operateCommands(): readonly Command[] {
     moveCommand(),
     fireTimerCommand(),
     runTimerStartCommand(),
+    skipTimerStartCommand(),
     migrateCommand(),
     retryCommand(),
     ...changeCommands(),

@@ -88,7 +88,7 @@ export const nouns: Readonly<Record<string, Noun>> = {
   },
   'timer-start': {
     description: 'The timers that start processes.',
-    verbs: { list: null, run: null },
+    verbs: { list: null, run: null, skip: null },
   },
   message: {
     description: 'Messages that came early, and wait for their instance.',

@@ -1,4 +1,4 @@
-/** `sutra instance fire-timer` and `sutra timer-start run` fire a timer before it is due. */
+/** `sutra instance fire-timer` and `sutra timer-start run` fire a timer before it is due. `sutra timer-start skip` leaves out an overdue one. */
 import type { Command } from 'commander';
 import { EngineError } from '../../base/engine-error.ts';
 import type { EngineClient } from '../client/engine-client.ts';
@@ -9,7 +9,7 @@ interface FireOptions extends OperateOptions {
   readonly reason?: string;
 }
 
-interface RunOptions extends OperateOptions {
+interface StartOptions extends OperateOptions {
   readonly tenant?: string;
   readonly module?: string;
 }
@@ -34,13 +34,32 @@ export function fireTimerCommand(): Command {
 }
 
 export function runTimerStartCommand(): Command {
-  return operateCommand('timer-start run')
-    .description('Start an instance at a timer start now. The timer keeps its times.')
+  return timerStartCommand(
+    'run',
+    'Start an instance at a timer start now. The timer keeps its times.',
+    (answer) => `${shown(answer, 'instanceId')}  started`,
+  );
+}
+
+export function skipTimerStartCommand(): Command {
+  return timerStartCommand(
+    'skip',
+    'Leave out the overdue times of a timer start, which a held engine has not fired.',
+    (answer) => {
+      const next = answer['nextAt'] === null ? 'no later time' : `next at ${shown(answer, 'nextAt')}`;
+      return `skipped the times since ${shown(answer, 'skippedAt')}; ${next}`;
+    },
+  );
+}
+
+function timerStartCommand(verb: string, description: string, show: (answer: Row) => string): Command {
+  return operateCommand(`timer-start ${verb}`)
+    .description(description)
     .argument('<process>', 'the id of the process')
     .argument('[element]', "the start event; default: the process's only timer start")
     .option('--tenant <name>', 'the tenant, if several have the process')
     .option('--module <name>', 'the module, if several have the process')
-    .action((processId: string, elementId: string | undefined, options: RunOptions) => {
+    .action((processId: string, elementId: string | undefined, options: StartOptions) => {
       const query = new URLSearchParams();
       for (const [name, value] of Object.entries({
         tenant: options.tenant,
@@ -48,12 +67,8 @@ export function runTimerStartCommand(): Command {
         elementId,
       }))
         if (value !== undefined) query.set(name, value);
-      const path = `/admin/timer-starts/${encodeURIComponent(processId)}/run?${query.toString()}`;
-      return runAndShow(
-        options,
-        (client) => client.post(path),
-        (answer) => `${shown(answer, 'instanceId')}  started`,
-      );
+      const path = `/admin/timer-starts/${encodeURIComponent(processId)}/${verb}?${query.toString()}`;
+      return runAndShow(options, (client) => client.post(path), show);
     });
 }
 

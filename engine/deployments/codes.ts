@@ -170,6 +170,12 @@ export const deploymentCodes = {
     meaning: 'Several timer starts match the request; nothing was started.',
     remedy: 'Name the tenant, the module or the element.',
   },
+  'SUTRA.TIMER_START.NOT_OVERDUE': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning: 'The timer start is not due yet, or has been fired or skipped already; nothing was changed.',
+    remedy: 'Only an engine with `--hold` leaves a start overdue. If the instance has started, cancel it.',
+  },
   'SUTRA.TIMER_START.STILL_RUNNING': {
     httpStatus: 409,
     retry: 'after-change',

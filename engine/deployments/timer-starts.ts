@@ -1,5 +1,5 @@
 /**
- * The timer starts of active deployments, as operators list and run them, and the rule `overlap: skip`.
+ * The timer starts of active deployments, as operators list, run and skip them, and the rule `overlap: skip`.
  *
  * An instance that such a timer starts holds a unique alias until it ends, so no replica and no version can start a second
  * one. Instances from before the rule was deployed lack the alias. They count if nothing else can start their process.
@@ -10,9 +10,19 @@ import { startPointsOf } from '../../definitions/model/model.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
 import { TIMER_ALIAS } from '../core/data/aliases.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
+import type { Database } from '../store/driver/database.ts';
+import { readTurnTime } from '../store/instances/inbox.ts';
 import { readSkippedStarts } from '../store/triggers/skipped-starts.ts';
-import { findTimerInstances, type TimerInstance } from '../store/triggers/start-timers.ts';
-import type { ProcessAddress } from './start-points.ts';
+import {
+  deleteStartTimers,
+  findTimerInstances,
+  lockStartTimers,
+  moveStartTimers,
+  readStartTimers,
+  type TimerInstance,
+} from '../store/triggers/start-timers.ts';
+import { startScheduleOf, type ProcessAddress } from './start-points.ts';
+import { timesAfter } from './start-timer-times.ts';
 
 export interface TimerStart extends ProcessAddress {
   readonly elementId: string;
@@ -74,6 +84,48 @@ export async function withBlockers(
     const skippedCount = counts.get(`${runningInstanceId ?? ''} ${start.elementId}`) ?? 0;
     return { runningInstanceId, skippedCount, ...start };
   });
+}
+
+export interface SkippedTimes {
+  /** This is the first time that was left out. Those between it and now are left out too. */
+  readonly skippedAt: Date;
+  readonly nextAt: Date | null;
+}
+
+/** Moves an overdue timer start to its next time, as its firing would. @throws EngineError SUTRA.TIMER_START.NOT_OVERDUE */
+export function skipOverdue(
+  database: Database,
+  model: PackageModel,
+  start: TimerStart,
+): Promise<SkippedTimes> {
+  const { deploymentId, processId, elementId } = start;
+  const process = model.processes.get(processId);
+  const keys = (process === undefined ? [] : startPointsOf(process))
+    .filter(({ nodeId }) => nodeId === elementId)
+    .map(({ trigger }) => ({ deploymentId, processId, startEventId: elementId, trigger }));
+  return database.transaction(async (transaction) => {
+    const overdue = await lockStartTimers(transaction, keys);
+    const { nowMs } = await readTurnTime(transaction);
+    for (const row of overdue) {
+      const next = timesAfter(row, nowMs, startScheduleOf(model, row));
+      if (next === null) await deleteStartTimers(transaction, [row]);
+      else await moveStartTimers(transaction, [{ ...row, ...next }]);
+    }
+    const armed = await readStartTimers(transaction, deploymentId);
+    const nextAt =
+      armed.find((row) => row.processId === processId && row.elementId === elementId)?.dueAt ?? null;
+    if (overdue.length === 0) throw notOverdue(processId, nextAt);
+    return { skippedAt: new Date(Math.min(...overdue.map(({ dueAtMs }) => dueAtMs))), nextAt };
+  });
+}
+
+function notOverdue(processId: string, nextAt: Date | null): EngineError {
+  const next = nextAt === null ? 'its last time has passed' : `its next time is ${nextAt.toISOString()}`;
+  return new EngineError(
+    'SUTRA.TIMER_START.NOT_OVERDUE',
+    `The timer start of ${processId} has no overdue time to skip; ${next}.`,
+    { attributes: { processId } },
+  );
 }
 
 export function stillRunning(processId: string, instanceId: string): EngineError {

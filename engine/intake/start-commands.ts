@@ -2,6 +2,7 @@
  * Resolves a request to start a process or throw a signal against the live deployments, and runs it. Without an `idempotencyKey`,
  * a repeated request runs again. A null tenant means the caller's only tenant. @throws SUTRA.TENANT.AMBIGUOUS, SUTRA.PROCESS.*
  */
+import { InvariantError } from '../../base/invariant-error.ts';
 import type { Context, Value } from '../../definitions/data/values/value.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
 import type { LiveDeployment } from '../deployments/routing.ts';
@@ -16,7 +17,9 @@ import {
 } from '../deployments/start-points.ts';
 import {
   onlyTimerStart,
+  skipOverdue,
   timerStartsOf,
+  type SkippedTimes,
   type TimerStart,
   type TimerStartFilter,
 } from '../deployments/timer-starts.ts';
@@ -85,11 +88,27 @@ export class StartCommands {
     requester: Requester,
   ): Promise<StartedProcess> {
     if (this.timerStarts(request, scope).length === 0) await this.#options.registry.sync();
-    const matching = this.timerStarts(request, scope);
-    if (matching.length === 0) this.#options.registry.refuseNewer(request.tenant, request.module, scope);
-    const start = onlyTimerStart(matching, request.processId);
+    const start = this.#timerStartOf(request, scope);
     this.#options.rate?.take(start.tenant);
     return this.#options.starts.runTimerStart(start, idempotencyKey, requester);
+  }
+
+  async skipTimerStart(
+    request: TimerStartFilter & { readonly processId: string },
+    scope: Scope,
+  ): Promise<SkippedTimes> {
+    const { database, registry } = this.#options;
+    await registry.sync();
+    const start = this.#timerStartOf(request, scope);
+    const deployment = registry.live().find(({ id }) => id === start.deploymentId);
+    if (deployment === undefined) throw new InvariantError('a timer start has no live deployment');
+    return skipOverdue(database, deployment.model, start);
+  }
+
+  #timerStartOf(request: TimerStartFilter & { readonly processId: string }, scope: Scope): TimerStart {
+    const matching = this.timerStarts(request, scope);
+    if (matching.length === 0) this.#options.registry.refuseNewer(request.tenant, request.module, scope);
+    return onlyTimerStart(matching, request.processId);
   }
 
   async #processOf(request: ProcessRequest, scope: Scope): Promise<ProcessAddress> {

@@ -1,4 +1,4 @@
-/** Routes that list the timer starts of active deployments, and run one before its time. */
+/** Routes that list the timer starts of active deployments, run one before its time, and skip an overdue one. */
 import { z } from 'zod';
 import * as lists from '../../../base/operate/list-filters.ts';
 import {
@@ -17,6 +17,12 @@ import { defineRoute, jsonDoc, type RestRoute } from './rest-route.ts';
 import { keyOf, TURN_CODES } from './routes/starts.ts';
 
 const LIST = 'timer_starts';
+
+const WHICH_START = {
+  tenant: q.text('The tenant, if several have the process.'),
+  module: q.text('The module, if several have the process.'),
+  elementId: q.text('The start event, if the process has several timer starts.'),
+};
 
 export const timerStartRoutes: readonly RestRoute[] = [
   defineRoute({
@@ -53,11 +59,7 @@ export const timerStartRoutes: readonly RestRoute[] = [
     tag: 'admin',
     summary: 'Starts an instance at a timer start now. The timer keeps its times.',
     params: { processId: z.string() },
-    query: {
-      tenant: q.text('The tenant, if several have the process.'),
-      module: q.text('The module, if several have the process.'),
-      elementId: q.text('The start event, if the process has several timer starts.'),
-    },
+    query: WHICH_START,
     takesIdempotencyKey: true,
     answers: {
       200: jsonDoc('The idempotency key was used before; nothing was started.', 'StartAnswer'),
@@ -79,6 +81,23 @@ export const timerStartRoutes: readonly RestRoute[] = [
       );
       return jsonAnswer(isDuplicate ? 200 : 201, { instanceId, duplicate: isDuplicate });
     },
+  }),
+  defineRoute({
+    method: 'POST',
+    path: '/admin/timer-starts/{processId}/skip',
+    concerns: about.starts,
+    grant: 'operate',
+    checksScope: true,
+    operationId: 'skipTimerStart',
+    tag: 'admin',
+    summary:
+      'Leaves out the overdue times of a timer start, which a held engine has not fired. Its later times stay.',
+    params: { processId: z.string() },
+    query: WHICH_START,
+    answers: { 200: jsonDoc('Skipped.', 'SkippedTimerStart') },
+    codes: ['SUTRA.TIMER_START.NOT_FOUND', 'SUTRA.TIMER_START.AMBIGUOUS', 'SUTRA.TIMER_START.NOT_OVERDUE'],
+    handle: async ({ params, query, scope }, { starts }) =>
+      jsonAnswer(200, await starts.skipTimerStart({ ...params, ...query }, scope)),
   }),
 ];
 

@@ -58,5 +58,12 @@ export const startSchemas: Readonly<Record<string, Schema>> = {
     },
     skippedCount: { ...count, description: 'How many times that instance has blocked.' },
   }),
+  SkippedTimerStart: object({
+    skippedAt: {
+      ...instant,
+      description: 'The first time that was left out. Those between it and now are left out too.',
+    },
+    nextAt: { ...orNull(instant), description: 'Null: the timer has no later time.' },
+  }),
   TimerStartPage: page('timerStarts', 'TimerStart'),
 };

@@ -72,6 +72,8 @@ const SUBJECTS = [
   [/\/process-definition\/\{/, ['definition']],
   [/\/decision-definition\/\{/, ['decision']],
   [/\/services\/\{/, ['service']],
+  // The engine is not held, so its loop may fire one overdue time before the request comes.
+  [/\/timer-starts\/.*skip$/, ['overdueStart', 'overdueStart']],
   [/\/timer-starts\/\{/, ['timerStart']],
   [/\/message$|\/messages\//, ['listening']],
 ];
@@ -238,6 +240,7 @@ describe('a sensitive value', { timeout: 180_000 }, () => {
       definitionKey: () => deployments.olderKey,
       service: () => 'limited',
       timerStart: () => 'yearly',
+      overdueStart: () => database.knex.raw('UPDATE start_timer SET due_at = now()').then(() => 'yearly'),
       failure: () => firstOf('incident?processInstanceId', made.failed),
       taskIncident: () => firstOf('incident?processInstanceId', made.stuck),
       sleeping: async () =>
