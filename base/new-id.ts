@@ -1,10 +1,11 @@
 /**
  * Generates the ids of rows. They are UUIDs of version 7, so that new rows go to the end of an index (RFC 9562 §5.7). Within a
- * process the ids always rise, even in one millisecond or when the clock goes back.
+ * process new ids always rise, even in one millisecond or when the clock goes back.
  */
 import { v7 } from 'uuid';
 import { databaseNowMs } from './database-time.ts';
 import { drawRandom } from './random-bytes.ts';
+import { sha256 } from './sha256.ts';
 
 const RANDOM_BYTES = 16;
 let lastMs = -Infinity;
@@ -23,7 +24,33 @@ export function newId(): string {
   return v7({ random, msecs: lastMs, seq: sequence });
 }
 
-/** Returns the time at which `newId` made the id, in milliseconds. */
+const HASH_DIGITS = 10;
+
+type Facts = readonly (string | number | null)[];
+
+/**
+ * Derives an id, so that the same facts give the same one again. It has a time, a counter of 32 bits and a hash of 40 bits. Stable
+ * keys begin with such ids, so neither the layout nor the hash may ever change.
+ * @param counter orders the ids of one millisecond. Default: more bits of the hash.
+ */
+export function derivedId(atMs: number, facts: Facts, counter?: number): string {
+  const hash = hashOf(facts);
+  const time = Math.floor(atMs).toString(16).padStart(12, '0');
+  const count = counter === undefined ? hash.slice(-8) : (counter >>> 0).toString(16).padStart(8, '0');
+  const tail = count.slice(6) + hash.slice(0, HASH_DIGITS);
+  return `${time.slice(0, 8)}-${time.slice(8)}-7${count.slice(0, 3)}-8${count.slice(3, 6)}-${tail}`;
+}
+
+/** Derives an id with the time and the counter of `id`, so that it sorts as that one does. */
+export function idNextTo(id: string, facts: Facts): string {
+  return id.slice(0, -HASH_DIGITS) + hashOf([id, ...facts]).slice(0, HASH_DIGITS);
+}
+
+function hashOf(facts: Facts): string {
+  return sha256(JSON.stringify(facts)).toString('hex');
+}
+
+/** Returns the time with which the id begins, in milliseconds. */
 export function timeOfId(id: string): number {
   return Number.parseInt(id.slice(0, 8) + id.slice(9, 13), 16);
 }

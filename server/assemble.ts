@@ -301,7 +301,7 @@ function createIntake(
 ): Intake {
   if (simulation === undefined) return new Intake({ ...parts, tracer, sinks });
   // A simulation has no jitter, so that it is repeatable. Tasks pass the outbox, where a scenario sees what was sent.
-  return new Intake({ ...parts, nowMs: simulation.nowMs, random: () => 0.5 });
+  return new Intake({ ...parts, nowMs: simulation.nowMs, random: () => 0.5, hasRisingIds: true });
 }
 
 function createBackfills(services: Services, { tasks }: Intake): Service {

@@ -1,17 +1,15 @@
 /** Reports the instances that a batch starts and ends, for the metrics. */
 import { databaseNowMs } from '../../base/database-time.ts';
-import { timeOfId } from '../../base/new-id.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import type { InstanceWork } from '../turns/instance-work.ts';
 
-/** The duration counts from the time in the instance's id, because reading its start would cost the batch a round trip. */
 export function reportInstances(runner: StatementRunner, works: readonly InstanceWork[]): void {
   for (const { origin, isNew, hasEnded, isCancelled, snapshot, readSnapshot } of works) {
     if (isNew) runner.report?.({ kind: 'instanceStarted', process: origin });
     if (!hasEnded || readSnapshot?.status === snapshot?.status) continue;
     const stoppedAs = isCancelled || snapshot?.isCancelling === true ? 'cancelled' : 'terminated';
     const outcome = snapshot?.status === 'completed' ? 'completed' : stoppedAs;
-    const seconds = Math.max(databaseNowMs() - timeOfId(origin.id), 0) / 1000;
+    const seconds = Math.max(databaseNowMs() - origin.createdAtMs, 0) / 1000;
     runner.report?.({ kind: 'instanceEnded', process: origin, outcome, seconds });
   }
 }

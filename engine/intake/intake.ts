@@ -62,6 +62,7 @@ import {
   type TurnAnswer,
   type TurnRequest,
 } from '../turns/turn.ts';
+import { withCausedStarts, type CausedStartOptions } from './caused-starts.ts';
 import { planCompletion } from './completion-plan.ts';
 import { connectorStimulus } from './connector-answer.ts';
 import { DeadLetters } from './dead-letters.ts';
@@ -79,7 +80,7 @@ import { TaskCalls } from './task-calls.ts';
 import { LiveInstances } from './tenants/live-instances.ts';
 import { MessageRate } from './tenants/message-rate.ts';
 
-export interface IntakeOptions {
+export interface IntakeOptions extends CausedStartOptions {
   readonly database: Database;
   readonly deployments: DeploymentRegistry;
   readonly settings: Settings;
@@ -213,7 +214,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   }
 
   #createSubmit(): SubmitTurn {
-    const submit: SubmitTurn = (request) => this.#queue.submit(request);
+    const submit = withCausedStarts((request) => this.#queue.submit(request), this.#options);
     const limit = this.#options.settings.tenants.liveInstances;
     if (!limit) return submit;
     const instances = new LiveInstances(limit, this.#options);
@@ -443,7 +444,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       response === null
         ? (await this.#prepare(route, inbound, 'unawaited')).request
         : await this.#responseTurn(route, inbound, delivery, response);
-    const answer = await this.#queue.submit({ ...request, settles: { kind: 'outbox', id: delivery.id } });
+    const answer = await this.#submit({ ...request, settles: { kind: 'outbox', id: delivery.id } });
     if (answer.kind === 'buffered') this.buffer.kept(answer);
     return settledTurn(answer);
   }

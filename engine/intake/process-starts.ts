@@ -179,18 +179,8 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
   }
 
   async fireStartTimer(timer: DueStartTimer): Promise<SettledTurn | SkippedStart> {
-    const { tenant, module, deploymentId, processId, startEventId, trigger } = timer;
-    const target = startTarget(timer, startOf(startEventId, { trigger }));
-    const settles = {
-      kind: 'startTimer',
-      tenant,
-      module,
-      deploymentId,
-      processId,
-      startEventId,
-      trigger,
-    } as const;
-    const answer = await this.#submit(turnFor(target, settles));
+    const target = startTarget(timer, startOf(timer.startEventId, { trigger: timer.trigger }));
+    const answer = await this.#submit(turnFor(target, { kind: 'startTimer', ...timer }));
     if (answer.kind !== 'refused' || !isStillRunning(answer.error)) return settledTurn(answer);
     const runningInstanceId = String(answer.error.attributes['instanceId']);
     // The count only informs, so it is not part of the turn's commit. A kill here makes it one too low.

@@ -79,7 +79,7 @@ export class SentMessages implements SentPort {
       requests.push({
         ...request,
         shardKey: moduleKeyOf(row),
-        settles: { kind: 'sent', id: row.id, aheadIds },
+        settles: { kind: 'sent', id: row.id, sentAtMs: row.sentAtMs, position: row.position, aheadIds },
       });
     }
     return requests;

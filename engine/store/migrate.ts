@@ -100,6 +100,7 @@ import * as ends from './migrations/0069-ends.ts';
 import * as format8 from './migrations/0070-format-8.ts';
 import * as requestSecrets from './migrations/0071-request-secrets.ts';
 import * as deliveryDoubt from './migrations/0072-delivery-doubt.ts';
+import * as causedStarts from './migrations/0073-caused-starts.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -183,6 +184,7 @@ export const migrations: readonly Migration[] = [
   format8,
   requestSecrets,
   deliveryDoubt,
+  causedStarts,
 ];
 
 const TAKE_LOCK: Statement = {

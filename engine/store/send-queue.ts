@@ -14,6 +14,8 @@ export interface SentRow {
   readonly channel: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Uint8Array;
+  readonly sentAtMs: number;
+  readonly position: number;
 }
 
 /** Returns the key within which rows are taken in order. It is unambiguous, because tenant and module names have no slash. */
@@ -68,8 +70,11 @@ WITH RECURSIVE channels AS (
   ORDER BY round, position
   LIMIT $2::integer
 )
-SELECT q.id, q.kind, q.tenant, q.module, q.channel, q.headers, q.body
-FROM page AS p, LATERAL (SELECT id, kind, tenant, module, channel, headers, body FROM send_queue WHERE id = p.id OFFSET 0) AS q
+SELECT q.id, q.kind, q.tenant, q.module, q.channel, q.headers, q.body, p.position,
+  (extract(epoch FROM q.created_at) * 1000)::double precision AS "sentAtMs"
+FROM page AS p, LATERAL (
+  SELECT id, kind, tenant, module, channel, headers, body, created_at FROM send_queue WHERE id = p.id OFFSET 0
+) AS q
 WHERE p.bytes_before < $3::integer
 ORDER BY p.position`,
 };

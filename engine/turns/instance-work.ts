@@ -57,11 +57,13 @@ export interface InstanceOrigin {
   readonly processId: string;
 }
 
+export type DatedOrigin = InstanceOrigin & { readonly createdAtMs: number };
+
 type MigratedCallEffect = Extract<Effect, { readonly kind: 'callMigrated' }>;
 
 export class InstanceWork {
   /** The origin follows the deployment of the snapshot, which a migration changes. */
-  origin: InstanceOrigin;
+  origin: DatedOrigin;
   /** The snapshot as it was read, or null if this batch starts the instance. */
   readonly readSnapshot: Snapshot | null;
   readonly readTurn: number;
@@ -102,7 +104,7 @@ export class InstanceWork {
   replies: Map<string, StoredReply> | null = null;
 
   constructor(
-    origin: InstanceOrigin,
+    origin: DatedOrigin,
     readSnapshot: Snapshot | null,
     readTurn: number,
     partsRead: PartsRead | null,

@@ -15,6 +15,7 @@ import type { LetterKey, LetterStart } from '../store/dead-letters.ts';
 import type { AliasKey } from '../store/instances/aliases.ts';
 import type { InboxKey, StoredReply } from '../store/instances/inbox.ts';
 import type { ItemKey, SettledItem } from '../store/operations/items.ts';
+import type { ArmedTime } from '../store/triggers/start-timers.ts';
 import type { JournalEntry } from './instance-work.ts';
 import { warningsIn, type DryTurn } from './turn-preview.ts';
 
@@ -97,10 +98,12 @@ export interface SignalStart extends LetterStart {
   readonly name: string;
   /** The payload is a value in its stored encoding. */
   readonly payload: string;
+  /** All starts of one throw have this id, also after a restore. */
+  readonly causeId: string;
 }
 
-/** A timer that starts instances. */
-export interface StartTimerSettlement extends LetterStart {
+/** A timer that starts instances, as it was read. */
+export interface StartTimerSettlement extends LetterStart, ArmedTime {
   readonly kind: 'startTimer';
   readonly tenant: string;
   readonly module: string;
@@ -122,6 +125,8 @@ export interface BufferedSettlement {
 export interface SentSettlement {
   readonly kind: 'sent';
   readonly id: string;
+  readonly sentAtMs: number;
+  readonly position: number;
   /** The message is taken only if each of these rows has gone, or is taken earlier in the same batch. */
   readonly aheadIds: readonly string[];
 }

@@ -9,6 +9,7 @@
  * - A dry run sees the results of earlier turns, and changes nothing itself.
  * - A turn of a sequence is applied only after all those before it, in this batch. Otherwise it is `busy`.
  */
+import { databaseNowMs } from '../../../base/database-time.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Steps } from '../../../base/steps.ts';
 import { messageTriggersOf } from '../../../definitions/model/model.ts';
@@ -27,7 +28,7 @@ import type { InboxKey } from '../../store/instances/inbox.ts';
 import type { LockedInstance } from '../../store/instances/instances.ts';
 import type { TableRefusal } from '../../store/tables/table-records.ts';
 import type { PartChoice, PartsRead } from '../../turns/instance-parts.ts';
-import { InstanceWork, type InstanceOrigin } from '../../turns/instance-work.ts';
+import { InstanceWork, type DatedOrigin } from '../../turns/instance-work.ts';
 import { busyError } from '../../turns/turn-answers.ts';
 import type { AliasTarget, InstanceTarget, StartTarget } from '../../turns/turn.ts';
 import { BatchSize, tooManyHolders } from '../batch-size.ts';
@@ -403,7 +404,8 @@ class ApplyPass implements TurnSteps {
   }
 
   #startWork({ instanceId: id, tenant, module, deploymentId, processId }: StartTarget): InstanceWork {
-    return new InstanceWork({ id, tenant, module, deploymentId, processId }, null, 0, null);
+    const origin = { id, tenant, module, deploymentId, processId, createdAtMs: databaseNowMs() };
+    return new InstanceWork(origin, null, 0, null);
   }
 
   /** Aliases belong to the module of the process that registers them, which may be a called one. */
@@ -425,12 +427,13 @@ class ApplyPass implements TurnSteps {
       this.needs.instanceIds.add(instanceId);
       return null;
     }
-    const origin: InstanceOrigin = {
+    const origin: DatedOrigin = {
       id: locked.id,
       tenant: locked.tenant,
       module: locked.module,
       deploymentId: locked.deploymentId,
       processId: snapshot.processId,
+      createdAtMs: locked.createdAtMs,
     };
     const work = new InstanceWork(origin, snapshot, locked.turn, this.#state.parts.get(instanceId) ?? null);
     this.works.set(instanceId, work);

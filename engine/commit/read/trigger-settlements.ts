@@ -46,7 +46,10 @@ export function startTimerText({ deploymentId, processId, startEventId, trigger 
 
 export function holdsTrigger(settles: TriggerSettlement, locked: LockedTriggers): boolean {
   const text = triggerText(settles);
-  return settles.kind === 'signal' ? locked.signals.has(text) : locked.startTimers.has(text);
+  if (settles.kind === 'signal') return locked.signals.has(text);
+  // Another replica may have fired the time that was read, and the next one may be due already.
+  const row = locked.startTimers.get(text);
+  return row?.dueAtMs === settles.dueAtMs && row.activatedAtMs === settles.activatedAtMs;
 }
 
 /** The rows that the commit settles. */

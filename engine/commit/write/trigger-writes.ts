@@ -5,6 +5,7 @@
  *   concurrent, so either order of two instances is correct.
  * - A throw creates no delivery for the throwing instance, because the core has already given it the signal.
  */
+import { derivedId, timeOfId } from '../../../base/new-id.ts';
 import { encodeValue } from '../../../definitions/data/values/value-codec.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
@@ -102,11 +103,12 @@ function signalNames(snapshot: Snapshot | null): ReadonlySet<string> {
 }
 
 function thrownBy({ origin, signals, snapshot }: InstanceWork): ThrownSignal[] {
-  return signals.map(({ name, payload }) => ({
+  return signals.map(({ name, payload, place }) => ({
     tenant: origin.tenant,
     name,
     payload: encodeValue(payload),
     throwerId: origin.id,
+    causeId: place === undefined ? undefined : derivedId(timeOfId(origin.id), [origin.id, place]),
     trace: snapshot?.trace,
   }));
 }

@@ -322,7 +322,7 @@ function instanceRowsOf(
   const inserted = new InsertedValues();
   for (const work of works) {
     if (dropsEnded && isDropped(work, models)) continue;
-    const { id, deploymentId, tenant, module } = work.origin;
+    const { id, deploymentId, tenant, module, createdAtMs } = work.origin;
     const written = largeValues.write(
       snapshotOf(work),
       work.isNew ? undefined : valueIds.get(id),
@@ -346,6 +346,7 @@ function instanceRowsOf(
       module,
       snapshot: written.text,
       turn,
+      createdAtMs,
       writtenBy: '',
       callKeys,
     });

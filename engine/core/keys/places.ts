@@ -38,6 +38,15 @@ export function undoPlace(token: LiveToken): { readonly place: string } | null {
   return hasStableKeys(token.scope) ? { place: nextPlace(token, 'undo') } : null;
 }
 
+/**
+ * Returns the property that gives a thrown signal its place, or null without `stable-keys`. Throws are counted apart from the
+ * element's visits, so that its other keys are the same on a replica that does not count throws.
+ */
+export function signalPlace({ scope, path, elementId }: LiveToken): { readonly place: string } | null {
+  if (!hasStableKeys(scope)) return null;
+  return { place: hashOf(countVisit({ scope, path, elementId: `${elementId} signal` }), 'signal') };
+}
+
 /** Returns the scope's place, and gives it one if it has none. */
 export function placeScope(scope: LiveScope): string {
   const { owner, index } = scope;
@@ -86,7 +95,7 @@ export function withPlaces(stored: Scope, { place, visits, tokens }: LiveScope):
   return { visits: visits.filter(([path]) => path === '' || paths.has(path)), ...placed };
 }
 
-function countVisit({ scope, path, elementId }: LiveToken): string {
+function countVisit({ scope, path, elementId }: Pick<LiveToken, 'scope' | 'path' | 'elementId'>): string {
   const visits = scope.visits ?? [];
   const earlier = visits.find(([onPath, id]) => onPath === path && id === elementId);
   const count = (earlier?.[2] ?? 0) + 1;

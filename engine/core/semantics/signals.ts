@@ -4,6 +4,7 @@ import type { ThrowDefinition } from '../../../definitions/model/model.ts';
 import { evaluateVariables } from '../data/copied-values.ts';
 import { evaluateName } from '../data/evaluate.ts';
 import { visibleContext, processScopeOf } from '../data/scope-variables.ts';
+import { signalPlace } from '../keys/places.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Wait, WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
@@ -22,7 +23,8 @@ export function throwSignal(step: Step, thrower: LiveToken, signal: SignalThrow)
     computedName === undefined ? signal.name : evaluateName(step, thrower, computedName, 'signal name');
   const payload = payloadOf(step, thrower, signal);
   step.historyOf(thrower.scope, 'signalThrown', elementId, { signal: name });
-  if (signal.isInInstance !== true) step.effects.push({ kind: 'signalThrown', name, payload, elementId });
+  if (signal.isInInstance !== true)
+    step.effects.push({ kind: 'signalThrown', name, payload, elementId, ...signalPlace(thrower) });
   const isReached = (wait: Wait): boolean =>
     signal.isInInstance !== true || processScopeOf(step.scopeOf(wait)) === processScopeOf(thrower.scope);
   receiveSignal(step, name, payload, isReached);

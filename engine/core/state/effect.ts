@@ -42,6 +42,8 @@ export type Effect =
       readonly name: string;
       readonly payload: Value;
       readonly elementId: string;
+      /** With `stable-keys`, the keys of the instances that the signal starts follow from this place. */
+      readonly place?: string;
     }
   /** A wait of this process has received the published message. */
   | { readonly kind: 'publicationReceived'; readonly processId: string }

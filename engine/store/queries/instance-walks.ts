@@ -21,10 +21,10 @@ export interface InstanceBounds {
   readonly createdBefore?: Date | null | undefined;
 }
 
-/** An id begins with the time of a replica's clock. `instance_misdated` has the rows whose `created_at` is further from it. */
+/** An id begins with the time of a replica's clock, or of the start's cause. `instance_misdated` has the rows whose `created_at` is further from it. */
 const MAX_ID_DRIFT_MS = 2_000;
 
-const IS_MISDATED = `abs(('x' || left(replace(id::text, '-', ''), 12))::bit(48)::bigint
+export const IS_MISDATED = `abs(('x' || left(replace(id::text, '-', ''), 12))::bit(48)::bigint
   - date_part('epoch', created_at AT TIME ZONE 'UTC') * 1000) >= ${MAX_ID_DRIFT_MS}`;
 
 /** Returns the lowest UUID that has this time as its version 7 timestamp, or the nearest UUID if there is no such timestamp. */

@@ -9,7 +9,7 @@ import type { Scope } from '../../ports/scope.ts';
 import type { Database } from '../driver/database.ts';
 import { onlyRow } from '../driver/returning.ts';
 import { SERVES_AS_RECEIPT } from '../tasks/receipts.ts';
-import { firstIdAt } from './instance-walks.ts';
+import { firstIdAt, IS_MISDATED } from './instance-walks.ts';
 import { runComposed } from './list.ts';
 import { inScopeSql, rowsInScope } from './scope.ts';
 
@@ -199,8 +199,9 @@ export async function readClock(database: Database): Promise<Date> {
 export const CLOCK_SLACK_MS = 600_000;
 
 /**
- * Counts started and ended instances, and completed tasks, by interval. Uses the primary key, `instance_ended`,
- * `receipt_expiry` and `task_attempt_ended`. Intervals begin at multiples of their length, so that a chart's bars keep their heights as it moves.
+ * Counts started and ended instances, and completed tasks, by interval. Uses the primary key, `instance_misdated_created`,
+ * `instance_ended`, `receipt_expiry` and `task_attempt_ended`.
+ * Intervals begin at multiples of their length, so that a chart's bars keep their heights as it moves.
  */
 export async function countThroughput(
   database: Database,
@@ -217,7 +218,10 @@ export async function countThroughput(
     return rows.select(knex.raw(slot, [fromMs, intervalMs])).where(column, '>=', from);
   };
   const instances = (): Knex.QueryBuilder => rowsInScope(database, 'instance', scope);
-  const started = since(instances(), 'created_at').where('id', '>', firstIdAt(fromMs - CLOCK_SLACK_MS));
+  const firstId = firstIdAt(fromMs - CLOCK_SLACK_MS);
+  const started = since(instances(), 'created_at')
+    .where('id', '>', firstId)
+    .unionAll(since(instances(), 'created_at').whereRaw(`${IS_MISDATED} AND (id <= ?) IS TRUE`, [firstId]));
   const ended = since(instances(), 'ended_at');
   const completed = since(completions(database, scope), 'created_at').select(knex.raw(CHANNEL_NAME));
   const count = (rows: Knex.QueryBuilder, keys = 'slot') =>

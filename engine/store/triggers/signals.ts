@@ -7,6 +7,7 @@
  *    instance deletes it. All of this happens under the instance's row lock, so no release is missed.
  */
 import type { TraceContext } from '../../../base/http/trace-context.ts';
+import { derivedId } from '../../../base/new-id.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { returningCount, returningIds, returningNothing } from '../driver/returning.ts';
 import { notSetAside } from './set-aside.ts';
@@ -64,6 +65,8 @@ export interface ThrownSignal {
   readonly payload: string;
   /** The instance that threw the signal gets no delivery, because it has already received it. An external signal has no thrower. */
   readonly throwerId: string | null;
+  /** Names the throw, if its instance has stable keys. */
+  readonly causeId?: string | undefined;
   readonly trace?: TraceContext | undefined;
 }
 
@@ -78,10 +81,11 @@ export const THROW_SIGNALS = {
   name: 'throw_signals',
   text: `
 WITH inserted AS (
-  INSERT INTO signal_delivery (tenant, name, payload, trace, instance_id, deployment_id, process_id, start_event_id, trigger)
-  SELECT t.tenant, t.name, t.payload, t.trace::jsonb, r.instance_id, r.deployment_id, r.process_id, r.start_event_id, r.trigger
-  FROM unnest($1::text[], $2::text[], $3::text[], $4::uuid[], $5::text[]) WITH ORDINALITY
-    AS t (tenant, name, payload, thrower_id, trace, number)
+  INSERT INTO signal_delivery (tenant, name, payload, trace, cause_id, instance_id, deployment_id, process_id, start_event_id, trigger)
+  SELECT t.tenant, t.name, t.payload, t.trace::jsonb, t.cause_id, r.instance_id, r.deployment_id, r.process_id, r.start_event_id,
+    r.trigger
+  FROM unnest($1::text[], $2::text[], $3::text[], $4::uuid[], $5::text[], $6::uuid[]) WITH ORDINALITY
+    AS t (tenant, name, payload, thrower_id, trace, cause_id, number)
   CROSS JOIN LATERAL (
     SELECT w.instance_id, NULL::text AS deployment_id, NULL::text AS process_id, NULL::text AS start_event_id,
       NULL::integer AS trigger
@@ -110,6 +114,7 @@ export async function throwSignals(
     signals.map((signal) => runner.cipher.seal(signal.payload, signal.tenant)),
     signals.map((signal) => signal.throwerId),
     signals.map(({ trace }) => (trace === undefined ? null : JSON.stringify(trace))),
+    signals.map(({ causeId }) => causeId ?? null),
   ]);
   return reach ?? { instances: 0, starts: 0 };
 }
@@ -208,6 +213,8 @@ export type SignalTarget =
       readonly processId: string;
       readonly startEventId: string;
       readonly trigger: number;
+      /** Names the throw, or else this delivery. */
+      readonly causeId: string;
     };
 
 /**
@@ -216,13 +223,15 @@ export type SignalTarget =
  */
 const selectDue = (filter: string): string => `
 SELECT s.id, s.tenant, s.name, s.payload, s.instance_id AS "instanceId", s.deployment_id AS "deploymentId",
-  d.module, s.process_id AS "processId", s.start_event_id AS "startEventId", s.trigger, s.trace,
+  d.module, s.process_id AS "processId", s.start_event_id AS "startEventId", s.trigger, s.trace, s.cause_id AS "causeId",
+  (extract(epoch FROM s.created_at) * 1000)::double precision AS "thrownAtMs",
   (extract(epoch FROM now() - s.created_at) * 1000)::double precision AS "lagMs"
 FROM (
   SELECT f.id, f.tenant, f.name, f.payload, f.instance_id, f.deployment_id, f.process_id, f.start_event_id,
-    f.trigger, f.trace, f.created_at, sum(octet_length(f.payload)) OVER (ORDER BY f.id) - octet_length(f.payload) AS bytes_before
+    f.trigger, f.trace, f.cause_id, f.created_at,
+    sum(octet_length(f.payload)) OVER (ORDER BY f.id) - octet_length(f.payload) AS bytes_before
   FROM (
-    SELECT id, tenant, name, payload, instance_id, deployment_id, process_id, start_event_id, trigger, trace, created_at
+    SELECT id, tenant, name, payload, instance_id, deployment_id, process_id, start_event_id, trigger, trace, cause_id, created_at
     FROM signal_delivery
     WHERE NOT held AND id > 0 AND ${filter}
     ORDER BY id
@@ -256,6 +265,8 @@ interface DueSignalRow {
   readonly startEventId: string | null;
   readonly trigger: number | null;
   readonly trace: TraceContext | null;
+  readonly causeId: string | null;
+  readonly thrownAtMs: number;
   readonly lagMs: number;
 }
 
@@ -293,6 +304,7 @@ function targetOf(row: DueSignalRow): SignalTarget {
     processId: processId ?? '',
     startEventId: startEventId ?? '',
     trigger: trigger ?? 0,
+    causeId: row.causeId ?? derivedId(row.thrownAtMs, [row.thrownAtMs, row.id], row.id),
   };
 }
 

@@ -29,10 +29,14 @@ export interface StartTimerTimes {
 
 export type StartTimerRow = StartTimerKey & StartTimerTimes;
 
-export type LockedStartTimer = StartTimerRow & {
+/** Tells one firing of a start timer from the others. */
+export interface ArmedTime {
+  readonly dueAtMs: number;
   /** The timer was armed at this time, when its deployment became active. */
   readonly activatedAtMs: number;
-};
+}
+
+export type LockedStartTimer = StartTimerRow & ArmedTime;
 
 /** A start event that a signal in the deployment's tenant triggers. */
 export interface SignalStartRow {
@@ -197,7 +201,7 @@ RETURNING t.deployment_id`,
 /** Deletes timers that have fired for the last time. The caller holds their locks and checks the count. */
 export const deleteStartTimers = returningCount(DELETE_START_TIMERS, { bind: keyValues });
 
-export interface DueStartTimer extends StartTimerKey {
+export interface DueStartTimer extends StartTimerKey, ArmedTime {
   readonly tenant: string;
   readonly module: string;
   /** The timer has been due for this long. */
@@ -210,6 +214,8 @@ export interface DueStartTimer extends StartTimerKey {
  */
 const selectDue = (filter: string): string => `
 SELECT ${KEY_COLUMNS}, d.tenant, d.module,
+  (extract(epoch FROM t.due_at) * 1000)::double precision AS "dueAtMs",
+  (extract(epoch FROM d.deployed_at) * 1000)::double precision AS "activatedAtMs",
   (extract(epoch FROM now() - t.due_at) * 1000)::double precision AS "lateMs"
 FROM start_timer AS t
 JOIN deployment AS d ON d.id = t.deployment_id

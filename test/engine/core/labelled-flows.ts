@@ -1,4 +1,4 @@
-/** Generates flows in which every call and send names its callers and its run of each loop in its body. */
+/** Generates flows in which every call, send and signal names its callers and its run of each loop in its body. */
 import { stringify } from 'yaml';
 import { Random } from '../../system/fuzz/random.ts';
 
@@ -14,6 +14,7 @@ export function labelledFlows(seed) {
     call,
     (at) => ({ ...call(at), compensate: [call(at)] }),
     (at) => ({ send: 'out', id: name('send'), body: label(at).at }),
+    (at) => ({ signal: 'news', id: name('signal'), body: label(at).at }),
   ];
   const blocks = [
     (at, depth) => ({ parallel: [steps(at, depth), steps(at, depth)] }),

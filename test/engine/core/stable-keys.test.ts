@@ -29,8 +29,17 @@ const bpmnOf = (inside) =>
   processesOf({ 'bpmn/p.bpmn': packageFiles({ channels: '', processes: { p: inside } })['bpmn/p.bpmn'] })[0];
 const keysOf = (sends) => sends.map(({ idempotencyKey }) => publicKeyOf(idempotencyKey));
 const callsOf = (instance) => instance.allWaits.filter(({ kind }) => kind === 'call');
+const signalsOf = (effects) => effects.filter(({ kind }) => kind === 'signalThrown');
 const keysByEffect = ({ sends }) =>
   new Map(sends.map((send) => [`${send.elementId} ${JSON.stringify(send.body)}`, keysOf([send])[0]]));
+
+const placesBySignal = ({ effects }) =>
+  new Map(
+    signalsOf(effects).map(({ elementId, payload, place }) => [
+      `${elementId} ${JSON.stringify(payload)}`,
+      place,
+    ]),
+  );
 
 function assertDistinct(sends, story) {
   assert.equal(new Set(keysOf(sends)).size, sends.length, story);
@@ -61,6 +70,13 @@ test('each effect of a generated flow has a key of its own, which is the same in
     assert.equal(keysByEffect(first).size, first.sends.length, 'the bodies tell all effects apart');
     assertDistinct(first.sends, `seed ${seed}`);
     for (const other of others) assert.deepEqual(keysByEffect(other), keysByEffect(first), `seed ${seed}`);
+    assert.equal(
+      new Set(placesBySignal(first).values()).size,
+      signalsOf(first.effects).length,
+      `seed ${seed}`,
+    );
+    for (const other of others)
+      assert.deepEqual(placesBySignal(other), placesBySignal(first), `seed ${seed}`);
   }
 });
 
@@ -97,7 +113,10 @@ test('moves, retries, renewals and migrations to and from stable-keys give no ke
       if (instance.status === 'failed') instance.retry();
       if (stimulus.kind === 'migrate') assert.deepEqual(keysOf(callsOf(instance)), issued);
     };
-    assertDistinct(play(processes, seed, { next, disturb }).sends, `seed ${seed}`);
+    const { sends, effects } = play(processes, seed, { next, disturb });
+    assertDistinct(sends, `seed ${seed}`);
+    const places = signalsOf(effects).flatMap(({ place }) => place ?? []);
+    assert.equal(new Set(places).size, places.length, `seed ${seed}`);
   }
   assert.equal(applied.size, 4);
 });

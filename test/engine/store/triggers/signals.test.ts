@@ -80,7 +80,8 @@ for (const target of testDatabases()) {
       });
       const start = { processId: 'order', startEventId: 'start', trigger: 1 };
       await insertSignalStarts(database, 'dep-1', [{ name: 'alarm', ...start }]);
-      assert.deepEqual(await throwSignals(database, [alarm(randomUUID(), '{"n":1}')]), {
+      const causeId = randomUUID();
+      assert.deepEqual(await throwSignals(database, [{ causeId, ...alarm(randomUUID(), '{"n":1}') }]), {
         instances: 0,
         starts: 1,
       });
@@ -90,6 +91,7 @@ for (const target of testDatabases()) {
         kind: 'start',
         deploymentId: 'dep-1',
         module: 'shop',
+        causeId,
         ...start,
       });
       assert.ok(delivery.lagMs >= 0);

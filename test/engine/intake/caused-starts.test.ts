@@ -1,0 +1,261 @@
+/** An instance that the engine starts by itself has the same keys after a restore, and shares them with no other start. */
+import assert from 'node:assert/strict';
+import { afterEach, describe, it } from 'node:test';
+import pg from 'pg';
+import { derivedId, idNextTo, timeOfId } from '../../../base/new-id.ts';
+import { throwSignal } from '../../../engine/intake/throw-signal.ts';
+import { sutra } from '../../support/command.ts';
+import { postgresqlOnly } from '../../support/database.ts';
+import { TestEngine } from '../../support/engine.ts';
+import { eventually } from '../../support/eventually.ts';
+
+const YEARLY = `{ timer: '0 0 1 1 *' }`;
+const OVERDUE_AT = new Date(Date.now() - 3 * 3_600_000).toISOString();
+const pay = (name, at = '""') => `{ call: pay, input: { label: '="${name} " + ${at}' } }`;
+
+const packageOf = (
+  flows,
+  { tenant = 'acme', version = '1', keys = 'edition: 5\nstable-keys: true' } = {},
+) => ({
+  'package.yaml': `${keys}\nlabels: { tenant: ${tenant}, module: m, version: '${version}' }`,
+  'channels.yaml': `channels:
+  - { name: pay, transport: pull }
+  - { name: ask, transport: pull }
+  - { name: notes, transport: local, broadcast: true }
+  - { name: queued, transport: local, buffer: PT1H }
+  - { name: orders, transport: http, bind: POST /${tenant}/orders, ack-mode: on-persist }
+  - { name: answers, transport: http, bind: POST /${tenant}/answers, ack-mode: on-persist }`,
+  ...Object.fromEntries(
+    Object.entries(flows).map(([id, steps]) => [`flows/${id}.yaml`, `steps: [${steps}]`]),
+  ),
+});
+
+const heard = (start, label) => `{ start: ${start}, variable: got }, ${pay(label, 'got.at')}`;
+const EVERY_CAUSE = {
+  nightly: `{ start: ${YEARLY} }, ${pay('nightly')}, { send: notes, body: '={at: "nightly"}' }`,
+  twin: `{ start: ${YEARLY} }, ${pay('twin')}, { signal: news, body: '={at: "twin"}' }`,
+  past: `{ start: { timer: '2020-01-01T00:00:00Z' } }, ${pay('past')}`,
+  order: `{ for-each: n, in: '=["a", "b"]', steps: [{ call: ask, input: { n: =n } },
+    { send: notes, body: '={at: n}' }, { signal: news, body: '={at: n}' }] }`,
+  noted: heard('notes', 'noted'),
+  copied: heard('notes', 'copied'),
+  informed: heard('{ signal: news }', 'informed'),
+  warned: heard('{ signal: news }', 'warned'),
+  ordered: heard('orders', 'ordered'),
+};
+/** Three timers, three notes and four signals for two processes each, and two messages by SQL. */
+const PAYMENT_COUNT = 3 + 2 * 3 + 2 * 4 + 2;
+
+const sql = async ({ engine }, text) => (await engine.database.knex.raw(text)).rows;
+
+async function makeOverdue(engine) {
+  await sql(engine, `UPDATE deployment SET deployed_at = deployed_at - interval '1 day'`);
+  await sql(engine, `UPDATE start_timer SET due_at = '${OVERDUE_AT}' WHERE due_at > now()`);
+}
+
+/** Completes so many payments, and returns their keys by tenant and label. */
+async function payments(engine, count) {
+  const keys = new Map();
+  while (keys.size < count) {
+    const task = await engine.fetchTask('pay');
+    const label = `${task.tenant} ${task.body.label}`;
+    assert.ok(!keys.has(label), label);
+    keys.set(label, task.idempotencyKey);
+    await engine.complete(task, {});
+  }
+  return keys;
+}
+
+it('derives ids in a way that never changes, because keys begin with them', () => {
+  const id = derivedId(Date.UTC(2030, 0), ['cause']);
+  assert.deepEqual(
+    [id, idNextTo(id, ['start']), derivedId(1, [], 2)],
+    [
+      '01b8dac5-b400-719b-8686-717f3484c3b1',
+      '01b8dac5-b400-719b-8686-718d621411bf',
+      '00000000-0001-7000-8000-024f53cda18c',
+    ],
+  );
+});
+
+for (const target of postgresqlOnly()) {
+  describe(`starts of the engine's own on ${target.name}`, () => {
+    const [databases, engines] = [[], []];
+    const stop = () => Promise.all(engines.splice(0).map((engine) => engine.stop()));
+    afterEach(async () => {
+      await stop();
+      for (const database of databases.splice(0)) await database.drop();
+    });
+    const create = async () => databases[databases.push(await target.create()) - 1];
+    /** Stops the engine that runs, and starts another. */
+    const start = async (database, isHeld = false) => {
+      await stop();
+      return engines[engines.push(await TestEngine.start({ database: await database.open(), isHeld })) - 1];
+    };
+    const backUp = async (database) => {
+      await stop();
+      const backup = await create();
+      const [from, to] = [database, backup].map(({ url }) => new URL(url).pathname.slice(1));
+      await backup.drop();
+      const admin = new pg.Client(process.env.SUTRA_TEST_DATABASE_URL);
+      await admin.connect();
+      await admin.query(`CREATE DATABASE ${to} TEMPLATE ${from}`).finally(() => admin.end());
+      return backup;
+    };
+
+    it('have the same keys after a restore, whatever their cause, and no two share one', async () => {
+      const database = await create();
+      const tenants = { acme: undefined, zeta: 'edition: 6' };
+      const first = await start(database);
+      for (const [tenant, keys] of Object.entries(tenants)) {
+        await first.deploy(packageOf({ order: EVERY_CAUSE.order }, { tenant, keys, version: '0' }));
+        await first.post(`/sutra/processes/order/start?tenant=${tenant}`, {});
+      }
+      const held = await start(database, true);
+      const [{ role }] = await sql(held, 'SELECT current_user::text AS role');
+      for (const [tenant, keys] of Object.entries(tenants)) {
+        await held.deploy(packageOf(EVERY_CAUSE, { tenant, keys }));
+        const signal = { tenant, name: 'news', payload: { at: 'outside' }, idempotencyKey: null };
+        await throwSignal(held.engine.database, signal);
+        await sql(held, `SELECT sutra_grant('${role}', 'message', '${tenant}/m/orders')`);
+        await sql(
+          held,
+          `SELECT sutra_send('orders', jsonb_build_object('at', at), tenant => '${tenant}') FROM unnest('{x,y}'::text[]) at`,
+        );
+      }
+      await makeOverdue(held);
+      const backup = await backUp(database);
+      const run = async (on, order) => {
+        const engine = await start(on);
+        for (const task of order(await engine.fetchTasks('ask', { maxTasks: 4 })))
+          await engine.complete(task, {});
+        return payments(engine, 2 * PAYMENT_COUNT);
+      };
+      const keys = await run(database, (tasks) => tasks);
+      assert.equal(new Set(keys.values()).size, keys.size);
+      assert.deepEqual(await run(backup, (tasks) => tasks.toReversed()), keys);
+    });
+
+    it('keep the keys of a message that waits in the buffer only before the restore', async () => {
+      const database = await create();
+      const first = await start(database);
+      const alias = `{ one: { expression: '="all"', unique: true, on-conflict: correlate } }`;
+      await first.deploy(
+        packageOf({
+          order: `{ for-each: n, in: '=["a", "b"]', one-by-one: true, steps: [{ call: ask, input: none }, { send: queued, body: '={at: n}' }] }`,
+          single: `{ start: queued, variable: got, alias: ${alias} }, ${pay('single', 'got.at')},
+            { choose: [{ when: =got.at = "never", steps: [{ wait: queued, alias: ${alias} }] }] }`,
+        }),
+      );
+      await first.post('/sutra/processes/order/start', {});
+      const backup = await backUp(database);
+      const answer = async (engine) => engine.complete(await engine.fetchTask('ask'), {});
+      const engine = await start(database);
+      await answer(engine);
+      const task = await engine.fetchTask('pay');
+      await answer(engine);
+      await eventually(async () => (await sql(engine, 'SELECT FROM buffered_message')).length === 1);
+      await engine.complete(task, {});
+      const second = await payments(engine, 1);
+
+      const restored = await start(backup);
+      await answer(restored);
+      assert.deepEqual([...(await payments(restored, 1)).values()], [task.idempotencyKey]);
+      await answer(restored);
+      assert.deepEqual(await payments(restored, 1), second);
+    });
+
+    it("take a timer's time for one cause in all versions, and each deployment of a past date or run by hand for another", async () => {
+      const database = await create();
+      const flows = { nightly: `{ start: ${YEARLY} }, ${pay('nightly')}`, past: EVERY_CAUSE.past };
+      const versions = ['1', '2', '1'].map((version) => packageOf(flows, { version }));
+      const first = await start(database);
+      const keys = [];
+      for (const files of versions) {
+        await first.deploy(files);
+        await first.post('/admin/timer-starts/nightly/run');
+        keys.push(...(await payments(first, 2)).values());
+      }
+      await makeOverdue(await start(database, true));
+      const backup = await backUp(database);
+      const fired = await payments(await start(database), 1);
+      assert.equal(new Set([...keys, ...fired.values()]).size, 7);
+
+      const held = await start(backup, true);
+      await held.deploy(packageOf({ nightly: flows.nightly }, { version: '3' }));
+      await makeOverdue(held);
+      assert.deepEqual(await payments(await start(backup), 1), fired);
+      // A deployment that races with the time arms it once more.
+      await makeOverdue(await start(backup, true));
+      const engine = await start(backup);
+      await eventually(
+        async () => (await sql(engine, 'SELECT FROM start_timer WHERE due_at > now()')).length === 1,
+      );
+      assert.equal((await engine.get('/sutra/instances?processId=nightly')).body.instances.length, 4);
+    });
+
+    it('take callbacks, and are counted and timed from their start, although their ids are older', async () => {
+      const database = await create();
+      const held = await start(database, true);
+      const nightly = `{ start: ${YEARLY} }, { call: pay, input: none, response: answers }`;
+      await held.deploy(packageOf({ nightly }));
+      await held.deploy(packageOf({ nightly }, { tenant: 'numbered', keys: 'edition: 5' }));
+      await makeOverdue(held);
+      const engine = await start(database);
+      const tasks = [await engine.fetchTask('pay'), await engine.fetchTask('pay')];
+      const ageOf = ({ instanceId }) => Math.round((Date.now() - timeOfId(instanceId)) / 3_600_000);
+      assert.deepEqual(Object.fromEntries(tasks.map((task) => [task.tenant, ageOf(task)])), {
+        acme: 3,
+        numbered: 0,
+      });
+      for (const { tenant, instanceId, idempotencyKey } of tasks) {
+        await engine.post(`/${tenant}/answers`, {}, { 'correlation-id': idempotencyKey });
+        assert.equal((await engine.ended(instanceId)).status, 'completed');
+      }
+      const read = async (path) => (await engine.get(path)).body;
+      const since = new Date(Date.now() - 600_000).toISOString();
+      assert.equal((await read(`/sutra/instances?createdAfter=${since}`)).instances.length, 2);
+      assert.deepEqual(
+        (await read('/sutra/tenants')).tenants.map(({ started }) => started),
+        [1, 1],
+      );
+      const { started } = await read('/sutra/throughput');
+      assert.equal(
+        started.reduce((sum, count) => sum + count),
+        2,
+      );
+      const sums = [...(await read('/metrics')).matchAll(/^sutra_instance_duration_seconds_sum.* (\S+)$/gm)];
+      assert.ok(sums.length > 0 && sums.every(([, seconds]) => seconds < 600), String(sums));
+    });
+
+    it('are left out if an operator skips their overdue times under the hold', async () => {
+      const database = await create();
+      const held = await start(database, true);
+      const flows = {
+        nightly: `{ start: ${YEARLY} }, ${pay('nightly')}`,
+        twice: `{ start: [${YEARLY}, { timer: R/P300D }] }, ${pay('twice')}`,
+        past: EVERY_CAUSE.past,
+      };
+      for (const tenant of ['acme', 'zeta']) await held.deploy(packageOf(flows, { tenant }));
+      const skip = async (path) => (await held.post(`/admin/timer-starts/${path}`)).body;
+      assert.equal((await skip('nightly/skip?tenant=acme')).code, 'SUTRA.TIMER_START.NOT_OVERDUE');
+      await makeOverdue(held);
+      assert.equal((await skip('nightly/skip')).code, 'SUTRA.TIMER_START.AMBIGUOUS');
+      assert.equal((await skip('other/skip')).code, 'SUTRA.TIMER_START.NOT_FOUND');
+      const { skippedAt, nextAt } = await skip('nightly/skip?tenant=acme');
+      assert.deepEqual([skippedAt, new Date(nextAt) > new Date()], [OVERDUE_AT, true]);
+      assert.equal((await skip('nightly/skip?tenant=acme')).code, 'SUTRA.TIMER_START.NOT_OVERDUE');
+      const { stdout } = await sutra(['timer-start', 'skip', 'past', '--tenant', 'acme', '--url', held.url]);
+      assert.equal(stdout, 'skipped the times since 2020-01-01T00:00:00.000Z; no later time\n');
+      for (const { elementId } of (await held.get('/sutra/timer-starts?tenant=acme&processId=twice')).body
+        .timerStarts)
+        await skip(`twice/skip?tenant=acme&elementId=${elementId}`);
+      assert.equal((await held.get('/sutra/hold')).body.overdue.timerStarts, 4);
+
+      const engine = await start(database);
+      const tasks = await Promise.all([1, 2, 3, 4].map(() => engine.fetchTask('pay')));
+      assert.equal(new Set(tasks.map(({ idempotencyKey }) => idempotencyKey)).size, 4);
+      assert.deepEqual((await engine.get('/sutra/instances?tenant=acme')).body.instances, []);
+    });
+  });
+}
