@@ -101,6 +101,7 @@ import * as format8 from './migrations/0070-format-8.ts';
 import * as requestSecrets from './migrations/0071-request-secrets.ts';
 import * as deliveryDoubt from './migrations/0072-delivery-doubt.ts';
 import * as causedStarts from './migrations/0073-caused-starts.ts';
+import * as deliveryGrace from './migrations/0074-delivery-grace.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -185,6 +186,7 @@ export const migrations: readonly Migration[] = [
   requestSecrets,
   deliveryDoubt,
   causedStarts,
+  deliveryGrace,
 ];
 
 const TAKE_LOCK: Statement = {

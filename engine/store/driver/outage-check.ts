@@ -1,5 +1,6 @@
 /**
- * While `sutra.external-task.outage-grace` is in use, the driver sends this check ahead of whatever could judge a lock.
+ * While `sutra.external-task.outage-grace` is in use, the driver sends this check ahead of whatever could judge a lock or
+ * claim a delivery.
  *
  * The check shares the round trip and the transaction of that work, and so its `now()`. No statement can thus find a lock expired
  * before the grace is granted: neither one that overtakes the first heartbeat, nor one that has waited out the outage in a pooler.
@@ -26,5 +27,5 @@ WHERE grace_ms > 0
  * could be forgotten, and a check before every read would fail all reads on a database that refuses writes.
  */
 export function mayJudgeLocks({ text, isOutsideTransaction }: Statement): boolean {
-  return isOutsideTransaction !== true && text.includes('external_task');
+  return isOutsideTransaction !== true && (text.includes('external_task') || text.includes('outbox'));
 }

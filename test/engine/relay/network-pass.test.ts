@@ -416,6 +416,23 @@ for (const target of testDatabases()) {
       assert.equal(network.requests[1]?.attempt, 2);
     });
 
+    test(`Y2: under an outage grace, a result outlives the visibility of its row (${target.name})`, async () => {
+      await insertRows(database, 1);
+      const { runner, relay } = unstarted({ requestLimits: { requestTimeoutMs: 1_000, visibilityMs: 0 } });
+      runner.outageGraceMs = 30_000;
+      network.answer = () => {
+        runner.isAway = true;
+        return { kind: 'delivered' };
+      };
+      await relay.start();
+      await runner.signal.until(() => runner.count('delete_outbox_rows') >= 3);
+      // The grace would keep the row from this claim.
+      runner.failing.add('claim_deliveries');
+      runner.isAway = false;
+      await runner.signal.until(isEmpty);
+      assert.equal(network.requests.length, 1);
+    });
+
     test(`N4: stop lets requests finish, then ends those that hang, and leaves nothing (${target.name})`, async () => {
       await insertRows(database, 2, { channel: 'finishes' });
       await insertRows(database, 2, { channel: 'hangs' });
