@@ -28,6 +28,7 @@ import { checkCompensations } from './compensations.ts';
 import { planEvents, type AddedTrigger, type EventPlan } from './events.ts';
 import { newlyMissingVariables } from './missing-variables.ts';
 import { unrecordedWork } from './past-work.ts';
+import { outdatedRequests } from './pending-requests.ts';
 import { ProcessPairs } from './processes.ts';
 import { MAX_REASONS, MigrationReasons, type MigrationWarning } from './reasons.ts';
 import { withFormerSecrets } from './secrets.ts';
@@ -78,7 +79,12 @@ export function migrate(
   mergeUnfitParts(next);
   emitMigration(step, next, pairs);
   checkVariables(step, next, reasons, isStrict);
-  const warnings = [...undoData.warnings, ...unrecordedWork(step, pairs), ...newlyUnfitFields(step, next)];
+  const warnings = [
+    ...undoData.warnings,
+    ...unrecordedWork(step, pairs),
+    ...newlyUnfitFields(step, next),
+    ...outdatedRequests(step, next),
+  ];
   for (const { elementId, message, isCounted } of warnings)
     if (isStrict && isCounted) reasons.add(elementId, null, message);
   emitWarnings(next, warnings);

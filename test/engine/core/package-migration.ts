@@ -25,8 +25,10 @@ export function betweenPackages(old, next, processId = 'order') {
   return new Instance(old.processes.get(processId), { calls, hasFormat5: true, hasFormat6: true });
 }
 
-/** Migrates the instance, and returns the warnings. */
+/** Migrates the instance, and returns the warnings about its data. */
 export function warningsOf(instance) {
   const warnings = migrated(instance).lastEffects.filter(({ event }) => event === 'migrationWarning');
-  return warnings.map(({ detail }) => detail.message);
+  return warnings
+    .map(({ detail }) => detail.message)
+    .filter((message) => !message.startsWith('the pending '));
 }

@@ -162,8 +162,9 @@ export class EngineRun {
     if (turn.outcome.kind === 'refused') return false;
     [this.#model, this.#deploymentId] = [model, deploymentId];
     this.#keep(turn, 'the migration');
+    // A warning about a pending task excuses no harm to the data.
     this.warnings = turn.outcome.effects.flatMap(({ event, detail }) =>
-      event === 'migrationWarning' ? detail.message : [],
+      event === 'migrationWarning' && !detail.message.startsWith('the pending ') ? detail.message : [],
     );
     return true;
   }
