@@ -502,6 +502,11 @@ export const behaviours = {
     now: 'Findings and conflicts that release 0.7.0 did not report count like any other.',
     before: 'They are shown, but count neither for an exit code nor for any `--strict`.',
   },
+  'free-probes': {
+    since: 6,
+    now: 'A task or a request over HTTP that fails as the probe of an open circuit uses no attempt, for up to a day.',
+    before: 'It uses one, so the work that waits runs out of attempts during a long outage.',
+  },
   'schema-references': {
     since: 6,
     now: 'XML, CSV and forms get their types through every `$ref` of a JSON Schema, also through an anchor, an `$id` or an escape.',

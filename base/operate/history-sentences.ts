@@ -25,6 +25,10 @@ const SENTENCES: Readonly<Record<string, readonly [sentence: string, tone?: Even
   interrupted: ['interrupted', 'warn'],
   flowTaken: ['took the flow {flowId}'],
   sent: [`sent on channel {channel}${KEY}`],
+  responseAwaited: [
+    'accepted with status {status}; waits for a later response on {channel|no channel, so none can come}',
+    'info',
+  ],
   attemptStarted: ['attempt {attempt} started'],
   attemptFailed: ['attempt {attempt} failed: {code}[; the next one at {dueAt}]', 'bad'],
   errorThrown: ['BPMN error {code} thrown[: {message}]', 'warn'],

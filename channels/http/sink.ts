@@ -160,7 +160,7 @@ export class HttpSink implements NetworkSink {
           ...refused(`the answer of the peer exceeds ${String(maxPayloadBytes)} bytes`),
         };
       const takesEmpty = endpoint.connector !== undefined || endpoint.completesAtSuccess === true;
-      if (body.byteLength === 0 && !takesEmpty) return { kind: 'delivered' };
+      if (body.byteLength === 0 && !takesEmpty) return { kind: 'delivered', acceptedWith: status };
       return {
         kind: 'answered',
         status,
@@ -179,7 +179,7 @@ export class HttpSink implements NetworkSink {
     }
     // An unread body would hold its connection. A failure to cancel changes nothing about the delivery.
     await response.body?.cancel().catch(() => {});
-    return { kind: 'delivered' };
+    return delivery.expectsAnswer ? { kind: 'delivered', acceptedWith: status } : { kind: 'delivered' };
   }
 }
 

@@ -476,6 +476,7 @@ function failureCall(failure: Failure): TaskCall {
     doubt: failure.doubt,
     variables: failure.variables,
     retries,
+    isOfInput: failure.retryable === false,
     retryTimeoutMs,
     retryAfterMs,
   });

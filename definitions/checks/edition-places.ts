@@ -12,6 +12,7 @@ import { canBeInterrupted, startsParallelPath, undoableCallsOf } from '../model/
 import { namesWrittenBy, readsAndWrites } from '../model/variables/reads-and-writes.ts';
 import { ANY_JOB_TYPE } from '../model/vendor-model.ts';
 import { transportKindOf } from '../notations/channels/transports.ts';
+import { servicesWithCircuit } from './calls/spending-probes.ts';
 
 /** @param moved the package under the later edition, or the same model if that edition refuses it */
 type FindPlaces = (model: PackageModel, moved: PackageModel) => readonly Place[];
@@ -163,6 +164,7 @@ export const editionPlaces: Readonly<Record<LaterBehaviour, EditionPlaces | null
     find: atFreeLostLocks,
     edit: "write lost-lock: free under the channel's task, which then holds for its jobs too",
   },
+  'free-probes': { find: (model) => servicesWithCircuit(model).map(({ place }) => place) },
   'schema-references': {
     find: atChannels(
       ({ codec, schemas }) =>

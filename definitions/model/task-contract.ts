@@ -27,6 +27,8 @@ export interface TaskTerms {
   readonly backoff: Backoff | null;
   /** Once the task is terminal, nobody can retry it. */
   readonly isReplayForbidden?: true;
+  /** An attempt that fails as the probe of an open circuit does not count. */
+  readonly hasFreeProbes?: true;
   /** The task belongs to a step of a run, and has no instance. */
   readonly isStep?: true;
   /** A step keeps the version that its service's policy had when it was added or upgraded, or 0 if there was none. */
@@ -42,11 +44,17 @@ export const DEFAULT_TERMS: TaskTerms = {
   backoff: null,
 };
 
-const SPENDING_TERMS: TaskTerms = { ...DEFAULT_TERMS, lostLock: 'spends' };
-
 /** Returns the terms that the package's edition gives to a task whose channel states none, or undefined if it gives none. */
 export function editionTermsOf(holder: { readonly edition?: Edition | undefined }): TaskTerms | undefined {
-  return hasBehaviour(holder, 'default-lost-lock') ? SPENDING_TERMS : undefined;
+  if (!hasBehaviour(holder, 'default-lost-lock')) return undefined;
+  return { ...DEFAULT_TERMS, lostLock: 'spends', ...probeTermsOf(holder) };
+}
+
+/** Tasks and requests over HTTP share this term. */
+export function probeTermsOf(holder: {
+  readonly edition?: Edition | undefined;
+}): Pick<TaskTerms, 'hasFreeProbes'> {
+  return hasBehaviour(holder, 'free-probes') ? { hasFreeProbes: true } : {};
 }
 
 /** A job has these defaults in place of a call's. */

@@ -13,6 +13,7 @@ import {
   completeAdHoc,
   fireTimer,
   launchActivity,
+  noteAcceptedCall,
   receiveCallError,
   receiveCallFailure,
   receiveMessage,
@@ -144,6 +145,8 @@ function applyTo(step: Step, stimulus: Exclude<Stimulus, { readonly kind: 'start
       return signalInstance(step, stimulus);
     case 'callError':
       return receiveCallError(step, stimulus);
+    case 'callAccepted':
+      return noteAcceptedCall(step, stimulus);
     case 'callFailed':
       return receiveCallFailure(step, stimulus);
     case 'callSuspended':

@@ -274,6 +274,20 @@ function fireCallTimer(step: Step, wait: WaitOf<'timer'>): void {
   );
 }
 
+/** Shows that a call waits for a later response. No token moves, so a failed instance takes this too. */
+export function noteAcceptedCall(step: Step, { key, status }: StimulusOf<'callAccepted'>): AdvanceResult {
+  const wait = findCall(step, key);
+  if (wait === undefined) return callGone(step);
+  const channel = wait.channel === wait.requestChannel ? null : wait.channel;
+  step.replaceWait({ ...wait, acceptedWith: status });
+  step.historyOf(step.scopeOf(wait), 'responseAwaited', wait.elementId, {
+    status,
+    channel,
+    idempotencyKey: key,
+  });
+  return step.finish();
+}
+
 /** Handles a BPMN error that a worker reports: writes the error's variables, then throws the error at the calling task. */
 export function receiveCallError(step: Step, stimulus: StimulusOf<'callError'>): AdvanceResult {
   const { before } = step;

@@ -75,6 +75,7 @@ import { MessageBuffer } from './message-buffer.ts';
 import { ProcessStarts } from './process-starts.ts';
 import { publicationRequest, withChecked, type PublicationDeps } from './publications.ts';
 import { QueuedMessages, type PreparedMessage } from './queued-messages.ts';
+import { acceptRequest, failRequest } from './request-endings.ts';
 import { SentMessages } from './sent-messages.ts';
 import { TaskCalls } from './task-calls.ts';
 import { LiveInstances } from './tenants/live-instances.ts';
@@ -118,15 +119,6 @@ const maxBatch = 256;
  * statements and a third of the CPU time.
  */
 const minSecondBatch = 32;
-
-/** These refusals mean that the instance does not handle a failed delivery, so the relay must. */
-const notTakenOver: ReadonlySet<string> = new Set([
-  'SUTRA.CORE.CALL_NOT_RETRIED',
-  'SUTRA.CORE.WAIT_GONE',
-  'SUTRA.CORE.INSTANCE_ENDED',
-  'SUTRA.CORE.BLOCKED',
-  'SUTRA.INBOUND.NOT_CORRELATED',
-]);
 
 export class Intake implements Service, AddressedInboundPort, TimerPort, LoopbackPort {
   readonly commands: InstanceCommands;
@@ -401,16 +393,12 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     return this.#watch.lookUp({ instanceId, kind: 'end', key: null, requestId: null }, holdMs, signal);
   }
 
-  async failFromOutbox(
-    { id, instanceId, idempotencyKey: key }: Delivery,
-    failure: CallFailure,
-  ): Promise<boolean> {
-    const target = instanceTarget(instanceId, { kind: 'callFailed', key, isKept: true, ...failure });
-    const answer = await this.#queue.submit(turnFor(target, { kind: 'outbox', id }));
-    if (answer.kind === 'busy') throw busyError(instanceId);
-    if (answer.kind !== 'refused') return true;
-    if (notTakenOver.has(answer.error.code)) return false;
-    throw answer.error;
+  failFromOutbox(delivery: Delivery, failure: CallFailure): Promise<boolean> {
+    return failRequest(this.#submit, delivery, failure);
+  }
+
+  acceptFromOutbox(delivery: Delivery, status: number): Promise<boolean> {
+    return acceptRequest(this.#submit, delivery, status);
   }
 
   async fireTimer({ instanceId, waitId }: Parameters<TimerPort['fireTimer']>[0]): Promise<SettledTurn> {

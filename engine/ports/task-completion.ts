@@ -64,6 +64,8 @@ export interface Failed {
   readonly doubt?: Doubt | undefined;
   /** The retries that are left after this failure. Null means one fewer than before. */
   readonly retries: number | null;
+  /** The worker has said that the task's own input is wrong, so the failure says nothing about its service. */
+  readonly isOfInput?: boolean;
   /** This delay before the retry replaces the channel's. If the channel has a backoff, it is only a minimum. */
   readonly retryTimeoutMs: number | null;
   /** The retry waits at least this long. */

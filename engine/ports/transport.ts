@@ -70,6 +70,18 @@ export interface Delivery extends Omit<Sent, 'version' | 'processId'>, SentConte
   readonly doubtMs?: number | null;
   /** So many earlier attempts count towards no limit. Both `attempt` and the `maxAttempts` of `retry` include them. */
   readonly freeAttempts?: number;
+  /** Only a claim at a gate reads this. */
+  readonly probe?: Probe | null;
+}
+
+/** The latest attempt that a task or delivery has made as the probe of an open circuit. */
+export interface Probe {
+  readonly attempt: number;
+  /** So many attempts in a row were probes. The first began at `sinceMs`, by the database's clock. */
+  readonly count: number;
+  readonly sinceMs: number;
+  /** If the probe fails, the next attempt waits at least this long. It is null if the probe counts like any attempt. */
+  readonly delayMs: number | null;
 }
 
 /** The rules that a request over HTTP is stored with. Later deployments do not change them. */
@@ -82,6 +94,8 @@ export interface DeliveryTerms {
   readonly isOnce?: true;
   /** The service recognises a repeated request for this long. */
   readonly keyLifetimeMs?: number;
+  /** An attempt that fails as the probe of an open circuit does not count. */
+  readonly hasFreeProbes?: true;
 }
 
 export interface DeliveryRetry {
@@ -103,6 +117,8 @@ export interface RemoteResponse {
 export type DeliveryResult =
   /** The delivery succeeded, and its outbox row is deleted. */
   | { readonly kind: 'delivered' }
+  /** The same, but the delivery is a call over HTTP, and this status has left it waiting for a later response. */
+  | { readonly kind: 'delivered'; readonly acceptedWith: number }
   /** The delivery succeeded with a response, which enters the engine under the delivery's idempotency key. */
   | ({ readonly kind: 'answered' } & RemoteResponse)
   | DeliveryFailure;

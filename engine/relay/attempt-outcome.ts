@@ -2,7 +2,7 @@
  * Decides what an attempt of a delivery has done at the remote service, and what follows. These functions are pure.
  *
  * A1 A failed attempt is repeated with backoff and jitter, until the call's `retry` or the operator's ceiling allows no more.
- * A2 An attempt that this replica could not make counts towards no limit.
+ * A2 An attempt that this replica could not make counts towards no limit, and neither does a free probe of a circuit.
  * A3 With `effect: once`, an attempt in doubt is the last one.
  * A4 A request in doubt is not sent after the lifetime of its key.
  * A5 If a delivery heeds doubt, a refusal in doubt goes to a person, because a handler would take it for work not done.
@@ -11,6 +11,7 @@ import { backoffDelayMs } from '../../base/backoff.ts';
 import { formatDuration } from '../../base/iso8601.ts';
 import type { Settings } from '../../config/settings.ts';
 import { backoffMs } from '../../definitions/model/backoff.ts';
+import { freeProbeDelayMs } from '../gates/probes.ts';
 import type { Delivery, DeliveryFailure, DeliveryResult } from '../ports/transport.ts';
 
 /**
@@ -107,7 +108,9 @@ export function afterFailure(
       return giveUp(OUTCOME_UNKNOWN, `an attempt may have had its effect, and the last one failed: ${error}`);
     return giveUp('SUTRA.OUTBOX.REFUSED', error, failure.mayHaveArrived !== true);
   }
-  const isFree = failure.isUntried === true;
+  const isOfService = (failure.isUntried ?? failure.isWithheld ?? failure.isOfEngine) === undefined;
+  const probeDelayMs = isOfService ? freeProbeDelayMs(delivery.probe, attempt) : null;
+  const isFree = failure.isUntried === true || probeDelayMs !== null;
   const maxAttempts = Math.min(
     rules.retry.maxAttempts ?? Infinity,
     (own?.maxAttempts ?? Infinity) - freeAttempts,
@@ -117,9 +120,10 @@ export function afterFailure(
     const text = `attempt ${String(last)} of at most ${String(maxAttempts)} failed: ${error}`;
     return giveUp('SUTRA.OUTBOX.ATTEMPTS_EXHAUSTED', text, failure.isOfEngine !== true);
   }
-  const delayMs = isFree
-    ? backoffDelayMs(rules.retry, attempt, rules.random)
-    : delayOf(delivery, failure, rules);
+  const delayMs =
+    failure.isUntried === true
+      ? backoffDelayMs(rules.retry, attempt, rules.random)
+      : Math.max(delayOf(delivery, failure, rules), probeDelayMs ?? 0);
   // The claim after the end of the key's lifetime raises the incident, which must not wait for a long backoff.
   const keyLeftMs = isInDoubt ? (terms?.keyLifetimeMs ?? Infinity) - (delivery.doubtMs ?? 0) : Infinity;
   return { kind: 'retry', delayMs: Math.min(delayMs, Math.ceil(keyLeftMs)), isFree };

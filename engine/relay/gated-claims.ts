@@ -9,6 +9,7 @@ import { performance } from 'node:perf_hooks';
 import { within } from '../../base/within.ts';
 import { afterClaim, allowanceOf } from '../gates/allowance.ts';
 import { Circuits, MAX_RECORDING_WAIT_MS } from '../gates/circuits.ts';
+import { probeOf } from '../gates/probes.ts';
 import type { ChannelGates, Delivery, DeliveryResult, ServiceGate } from '../ports/transport.ts';
 import type { Connection } from '../store/driver/database.ts';
 import { SMALL_BODY_BYTES, type ClaimRoom } from '../store/outbox/delivery.ts';
@@ -20,6 +21,7 @@ import {
   writeGate,
   type GateState,
 } from '../store/services/gates.ts';
+import { markDeliveryProbe } from '../store/services/probes.ts';
 import type { DeliveryPassOptions } from './delivery-pass.ts';
 import type { OutboxScans } from './outbox-scans.ts';
 
@@ -72,6 +74,14 @@ function choose(found: readonly Candidate[], states: readonly GateState[], room:
     chosen.push(row);
   }
   return chosen;
+}
+
+/** The row's own note may be from before an operator's retry, which counts the attempts anew. So it is always replaced. */
+async function withProbe(transaction: Connection, delivery: Delivery, state?: GateState): Promise<Delivery> {
+  if (state === undefined || delivery.terms?.hasFreeProbes !== true) return delivery;
+  const probe = probeOf(state, delivery.attempt, delivery.probe);
+  if (probe !== null) await markDeliveryProbe(transaction, delivery.id, probe);
+  return { ...delivery, probe };
 }
 
 export class GatedClaims {
@@ -178,7 +188,16 @@ export class GatedClaims {
       if (own.length > 0) await writeGate(transaction, next);
       this.#remember(next, startedAt, endCounts.get(state.id) !== this.#endCounts.get(state.id));
     }
-    return deliveries;
+    return Promise.all(
+      deliveries.map((delivery) => {
+        const { gateId } = claimed.find(({ id }) => id === delivery.id) ?? {};
+        return withProbe(
+          transaction,
+          delivery,
+          states.find(({ id }) => id === gateId),
+        );
+      }),
+    );
   }
 
   /** @param readAt about the time of `performance.now()` at which the database's clock was `state.nowMs` */

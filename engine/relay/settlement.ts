@@ -76,6 +76,12 @@ export class Settlement {
     this.#count('sutra_outbox_delivered_total');
   }
 
+  /** Stores that the service has taken a call's request without answering it. The turn that tells the call deletes the row. */
+  async accepted(delivery: Delivery, status: number): Promise<void> {
+    if (!(await this.#options.loopback.acceptFromOutbox(delivery, status))) return this.delivered(delivery);
+    this.#count('sutra_outbox_delivered_total');
+  }
+
   /** Stores an attempt that has brought no usable response (E1). */
   async failed(delivery: Delivery, failure: DeliveryFailure): Promise<void> {
     const { id, attempt } = delivery;

@@ -3,6 +3,7 @@
  *
  * Y1 It retries while the database is unavailable or the engine is at capacity, and gives up just before the row's
  *    visibility timeout. The row then becomes due again, and is sent again with the same idempotency key.
+ * Y2 An outage grace keeps the row hidden until after the outage, so it then retries for much longer.
  */
 import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -20,11 +21,14 @@ import type { DeliveryPassOptions } from './delivery-pass.ts';
 /** The pause between tries grows, because a busy instance is free within milliseconds and a database is not. It is a guess. */
 const SETTLE_BACKOFF = { baseDelayMs: 50, maxDelayMs: 2_000, jitter: true } as const;
 
+/** The SDKs repeat a report for as long. The result keeps its place among the requests meanwhile, which bounds its memory. */
+const UNDER_GRACE_MS = 15 * 60_000;
+
 /** The obstacle of a result whose instance, record or outbox row is locked. */
 const BUSY = 'SUTRA.INTAKE.INSTANCE_BUSY';
 
 export interface RetryTerms {
-  /** No try begins after this time of `performance.now()`. */
+  /** No try begins after this time of `performance.now()`, unless there is an outage grace. */
   readonly untilMs: number;
   /** After the abort, one last try is made. */
   readonly halt: AbortSignal;
@@ -38,6 +42,7 @@ export async function storeResult(
   result: DeliveryResult,
   { untilMs, halt, onBlocked }: RetryTerms,
 ): Promise<void> {
+  const lastTryAt = (options.runner.outageGraceMs ?? 0) > 0 ? performance.now() + UNDER_GRACE_MS : untilMs;
   for (let failures = 1; ; failures += 1) {
     const obstacle = await trySettle(options, delivery, result);
     if (obstacle === null) return;
@@ -46,7 +51,7 @@ export async function storeResult(
       backoffDelayMs(SETTLE_BACKOFF, failures, options.random),
       failures > 1 ? minDelayMs : 0,
     );
-    if (halt.aborted || performance.now() + delayMs >= untilMs) {
+    if (halt.aborted || performance.now() + delayMs >= lastTryAt) {
       const { transport, log } = options;
       log.warn('outbox.result-dropped', {
         transport,
@@ -72,6 +77,7 @@ async function trySettle(
     if (result.kind === 'answered' && delivery.expectsAnswer)
       return await enterAnswer(options, delivery, result);
     if ('error' in result) await settlement.failed(delivery, result);
+    else if ('acceptedWith' in result) await settlement.accepted(delivery, result.acceptedWith);
     else await settlement.delivered(delivery);
     return null;
   } catch (error) {

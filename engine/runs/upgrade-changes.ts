@@ -27,6 +27,7 @@ const NAMES: Readonly<Record<string, string | null>> = {
   badResult: 'bad-result',
   onTerminal: 'on-terminal',
   isReplayForbidden: 'replay safety',
+  hasFreeProbes: 'attempts of probes',
   policyVersion: 'policy version',
   stickyMs: 'sticky',
   keyLimit: 'limits for each key',
@@ -41,6 +42,7 @@ const NAMES: Readonly<Record<string, string | null>> = {
   isInDoubt: null,
   doubt: null,
   wasToldToStop: null,
+  probe: null,
   terminalPartId: null,
 };
 

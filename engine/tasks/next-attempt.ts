@@ -2,7 +2,7 @@
  * Decides whether and when a task is tried again after an attempt without a result.
  *
  * With `effect: once`, there is another attempt only if the worker has said that this one had no effect. The delay follows the
- * number of failed attempts, in which unlocks and free lost locks do not count.
+ * number of failed attempts, in which unlocks, free lost locks and free probes do not count.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { formatDuration } from '../../base/iso8601.ts';
@@ -10,6 +10,7 @@ import { MAX_RETRY_TIMEOUT } from '../../base/operate/ceiling-excess.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { backoffMs } from '../../definitions/model/backoff.ts';
 import { DEFAULT_TERMS } from '../../definitions/model/task-contract.ts';
+import { freeProbeDelayMs } from '../gates/probes.ts';
 import { DOUBTS, type Doubt, type Failed, type TaskCall, type Unlocked } from '../ports/task-completion.ts';
 import type { TaskChange } from '../store/tasks/end-attempts.ts';
 import type { TaskRecord } from '../store/tasks/settle.ts';
@@ -69,7 +70,27 @@ export function afterFailure(
   const requestedMs =
     backoff === null ? (retryTimeoutMs ?? scheduledMs) : Math.max(retryTimeoutMs ?? 0, scheduledMs);
   const delayMs = Math.max(requestedMs, retryAfterMs ?? 0);
-  return underCeiling(spend(task, retries ?? left, delayMs, message, details), defaults);
+  const spent = spend(task, retries ?? left, delayMs, message, details);
+  // A worker that counts the retries down itself also names 0 at the last attempt.
+  const givesUp = failure.isOfInput === true || (retries === 0 && left > 0);
+  return underCeiling((givesUp ? null : asFreeProbe(spent, defaults)) ?? spent, defaults);
+}
+
+/** Gives the attempt back if it was a free probe of the service's circuit. Returns null for any other. */
+function asFreeProbe(spent: TaskChange, { maxRetryTimeoutMs }: RetryDefaults): TaskChange | null {
+  const { task, message, details, marks } = spent;
+  const probeDelayMs = freeProbeDelayMs(task.policy.probe, task.generation);
+  if (probeDelayMs === null) return null;
+  // Any failure of a call that cannot be undone counts as a doubt, and this one is left out of `failures`.
+  const doubt = task.policy.isUndoable === true ? {} : ({ doubt: 'unstated' } as const);
+  return {
+    ...reopened(task),
+    retries: Math.max(task.retries, spent.retries, 1),
+    delayMs: Math.max(spent.delayMs ?? 0, Math.min(probeDelayMs, maxRetryTimeoutMs)),
+    message,
+    details,
+    marks: { ...marks, ...doubt },
+  };
 }
 
 /** A stored task cannot be refused any more, so an enforced ceiling takes the place of a longer delay. */
@@ -133,6 +154,8 @@ function withoutOutcome(task: TaskRecord, defaults: RetryDefaults, message: stri
   const lostLocks = task.lostLocks + 1;
   if (effect === 'once')
     return terminal(task, OUTCOME_UNKNOWN, `${message}, so its effect may or may not have happened`);
+  const probed = asFreeProbe({ ...reopened(task), message }, defaults);
+  if (probed !== null) return { ...probed, lostLocks: task.lostLocks };
   if (lostLocks >= (defaults.maxAttempts ?? Infinity))
     return terminal(task, TERMINAL, `its lock ran out ${lostLocks} times in a row without an outcome`);
   // Without a contract, the last error stays the one that a worker reported.

@@ -59,6 +59,11 @@ export interface LoopbackPort {
    */
   failFromOutbox(delivery: Delivery, failure: CallFailure): Promise<boolean>;
   /**
+   * Tells a call that its service has accepted the request with this status, and deletes the row.
+   * @returns false if the call no longer waits, in which case the row is unchanged
+   */
+  acceptFromOutbox(delivery: Delivery, status: number): Promise<boolean>;
+  /**
    * Takes an outbox row in as a message on the channel `delivery.channel` of the same tenant and module,
    * under the delivery's idempotency key, and deletes the row in the same commit. With `answer`, the
    * message is that answer to the delivery's call instead of the delivery's own body.

@@ -10,9 +10,11 @@ import { clearTimeout, setTimeout } from 'node:timers';
 import { growingDelayMs } from '../../../base/backoff.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { afterClaim, allowanceOf } from '../../../engine/gates/allowance.ts';
+import { probeOf } from '../../../engine/gates/probes.ts';
 import type { ServiceGate } from '../../../engine/ports/transport.ts';
 import type { Connection } from '../../../engine/store/driver/database.ts';
 import { readGates, tryLockGates, writeGate, type GateState } from '../../../engine/store/services/gates.ts';
+import { markTaskProbe } from '../../../engine/store/services/probes.ts';
 import type { FetchedTask } from '../../../engine/store/tasks/fetch.ts';
 import { nextKeyOpeningMs } from '../../../engine/store/tasks/key-limits.ts';
 import type { Meter } from '../../../engine/telemetry/observe.ts';
@@ -26,6 +28,16 @@ import { TICK_MS } from './wake-timer.ts';
  */
 function busyDelayMs(busyCount: number): number {
   return (1 + 4 * Math.random()) * growingDelayMs(busyCount - 3, 1, 64);
+}
+
+function noteProbe(
+  transaction: Connection,
+  state: GateState,
+  task: FetchedTask | undefined,
+): Promise<void> | null {
+  if (task?.policy.contract?.hasFreeProbes !== true) return null;
+  const probe = probeOf(state, task.generation, task.policy.probe);
+  return probe && markTaskProbe(transaction, task.id, probe);
 }
 
 /** A guess at how many tasks a gate lets through when it opens. A claim that leaves tasks behind wakes more fetches. */
@@ -145,13 +157,14 @@ export class ServiceGates {
       if (memory.busyCount > 0 && memory.closed === null)
         this.#close(memory, busyDelayMs(memory.busyCount), false);
     }
-    const debit = (state: GateState, own: readonly FetchedTask[]): Promise<void> | null => {
+    const debit = (state: GateState, own: readonly FetchedTask[]): Promise<unknown> | null => {
       const next = afterClaim(state, own);
       const { memory, endCount } = entered.get(state.id) ?? {};
       if (memory !== undefined) this.#remember(memory, next, memory.endCount !== endCount);
       const { maxConcurrent, perMinute, perSecond } = next.policy;
       const isTracked = (maxConcurrent ?? perMinute ?? perSecond ?? next.probeId) !== null;
-      return (own.length > 0 && isTracked) || state.needsRecount ? writeGate(transaction, next) : null;
+      if (!(own.length > 0 && isTracked) && !state.needsRecount) return null;
+      return Promise.all([writeGate(transaction, next), noteProbe(transaction, state, own[0])]);
     };
     return {
       allowed: new Map(states.map((state) => [state.id, allowanceOf(state).count])),

@@ -130,12 +130,21 @@ function waitWords(wait: Row, nowMs: number): string {
     case 'call':
       if (wait['hasKeptOutcome'] === true)
         return `the repair, with the answer of channel ${shown(wait, 'channel')} kept`;
+      if (wait['acceptedWith'] !== undefined) return laterResponseWords(wait);
       return `answer on channel ${shown(wait, 'channel')}, attempt ${shown(wait, 'attempt')}${aliasWords(wait)}`;
     case 'signal':
       return `signal ${shown(wait, 'name')}`;
     default:
       return `${kind}, token ${shown(wait, 'tokenId')}`;
   }
+}
+
+function laterResponseWords(wait: Row): string {
+  const where =
+    wait['channel'] === wait['requestChannel']
+      ? ', which no channel can bring'
+      : ` on channel ${shown(wait, 'channel')}${aliasWords(wait)}`;
+  return `a later response${where}; ${shown(wait, 'requestChannel')} answered ${shown(wait, 'acceptedWith')}`;
 }
 
 function aliasWords(wait: Row): string {

@@ -1264,6 +1264,7 @@ export type Wait = {
   }>;
   isSuspended?: true;
   hasKeptOutcome?: true;
+  acceptedWith?: number;
 } | {
   id: number;
   tokenId: number | null;

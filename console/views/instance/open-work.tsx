@@ -16,9 +16,15 @@ const TIMERS: Readonly<Record<string, string>> = { 'call-timeout': 'Timeout', 'c
 function describeWait(wait: Wait): string {
   if (wait.kind === 'timer') return `${TIMERS[wait.purpose] ?? 'Timer'} ${formatRelative(wait.dueAt)}`;
   if (wait.kind === 'message') return `A message on ${wait.channel}`;
-  if (wait.kind === 'call') return `A response on ${wait.channel}`;
+  if (wait.kind === 'call') return describeCall(wait);
   if (wait.kind === 'signal') return `The signal ${wait.name}`;
   return wait.kind === 'user-task' ? 'A person' : wait.kind === 'condition' ? 'A condition' : 'A command';
+}
+
+function describeCall({ channel, requestChannel, acceptedWith }: Extract<Wait, { kind: 'call' }>): string {
+  if (acceptedWith === undefined) return `A response on ${channel}`;
+  const where = channel === requestChannel ? ', which no channel can bring' : ` on ${channel}`;
+  return `A later response${where}. ${requestChannel} answered ${acceptedWith}.`;
 }
 
 export function OpenWork({ instance, nameOf }: { instance: InstanceDetail; nameOf: NameOf }) {

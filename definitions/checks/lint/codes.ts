@@ -136,6 +136,11 @@ export const lintCodes = {
     'Copy its target into the package, and name it with `$ref`.',
     { countsFrom: 6 },
   ),
+  'SUTRA.LINT.RESPONSE_CANNOT_COME': mistake(
+    'Advice: a status of a call’s channel is mapped to `wait`, and the call names no channel for the later response.',
+    'Name an incoming channel with `response` or `q:source`, or map the status to `accept`.',
+    { countsFrom: 6 },
+  ),
   'SUTRA.LINT.ZONE_MISSING': mistake(
     'Advice: a deadline has no time zone. A user task or a cron expression then uses UTC, and a timer’s date fails its instance.',
     'Add the zone or the offset, as in 2026-05-01T17:00:00@Europe/Berlin.',

@@ -8,9 +8,11 @@ import type { Finding } from '../../../base/engine-error.ts';
 import type { ProcessDefinition } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
 import { inFlowWords } from '../../notations/flows/flow-words.ts';
+import { checkLaterResponses } from '../calls/later-responses.ts';
 import { checkLostUndoSteps } from '../calls/lost-undo-steps.ts';
 import { checkMergedUndoData } from '../calls/merged-undo-data.ts';
 import { checkMissingInputs } from '../calls/missing-inputs.ts';
+import { checkSpendingProbes } from '../calls/spending-probes.ts';
 import { checkSplitFlows } from '../calls/split-flows.ts';
 import { checkNames } from '../names/check-names.ts';
 import { checkNullConditions } from '../nulls/check-conditions.ts';
@@ -76,6 +78,8 @@ const packageChecks: readonly LintCheck[] = [
   checkBudgets,
   checkMergedResults,
   checkErrorCodes,
+  checkLaterResponses,
+  checkSpendingProbes,
   checkMissingInputs,
   checkLostUndoSteps,
   checkSplitFlows,

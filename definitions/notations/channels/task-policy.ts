@@ -10,6 +10,7 @@ import {
   DEFAULT_TERMS,
   editionTermsOf,
   JOB_DEFAULTS,
+  probeTermsOf,
   TASK_EFFECTS,
   type TaskContract,
 } from '../../model/task-contract.ts';
@@ -223,6 +224,7 @@ function contractOf(entry: TaskEntry, context: ChannelContext): TaskContract {
       onTerminal: values['on-terminal'] ?? DEFAULT_TERMS.onTerminal,
       backoff: values.retry === null ? values.backoff : completed(values.retry),
       ...(values.replay === 'forbidden' && { isReplayForbidden: true as const }),
+      ...probeTermsOf(entry.file),
     },
     jobDefaults: {
       ...(entry.has('lost-lock') || isOnce ? {} : { lostLock: JOB_DEFAULTS.lostLock }),

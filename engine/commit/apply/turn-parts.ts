@@ -8,6 +8,7 @@ export function partOfStimulus(stimulus: Stimulus): number | null {
   switch (stimulus.kind) {
     case 'message':
     case 'callError':
+    case 'callAccepted':
     case 'callFailed':
     case 'setCallVariables':
     case 'callSuspended':

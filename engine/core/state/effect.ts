@@ -169,6 +169,7 @@ export interface HistoryEffect {
     | 'interrupted'
     | 'flowTaken'
     | 'sent'
+    | 'responseAwaited'
     | 'attemptFailed'
     | 'attemptStarted'
     | 'errorThrown'

@@ -347,6 +347,8 @@ export type Wait =
       /** Set if the call's task is out of attempts, and keeps the instance failed until a person retries or resolves it (barrier.ts). */
       readonly isSuspended?: true;
       readonly kept?: KeptOutcome;
+      /** The service has taken the request with this HTTP status, and the call waits for a later response. */
+      readonly acceptedWith?: number;
       /** The local variables of a task that has no scope of its own (local-variables.ts). */
       readonly locals?: Context;
     })

@@ -76,6 +76,8 @@ export type Stimulus =
   | { readonly kind: 'callResumed'; readonly key: string; readonly channel?: string | undefined }
   /** An operator has removed the terminal task of the call under `key`, so that the call is made again. */
   | { readonly kind: 'callRenewed'; readonly key: string }
+  /** The service has taken the request of the call under `key` with this HTTP status, and has not answered it. */
+  | { readonly kind: 'callAccepted'; readonly key: string; readonly status: number }
   /** The current attempt of the call that waits under `key` has failed. This applies to calls with `q:retry`. */
   | {
       readonly kind: 'callFailed';

@@ -67,7 +67,7 @@ WHERE id = ANY(ARRAY(
   WHERE due.id = ANY($1::uuid[]) AND due.state <> 'poisoned' AND due.visible_at <= now()
     AND (due.deadline IS NULL OR due.deadline > now())
   FOR UPDATE SKIP LOCKED))
-RETURNING ${COLUMNS}, attempts AS attempt`,
+RETURNING ${COLUMNS}, attempts AS attempt, policy -> 'probe' AS probe`,
 };
 
 /** Claims those of the rows that are still due, and hides each for its `lockMs`. The transaction must hold their gates. */

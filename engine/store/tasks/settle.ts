@@ -10,7 +10,7 @@
 import { InvariantError } from '../../../base/invariant-error.ts';
 import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
 import type { Doubt } from '../../ports/task-completion.ts';
-import type { Sent } from '../../ports/transport.ts';
+import type { Probe, Sent } from '../../ports/transport.ts';
 import type { Connection, Statement } from '../driver/database.ts';
 import { returningChannelCounts, returningCount, returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
@@ -43,6 +43,7 @@ export interface StoredPolicy {
   readonly reportedCodes?: Readonly<Record<number, string | null>>;
   /** This many transfers of the task to a worker have broken since it last used an attempt or was asked to wait. */
   readonly brokenTransfers?: number;
+  readonly probe?: Probe;
   /** If the lock of this generation ends in this way, its transfer counts as broken. */
   readonly suspectTransfer?: { readonly generation: number; readonly ending: 'unlocked' | 'lockLost' };
 }

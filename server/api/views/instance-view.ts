@@ -245,6 +245,7 @@ function waitView(wait: Wait, partId: number | null): Record<string, unknown> {
         attempt: wait.attempt,
         ...(wait.isSuspended === true ? { isSuspended: true } : {}),
         ...(wait.kept === undefined ? {} : { hasKeptOutcome: true }),
+        ...(wait.acceptedWith === undefined ? {} : { acceptedWith: wait.acceptedWith }),
         aliases: wait.aliases,
       };
     case 'signal':

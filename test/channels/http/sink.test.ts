@@ -176,10 +176,11 @@ describe('the HTTP sink', () => {
       assert.equal(result.headers['connection'], undefined);
       assert.deepEqual(await sinkTo(url).deliver(delivery(), patient()), { kind: 'delivered' });
     });
-    for (const respond of [status(200), status(202, {}, 'later'), status(204)]) {
-      await withPeer(respond, async ({ url }) => {
+    for (const code of [200, 202, 204]) {
+      await withPeer(code === 202 ? status(code, {}, 'later') : status(code), async ({ url }) => {
         assert.deepEqual(await sinkTo(url).deliver(delivery({ expectsAnswer: true }), patient()), {
           kind: 'delivered',
+          acceptedWith: code,
         });
       });
     }

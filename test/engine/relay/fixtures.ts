@@ -301,6 +301,10 @@ export class RecordingLoopback implements LoopbackPort {
     return this.takesOver;
   }
 
+  async acceptFromOutbox(): Promise<boolean> {
+    return false;
+  }
+
   async deliverFromOutbox(delivery: Delivery, answer: Answer): Promise<SettledTurn> {
     this.taken.push({ delivery, answer });
     this.signal.notify();

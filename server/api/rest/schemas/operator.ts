@@ -304,6 +304,10 @@ const instances: Readonly<Record<string, Schema>> = {
           description: 'Its task is out of attempts, and has suspended the instance.',
         },
         'hasKeptOutcome?': { const: true, description: 'Its outcome waits until the instance runs again.' },
+        'acceptedWith?': {
+          ...count,
+          description: 'Its service has taken the request with this HTTP status, and has yet to respond.',
+        },
       }),
       object({ ...waitFields, kind: unionTag('signal'), name: text }),
       object({ ...waitFields, kind: oneOf(['user-task', 'condition', 'ad-hoc']) }),

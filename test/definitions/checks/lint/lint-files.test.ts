@@ -60,6 +60,7 @@ const channels = `  - { name: orders, transport: http, bind: 'POST /channels/ord
   - { name: xml, transport: http, bind: 'POST /channels/xml', codec: xml, schema: meta }
   - { name: near, transport: local }
   - { name: slips, transport: pull }
+  - { name: slow, transport: http, bind: 'https://bank.invalid', response: { statuses: { 202: wait } } }
   - { name: work, transport: pull, task: { lock-duration: PT30S } }`;
 
 function files(
@@ -70,6 +71,7 @@ function files(
 steps: [{ wait: { timer: { at: =until } } }, { call: slips, input: { untl: =until } }]`,
     'scenarios/slips.yaml':
       '{ name: s, start: { process: slips }, expect: { sent: [{ channel: slips, body: { id: 1 } }] } }',
+    'flows/later.yaml': 'steps: [{ call: slow }]',
     'flows/codes.yaml': 'steps: [{ try: [{ fail: SOLD_OUT }], on-error: { code: SOLDOUT } }]',
     'flows/caller.yaml': 'audit: true\nsteps: [{ flow: called, input: { paid: [] } }, { compensate: all }]',
     ...APPROVER,

@@ -1,0 +1,103 @@
+/** A call over HTTP that waits for a later response, or whose request a migration has made obsolete. */
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { historySentence } from '../../../base/operate/history-sentences.ts';
+import { lintFiles } from '../../../definitions/package/report/lint.ts';
+import { sutraOrThrow } from '../../support/command.ts';
+import { http, status, useBank } from './bank.ts';
+
+const shop = (version, { path = '/v1', zip = 'zip', result = 'body' } = {}) => ({
+  'package.yaml': `labels: { tenant: acme, module: shop, version: '${version}' }\nedition: 6`,
+  'channels.yaml': JSON.stringify({
+    channels: [
+      http('label', { request: { path }, response: { result, statuses: { 202: 'wait' } } }),
+      http('plain'),
+      { name: 'done', transport: 'http', bind: 'POST /done', 'ack-mode': 'on-persist' },
+      { name: 'pack', transport: 'pull' },
+    ],
+  }),
+  'flows/order.yaml': `inputs: { zip: string }
+steps: [{ call: label, input: { ${zip}: =zip }, response: done, retry: { attempts: 2, delay: PT1H } }]`,
+  'flows/packed.yaml': `inputs: { zip: string }\nsteps: [{ call: pack, input: { ${zip}: =zip } }]`,
+  'flows/deaf.yaml': 'steps: [{ call: plain }]',
+  'flows/note.yaml': 'steps: [{ send: plain }]',
+});
+const ZIP = { zip: '10115' };
+
+describe('a pending call over HTTP', () => {
+  const bank = useBank([shop(1)]);
+  const sutra = (...args) => sutraOrThrow([...args, '--url', bank.engine.url]);
+  const post = (path, body) => bank.engine.request('POST', path, body);
+  let version = 1;
+  async function deploy(changes) {
+    version += 1;
+    const files = Object.entries(shop(version, changes)).map(([path, text]) => ({ path, text }));
+    return (await post('/admin/deployments', { files })).deploymentId;
+  }
+
+  it('shows that it waits for a later response, and whether a channel can bring one', async () => {
+    bank.answer = () => status(202);
+    const ids = [await bank.run('order', 'PT1M', ZIP), await bank.run('deaf', 'PT1M')];
+    const sentences = [];
+    for (const id of ids) {
+      const { event, detail } = (await bank.history(id)).at(-1);
+      sentences.push(historySentence(event, detail).text);
+      assert.deepEqual([(await bank.read(id)).waits[0].acceptedWith, await bank.deliveries(id)], [202, []]);
+    }
+    assert.deepEqual(sentences, [
+      'accepted with status 202; waits for a later response on done',
+      'accepted with status 202; waits for a later response on no channel, so none can come',
+    ]);
+    const { stdout } = await sutra('instance', 'show', ids[1]);
+    assert.match(stdout, /a later response, which no channel can bring; plain answered 202/);
+    const headers = { 'content-type': 'application/json', 'idempotency-key': bank.requests[0].key };
+    await fetch(`${bank.engine.url}/done`, { method: 'POST', headers, body: '{}' });
+    assert.equal((await bank.read(ids[0])).status, 'completed');
+    assert.ok(
+      !(await bank.history(await bank.run('note', 'PT1M'))).some(({ event }) => event === 'responseAwaited'),
+    );
+  });
+
+  it('gets advice from lint if it is told to wait, until it names a channel for the response', () => {
+    const countOf = (files) =>
+      lintFiles(Object.entries(files).map(([path, text]) => ({ path, content: Buffer.from(text) }))).filter(
+        ({ code }) => code === 'SUTRA.LINT.RESPONSE_CANNOT_COME',
+      ).length;
+    assert.deepEqual(
+      [countOf({ ...shop(1), 'flows/deaf.yaml': 'steps: [{ call: label }]' }), countOf(shop(1))],
+      [1, 0],
+    );
+  });
+
+  it('is named by a migration only if its request would be another', async () => {
+    const cases = [
+      [
+        'order',
+        410,
+        { path: '/v2' },
+        /pending request of .* on channel label keeps its old form.*delivery retry --new-input/,
+      ],
+      ['order', 503, { zip: 'code' }, /pending request/],
+      ['packed', 503, { zip: 'code' }, /pending task of .* task retry --new-input/],
+      ['order', 410, { result: 'status' }, null],
+      ['order', 202, { path: '/v2' }, null],
+    ];
+    for (const [flow, code, changes, expected] of cases) {
+      bank.answer = () => status(code);
+      await deploy();
+      const id = await bank.run(flow, 'PT1M', ZIP);
+      const deploymentId = await deploy(changes);
+      for (const dryRun of [true, false]) {
+        const answer = await post(`/admin/instances/${id}/migrate`, {
+          deploymentId,
+          dryRun,
+          strict: true,
+        });
+        const { warnings = [] } = answer.preview ?? answer;
+        if (expected === null) assert.deepEqual(warnings, []);
+        else assert.match(JSON.stringify(warnings), expected);
+      }
+      await post(`/sutra/instances/${id}/cancel`);
+    }
+  });
+});
