@@ -208,17 +208,18 @@ export class TaskService {
   async extend(
     lock: LockProof,
     lockDurationMs: number,
-    { hasSeenStop = false, isArriving = false } = {},
+    { hasSeenStop = false, isArriving = false, isAtLeast = false } = {},
   ): Promise<HeldLock> {
     const { database, meter, dispatcher } = this.#options;
     const claimant = claimantOf(lock);
     const ceilingMs = this.limits.lockDuration.max;
+    const extension = { lockDurationMs, isArriving, isAtLeast };
     const held = await underLock(
       database,
       claimant,
       async () =>
-        (await extendLock(database, claimant, lockDurationMs, isArriving)) ??
-        (hasSeenStop ? extendInterruptedLock(database, claimant, lockDurationMs, ceilingMs) : null),
+        (await extendLock(database, claimant, extension)) ??
+        (hasSeenStop ? extendInterruptedLock(database, claimant, extension, ceilingMs) : null),
     );
     meter.add('sutra_task_lock_extensions_total', 1);
     // A shorter lock may end before anything that the waiting fetches expect.

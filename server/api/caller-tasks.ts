@@ -154,7 +154,7 @@ export class CallerTasks {
   extend(
     lock: LockProof,
     lockDurationMs: number,
-    options?: { readonly hasSeenStop?: boolean; readonly isArriving?: boolean },
+    options?: Parameters<TaskService['extend']>[2],
   ): ReturnType<TaskService['extend']> {
     this.#deps.ceilingUse.lockAsked(this.#scope, lockDurationMs);
     return this.#one(lock, (owned) => this.#deps.tasks.extend(owned, lockDurationMs, options));

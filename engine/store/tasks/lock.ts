@@ -31,6 +31,20 @@ export const HELD = `${LOCKED}
 
 const WANTED_LOCK_END = `now() + $4::double precision * interval '1 millisecond'`;
 
+/** With `$5`, an extension keeps a later end. */
+const EXTENDED_LOCK_END = `GREATEST(${WANTED_LOCK_END}, CASE WHEN $5::boolean THEN t.visible_at END)`;
+/** Any extension restarts the count of outage graces, even one that leaves the lock's end where a grace has put it. */
+const EXTENDED_POLICY = `(t.policy - 'graceEnd')`;
+
+export interface Extension {
+  /** The duration counts from now. */
+  readonly lockDurationMs: number;
+  /** A lock that already lasts longer is not shortened. */
+  readonly isAtLeast?: boolean | undefined;
+  /** No handler has seen the task yet. */
+  readonly isArriving?: boolean | undefined;
+}
+
 export interface HeldLock extends TaskPlace {
   readonly lockExpiresAt: Date;
 }
@@ -43,7 +57,7 @@ export const EXTEND_LOCK: Statement = {
   name: 'extend_lock',
   text: `
 UPDATE external_task AS t
-SET visible_at = ${lockEnd(WANTED_LOCK_END)}
+SET visible_at = ${lockEnd(EXTENDED_LOCK_END)}, policy = ${EXTENDED_POLICY}
 WHERE ${HELD}
 RETURNING t.channel, t.instance_id AS "instanceId", t.visible_at AS "lockExpiresAt"`,
 };
@@ -53,33 +67,37 @@ export const EXTEND_ARRIVING_LOCK: Statement = {
   name: 'extend_arriving_lock',
   text: `
 UPDATE external_task AS t
-SET locked_at = now(), visible_at = ${lockEnd(WANTED_LOCK_END, 'now()')}
+SET locked_at = now(), visible_at = ${lockEnd(EXTENDED_LOCK_END, 'now()')}, policy = ${EXTENDED_POLICY}
 WHERE ${HELD}
 RETURNING t.channel, t.instance_id AS "instanceId", t.visible_at AS "lockExpiresAt"`,
 };
 
-/** The duration counts from now, whatever is left of the lock, so a shorter duration shortens it. */
 export async function extendLock(
   connection: Connection,
   { taskId, workerId, tokenHash }: TaskClaimant,
-  lockDurationMs: number,
-  isArriving = false,
+  { lockDurationMs, isAtLeast = false, isArriving = false }: Extension,
 ): Promise<HeldLock | null> {
   const statement = isArriving ? EXTEND_ARRIVING_LOCK : EXTEND_LOCK;
-  const [row] = await connection.run<HeldLock>(statement, [taskId, workerId, tokenHash, lockDurationMs]);
+  const [row] = await connection.run<HeldLock>(statement, [
+    taskId,
+    workerId,
+    tokenHash,
+    lockDurationMs,
+    isAtLeast,
+  ]);
   return row ?? null;
 }
 
-/** The first extension after the interruption sets this limit for all of them. `$5` is the ceiling for a lock. */
-const LAST_LOCK_END = `COALESCE((t.policy ->> 'lastLockEnd')::timestamptz, now() + $5::double precision * interval '1 millisecond')`;
+/** The first extension after the interruption sets this limit for all of them. `$6` is the ceiling for a lock. */
+const LAST_LOCK_END = `COALESCE((t.policy ->> 'lastLockEnd')::timestamptz, now() + $6::double precision * interval '1 millisecond')`;
 
 /** Uses `external_task_pkey`. The instance reads the lock again when the time that it knew has come. */
 export const EXTEND_INTERRUPTED_LOCK: Statement = {
   name: 'extend_interrupted_lock',
   text: `
 UPDATE external_task AS t
-SET visible_at = LEAST(${lockEnd(WANTED_LOCK_END)}, ${LAST_LOCK_END}),
-  policy = t.policy || jsonb_build_object('wasToldToStop', true, 'lastLockEnd', ${LAST_LOCK_END})
+SET visible_at = LEAST(${lockEnd(EXTENDED_LOCK_END)}, ${LAST_LOCK_END}),
+  policy = ${EXTENDED_POLICY} || jsonb_build_object('wasToldToStop', true, 'lastLockEnd', ${LAST_LOCK_END})
 WHERE ${LOCKED}
   AND ${IS_INTERRUPTED}
   AND t.visible_at < ${LAST_LOCK_END}
@@ -90,7 +108,7 @@ RETURNING t.channel, t.instance_id AS "instanceId", t.visible_at AS "lockExpires
 export async function extendInterruptedLock(
   connection: Connection,
   { taskId, workerId, tokenHash }: TaskClaimant,
-  lockDurationMs: number,
+  { lockDurationMs, isAtLeast = false }: Extension,
   ceilingMs: number,
 ): Promise<HeldLock | null> {
   const [row] = await connection.run<HeldLock>(EXTEND_INTERRUPTED_LOCK, [
@@ -98,6 +116,7 @@ export async function extendInterruptedLock(
     workerId,
     tokenHash,
     lockDurationMs,
+    isAtLeast,
     ceilingMs,
   ]);
   return row ?? null;

@@ -31,15 +31,19 @@ export async function readOutageGrace(database: Database): Promise<OutageGrace |
   return (await database.run<OutageGrace>(READ_OUTAGE_GRACE, []))[0];
 }
 
+/**
+ * A heartbeat that has waited for the row must not set the time back. A time in the future is another matter: the clock has
+ * stepped back, and no gap would be seen until it had caught up.
+ */
 export const RECORD_SHARED_HEARTBEAT: Statement = {
   name: 'record_shared_heartbeat',
   text: `
 INSERT INTO outage_grace AS g (grace_ms)
 VALUES ($1::integer)
 ON CONFLICT (is_only_row) DO UPDATE
-SET seen_at = GREATEST(g.seen_at, now()),
+SET seen_at = LEAST(GREATEST(g.seen_at, now()), clock_timestamp()),
   grace_ms = CASE WHEN ${IS_REPLACED} THEN $1::integer ELSE g.grace_ms END,
-  wanted_at = CASE WHEN ${IS_REPLACED} THEN now() ELSE g.wanted_at END
+  wanted_at = CASE WHEN ${IS_REPLACED} THEN now() ELSE LEAST(g.wanted_at, clock_timestamp()) END
 RETURNING ${COLUMNS}`,
 };
 

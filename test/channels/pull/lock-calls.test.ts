@@ -251,6 +251,19 @@ for (const target of testDatabases()) {
       assert.equal((await tell(task, 'complete', { lockToken, result: {} })).status, 200);
     });
 
+    it('an extension with atLeast lengthens the lock, and never shortens it', async () => {
+      const task = await locked('orders', 'work', { lockDuration: 'PT10M' });
+      const endAfter = async (fields) =>
+        (await tell(task, 'extend-lock', { atLeast: true, ...fields })).body.lockExpiresAt;
+      for (const arriving of [false, true])
+        assert.equal(await endAfter({ lockDuration: 'PT1S', arriving }), task.lockExpiresAt);
+      assert.ok(
+        Date.parse(await endAfter({ lockDuration: 'PT1H' })) >
+          Date.parse(task.lockExpiresAt) + 49 * MINUTE_MS,
+      );
+      assert.equal((await tell(task, 'complete', { result: {} })).status, 200);
+    });
+
     it('a lock that is extended in time never runs out, and one that was shortened does', async () => {
       const task = await locked('orders', 'work', { lockDuration: 'PT1H' });
       const next = engine.fetchTask('work', { workerId: 'worker-2' });

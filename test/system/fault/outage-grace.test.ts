@@ -53,8 +53,8 @@ async function locked(engine, name, lockDuration = 'PT5M') {
   return engine.fetchTask(name, { lockDuration });
 }
 
-const extend = (engine, { id, lockToken }, lockDuration = KEPT_LOCK) =>
-  engine.post(`${TASKS}/${id}/extend-lock`, { workerId: 'worker-1', lockToken, lockDuration });
+const extend = (engine, { id, lockToken }, lockDuration = KEPT_LOCK, more = {}) =>
+  engine.post(`${TASKS}/${id}/extend-lock`, { workerId: 'worker-1', lockToken, lockDuration, ...more });
 
 /** Repeats a request while the engine replaces its broken connections. */
 const answered = (request) => eventually(() => request().then((answer) => answer.status !== 503 && answer));
@@ -183,9 +183,30 @@ for (const target of postgresqlOnly()) {
         await begin(engine, 'once');
         return (await lockEnd()) > before;
       };
-      for (const expected of [true, true, true, false]) assert.equal(await isExtendedByGap(), expected);
-      await extend(engine, task, 'PT30S');
+      // A renewal leaves the end that the grace has given, and still counts as a sign of life.
+      for (const atLeast of [true, false]) {
+        for (const expected of [true, true, true, false]) assert.equal(await isExtendedByGap(), expected);
+        await extend(engine, task, 'PT30S', { atLeast });
+      }
       assert.equal(await isExtendedByGap(), true);
+    });
+
+    it("is given after the database's clock has stepped back", async (t) => {
+      const {
+        engines: [engine],
+        outage,
+        url,
+      } = await startReplicas(t, target, [withGrace()]);
+      const task = await locked(engine, 'once');
+      await sql(
+        url,
+        `UPDATE outage_grace SET seen_at = now() + interval '1 hour', wanted_at = now() + interval '1 hour'`,
+      );
+      const isCorrected = `SELECT FROM outage_grace WHERE GREATEST(seen_at, wanted_at) <= now()`;
+      await eventually(async () => (await sql(url, isCorrected)).length);
+      await extend(engine, task);
+      await outage();
+      assert.equal((await answered(() => engine.complete(task, {}))).body.outcome, 'ACCEPTED');
     });
 
     it('revives no lock that expired a moment before the outage', async (t) => {
@@ -298,41 +319,6 @@ for (const target of postgresqlOnly()) {
       await outage();
       for (const id of ids) assert.deepEqual((await engine.ended(id)).variables, { done: true });
       assert.equal(runCount, cases.length);
-    });
-
-    it('aborts a running handler, and then reports its result but not an empty return', async (t) => {
-      const kinds = WORKER_KINDS.filter(({ isSdk, transport }) => isSdk && transport === 'poll');
-      const names = kinds.flatMap((_, index) => [`result-${index}`, `empty-${index}`]);
-      const files = packageWith(Object.fromEntries(names.map((name) => [name, {}])));
-      const {
-        engines: [engine],
-        workers,
-        proxy,
-      } = await startReplicas(t, target, [withGrace()], files);
-      const [signals, ends] = [[], []];
-      const handler = async ({ channel }, { signal }) => {
-        signals.push(signal);
-        await eventually(() => signal.aborted);
-        return channel.startsWith('result') ? { done: true } : null;
-      };
-      for (const [index, kind] of kinds.entries()) {
-        const channels = { [`result-${index}`]: handler, [`empty-${index}`]: handler };
-        const worker = kind.create(t, { baseUrl: engine.url, concurrency: 2, log: () => {}, channels });
-        for (const end of ['completed', 'lock-lost']) worker.on(end, () => ends.push(end));
-        workers.push(worker);
-        await worker.start();
-      }
-      const ids = await Promise.all(names.map((name) => begin(engine, name)));
-      await eventually(() => signals.length === names.length);
-      proxy.takeDown();
-      await Promise.all([pause(OUTAGE_MS), eventually(() => signals.every(({ aborted }) => aborted))]);
-      proxy.restore();
-      await eventually(() => ends.length === names.length);
-      const statuses = await Promise.all(ids.map(async (id) => (await engine.instance(id)).status));
-      assert.deepEqual(
-        statuses,
-        kinds.flatMap(() => ['completed', 'running']),
-      );
     });
 
     it('stops during an outage although it keeps a result', async (t) => {

@@ -143,7 +143,10 @@ export class StreamSocket implements Movable {
     const parts = new StreamParts(
       (head, body) => this.#write(head, body),
       ({ id: taskId, lockToken, lockMs }) =>
-        this.#tasks.extend({ taskId, workerId, lockToken }, Math.round(lockMs), { isArriving: true }),
+        this.#tasks.extend({ taskId, workerId, lockToken }, Math.round(lockMs), {
+          isArriving: true,
+          isAtLeast: true,
+        }),
     );
     this.#parts = parts;
     this.#socket.on('data', ({ length }: Buffer) => parts.received(length));

@@ -60,6 +60,9 @@ const extensionFlags = {
   arriving: nullish(z.boolean()).describe(
     'No handler has seen the task yet, so the `timeout` of its attempt begins anew.',
   ),
+  atLeast: nullish(z.boolean()).describe(
+    'A lock that already lasts longer is not shortened. Send it with every automatic renewal.',
+  ),
 };
 
 export function lockRoutes(deps: TaskDeps): readonly RestRoute[] {
@@ -80,7 +83,7 @@ export function lockRoutes(deps: TaskDeps): readonly RestRoute[] {
       answers: { 200: jsonDoc('Extended.', 'LockAnswer') },
       handle: async ({
         params: { id },
-        body: { lockDuration, stopSeen, arriving, ...proof },
+        body: { lockDuration, stopSeen, arriving, atLeast, ...proof },
         caller,
         scope,
       }) =>
@@ -89,6 +92,7 @@ export function lockRoutes(deps: TaskDeps): readonly RestRoute[] {
           await tasksFor(deps, { caller, scope }).extend({ taskId: id, ...proof }, lockDuration, {
             hasSeenStop: stopSeen === true,
             isArriving: arriving === true,
+            isAtLeast: atLeast === true,
           }),
         ),
     }),

@@ -42,7 +42,10 @@ for (const target of testDatabases()) {
       const claimant = { taskId: id, workerId: 'w', tokenHash };
       await lockTask(database, { taskId: id, workerId: 'w', tokenHash, lockDurationMs: 60_000 });
       assert.deepEqual(await updates((connection) => noteProgress(connection, claimant, '1')), [1, 1]);
-      assert.deepEqual(await updates((connection) => extendLock(connection, claimant, 60_000)), [1, 0]);
+      assert.deepEqual(
+        await updates((connection) => extendLock(connection, claimant, { lockDurationMs: 60_000 })),
+        [1, 0],
+      );
       await clearTasks(database);
     });
 
@@ -56,7 +59,7 @@ for (const target of testDatabases()) {
       ];
       const before = await query(database, 'SELECT xmin::text AS version FROM external_task');
       for (const stranger of strangers) {
-        assert.equal(await extendLock(database, stranger, 1_000), null);
+        assert.equal(await extendLock(database, stranger, { lockDurationMs: 1_000 }), null);
         assert.equal(await noteProgress(database, stranger, '1'), null);
       }
       assert.deepEqual(await query(database, 'SELECT xmin::text AS version FROM external_task'), before);
