@@ -12,6 +12,8 @@
  *    A function whose undoable call is interrupted keeps its lock while it finishes.
  * W5 A function that blocks the event loop loses its lock all the same. When its task comes back, the outcome of that call
  *    is reported under the new lock. Calling the function again would lose that lock too, and so on for ever.
+ * W6 A function that could see the abort of its signal may have stopped halfway, so its outcome is never reported under a new
+ *    lock. The function is called again.
  */
 import { clearTimeout, setTimeout } from 'node:timers';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -70,6 +72,8 @@ type Outcome = { readonly result: unknown; readonly hasSeenStop: boolean } | { r
 interface Call {
   readonly outcome: Promise<Outcome>;
   readonly work: AbortController;
+  /** The function had taken its signal, and that was aborted before the function ended. An interruption does not count. */
+  readonly wasStopped: () => boolean;
 }
 
 const maxDelayMs = 5_000;
@@ -173,13 +177,22 @@ export class RegisteredWorker implements Service {
   async #execute(task: LockedTask, onResult: () => void, work = new AbortController()): Promise<void> {
     const lock = { taskId: task.id, workerId: this.#options.workerId, lockToken: task.lockToken };
     const key = `${task.id} ${task.retries}`;
-    const call = this.#calls.get(key) ?? this.#call(task, lock, work);
+    const kept = this.#calls.get(key);
+    const call = kept ?? this.#call(task, lock, work);
     this.#calls.set(key, call);
     const [oldest] = this.#calls.keys();
     if (oldest !== undefined && this.#calls.size > MAX_KEPT_CALLS) this.#calls.delete(oldest);
     const stopKeeping = this.#keepLock(task, lock, call.work);
     try {
       const outcome = await call.outcome;
+      if (call.wasStopped()) {
+        if (this.#calls.get(key) === call) this.#calls.delete(key);
+        if (kept !== undefined) {
+          stopKeeping();
+          const refusal = await this.#settle(lock, () => this.#options.tasks.readHeld(lock));
+          return refusal === null ? await this.#execute(task, onResult, work) : undefined;
+        }
+      }
       if ('result' in outcome) onResult();
       await this.#report(task, lock, outcome, call.work.signal);
       this.#calls.delete(key);
@@ -190,6 +203,7 @@ export class RegisteredWorker implements Service {
 
   #call(task: LockedTask, lock: LockProof, work: AbortController): Call {
     let publisher: Publisher | undefined;
+    let wasStopped = false;
     const name = task.channel.slice('registered:'.length);
     const run = async (): Promise<Outcome> => {
       const registered = this.#options.functions[name];
@@ -225,10 +239,11 @@ export class RegisteredWorker implements Service {
           requireWhole(thrown.variables, 'the variables of the BPMN error', this.#options.log);
         throw thrown;
       } finally {
+        wasStopped = usage.hasTakenSignal && work.signal.aborted && !isInterrupted(task, work.signal);
         if (publisher !== undefined) await publisher.close();
       }
     };
-    return { work, outcome: run().catch((thrown: unknown) => ({ thrown })) };
+    return { work, outcome: run().catch((thrown: unknown) => ({ thrown })), wasStopped: () => wasStopped };
   }
 
   #publisher(lock: LockProof, work: AbortController): Publisher {
@@ -258,7 +273,7 @@ export class RegisteredWorker implements Service {
     const extend = async (): Promise<void> => {
       const hasSeenStop = isInterrupted(task, work.signal);
       try {
-        await this.#options.tasks.extend(lock, lockMs, { hasSeenStop });
+        await this.#options.tasks.extend(lock, lockMs, { hasSeenStop, isAtLeast: true });
       } catch (error) {
         if (!hasEnded && abortIfGone(work, error))
           return !hasSeenStop && isInterrupted(task, work.signal) ? extend() : undefined;

@@ -6,7 +6,7 @@ import { pay, saga, Saga } from '../../features/contracts/saga.ts';
 import { testDatabases } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
-import { KEPT_LOCK } from '../../support/locks.ts';
+import { KEPT_LOCK, passTime } from '../../support/locks.ts';
 import { flows, packageFiles } from '../../support/packages.ts';
 
 /** If a slow machine loses this lock, the function's outcome is reported under the next one. */
@@ -114,10 +114,19 @@ for (const target of testDatabases()) {
       await once(signal, 'abort');
       reasons.push(signal.reason.why);
     };
+    const paying = async (_input, { instanceId, signal }) => {
+      calls.push(instanceId);
+      if (callsOf(instanceId) === 1) await once(signal, 'abort');
+      return { paid: signal.aborted ? 6 : 40 };
+    };
     before(async () => {
       const env = { SUTRA_EXTERNAL_TASK_DEFAULT_LOCK_DURATION: KEPT_LOCK, ...RETRIES };
-      engine = await TestEngine.start({ database: await target.open(), env, registered: { waiting } });
-      await deploy(engine, ['waiting']);
+      engine = await TestEngine.start({
+        database: await target.open(),
+        env,
+        registered: { waiting, paying },
+      });
+      await deploy(engine, ['waiting', 'paying']);
     });
     after(() => engine.stop());
 
@@ -127,6 +136,13 @@ for (const target of testDatabases()) {
       await run.interrupt();
       await eventually(() => reasons.pop(), 'the signal is aborted');
       assert.equal((await incidentOf(run.id)).kind, 'outcome-unknown');
+    });
+
+    it('calls a function again that has stopped because its lock was lost', async () => {
+      const id = await start('paying');
+      await eventually(() => callsOf(id) === 1, 'the function runs');
+      await passTime(engine, id, 'PT1M');
+      assert.deepEqual([(await engine.ended(id)).variables.paid, callsOf(id)], [40, 2]);
     });
 
     it('tells a function why its task is gone', async () => {
