@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 )
 
@@ -120,9 +121,11 @@ func (w *Worker) fetch(ctx context.Context, maxTasks int) ([]Task, error) {
 func (w *Worker) work(handling, reporting context.Context, task Task) error {
 	ctx, cancel := context.WithCancel(handling)
 	defer cancel()
+	var lost atomic.Bool
 	go func() {
 		if err := w.keepLock(ctx, task); ctx.Err() == nil {
 			log.Printf("task %s is no longer locked: %v", task.ID, err)
+			lost.Store(true)
 			cancel()
 		}
 	}()
@@ -144,6 +147,9 @@ func (w *Worker) work(handling, reporting context.Context, task Task) error {
 	var code BPMNError
 	result, err := w.handle(ctx, task)
 	switch {
+	case lost.Load():
+		// The handler may have stopped halfway, and the engine may still hold the lock and take its result.
+		return errors.New("its handler was told that the lock is lost")
 	case err == nil:
 		// keepLock never tells a handler of a saga's interruption, so the result stands for finished work.
 		err = report("complete", fields{"result": result, "stopSeen": false})
@@ -178,13 +184,21 @@ func (w *Worker) handle(ctx context.Context, task Task) (result json.RawMessage,
 // keepLock extends the lock until ctx ends, the engine refuses, or the lock runs out without an answer.
 func (w *Worker) keepLock(ctx context.Context, task Task) (err error) {
 	lock := task.LockExpiresAt.Sub(task.LockedAt)
-	body := fields{"lockDuration": iso(lock)}
+	body := fields{"lockDuration": iso(lock), "atLeast": true}
+	extend := func() error {
+		err := w.call(ctx, lock*2/3, task, "extend-lock", body)
+		if refusalOf(err).Attributes.Field != "atLeast" {
+			return err
+		}
+		delete(body, "atLeast") // An engine before 0.8.0 does not know this field.
+		return w.call(ctx, lock*2/3, task, "extend-lock", body)
+	}
 	for err == nil && sleep(ctx, lock/3) {
-		err = w.call(ctx, lock*2/3, task, "extend-lock", body)
+		err = extend()
 		if task.Undoable && refusalOf(err).Code == "SUTRA.EXTERNAL_TASK.WITHDRAWN" {
 			// A saga was interrupted. The handler goes on, because the saga needs its result to undo the work.
 			body["stopSeen"] = true
-			err = w.call(ctx, lock*2/3, task, "extend-lock", body)
+			err = extend()
 		}
 	}
 	return err
@@ -237,8 +251,11 @@ func (w *Worker) post(ctx context.Context, timeout time.Duration, path string, b
 type refusal struct {
 	Status       int `json:"-"`
 	Code, Detail string
-	Attributes   struct{ Retryable bool }
-	retryAfter   string
+	Attributes   struct {
+		Retryable bool
+		Field     string
+	}
+	retryAfter string
 }
 
 func (r refusal) Error() string { return fmt.Sprintf("%d %s: %s", r.Status, r.Code, r.Detail) }

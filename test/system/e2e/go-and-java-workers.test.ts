@@ -195,12 +195,16 @@ for (const target of anyDatabase()) {
         assert.match(worker.output, /no longer locked: 409/);
       });
 
-      it('aborts the work if no extension is answered before the lock ends', async () => {
+      it('aborts the work if no extension is answered before the lock ends, and reports nothing', async () => {
+        const failureCount = proxy.passedCount('failure');
         proxy.strike('drop-before', ['extend-lock']);
         const order = await begin(CHARGE, { ...SHORT_LOCK, effect: 'once' });
         const { response } = await nextRequest();
         await until(() => response.closed);
         assert.equal(await incidentsOf(order), 'EXTERNAL_TASK.OUTCOME_UNKNOWN');
+        const [{ id }] = await tasksOf(order.id);
+        await until(() => worker.output.includes(`task ${id} was not reported: its handler was told`));
+        assert.equal(proxy.passedCount('failure'), failureCount);
         await proxy.calm();
       });
 

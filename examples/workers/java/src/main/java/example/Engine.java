@@ -30,6 +30,7 @@ public final class Engine {
   static final class Refusal extends IOException {
     final int status;
     final String code;
+    final String field;
     final boolean permanent;
     final String retryAfter;
 
@@ -37,6 +38,7 @@ public final class Engine {
       super(response.statusCode() + " " + problem.path("code").asText() + ": " + problem.path("detail").asText());
       status = response.statusCode();
       code = problem.path("code").asText();
+      field = problem.at("/attributes/field").asText();
       permanent = status < 500 && status != 408 && status != 429 && !problem.at("/attributes/retryable").asBoolean();
       retryAfter = response.headers().firstValue("Retry-After").orElse("");
     }

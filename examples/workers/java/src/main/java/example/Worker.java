@@ -19,6 +19,7 @@ import java.util.concurrent.ExecutorService;
 import java.util.concurrent.Executors;
 import java.util.concurrent.FutureTask;
 import java.util.concurrent.Semaphore;
+import java.util.concurrent.atomic.AtomicBoolean;
 import org.slf4j.Logger;
 import org.slf4j.LoggerFactory;
 
@@ -149,11 +150,17 @@ public final class Worker {
     // The handler has a thread of its own, so that a cancellation never interrupts the report.
     var result = new FutureTask<>(() -> handlers.get(task.channel()).handle(task));
     var handler = new Thread(result, "task-" + task.id());
-    var keeper = new Thread(() -> keepLock(task, handler), "lock-" + task.id());
+    var lost = new AtomicBoolean();
+    var keeper = new Thread(() -> keepLock(task, handler, lost), "lock-" + task.id());
     handlerThreads.add(handler);
     handler.start();
     keeper.start();
     try {
+      handler.join();
+      if (lost.get()) {
+        // The handler may have stopped halfway, and the engine may still hold the lock and take its result.
+        throw new IOException("its handler was told that the lock is lost");
+      }
       reportEnd(task, result);
     } catch (Refusal | IllegalArgumentException e) {
       if (e instanceof Refusal r && !Set.of(400, 413, 422).contains(r.status)) {
@@ -191,29 +198,44 @@ public final class Worker {
   }
 
   /** Extends the lock. It interrupts the handler if the engine refuses, or the lock runs out without an answer. */
-  private void keepLock(Task task, Thread handler) {
+  private void keepLock(Task task, Thread handler, AtomicBoolean lost) {
     Duration lock = Duration.between(Instant.parse(task.lockedAt()), Instant.parse(task.lockExpiresAt()));
     Duration pause = lock.dividedBy(3);
-    var fields = new HashMap<String, Object>(Map.of("lockDuration", lock.toString()));
+    var fields = new HashMap<String, Object>(Map.of("lockDuration", lock.toString(), "atLeast", true));
     try {
       while (true) {
         Thread.sleep(pause.toMillis());
         try {
-          call(task, "extend-lock", fields, lock.minus(pause));
+          extend(task, fields, lock.minus(pause));
         } catch (Refusal e) {
           if (!task.undoable() || !e.code.equals("SUTRA.EXTERNAL_TASK.WITHDRAWN")) {
             throw e;
           }
           // A saga was interrupted. The handler goes on, because the saga needs its result to undo the work.
           fields.put("stopSeen", true);
-          call(task, "extend-lock", fields, lock.minus(pause));
+          extend(task, fields, lock.minus(pause));
         }
       }
     } catch (IOException e) {
       LOG.warn("task {} is no longer locked: {}", task.id(), e.getMessage());
+      lost.set(true);
       handler.interrupt();
     } catch (InterruptedException e) {
       // The task has been reported.
+    }
+  }
+
+  private void extend(Task task, Map<String, Object> fields, Duration timeout)
+      throws IOException, InterruptedException {
+    try {
+      call(task, "extend-lock", fields, timeout);
+    } catch (Refusal e) {
+      if (!e.field.equals("atLeast")) {
+        throw e;
+      }
+      // An engine before 0.8.0 does not know this field.
+      fields.remove("atLeast");
+      call(task, "extend-lock", fields, timeout);
     }
   }
 
