@@ -9,7 +9,7 @@
  * - `stop` always resolves, within the drain time, the graces and one call's time; then no timer and no call is left.
  */
 import { failureLine } from './attempt/failure-line.ts';
-import { callErrorOf, lossOf, withoutNewField } from './attempt/refusals.ts';
+import { callAnyEngine, callErrorOf, lossOf } from './attempt/refusals.ts';
 import type { Receipt, RunEnd } from './attempt/run-end.ts';
 import { TaskRun } from './attempt/task-run.ts';
 import { Emitter, type Listener } from './emitter.ts';
@@ -459,14 +459,10 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
   }
 
   #returnLocks(locks: readonly LockReference[], isTransferBroken = false): void {
-    for (const lock of locks)
-      this.#await(this.#unlock(lock, isTransferBroken ? { transferBroken: true } : {}));
-  }
-
-  async #unlock(lock: LockReference, fields: Readonly<Record<string, unknown>>): Promise<void> {
-    const unlock = this.#client.about({ call: 'unlock', taskId: lock.id, lockToken: lock.lockToken, fields });
-    const older = withoutNewField(fields, await unlock({ timeoutMs: this.#settings.callTimeoutMs }));
-    if (older !== null) await this.#unlock(lock, older);
+    const fields = isTransferBroken ? { transferBroken: true } : {};
+    const bounds = { timeoutMs: this.#settings.callTimeoutMs };
+    for (const { id: taskId, lockToken } of locks)
+      this.#await(callAnyEngine(this.#client, { call: 'unlock', taskId, lockToken, fields }, bounds));
   }
 
   #await(call: Promise<unknown>): void {

@@ -204,7 +204,7 @@ def _with_new_timeout(task: Task, lock: Lock, transfer: float) -> tuple[Task, Lo
     """Begins the attempt's timeout anew. The old times stay unless the engine agrees."""
     sent_at = monotonic()
     try:
-        lock.call("extend-lock", lock.encode({"lockDuration": iso(lock.duration), "arriving": True}))
+        lock.send_extension(lock.duration, None, inf, arriving=True, atLeast=True)
     except CallError as error:
         return task, replace(lock, expires_at=-inf) if loss_of(error) else lock
     old_end = timestamp(task.attempt_deadline or "")

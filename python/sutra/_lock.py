@@ -1,7 +1,8 @@
 """The lock of one task: the calls that are made under it, and the thread that extends it.
 
-A handler's extension may overlap another. The engine keeps whichever it takes last, so only the shortest is certain.
-They are not sent in turn, because a call that hangs would then hold up the one that could save the lock.
+The worker's own extensions have `atLeast`, so one that arrives late does not undo a handler's. An engine before 0.8.0
+keeps whichever it takes last, so of overlapping extensions only the shortest is certain. They are not sent in turn,
+because a call that hangs would then hold up the one that could save the lock.
 """
 
 import threading
@@ -37,7 +38,7 @@ MAX_REPEAT_SECONDS = 900
 _MAX_PUBLISH_SECONDS = 60
 # A probe holds up the next try of a result, so it waits only briefly.
 _PROBE_SECONDS = 5
-# A report is tried at least this often within an outage grace, if the shortest wait allows.
+# A call is tried at least this often within an outage grace, if the shortest wait allows.
 _TRIES_PER_GRACE = 4
 _MIN_WAIT_SECONDS = 0.1
 
@@ -52,10 +53,14 @@ def loss_of(error: CallError) -> AbortedError | None:
     return kind(str(error), error.code, given if given in get_args(WhyGone) else why)
 
 
+def ran_out() -> LockLostError:
+    return LockLostError("the lock ran out before it was extended")
+
+
 def without_new_field(fields: Json, error: CallError) -> Json | None:
     """Returns the fields for another try if the error refuses one that an older engine does not know."""
     refused = error.attributes.get("field")
-    if refused not in ("stopSeen", "doubt", "arriving") or refused not in fields:
+    if refused not in ("stopSeen", "doubt", "arriving", "atLeast") or refused not in fields:
         return None
     return {name: value for name, value in fields.items() if name != refused}
 
@@ -86,6 +91,10 @@ class Lock:
     is_undoable: bool = False
     outage_grace: float = 0
     """The engine keeps the lock for this long after an outage."""
+    ends_by_clock: bool = False
+    """The lock is lost when it runs out, even under an outage grace."""
+    is_overdue: bool = False
+    """The lock has run out by the worker's clock, and only the engine knows whether it still holds."""
     has_seen_stop: bool = False
     """The call of this undoable task was interrupted, and the lock is kept for the handler to finish."""
     is_arriving: bool = False
@@ -98,6 +107,10 @@ class Lock:
     """When the newest extension that the engine has taken was sent."""
     _under_way: tuple[_Extension, ...] = ()
     _state: threading.Lock = field(default_factory=threading.Lock)
+
+    @property
+    def _grace_interval(self) -> float:
+        return max(self.outage_grace / _TRIES_PER_GRACE, _MIN_WAIT_SECONDS)
 
     def encode(self, fields: Json) -> bytes:
         return self.engine.encode({"workerId": self.worker_id, "lockToken": self.token, **fields})
@@ -130,7 +143,7 @@ class Lock:
         kept_until, max_wait = -inf, self.max_backoff
         if self.outage_grace and name not in ("credentials", "publish"):
             kept_until = min(monotonic() + MAX_REPEAT_SECONDS, wanted_until)
-            max_wait = min(max_wait, max(self.outage_grace / _TRIES_PER_GRACE, _MIN_WAIT_SECONDS))
+            max_wait = min(max_wait, self._grace_interval)
         backoff, refusals = Backoff(max_wait), 0
         self.had_lost_answer = False
         while True:
@@ -155,15 +168,15 @@ class Lock:
         """Extends the lock by the duration that a handler asks for."""
         self._granted_until = -inf
         sent_at = monotonic()
-        certain_seconds = self._request_extension(seconds, cancel)
+        certain_seconds = self._request_extension(seconds, cancel, is_renewal=False)
         self._granted_until = sent_at + seconds
         if certain_seconds < seconds:
             # A shorter extension may have undone this one, and the handler may be about to block the interpreter.
             for other in self._under_way:
                 other.ended.wait()
-            self._request_extension(seconds, cancel)
+            self._request_extension(seconds, cancel, is_renewal=False)
 
-    def _request_extension(self, seconds: float, cancel: Signal, timeout: float = inf) -> float:
+    def _request_extension(self, seconds: float, cancel: Signal, timeout: float = inf, *, is_renewal: bool) -> float:
         """Moves `expires_at`, and returns how many of the seconds are certain."""
         sent_at, extension = monotonic(), _Extension(seconds, seconds)
         with self._state:
@@ -172,26 +185,30 @@ class Lock:
                 extension.certain_seconds = min(extension.certain_seconds, other.seconds)
             self._under_way += (extension,)
         try:
-            self._send_extension(seconds, cancel, CallTimer(min(timeout, self.call_timeout)))
+            self.send_extension(seconds, cancel, timeout, atLeast=is_renewal or None)
             with self._state:
                 self._extended_at = max(self._extended_at, sent_at)
                 self.expires_at = self._extended_at + extension.certain_seconds
+                self.is_overdue &= self.expires_at <= monotonic()
         finally:
             with self._state:
                 self._under_way = tuple(other for other in self._under_way if other is not extension)
             extension.ended.set()
         return extension.certain_seconds
 
-    def _send_extension(self, seconds: float, cancel: Signal, timer: CallTimer) -> None:
-        fields = present(
-            lockDuration=iso(seconds), stopSeen=self.has_seen_stop or None, arriving=self.is_arriving or None
-        )
-        try:
-            self.call("extend-lock", self.encode(fields), cancel, timer)
-        except CallError as error:
-            if (older := without_new_field(fields, error)) is None:
-                raise
-            self.call("extend-lock", self.encode(older), cancel, timer)
+    def send_extension(self, seconds: float, cancel: Signal | None, timeout: float, **flags: bool | None) -> None:
+        """Tries again without each field that an older engine refuses. The timeout covers all tries."""
+        flags = {"stopSeen": self.has_seen_stop or None, "arriving": self.is_arriving or None, **flags}
+        fields = present(lockDuration=iso(seconds), **flags)
+        ends_at = monotonic() + min(timeout, self.call_timeout)
+        while True:
+            try:
+                self.call("extend-lock", self.encode(fields), cancel, CallTimer(ends_at - monotonic()))
+                return
+            except CallError as error:
+                if (older := without_new_field(fields, error)) is None:
+                    raise
+                fields = older
 
     def probe(self, stop: Signal) -> bool:
         """Extends the lock ahead of its time, without shortening it. Returns whether the engine has done so."""
@@ -199,7 +216,7 @@ class Lock:
         if stop.is_set() or left <= 0:
             return False
         try:
-            self._request_extension(max(self.duration, left), stop, min(_PROBE_SECONDS, left))
+            self._request_extension(max(self.duration, left), stop, min(_PROBE_SECONDS, left), is_renewal=True)
         except CallError:
             return False
         return True
@@ -208,27 +225,33 @@ class Lock:
         """Extends the lock after each third of its duration, until `stop` is set or the lock is lost.
 
         `on_lost` may set `has_seen_stop`, and the lock is then kept until the engine refuses that too.
+        Under an outage grace, an overdue lock is extended until the engine takes or refuses that.
         """
-        backoff, refusals, not_before = Backoff(self.max_backoff), 0, 0.0
+        backoff, refusals, not_before, tried_at = Backoff(self.max_backoff), 0, 0.0, -inf
         while not stop.is_set():
             had_seen_stop = self.has_seen_stop
             deadline = inf if had_seen_stop else self.deadline
-            now, end = monotonic(), min(self.expires_at, deadline)
-            due = min(max(self.expires_at - self.duration * 2 / 3, not_before), end)
+            with self._state:
+                now, expires_at = monotonic(), self.expires_at
+                # This is set before `ends_by_clock` is read, so a handler that looks right now misses neither.
+                self.is_overdue = is_overdue = self.outage_grace > 0 and expires_at <= now < deadline
             if now >= deadline:
                 on_lost(DeadlineError("the deadline has passed: the task has reached its timeout"))
                 if self.has_seen_stop:
                     continue
                 return None
-            if now >= end:
-                return on_lost(LockLostError("the lock ran out before it was extended"))
+            if now >= expires_at and (self.ends_by_clock or not is_overdue):
+                return on_lost(ran_out())
+            latest = tried_at + self._grace_interval if is_overdue else expires_at
+            due = min(max(expires_at - self.duration * 2 / 3, not_before), latest, deadline)
             if now < due:
                 # The wait is at most a second, because a handler may shorten the lock meanwhile.
                 stop.wait(min(due - now, 1))
                 continue
             try:
-                seconds = max(self.duration, self._granted_until - now)
-                certain_seconds = self._request_extension(seconds, stop, end - now)
+                tried_at, seconds = now, max(self.duration, self._granted_until - now)
+                timeout = min(self._grace_interval if is_overdue else expires_at - now, deadline - now)
+                certain_seconds = self._request_extension(seconds, stop, timeout, is_renewal=True)
                 # While a shorter extension hangs, the next one would always be due at once.
                 not_before = now + certain_seconds / 3 if certain_seconds < self.duration else 0
                 backoff.reset()

@@ -7,6 +7,8 @@
    If the engine has an outage grace, that report is repeated for a limited time.
 3. Unlocking says that the work has not begun. So a task with `effect: once` fails with the outcome `unknown` instead.
 4. The lock is kept while a result travels. If that cannot reach an engine which otherwise answers, the task fails.
+5. A handler that was told that its lock is lost may have stopped halfway, so its outcome is not reported.
+6. Under an outage grace, the lock of a handler that cannot see an abort is kept until that handler looks.
 """
 
 import inspect
@@ -19,7 +21,7 @@ from time import monotonic
 
 from ._blocked_result import BlockedResult, ResultBlockedError, is_lost_on_the_way
 from ._engine import Json, is_refusal, is_too_large
-from ._lock import MAX_REPEAT_SECONDS, Lock, loss_of, without_new_field
+from ._lock import MAX_REPEAT_SECONDS, Lock, loss_of, ran_out, without_new_field
 from ._log import log
 from ._loops import ApplicationLoop, LoopEndedError, result_of
 from ._publish import Publisher
@@ -46,6 +48,9 @@ _RESULT_AFTER_STOP = (
     "the handler was told to stop and returned a result, so compensation undoes its work or asks an operator; "
     "a handler that has skipped or undone its work must raise"
 )
+_RESULT_AFTER_LOSS = (
+    "its result is not reported, because the handler was told that its lock is lost and may have stopped early"
+)
 
 
 def _has_result(report: Report) -> bool:
@@ -64,16 +69,18 @@ class Run:
         self._state, self._giving_back = threading.Lock(), threading.Lock()
         self._has_ended = self._is_reporting = False
         self._can_see_abort = False
+        # The handler was stopped because of its lock. A later reason, such as a cancellation, does not change that.
+        self._is_stopped_by_lock = False
         self._publisher = Publisher(self._send_values)
 
     @property
     def aborted(self) -> Signal:
-        self._can_see_abort = True
+        self._look()
         return self.stop_work
 
     @property
     def reason(self) -> AbortedError | None:
-        self._can_see_abort = True
+        self._look()
         return self._reason
 
     @property
@@ -82,7 +89,10 @@ class Run:
 
     @property
     def lock_expires_at(self) -> str:
-        return rfc3339(self._lock.expires_at)
+        # An end in the past tells a handler of the loss as well as `aborted` does.
+        expires_at = self._lock.expires_at
+        self._look_if_lock_ended()
+        return rfc3339(expires_at)
 
     def cancelled(self, refusal: CallError) -> None:
         """For a run that reports, the reply decides: its own outcome may be what ended the lock."""
@@ -90,8 +100,9 @@ class Run:
             self._abort_if_lost(refusal)
 
     def raise_if_aborted(self) -> None:
+        self._look_if_lock_ended()
         if self._reason is not None:
-            self._can_see_abort = True
+            self._look()
             raise self._reason
 
     def extend(self, duration: Duration) -> None:
@@ -99,8 +110,11 @@ class Run:
         reason = self._reason
         if reason is not None and reason.code is not None and self._is_interrupted() and not self._can_see_abort:
             # The lock is kept, but this error may be the only way in which the handler hears of the stop.
-            self._can_see_abort = True
+            self._look()
             raise CallError(str(reason), reason.code, 409, {"cancelRequested": True, "reason": reason.why})
+        if reason is not None and reason.code is None and self._has_seen_loss():
+            # Nothing will be reported, so an extension would only hold up the next attempt.
+            raise CallError(str(reason))
         try:
             self._lock.extend(seconds, self._stop_reporting)
         except CallError as error:
@@ -111,17 +125,20 @@ class Run:
         try:
             self._lock.call("progress", self._lock.encode({"progress": value}), self._stop_reporting)
         except CallError as error:
+            if not is_refusal(error):
+                return False
             self._refused(error)
-            if is_refusal(error):
-                raise
-            return False
+            raise
         return True
 
     def publish(self, value: object) -> None:
         try:
             self._publisher.publish(self._lock.engine.encode(value))
         except AbortedError:
-            self._can_see_abort = True
+            self._look()
+            raise
+        except CallError:
+            self._look_if_lock_ended()
             raise
 
     def _send_values(self, values: bytes, sequence: int) -> None:
@@ -145,6 +162,7 @@ class Run:
     def abort(self, reason: AbortedError) -> None:
         """The first reason stands, but the engine's word counts more than our own clock."""
         with self._state:
+            self._is_stopped_by_lock |= self._reason is None and isinstance(reason, LockLostError)
             if self._reason is None or (self._reason.code is None and reason.code is not None):
                 self._reason = reason
             self._lock.has_seen_stop = self._is_interrupted()
@@ -158,17 +176,21 @@ class Run:
         on_result: Callable[[], None],
     ) -> None:
         """`on_result` is called before a result is reported, but not for a failure, whose task may return at once."""
-        # An async handler is cancelled, and may catch that.
-        self._can_see_abort = inspect.iscoroutinefunction(channel.handler)
         try:
             spawn("lock", lambda: self._lock.keep(self._stop_keeping, self._lock_ended))
-            handle = partial(result_of, partial(call_handler, channel, self.task, self), self.stop_work, application)
+            handle = partial(result_of, partial(self._call_handler, channel), self.stop_work, application)
             report = report_of(handle, self.task, classify, self._sends_stacks)
+            # A loss after this moment, while published values are still sent, cannot have cut the work short.
+            seen_loss = self._reason if self._has_seen_loss() else None
             if application is None:
                 report = with_loop_remedy(report)
             elif isinstance(report.error, LoopEndedError):
                 self.abort(DrainError("the application's event loop has ended"))
             self._publisher.close()
+            if seen_loss is not None:
+                if self._lose(seen_loss) and report.call == "complete" and seen_loss.code is None:
+                    log.warning("task %s: %s", self.task.id, _RESULT_AFTER_LOSS)
+                return
             if self.task.effect is None and report.call == "failure":
                 self._stop_keeping.set()
             if report.call == "complete":
@@ -178,6 +200,30 @@ class Run:
         finally:
             self._stop_keeping.set()
             self._lose(LockLostError("the run ended in a fault"))
+
+    def _call_handler(self, channel: Channel) -> object:
+        result = call_handler(channel, self.task, self)
+        # An awaitable is cancelled, and may catch that.
+        if inspect.isawaitable(result):
+            self._look()
+        return result
+
+    def _look(self) -> None:
+        """From now on the handler can see an abort. If its lock is overdue, that abort comes at once."""
+        if self._can_see_abort:
+            return
+        self._can_see_abort = self._lock.ends_by_clock = True
+        if self._lock.is_overdue:
+            self._stop_keeping.set()
+            self.abort(ran_out())
+            self._is_stopped_by_lock |= not self._is_interrupted()
+
+    def _look_if_lock_ended(self) -> None:
+        if self._is_stopped_by_lock or self._lock.is_overdue:
+            self._look()
+
+    def _has_seen_loss(self) -> bool:
+        return self._is_stopped_by_lock and self._can_see_abort
 
     def give_back(self, reason: AbortedError) -> None:
         """Ends the run whatever its handler does, with one call. A second caller waits for that call too."""
@@ -189,7 +235,7 @@ class Run:
         self._stop_keeping.set()
         self._stop_reporting.set()
         loss = self._reason or reason
-        if not self._lose(loss) or loss.code is not None or self._is_interrupted():
+        if not self._lose(loss) or loss.code is not None or self._is_interrupted() or self._has_seen_loss():
             return
         with suppress(CallError):
             if self.task.effect != "once":
@@ -223,18 +269,13 @@ class Run:
             is_cut_short = report.call == "failure" and isinstance(report.error, (AbortedError, CancelledError))
             fields = {"outcome": "unknown", **report.fields} if is_cut_short else report.fields
             self._report(Report(report.call, fields, report.error), True)
-        elif report.call == "failure" or self._may_have_given_up(report, loss):
+        elif report.call == "failure":
             # The handler has stopped because it was told to, which is no failure of the work.
             self._lose(loss)
         elif loss.code is None or (isinstance(loss, WithdrawnError) and (self.task.effect or loss.why == "cancelled")):
             self._report(report, loss.code is not None)
         else:
             self._lose(loss)
-
-    def _may_have_given_up(self, report: Report, loss: AbortedError) -> bool:
-        """A handler that sees its lock run out may skip its work and return. An outage grace would accept that."""
-        is_empty = report.call == "complete" and not _has_result(report)
-        return is_empty and isinstance(loss, LockLostError) and self._can_see_abort and self._lock.outage_grace > 0
 
     def _retry_later(self, report: Report, delay: str) -> None:
         """Unlocks the task with a delay. If the engine refuses that, as one before 0.5.0 does, the failure counts."""
@@ -340,7 +381,9 @@ class Run:
     def _refused(self, error: CallError) -> None:
         """The handler gets this error, so it may learn of a stop by it."""
         self._abort_if_lost(error)
-        self._can_see_abort |= loss_of(error) is not None
+        self._look_if_lock_ended()
+        if loss_of(error) is not None:
+            self._look()
 
     def _abort_if_lost(self, error: CallError) -> None:
         if loss := loss_of(error):

@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { parseDuration } from '../../worker/duration.ts';
 import { Worker } from '../../worker/index.ts';
 import { eventually } from '../support/eventually.ts';
-import { handOut, ScriptedPeer, task, usual } from '../worker/scripted-peer.ts';
+import { handOut, refuse, ScriptedPeer, task, usual } from '../worker/scripted-peer.ts';
 import { hasPython } from './python.ts';
 import { PythonWorker } from './remote-worker.ts';
 
@@ -18,6 +18,7 @@ for (const [language, Kind] of Object.entries(WORKERS)) {
       const peer = await ScriptedPeer.start({
         'fetch-and-lock': handOut(task('t1')),
         'extend-lock': () => {},
+        progress: (call) => refuse(call, 409, 'SUTRA.EXTERNAL_TASK.WITHDRAWN'),
       });
       let context, finish;
       const work = (_task, given) => new Promise((resolve) => ([context, finish] = [given, resolve]));
@@ -31,7 +32,7 @@ for (const [language, Kind] of Object.entries(WORKERS)) {
       await worker.start();
       await eventually(() => context);
       const calls = () => peer.callsOf('extend-lock');
-      return { context, calls, extension: (index) => eventually(() => calls()[index]) };
+      return { peer, worker, context, finish, calls, extension: (index) => eventually(() => calls()[index]) };
     }
 
     for (const isHandlerFirst of [true, false]) {
@@ -52,6 +53,29 @@ for (const [language, Kind] of Object.entries(WORKERS)) {
         await Promise.all([context.extend(duration), extension(index).then(usual)]);
       await extension(2);
       assert.deepEqual(calls().map(secondsOf), [7200, 60, 3600]);
+      assert.deepEqual(
+        calls().map(({ body }) => body.atLeast),
+        [undefined, undefined, true],
+      );
+    });
+
+    it("is joined by the worker's own also with an engine that refuses atLeast", async (t) => {
+      const { extension } = await begin(t, 'PT9S');
+      refuse(await extension(0), 400, 'SUTRA.EXTERNAL_TASK.REQUEST_INVALID', { field: 'atLeast' });
+      const { body } = await extension(1);
+      assert.deepEqual([body.lockDuration, body.atLeast], ['PT9S', undefined]);
+    });
+
+    it('fails once the lock is lost, and a later cancellation does not get the result reported', async (t) => {
+      const { peer, worker, context, finish } = await begin(t, 'PT1S');
+      const ends = [];
+      for (const end of ['completed', 'lock-lost']) worker.on(end, () => ends.push(end));
+      await eventually(() => context.signal.aborted);
+      await assert.rejects(context.extend('PT10M'));
+      await assert.rejects(context.progress(1));
+      finish({ paid: 6 });
+      await eventually(() => ends.length);
+      assert.deepEqual([ends, peer.callsOf('complete')], [['lock-lost'], []]);
     });
 
     it("does not hold up the worker's own while it hangs, for longer than the lock lasts", async (t) => {

@@ -1,7 +1,9 @@
 /** How the SDK keeps its locks, fetches and stops, against a peer that follows a script. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { describe, it } from 'node:test';
 import { Worker } from '../../worker/index.ts';
+import { eventually } from '../support/eventually.ts';
 import { KEPT_LOCK, KEPT_LOCK_MS } from '../support/locks.ts';
 import { done, inTurn, scene, silent, untilAborted, type Options } from './scene.ts';
 import { answer, handOut, refuse, type ScriptedPeer, task, usual, type PeerAct } from './scripted-peer.ts';
@@ -59,25 +61,69 @@ describe('a lock', () => {
     );
   });
 
-  it('that no extension reaches in time is lost; a late result is sent once, and refused', async () => {
-    let reason: unknown;
-    await scene(
+  const underGrace = inTurn(
+    (call) => answer(call, 200, { tasks: [task('t1')] }, { 'sutra-outage-grace': 'PT0.4S' }),
+    usual,
+  );
+  const SHORT = { lockDuration: 'PT0.5S' };
+  const stopsOn = {
+    'its signal': ({ signal }) => once(signal, 'abort'),
+    'a failed extension': (context) => pause(600).then(() => context.extend('PT1M')),
+    'a failed request for a credential': (context) => pause(600).then(() => context.credential('api')),
+    'a value that is not published': async (context) => {
+      await pause(600);
+      for (;;) await context.publish('x'.repeat(60_000));
+    },
+  };
+  for (const [name, untilStopped] of Object.entries(stopsOn)) {
+    it(`that runs out is lost for a handler that stops on ${name}, and its result is not reported`, () =>
+      scene(
+        { 'fetch-and-lock': underGrace, 'extend-lock': silent, credentials: silent, publish: silent },
+        (_task, context) => untilStopped(context).then(done, done),
+        async ({ peer, events, lines }) => {
+          await events.until('lock-lost');
+          assert.equal(events.payloads[0].reason.name, 'LockLostError');
+          assert.deepEqual(
+            peer.calls.filter(({ call }) => /complete|failure|unlock/.test(call)),
+            [],
+          );
+          assert.match(lines.join('\n'), /task t1: its result is not reported/);
+        },
+        SHORT,
+      ));
+  }
+
+  it('that runs out after the handler has returned, while its values are sent, does not cost the result', () => {
+    let signal;
+    return scene(
       {
-        'fetch-and-lock': handOut(task('t1')),
+        'fetch-and-lock': underGrace,
         'extend-lock': silent,
-        complete: (call) => refuse(call, 409, 'SUTRA.EXTERNAL_TASK.LOCK_LOST'),
+        publish: (call) => void eventually(() => signal.aborted).then(() => usual(call)),
       },
-      async (_task, { signal }) => {
-        await new Promise((resolve) => signal.addEventListener('abort', resolve));
-        reason = signal.reason;
-        return {};
+      (_task, context) => {
+        ({ signal } = context);
+        void context.publish(1);
       },
-      async ({ peer, events }) => {
-        await events.until('lock-lost');
-        assert.equal((reason as Error).name, 'LockLostError');
-        assert.equal(peer.callsOf('complete').length, 1);
+      async ({ events }) => {
+        await events.until('completed');
+        assert.deepEqual([signal.aborted, events.names], [true, ['completed']]);
       },
-      { lockDuration: 'PT0.5S' },
+      SHORT,
+    );
+  });
+
+  it('is extended while it is overdue, even if extensions hang or the engine asks for a long wait', () => {
+    const busy = (call) => answer(call, 503, '', { 'retry-after': '600' });
+    let extensionCount = 0;
+    return scene(
+      {
+        'fetch-and-lock': underGrace,
+        'extend-lock': (call) => ((extensionCount += 1) % 2 === 0 ? silent(call) : busy(call)),
+      },
+      () => eventually(() => extensionCount > 6),
+      ({ events }) => events.until('completed'),
+      { callTimeout: 'PT10M', maxBackoff: 'PT10M', ...SHORT },
     );
   });
 

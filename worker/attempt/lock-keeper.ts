@@ -7,22 +7,28 @@
  *
  * `onLost` is called then, or as soon as the engine says that the lock is gone. It is called once, and never after `stop`.
  *
- * A handler's extension may overlap another. The engine keeps whichever it takes last, so only the shortest is certain.
- * They are not sent in turn, because a call that hangs would then hold up the one that could save the lock.
+ * Under an outage grace the engine may still keep a lock that has run out here. The lock is then overdue: the extensions go on
+ * until the engine takes or refuses one, or until `forgoGrace`.
+ *
+ * The keeper's own extensions have `atLeast`, so one that arrives late does not undo a handler's. An engine before 0.8.0 keeps
+ * whichever it takes last, so of overlapping extensions only the shortest is certain. They are not sent in turn, because a call
+ * that hangs would then hold up the one that could save the lock.
  */
 import { Backoff, type BackoffOptions } from '../backoff.ts';
 import { formatDuration } from '../duration.ts';
 import { LockLostError } from '../errors.ts';
-import type { Reply } from '../http/engine-client.ts';
+import type { CallBounds, Reply, TaskCall } from '../http/engine-client.ts';
 import { startTimer } from '../timing.ts';
 import { lossOf, type Loss } from './refusals.ts';
 
 export interface LockKeeperOptions {
-  /** Makes the lock last for `duration` from now. */
-  readonly extend: (duration: string, timeoutMs: number, signal: AbortSignal) => Promise<Reply>;
+  /** Calls `extend-lock` with these fields. */
+  readonly extend: (fields: TaskCall['fields'], bounds: CallBounds) => Promise<Reply>;
   readonly lockDurationMs: number;
   /** The time is in monotonic milliseconds. */
   readonly expiresAt: number;
+  /** The engine keeps the lock for this long after an outage, if it has said so. */
+  readonly outageGraceMs?: number | null | undefined;
   readonly callTimeoutMs: number;
   readonly backoff: BackoffOptions;
   readonly onLost: (loss: Loss) => void;
@@ -36,16 +42,32 @@ interface Extension {
   readonly reply: Promise<Reply>;
 }
 
+interface Extended {
+  readonly reply: Reply;
+  readonly certainMs: number;
+}
+
 /** If the engine refuses a lock's duration, the worker halves it, but not below this minimum. */
 const MIN_DURATION_MS = 1_000;
 /** A probe holds up the next try of a result, so it waits only briefly. */
 const PROBE_TIMEOUT_MS = 5_000;
+const RENEWAL = { atLeast: true };
+const TRIES_PER_GRACE = 4;
+const MIN_GRACE_INTERVAL_MS = 100;
+
+/** Returns the longest time between two tries of a call that must reach the engine within its outage grace. */
+export function graceIntervalMs(graceMs: number): number {
+  return Math.max(graceMs / TRIES_PER_GRACE, MIN_GRACE_INTERVAL_MS);
+}
 
 export class LockKeeper {
   readonly #options: LockKeeperOptions;
   /** The controller is created only when a wait or a call needs it. */
   #stopping: AbortController | null = null;
   #isStopped = false;
+  /** This is zero if the lock ends by the worker's clock. */
+  #graceMs: number;
+  #isOverdue = false;
   readonly #backoff: Backoff;
   #durationMs: number;
   #expiresAt: number;
@@ -61,11 +83,23 @@ export class LockKeeper {
     this.#backoff = new Backoff(options.backoff);
     this.#durationMs = options.lockDurationMs;
     this.#expiresAt = options.expiresAt;
+    this.#graceMs = options.outageGraceMs ?? 0;
   }
 
   /** The lock lasts at least until this time, in monotonic milliseconds. */
   get expiresAt(): number {
     return this.#expiresAt;
+  }
+
+  /** The lock has run out by the worker's clock, and only the engine knows whether it still holds. */
+  get isOverdue(): boolean {
+    return this.#isOverdue && !this.#isStopped;
+  }
+
+  /** From now on the lock is lost when it runs out, and at once if it is overdue. */
+  forgoGrace(): void {
+    this.#graceMs = 0;
+    if (this.#isOverdue) this.#runOut();
   }
 
   /** Most tasks end before their first extension, and then cost only this timer. */
@@ -89,20 +123,20 @@ export class LockKeeper {
   async extend(durationMs: number): Promise<Reply> {
     const { callTimeoutMs } = this.#options;
     this.#grantedUntil = -Infinity;
-    const { reply, certainMs } = await this.#requestExtension(durationMs, callTimeoutMs);
+    const { reply, certainMs } = await this.#requestExtension(durationMs, callTimeoutMs, {});
     if (reply.kind !== 'taken') return reply;
     this.#grantedUntil = reply.sentAt + durationMs;
     if (certainMs === durationMs) return reply;
     // A shorter extension may have undone this one, and the handler may be about to block the event loop.
     await Promise.all(this.#underWay.map((other) => other.reply));
-    return (await this.#requestExtension(durationMs, callTimeoutMs)).reply;
+    return (await this.#requestExtension(durationMs, callTimeoutMs, {})).reply;
   }
 
   /** Extends the lock ahead of its time, without shortening it, to see whether the engine answers. */
   async probe(): Promise<Reply> {
     const leftMs = Math.floor(this.#expiresAt - this.#options.backoff.now());
     const timeoutMs = Math.min(PROBE_TIMEOUT_MS, this.#options.callTimeoutMs, leftMs);
-    return (await this.#requestExtension(Math.max(this.#durationMs, leftMs), timeoutMs)).reply;
+    return (await this.#requestExtension(Math.max(this.#durationMs, leftMs), timeoutMs, RENEWAL)).reply;
   }
 
   /** The wait ends early at a stop, and when the lock's end changes, because a handler may shorten the lock. */
@@ -126,25 +160,23 @@ export class LockKeeper {
   }
 
   async #keep(): Promise<void> {
-    const { backoff, callTimeoutMs } = this.#options;
+    const { backoff } = this.#options;
     const signal = this.#signal();
     let notBefore = 0;
+    let triedAt = -Infinity;
     while (!signal.aborted) {
-      const dueAt = Math.max(this.#dueAt(), notBefore);
-      const waitMs = Math.min(dueAt, this.#expiresAt) - backoff.now();
+      const latest = this.#isOverdue ? triedAt + graceIntervalMs(this.#graceMs) : this.#expiresAt;
+      const waitMs = Math.min(Math.max(this.#dueAt(), notBefore), latest) - backoff.now();
       if (waitMs > 1) {
         await new Promise<void>((resolve) => this.#wait(waitMs, resolve));
         continue;
       }
-      const leftMs = this.#expiresAt - backoff.now();
-      if (leftMs <= 0) {
-        this.#lose({ reason: new LockLostError('the lock ran out before it was extended'), code: null });
-        return;
+      if (!this.#isOverdue && backoff.now() >= this.#expiresAt) {
+        this.#runOut();
+        continue;
       }
-      const { reply, certainMs } = await this.#requestExtension(
-        Math.max(this.#durationMs, Math.floor(this.#grantedUntil - backoff.now())),
-        Math.min(callTimeoutMs, leftMs),
-      );
+      triedAt = backoff.now();
+      const { reply, certainMs } = await this.#renew(triedAt);
       if (reply.kind === 'taken') {
         this.#backoff.reset();
         // While a shorter extension hangs, the next one would always be due at once.
@@ -157,15 +189,36 @@ export class LockKeeper {
     }
   }
 
+  #renew(now: number): Promise<Extended> {
+    const durationMs = Math.max(this.#durationMs, Math.floor(this.#grantedUntil - now));
+    const allowedMs = this.#isOverdue ? graceIntervalMs(this.#graceMs) : this.#expiresAt - now;
+    const timeoutMs = Math.min(this.#options.callTimeoutMs, allowedMs);
+    // An extension that is sent again, as to an older engine, may outlast its timeout. The handler must still stop in time.
+    const endAt = this.#expiresAt;
+    const cancel = startTimer(endAt - now, () => {
+      if (this.#expiresAt <= endAt) this.#runOut();
+    });
+    return this.#requestExtension(durationMs, timeoutMs, RENEWAL).finally(cancel);
+  }
+
+  #runOut(): void {
+    if (this.#graceMs > 0) this.#isOverdue = true;
+    else this.#lose({ reason: new LockLostError('the lock ran out before it was extended'), code: null });
+  }
+
   async #requestExtension(
     durationMs: number,
     timeoutMs: number,
-  ): Promise<{ readonly reply: Reply; readonly certainMs: number }> {
+    flags: TaskCall['fields'],
+  ): Promise<Extended> {
     const signal = this.#signal();
     const extension: Extension = {
       durationMs,
       certainMs: Math.min(durationMs, ...this.#underWay.map((other) => other.durationMs)),
-      reply: this.#options.extend(formatDuration(durationMs), timeoutMs, signal),
+      reply: this.#options.extend(
+        { lockDuration: formatDuration(durationMs), ...flags },
+        { timeoutMs, signal },
+      ),
     };
     for (const other of this.#underWay) other.certainMs = Math.min(other.certainMs, durationMs);
     this.#underWay = [...this.#underWay, extension];
@@ -179,6 +232,7 @@ export class LockKeeper {
     if (reply.kind === 'taken') {
       this.#extendedAt = Math.max(this.#extendedAt, reply.sentAt);
       this.#expiresAt = this.#extendedAt + certainMs;
+      this.#isOverdue &&= this.#expiresAt <= this.#options.backoff.now();
       this.#endWait?.();
     } else if (reply.kind === 'refused') {
       const reason = lossOf(reply);

@@ -175,7 +175,7 @@ export function afterSeenInterruption(task: Task, report: Report, log: (line: st
   return failureReport(task, failure, failure);
 }
 
-export function hasResult({ fields }: Report): boolean {
+function hasResult({ fields }: Report): boolean {
   return (fields['result'] ?? fields['resultBase64'] ?? null) !== null;
 }
 

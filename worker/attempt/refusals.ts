@@ -3,8 +3,11 @@ import { CallError, LockLostError, WithdrawnError, type AbortReason, type WhyGon
 import {
   describe,
   REVOKED,
+  type CallBounds,
+  type EngineClient,
   type RefusedReply,
   type Reply,
+  type TaskCall,
   type UnansweredReply,
 } from '../http/engine-client.ts';
 
@@ -84,13 +87,24 @@ export function amendedFailure(fields: Fields, { field, limit }: Fields): Fields
 }
 
 /** An older engine refuses these fields of a call. */
-const NEW_FIELDS: readonly unknown[] = ['stopSeen', 'doubt', 'arriving', 'transferBroken'];
+const NEW_FIELDS: readonly unknown[] = ['stopSeen', 'doubt', 'arriving', 'transferBroken', 'atLeast'];
 
 /** Returns the fields for another try if the reply refuses one that only a newer engine knows, and null otherwise. */
 export function withoutNewField(fields: Fields, reply: Reply): Fields | null {
   const refused = reply.kind === 'refused' ? reply.attributes['field'] : null;
   if (!NEW_FIELDS.includes(refused) || !(String(refused) in fields)) return null;
   return Object.fromEntries(Object.entries(fields).filter(([name]) => name !== refused));
+}
+
+/** Makes a call, and makes it again without each field that an older engine refuses. */
+export async function callAnyEngine(
+  client: EngineClient,
+  call: TaskCall,
+  bounds: CallBounds,
+): Promise<Reply> {
+  const reply = await client.about(call)(bounds);
+  const fields = withoutNewField(call.fields, reply);
+  return fields === null ? reply : callAnyEngine(client, { ...call, fields }, bounds);
 }
 
 export function callErrorOf(reply: RefusedReply | UnansweredReply): CallError {

@@ -3,13 +3,15 @@
  *
  * - A run has exactly one end: completed, failed or lost. It is told once, through `onEnd`.
  * - `run` never rejects, and settles with its handler, or when `giveBack` is asked for.
+ * - A handler that was told that its lock is lost may have stopped halfway, so nothing that it returns or throws is reported.
  * - Nothing is reported under a lock that the engine has ended. If only the worker's clock has ended it, the report is sent once,
  *   and the engine refuses it if it is late. The result of a withdrawn task is reported too, so that the
  *   engine can undo or record it. For an undoable task so is a failure, because compensation waits for it.
  * - A report is repeated, byte for byte, until it is answered or the lock has ended. The lock is kept while a result travels.
  *   For a task with a contract, where losing it may cost an incident, it is also kept for a failure, and while the engine is busy.
  * - If the engine has an outage grace, only the engine knows when a lock ends. A report is then repeated beyond the lock's end by
- *   the worker's clock, for a limited time. The handler's signal is still aborted at that end.
+ *   the worker's clock, for a limited time. The worker may also be cut off alone, so a handler that can see an abort is still
+ *   aborted at that end. Any other cannot be stopped, and its lock is kept until it looks.
  * - A result that cannot reach an engine which otherwise answers becomes a failure with an unknown outcome.
  * - The lock of an interrupted undoable task is kept while its handler finishes, and its result says whether the handler could see
  *   the stop. An engine before 0.5.0 refuses the fields that say so, and gets the call again without them.
@@ -41,11 +43,10 @@ import type { HandlerContext, LockedTask, LockReference, Task } from '../task.ts
 import { monotonicNow, startTimer } from '../timing.ts';
 import { BlockedResult, isLostOnTheWay } from './blocked-result.ts';
 import { withLiveMembers, type LiveSource } from './live-members.ts';
-import { LockKeeper } from './lock-keeper.ts';
+import { graceIntervalMs, LockKeeper } from './lock-keeper.ts';
 import {
   failureId,
   failureReport,
-  hasResult,
   outcomeOf,
   type OutcomeOptions,
   type Report,
@@ -82,9 +83,8 @@ const MAX_PUBLISHING_MS = 60_000;
 /** A task with a contract waits these times after refusals for lack of capacity. The last one repeats. */
 const CAPACITY_WAITS_MS = [50, 100, 200, 250] as const;
 
-/** A report is tried at least this often within an outage grace, if the shortest wait allows. */
-const TRIES_PER_GRACE = 4;
-const MIN_WAIT_MS = 100;
+const RESULT_AFTER_LOSS =
+  'its result is not reported, because the handler was told that its lock is lost and may have stopped early';
 
 const UNKNOWN_STANDING = { status: 'UNKNOWN', retries: null } as const;
 
@@ -104,16 +104,19 @@ export class TaskRun implements Running {
   readonly #capacityRefusals: Partial<Record<TaskCall['call'], number>> = {};
   /** The handler has taken its signal from the context, or one of its calls has been refused, so it can notice an abort. */
   #canSeeAbort = false;
+  /** The handler was stopped because of its lock. A later reason, such as a cancellation, does not change that. */
+  #isStoppedByLock = false;
 
   constructor(options: TaskRunOptions) {
     this.#options = options;
-    const { lockDurationMs, lockExpiresAt, callTimeoutMs, backoff, log } = options;
+    const { lockDurationMs, lockExpiresAt, outageGraceMs, callTimeoutMs, backoff, log } = options;
     this.#keeper = new LockKeeper({
       lockDurationMs,
       expiresAt: lockExpiresAt,
+      outageGraceMs,
       callTimeoutMs,
       backoff,
-      extend: (lockDuration, timeoutMs, signal) => this.#extend(lockDuration, timeoutMs, signal),
+      extend: (fields, bounds) => this.#extend(fields, bounds),
       onLost: (loss) => {
         // The result itself may be what has ended the lock.
         if (!this.#isReporting || this.task.effect !== undefined) this.abort(loss);
@@ -155,6 +158,10 @@ export class TaskRun implements Running {
     return this.#isInterrupted && this.#canSeeAbort;
   }
 
+  get #hasSeenLoss(): boolean {
+    return this.#isStoppedByLock && this.#canSeeAbort;
+  }
+
   async run(): Promise<void> {
     const { deadlineAt } = this.#options;
     const cancelDeadline =
@@ -169,8 +176,16 @@ export class TaskRun implements Running {
     this.#keeper.start();
     try {
       const report = await outcomeOf(this.task, this.#context(), this.#options);
+      // A loss after this moment, while published values are still sent, cannot have cut the work short.
+      const seenLoss = this.#hasSeenLoss ? this.#loss : null;
       if (this.#publisher !== null) await this.#publisher.close();
       if (this.#hasEnded) return;
+      if (seenLoss !== null) {
+        if (report.call === 'complete' && seenLoss.code === null)
+          this.#options.log(`task ${this.task.id}: ${RESULT_AFTER_LOSS}`);
+        this.#end({ kind: 'lost', ...seenLoss });
+        return;
+      }
       // The slot is freed first, so that the completion can announce it on a stream.
       if (report.call === 'complete') this.#options.onResult(this);
       await this.#finish(report);
@@ -185,6 +200,7 @@ export class TaskRun implements Running {
 
   /** Tells the handler to stop. The first reason stands, except that one from the engine replaces the worker's own. */
   abort(loss: Loss): void {
+    if (this.#loss === null) this.#isStoppedByLock ||= loss.reason instanceof LockLostError;
     if (this.#loss === null || (this.#loss.code === null && loss.code !== null)) this.#loss = loss;
     this.#work.abort(loss.reason);
   }
@@ -202,7 +218,7 @@ export class TaskRun implements Running {
     const isGone = this.#loss?.code !== null && this.#loss?.code !== undefined;
     this.#end({ kind: 'lost', reason: this.#loss?.reason ?? reason, code: this.#loss?.code ?? null });
     // Unlocking an interrupted call would tell its compensation that nothing has happened.
-    if (isGone || this.#isInterrupted) return;
+    if (isGone || this.#isInterrupted || this.#hasSeenLoss) return;
     const { callTimeoutMs } = this.#options;
     if (this.task.effect !== 'once') await this.#call('unlock', {})({ timeoutMs: callTimeoutMs });
     // A report that is under way may still be taken. If not, the lock runs out, which has the same effect.
@@ -217,15 +233,12 @@ export class TaskRun implements Running {
   }
 
   /** A polling worker learns of an interruption by a refused extension, and then asks again. */
-  async #extend(lockDuration: string, timeoutMs: number, signal: AbortSignal): Promise<Reply> {
+  async #extend(fields: TaskCall['fields'], bounds: CallBounds): Promise<Reply> {
     const extend = (): Promise<Reply> =>
-      this.#call('extend-lock', { lockDuration, ...(this.#isInterrupted && { stopSeen: true }) })({
-        timeoutMs,
-        signal,
-      });
+      this.#call('extend-lock', { ...fields, ...(this.#isInterrupted && { stopSeen: true }) })(bounds);
     const wasInterrupted = this.#isInterrupted;
     const reply = await extend();
-    if (this.task.undoable !== true || signal.aborted) return reply;
+    if (this.task.undoable !== true || bounds.signal?.aborted === true) return reply;
     this.#abortIfLost(reply);
     return reply.kind === 'refused' && this.#isInterrupted && !wasInterrupted ? extend() : reply;
   }
@@ -248,19 +261,11 @@ export class TaskRun implements Running {
       // The handler has stopped because it was told to, which is no failure of the work.
       if (loss.reason instanceof DrainError) await this.#unlock(loss.reason);
       else this.#end({ kind: 'lost', ...loss });
-    } else if (loss !== null && this.#mayHaveGivenUp(report)) {
-      this.#end({ kind: 'lost', ...loss });
     } else if (report.call === 'failure' && typeof report.unlockFor === 'string') {
       await this.#retryLater(report, report.unlockFor);
     } else {
       await this.#report(report, loss === null || loss.reason instanceof DrainError);
     }
-  }
-
-  /** A handler that sees its lock run out may skip its work and return nothing. An outage grace would make that a completion. */
-  #mayHaveGivenUp(report: Report): boolean {
-    if (!this.#options.outageGraceMs || !this.#canSeeAbort) return false;
-    return this.#loss?.reason instanceof LockLostError && report.call === 'complete' && !hasResult(report);
   }
 
   /** Unlocks the task with a delay. If the engine refuses that, as one before 0.5.0 does, the failure is reported instead. */
@@ -293,8 +298,15 @@ export class TaskRun implements Running {
         if (!this.isAborted) log(`task ${this.task.id}: ${line}`);
       },
     });
-    if (this.#publisher.hasFailed && this.isAborted) this.#canSeeAbort = true;
-    return this.#publisher.publish(value);
+    const publisher = this.#publisher;
+    const lookIfFailed = (): void => {
+      if (publisher.hasFailed) this.#lookAfterFailure();
+    };
+    // A handler may await the promise, or return before it is rejected.
+    lookIfFailed();
+    const added = publisher.publish(value);
+    added.catch(lookIfFailed);
+    return added;
   }
 
   async #sendValues(values: string, sequence: number): Promise<void> {
@@ -386,7 +398,7 @@ export class TaskRun implements Running {
     const lockEnd = (): number =>
       hasLock ? Math.min(this.#keeper.expiresAt, isKept ? latest : Infinity) : 0;
     const graceMs = this.#isReporting ? this.#options.outageGraceMs : null;
-    const maxWaitMs = graceMs ? Math.max(graceMs / TRIES_PER_GRACE, MIN_WAIT_MS) : Infinity;
+    const maxWaitMs = graceMs ? graceIntervalMs(graceMs) : Infinity;
     return repeatCall({
       make,
       stallMs,
@@ -433,11 +445,11 @@ export class TaskRun implements Running {
     let replacement: { readonly signal: AbortSignal } | null = null;
     const source: LiveSource = {
       takeSignal: () => {
-        this.#canSeeAbort = true;
+        this.#look();
         return (replacement ?? this.#work).signal;
       },
       replaceSignal: (signal) => (replacement = { signal }),
-      lockExpiresAt: () => new Date(Date.now() + keeper.expiresAt - monotonicNow()),
+      lockExpiresAt: () => this.#showLockEnd(),
     };
     return withLiveMembers(source, {
       idempotencyKey: this.task.idempotencyKey,
@@ -452,7 +464,7 @@ export class TaskRun implements Running {
         const loss = this.#loss;
         // The lock is kept, but this error may be the only way in which the handler hears of the stop.
         const isNews = loss !== null && loss.code !== null && this.#isInterrupted && !hadSeenStop;
-        if (isNews) this.#canSeeAbort = true;
+        if (isNews) this.#look();
         if (reply.kind !== 'taken') throw this.#errorForHandler(reply);
         if (isNews)
           throw new CallError(loss.reason.message, loss.code, 409, {
@@ -483,8 +495,26 @@ export class TaskRun implements Running {
     });
   }
 
+  /** From now on the handler can see an abort. If its lock is overdue, that abort comes at once. */
+  #look(): void {
+    this.#canSeeAbort = true;
+    if (this.#keeper.isOverdue && !this.#isInterrupted) this.#isStoppedByLock = true;
+    this.#keeper.forgoGrace();
+  }
+
+  /** A failed call of its context may be the only way in which a handler hears of a stop. */
+  #lookAfterFailure(): void {
+    if (this.isAborted || this.#keeper.isOverdue) this.#look();
+  }
+
+  /** An end in the past tells a handler of the loss as well as its signal does. */
+  #showLockEnd(): Date {
+    if (this.#isStoppedByLock || this.#keeper.isOverdue) this.#look();
+    return new Date(Date.now() + this.#keeper.expiresAt - monotonicNow());
+  }
+
   #errorForHandler(reply: Exclude<Reply, { kind: 'taken' }>): CallError {
-    if (this.isAborted) this.#canSeeAbort = true;
+    this.#lookAfterFailure();
     return callErrorOf(reply);
   }
 

@@ -3,9 +3,9 @@
  * slow line may take longer than a lock lasts. On a stream, the engine keeps such locks itself.
  */
 import { LockKeeper } from '../attempt/lock-keeper.ts';
-import { withoutNewField } from '../attempt/refusals.ts';
+import { callAnyEngine } from '../attempt/refusals.ts';
 import { parseDuration } from '../duration.ts';
-import type { EngineClient, Reply, TaskCall } from '../http/engine-client.ts';
+import type { EngineClient } from '../http/engine-client.ts';
 import type { Settings } from '../options.ts';
 import { isObject, objectOf, readReference, type LockReference } from '../task.ts';
 import { monotonicNow } from '../timing.ts';
@@ -68,13 +68,9 @@ export class ArrivingLocks {
     const { id: taskId, lockToken } = lock;
     const { callTimeoutMs, maxBackoffMs } = this.#settings;
     const keeper = new LockKeeper({
-      extend: async (lockDuration, timeoutMs, signal) => {
-        const extend = (fields: TaskCall['fields']): Promise<Reply> =>
-          this.#client.about({ call: 'extend-lock', taskId, lockToken, fields })({ timeoutMs, signal });
-        const fields = { lockDuration, arriving: true };
-        const reply = await extend(fields);
-        const older = withoutNewField(fields, reply);
-        return older === null ? reply : extend(older);
+      extend: (given, bounds) => {
+        const fields = { ...given, arriving: true };
+        return callAnyEngine(this.#client, { call: 'extend-lock', taskId, lockToken, fields }, bounds);
       },
       lockDurationMs,
       expiresAt: this.#lastFreeAt() + lockDurationMs,

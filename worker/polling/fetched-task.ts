@@ -1,5 +1,5 @@
 /** A task between its arrival and its handler. If it has travelled for long, its attempt's timeout begins anew. */
-import { lossOf } from '../attempt/refusals.ts';
+import { callAnyEngine, lossOf } from '../attempt/refusals.ts';
 import { formatDuration } from '../duration.ts';
 import type { EngineClient } from '../http/engine-client.ts';
 import type { LockedTask } from '../task.ts';
@@ -33,9 +33,9 @@ export async function withNewTimeout(
 ): Promise<FetchedTask> {
   const { locked, lockDurationMs, deadlineAt } = fetched;
   const { task, lockToken } = locked;
-  const fields = { lockDuration: formatDuration(lockDurationMs), arriving: true };
-  const extend = client.about({ call: 'extend-lock', taskId: task.id, lockToken, fields });
-  const reply = await extend({ timeoutMs: callTimeoutMs });
+  const fields = { lockDuration: formatDuration(lockDurationMs), arriving: true, atLeast: true };
+  const call = { call: 'extend-lock', taskId: task.id, lockToken, fields } as const;
+  const reply = await callAnyEngine(client, call, { timeoutMs: callTimeoutMs });
   if (reply.kind === 'refused' && lossOf(reply) !== null) return { ...fetched, lockExpiresAt: -Infinity };
   if (reply.kind !== 'taken' || deadlineAt === null) return fetched;
   const oldEndMs = Date.parse(task.attemptDeadline ?? '');

@@ -127,7 +127,10 @@ const contractFields = {
 };
 
 const taskFields = {
-  'lock-duration': optional(lockDuration, 'How long a lock lasts unless the worker names a duration.'),
+  'lock-duration': optional(
+    lockDuration,
+    'How long a lock lasts unless the worker names a duration. Work that heeds its signal starts again after an outage that outlasts its lock.',
+  ),
   priority: optional(inRole('priority', priority), 'A 32-bit integer, computed from `payload` and `header`.'),
   service: optional(
     serviceName('service of task'),
