@@ -158,7 +158,8 @@ export class FolderWatch implements Service {
     // The package may be stored under its file names as saved, or under the standard ones.
     for (const named of new Set([withStandardPaths(files), files])) {
       const id = packageIdOf(named, folderName);
-      if (id === null || (id !== seen.deploymentId && !(seen.isFirstSight && (await isKnown(id))))) continue;
+      // The removal of its tenant may have deleted a package that this replica has deployed.
+      if (id === null || !(id === seen.deploymentId || seen.isFirstSight) || !(await isKnown(id))) continue;
       seen.deploymentId = id;
       return;
     }

@@ -11,6 +11,8 @@
  * refused, so that no other version takes them in its place.
  * G6 A draining deployment with a stored summary is served by a lazy model, and is compiled when it is first needed. If it then
  * fails to compile, it is no longer served.
+ * G7 A package that is deployed again after its tenant's removal has its earlier id, but may have another edition and other tables.
+ * A replica may have missed the removal, so it compares those whenever a deployment has been activated.
  */
 import { performance } from 'node:perf_hooks';
 import { asError } from '../../base/as-error.ts';
@@ -107,6 +109,8 @@ export class DeploymentRegistry implements Service {
   readonly #models = new Map<string, PackageModel>();
   /** The packages of those `#models` that are still lazy. */
   readonly #uncompiled = new Map<string, StoredPackage>();
+  /** The `storedTermsOf` each of the `#models` that was read from the database (G7). */
+  readonly #storedTerms = new Map<string, string>();
   readonly #release = packageVersion();
   readonly #broken = new Set<string>();
   /** The refusals of deployments of unknown editions, by id. */
@@ -293,6 +297,7 @@ export class DeploymentRegistry implements Service {
     }
     const here = withStoreTables(this.withEnvironment(model).model, tables);
     this.heap.add(deploymentId, parts);
+    this.#storedTerms.set(deploymentId, storedTermsOf({ tables, ...options }));
     if (wasLazy) {
       this.#models.set(deploymentId, here);
       this.#options.log.info('deployment-loaded', { deploymentId });
@@ -314,6 +319,7 @@ export class DeploymentRegistry implements Service {
     };
     this.heap.add(deploymentId, parts, summary.partSizes);
     this.#uncompiled.set(deploymentId, stored);
+    this.#storedTerms.set(deploymentId, storedTermsOf(stored));
     this.keep(lazyModel(withEnvironment(head, this.#options.readVariable).model, summary, compiled));
   }
 
@@ -373,15 +379,18 @@ export class DeploymentRegistry implements Service {
     await this.removed.polled(listed.filter((row) => row.state === 'removed').map(({ id }) => id));
     // Services are read before a new deployment is published, so that its tasks cannot pass a gate that came with it.
     await (rows[0] === undefined ? null : this.services.polled(rows[0].servicesHash, askedAt));
-    const signature = JSON.stringify([this.#broken.size, rows.map((row) => [row.id, row.state])]);
+    const signature = JSON.stringify([
+      this.#broken.size,
+      rows.map((row) => [row.id, row.state, row.deployedAt]),
+    ]);
     if (signature === this.#signature) return;
     this.#noticeRetired(new Set(rows.map((row) => row.id)));
     // A mark matters only once the version that the secrets came from has retired, which changes the signature.
     this.#formerSecretIds = new Set(await listFormerSecrets(this.#options.database));
     const loaded: LiveDeployment[] = [];
-    const publishedIds = new Set(this.#live.map(({ id }) => id));
+    const publishedAt = new Map(this.#live.map(({ id, deployedAt }) => [id, deployedAt.getTime()]));
     for (const row of rows) {
-      const model = await this.#modelToServe(row, publishedIds.has(row.id));
+      const model = await this.#modelToServe(row, publishedAt.get(row.id) === row.deployedAt.getTime());
       if (model !== null) loaded.push({ model, hasFormerSecrets: this.hasFormerSecrets(row.id), ...row });
     }
     const newer = await Promise.all(
@@ -415,6 +424,10 @@ export class DeploymentRegistry implements Service {
     isPublished: boolean,
   ): Promise<PackageModel | null> {
     if (generatedFor !== null) return this.model(id);
+    if (!isPublished && this.#storedTerms.has(id)) {
+      const stored = await this.#read(id, this.#options.database);
+      if (stored !== null && storedTermsOf(stored) !== this.#storedTerms.get(id)) this.#forget(id);
+    }
     const model = await (state === 'active' ? this.model(id) : this.lazyModel(id));
     if (model === null || isPublished || this.#uncompiled.has(id)) return model;
     const summary = summaryText(model, this.heap.sizesOf(id));
@@ -433,6 +446,7 @@ export class DeploymentRegistry implements Service {
   }
 
   #forgetRetired(): void {
+    for (const [id, { identity }] of this.#models) if (this.removed.has(identity.tenant)) this.#forget(id);
     const retired = [...this.#models.keys()].filter((id) => !this.#liveIds.has(id));
     for (const [index, id] of retired.entries()) {
       const isHeapShort = this.heap.neededBytes > heapLimits.deploymentBytes / 2;
@@ -444,6 +458,7 @@ export class DeploymentRegistry implements Service {
   #forget(deploymentId: string): void {
     this.#models.delete(deploymentId);
     this.#uncompiled.delete(deploymentId);
+    this.#storedTerms.delete(deploymentId);
     this.heap.remove(deploymentId);
   }
 
@@ -482,6 +497,10 @@ export class DeploymentRegistry implements Service {
       error: asError(error).message,
     });
   }
+}
+
+function storedTermsOf({ edition, tables }: Pick<StoredPackage, 'edition' | 'tables'>): string {
+  return JSON.stringify([edition, [...tables]]);
 }
 
 function isDraining({ state, generatedFor = null }: LiveDeployment): boolean {

@@ -51,13 +51,19 @@ export class RemovedTenants {
 
   /** Reads the tenants again if the removals that the registry's poll has seen are others than before. */
   async polled(removalIds: readonly string[]): Promise<void> {
-    const signature = removalIds.join();
-    if (signature === this.#signature) return;
+    if (signatureOf(removalIds) === this.#signature) return;
     const rows = await listRemovedTenants(this.#database);
     this.#names = new Set(rows.map(({ tenant }) => tenant));
     this.#paths = new Set(rows.flatMap(({ paths }) => paths));
     this.#isDeleting = rows.some(({ isEmpty }) => !isEmpty);
-    this.#signature = signature;
+    // These rows may be newer than the poll's, and an admission may bring the poll's back.
+    this.#signature = signatureOf(
+      rows.map(({ operationId, isEmpty }) => `${operationId} ${String(isEmpty)}`),
+    );
     for (const listener of this.#listeners) listener();
   }
+}
+
+function signatureOf(removalIds: readonly string[]): string {
+  return removalIds.toSorted().join();
 }

@@ -102,6 +102,7 @@ import * as requestSecrets from './migrations/0071-request-secrets.ts';
 import * as deliveryDoubt from './migrations/0072-delivery-doubt.ts';
 import * as causedStarts from './migrations/0073-caused-starts.ts';
 import * as deliveryGrace from './migrations/0074-delivery-grace.ts';
+import * as removedPackages from './migrations/0075-removed-packages.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -187,6 +188,7 @@ export const migrations: readonly Migration[] = [
   deliveryDoubt,
   causedStarts,
   deliveryGrace,
+  removedPackages,
 ];
 
 const TAKE_LOCK: Statement = {

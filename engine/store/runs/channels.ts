@@ -101,7 +101,7 @@ FROM (
   FROM run_channel
   WHERE tenant NOT IN (SELECT tenant FROM removed_tenant)
   UNION ALL
-  SELECT concat(operation_id, emptied_at), 'removed', removed_at, NULL
+  SELECT concat(operation_id, ' ', (emptied_at IS NOT NULL)::text), 'removed', removed_at, NULL
   FROM removed_tenant
 ) served
 ORDER BY "deployedAt", id`,
