@@ -14,8 +14,14 @@ const AFTER_FAILURE = '[, after a failure: {lastError}]';
 const SENTENCES: Readonly<Record<string, readonly [sentence: string, tone?: EventTone]>> = {
   started: ['instance of {processId} started', 'info'],
   ended: ['instance {status}', 'good'],
-  cancelled: ['cancelled[: {reason}][; undo steps left: {undoStepsLeft}]', 'warn'],
-  cancelling: ['cancelled with compensation[: {reason}][; undo steps left: {undoStepsLeft}]', 'warn'],
+  cancelled: [
+    'cancelled[: {reason}][; undo steps left: {undoStepsLeft}][; undo steps in doubt: {undoStepsInDoubt}]',
+    'warn',
+  ],
+  cancelling: [
+    'cancelled with compensation[: {reason}][; undo steps left: {undoStepsLeft}][; undo steps in doubt: {undoStepsInDoubt}]',
+    'warn',
+  ],
   commandReceived: ['{actor|an operator} said {command}[: {reason}]', 'warn'],
   messageReceived: ['message[ {messageType}] received on channel {channel}[, key {key}]', 'info'],
   messageUnbuffered: ['message[ {messageId}] taken from the buffer'],

@@ -295,6 +295,7 @@ const editionRules = {
   asksAboutUnknownOutcomes: 'unknown-outcome-incidents',
   awaitsStoppedHandlersQuietly: 'quiet-wait-for-reports',
   checksMigratedVariables: 'migrations-check-variables',
+  countsNewestWarnings: 'newest-findings-count',
   doubtsUnansweredAttempts: 'unanswered-attempts',
   keepsDeadlinesOfFailures: 'deadlines-outlive-failures',
   limitsEveryList: 'every-list-limited',

@@ -49,14 +49,23 @@ export function missingVariablesIn(effects: readonly Effect[]): Pick<TurnPreview
   return missingVariables.length === 0 ? {} : { missingVariables };
 }
 
+/** The details of a cancellation's history entry that list undo steps, each with its warning. */
+const CANCELLATION_WARNINGS = {
+  undoStepsLeft: 'the cancellation leaves these undo steps, which will not run',
+  undoStepsInDoubt:
+    'the cancellation may leave these undo steps; when the instance has ended, look in its history and at their targets before you run them by hand',
+};
+
 /** Returns the field `warnings` of an answer, or no field if the command gave none. */
 export function warningsIn(effects: readonly Effect[]): Pick<TurnPreview, 'warnings'> {
   const warnings = effects.flatMap((effect) => {
     if (isCommandWarning(effect)) return String(effect.detail['message']);
     if (effect.kind !== 'history') return [];
     if (effect.event === 'migrationWarning') return String(effect.detail['message']);
-    if ('undoStepsLeft' in effect.detail)
-      return `the cancellation leaves these undo steps, which will not run: ${String(effect.detail['undoStepsLeft'])}`;
+    if (effect.event === 'cancelled' || effect.event === 'cancelling')
+      return Object.entries(CANCELLATION_WARNINGS).flatMap(([name, text]) =>
+        name in effect.detail ? `${text}: ${String(effect.detail[name])}` : [],
+      );
     if (effect.event !== 'undoUnchanged') return [];
     const { name, tokenId } = effect.detail;
     const remedy =

@@ -1,4 +1,4 @@
-/** Reads the histories that the migrations of a batch ask for. Only their summaries stay in memory. */
+/** Reads the histories that the migrations and cancellations of a batch ask for. Only their summaries stay in memory. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import {
   addEntries,

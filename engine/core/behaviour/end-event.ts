@@ -75,11 +75,15 @@ function exitFrom(step: Step, token: LiveToken, { scope: reach, status }: Exit):
   endRun(step, run, true);
 }
 
-/** Of a called flow that its caller is undoing, only the token's own compensation handler runs. The others must still follow. */
+/**
+ * Of a called flow that its caller is undoing, and of a cancelled instance, only the token's own compensation handler runs. The
+ * others must still follow.
+ */
 function runningPartOfProcess(token: LiveToken): LiveScope {
   const process = processScopeOf(token.scope);
   let { scope } = token;
-  while (scope.owner !== null && scope.owner !== process.owner) scope = scope.owner.scope;
+  while (scope.owner !== null && scope.owner !== process.owner && !scope.owner.scope.isCancelling)
+    scope = scope.owner.scope;
   return scope;
 }
 

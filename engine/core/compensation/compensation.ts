@@ -90,6 +90,14 @@ export function undoAtEnd(
     continueCompensation(step, newRunner(step, scope, elementId, records, outcome));
 }
 
+/** Lets a token that already runs handlers undo these records after them. */
+export function undoAfterwards(step: Step, runner: LiveToken, records: readonly CompensationRecord[]): void {
+  if (runner.compensating === null) throw new InvariantError(`token ${runner.id} compensates nothing`);
+  const groups = [...groupsOfAll(step, runner, records).reverse(), ...runner.compensating.groups];
+  runner.compensating = { ...runner.compensating, groups };
+  step.withdrawWaits(runner.scope);
+}
+
 function newRunner(
   step: Step,
   scope: LiveScope,

@@ -1,74 +1,156 @@
-/** Lists the undo steps that a cancellation leaves. Call these functions before any token is removed. */
-import type { DueHandler, LiveScope, LiveToken } from '../state/live-state.ts';
+/** Lists the undo steps that a cancellation leaves. */
+import type { DueHandler, LiveToken } from '../state/live-state.ts';
+import type { WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import { callersUpToHandler, finishAt, isUndoneByCaller } from './called-flows.ts';
+import { callersUpToHandler } from './called-flows.ts';
 import { handlersIn, unstartedHandlers } from './compensation-records.ts';
 import { requestOf } from './interrupted-calls.ts';
-import { owedHandlersIn } from './stopped-steps.ts';
-import { stepIdsAfter, undoScopeOf, undoStepIds } from './undo-steps.ts';
+import { keyOf, ReachedProcesses } from './reached-processes.ts';
+import { isStopped, owedHandlersIn } from './stopped-steps.ts';
+import { handlerOf, hasEffect, stepIdsAfter, tokensWithin, undoScopeOf, undoStepIds } from './undo-steps.ts';
+import {
+  countHandler,
+  recordedHandlers,
+  unrecordedWork,
+  type Handler,
+  type HandlerCounts,
+} from './undoable-work.ts';
 
-/** A plain cancellation leaves all that is owed. */
-export function owedUndoSteps(step: Step): readonly string[] {
-  const stopped = [...step.root.tokens].flatMap((token) => owedHandlersIn(step, token));
+export interface LeftUndoSteps {
+  /** These will not run. A step is listed once for each time that it is owed. */
+  readonly leftIds: readonly string[];
+  /** The engine cannot tell whether these are owed, or whether they will run. */
+  readonly doubtfulIds: readonly string[];
+}
+
+/** A plain cancellation leaves all that is owed. Call this before any token is removed. @throws NeedsHistory */
+export function owedUndoSteps(step: Step): LeftUndoSteps {
+  const stopped = [...step.root.tokens]
+    .flatMap((token) => owedHandlersIn(step, token))
+    .map(({ token, handlerId }) => ({ graph: token.scope.graph, handlerId }));
   const due = [
     ...step.compensations.stored(false).flatMap((record) => handlersIn(step, record)),
     ...[...step.tokens.values()].flatMap((token) => unstartedHandlers(step, token)),
   ].filter(({ record }) => step.interruptedCalls?.of(record)?.state !== 'failed');
-  return [
+  const recorded = recordedHandlers(step).due;
+  for (const handler of stopped) countHandler(recorded, handler);
+  const unrecorded = unrecordedWork(step, new ReachedProcesses(step), recorded).toReversed();
+  const leftIds = [
     ...runningUndoSteps(step),
-    ...stopped.flatMap(({ token, handlerId }) => undoStepIds(token.scope.graph, handlerId)),
-    ...due.toReversed().flatMap(stepIdsOf),
+    ...stopped.flatMap((handler) => stepIdsOf(handler)),
+    ...due.toReversed().flatMap(stepIdsOfRecord),
+    ...unrecorded.flatMap((work) => stepIdsOf(work, work.unrecordedCount + work.unfinishedCount)),
   ];
+  return { leftIds, doubtfulIds: unrecorded.flatMap((work) => stepIdsOf(work, Number(work.isInDoubt))) };
 }
 
-/**
- * Compensation interrupts the undo steps that already run. It does not reach into a called process without `inputs`, and only the
- * rules of flows wait for a call that is under way.
- * @throws NeedsRequests
- */
-export function unreachableUndoSteps(step: Step): readonly string[] {
-  const closed = step.compensations
-    .stored(false)
-    .filter(({ scopeId }) => isInClosedProcess(step.scopes.get(scopeId) ?? null))
-    .flatMap((record) => handlersIn(step, record))
-    .filter(({ record }) => record.interruptedCallId === undefined);
-  return [
-    ...runningUndoSteps(step),
-    ...[...step.tokens.values()].flatMap((token) => stepsOfUnawaitedCall(step, token)),
-    ...closed.toReversed().flatMap(stepIdsOf),
-  ];
+/** Compares what an instance owes before a cancellation with compensation with the records that it has afterwards. */
+export class UnreachableUndoSteps {
+  readonly #step: Step;
+  readonly #processes: ReachedProcesses;
+  readonly #runningIds: readonly string[];
+  readonly #unconfirmed: readonly UnconfirmedStep[];
+  #before: HandlerCounts = new Map();
+
+  /** Create this before any token is interrupted. @throws NeedsHistory, NeedsRequests */
+  constructor(step: Step) {
+    this.#step = step;
+    this.#processes = new ReachedProcesses(step);
+    this.#runningIds = runningUndoSteps(step);
+    this.#unconfirmed = unconfirmedSteps(step);
+  }
+
+  /** Call this when the stopped steps have their records, and no record has been dropped yet. */
+  noteRecords(): void {
+    this.#before = recordedHandlers(this.#step).due;
+  }
+
+  /** Call this when the tokens have been interrupted, and before any handler starts. @throws NeedsHistory */
+  list(): LeftUndoSteps {
+    const { due, awaited } = recordedHandlers(this.#step);
+    const leftIds = [this.#runningIds];
+    const recorded = new Map(due);
+    for (const [key, before] of [...this.#before].reverse()) {
+      const droppedCount = before.count - (due.get(key)?.count ?? 0);
+      if (droppedCount <= 0) continue;
+      recorded.set(key, before);
+      leftIds.push(stepIdsOf(before, droppedCount));
+    }
+    const unconfirmed = this.#unconfirmedCounts();
+    const doubtfulIds: (readonly string[])[] = [];
+    for (const work of unrecordedWork(this.#step, this.#processes, recorded).toReversed()) {
+      const key = keyOf(work.graph, work.handlerId);
+      // The handler of a block runs if the block's last call turns out to have succeeded.
+      const awaitedCount = Math.min(awaited.get(key)?.count ?? 0, work.unfinishedCount);
+      const unfinishedCount = Math.max(work.unfinishedCount - awaitedCount, unconfirmed.get(key)?.count ?? 0);
+      leftIds.push(stepIdsOf(work, work.unrecordedCount + unfinishedCount));
+      if (work.isInDoubt || awaitedCount > 0) doubtfulIds.push(stepIdsOf(work));
+    }
+    return { leftIds: leftIds.flat(), doubtfulIds: doubtfulIds.flat() };
+  }
+
+  /** Counts each run of an activity once, however many of its steps nobody waits for. */
+  #unconfirmedCounts(): HandlerCounts {
+    const awaitedIds = new Set(this.#step.interruptedCalls?.all.map(({ id }) => id));
+    const unawaited = this.#unconfirmed.filter(({ callId }) => callId === null || !awaitedIds.has(callId));
+    const counts: HandlerCounts = new Map();
+    for (const each of new Map(unawaited.map((one) => [one.undone, one])).values())
+      countHandler(counts, each);
+    return counts;
+  }
 }
 
-function stepIdsOf({ record: { handlerId, elementId }, graph }: DueHandler): readonly string[] {
+/** A step that has not completed but may have had its effect, with the nearest handler on or around it. */
+interface UnconfirmedStep extends Handler {
+  readonly undone: LiveToken;
+  /** This is null for a step that has failed after its work. */
+  readonly callId: number | null;
+}
+
+function unconfirmedSteps(step: Step): readonly UnconfirmedStep[] {
+  const recorded = new Set(
+    [...step.root.tokens].flatMap((token) => owedHandlersIn(step, token)).flatMap(({ path }) => path),
+  );
+  return tokensWithin(step.root).flatMap((token) => {
+    const { graph } = token.scope;
+    const found = hasEffect(graph, graph.node(token.elementId)) ? handlerAround(token) : null;
+    if (found === null || recorded.has(token) || undoScopeOf(token) !== null) return [];
+    const wait = token.waits.find((each) => each.kind === 'call');
+    if (wait !== undefined) return mayHaveRun(step, token, wait) ? { ...found, callId: wait.id } : [];
+    const hasWorked = token.state === 'failed' && token.phase === 'completing' && isStopped(step, token);
+    return hasWorked ? { ...found, callId: null } : [];
+  });
+}
+
+function handlerAround(undone: LiveToken): Omit<UnconfirmedStep, 'callId'> | null {
+  const { graph, owner } = undone.scope;
+  const handlerId = handlerOf(graph, undone.elementId);
+  if (handlerId !== null) return { graph, handlerId, undone };
+  return owner && handlerAround(owner);
+}
+
+/** Under the rules of flows, a failure without an outcome counts as a failure. @throws NeedsRequests */
+function mayHaveRun(step: Step, token: LiveToken, wait: WaitOf<'call'>): boolean {
+  if (wait.kept !== undefined) return wait.kept.kind === 'result';
+  const request = requestOf(step, wait.idempotencyKey);
+  if (request?.busyUntilMs !== null || request.isInDoubt) return true;
+  return (request.doubt ?? null) !== null && callersUpToHandler(token) === null;
+}
+
+function stepIdsOf({ graph, handlerId }: Handler, count = 1): readonly string[] {
+  const ids = undoStepIds(graph, handlerId);
+  return Array.from({ length: count }, () => ids).flat();
+}
+
+function stepIdsOfRecord({ record: { handlerId, elementId }, graph }: DueHandler): readonly string[] {
   return handlerId === null ? [elementId] : undoStepIds(graph, handlerId);
 }
 
-function runningUndoSteps({ tokens }: Step): readonly string[] {
-  return [...tokens.values()]
+function runningUndoSteps({ root }: Step): readonly string[] {
+  return tokensWithin(root)
     .filter((token) => undoScopeOf(token) !== null)
     .flatMap((token) => [
       ...((token.childScopes?.size ?? 0) === 0 ? [token.elementId] : []),
       ...stepIdsAfter(token),
     ]);
-}
-
-function isInClosedProcess(scope: LiveScope | null): boolean {
-  if (scope === null) return false;
-  return (scope.kind === 'called' && !isUndoneByCaller(scope)) || isInClosedProcess(scope.parent);
-}
-
-function stepsOfUnawaitedCall(step: Step, token: LiveToken): readonly string[] {
-  const { graph } = token.scope;
-  const wait = token.waits.find((each) => each.kind === 'call');
-  if (wait === undefined || wait.kept?.kind === 'error' || callersUpToHandler(token) !== null) return [];
-  const undone = finishAt(graph, token.elementId)?.path.at(-1);
-  const handlerId = undone === undefined ? null : graph.facts(undone.id).compensationHandlerId;
-  if (handlerId === null) return [];
-  const request = requestOf(step, wait.idempotencyKey);
-  const mayHaveRun =
-    wait.kept !== undefined ||
-    request?.busyUntilMs !== null ||
-    request.isInDoubt ||
-    (request.doubt ?? null) !== null;
-  return mayHaveRun ? undoStepIds(graph, handlerId) : [];
 }

@@ -62,9 +62,8 @@ export function keepUnfinished(step: Step, token: LiveToken): void {
   keepRecordsInside(step, token);
 }
 
-/** Does the same for a cancellation with compensation, which reaches into unfinished sub-processes under all rules. */
+/** A cancellation with compensation reaches into unfinished sub-processes under all rules. Call `keepStoppedSteps` first. */
 export function keepForCancellation(step: Step, token: LiveToken): void {
-  keepStoppedSteps(step, token);
   keepRecordsInside(step, token, true);
 }
 

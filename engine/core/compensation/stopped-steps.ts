@@ -61,7 +61,7 @@ function hasYetToComplete(token: LiveToken): boolean {
   return token.phase !== 'leaving' && isActivity(node) && (isRun(token) || !hasFrames(node));
 }
 
-function isStopped(step: Step, token: LiveToken): boolean {
+export function isStopped(step: Step, token: LiveToken): boolean {
   const { id, scope, elementId, state, phase, chosenFlowIds, childScopes } = token;
   const node = scope.graph.node(elementId);
   if (phase === 'entering' || chosenFlowIds?.length === 0 || token.compensating !== null) return false;

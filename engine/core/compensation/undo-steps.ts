@@ -3,6 +3,7 @@ import { isActivity, type FlowNode } from '../../../definitions/model/model.ts';
 import type { Graph } from '../state/graph.ts';
 import { isSuspended, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
+import { compensationHandlerIn } from './compensation-records.ts';
 import { requestOf } from './interrupted-calls.ts';
 
 /** A message names so many different steps, and counts the rest. It is a guess at what a person reads. */
@@ -26,6 +27,27 @@ export function undoStepIds(graph: Graph, elementId: string): readonly string[] 
 function isStep(node: FlowNode): boolean {
   if (node.kind === 'endEvent') return node.results.some(({ kind }) => kind === 'message');
   return isActivity(node) || node.kind === 'intermediateThrowEvent' || node.kind === 'intermediateCatchEvent';
+}
+
+/** Whether the element changes something outside its instance. A listener's task is part of another element. */
+export function hasEffect({ marks }: Graph, node: FlowNode): boolean {
+  if ('results' in node && node.kind !== 'callActivity')
+    return node.results.some(({ kind }) => kind === 'message' || kind === 'signal');
+  if (!isActivity(node) || marks.listeners.has(node.id)) return false;
+  if (node.data.outputs.some(({ to }) => to.kind === 'store')) return true;
+  if ('implementation' in node) return ['channel', 'registered'].includes(node.implementation.kind);
+  return node.kind === 'sendTask' || node.kind === 'userTask';
+}
+
+/** Returns the id of the activity or event sub-process that undoes the element, or null. */
+export function handlerOf(graph: Graph, id: string): string | null {
+  if (!graph.process.nodes.has(id)) return null;
+  return graph.facts(id).compensationHandlerId ?? innerHandlerOf(graph, id);
+}
+
+/** Returns the id of the event sub-process with which a sub-process undoes itself, or null. */
+export function innerHandlerOf(graph: Graph, id: string): string | null {
+  return compensationHandlerIn(graph.scopeFacts(id).handlers)?.subProcess.id ?? null;
 }
 
 /** Lists the steps that the token could still reach in its own scope. */

@@ -86,7 +86,7 @@ function eventsAt(graph: Graph, nodeId: string, token: LiveToken): readonly Awai
   if (node.kind === 'eventBasedGateway') {
     return outgoing.flatMap(({ targetId }) => awaited(graph.node(targetId)));
   }
-  if (!isActivity(node) || keepsReturnedFlow(token)) return [];
+  if (!isActivity(node) || keepsReturnedFlow(token) || token.compensating?.isDetached === true) return [];
   // In a user task with a loop or local data, the task's wait belongs to the token of a run, not to the outer token.
   const isWorkedOn = token.waits.some(({ kind }) => kind === 'user-task');
   return [...(isRun(token) ? [] : boundaries), ...(isWorkedOn ? awaited(node) : [])];

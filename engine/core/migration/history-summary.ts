@@ -1,8 +1,10 @@
 /**
- * Sums up an instance's history for a migration, because a snapshot does not tell which steps have run. A position counts the
- * entries from 1, and 0 means never.
+ * Sums up an instance's history for a migration or a cancellation, because a snapshot does not tell which steps have run. A
+ * position counts the entries from 1, and 0 means never.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
+import { NeedsHistory } from '../state/incomplete.ts';
+import type { Step } from '../state/step.ts';
 
 export interface HistoryEntry {
   readonly event: string;
@@ -10,6 +12,14 @@ export interface HistoryEntry {
   readonly detail?: Readonly<Record<string, unknown>>;
   readonly calledProcessId?: string;
 }
+
+const TRAIL_EVENTS = ['entered', 'completed', 'interrupted', 'lateSuccess'] as const;
+
+/** The entries of a loop's runs are kept apart from those of the loop as a whole. */
+export type TrailEvent = `${'' | 'run '}${(typeof TRAIL_EVENTS)[number]}`;
+
+/** The positions of one element's entries. */
+type Trail = Map<TrailEvent, number[]>;
 
 export interface HistorySummary {
   length: number;
@@ -24,6 +34,13 @@ export interface HistorySummary {
   lastMoved: number;
   /** The last position at which an element of an earlier deployment has worked. */
   lastWorkedBeforeMigration: number;
+  /** The trails go by called process, as in `completedIn`, and then by element id. */
+  readonly trails: Map<string | null, Map<string, Trail>>;
+  /** The latest entry of these elements is an error. */
+  readonly erringTrails: Set<Trail>;
+  firstCompensated: number;
+  lastMigrated: number;
+  hasMigrationWarning: boolean;
 }
 
 const WORK_EVENTS: ReadonlySet<string> = new Set(['completed', 'failed', 'errorThrown', 'messageReceived']);
@@ -37,12 +54,26 @@ export function emptySummary(): HistorySummary {
     lastSet: new Map(),
     lastMoved: 0,
     lastWorkedBeforeMigration: 0,
+    trails: new Map(),
+    erringTrails: new Set(),
+    firstCompensated: 0,
+    lastMigrated: 0,
+    hasMigrationWarning: false,
   };
 }
 
+/** Returns null if the history is too long to read. @throws NeedsHistory */
+export function historyOf({ context }: Step): HistorySummary | null {
+  const history = context.history === undefined ? emptySummary() : context.history();
+  if (history === undefined) throw new NeedsHistory();
+  return history;
+}
+
 export function addEntries(summary: HistorySummary, entries: readonly HistoryEntry[]): HistorySummary {
-  for (const { event, elementId = null, detail = {}, calledProcessId = null } of entries) {
+  for (const entry of entries) {
+    const { event, elementId = null, detail = {}, calledProcessId = null } = entry;
     summary.length += 1;
+    addToTrails(summary, entry);
     const position = summary.length;
     if (event === 'variablesSet')
       for (const name of String(detail['names']).split(', ')) summary.lastSet.set(name, position);
@@ -55,4 +86,21 @@ export function addEntries(summary: HistorySummary, entries: readonly HistoryEnt
     getOrAdd(summary.completedIn, elementId, () => new Set()).add(calledProcessId);
   }
   return summary;
+}
+
+function addToTrails(summary: HistorySummary, entry: HistoryEntry): void {
+  const { event, elementId = null, detail = {}, calledProcessId = null } = entry;
+  if (event === 'compensationThrown' || event === 'cancelling') summary.firstCompensated ||= summary.length;
+  if (event === 'migrated') summary.lastMigrated = summary.length;
+  if (event === 'migrationWarning') summary.hasMigrationWarning = true;
+  if (elementId === null) return;
+  const elements = getOrAdd(summary.trails, calledProcessId, () => new Map<string, Trail>());
+  const trail = getOrAdd(elements, elementId, (): Trail => new Map());
+  if (event === 'errorThrown') summary.erringTrails.add(trail);
+  const found = TRAIL_EVENTS.find((each) => each === event);
+  if (found === undefined && event !== 'failed') return;
+  // Under Camunda 7's rules, an activity completes after an error that nothing has caught, but has not done its work.
+  const kind = summary.erringTrails.delete(trail) && found === 'completed' ? 'interrupted' : found;
+  if (kind !== undefined)
+    getOrAdd(trail, 'loopCounter' in detail ? (`run ${kind}` as const) : kind, () => []).push(summary.length);
 }

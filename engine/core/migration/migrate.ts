@@ -26,8 +26,9 @@ import { Step } from '../state/step.ts';
 import type { AdvanceContext, Stimulus } from '../state/stimulus.ts';
 import { checkCompensations } from './compensations.ts';
 import { planEvents, type AddedTrigger, type EventPlan } from './events.ts';
+import { lostUndoSteps } from './lost-undo-steps.ts';
 import { newlyMissingVariables } from './missing-variables.ts';
-import { unrecordedWork } from './past-work.ts';
+import { newlyUndoneWork } from './past-work.ts';
 import { outdatedRequests } from './pending-requests.ts';
 import { ProcessPairs } from './processes.ts';
 import { MAX_REASONS, MigrationReasons, type MigrationWarning } from './reasons.ts';
@@ -81,7 +82,8 @@ export function migrate(
   checkVariables(step, next, reasons, isStrict);
   const warnings = [
     ...undoData.warnings,
-    ...unrecordedWork(step, pairs),
+    ...newlyUndoneWork(step, pairs),
+    ...lostUndoSteps(step, next, pairs),
     ...newlyUnfitFields(step, next),
     ...outdatedRequests(step, next),
   ];

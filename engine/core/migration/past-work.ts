@@ -6,23 +6,15 @@ import {
   type Point,
   type WriteGraph,
 } from '../../../definitions/model/variables/write-graph.ts';
-import { compensationHandlerIn } from '../compensation/compensation-records.ts';
-import { undoStepIds } from '../compensation/undo-steps.ts';
+import type { ReachedProcesses } from '../compensation/reached-processes.ts';
+import { handlerOf, undoStepIds } from '../compensation/undo-steps.ts';
 import type { Graph } from '../state/graph.ts';
-import { NeedsHistory } from '../state/incomplete.ts';
 import type { Step } from '../state/step.ts';
-import { emptySummary, type HistorySummary } from './history-summary.ts';
+import { historyOf, type HistorySummary } from './history-summary.ts';
 import type { ProcessPair, ProcessPairs } from './processes.ts';
 import type { MigrationWarning } from './reasons.ts';
 
 export type Change = 'unchanged' | 'changed' | 'unknown';
-
-/** Returns null if the history is too long to read. @throws NeedsHistory */
-function historyOf({ context }: Step): HistorySummary | null {
-  const history = context.history === undefined ? emptySummary() : context.history();
-  if (history === undefined) throw new NeedsHistory();
-  return history;
-}
 
 /** Tells whether anything has written the variable of the scope `holderId` since the activity first completed. @throws NeedsHistory */
 export function changeSince(
@@ -65,19 +57,58 @@ function comesOnlyBefore(graph: WriteGraph, write: Point, activityId: string, ho
 }
 
 /** Names the finished activities that only the new model undoes. @throws NeedsHistory */
-export function unrecordedWork(step: Step, pairs: ProcessPairs): readonly MigrationWarning[] {
+export function newlyUndoneWork(step: Step, pairs: ProcessPairs): readonly MigrationWarning[] {
   return pairs.all.flatMap((pair) =>
     [...pair.from.process.nodes.values()].flatMap((node) => {
       const handlerId = addedHandlerOf(pair, node);
-      if (handlerId === null) return [];
-      const history = historyOf(step);
-      if (history !== null && !hasCompleted(step, history, pair.from, node.id)) return [];
-      const finished = history === null ? 'may have finished' : 'has finished';
-      const steps = undoStepIds(pair.to, handlerId).join(', ');
-      const message = `${node.id} ${finished} without a record for undoing it, so the new model's ${steps} will not run for that work; if the instance compensates, undo it by hand`;
-      return { processId: pair.to.process.id, elementId: node.id, message, isCounted: true };
+      const warning = handlerId === null ? null : warningIfDone(step, pair.from, node.id, pair.to, handlerId);
+      return warning === null ? [] : { ...warning, isCounted: true };
     }),
   );
+}
+
+/** Does the same for the calls without undo steps that have moved to another process, and have some there. @throws NeedsHistory */
+export function movedWork(
+  step: Step,
+  pairs: ProcessPairs,
+  old: ReachedProcesses,
+  now: ReachedProcesses,
+): readonly Omit<MigrationWarning, 'isCounted'>[] {
+  const added = now.elements.filter(
+    ({ graph, node }) => old.get(graph.process.id)?.process.nodes.has(node.id) !== true,
+  );
+  return old.elements.flatMap(({ graph, node }) => {
+    const channel = channelOf(node);
+    if (channel === null || handlerAround(graph, node.id) !== null) return [];
+    const pair = pairs.all.find(({ from }) => from === graph);
+    const isStillCalled = now.get(graph.process.id) !== undefined;
+    if (isStillCalled && (pair === undefined || (pair.node(node.id) ?? renamedCall(pair, node)))) return [];
+    const moved = added.find((each) => channelOf(each.node) === channel);
+    const handlerId = moved === undefined ? null : handlerAround(moved.graph, moved.node.id);
+    if (moved === undefined || handlerId === null) return [];
+    const warning = warningIfDone(step, graph, node.id, moved.graph, handlerId);
+    return warning ?? [];
+  });
+}
+
+function handlerAround(graph: Graph, id: string): string | null {
+  const hostIds = [id, ...enclosingIdsOf(graph.process, id)];
+  return hostIds.map((each) => handlerOf(graph, each)).find((each) => each !== null) ?? null;
+}
+
+function warningIfDone(
+  step: Step,
+  from: Graph,
+  elementId: string,
+  to: Graph,
+  handlerId: string,
+): Omit<MigrationWarning, 'isCounted'> | null {
+  const history = historyOf(step);
+  if (history !== null && !hasCompleted(step, history, from, elementId)) return null;
+  const finished = history === null ? 'may have finished' : 'has finished';
+  const steps = undoStepIds(to, handlerId).join(', ');
+  const message = `${elementId} ${finished} without a record for undoing it, so the new model's ${steps} will not run for that work; if the instance compensates, undo it by hand`;
+  return { processId: from.process.id, elementId, message };
 }
 
 function hasCompleted({ root }: Step, history: HistorySummary, { process }: Graph, id: string): boolean {
@@ -110,11 +141,4 @@ function channelOf(node: FlowNode): string | null {
   return 'implementation' in node && node.implementation.kind === 'channel'
     ? node.implementation.channel
     : null;
-}
-
-function handlerOf(graph: Graph, id: string): string | null {
-  const node = graph.process.nodes.get(id);
-  if (node === undefined) return null;
-  const inner = node.kind === 'subProcess' ? compensationHandlerIn(graph.scopeFacts(id).handlers) : undefined;
-  return graph.facts(id).compensationHandlerId ?? inner?.start.parentId ?? null;
 }

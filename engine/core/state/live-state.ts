@@ -34,7 +34,7 @@ export type Phase = 'entering' | 'completing' | 'leaving';
 
 export interface LiveScope {
   readonly id: number;
-  readonly parent: LiveScope | null;
+  parent: LiveScope | null;
   readonly elementId: string;
   readonly kind: Scope['kind'];
   readonly index: number | undefined;

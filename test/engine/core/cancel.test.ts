@@ -1,6 +1,8 @@
 /** A cancellation runs the owed undo steps, or names those that it leaves. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { advance } from '../../../engine/core/advance.ts';
+import { NOT_BEGUN } from '../../../engine/core/state/interrupted-call.ts';
 import { call, Run, saga, undoable } from '../../definitions/notations/flows/called/package.ts';
 import * as bpmn from '../../support/model-builder.ts';
 import { error, throws, timerMs } from '../../support/model-parts.ts';
@@ -13,6 +15,7 @@ const COMPENSATE = { kind: 'cancel', reason: 'test', compensates: true };
 const started = (steps, flows = {}, options = {}) =>
   new Run({ main: { steps }, ...flows }, {}, options).start();
 const left = (run) => run.ofKind('history')[0].detail.undoStepsLeft;
+const doubtful = (run) => run.ofKind('history')[0].detail.undoStepsInDoubt;
 
 /** Answers all calls until the instance is terminated, and returns them. */
 function rest(run) {
@@ -73,13 +76,142 @@ test('the steps of a flow without inputs are named', () => {
   assert.deepEqual(rest(run), ['una A']);
 });
 
-test('an undo step that already runs gets an incident, and the others follow', () => {
-  const run = started([saga(a, b, ship)])
-    .finishCalls('a', 'b')
-    .fail('ship', 'NO')
-    .mustAdvance(COMPENSATE);
+const pay = { try: [call('charge'), call('book')], id: 'pay', compensate: [call('refund')] };
+const each = (...steps) => ({ 'for-each': 'n', in: '=[1, 2, 3]', id: 'each', steps });
+const QUEUED = { requestOf: () => NOT_BEGUN };
+
+/** Each row has the steps, the other flows, the calls that finish, the undo steps that are named, and those that run. */
+const WITHOUT_RECORDS = {
+  'a flow without inputs that has returned': [[child, ship], { child: { steps: [a] } }, ['a'], 'una', []],
+  'each run of a loop over such a flow': [
+    [each(child), ship],
+    { child: { steps: [a] } },
+    ['a', 'a'],
+    'una (2 times)',
+    [],
+  ],
+  'a flow with inputs inside one without': [
+    [child, ship],
+    { child: { steps: [{ flow: 'inner' }] }, inner: { inputs: {}, steps: [a] } },
+    ['a'],
+    'una',
+    [],
+  ],
+  'an unfinished try': [[a, pay], {}, ['a', 'charge'], 'refund', ['una A']],
+  'an unfinished flow step': [
+    [{ ...child, compensate: [call('refund')] }],
+    { child: { inputs: {}, steps: pay.try } },
+    ['charge'],
+    'refund',
+    [],
+  ],
+  'only the unfinished runs of a try': [
+    [each(pay)],
+    {},
+    ['charge', 'charge', 'book'],
+    'refund',
+    ['refund 0'],
+  ],
+  'no try that has done nothing': [[each(pay)], {}, ['charge', 'book'], undefined, ['refund 0']],
+  'no try whose finished steps undo themselves': [
+    [{ ...pay, try: [a, ship] }],
+    {},
+    ['a'],
+    undefined,
+    ['una A'],
+  ],
+  'no flow that its step undoes': [
+    [{ ...child, compensate: [call('refund')] }, ship],
+    { child: { steps: [a] } },
+    ['a'],
+    undefined,
+    ['refund 0'],
+  ],
+  'no flow that has undone itself': [
+    [child, ship],
+    { child: { steps: [a, { compensate: 'all' }] } },
+    ['a', 'una'],
+    undefined,
+    [],
+  ],
+  'no flow that was itself an undo step': [
+    [{ ...call('charge'), compensate: [child] }, { compensate: 'all' }, ship],
+    { child: { steps: [a] } },
+    ['charge', 'a'],
+    undefined,
+    [],
+  ],
+};
+
+for (const [name, [steps, flows, finished, named, undone]] of Object.entries(WITHOUT_RECORDS))
+  test(`a cancellation names ${name}`, () => {
+    const run = started(steps, flows, QUEUED);
+    for (const id of finished) run.answer(id, { id: id.toUpperCase() });
+    run.mustAdvance(COMPENSATE);
+    assert.deepEqual([left(run), doubtful(run), rest(run)], [named, undefined, undone]);
+  });
+
+test('a plain cancellation names the work without a record too', () => {
+  const run = started([child, pay], { child: { steps: [a] } }).finishCalls('a', 'charge');
+  assert.deepEqual(left(run.cancel()).split(', ').sort(), ['refund', 'una']);
+});
+
+test('the undo steps of a block are named if its first call is under way, and in doubt if its last one is', () => {
+  assert.equal(left(started([pay]).mustAdvance(COMPENSATE)), 'refund');
+  const run = started([pay]).finishCalls('charge').mustAdvance(COMPENSATE);
+  assert.deepEqual([left(run), doubtful(run)], [undefined, 'refund']);
+  assert.deepEqual(rest(run.finishCalls('book')), ['refund 0']);
+});
+
+test('without the history, only the undo steps that can lack a record are in doubt', () => {
+  const { process, snapshot, calls } = started([a, child, ship], { child: { steps: [b] } }).finishCalls(
+    'a',
+    'b',
+  );
+  const { instanceId, deploymentId } = snapshot;
+  const context = { instanceId, deploymentId, calls, nowMs: 0, history: () => null };
+  const [{ detail }] = advance(process, snapshot, COMPENSATE, context).effects;
+  assert.deepEqual(detail, { reason: 'test', undoStepsInDoubt: 'unb' });
+});
+
+const failing = saga(a, b, ship);
+const UNDOING = {
+  'its own flow': [[failing]],
+  'a flow with inputs': [[child], { inputs: {}, steps: [failing] }],
+  'a flow without inputs': [[child], { steps: [failing] }],
+  'the caller of a finished flow': [[saga(child, ship)], { inputs: {}, steps: [a, b] }],
+};
+
+for (const [name, [steps, flow]] of Object.entries(UNDOING))
+  test(`an undo step that ${name} has queued keeps its task, and the others follow`, () => {
+    const run = started([undoable('first'), ...steps], flow && { child: flow });
+    const wait = run.finishCalls('first', 'a', 'b').fail('ship', 'NO').wait('call', 'unb');
+    run.mustAdvance(COMPENSATE);
+    assert.deepEqual([left(run), run.ofKind('callIncident'), run.allWaits], [undefined, [], [wait]]);
+    assert.deepEqual(rest(run), ['unb B', 'una A', 'unfirst FIRST']);
+  });
+
+test('the queued undo steps of runs that are stored apart go on', () => {
+  withTinySizes(() => {
+    const run = started([each(saga(undoable('a', '=n'), ship))], {}, { hasFormat6: true, ...QUEUED });
+    run.finishCalls('a', 'a', 'a').fail('ship', 'NO').fail('ship', 'NO');
+    assert.equal(run.snapshot.parts.length, 3);
+    assert.deepEqual(rest(run.mustAdvance(COMPENSATE)), ['una 1', 'una 2', 'una 3']);
+  });
+});
+
+test('an undo step that is out of attempts gets an incident, and the others follow', () => {
+  const requestOf = () => ({ ...NOT_BEGUN, isTerminal: true });
+  const run = started([failing], {}, { requestOf }).finishCalls('a', 'b').fail('ship', 'NO');
+  run.mustAdvance(COMPENSATE);
   assert.deepEqual([left(run), run.ofKind('callIncident').length], ['unb', 1]);
   assert.deepEqual(rest(run), ['una A']);
+});
+
+test('an end among the undo steps of a cancellation ends only those', () => {
+  const ending = { ...b, compensate: [...b.compensate, { end: null }] };
+  const run = started([a, ending, ship]).finishCalls('a', 'b');
+  assert.deepEqual(rest(run.mustAdvance(COMPENSATE)), ['unb B', 'una A']);
 });
 
 test('a plain cancellation gives the rest up, and a blocked instance takes no other', () => {
@@ -113,11 +245,18 @@ test('BPMN undoes an unfinished sub-process, and no event sub-process takes the 
   assert.deepEqual(rest(run), ['unb', 'una']);
 });
 
-test('BPMN names the handler of a call that is under way, and reports one that it interrupts', () => {
+test('BPMN names the handler of a call that is under way, and lets a running handler finish', () => {
   const begun = () =>
     new Instance(trip(), { requestOf: () => ({ busyUntilMs: 1, isInDoubt: false }) }).start();
   assert.equal(left(begun().mustAdvance(COMPENSATE)), 'una');
   const run = begun().answer('a').answer('b').answer('c').mustAdvance(COMPENSATE);
-  assert.equal(run.ofKind('callIncident')[0].call.elementId, 'unc');
-  assert.deepEqual(rest(run), ['unb', 'una']);
+  assert.deepEqual([left(run), run.ofKind('callIncident')], [undefined, []]);
+  assert.deepEqual(rest(run), ['unc', 'unb', 'una']);
+});
+
+test('BPMN names the completed activities of a sub-process that an error has interrupted', () => {
+  const sub = bpmn.subProcess('sub', [bpmn.start('in'), ...booked('a'), bpmn.call('b', 'work')]);
+  const nodes = [bpmn.start('s'), sub, bpmn.boundary('failed', 'sub', error(null)), bpmn.call('c', 'work')];
+  const run = new Instance(processModel('p', nodes, ['s -> sub', 'in -> a -> b', 'failed -> c']));
+  assert.equal(left(run.start().answer('a').fail('b', 'NO').mustAdvance(COMPENSATE)), 'una');
 });

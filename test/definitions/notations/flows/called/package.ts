@@ -53,6 +53,7 @@ export class Run extends Instance {
     const calls = directory(Object.fromEntries(packages));
     const requestOf = () => ({ busyUntilMs: START_MS + 30_000, isInDoubt: false });
     super(calls.get(DEPLOYMENT_ID, 'main'), { calls, requestOf, hasFormat5: true, ...options });
+    this.calls = calls;
     this.another = () => new Instance(this.process, { calls, requestOf, hasFormat5: true, ...options });
   }
 

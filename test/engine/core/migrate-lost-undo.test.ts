@@ -1,0 +1,68 @@
+/** A migration names the finished work whose undo steps it seems to bring within reach, or takes out of it. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { warningsIn } from '../../../engine/turns/turn-preview.ts';
+import { call, Run, saga, undoable } from '../../definitions/notations/flows/called/package.ts';
+import { migration, NEXT_ID, reasonsAgainst } from './migration.ts';
+
+const [a, ship, child] = [undoable('a'), call('ship'), { flow: 'child', id: 'child' }];
+const main = { steps: [saga(child, ship)] };
+const closed = (...steps) => ({ main, child: { steps } });
+const open = (...steps) => ({ main, child: { inputs: {}, steps } });
+const block = (options) => ({ main: { steps: [{ try: [call('a'), ship], id: 'pay', ...options }] } });
+const refunded = block({ compensate: [call('refund')] });
+const nested = (middle) => ({
+  main,
+  child: { ...middle, steps: [{ flow: 'inner' }] },
+  inner: { inputs: {}, steps: [a] },
+});
+const LOST = /^a in (child|inner) has finished without a record for undoing it, so una will not run[^\n]*$/;
+
+/** Each row has the two versions, and the warnings of a migration after the call `a`. */
+const CHANGES = {
+  'a flow that has returned gets inputs': [closed(a), open(a), LOST],
+  'a flow around it gets inputs': [nested({}), nested({ inputs: {} }), LOST],
+  'its steps move into the caller': [closed(a), { main: { steps: [saga(a, ship)] } }, LOST],
+  'it loses its undo steps': [closed(a), closed(call('a')), LOST],
+  'a running flow loses its inputs': [
+    open(a, call('b')),
+    closed(a, call('b')),
+    /^a in child .* no caller will run una/,
+  ],
+  'an unfinished block loses its undo steps': [
+    refunded,
+    block({ 'on-error': { steps: [] } }),
+    /^pay in main has done some of its work, and in the new model refund does not undo it/,
+  ],
+  'a call moves into a flow that undoes it': [
+    { main: { steps: [saga(call('a'), ship)] } },
+    open(a),
+    /^a has finished without a record .* una will not run/,
+  ],
+  'a flow without inputs stays as it is': [closed(a), closed(a, call('b')), /^$/],
+  'a running flow gets inputs': [closed(a, call('b')), open(a, call('b')), /^$/],
+  'a flow that has returned loses its inputs': [open(a), closed(a), /^$/],
+  'an unfinished block keeps its undo steps': [refunded, refunded, /^$/],
+};
+
+const begun = (old, next) => new Run(old, { [NEXT_ID]: next }).start().finishCalls('a');
+const warningsOf = (run) => (warningsIn(run.ofKind('history')).warnings ?? []).join('\n');
+
+for (const [name, [old, next, expected]] of Object.entries(CHANGES))
+  test(`the warnings of a migration in which ${name}`, () => {
+    assert.match(warningsOf(begun(old, next).mustAdvance(migration())), expected);
+  });
+
+test('a later cancellation names that work again', () => {
+  const run = begun(closed(a), open(a)).mustAdvance(migration());
+  run.mustAdvance({ kind: 'cancel', reason: 'test', compensates: true });
+  assert.match(warningsOf(run), /^the cancellation leaves .*: una$/);
+});
+
+test('such a warning refuses a strict migration only from edition 6 on', () => {
+  const strict = { ...migration(), isStrict: true };
+  assert.match(warningsOf(begun(closed(a), open(a)).mustAdvance(strict)), LOST);
+  const settings = { labels: { tenant: 't', module: 'm', version: '2' }, edition: 6 };
+  const [{ message }] = reasonsAgainst(begun(closed(a), { ...open(a), 'package.yaml': settings }), strict);
+  assert.match(message, LOST);
+});
