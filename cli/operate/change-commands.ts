@@ -19,6 +19,7 @@ import {
   type ChangeOptions,
   type Selection,
 } from './run-change.ts';
+import { formatPreviews } from './views/migrate-view.ts';
 import { holdNotes } from './views/row-notes.ts';
 
 const MAX_CONCURRENCY = 64;
@@ -115,6 +116,15 @@ const cancel: ChangeCommand = {
       (reason ?? compensate) === undefined ? undefined : { reason, compensate },
     ),
   operation: ({ compensate }) => ({ action: 'cancel', compensate }),
+  previewFor: ({ compensate, reason }) =>
+    compensate === true
+      ? {
+          send: (client, id) =>
+            client.post(`/sutra/instances/${id}/cancel`, { reason, compensate, dryRun: true }),
+          format: (results, width) => formatPreviews('cancel', results, width),
+          verb: 'cancelled',
+        }
+      : null,
   noteOf: ({ compensate }, results) =>
     compensate === true && results.some(({ answer }) => answer?.['status'] === 'running')
       ? 'An instance that is still running ends when its undo steps are done.'

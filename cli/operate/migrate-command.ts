@@ -6,7 +6,7 @@ import { rowsOf, shown, stringField, type Row } from '../client/row.ts';
 import { changeCommand, openInstances } from './change-commands.ts';
 import { readRows } from './pages.ts';
 import type { ChangeCommand, ChangeOptions } from './run-change.ts';
-import { formatMigrations } from './views/migrate-view.ts';
+import { formatPreviews } from './views/migrate-view.ts';
 
 const migrate: ChangeCommand = {
   name: 'instance migrate',
@@ -26,7 +26,7 @@ const migrate: ChangeCommand = {
   }),
   preview: {
     send: (client, id, options) => ask(client, id, options, { dryRun: true }),
-    format: formatMigrations,
+    format: (results, width) => formatPreviews('migrate', results, width),
     verb: 'migrated',
   },
   found: {

@@ -6,6 +6,7 @@
  * of ids. Completed changes are reported even if the rest fails.
  * Instances that match a filter are changed by an operation in the engine, which the command only follows.
  */
+import { EngineError } from '../../base/engine-error.ts';
 import type { EngineClient, Query } from '../client/engine-client.ts';
 import { numberOf, shown, type Row } from '../client/row.ts';
 import {
@@ -58,6 +59,8 @@ export interface ChangeCommand {
   readonly noteLeft?: (client: EngineClient, options: ChangeOptions) => Promise<void>;
   /** With a preview, a dry run asks the engine what would happen to each item. Without one, it only lists the items. */
   readonly preview?: Preview;
+  /** Returns a preview that only some options have. A dry run with a filter still lists the items, and adds its warnings. */
+  readonly previewFor?: (options: ChangeOptions) => Preview | null;
   /** Completes the options with facts from the engine, before anything is changed. */
   readonly prepare?: (
     client: EngineClient,
@@ -96,11 +99,13 @@ export interface Selection {
 export const DEFAULT_CONCURRENCY = 8;
 /** Changes the named or filtered items. It calls `refuse` with a message if the command line is wrong. */
 export async function runChange(
-  change: ChangeCommand,
+  command: ChangeCommand,
   ids: readonly string[],
   options: ChangeOptions,
   refuse: (message: string) => never,
 ): Promise<void> {
+  const preview = ids.length > 0 ? (command.previewFor?.(options) ?? null) : null;
+  const change = preview === null ? command : { ...command, preview };
   const { found } = change;
   const isFiltered = found !== undefined && (options.all === true || hasFilter(found.filters, options));
   const saysWhich = options.dryRun === true && change.preview === undefined;
@@ -278,12 +283,40 @@ async function sayWhich(
 ): Promise<void> {
   const rows: Row[] = [];
   for await (const page of wantedRows(found, client, options)) rows.push(...page);
+  const ids = rows.map((row) => shown(row, 'id'));
   if (options.json === true) {
     printJson({ isDryRun: true, [found.route.field]: rows });
-    return;
+  } else {
+    if (rows.length > 0) print(formatTable(rows, found.columns(client.nowMs), terminalWidth()));
+    note(`a dry run: nothing was changed; without it ${inWords(rows.length, change.noun)} would be`);
   }
-  if (rows.length > 0) print(formatTable(rows, found.columns(client.nowMs), terminalWidth()));
-  note(`a dry run: nothing was changed; without it ${inWords(rows.length, change.noun)} would be`);
+  await notePreviewWarnings(change, client, ids, options);
+}
+
+/** Leaves the exit code alone, because a caller who may only read can list the items too. */
+async function notePreviewWarnings(
+  change: ChangeCommand,
+  client: EngineClient,
+  ids: readonly string[],
+  options: ChangeOptions,
+): Promise<void> {
+  const preview = change.previewFor?.(options) ?? null;
+  if (preview === null) return;
+  const results: ChangeResult[] = [];
+  try {
+    const concurrency = options.concurrency ?? DEFAULT_CONCURRENCY;
+    await changeEach(
+      ids,
+      concurrency,
+      (id) => preview.send(client, id, options),
+      (result) => results.push(result),
+    );
+  } catch (error) {
+    if (!(error instanceof EngineError)) throw error;
+    note(`warning: not every ${change.noun} was checked: ${error.message} [${error.code}]`);
+  }
+  for (const result of results) if (result.error !== null) note(resultLine(result));
+  for (const line of warningLines(results, change.noun)) note(line);
 }
 
 /** Yields the rows that the filter finds, a page at a time, up to the limit. */

@@ -18,7 +18,7 @@ import {
   queryOf,
   filtersOf,
 } from '../../cli/operate/filters.ts';
-import { formatMigrations } from '../../cli/operate/views/migrate-view.ts';
+import { formatPreviews } from '../../cli/operate/views/migrate-view.ts';
 
 const idsOf = (number: number): string[] =>
   Array.from({ length: number }, (_, index) => `id-${String(index)}`);
@@ -190,7 +190,8 @@ describe('what would become of a migration', () => {
       { elementId: 'pick', tokenId: 2, message: 'pick is gone' },
       { elementId: null, tokenId: null, message: 'and 7 more reasons' },
     ];
-    const lines = formatMigrations(
+    const lines = formatPreviews(
+      'migrate',
       [
         { id: 'a', answer: { preview }, error: null },
         { id: 'b', answer: { preview: {} }, error: null },

@@ -18,16 +18,24 @@ const columns: readonly Column<Line>[] = [
   { title: 'WHAT', value: ({ what }) => what },
 ];
 
-/** Prints one line for each instance, or one for each reason why it cannot be migrated. */
-export function formatMigrations(results: readonly ChangeResult[], width: number | null): string {
-  return formatTable(results.flatMap(linesOf), columns, width);
+/** Prints one line for each instance, or one for each reason why it cannot be changed. */
+export function formatPreviews(
+  verb: 'migrate' | 'cancel',
+  results: readonly ChangeResult[],
+  width: number | null,
+): string {
+  return formatTable(
+    results.flatMap((result) => linesOf(verb, result)),
+    columns,
+    width,
+  );
 }
 
-function linesOf(result: ChangeResult): readonly Line[] {
+function linesOf(verb: string, result: ChangeResult): readonly Line[] {
   const { id, answer, error } = result;
   if (error === null) {
     const what = effectsOf(rowOf(answer ?? {}, 'preview') ?? {}).join('; ');
-    return [{ id, result: 'would migrate', element: '', what }];
+    return [{ id, result: `would ${verb}`, element: '', what }];
   }
   const outcome = isUnknown(result) ? 'unknown' : 'refused';
   const { code, detail, reasons = [] } = error;

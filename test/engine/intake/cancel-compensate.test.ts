@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { readFormat } from '../../../engine/store/format/format.ts';
 import { Client } from '../../../worker/client/client.ts';
+import { sutra } from '../../support/command.ts';
 import { postgresqlOnly } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -14,6 +15,21 @@ const undoSteps = [
   { send: 'work', id: 'apologise', body: '={ sorry: true }' },
 ];
 const STEPS = [call('charge', undefined, { output: 'payment', compensate: undoSteps }), call('ship')];
+
+/** The name is that of the module, its main flow and its channel. */
+function shopFiles(name, version, signature, more = []) {
+  const work = (id) => ({ call: name, id, input: 'none' });
+  const files = {
+    'package.yaml': { labels: { tenant: 'acme', module: name, version }, edition: 5 },
+    'channels.yaml': { channels: [{ name, transport: 'pull' }] },
+    [`flows/${name}.yaml`]: { steps: [{ flow: `${name}-pay` }, ...more, { 'user-task': 'Ship' }] },
+    [`flows/${name}-pay.yaml`]: {
+      ...signature,
+      steps: [{ ...work('charge'), compensate: [work('refund')] }],
+    },
+  };
+  return Object.fromEntries(Object.entries(files).map(([path, data]) => [path, JSON.stringify(data)]));
+}
 
 for (const target of postgresqlOnly()) {
   describe(`a cancellation on ${target.name}`, () => {
@@ -70,5 +86,67 @@ for (const target of postgresqlOnly()) {
       await eventually(async () => (await api.instance(id)).isCancelling, 'the cancellation');
       await assertRefunded(id);
     });
+
+    it('names the refund of a flow that has returned, in each dry run and each answer', async () => {
+      await api.deploy(shopFiles('shop', '1', {}));
+      const [one, other] = [await paid('shop'), await paid('shop')];
+      const warnings = ['the cancellation leaves these undo steps, which will not run: refund'];
+      assert.deepEqual(
+        (await cancel(one, { compensate: true, dryRun: true })).body.preview.warnings,
+        warnings,
+      );
+      assert.deepEqual((await cancel(one, { compensate: true })).body.warnings, warnings);
+      const request = {
+        action: 'cancel',
+        filter: { processId: 'shop' },
+        onlyApplicable: true,
+        compensate: true,
+      };
+      const { check } = (await api.post('/sutra/operations', { ...request, dryRun: true })).body;
+      assert.deepEqual(
+        check.warnings.map(({ message }) => message),
+        warnings,
+      );
+      for (const which of [other, '--process shop']) {
+        const line = `instance cancel ${which} --compensate --dry-run`;
+        const { code, stderr } = await sutra(line.split(' '), { ENGINE_URL: api.url });
+        assert.deepEqual([code, stderr.match(/^warning: .*/gm)], [0, [`warning: ${other}: ${warnings[0]}`]]);
+      }
+      const { id } = (await api.post('/sutra/operations', request)).body;
+      await eventually(async () => (await api.instance(other)).status === 'terminated', 'the cancellation');
+      const { items } = (await api.get(`/sutra/operations/${id}/items`)).body;
+      assert.deepEqual(
+        items.map((item) => item.warnings),
+        [warnings],
+      );
+    });
+
+    it('and so does a migration that gives the flow inputs', async () => {
+      await api.deploy(shopFiles('store', '1', {}));
+      const path = `/admin/instances/${await paid('store')}/migrate`;
+      const deploymentId = await api.deploy(shopFiles('store', '2', { inputs: {} }));
+      const { warnings } = (await api.post(path, { deploymentId, dryRun: true })).body.preview;
+      assert.match(
+        warnings.join(),
+        /^charge in store-pay has finished without a record .* refund will not run/,
+      );
+      assert.deepEqual((await api.post(path, { deploymentId })).body.warnings, warnings);
+    });
+
+    it('lets a worker finish the refund that it holds', async () => {
+      await api.deploy(shopFiles('stall', '1', { inputs: {} }, [{ compensate: 'all' }]));
+      const id = await paid('stall');
+      const refund = await api.fetchTask('stall');
+      assert.deepEqual((await cancel(id, { compensate: true })).body, { instanceId: id, status: 'running' });
+      await api.complete(refund, {});
+      assert.equal((await api.instance(id)).status, 'terminated');
+      assert.deepEqual((await api.get(`/sutra/incidents?instanceId=${id}`)).body.incidents, []);
+    });
+
+    async function paid(name) {
+      const { instanceId } = (await api.post(`/sutra/processes/${name}/start`, {})).body;
+      await api.complete(await api.fetchTask(name), {});
+      return instanceId;
+    }
   });
 }

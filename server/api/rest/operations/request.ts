@@ -26,7 +26,7 @@ const DEFAULT_CONCURRENCY = 50;
 const MAX_CONCURRENCY = 200;
 
 /** Each checked instance is locked for a dry turn. This is a guess at how many take a few seconds. */
-const MAX_CHECKED = 1_000;
+export const MAX_CHECKED = 1_000;
 
 const OWN_FIELDS = {
   deploymentId: 'migrate',
@@ -62,7 +62,9 @@ const fields = object({
     .describe('Nothing is changed; the answer says how many instances match.'),
   check: whole(MAX_CHECKED)
     .optional()
-    .describe('A dry run also tries the action on so many instances, the newest first.'),
+    .describe(
+      'A dry run also tries the action on so many instances, the newest first. With `compensate`, the default is 1,000.',
+    ),
   reason,
   limit: whole(999_999_999).optional().describe('Only so many, the newest first.'),
   concurrency: whole(MAX_CONCURRENCY)

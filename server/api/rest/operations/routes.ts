@@ -39,6 +39,7 @@ import { requireCompensation } from '../routes/instances.ts';
 import { checkInstances } from './check.ts';
 import {
   grantOf,
+  MAX_CHECKED,
   operationBody,
   ownerOf,
   shownRequest,
@@ -221,7 +222,8 @@ async function dryRun(
   request: OperationRequest,
   signal: AbortSignal,
 ): Promise<Answer> {
-  const { action, check = 0 } = request;
+  // Only a dry turn can name the undo steps that a cancellation would leave.
+  const { action, compensate, check = compensate === true ? MAX_CHECKED : 0 } = request;
   const timeLimit = (ms: number): (() => boolean) => {
     const until = performance.now() + ms;
     return () => performance.now() < until && !signal.aborted;
