@@ -6,6 +6,7 @@ import { outboxRows } from '../../../../engine/commit/write/outbox-row.ts';
 import { undoMessage } from '../../../../engine/commit/write/undo-message.ts';
 import { advance } from '../../../../engine/core/advance.ts';
 import { publicKeyOf, withPublicKey } from '../../../../engine/core/keys/public-key.ts';
+import { addEntries, emptySummary } from '../../../../engine/core/migration/history-summary.ts';
 import { NOT_BEGUN } from '../../../../engine/core/state/interrupted-call.ts';
 import { buildRoutingTable, routeOf } from '../../../../engine/deployments/routing.ts';
 import { planCompletion } from '../../../../engine/intake/completion-plan.ts';
@@ -293,6 +294,7 @@ class CoreWorld implements World {
       nowMs: this.nowMs,
       calls,
       channels: calls.channelsOf(deploymentId),
+      history: () => addEntries(emptySummary(), this.#history),
       requestOf: (key) => (this.#requests.has(key) ? NOT_BEGUN : this.#tasks.requestOf(key)),
     };
     const result = withTinySizes(() => advance(process, this.#snapshot, stimulus, context));

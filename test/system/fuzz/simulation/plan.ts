@@ -20,14 +20,14 @@ export interface PlanStep {
   /**
    * `code` is a Java class of Camunda 7. `ask` takes a message, runs its body, and replies where the notation can.
    * `broken` fails its instance until an operator sets a variable. `guard` runs `blocks[1]` if its event meets `blocks[0]`.
-   * `tell` replies without a message of its own.
+   * `tell` replies without a message of its own. `block` is a `try` or a sub-process without handlers.
    */
   readonly kind:
     | ('call' | 'code' | 'signal' | 'user' | 'sleep' | 'broken' | 'throw' | 'tell')
-    | ('ask' | 'parallel' | 'race' | 'each' | 'child' | 'guard');
+    | ('ask' | 'parallel' | 'race' | 'each' | 'child' | 'guard' | 'block');
   readonly blocks: readonly (readonly PlanStep[])[];
   readonly options?: TaskOptions;
-  /** A call has an undo step, or a guard's handler compensates. */
+  /** A call or a block has an undo step, or a guard's handler compensates. */
   readonly undoes?: boolean;
   readonly hasTimeout?: boolean;
   /** A Camunda task has an input and an output mapping. */
@@ -39,6 +39,8 @@ export interface PlanStep {
   /** The undo step is that of the second version (versions.ts). */
   readonly isRenamed?: boolean;
   readonly readsMore?: boolean;
+  /** The second version has these settings instead. */
+  readonly next?: Pick<PlanStep, 'undoes' | 'hasInputs'>;
   /** The field `risk` of a call's answer is read by its `throws`, by a later `choose`, or as the typed input of a flow. */
   readonly check?: 'throws' | 'choice' | 'input';
   /** The undo step stands on a `try` or a called flow that has only this call. */
@@ -85,6 +87,8 @@ export interface Plan {
   readonly hasFormat7?: boolean;
   /** Only the second version has the plan's edition. The first has edition 5, with keys for its conditions and lost locks. */
   readonly movesFrom5?: boolean;
+  /** In the plan's stories, no worker fails (cancelled-sagas.ts). */
+  readonly isTidy?: boolean;
 }
 
 const MAX_DEPTH = 3;
@@ -358,6 +362,7 @@ function smallerSteps(step: PlanStep): PlanStep[] {
     'attempts',
     'maxAttempts',
     'undoneAs',
+    'next',
     'isRemote',
   ].filter((key) => key in step);
   return [

@@ -47,8 +47,9 @@ function checkInputs({ inputs, steps }: Ledger, view: View): void {
   const variables = JSON.stringify(view.variables);
   for (const [id, placed] of steps) {
     const own = inputs.filter(({ stepId }) => stepId === id);
-    const returnsIt = ({ id: childId, hasInputs, blocks }) =>
+    const returnsIt = ({ id: childId, hasInputs, next, blocks }) =>
       hasInputs &&
+      !next &&
       placed.step.kind === 'call' &&
       blocks[0].includes(placed.step) &&
       count(view, ['completed'], childId) > 0;

@@ -1,5 +1,6 @@
 /** Rule 5: every effect of a saga that is compensated is undone once, with its own data, or an open incident tells a person. */
 import { FuzzFailure } from '../fuzz-failure.ts';
+import { checkWarnings } from './cancellation-rules.ts';
 import { count, LEFT_ALONE } from './history.ts';
 import type { Ledger } from './ledger.ts';
 import { hasReplies, isOfEdition5, repeats, type PlacedStep, type Plan, type PlanStep } from './plan.ts';
@@ -29,7 +30,11 @@ export function checkUndoing(ledger: Ledger, view: View): void {
   );
   const needsIncident = isOfEdition5(plan) && hasReplies(plan) && !hasCaught;
   const isCancelled = view.history.some(({ event }) => event === 'cancelled');
+  checkWarnings(ledger, view, (placed) => isCompensated(plan, placed, view, 'completed'));
   for (const [id, placed] of steps) {
+    // Only `checkWarnings` knows the undo steps of blocks, and those that a migration moves.
+    if (placed.step.kind === 'block') continue;
+    const isPlain = [placed, ...placed.around].every(({ step }) => step.kind !== 'block' && !step.next);
     const [done, undone] = [effectsOn(id), effectsOn(`undo-${id}`)];
     const counts = `${id} had ${done.length} effects and ${undone.length} undos`;
     if (undone.length > done.length) throw new FuzzFailure('rule 5: undone too often', counts);
@@ -38,7 +43,7 @@ export function checkUndoing(ledger: Ledger, view: View): void {
     const isOwed =
       isCompensated(plan, placed, view, event) ||
       (needsIncident && !isCancelled && isOwedByCancellation(plan, placed, view));
-    if (placed.step.kind !== 'call' || !placed.step.undoes || !isOwed) continue;
+    if (placed.step.kind !== 'call' || !placed.step.undoes || !isOwed || !isPlain) continue;
     // BPMN's own compensation knows only the activities that have completed. Camunda has it too, and so has edition 3.
     const awaitsReports = hasReplies(plan) && plan.edition !== 3 && !isCancelled;
     const owedCount = done.filter(({ isReported }) => isReported || awaitsReports).length;

@@ -17,6 +17,7 @@ export function planOfVersion(plan: Plan, version: string): Plan {
 function changed(steps: readonly PlanStep[], isRenamed: boolean): PlanStep[] {
   return steps.map((step) => ({
     ...step,
+    ...step.next,
     isRenamed,
     readsMore: true,
     blocks: step.blocks.map((block) => changed(block, isRenamed && step.kind !== 'child')),
@@ -26,7 +27,9 @@ function changed(steps: readonly PlanStep[], isRenamed: boolean): PlanStep[] {
 /** Maps the ids of the other version to those of this one. */
 export function elementsFor(plan: Plan, version: string): Record<string, string> {
   const pairs = allSteps(planOfVersion(plan, '2').steps)
-    .filter(({ step }) => step.kind === 'call' && step.undoes && step.isRenamed)
+    .filter(
+      ({ step }) => ['call', 'block'].includes(step.kind) && step.undoes && !step.next && step.isRenamed,
+    )
     .map(({ step }) => [`undo-${step.id}`, undoIdOf(step)]);
   return Object.fromEntries(version === '1' ? pairs.map((pair) => pair.toReversed()) : pairs);
 }

@@ -128,13 +128,22 @@ class ScopeWriter {
       return this.#add([from], 'subProcess', id, inner.text);
     }
     inner.write(inner.start(id), blocks[0]);
+    if (kind === 'block') {
+      this.#undoStep(step);
+      return this.#add([from], 'subProcess', id, inner.text);
+    }
     const loop = `<multiInstanceLoopCharacteristics isSequential="${step.isSequential === true}">${this.#dialect.loop(step)}</multiInstanceLoopCharacteristics>`;
     return this.#add([from], 'subProcess', id, loop + inner.text);
   }
 
   #task(from: string, step: PlanStep): string {
-    const { id, undoes } = step;
     const { attributes, inside } = this.#dialect.task(step);
+    this.#undoStep(step);
+    return this.#add([from], 'serviceTask', step.id, extensions(inside), attributes);
+  }
+
+  #undoStep(step: PlanStep): void {
+    const { id, undoes } = step;
     if (undoes) {
       const undo = this.#dialect.task({ id: `undo-${id}` });
       const marks = `isForCompensation="true" ${undo.attributes}`;
@@ -144,7 +153,6 @@ class ScopeWriter {
         `<association id="link-${id}" sourceRef="done-${id}" targetRef="${undoIdOf(step)}"/>`,
       );
     }
-    return this.#add([from], 'serviceTask', id, extensions(inside), attributes);
   }
 
   #reply(from: string | null, id: string): string | null {

@@ -86,6 +86,7 @@ function channelsOf(plan: Plan, steps: readonly PlanStep[]): object[] {
     ...plan.jobs.map(({ id, options }) => pull(id, options)),
     ...steps.flatMap((step) => {
       if (takesMessage(step)) return [http(step.id, hasReplies(plan) && !step.isUnawaited)];
+      if (step.kind === 'block') return step.undoes ? [pull(`undo-${step.id}`)] : [];
       if (step.kind !== 'call' && step.kind !== 'code') return [];
       const remote = { name: step.id, transport: 'http', bind: 'https://bank.example/' };
       const own = {
@@ -179,6 +180,12 @@ const FLOW_STEPS = {
     { reply: `={from: "${id}"}`, id: `reply-${id}` },
   ],
   tell: ({ id }) => ({ reply: `={from: "${id}"}`, id: `reply-${id}` }),
+  block: (step, [steps]) => ({
+    try: steps,
+    id: step.id,
+    // A `try` must have a handler or undo steps.
+    ...(step.undoes ? { compensate: [undoCall(step)] } : { 'on-error': { code: 'NEVER', steps: [] } }),
+  }),
   parallel: ({ id }, branches) => ({ parallel: branches, id }),
   race: ({ id }, branches) => ({ parallel: { any: branches }, id }),
   each: ({ id, isSequential = false, runs }, [steps]) => ({
