@@ -497,6 +497,23 @@ export const behaviours = {
     now: 'Every pull channel and task has a contract. An expired lock uses an attempt unless the channel has `lost-lock: free`.',
     before: 'The expired lock of a call or send uses no attempt, unless its channel has `lost-lock: spends`.',
   },
+  'successes-complete-calls': {
+    since: 6,
+    now: 'On an HTTP channel without `request` or `response`, every 2xx but 202 completes a call, even with an empty body.',
+    before: 'Only a 200 with a body does. After any other 2xx, the call waits for a later response.',
+  },
+  'doubt-of-requests': {
+    since: 6,
+    now: 'A request over HTTP is in doubt after a timeout, a lost connection, a 303, or a 5xx other than 503. A 409 is then retried, and any other refusal raises an incident unless the channel maps its exact status. A saga treats the outcome as unknown, and `q:retry` makes no new key.',
+    before:
+      'The last response decides. Only a saga counts a timeout, a lost connection or a 504 as an unknown outcome.',
+  },
+  'default-key-lifetime': {
+    since: 6,
+    now: 'A call over HTTP has `key-lifetime: PT24H` unless its channel says otherwise.',
+    before:
+      'A request in doubt is repeated for as long as it has attempts, unless its channel has `key-lifetime`.',
+  },
   'newest-findings-count': {
     since: 6,
     now: 'Findings and conflicts that release 0.7.0 did not report count like any other.',

@@ -1,4 +1,5 @@
 /** Tells each transport which of its channels are live. */
+import { hasBehaviour } from '../definitions/edition.ts';
 import { statusRuleOf } from '../definitions/model/connector.ts';
 import type { ChannelDefinition, PackageModel, TaskPolicy } from '../definitions/model/package-model.ts';
 import { isGated, MAX_HTTP_TIMEOUT_MS, withoutVersion } from '../definitions/model/service-policy.ts';
@@ -75,6 +76,9 @@ function endpointsOf(
         ...sharingOf(deployment.model, channel, services),
         ...base,
         ...(channel.eventMode === 'none' && { ignoresEvents: true }),
+        ...(hasBehaviour(deployment.model, 'successes-complete-calls') && {
+          completesAtSuccess: true as const,
+        }),
         ...(cloudEvent && { cloudEvent }),
         ...(broker && { broker }),
         ...(connector && {

@@ -488,7 +488,7 @@ function ignoreReopened(error: unknown): void {
   if (!(error instanceof EngineError) || error.code !== 'SUTRA.EXTERNAL_TASK.NOT_TERMINAL') throw error;
 }
 
-function checkBpmnError({ code, message }: Pick<TaskBpmnError, 'code' | 'message'>): void {
+export function checkBpmnError({ code, message }: Pick<TaskBpmnError, 'code' | 'message'>): void {
   checkField('errorCode', nameViolation(code));
   checkField(
     'errorMessage',

@@ -20,7 +20,7 @@ import {
   type Selection,
 } from './run-change.ts';
 import { formatPreviews } from './views/migrate-view.ts';
-import { holdNotes } from './views/row-notes.ts';
+import { retryNotes } from './views/row-notes.ts';
 
 const MAX_CONCURRENCY = 64;
 
@@ -58,14 +58,16 @@ const retryTask: ChangeCommand = {
 const requeueDelivery: ChangeCommand = {
   name: 'delivery requeue',
   description:
-    'Retry deliveries that are out of attempts. Given its id, or with --failing, one that waits for its next attempt is tried now.',
+    'Retry deliveries that are out of attempts. Given its id, or with --failing, one that waits for its next attempt is tried now. One whose key has expired is retried only by its id.',
   noun: 'delivery',
   idField: 'deliveryId',
   send: (client, id) => client.post(`/admin/deliveries/${id}/requeue`),
-  noteOf: (_, results) => holdNotes(results.map(({ answer }) => answer ?? {})).join('\n') || null,
+  noteOf: (_, results) => retryNotes(results.map(({ answer }) => answer ?? {})).join('\n') || null,
   found: {
     route: deliveryList,
     state: ({ failing }) => [{ state: failing === true ? 'open' : 'poisoned' }],
+    isMeant: ({ state, effect, isKeyExpired }, { includeOnce }) =>
+      isKeyExpired !== true && (effect !== 'once' || state === 'open' || includeOnce === true),
     filters: filtersOf(lists.deliveries, 'state'),
     columns: deliveryColumns,
   },
@@ -161,7 +163,10 @@ export function changeCommands(): readonly Command[] {
         '--include-once',
         'let a filter find tasks with effect: once too; it leaves them out otherwise',
       ),
-    changeCommand(requeueDelivery),
+    changeCommand(requeueDelivery).option(
+      '--include-once',
+      'let a filter find deliveries with effect: once too; it leaves them out otherwise',
+    ),
     changeCommand(replay),
     changeCommand(cancel)
       .option('--compensate', 'first run the undo steps of finished work, then end; needs format 7')

@@ -1,4 +1,4 @@
-/** Defines `sutra task resolve` and `sutra instance resolve|block|attempts`, which deal with work that must not run twice. */
+/** Defines `sutra task|delivery resolve` and `sutra instance resolve|block|attempts`, which deal with work that must not run twice. */
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { parseExactJsonText } from '../../definitions/data/values/exact-json.ts';
 import { rowsOf, shown, stringField, type Row } from '../client/row.ts';
@@ -24,31 +24,49 @@ interface ResolveOptions extends OperateOptions {
 }
 
 export function contractCommands(): readonly Command[] {
-  return [resolveCommand(), resolveCallCommand(), blockCommand(), attemptsCommand()];
+  return [
+    resolveCommand('task'),
+    resolveCommand('delivery'),
+    resolveCallCommand(),
+    blockCommand(),
+    attemptsCommand(),
+  ];
 }
 
-function resolveCommand(): Command {
-  const command = operateCommand('task resolve')
+const RESOLVED = {
+  task: {
+    path: '/admin/external-tasks',
+    aboutResult: 'the result that its worker would have sent',
+    verb: 'run',
+  },
+  delivery: {
+    path: '/admin/deliveries',
+    aboutResult: 'the body that the service would have answered with; a send needs none',
+    verb: 'sent',
+  },
+} as const;
+
+function resolveCommand(noun: keyof typeof RESOLVED): Command {
+  const { path, aboutResult, verb } = RESOLVED[noun];
+  const command = operateCommand(`${noun} resolve`)
     .description(
-      'End a task that is out of attempts, with the outcome that you found in the other system. It is not run again.',
+      `End a ${noun} that is out of attempts, with the outcome that you found in the other system. It is not ${verb} again.`,
     )
-    .argument('<id>', 'the task', uuid)
+    .argument('<id>', `the ${noun}`, uuid)
     .addOption(
-      new Option('--result <json>', 'the result that its worker would have sent')
-        .argParser(resultOf)
-        .conflicts(['errorCode', 'errorMessage']),
+      new Option('--result <json>', aboutResult).argParser(resultOf).conflicts(['errorCode', 'errorMessage']),
     )
     .option('--error-code <code>', 'a BPMN error to throw instead')
     .option('--error-message <text>', 'the message of that error')
     .option('--reason <text>', 'the reason, which the history records');
   return command.action((id: string, options: ResolveOptions) => {
     const { result, errorCode, errorMessage, reason } = options;
-    if (result === undefined && errorCode === undefined)
+    if (noun === 'task' && result === undefined && errorCode === undefined)
       command.error('error: give --result or --error-code');
     const body = { ...result, errorCode, errorMessage, reason };
     return runAndShow(
       options,
-      (client) => client.post(`/admin/external-tasks/${id}/resolve`, body),
+      (client) => client.post(`${path}/${id}/resolve`, body),
       () => `${id}  resolved`,
     );
   });

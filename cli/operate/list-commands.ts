@@ -132,7 +132,7 @@ const commands: readonly ListCommand[] = [
       'The id is what these take, once the cause is gone:',
       '  instance-failed    sutra instance show|retry|cancel',
       '  task-terminal      sutra task show|retry|resolve|discard',
-      '  delivery-poisoned  sutra delivery retry|discard',
+      '  delivery-poisoned  sutra delivery retry|resolve|discard',
       '  dead-letter        sutra dead-letter show|retry|discard',
       '  outcome-unknown    sutra instance show|resolve',
     ].join('\n'),

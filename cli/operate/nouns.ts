@@ -96,7 +96,7 @@ export const nouns: Readonly<Record<string, Noun>> = {
   },
   delivery: {
     description: 'Outgoing messages that have not been delivered.',
-    verbs: { list: 'deliveries', requeue: 'requeue-delivery', discard: 'discard-delivery' },
+    verbs: { list: 'deliveries', requeue: 'requeue-delivery', resolve: null, discard: 'discard-delivery' },
     synonyms: { retry: 'delivery requeue' },
   },
   'dead-letter': {

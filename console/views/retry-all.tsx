@@ -43,7 +43,13 @@ const RETRIES: Readonly<Record<OtherKind, readonly [effect: string, urlOf: (inci
   };
 
 /** These codes get no bulk retry. An unknown outcome needs a person's check, and a retry does not end a suspension or a block. */
-const ONE_BY_ONE = new Set(['SUTRA.EXTERNAL_TASK.OUTCOME_UNKNOWN', SUSPENDED, BLOCKED]);
+const ONE_BY_ONE = new Set([
+  'SUTRA.EXTERNAL_TASK.OUTCOME_UNKNOWN',
+  'SUTRA.OUTBOX.OUTCOME_UNKNOWN',
+  'SUTRA.OUTBOX.KEY_EXPIRED',
+  SUSPENDED,
+  BLOCKED,
+]);
 
 interface Progress {
   total: number;

@@ -12,6 +12,7 @@ import { canBeInterrupted, startsParallelPath, undoableCallsOf } from '../model/
 import { namesWrittenBy, readsAndWrites } from '../model/variables/reads-and-writes.ts';
 import { ANY_JOB_TYPE } from '../model/vendor-model.ts';
 import { transportKindOf } from '../notations/channels/transports.ts';
+import { isCalledOverHttp, repeatsInDoubt } from './calls/doubtful-requests.ts';
 import { servicesWithCircuit } from './calls/spending-probes.ts';
 
 /** @param moved the package under the later edition, or the same model if that edition refuses it */
@@ -165,6 +166,21 @@ export const editionPlaces: Readonly<Record<LaterBehaviour, EditionPlaces | null
     edit: "write lost-lock: free under the channel's task, which then holds for its jobs too",
   },
   'free-probes': { find: (model) => servicesWithCircuit(model).map(({ place }) => place) },
+  'successes-complete-calls': {
+    find: atChannels((channel, model) => channel.connector === undefined && isCalledOverHttp(channel, model)),
+    edit: 'if the service acknowledges with another status than 202 and responds later, map that status to wait under response.statuses',
+  },
+  'doubt-of-requests': {
+    find: atChannels(repeatsInDoubt),
+    edit: 'map each status that means work not done by its number under response.statuses',
+  },
+  'default-key-lifetime': {
+    find: atChannels(
+      (channel, model) =>
+        repeatsInDoubt(channel) && channel.keyLifetimeMs === undefined && isCalledOverHttp(channel, model),
+    ),
+    edit: 'give the channel a longer key-lifetime, if its service remembers keys for longer',
+  },
   'schema-references': {
     find: atChannels(
       ({ codec, schemas }) =>

@@ -3,6 +3,12 @@ import type { CompiledExpression } from '../feel.ts';
 
 export const HTTP_METHODS = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE', 'HEAD'] as const;
 
+/** A request with one of these methods has no effect. Source: RFC 9110, 9.2.1. */
+export const READING_METHODS: readonly string[] = ['GET', 'HEAD'];
+
+/** Stripe promises to keep an idempotency key for this long, and many services follow it. */
+export const DEFAULT_KEY_LIFETIME_MS = 24 * 3_600_000;
+
 /** A value is either a literal or an expression over the step's input. */
 export type Computed = string | CompiledExpression;
 

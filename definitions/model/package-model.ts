@@ -139,6 +139,10 @@ export interface ChannelDefinition {
   readonly maxConcurrentRequests?: number;
   /** The service of an outbound HTTP channel. That of a pull channel is in `task`. */
   readonly service?: string;
+  /** An outbound HTTP channel repeats no request that may have had its effect. That of a pull channel is in `task`. */
+  readonly effect?: 'once';
+  /** The service of an outbound HTTP channel recognises a repeated request for this long. */
+  readonly keyLifetimeMs?: number;
   /** Only an outbound HTTP channel has TLS settings here. */
   readonly tls?: BrokerAddress['tls'];
   /** Only a channel on a broker or a folder has this address. */

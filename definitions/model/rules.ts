@@ -298,6 +298,7 @@ const editionRules = {
   countsNewestWarnings: 'newest-findings-count',
   doubtsUnansweredAttempts: 'unanswered-attempts',
   keepsDeadlinesOfFailures: 'deadlines-outlive-failures',
+  keepsKeysInDoubt: 'doubt-of-requests',
   limitsEveryList: 'every-list-limited',
   passesOnWorkerFailures: 'failures-of-workers',
   recordsDecisionValues: 'decision-values',

@@ -233,19 +233,18 @@ function checkContracts(
       ? [{ channel: `registered:${call.implementation.name}`, place: node.place }]
       : sendsOf(node);
   for (const { channel, place } of uses) {
-    const terms = channels.get(channel)?.task?.contract?.terms;
-    if (terms === undefined) continue;
+    const { task, effect = task?.contract?.terms.effect } = channels.get(channel) ?? {};
     const [id, name] = [quoteText(node.id), quoteText(channel)];
-    if (call === null && terms.onTerminal === 'suspend') {
+    if (call === null && task?.contract?.terms.onTerminal === 'suspend') {
       const message = `Channel ${name} has on-terminal: suspend, but ${id} only sends to it, so no call waits that could be suspended`;
       report(findings, contradicted, message, place);
     }
-    if (call === null || terms.effect !== 'once') continue;
+    if (call === null || effect !== 'once') continue;
     if (call.retry !== null) {
       const message = `Channel ${name} has effect: once, but the q:retry of ${id} would repeat the work under a new idempotency key`;
       report(findings, contradicted, message, place);
     } else if (call.timeoutMs !== null) {
-      const message = `Channel ${name} has effect: once. The q:timeout of ${id} withdraws its task, and closes its incident, even if the effect may have happened.`;
+      const message = `Channel ${name} has effect: once. The q:timeout of ${id} withdraws its ${task ? 'task' : 'request'}, and closes its incident, even if the effect may have happened.`;
       findings.push({ code: 'SUTRA.PACKAGE.TIMEOUT_HIDES_OUTCOME', severity: 'warning', message, place });
     }
   }

@@ -54,7 +54,10 @@ export function planCompletion(
         ...codesOf(outcome.code, model, find),
         ...messagesOf(outcome.message, model, find),
       });
-    if (outcome.kind === 'bpmnError') return toCall(task, callErrorOf(task, outcome, model, find));
+    if (outcome.kind === 'bpmnError') {
+      mustBeCall(task);
+      return toCall(task, callErrorOf(task.idempotencyKey, outcome, model, find));
+    }
     if (task.terms?.isStep === true && outcome.result === null) return NO_TARGETS;
     // The worker may have got other variables than the stored ones, which then must not come back and undo a correction.
     const hasOutdatedBody = task.expectsAnswer && getsCurrentInput(model, task);
@@ -91,26 +94,28 @@ function withScopes(given: InboundMessage, result: TaskResult | null): InboundMe
   return { scoped: { variables: decodeVariables(variables), local: decodeVariables(local) }, ...message };
 }
 
-function callErrorOf(
-  task: TaskRecord,
+function mustBeCall(task: TaskRecord): void {
+  if (task.expectsAnswer) return;
+  const why =
+    task.terms?.isStep === true
+      ? 'it is a job, and has no process to catch the error'
+      : `it comes from a message that ${task.elementId} sent, and no call waits for what becomes of it`;
+  throw new EngineError(
+    'SUTRA.EXTERNAL_TASK.NOT_A_CALL',
+    `Nothing can throw a BPMN error for external task ${task.id}: ${why}. Complete it, or report a failure.`,
+    { attributes: { elementId: task.elementId, retryable: false } },
+  );
+}
+
+export function callErrorOf(
+  key: string,
   { code, message, variables }: Extract<Outcome, { kind: 'bpmnError' }>,
   model: PackageModel,
-  find: FindSensitive | undefined,
-): InstanceTarget['stimulus'] {
-  if (!task.expectsAnswer) {
-    const why =
-      task.terms?.isStep === true
-        ? 'it is a job, and has no process to catch the error'
-        : `it comes from a message that ${task.elementId} sent, and no call waits for what becomes of it`;
-    throw new EngineError(
-      'SUTRA.EXTERNAL_TASK.NOT_A_CALL',
-      `Nothing can throw a BPMN error for external task ${task.id}: ${why}. Complete it, or report a failure.`,
-      { attributes: { elementId: task.elementId, retryable: false } },
-    );
-  }
+  find?: FindSensitive,
+): Extract<InstanceTarget['stimulus'], { kind: 'callError' }> {
   return {
     kind: 'callError',
-    key: task.idempotencyKey,
+    key,
     ...codesOf(code, model, find),
     ...(message === null ? { message } : messagesOf(message, model, find)),
     variables: variables === null ? {} : decodeVariables(variables),

@@ -1,4 +1,4 @@
-/** Turns the response to a connector's request into the answer of its call, or into a BPMN error. */
+/** Turns the response to a request over HTTP into the answer of its call, or into a BPMN error. */
 import { EngineError } from '../../base/engine-error.ts';
 import { formatOf } from '../../definitions/data/formats/media-format.ts';
 import { isContext, ownProperty, type Context, type Value } from '../../definitions/data/values/value.ts';
@@ -20,11 +20,11 @@ const XML_ERROR: DecodedChannel = { ...ANY_ERROR, codec: 'xml' };
  */
 export async function connectorStimulus(
   connector: Connector,
-  { channel, idempotencyKey: key }: Delivery,
+  { channel, idempotencyKey: key }: Pick<Delivery, 'channel' | 'idempotencyKey'>,
   answer: RemoteResponse,
   decode: (settings?: DecodedChannel) => Promise<InboundMessage>,
   budget: TurnBudget,
-): Promise<InstanceTarget['stimulus']> {
+): Promise<Extract<InstanceTarget['stimulus'], { kind: 'message' | 'callError' }>> {
   const { status, headers } = answer;
   const rule = statusRuleOf(connector, status);
   const isSuccess = (status < 300 || connector.isOfModel === true) && rule.kind === 'accept';
@@ -51,6 +51,17 @@ export async function connectorStimulus(
   const payload = connector.result === null ? (body ?? {}) : evaluate(connector.result, 'result');
   const message = withKey({ payload, headers, event: {}, messageType: null }, publicKeyOf(key));
   return { kind: 'message', channel, key, aliases: [], message };
+}
+
+/** Reads the response on a channel without a connector. An empty body is the result `{}`, unless a schema must judge it. */
+export async function plainAnswerOf(
+  { schemaName }: DecodedChannel,
+  { body, headers }: RemoteResponse,
+  decode: () => Promise<InboundMessage>,
+): Promise<InboundMessage> {
+  return body.length === 0 && schemaName === null
+    ? { payload: {}, headers, event: {}, messageType: null }
+    : decode();
 }
 
 /** An error often comes from a proxy, in any format. Its status counts even if its body cannot be read. */

@@ -41,13 +41,14 @@ export class InstanceCommands {
     return new InstanceCommands(this.#submit, this.#actor, key);
   }
 
-  /** The history records `reason` with the command. */
+  /** The history records `reason` with the command, and `command` as its name. */
   async run(
     instanceId: string,
     stimulus: CommandStimulus,
     reason: string | null = null,
+    command: string = stimulus.kind,
   ): Promise<InstanceAfterTurn> {
-    const cause = commandCause({ command: stimulus.kind, reason }, this.#actor);
+    const cause = commandCause({ command, reason }, this.#actor);
     return appliedTo(instanceId, await this.#turn(instanceId, stimulus, { cause }));
   }
 

@@ -64,7 +64,7 @@ import {
 } from '../turns/turn.ts';
 import { withCausedStarts, type CausedStartOptions } from './caused-starts.ts';
 import { planCompletion } from './completion-plan.ts';
-import { connectorStimulus } from './connector-answer.ts';
+import { connectorStimulus, plainAnswerOf } from './connector-answer.ts';
 import { DeadLetters } from './dead-letters.ts';
 import { recordLateCallback } from './dropped-results.ts';
 import { Erasure } from './erasure/erasure.ts';
@@ -524,6 +524,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     // The response is read by the deployment that made the connector's request.
     const { deploymentId } = delivery;
     const own = this.#options.deployments.loadedModel(deploymentId)?.channels.get(channel);
+    const decode = (): Promise<InboundMessage> => this.#decode(route, inbound);
     const stimulus: InstanceTarget['stimulus'] =
       own?.connector === undefined
         ? {
@@ -531,7 +532,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
             channel,
             key: delivery.idempotencyKey,
             aliases: [],
-            message: withKey(await this.#decode(route, inbound), idempotencyKey),
+            message: withKey(await plainAnswerOf(route.channel, answer, decode), idempotencyKey),
           }
         : await connectorStimulus(
             own.connector,

@@ -162,7 +162,7 @@ export class InstanceWork {
 
   /** Withdraws a call's outbox row or task when its answer has come another way, such as by a message. Call this before `apply`. */
   withdrawAnswered(stimulus: Stimulus, choice: PartChoice): void {
-    if (stimulus.kind !== 'message' || stimulus.key === null) return;
+    if ((stimulus.kind !== 'message' && stimulus.kind !== 'callError') || stimulus.key === null) return;
     const key = publicKeyOf(stimulus.key);
     const call = [this.snapshot, ...this.parts.chosen(choice)]
       .flatMap((contents) => contents?.waits ?? [])

@@ -200,7 +200,7 @@ export function instanceAdvice(instance: Row): readonly string[] {
   return [
     ...(isRetriable ? [...setAdvice(instance), `sutra instance retry ${id}`] : []),
     ...tasks.slice(0, 3).flatMap(taskAdvice),
-    ...deliveries.slice(0, 3).map((delivery) => `sutra delivery retry ${shown(delivery, 'id')}`),
+    ...deliveries.slice(0, 3).flatMap(deliveryAdvice),
     ...failing
       .slice(0, 3)
       .map((delivery) => `sutra delivery retry ${shown(delivery, 'id')}   # to try it now`),
@@ -224,10 +224,18 @@ function setAdvice(instance: Row): readonly string[] {
 }
 
 function taskAdvice(task: Row): readonly string[] {
-  const id = shown(task, 'id');
-  if (effectOf(task) !== 'once') return [`sutra task retry ${id}`];
+  return repairAdvice('task', task, effectOf(task) === 'once');
+}
+
+function deliveryAdvice(delivery: Row): readonly string[] {
+  return repairAdvice('delivery', delivery, stringField(delivery, 'doubtSince') !== null);
+}
+
+function repairAdvice(noun: string, row: Row, isInDoubt: boolean): readonly string[] {
+  const id = shown(row, 'id');
+  if (!isInDoubt) return [`sutra ${noun} retry ${id}`];
   return [
-    `sutra task resolve ${id} --result <json>   # if its effect has happened`,
-    `sutra task retry ${id}   # only if it has not`,
+    `sutra ${noun} resolve ${id} --result <json>   # if its effect has happened`,
+    `sutra ${noun} retry ${id}   # only if it has not`,
   ];
 }

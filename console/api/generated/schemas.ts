@@ -548,6 +548,9 @@ export type OpenDelivery = {
   visibleAt: string;
   lastError: string | null;
   failingSince: string | null;
+  effect: "once" | null;
+  doubtSince: string | null;
+  isKeyExpired: boolean;
   createdAt: string;
 };
 

@@ -8,6 +8,7 @@ import type { Finding } from '../../../base/engine-error.ts';
 import type { ProcessDefinition } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
 import { inFlowWords } from '../../notations/flows/flow-words.ts';
+import { checkDoubtfulRequests } from '../calls/doubtful-requests.ts';
 import { checkLaterResponses } from '../calls/later-responses.ts';
 import { checkLostUndoSteps } from '../calls/lost-undo-steps.ts';
 import { checkMergedUndoData } from '../calls/merged-undo-data.ts';
@@ -82,6 +83,7 @@ const packageChecks: readonly LintCheck[] = [
   checkSpendingProbes,
   checkMissingInputs,
   checkLostUndoSteps,
+  checkDoubtfulRequests,
   checkSplitFlows,
   checkSchemaReferences,
 ];

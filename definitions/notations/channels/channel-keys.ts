@@ -194,6 +194,16 @@ export const channelFields = {
     serviceName('service'),
     'the service whose options and limits the channel shares.',
   ),
+  effect: only(
+    { ...httpClient, format: 8 },
+    choice(['once']),
+    'with `once`, only a person repeats a request that may have had its effect.',
+  ),
+  'key-lifetime': only(
+    { ...httpClient, format: 8 },
+    duration({ owner: '' }),
+    'how long the service remembers an idempotency key. Default: `PT24H` for a call.',
+  ),
 
   'reply-to': only(broker, address, 'where the answers arrive, with `direction: both`.'),
   create: only(broker, flag, 'whether missing queues, streams and folders are created. Default: true.'),
@@ -245,7 +255,7 @@ const HTTP_RETRY_PLACE = 'beside the call, or under the entry of services that t
 export const HTTP_HINTS = { retry: `it belongs ${HTTP_RETRY_PLACE}` };
 
 function hintOf(key: string, kind: TransportKind): string {
-  if (key === 'service' && kind.hasWorkers) return ', so write it under task';
+  if (['service', 'effect'].includes(key) && kind.hasWorkers) return ', so write it under task';
   return key === 'task' && kind.bindForm === 'address'
     ? `, so write service beside bind, and retry ${HTTP_RETRY_PLACE}`
     : '';

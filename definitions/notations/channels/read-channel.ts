@@ -104,8 +104,8 @@ function readConnector(
 function readHttpClient(
   entry: ChannelEntry,
   { bind, direction, auth, connector }: Unnamed,
-): Pick<Unnamed, 'timeoutMs' | 'tls' | 'service'> {
-  const { timeout: timeoutMs, tls, service } = entry.values;
+): Pick<Unnamed, 'timeoutMs' | 'tls' | 'service' | 'effect' | 'keyLifetimeMs'> {
+  const { timeout: timeoutMs, tls, service, effect, 'key-lifetime': keyLifetimeMs } = entry.values;
   if (direction === 'inbound') {
     const reason = 'is for channels that send to a URL; this one is inbound';
     entry.refuse('tls', reason);
@@ -118,7 +118,13 @@ function readHttpClient(
       NOT_APPLICABLE,
       'any-host would sign in with this certificate at whatever host the data names',
     );
-  return withoutNulls({ timeoutMs, tls, service });
+  if (effect !== null && keyLifetimeMs !== null)
+    entry.errorAt(
+      'key-lifetime',
+      NOT_APPLICABLE,
+      'key-lifetime limits the repetition of a request in doubt, which effect: once forbids; remove one of them',
+    );
+  return withoutNulls({ timeoutMs, tls, service, effect, keyLifetimeMs });
 }
 
 /** Warns of keys that have no effect on this channel. They are not errors, because release 0.1.0 accepted them. */

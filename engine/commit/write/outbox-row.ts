@@ -59,7 +59,8 @@ export function outboxRows(
     const keyed =
       send.fairnessKey === undefined ? agreed : { fairnessKey: keyHash(send.fairnessKey), ...agreed };
     const counted = send.quotedCount === undefined ? keyed : { quotedCount: send.quotedCount, ...keyed };
-    const ruled = transport === http.name ? { terms: deliveryTermsOf(send, model), ...counted } : counted;
+    const ruled =
+      transport === http.name ? { terms: deliveryTermsOf(send, channel, model), ...counted } : counted;
     const policy = send.isUndoable === true ? { isUndoable: true, ...ruled } : ruled;
     return {
       id: newId(),

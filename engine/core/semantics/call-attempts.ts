@@ -7,12 +7,13 @@
  *    response to an earlier attempt never satisfies a later one.
  * R4 Neither a response, whatever its content, nor a worker's BPMN error counts as a failed attempt.
  * R5 A stored package cannot be refused any more, so enforced ceilings cut the attempts and delays of a call that workers do.
+ * R6 If a request over HTTP may have had its effect and heeds that doubt, its attempt is the last one.
  */
 import { growingDelayMs } from '../../../base/backoff.ts';
 import { describeExcess, MAX_RETRY_TIMEOUT, type Excess } from '../../../base/operate/ceiling-excess.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { ServiceTask } from '../../../definitions/model/model.ts';
-import { keepFailedAttempt, keepInterruptedCall } from '../compensation/interrupted-calls.ts';
+import { keepFailedAttempt, keepInterruptedCall, requestOf } from '../compensation/interrupted-calls.ts';
 import type { CoreCode } from '../state/codes.ts';
 import type { Doubt } from '../state/interrupted-call.ts';
 import type { LiveToken } from '../state/live-state.ts';
@@ -65,10 +66,13 @@ export function attemptOf(wait: Wait): CallAttempt | null {
  */
 export function failAttempt(step: Step, token: LiveToken, node: ServiceTask, failure: AttemptFailure): void {
   const call = endFailedAttempt(step, token, failure);
-  const delayMs =
-    call !== undefined && hasNextAttempt(token, node, call, failure.code)
-      ? delayAfter(step, token, node, call)
-      : null;
+  const hasNext = call !== undefined && hasNextAttempt(token, node, call, failure.code);
+  if (hasNext && !failure.isSettled && keepsKey(step, token, call)) {
+    const message = `${failure.message}; the request may have had its effect, so it is not repeated under a new key`;
+    throwBpmnError(step, token, { ...failure, message });
+    return;
+  }
+  const delayMs = hasNext ? delayAfter(step, token, node, call) : null;
   if (call === undefined || delayMs === null) {
     throwBpmnError(step, token, failure);
     return;
@@ -89,6 +93,11 @@ export function failAttempt(step: Step, token: LiveToken, node: ServiceTask, fai
     purpose: 'call-retry',
     retry: { attempt, key: keyOfAttempt(call.idempotencyKey, attempt) },
   });
+}
+
+/** Whether R6 holds for a request that is being withdrawn. @throws NeedsRequests */
+function keepsKey(step: Step, { scope }: LiveToken, { idempotencyKey }: WaitOf<'call'>): boolean {
+  return scope.graph.rules.keepsKeysInDoubt && requestOf(step, idempotencyKey)?.keepsKey === true;
 }
 
 /** Removes the waits of the current attempt (R1), and returns that of its request. */

@@ -73,6 +73,8 @@ export interface RequestState {
   readonly busyUntilMs: number | null;
   /** An attempt has ended without telling whether it had an effect. */
   readonly isInDoubt: boolean;
+  /** The request goes over HTTP, and is in flight or in doubt. It must not be repeated under a new key. */
+  readonly keepsKey?: boolean;
   /** The task or delivery is out of attempts. */
   readonly isTerminal?: boolean;
   /** A task that is out of attempts has the message of its last failure, and the code if its worker gave one. */

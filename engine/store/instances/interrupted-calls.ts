@@ -12,12 +12,14 @@ import type { Statement } from '../driver/database.ts';
 import { returningNothing, returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { HAS_LOST_ATTEMPT } from '../outbox/delivery.ts';
+import { heedsDoubt, isInDoubt } from '../outbox/doubt.ts';
 
 export interface LockedRequest {
   readonly id: string;
   readonly idempotencyKey: string;
   readonly busyUntilMs: number | null;
   readonly isInDoubt: boolean;
+  readonly keepsKey: boolean;
   readonly isTerminal: boolean;
   readonly failureMessage: string | null;
   readonly failureCode: string | null;
@@ -39,7 +41,9 @@ export const LOCK_REQUESTS: Statement = {
 WITH deliveries AS (
   SELECT o.id, o.idempotency_key, o.visible_at,
     o.state <> 'poisoned' AND o.attempts > COALESCE((o.policy ->> 'failedAttempt')::integer, 0) AS has_begun,
-    o.policy @> '{"isInDoubt": true}' OR (o.state <> 'poisoned' AND ${HAS_LOST_ATTEMPT}) AS is_in_doubt,
+    o.policy @> '{"isInDoubt": true}' OR (o.state <> 'poisoned' AND ${HAS_LOST_ATTEMPT})
+      OR (${heedsDoubt('o')} AND o.doubt_since IS NOT NULL) AS is_in_doubt,
+    ${heedsDoubt('o')} AND ${isInDoubt('o')} AS keeps_key,
     CASE WHEN (o.policy ->> 'failedAttempt')::integer > 0 THEN 'unstated' END AS doubt,
     o.state = 'poisoned' AS is_terminal, NULL AS failure_message, NULL AS failure_code, NULL::jsonb AS hidden_spans
   FROM outbox AS o
@@ -48,7 +52,7 @@ WITH deliveries AS (
 ),
 tasks AS (
   SELECT t.id, t.idempotency_key, t.visible_at, t.lock_owner IS NOT NULL,
-    t.policy @> '{"isInDoubt": true}' OR t.lost_locks > 0,
+    t.policy @> '{"isInDoubt": true}' OR t.lost_locks > 0, false,
     COALESCE(t.policy ->> 'doubt', CASE WHEN t.failures > 0 AND t.policy ->> 'isUndoable' IS NULL THEN 'unstated' END),
     t.state = 'failed',
     CASE WHEN t.state = 'failed' THEN t.last_error END,
@@ -62,7 +66,8 @@ tasks AS (
 SELECT id, idempotency_key AS "idempotencyKey",
   CASE WHEN has_begun AND visible_at > now() THEN ceil(extract(epoch FROM visible_at) * 1000)::double precision END
     AS "busyUntilMs",
-  is_in_doubt OR (has_begun AND visible_at <= now()) AS "isInDoubt", doubt, is_terminal AS "isTerminal",
+  is_in_doubt OR (has_begun AND visible_at <= now()) AS "isInDoubt", doubt, keeps_key AS "keepsKey",
+  is_terminal AS "isTerminal",
   failure_message AS "failureMessage", failure_code AS "failureCode", hidden_spans AS "hiddenSpans"
 FROM (TABLE deliveries UNION ALL TABLE tasks) AS request`,
 };

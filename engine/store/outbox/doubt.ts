@@ -15,6 +15,18 @@ export const doubtSinceOf = (row: string): string => `COALESCE(${row}.doubt_sinc
 /** Builds the condition that an attempt of the outbox row is in doubt, which includes one that is under way (D1). */
 export const isInDoubt = (row: string): string => `(${doubtSinceOf(row)} IS NOT NULL)`;
 
+export const heedsDoubt = (row: string): string => `${row}.policy @> '{"terms": {"heedsDoubt": true}}'`;
+
+export const isOnce = (row: string): string => `${row}.policy @> '{"terms": {"isOnce": true}}'`;
+
+/** Builds the condition that the outbox row is in doubt, and that its service may have forgotten its key. */
+export const isKeyExpired = (row: string): string => `(extract(epoch FROM now() - ${row}.doubt_since) * 1000
+    >= (${row}.policy -> 'terms' ->> 'keyLifetimeMs')::numeric) IS TRUE`;
+
+/** Builds the condition that another request of the outbox row could do its work twice, so that no bulk retry may send one. */
+export const needsDecision = (row: string): string =>
+  `((${isOnce(row)} AND ${isInDoubt(row)}) OR ${isKeyExpired(row)})`;
+
 /** Every claim of a network transport makes these assignments to `outbox`. */
 export const BEGIN_ATTEMPT = `attempts = attempts + 1, doubt_since = ${doubtSinceOf('outbox')}, claimed_at = now()`;
 
@@ -28,7 +40,7 @@ export const CLEAR_DELIVERY_DOUBT = {
   text: `
 UPDATE outbox
 SET doubt_since = NULL,
-  policy = CASE WHEN policy @> '{"isUndoable": true, "terms": {"heedsDoubt": true}}'
+  policy = CASE WHEN policy -> 'isUndoable' IS NOT NULL AND ${heedsDoubt('outbox')}
     THEN policy || jsonb_build_object('isInDoubt', false, 'failedAttempt', attempts - 1) ELSE policy END
 WHERE id = $1::uuid AND attempts = $2::integer`,
 };

@@ -3,7 +3,7 @@
  * incident always has its row. An operator can also end the wait of a failing delivery for its next attempt.
  */
 import { returningFirst } from '../driver/returning.ts';
-import { doubtSinceOf } from './doubt.ts';
+import { doubtSinceOf, isOnce } from './doubt.ts';
 
 /** The row that was requeued or discarded. */
 export interface RepairedDelivery {
@@ -46,7 +46,7 @@ export const REQUEUE_DELIVERY = {
   SET state = 'open', visible_at = now(), attempts = 0, failed_attempt = NULL, judged_attempt = 0,
     retries = GREATEST(retries - free_attempts, 0), free_attempts = 0,
     doubt_since = CASE
-      WHEN policy -> 'terms' -> 'isOnce' IS NOT NULL THEN NULL
+      WHEN ${isOnce('outbox')} THEN NULL
       WHEN ${HAS_EXPIRY_INCIDENT} THEN now()
       ELSE ${doubtSinceOf('outbox')} END`,
   ),

@@ -5,6 +5,7 @@ import type { Sent } from '../../ports/transport.ts';
 import type { Database } from '../driver/database.ts';
 import { returningFirst } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
+import { isKeyExpired, isOnce, needsDecision } from '../outbox/doubt.ts';
 import { either, stateIs, whereFiltered, type FilterOf } from './filters.ts';
 import { byIdText, readLargePage, runComposed, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
@@ -26,6 +27,10 @@ export interface DeliveryRow extends Sent {
   readonly lastError: string | null;
   /** This is null unless the delivery has failed and is still being tried. */
   readonly failingSince: Date | null;
+  readonly effect: 'once' | null;
+  /** The start of the first attempt that has ended in doubt. */
+  readonly doubtSince: Date | null;
+  readonly isKeyExpired: boolean;
   readonly createdAt: Date;
 }
 
@@ -37,10 +42,15 @@ const FIRST_FAILURE = 'COALESCE(failing_since, created_at)';
 
 export const FAILING_SINCE = `CASE WHEN ${IS_FAILING} THEN ${FIRST_FAILURE} END AS "failingSince"`;
 
-const COLUMNS = `id, tenant, module, version, channel, transport, state, attempts, deadline,
+export const COUNTED_ATTEMPTS = 'GREATEST(attempts - free_attempts, 0) AS attempts';
+
+export const DOUBT_COLUMNS = `CASE WHEN ${isOnce('outbox')} THEN 'once' END AS effect, doubt_since AS "doubtSince",
+  ${isKeyExpired('outbox')} AS "isKeyExpired"`;
+
+const COLUMNS = `id, tenant, module, version, channel, transport, state, ${COUNTED_ATTEMPTS}, deadline,
   deployment_id AS "deploymentId", process_id AS "processId", instance_id AS "instanceId", element_id AS "elementId",
   idempotency_key AS "idempotencyKey", expects_answer AS "expectsAnswer", visible_at AS "visibleAt",
-  last_error AS "lastError", ${FAILING_SINCE}, created_at AS "createdAt"`;
+  last_error AS "lastError", ${FAILING_SINCE}, ${DOUBT_COLUMNS}, created_at AS "createdAt"`;
 
 /** Lists deliveries, oldest first. Uses the primary key, `outbox_poisoned`, `outbox_failing` or `outbox_instance`. */
 export function listDeliveries(
@@ -80,7 +90,7 @@ export interface FailingChannel extends Pick<Sent, 'tenant' | 'module' | 'channe
 }
 
 const OLDEST_OF_CHANNEL = `CROSS JOIN LATERAL (
-  SELECT instance_id AS "instanceId", attempts, last_error AS "lastError" FROM outbox WHERE id = "deliveryId" LIMIT 1
+  SELECT instance_id AS "instanceId", ${COUNTED_ATTEMPTS}, last_error AS "lastError" FROM outbox WHERE id = "deliveryId" LIMIT 1
 ) AS oldest`;
 
 /**
@@ -127,7 +137,7 @@ export const listFailingChannels: typeof countFailingDeliveries = async (databas
 export const READ_DELIVERY_STATE = {
   name: 'read_delivery_state',
   text: `
-SELECT tenant, module, channel, transport, state, visible_at AS "visibleAt"
+SELECT ${COLUMNS}, ${needsDecision('outbox')} AS "needsDecision"
 FROM outbox
 WHERE id = $1::uuid`,
 };
@@ -138,4 +148,7 @@ export type DeliveryState = Pick<
 >;
 
 /** Returns null if there is no such delivery, or it has been sent. */
-export const readDeliveryState = returningFirst<DeliveryState, [id: string]>(READ_DELIVERY_STATE);
+export const readDeliveryState = returningFirst<
+  Omit<DeliveryRow, 'lastError'> & { readonly needsDecision: boolean },
+  [id: string]
+>(READ_DELIVERY_STATE);

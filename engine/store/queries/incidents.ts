@@ -4,6 +4,7 @@ import * as lists from '../../../base/operate/list-filters.ts';
 import type { Database } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
+import { needsDecision } from '../outbox/doubt.ts';
 import { JOB_ELEMENT } from '../runs/jobs.ts';
 import { CREATED, whereFiltered, type FilterOf } from './filters.ts';
 import { readLargePage, runComposed, type Page, type PageRequest } from './list.ts';
@@ -195,6 +196,7 @@ FROM (
     CASE
       WHEN t.policy -> 'contract' ->> 'isReplayForbidden' = 'true' THEN 'replay-forbidden'
       WHEN i.kind = 'outcome-unknown' OR i.code = 'SUTRA.EXTERNAL_TASK.OUTCOME_UNKNOWN' THEN 'outcome-unknown'
+      WHEN (SELECT ${needsDecision('o')} FROM outbox AS o WHERE o.id = i.subject_id) THEN 'outcome-unknown'
     END AS obstacle
   FROM (SELECT id, kind, subject_id, code, resolved_at FROM incident WHERE instance_id = $1::uuid OFFSET 0) AS i
   LEFT JOIN LATERAL (SELECT generation, policy FROM external_task WHERE id = i.subject_id OFFSET 0) AS t ON true

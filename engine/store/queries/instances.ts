@@ -7,7 +7,7 @@ import { returningRows } from '../driver/returning.ts';
 import { opening, type OpenRows } from '../encryption/open-rows.ts';
 import { openingPacked, openPacked } from '../instances/packed-text.ts';
 import { openValue } from '../instances/values.ts';
-import { FAILING_SINCE, type DeliveryRow } from './deliveries.ts';
+import { COUNTED_ATTEMPTS, DOUBT_COLUMNS, FAILING_SINCE, type DeliveryRow } from './deliveries.ts';
 import { readEndedPage } from './ended-list.ts';
 import { ENDS_LIST, hasReachedAny, type EndRef } from './ends.ts';
 import {
@@ -294,7 +294,8 @@ export const READ_INSTANCE_DELIVERIES = {
   text: `
 SELECT id, tenant, module, channel, transport, process_id AS "processId", element_id AS "elementId",
   idempotency_key AS "idempotencyKey",
-  state, attempts, visible_at AS "visibleAt", last_error AS "lastError", ${FAILING_SINCE}, created_at AS "createdAt"
+  state, ${COUNTED_ATTEMPTS}, visible_at AS "visibleAt", last_error AS "lastError", ${FAILING_SINCE}, ${DOUBT_COLUMNS},
+  created_at AS "createdAt"
 FROM outbox
 WHERE instance_id = $1::uuid
 ORDER BY created_at, id

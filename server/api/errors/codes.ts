@@ -205,9 +205,16 @@ export const serverCodes = {
     httpStatus: 409,
     retry: 'after-change',
     meaning:
-      'The delivery is not out of attempts (poisoned), so it cannot be discarded. It can be retried only while it waits after a failed attempt.',
+      'The delivery is not out of attempts (poisoned), so it cannot be discarded or resolved. It can be retried only while it waits after a failed attempt.',
     remedy:
       'Nothing was changed. The engine keeps sending it until the receiver accepts it. To give up sooner, cancel the instance.',
+  },
+  'SUTRA.DELIVERY.RESULT_REFUSED': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning:
+      "The channel's codec, schema or response.result has refused the result that was to resolve a delivery.",
+    remedy: 'Nothing was changed. Send the body that the service would have answered with.',
   },
   'SUTRA.RECORD.IN_OWN_TABLE': {
     httpStatus: 409,

@@ -2,6 +2,7 @@
 import { EngineError } from '../../../base/engine-error.ts';
 import { hastenDelivery, requeueDelivery } from '../../../engine/store/outbox/repair.ts';
 import { readStuckWork, type StuckWork } from '../../../engine/store/queries/incidents.ts';
+import { undecidedDelivery } from '../errors/undecided-delivery.ts';
 import { jsonAnswer } from '../http/answer.ts';
 import type { Services } from '../services.ts';
 import * as about from './concerns.ts';
@@ -32,6 +33,7 @@ export const retryRoute = defineRoute({
     'SUTRA.CORE.OUTCOME_UNKNOWN',
     'SUTRA.EXTERNAL_TASK.OUTCOME_UNKNOWN',
     'SUTRA.EXTERNAL_TASK.REPLAY_FORBIDDEN',
+    'SUTRA.OUTBOX.OUTCOME_UNKNOWN',
   ],
   auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : {}),
   handle: (call, services) =>
@@ -70,6 +72,7 @@ function refusalOf(instanceId: string, { kind, subjectId, obstacle }: StuckWork)
     const message = `an interrupted call may have had its effect; check that, then run \`sutra instance resolve ${instanceId} <call>\``;
     return new EngineError('SUTRA.CORE.OUTCOME_UNKNOWN', message);
   }
+  if (kind === 'delivery-poisoned') return undecidedDelivery(subjectId);
   const message = `task ${subjectId} may have had its effect; check that, then run \`sutra task retry ${subjectId}\` or \`sutra task resolve ${subjectId}\``;
   return new EngineError('SUTRA.EXTERNAL_TASK.OUTCOME_UNKNOWN', message);
 }

@@ -2,6 +2,8 @@
 import { EngineError } from '../../../../base/engine-error.ts';
 import type { FoundIncident } from '../../../../engine/store/camunda/search.ts';
 import { requeueDelivery } from '../../../../engine/store/outbox/repair.ts';
+import { readDeliveryState } from '../../../../engine/store/queries/deliveries.ts';
+import { undecidedDelivery } from '../../errors/undecided-delivery.ts';
 import type { Services } from '../../services.ts';
 import type { CamundaCall } from './camunda-route.ts';
 
@@ -19,6 +21,8 @@ export async function repair(
     await instances.by(caller.principal).run(rootId, { kind: 'retry' }, 'retried by a client of Camunda');
     return;
   }
+  if ((await readDeliveryState(database, subjectId))?.needsDecision === true)
+    throw undecidedDelivery(subjectId);
   const delivery = await requeueDelivery(database, subjectId);
   // Another request has just requeued the delivery.
   if (delivery === null) return;

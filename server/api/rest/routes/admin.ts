@@ -1,15 +1,16 @@
 /** The admin routes that deploy and drain packages and repair stuck work. */
-import { EngineError } from '../../../../base/engine-error.ts';
 import { discardDelivery } from '../../../../engine/store/outbox/repair.ts';
 import { readDeliveryState } from '../../../../engine/store/queries/deliveries.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import * as about from '../concerns.ts';
+import { deliveryCodes, expiryWarning, readHeld, refuse } from '../delivery-refusals.ts';
 import { retryDelivery, retryRoute } from '../instance-retry.ts';
 import { packageBody, packageOf } from '../package-upload.ts';
 import { deploymentParams, uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { object, orNull } from '../request-fields.ts';
+import { resolveDeliveryRoute } from '../resolve-delivery.ts';
 import { defineRoute, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
 import { count, taskBody, taskId } from '../tasks/task-requests.ts';
 import { contractRoutes } from './contracts.ts';
@@ -90,28 +91,6 @@ const drainRoute = defineRoute({
   },
 });
 
-const deliveryCodes = ['SUTRA.DELIVERY.NOT_FOUND', 'SUTRA.DELIVERY.NOT_POISONED'];
-
-/** Reads a delivery with the gate that holds it back, if any. */
-async function readHeld({ database, policies }: Services, id: string) {
-  const row = await readDeliveryState(database, id);
-  return (await policies.withHolds(row === null ? [] : [row]))[0];
-}
-
-/** Throws the reason why a delivery was not changed: it does not exist, or it is not poisoned. */
-async function refuse(services: Services, id: string, isRetry = false): Promise<never> {
-  const more = { attributes: { deliveryId: id } };
-  const row = await readHeld(services, id);
-  if (row === undefined)
-    throw new EngineError('SUTRA.DELIVERY.NOT_FOUND', `there is no delivery ${id}`, more);
-  const detail =
-    row.heldBy === undefined
-      ? 'An attempt is due or under way.'
-      : `It waits for the service ${row.heldBy.service}. ${row.heldBy.explanation ?? ''}`;
-  const message = `delivery ${id} is not poisoned; it is still being tried${isRetry ? `. ${detail}` : ''}`;
-  throw new EngineError('SUTRA.DELIVERY.NOT_POISONED', message, more);
-}
-
 const deliveryRoutes: readonly RestRoute[] = [
   defineRoute({
     method: 'POST',
@@ -126,10 +105,18 @@ const deliveryRoutes: readonly RestRoute[] = [
     answers: { 200: jsonDoc('On its way again.', 'RequeueDeliveryAnswer') },
     codes: deliveryCodes,
     handle: async ({ params }, services) => {
+      const before = await readDeliveryState(services.database, params.id);
       const { id, ...rest } =
         (await retryDelivery(services, params.id)) ?? (await refuse(services, params.id, true));
-      const heldBy = (await readHeld(services, id))?.heldBy;
-      return jsonAnswer(200, { deliveryId: id, ...rest, status: 'OPEN', ...(heldBy && { heldBy }) });
+      const { heldBy, isKeyExpired = false } = (await readHeld(services, id)) ?? {};
+      const warned = before?.isKeyExpired === true && { warnings: [expiryWarning(id, !isKeyExpired)] };
+      return jsonAnswer(200, {
+        deliveryId: id,
+        ...rest,
+        status: 'OPEN',
+        ...(heldBy && { heldBy }),
+        ...warned,
+      });
     },
   }),
   defineRoute({
@@ -160,6 +147,7 @@ export function adminRoutes({ tasks }: Pick<Services, 'tasks'>): readonly RestRo
     drainRoute,
     ...taskRoutes(tasks),
     ...deliveryRoutes,
+    resolveDeliveryRoute,
     ...contractRoutes,
     retryRoute,
     moveRoute,

@@ -4,7 +4,7 @@ import { EngineError } from '../../../../base/engine-error.ts';
 import { invalidField, storageViolation } from '../../../../channels/pull/task-limits.ts';
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import { isInScope } from '../../../../engine/ports/scope.ts';
-import type { TaskResolution } from '../../../../engine/ports/task-completion.ts';
+import type { Outcome } from '../../../../engine/ports/task-completion.ts';
 import { FORMAT_REFUSALS, mustRaiseFormat } from '../../../../engine/store/format/format.ts';
 import { blockInstance, readBlock } from '../../../../engine/store/instances/blocks.ts';
 import { workerIdOf } from '../../../../engine/store/tasks/lock-owner.ts';
@@ -21,7 +21,7 @@ import { COMMAND_CODES } from './instances.ts';
 
 export const MAX_LISTED_ATTEMPTS = 1_000;
 
-const resolveRequest = object({
+export const resolveRequest = object({
   ...resultFields(orNull),
   errorCode: orNull(name).describe('A BPMN error to throw, in the place of a result.'),
   errorMessage: orNull(z.string()),
@@ -134,7 +134,7 @@ export const contractRoutes: readonly RestRoute[] = [
   }),
 ];
 
-function outcomeOf(body: z.output<typeof resolveRequest>): TaskResolution['outcome'] {
+export function outcomeOf(body: z.output<typeof resolveRequest>): Exclude<Outcome, { kind: 'callFailed' }> {
   const { errorCode: code, errorMessage: message, variables: given } = body;
   const result = resultOf(body);
   if (code !== null) {

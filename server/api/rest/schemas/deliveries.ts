@@ -20,6 +20,15 @@ const failingSince = {
   description: 'Null unless it has failed and is still being tried.',
 };
 
+const doubt = {
+  effect: orNull(oneOf(['once'])),
+  doubtSince: {
+    ...orNull(instant),
+    description: 'The start of the first attempt that may have had its effect.',
+  },
+  isKeyExpired: { ...flag, description: "The channel's key-lifetime has passed since then." },
+};
+
 const repaired = { deliveryId: uuid, channel: text, transport: text, instanceId: uuid };
 
 export const deliverySchemas: Readonly<Record<string, Schema>> = {
@@ -36,6 +45,7 @@ export const deliverySchemas: Readonly<Record<string, Schema>> = {
     visibleAt: instant,
     lastError: orNull(text),
     failingSince,
+    ...doubt,
     createdAt: instant,
   }),
   Delivery: object({
@@ -58,6 +68,7 @@ export const deliverySchemas: Readonly<Record<string, Schema>> = {
     deadline: { ...orNull(instant), description: 'From then on it is not tried any more.' },
     lastError: orNull(text),
     failingSince,
+    ...doubt,
     createdAt: instant,
   }),
   DeliveryPage: page('deliveries', 'Delivery'),
@@ -82,6 +93,8 @@ export const deliverySchemas: Readonly<Record<string, Schema>> = {
     ...repaired,
     status: { const: 'OPEN' },
     'heldBy?': schemaRef('ServiceHold'),
+    'warnings?': listOf(text),
   }),
+  ResolveDeliveryAnswer: object({ ...repaired, status: { const: 'RESOLVED' } }),
   DiscardDeliveryAnswer: object({ ...repaired, status: { const: 'DISCARDED' } }),
 };

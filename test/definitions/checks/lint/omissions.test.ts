@@ -208,7 +208,9 @@ it('reports a parameter of a request that names an input without its =', () => {
     ['query: { sort: name, q: =name, format: json }', []],
   ]) {
     const findings = lint({
-      channels: [`{ name: api, transport: http, bind: "https://api.invalid", request: { ${request} } }`],
+      channels: [
+        `{ name: api, transport: http, bind: "https://api.invalid", key-lifetime: P1D, request: { ${request} } }`,
+      ],
       'flows/p.yaml': 'steps: [{ call: api, input: { name: order.name } }]',
     });
     assert.deepEqual(

@@ -1,0 +1,77 @@
+/** An operator ends a delivery that is out of attempts with the outcome found at its remote service. */
+import { databaseNowMs } from '../../../base/database-time.ts';
+import { EngineError } from '../../../base/engine-error.ts';
+import { InvariantError } from '../../../base/invariant-error.ts';
+import { invalidField } from '../../../channels/pull/task-limits.ts';
+import { checkBpmnError } from '../../../channels/pull/task-service.ts';
+import { TurnBudget } from '../../../definitions/feel.ts';
+import { withPublicKey } from '../../../engine/core/keys/public-key.ts';
+import { commandCause } from '../../../engine/intake/command-cause.ts';
+import { resolutionStimulus } from '../../../engine/intake/delivery-resolution.ts';
+import { addHistoryEntry } from '../../../engine/store/instances/interrupted-calls.ts';
+import { discardDelivery } from '../../../engine/store/outbox/repair.ts';
+import { readDeliveryState } from '../../../engine/store/queries/deliveries.ts';
+import { jsonAnswer } from '../http/answer.ts';
+import * as about from './concerns.ts';
+import { deliveryCodes, refuse } from './delivery-refusals.ts';
+import { uuidOf } from './path-parameters.ts';
+import { defineRoute, jsonDoc, type RestRoute } from './rest-route.ts';
+import { outcomeOf, resolveRequest } from './routes/contracts.ts';
+import { COMMAND_CODES } from './routes/instances.ts';
+import { taskBody } from './tasks/task-requests.ts';
+
+const COMMAND = 'resolveDelivery';
+
+export const resolveDeliveryRoute: RestRoute = defineRoute({
+  method: 'POST',
+  path: '/admin/deliveries/{id}/resolve',
+  concerns: about.deliveries,
+  grant: 'operate',
+  operationId: 'resolveDelivery',
+  tag: 'admin',
+  summary:
+    'Ends a delivery that is out of attempts with the response, or the BPMN error, that a person found at its service. A send needs neither.',
+  params: { id: uuidOf('a delivery id') },
+  body: taskBody('ResolveDeliveryRequest', resolveRequest),
+  answers: {
+    200: jsonDoc('The instance has the outcome, and the delivery is gone.', 'ResolveDeliveryAnswer'),
+  },
+  codes: [
+    ...deliveryCodes,
+    ...COMMAND_CODES,
+    'SUTRA.EXTERNAL_TASK.REQUEST_INVALID',
+    'SUTRA.DELIVERY.RESULT_REFUSED',
+    'SUTRA.CORE.BLOCKED',
+  ],
+  handle: async ({ params: { id }, body, caller }, services) => {
+    const { database, deployments, instances, settings, log } = services;
+    const row = await readDeliveryState(database, id);
+    if (row?.state !== 'poisoned') return refuse(services, id);
+    const { tenant, module, channel, transport, instanceId, idempotencyKey: dedupKey } = withPublicKey(row);
+    if (row.expectsAnswer) {
+      const outcome = outcomeOf(body);
+      if (outcome.kind === 'bpmnError') checkBpmnError(outcome);
+      const model = await deployments.modelToRun(row.deploymentId);
+      if (model === null) throw new InvariantError(`the deployment of delivery ${id} has no model`);
+      const budget = new TurnBudget(databaseNowMs(), settings.feel);
+      const stimulus = await resolutionStimulus(row, outcome, model, budget).catch(refuseResult);
+      // With the key in the inbox, a response that still comes is a duplicate.
+      const commands = instances.by(caller.principal).withKey({ tenant, module, channel, dedupKey });
+      await commands.run(instanceId, stimulus, body.reason, COMMAND);
+    } else {
+      if (body.errorCode !== null)
+        throw invalidField('errorCode', 'needs a call, and this delivery is a send');
+      const entry = commandCause({ command: COMMAND, reason: body.reason }, caller.principal);
+      if ((await discardDelivery(database, id)) === null) return refuse(services, id);
+      await addHistoryEntry(database, instanceId, entry);
+    }
+    log.info('outbox.delivery-resolved', { deliveryId: id, transport });
+    return jsonAnswer(200, { deliveryId: id, channel, transport, instanceId, status: 'RESOLVED' });
+  },
+});
+
+function refuseResult(cause: unknown): never {
+  if (!(cause instanceof EngineError)) throw cause;
+  const attributes = { code: cause.code };
+  throw new EngineError('SUTRA.DELIVERY.RESULT_REFUSED', cause.message, { attributes, cause });
+}

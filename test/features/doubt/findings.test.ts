@@ -1,0 +1,50 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { lintFiles } from '../../../definitions/package/report/lint.ts';
+import { filesOf } from '../../definitions/package/scenarios/scenario-package.ts';
+import { flowPackage } from '../perimeter/packages.ts';
+
+const SAGA = `steps:
+  - try: [{ call: pay, input: none, retry: 2 }]
+    on-error: { code: SUTRA.EXTERNAL_TASK.TERMINAL, steps: [{ end: unpaid }] }`;
+const call = (more = '') => `steps: [{ call: pay, input: none, ${more} }]`;
+
+function findingsOf(edition, keys, order, channel = `transport: http, bind: 'https://bank.invalid'`) {
+  const files = flowPackage([`name: pay, ${channel}, ${keys}`], { order });
+  const settings = `${files['package.yaml']}\nedition: ${edition}\nstrict-conditions: true\nstable-keys: true`;
+  const findings = lintFiles(filesOf({ ...files, 'package.yaml': settings }));
+  return findings
+    .filter(({ message }) => !/later response/.test(message))
+    .map(({ message }) => message)
+    .join('\n');
+}
+
+test('an earlier edition is told where a 5xx counts as work not done, and each remedy ends that advice', () => {
+  assert.match(findingsOf(5, '', SAGA), /5xx such as 500.*effect: once.*edition 6/);
+  for (const [edition, keys] of [
+    [6, ''],
+    [5, 'effect: once'],
+    [5, 'request: { method: GET }'],
+  ])
+    assert.equal(findingsOf(edition, keys, SAGA), '');
+});
+
+test('an earlier edition is told where a call outlives its key, and each remedy ends that advice', () => {
+  for (const more of ['', 'timeout: P2D', 'retry: { attempts: 40, delay: PT1H, max-delay: PT1H }'])
+    assert.match(findingsOf(5, '', call(more)), /more than a day.*key-lifetime/);
+  for (const [edition, keys, more] of [
+    [6, ''],
+    [5, 'key-lifetime: P1D'],
+    [5, 'effect: once'],
+    [5, '', 'retry: 3'],
+  ])
+    assert.equal(findingsOf(edition, keys, call(more)), '');
+});
+
+test('effect: once is refused where it cannot hold', () => {
+  assert.match(findingsOf(6, 'effect: once, key-lifetime: P1D', call()), /effect: once forbids/);
+  assert.match(findingsOf(6, 'effect: once', call('retry: { max-attempts: 2 }')), /new idempotency key/);
+  assert.match(findingsOf(6, 'effect: once', call('timeout: PT1M')), /withdraws its request/);
+  assert.match(findingsOf(6, 'effect: once', call(), 'transport: pull'), /write it under task/);
+  assert.match(findingsOf(6, 'key-lifetime: PT0S', call()), /longer than PT0S/);
+});

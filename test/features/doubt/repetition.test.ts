@@ -1,0 +1,211 @@
+/** When a request over HTTP is not repeated, and how a person then decides. */
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { sutra } from '../../support/command.ts';
+import { eventually } from '../../support/eventually.ts';
+import { CALL, startShop } from './bank.ts';
+
+const handled = (channel, more) => `steps:
+  - try: [{ call: ${channel}, ${CALL}, ${more} }]
+    on-error:
+      - { code: SUTRA.EXTERNAL_TASK.TERMINAL, steps: [{ end: unpaid }] }
+      - { code: SUTRA.CALL.TIMEOUT, steps: [{ end: late }] }
+      - { code: DECLINED, steps: [{ end: declined }] }
+  - end: paid`;
+const plain = (channel, more = '') => `steps: [{ call: ${channel}, ${CALL}, ${more} }, { end: paid }]`;
+const QUICK = 'retry: { attempts: 2, delay: PT0.01S }';
+const SLOW = 'retry: { attempts: 9, delay: PT30M }';
+
+const channels = {
+  plain: '',
+  once: 'effect: once',
+  mapped: `effect: once, response: { result: '={reference: body.id}' }`,
+  brief: 'key-lifetime: PT1H',
+  hasty: 'key-lifetime: PT0.2S',
+  secret: `auth: { kind: bearer, reference: 'env:BANK_TOKEN' }, service: bank`,
+};
+const flows = {
+  once: handled('once', QUICK),
+  mapped: handled('mapped', QUICK),
+  send: 'steps: [{ send: once, body: "={script: script}" }, { end: sent }]',
+  slow: plain('plain', SLOW),
+  brief: plain('brief', SLOW),
+  hasty: plain('hasty', SLOW),
+  short: plain('plain', QUICK),
+  anew: plain('plain', 'retry: { max-attempts: 2, initial-delay: PT0.01S }'),
+  timed: plain('plain', 'timeout: PT0.5S, retry: { max-attempts: 2, initial-delay: PT0.01S }'),
+  secret: handled('secret', QUICK),
+};
+
+let shop;
+before(async () => {
+  shop = await startShop({ SUTRA_OUTBOX_RETRY_MAX_ATTEMPTS: '4', SUTRA_OUTBOX_TICK_INTERVAL: 'PT0.05S' });
+  for (const edition of [5, 6])
+    await shop.deploy(
+      edition,
+      channels,
+      flows,
+      'services: { bank: { circuit: { failures: 1, open-for: PT1H } } }',
+    );
+});
+after(() => shop.stop());
+
+const run = (...args) => sutra([...args, '--url', shop.engine.url]);
+const stateOf = async (id) => {
+  const { state, sent } = await shop.settled(id);
+  return `${state} ${sent}`;
+};
+const outcomeOf = async (flow, script) => stateOf(await shop.start(flow, script));
+const deliveryOf = async (id) =>
+  (await shop.engine.get(`/sutra/deliveries?instanceId=${id}`)).body.deliveries[0];
+const failedOnce = (id) => eventually(async () => (await deliveryOf(id))?.lastError ?? undefined);
+const resolve = ({ incident }, body) =>
+  shop.engine.post(`/admin/deliveries/${incident.subjectId}/resolve`, body);
+
+test('a request that this replica cannot make uses no attempt, and shows as failing', async () => {
+  const { engine } = shop;
+  const id = await shop.start('secret5', [200]);
+  const times = new Set();
+  await eventually(async () => times.add((await deliveryOf(id)).visibleAt).size > 14 || undefined);
+  const { state, failingSince, lastError, doubtSince, heldBy, attempts } = await deliveryOf(id);
+  assert.deepEqual([state, failingSince !== null, doubtSince, heldBy], ['open', true, null, undefined]);
+  assert.ok(attempts <= 1, 'only an attempt under way is counted');
+  assert.match(lastError, /secret .* is not set/);
+  await engine.post(`/sutra/instances/${id}/cancel`, {});
+});
+
+test('with effect: once, only an attempt without an effect is repeated, in every edition', async () => {
+  for (const flow of ['once5', 'once6']) {
+    const scripts = [[503, 200], [429], [402], [500, 200], ['cut', 200], [303], [[200, '{']]];
+    assert.deepEqual(await Promise.all(scripts.map((script) => outcomeOf(flow, script))), [
+      'paid 2',
+      'unpaid 2',
+      'unpaid 1',
+      ...Array(4).fill('OUTCOME_UNKNOWN 1'),
+    ]);
+  }
+});
+
+test('a claim that runs out while its request is in flight is doubt', async () => {
+  for (const [flow, script, expected] of [
+    ['once5', ['hold', 200], 'OUTCOME_UNKNOWN 1'],
+    ['slow6', ['hold', 401], 'OUTCOME_UNKNOWN 2'],
+    ['slow5', ['hold', 401], 'REFUSED 2'],
+  ]) {
+    const id = await shop.start(flow, script);
+    await eventually(() => shop.keysOf(id)[0]);
+    await shop.passTime(id, 'PT1M');
+    assert.equal(await stateOf(id), expected);
+    const { doubtSince, attempts } = await deliveryOf(id);
+    assert.deepEqual([doubtSince !== null, attempts], [true, shop.keysOf(id).length]);
+  }
+});
+
+test('a person resolves a call with a response or an error, and a send with nothing', async () => {
+  const [paid, declined, send] = await Promise.all(
+    ['mapped6', 'once5', 'send6'].map((flow) => shop.order(flow, [500])),
+  );
+  const unreadable = await resolve(paid, { contentType: 'application/json', resultBase64: btoa('{') });
+  assert.equal(unreadable.body.code, 'SUTRA.DELIVERY.RESULT_REFUSED');
+  assert.equal((await resolve(paid, {})).status, 400);
+  assert.equal((await resolve(send, { errorCode: 'DECLINED' })).status, 400);
+  const { code, stderr } = await run(
+    'delivery',
+    'resolve',
+    paid.incident.subjectId,
+    '--result',
+    '{"id":"P-7"}',
+    '--reason',
+    'seen',
+  );
+  assert.equal(code, 0, stderr);
+  assert.equal((await resolve(declined, { errorCode: 'DECLINED' })).status, 200);
+  assert.equal((await resolve(send, {})).status, 200);
+  const states = await Promise.all([paid, declined, send].map(({ id }) => stateOf(id)));
+  assert.deepEqual(states, ['paid 1', 'declined 1', 'sent 1']);
+  assert.deepEqual((await shop.engine.instance(paid.id)).variables.payment, { reference: 'P-7' });
+  for (const each of [paid, declined, send]) {
+    assert.equal((await resolve(each, { result: {} })).body.code, 'SUTRA.DELIVERY.NOT_FOUND');
+    const { entries } = (await shop.engine.get(`/sutra/instances/${each.id}/history`)).body;
+    assert.ok(entries.some(({ detail }) => detail.command === 'resolveDelivery'));
+  }
+});
+
+test('a delivery that is still being tried cannot be resolved', async () => {
+  const id = await shop.start('slow6', [500]);
+  await failedOnce(id);
+  const { body } = await resolve({ incident: { subjectId: (await deliveryOf(id)).id } }, { result: {} });
+  assert.equal(body.code, 'SUTRA.DELIVERY.NOT_POISONED');
+});
+
+test('bulk retries leave a request with effect: once, and a retry by a person sends it one more time', async () => {
+  const { id, incident } = await shop.order('once6', [500, 500, 200]);
+  assert.equal((await shop.engine.post(`/admin/instances/${id}/retry`, {})).body.code, incident.code);
+  await run('delivery', 'retry', '--instance', id);
+  assert.equal(await stateOf(id), 'OUTCOME_UNKNOWN 1');
+  await run('delivery', 'retry', '--instance', id, '--include-once');
+  assert.equal(await stateOf(id), 'OUTCOME_UNKNOWN 2');
+  await shop.engine.post(`/admin/deliveries/${incident.subjectId}/requeue`, {});
+  assert.equal(await stateOf(id), 'paid 3');
+  assert.equal(new Set(shop.keysOf(id)).size, 1);
+});
+
+test('a request in doubt is not sent after the lifetime of its key', async () => {
+  const rows = [
+    ['slow6', 500, 'PT24H', 'KEY_EXPIRED 1'],
+    ['slow6', 500, 'PT23H', 'paid 2'],
+    ['slow6', 503, 'P9D', 'paid 2'],
+    ['slow5', 500, 'P9D', 'paid 2'],
+    ['brief5', 500, 'PT1H', 'KEY_EXPIRED 1'],
+    ['brief6', 'cut', 'PT1H', 'KEY_EXPIRED 1'],
+  ];
+  const found = rows.map(async ([flow, first, duration]) => {
+    const id = await shop.start(flow, [first, 200]);
+    await failedOnce(id);
+    await shop.passTime(id, duration);
+    return [flow, first, duration, await stateOf(id)];
+  });
+  assert.deepEqual(await Promise.all(found), rows);
+  assert.equal(
+    await outcomeOf('hasty6', [500]),
+    'KEY_EXPIRED 1',
+    'the incident does not wait for the backoff',
+  );
+});
+
+test('after that lifetime, only a warned retry of that incident sends the request', async () => {
+  const { id, state, incident } = await shop.order('short6', [500, 500, 200]);
+  assert.equal(state, 'ATTEMPTS_EXHAUSTED');
+  await shop.passTime(id, 'P2D');
+  assert.equal((await shop.engine.post(`/admin/instances/${id}/retry`, {})).status, 409);
+  await run('delivery', 'retry', '--instance', id, '--include-once');
+  assert.equal(await stateOf(id), 'ATTEMPTS_EXHAUSTED 2');
+  assert.match((await run('delivery', 'retry', incident.subjectId)).stderr, /warning: .* so it is not sent/);
+  assert.equal(await stateOf(id), 'KEY_EXPIRED 2');
+  assert.match(
+    (await run('delivery', 'retry', incident.subjectId)).stderr,
+    /warning: .* may do the work again/,
+  );
+  assert.equal(await stateOf(id), 'paid 3');
+});
+
+test('max-attempts gives a call in doubt no new key', async () => {
+  const rows = [
+    ['anew6', [400, 200], 'completed', 2],
+    ['anew6', [500, 400, 200], 'running', 1],
+    ['anew6', [500], 'running', 1],
+    ['anew6', [[200, '{'], 200], 'running', 1],
+    ['anew5', [500, 400, 200], 'completed', 2],
+    ['timed6', ['hold', 200], 'failed', 1],
+    ['timed6', [202, 200], 'completed', 2],
+    ['timed5', ['hold', 200], 'completed', 2],
+  ];
+  const found = rows.map(async ([flow, script]) => {
+    const id = await shop.start(flow, script);
+    const isOver = async () =>
+      (await shop.incidentsOf(id)).length > 0 || (await shop.engine.instance(id)).status !== 'running';
+    await eventually(async () => (await isOver()) || undefined);
+    return [flow, script, (await shop.engine.instance(id)).status, new Set(shop.keysOf(id)).size];
+  });
+  assert.deepEqual(await Promise.all(found), rows);
+});
