@@ -35,7 +35,7 @@ import {
   type Derivation,
 } from './derivations.ts';
 
-export { ANYTHING, mentionsOf } from './derivations.ts';
+export { ANYTHING, DISSOLVED, mentionsOf } from './derivations.ts';
 
 type Processes = ReadonlyMap<string, ProcessDefinition>;
 

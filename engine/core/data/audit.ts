@@ -18,7 +18,7 @@ import type {
   ServiceTask,
   SourceDefinition,
 } from '../../../definitions/model/model.ts';
-import { ANYTHING, mentionsOf } from '../../../definitions/package/sensitive-names.ts';
+import { ANYTHING, DISSOLVED, mentionsOf } from '../../../definitions/package/sensitive-names.ts';
 import { hidingProcessOf } from '../hiding/former-names.ts';
 import { WITHHELD_TEXT } from '../hiding/hidden-spans.ts';
 import { Redactions } from '../messages/redactions.ts';
@@ -117,7 +117,9 @@ export function auditComputed(
   text: string,
   expression: CompiledExpression,
 ): string {
-  const value = shown(step, scope, text, (names) => mentionedIn(names, expression));
+  // Flattening alone does not count, or no operator would see the code `"HTTP_" + string(status)`.
+  const mentioned = [...mentionsOf(expression)].filter((name) => name !== DISSOLVED);
+  const value = shown(step, scope, text, (names) => mentioned.find((name) => names.has(name)) ?? null);
   return typeof value === 'string' ? value : WITHHELD_TEXT;
 }
 

@@ -244,14 +244,16 @@ describe('a name that is an expression', () => {
       const shownOf = (code) => {
         const file = zeebeFile(thrower, `<bpmn:${kind} id="any" ${kind}Code='${code}'/>`);
         const { effects, snapshot } = instanceOf(file.replace('<bpmn:startEvent', `${secret}$&`)).start({
-          variables: { pin: 'q83920', why: 'LATE', echo: 'E-q83920' },
+          variables: { pin: 'q83920', why: 'LATE', echo: 'E-q83920', status: 404, all: { pin: 'q83920' } },
         });
         const { code: shown } = effects.find(({ event }) => event === `${kind}Thrown`).detail;
         if (kind === 'error') assert.ok(snapshot.failure.message.includes(`BPMN error ${shown}`));
         return shown;
       };
-      const codes = ['="E-" + substring(pin, 2)', '=echo', '=why', 'FIXED'];
-      assert.deepEqual(codes.map(shownOf), ['[withheld]', '[withheld]', 'LATE', 'FIXED']);
+      for (const code of ['="E-" + substring(pin, 2)', '=echo', '=string(all)'])
+        assert.equal(shownOf(code), '[withheld]', code);
+      const ordinary = ['=why', '="HTTP_" + string(status)', 'FIXED'];
+      assert.deepEqual(ordinary.map(shownOf), ['LATE', 'HTTP_404', 'FIXED']);
     });
 
   test('of a message may be a constant, and must be one to start a process', () => {
