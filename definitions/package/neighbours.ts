@@ -3,7 +3,7 @@
  * the two strings and the path `order.id` are neighbours of the secret.
  */
 import { getOrAdd } from '../../base/get-or-add.ts';
-import { childExpressions, type Expression } from '../feel/ast.ts';
+import { argumentValues, childExpressions, type Expression } from '../feel/ast.ts';
 import type { ProcessDefinition } from '../model/model.ts';
 import { expressionsOf } from '../model/variables/reads-and-writes.ts';
 import { mentionsOf } from './derivations.ts';
@@ -15,6 +15,8 @@ export interface Neighbours {
   readonly paths: readonly Path[];
   /** The expressions read these fields of the secrets themselves. */
   readonly secretKeys: readonly string[];
+  /** They take items out of these secrets or fields, so a present value cannot tell which items they got. */
+  readonly collectionKeys: readonly string[];
 }
 
 const known = new WeakMap<ProcessDefinition, Map<string, Neighbours>>();
@@ -31,6 +33,10 @@ export function neighboursIn(process: ProcessDefinition, names: ReadonlySet<stri
       strings: trees.flatMap(fixedStringsIn),
       paths: paths.filter((path) => !isSecret(path)),
       secretKeys: paths.flatMap((path) => path.filter((_, index) => isSecret(path.slice(0, index)))),
+      collectionKeys: trees
+        .flatMap(collectionsIn)
+        .filter(isSecret)
+        .flatMap((path) => path.slice(-1)),
     };
   });
 }
@@ -45,6 +51,21 @@ function fixedStringsIn(node: Expression): readonly string[] {
 function pathsIn(node: Expression): readonly Path[] {
   const path = pathOf(node);
   return path === null ? childExpressions(node).flatMap(pathsIn) : [path];
+}
+
+const READS_ITEMS: ReadonlySet<string> = new Set(['get entries', 'get value', 'string join']);
+
+function collectionsIn(node: Expression): readonly Path[] {
+  const inner = childExpressions(node).flatMap(collectionsIn);
+  const source = collectionOf(node);
+  const path = source && pathOf(source);
+  return path ? [path, ...inner] : inner;
+}
+
+function collectionOf(node: Expression): Expression | undefined {
+  if (node.kind === 'filter') return node.source;
+  if (node.kind !== 'invocation' || node.callee.kind !== 'name') return undefined;
+  return READS_ITEMS.has(node.callee.name) ? argumentValues(node.arguments)[0] : undefined;
 }
 
 function pathOf(node: Expression): Path | null {

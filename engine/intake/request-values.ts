@@ -14,6 +14,7 @@ import { ANYTHING, mentionsOf, namesComputedFrom } from '../../definitions/packa
 import { declaredSecretsOf } from '../core/hiding/ordinary-data.ts';
 import { countQuoted, shownTextOf } from '../core/hiding/quoted-values.ts';
 import { SensitiveValues } from '../core/hiding/sensitive-values.ts';
+import { runsIn } from '../core/hiding/short-fields.ts';
 import type { Secrets } from '../core/hiding/snapshot-values.ts';
 import type { NamedValue } from '../core/state/snapshot.ts';
 import { summaryOf } from '../deployments/version-summary.ts';
@@ -106,7 +107,7 @@ function valuesInReshaped(content: Content, model: PackageModel, sender: Sender)
   const hasLostSource =
     sourceOfReshaped(content, model, lostNamesOf(content, model, texts, sender)) !== undefined;
   if (!hasLostSource && ordinary.hasSecretIn(textOfValues(texts))) return held;
-  const secrets = ordinary.secretsAmong(texts);
+  const secrets = ordinary.secretsAmong(texts).filter(([text]) => !ordinary.isInput(text));
   return [...unknownWordsIn(secrets, request, sender), ...secrets, ...held];
 }
 
@@ -124,7 +125,8 @@ function lostNamesOf(
   const { hiddenNames } = summaryOf(model);
   const text = textOfValues(texts);
   // A secret's new value may share one field with the old one, so each field is judged by itself.
-  const fields = ordinary.fieldsIn(text);
+  const whole = shownTextOf([text, content.body, pathAndQueryOf(content.request)], new Set());
+  const fields = ordinary.fieldsIn(text, new Set(runsIn(whole)));
   const lostKeys = [...fields.keys()].filter((key) => fields.get(key) === false);
   if (readsField(content.request, model, lostKeys) || listsLostField(content.request, fields))
     return hiddenNames;
@@ -276,10 +278,6 @@ function unknownWordsIn(
 
 function withWords(text: string): readonly string[] {
   return [text, ...text.split(/[\s<>"',;:=&()]+|\.(?!\S)/)];
-}
-
-function runsIn(text: string): readonly string[] {
-  return text.match(/[\p{L}\d]+/gu) ?? [];
 }
 
 function textOfValues(values: readonly NamedValue[]): string {

@@ -13,7 +13,7 @@ import { declaredIn } from '../../../definitions/package/sensitive-names.ts';
 import type { NamedValue } from '../state/snapshot.ts';
 import { shownTextOf } from './quoted-values.ts';
 import { searchableText, SensitiveValues } from './sensitive-values.ts';
-import { wordsIn } from './short-fields.ts';
+import { runsIn, wordsIn } from './short-fields.ts';
 import { MIN_CHARACTERS } from './text-search.ts';
 
 export interface ScopeData {
@@ -33,7 +33,7 @@ export class OrdinaryData {
   readonly #quoted: readonly NamedValue[];
   #declared: SensitiveValues | undefined;
   #neighbours: readonly Texts[] | undefined;
-  #commonWords: readonly Texts[] | undefined;
+  #inputs: readonly Contents[] | undefined;
 
   /** @param scopes the first one is the root, as it was before the turn */
   constructor(scopes: readonly ScopeData[], quoted: readonly NamedValue[]) {
@@ -74,8 +74,9 @@ export class OrdinaryData {
   /**
    * Maps the name of each declared secret, and each key that it has or that a model reads from it, to whether the lower-case text
    * surely has its value. That is never sure for a list, which may have had other items, nor if another value of the key is missing.
+   * @param runs those of the whole request. A value counts only by whole runs, because it may be what is left of a longer one.
    */
-  fieldsIn(text: string): ReadonlyMap<string, boolean> {
+  fieldsIn(text: string, runs: ReadonlySet<string>): ReadonlyMap<string, boolean> {
     const found = new Set(this.secretsIn(text).map(([secret]) => secret));
     const fields = new Map<string, boolean>();
     const note = (key: string, value: Value): boolean => {
@@ -85,9 +86,11 @@ export class OrdinaryData {
     };
     const visit = (value: Value): boolean => {
       if (Array.isArray(value)) return false;
+      if (typeof value === 'boolean') return true;
       if (!isContext(value)) {
         const own = searchableText(value);
-        return value !== null && (own.length < MIN_CHARACTERS || found.has(own));
+        const isThere = own.length < MIN_CHARACTERS ? runsIn(own).length > 0 : found.has(own);
+        return isThere && runsIn(own).every((run) => runs.has(run));
       }
       return Object.entries(value)
         .map(([key, inner]) => note(key, inner))
@@ -98,9 +101,17 @@ export class OrdinaryData {
         const value = ownProperty(variables, name);
         if (value !== undefined) note(name, value);
       }
-    for (const { process, names } of this.#scopes)
-      for (const key of neighboursIn(process, names).secretKeys) if (!fields.has(key)) fields.set(key, false);
+    for (const { process, names } of this.#scopes) {
+      const { secretKeys, collectionKeys } = neighboursIn(process, names);
+      for (const key of secretKeys) if (!fields.has(key)) fields.set(key, false);
+      for (const key of collectionKeys) fields.set(key, false);
+    }
     return fields;
+  }
+
+  /** Whether the instance's own input has the lower-case text as a whole value, outside its secrets. */
+  isInput(text: string): boolean {
+    return this.#inputContents().some(({ texts }) => texts.has(text));
   }
 
   #declaredValues(): SensitiveValues {
@@ -132,12 +143,16 @@ export class OrdinaryData {
 
   /** Whether the word stands in a longer text that cannot have come from a secret, as "2027" does in the ordered "Calendar 2027". */
   #isCommon(word: string): boolean {
+    return this.#inputContents().some(({ words }) => words.has(word));
+  }
+
+  #inputContents(): readonly Contents[] {
     const [root] = this.#scopes;
-    if (root === undefined) return false;
-    this.#commonWords ??= Object.entries(root.variables)
+    if (root === undefined) return [];
+    this.#inputs ??= Object.entries(root.variables)
       .filter(([name]) => !root.names.has(name) && !mayQuoteIn(root.process)(name))
-      .map(([, value]) => contentsOf(value, root.names).words);
-    return this.#commonWords.some((words) => words.has(word));
+      .map(([, value]) => contentsOf(value, root.names));
+    return this.#inputs;
   }
 }
 

@@ -38,6 +38,10 @@ export function wordsIn(text: string): readonly string[] {
   return separated(text).match(WORD) ?? [];
 }
 
+export function runsIn(text: string): readonly string[] {
+  return text.match(/[\p{L}\d]+/gu) ?? [];
+}
+
 /** Returns the positions at which the text quotes the value. */
 export function quotationsIn(text: string, [form, name, field]: NamedValue): readonly number[] {
   if (text === form) return [0];

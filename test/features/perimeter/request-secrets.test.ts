@@ -98,6 +98,14 @@ describe('a short secret that a request has held', () => {
     'shared-set': [noted('shared-set', both)],
     'shared-less': [noted('shared-less', both), { illness: person.illness }],
     'shared-whole': [noted('shared-whole', 'string(person)')],
+    'shared-empty': [noted('shared-empty', both), { ...person, code: '' }],
+    'shared-stars': [noted('shared-stars', both), { ...person, code: '***' }],
+    'shared-short': [noted('shared-short', both), { ...person, code: '0' }],
+    'shared-end': [noted('shared-end', both), { ...person, code: '3920' }],
+    'shared-entries': [
+      noted('shared-entries', 'string join(get entries(person).value[item instance of string], "-")'),
+      { illness: person.illness },
+    ],
     'shared-send': [[{ send: 'shared-send', body: `={text: ${both}}` }, look]],
   })) {
     test(`is hidden if a text was computed from it and from a field that its successor shares: ${name}`, async () => {
@@ -108,8 +116,9 @@ describe('a short secret that a request has held', () => {
     });
   }
 
-  for (const [name, [wrap, list]] of Object.entries({
+  for (const [name, [wrap, list, next = wrap([person.illness])]] of Object.entries({
     'list-top': [(codes) => codes, 'person'],
+    'list-item': [(codes) => codes, 'person', person.illness],
     'list-field': [(codes) => ({ codes, year: 2027 }), 'person.codes'],
   })) {
     test(`is hidden if a text was computed from a list that has since lost the item: ${name}`, async () => {
@@ -117,7 +126,7 @@ describe('a short secret that a request has held', () => {
       await readers.deploy(name, { [name]: { variables, steps } }, 1);
       const id = await readers.start(name, { order });
       await readers.answer(name, wrap([person.code, person.illness]));
-      await overwrite(id, wrap([person.illness]));
+      await overwrite(id, next);
       await readers.complain(name, QUOTE);
       await assertHidden(id);
     });
@@ -186,6 +195,35 @@ describe('a short secret that a request has held', () => {
     await readers.complain('letter', `Your parcel: ${QUOTE}`);
     await assertHidden(id, /Your parcel: G-\[withheld\]/);
   });
+
+  test('hides no other word of a text that has a field too short to search for', async () => {
+    const steps = noted('brief', 'if order = null then "" else "Your parcel " + person.bay + person.code');
+    await readers.deploy('brief', { brief: { variables, steps } });
+    const id = await readers.start('brief', { order, person: { bay: 'B7, ', ...person } });
+    await readers.complain('brief', `Your parcel: ${QUOTE}`);
+    await assertHidden(id, /Your parcel: G-\[withheld\]/);
+  });
+
+  for (const [name, more] of Object.entries({ list: ['gold'], empty: '', null: null, short: 6 })) {
+    test(`hides no input that an HTTP request had beside it, if its object has a field that is ${name}`, async (t) => {
+      const port = await listen(
+        t,
+        createServer((_, response) => response.writeHead(400).end(`${QUOTE} of ORD-0042`)),
+      );
+      const request = { method: 'POST', body: '={who: who, ref: ref}' };
+      const channels = [{ name: 'peer', transport: 'http', bind: `http://127.0.0.1:${port}/`, request }];
+      const flow = { variables, steps: [{ call: 'peer', input: { who: '=person', ref: '=order.id' } }] };
+      await readers.deploy(`with-${name}`, { [`with-${name}`]: flow }, 1, { channels });
+      const id = await readers.start(`with-${name}`, {
+        order: { id: 'ORD-0042' },
+        person: { more, ...person },
+      });
+      await eventually(
+        async () => (await readers.get(`/sutra/incidents?instanceId=${id}`)).incidents.length > 0,
+      );
+      await assertHidden(id, /\.pdf of ORD-0042/);
+    });
+  }
 
   test('is hidden after its run has ended, and after new input', async () => {
     const steps = [lookUp('runs'), { call: 'runs', input: { person: '=person' } }];
