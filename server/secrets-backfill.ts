@@ -14,7 +14,6 @@ import {
   readReportedTexts,
   readSentRequest,
   replaceHiddenSpans,
-  replaceReportedCode,
   replaceReportedText,
   type ReportedRequest,
   type ReportedText,
@@ -75,11 +74,7 @@ async function hideText(
     await replaceHiddenSpans(database, reported, hiddenSpansOf(text, spans));
     return;
   }
-  if (place === 'code') {
-    if (!isNamedCode(text, secrets.models))
-      await replaceReportedCode(database, reported, secrets.values.hide(text));
-    return;
-  }
+  if (place === 'code' && isNamedCode(text, secrets.models)) return;
   const isNote = place === 'progress' || place === 'published';
   const shown = isNote
     ? withHiddenNote(text, place === 'published' ? 'list' : 'value', secrets)

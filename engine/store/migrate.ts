@@ -103,6 +103,7 @@ import * as deliveryDoubt from './migrations/0072-delivery-doubt.ts';
 import * as causedStarts from './migrations/0073-caused-starts.ts';
 import * as deliveryGrace from './migrations/0074-delivery-grace.ts';
 import * as removedPackages from './migrations/0075-removed-packages.ts';
+import * as shownCodes from './migrations/0076-shown-codes.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -189,6 +190,7 @@ export const migrations: readonly Migration[] = [
   causedStarts,
   deliveryGrace,
   removedPackages,
+  shownCodes,
 ];
 
 const TAKE_LOCK: Statement = {

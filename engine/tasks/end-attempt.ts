@@ -167,11 +167,9 @@ export function endAttempt(known: KnownTask, call: TaskCall, rules: EndRules): D
 
 function endWithFailure(held: Case, failure: Failed): Decision {
   const { task, call, rules } = held;
-  const next = afterFailure(task, failure, rules.retryDefaults);
-  if (next instanceof EngineError) return { kind: 'refused', error: next };
+  const change = afterFailure(task, failure, rules.retryDefaults);
+  if (change instanceof EngineError) return { kind: 'refused', error: change };
   const noted = keepsAttempt(task, call) ? reported('failed', failure, call.findSensitive) : null;
-  const { code } = failure;
-  const change = code === null || code === noted?.errorCode ? next : { reportedCode: code, ...next };
   if (failure.variables === undefined) return ended(held, change, noted);
   try {
     const variables = variablesOf(held, failure, failure.variables);
@@ -362,8 +360,10 @@ const LOST: AttemptOutcome = { status: 'lost' };
 function reported(status: Attempt['status'], report: Report, find?: FindSensitive): AttemptOutcome {
   const bodyHash = reportHash(report);
   if (report.kind !== 'failed') return { status, bodyHash };
-  const errorCode = report.code && shownCodeOf(report.code, find);
-  return { status, bodyHash, errorCode, outcome: report.outcome ?? 'unknown' };
+  const { code: errorCode } = report;
+  const shown = errorCode && shownCodeOf(errorCode, find);
+  const shownCode = shown === errorCode ? null : shown;
+  return { status, bodyHash, errorCode, shownCode, outcome: report.outcome ?? 'unknown' };
 }
 
 function ended(

@@ -56,8 +56,8 @@ tasks AS (
     COALESCE(t.policy ->> 'doubt', CASE WHEN t.failures > 0 AND t.policy ->> 'isUndoable' IS NULL THEN 'unstated' END),
     t.state = 'failed',
     CASE WHEN t.state = 'failed' THEN t.last_error END,
-    CASE WHEN t.state = 'failed' THEN COALESCE(t.policy -> 'reportedCodes' ->> t.generation::text,
-      (SELECT a.error_code FROM task_attempt AS a WHERE a.task_id = t.id AND a.generation = t.generation)) END,
+    CASE WHEN t.state = 'failed' THEN
+      (SELECT a.error_code FROM task_attempt AS a WHERE a.task_id = t.id AND a.generation = t.generation) END,
     t.policy -> 'hidden' -> 'message'
   FROM external_task AS t
   WHERE t.instance_id = ANY ($1::uuid[]) AND t.expects_answer AND ${isAskedFor('t')}

@@ -41,9 +41,7 @@ export interface TaskChange {
   /** The call's boundary event takes the place of the incident: a timer that is due at once lets it throw. */
   readonly isCaught: boolean;
   /** The task's policy is to remember that this attempt may have had its effect, what its error hides, and its broken transfers. */
-  readonly marks?: Pick<StoredPolicy, 'isInDoubt' | 'doubt' | 'hidden' | 'brokenTransfers' | 'reportedCodes'>;
-  /** This is the failure's code, if its attempt's row hides a part of it. */
-  readonly reportedCode?: string;
+  readonly marks?: Pick<StoredPolicy, 'isInDoubt' | 'doubt' | 'hidden' | 'brokenTransfers'>;
   /** This is the last error without its sensitive values. It is absent if the task's errors have had none. */
   readonly shownMessage?: string | null;
 }
@@ -93,6 +91,7 @@ const ATTEMPTS = new RowParameters<Attempt>({
   body_hash: ['bytea', (row, cipher) => cipher.seal(row.bodyHash, row.taskId)],
   reason_code: ['text', (row) => row.reasonCode],
   error_code: ['text', (row) => row.errorCode],
+  shown_code: ['text', (row) => row.shownCode ?? null],
   outcome: ['text', (row) => row.outcome],
   error: ['text', (row, cipher) => cipher.seal(row.error, row.taskId)],
   retries: ['integer', (row) => row.retries],
@@ -100,7 +99,7 @@ const ATTEMPTS = new RowParameters<Attempt>({
 });
 
 const COLUMNS = `task_id, generation, status, tenant, module, channel, instance_id, lock_owner, token_hash, completion_id,
-  body_hash, reason_code, error_code, outcome, error, retries`;
+  body_hash, reason_code, error_code, shown_code, outcome, error, retries`;
 
 const inserting = (before: number, condition = 'true'): string => `
 INSERT INTO task_attempt (${COLUMNS}, ended_at)
@@ -184,12 +183,6 @@ export async function endAttempts(
           message: storableText(runner, next.message),
           shownMessage: storableText(runner, next.shownMessage ?? null),
           details: storableText(runner, next.details),
-          ...(next.reportedCode && {
-            marks: {
-              reportedCodes: { [next.task.generation]: storableText(runner, next.reportedCode) },
-              ...next.marks,
-            },
-          }),
         },
   );
   const kept = ends.flatMap(({ attempt }) =>
@@ -199,6 +192,7 @@ export async function endAttempts(
           ...attempt,
           error: storableText(runner, attempt.error),
           errorCode: storableText(runner, attempt.errorCode),
+          shownCode: storableText(runner, attempt.shownCode ?? null),
         },
   );
   const attempts = ATTEMPTS.values('many', kept, runner.cipher);

@@ -25,6 +25,8 @@ export interface Attempt {
   /** Why the engine did not accept the output. */
   readonly reasonCode: string | null;
   readonly errorCode: string | null;
+  /** People get this in place of a code that quotes a sensitive value. The flow gets the code. */
+  readonly shownCode?: string | null;
   readonly outcome: FailureKind | null;
   readonly error: string | null;
   /** The task had this many retries left. The number is null if the task was removed. */
@@ -127,7 +129,7 @@ export const LIST_INSTANCE_ATTEMPTS: Statement = {
   text: `
 SELECT task_id AS "taskId", generation, status, tenant, module, channel, instance_id AS "instanceId",
   lock_owner AS "lockOwner", token_hash AS "tokenHash", completion_id AS "completionId", body_hash AS "bodyHash",
-  reason_code AS "reasonCode", error_code AS "errorCode", outcome, error, retries, ended_at AS "endedAt"
+  reason_code AS "reasonCode", COALESCE(shown_code, error_code) AS "errorCode", outcome, error, retries, ended_at AS "endedAt"
 FROM task_attempt
 WHERE instance_id = $1::uuid
 ORDER BY ended_at + interval '0' DESC, task_id, generation DESC

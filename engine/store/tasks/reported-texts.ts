@@ -88,7 +88,7 @@ FROM (
   UNION ALL
   SELECT 'attempt', generation, error, NULL FROM task_attempt WHERE task_id = $1::uuid
   UNION ALL
-  SELECT 'code', generation, error_code, NULL FROM task_attempt WHERE task_id = $1::uuid
+  SELECT 'code', generation, COALESCE(shown_code, error_code), NULL FROM task_attempt WHERE task_id = $1::uuid
   UNION ALL
   SELECT 'incident', row_number() OVER (ORDER BY id), message, NULL
   FROM (SELECT id, message FROM incident WHERE instance_id = $2::uuid AND subject_id = $1::uuid OFFSET 0) AS own
@@ -115,6 +115,7 @@ export const REPLACE_REPORTED_TEXT: Statement = {
 WITH noted AS (UPDATE external_task SET progress = $5::text WHERE $3::text = 'progress' AND id = $1::uuid AND progress = $4::text),
 delivered AS (UPDATE outbox SET last_error = $5 WHERE $3 = 'delivery' AND id = $1 AND last_error = $4),
 attempted AS (UPDATE task_attempt SET error = $5 WHERE $3 = 'attempt' AND task_id = $1 AND error = $4),
+coded AS (UPDATE task_attempt SET shown_code = $5 WHERE $3 = 'code' AND task_id = $1 AND COALESCE(shown_code, error_code) = $4),
 raised AS (UPDATE incident SET message = $5 WHERE $3 = 'incident' AND instance_id = $2::uuid AND subject_id = $1 AND message = $4)
 UPDATE instance_event SET data = $5 WHERE $3 = 'published' AND instance_id = $2 AND stream_id = $2 AND task_id = $1 AND data = $4`,
 };
@@ -125,29 +126,10 @@ export async function replaceReportedText(
   { place, stored }: ReportedText,
   text: string,
 ): Promise<void> {
-  const sealed = connection.cipher.seal(storableText(connection, text), id);
+  const storable = storableText(connection, text);
+  // Codes are not encrypted.
+  const sealed = place === 'code' ? storable : connection.cipher.seal(storable, id);
   await connection.run(REPLACE_REPORTED_TEXT, [id, instanceId, place, stored, sealed]);
-}
-
-/** Uses the primary keys. It masks the code of attempt $2. If that is the task's last attempt, the policy keeps the reported code for the flow. */
-export const REPLACE_REPORTED_CODE: Statement = {
-  name: 'replace_reported_code',
-  text: `
-WITH masked AS (
-  UPDATE task_attempt SET error_code = $4::text WHERE task_id = $1::uuid AND generation = $2::integer AND error_code = $3::text
-  RETURNING generation
-)
-UPDATE external_task
-SET policy = policy || jsonb_build_object('reportedCodes', jsonb_build_object($2::text, $3))
-WHERE id = $1 AND generation = (SELECT generation FROM masked) AND policy -> 'reportedCodes' -> $2::text IS NULL`,
-};
-
-export async function replaceReportedCode(
-  connection: Connection,
-  { requestId, number, stored }: ReportedText,
-  code: string,
-): Promise<void> {
-  await connection.run(REPLACE_REPORTED_CODE, [requestId, number, stored, code]);
 }
 
 /** Uses `external_task_pkey`. It replaces the hidden positions of the task's `message` or `details`, if that is still the text $3. */

@@ -39,8 +39,6 @@ export interface StoredPolicy {
   readonly wasToldToStop?: true;
   /** The last error quotes sensitive values at these positions. */
   readonly hidden?: HiddenError;
-  /** The flow gets this code in place of the masked one of the attempt with that generation. Only the last is kept. */
-  readonly reportedCodes?: Readonly<Record<number, string | null>>;
   /** This many transfers of the task to a worker have broken since it last used an attempt or was asked to wait. */
   readonly brokenTransfers?: number;
   readonly probe?: Probe;

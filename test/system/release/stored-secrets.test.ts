@@ -60,37 +60,31 @@ if (hasRelease('0.7.0'))
           `/sutra/external-tasks/${id}`,
           incidents,
         ];
-        return async () =>
-          JSON.stringify(await Promise.all(paths.map(async (path) => (await old.get(path)).body)));
+        return async (replica = old) =>
+          JSON.stringify(await Promise.all(paths.map(async (path) => (await replica.get(path)).body)));
       }
 
       const readEarlier = await quoteOnOld();
       assert.match(await readEarlier(), /G-q83920 of \[withheld\] is wrong/);
       const engine = await replicas.startNew(keysEnv('first'));
-      await eventually(async () => !(await readEarlier()).includes('q83920'));
+      await eventually(async () => !(await readEarlier(engine)).includes('q83920'));
       // Only the old replica may deliver the next request.
       await engine.stop();
       const readLater = await quoteOnOld();
       assert.match(await readLater(), /G-q83920/);
       await replicas.sql('UPDATE backfill SET due_at = now()');
-      await replicas.startNew(keysEnv('first'));
-      await eventually(async () => !(await readLater()).includes('q83920'));
+      const next = await replicas.startNew(keysEnv('first'));
+      await eventually(async () => !(await readLater(next)).includes('q83920'));
 
-      for (const shown of [await readEarlier(), await readLater()]) {
+      // The old replica needs the reported code for the flow, and sees no other secret.
+      assert.deepEqual((await readLater()).match(/..q83920/g), ['E-q83920']);
+      for (const shown of [await readEarlier(next), await readLater(next)]) {
         assert.doesNotMatch(shown, /ACCOUNT-17|\[with\[/);
         for (const field of ['lastErrorDetails', 'errorMessage', 'message'])
           assert.ok(shown.includes(`"${field}":"G-[withheld] of [withheld] is wrong"`), field);
         assert.match(shown, /nothing/);
         assert.match(shown, /"E-\[withheld\]"/);
       }
-      const policies = await replicas.sql(
-        `SELECT policy -> 'reportedCodes' ->> '1' AS code FROM external_task`,
-      );
-      assert.deepEqual(
-        policies,
-        [{ code: 'E-q83920' }, { code: 'E-q83920' }],
-        'the flow keeps the true code',
-      );
       assert.equal(await replicas.format(), 7);
     });
 
@@ -144,4 +138,55 @@ if (hasRelease('0.7.0'))
         const tasks = [await engine.fetchTask(name), await engine.fetchTask(name)];
         assert.deepEqual(tasks.find(({ elementId }) => elementId === 'tell').body, { why: QUOTE });
       }
+    });
+
+if (hasRelease('0.7.0'))
+  for (const target of postgresqlOnly())
+    it('leaves the reported code of a failure to a handler that runs on 0.7.0', async (t) => {
+      const replicas = await new MixedReplicas(releases.find(({ version }) => version === '0.7.0')).create(
+        target,
+      );
+      t.after(() => replicas.stop());
+      const old = await replicas.startOld();
+      const handler = {
+        code: 'SUTRA.EXTERNAL_TASK.TERMINAL',
+        'code-variable': 'why',
+        steps: [{ call: 'work', id: 'tell', input: { why: '=why' } }],
+      };
+      const ask = { try: [{ call: 'work', input: { person: '=person' }, retry: 2 }], 'on-error': handler };
+      await old.deploy({
+        'package.yaml': "edition: 5\nlabels: { tenant: main, module: codes, version: '1' }",
+        'channels.yaml': 'channels: [{ name: work, transport: pull, task: { effect: idempotent } }]',
+        'flows/codes.yaml': JSON.stringify({
+          variables: { person: { sensitive: true } },
+          steps: [{ parallel: [[ask], [{ call: 'work', id: 'other', input: 'none' }]] }],
+        }),
+      });
+      const { instanceId } = (await old.post('/sutra/processes/codes/start', { variables: { person } })).body;
+      const fetchBoth = async () => [await old.fetchTask('work'), await old.fetchTask('work')];
+      const tasks = await fetchBoth();
+      const report = (replica, isOther, kind, body) => {
+        const { id, lockToken } = tasks.find(({ elementId }) => (elementId === 'other') === isOther);
+        return replica.post(`/sutra/external-tasks/${id}/${kind}`, {
+          workerId: 'worker-1',
+          lockToken,
+          ...body,
+        });
+      };
+      // The instance fails, so its handler waits until only the old replica is left.
+      await report(old, true, 'bpmn-error', { errorCode: 'NO' });
+      const engine = await replicas.startNew();
+      await report(engine, false, 'failure', {
+        errorMessage: 'no',
+        code: 'E-q83920',
+        outcome: 'failed',
+        retryable: false,
+      });
+      const attempts = (await engine.get(`/sutra/instances/${instanceId}/attempts`)).body;
+      assert.match(JSON.stringify(attempts), /"E-\[withheld\]"/);
+      await engine.stop();
+
+      assert.equal((await old.post(`/admin/instances/${instanceId}/retry`, {})).status, 200);
+      const told = (await fetchBoth()).find(({ elementId }) => elementId === 'tell');
+      assert.deepEqual(told.body, { why: 'E-q83920' });
     });

@@ -99,7 +99,7 @@ export const USUAL = names(`
   update_runs upgrade_task waiting_exist withdraw_deliveries withdraw_erased withdraw_instances
   find_stream publish_values read_published read_stream_heads read_stream_rows check_watched_keys renew_key_watch
   count_schedule_skips hasten_delivery read_lateness
-  list_reported_requests read_reported_texts read_sent_request replace_hidden_spans replace_reported_code replace_reported_text
+  list_reported_requests read_reported_texts read_sent_request replace_hidden_spans replace_reported_text
 `);
 
 /** The usual argument of each type. A list has two elements, so that nothing is planned for one row by accident. */

@@ -57,7 +57,7 @@ const READABLE = {
   worker: 'principal_id channels',
   worker_stream: 'channels queries access',
   worker_release: 'digest capabilities metadata',
-  task_attempt: 'token_hash completion_id reason_code error_code',
+  task_attempt: 'token_hash completion_id reason_code error_code shown_code',
   task_key: 'scope key',
   tenant_guard: 'table_name column_name',
   key_watch: 'name tenant channel listed_key',
