@@ -125,8 +125,8 @@ function lostNamesOf(
   const { hiddenNames } = summaryOf(model);
   const text = textOfValues(texts);
   // A secret's new value may share one field with the old one, so each field is judged by itself.
-  const whole = shownTextOf([text, content.body, pathAndQueryOf(content.request)], new Set());
-  const fields = ordinary.fieldsIn(text, new Set(runsIn(whole)));
+  const sent = [text, Buffer.from(content.request.body).toString(), ...pathAndQueryOf(content.request)];
+  const fields = ordinary.fieldsIn(text, new Set(runsIn(sent.join(' ').toLowerCase())));
   const lostKeys = [...fields.keys()].filter((key) => fields.get(key) === false);
   if (readsField(content.request, model, lostKeys) || listsLostField(content.request, fields))
     return hiddenNames;

@@ -86,7 +86,7 @@ export class OrdinaryData {
     };
     const visit = (value: Value): boolean => {
       if (Array.isArray(value)) return false;
-      if (typeof value === 'boolean') return true;
+      if (typeof value === 'boolean') return runs.has(String(value));
       if (!isContext(value)) {
         const own = searchableText(value);
         const isThere = own.length < MIN_CHARACTERS ? runsIn(own).length > 0 : found.has(own);

@@ -101,6 +101,7 @@ describe('a short secret that a request has held', () => {
     'shared-empty': [noted('shared-empty', both), { ...person, code: '' }],
     'shared-stars': [noted('shared-stars', both), { ...person, code: '***' }],
     'shared-short': [noted('shared-short', both), { ...person, code: '0' }],
+    'shared-false': [noted('shared-false', both), { ...person, code: false }],
     'shared-end': [noted('shared-end', both), { ...person, code: '3920' }],
     'shared-entries': [
       noted('shared-entries', 'string join(get entries(person).value[item instance of string], "-")'),
