@@ -61,7 +61,8 @@ const requeueDelivery: ChangeCommand = {
     'Retry deliveries that are out of attempts. Given its id, or with --failing, one that waits for its next attempt is tried now. One whose key has expired is retried only by its id.',
   noun: 'delivery',
   idField: 'deliveryId',
-  send: (client, id) => client.post(`/admin/deliveries/${id}/requeue`),
+  send: (client, id, { newInput }) =>
+    client.post(`/admin/deliveries/${id}/${newInput === true ? 'renew' : 'requeue'}`),
   noteOf: (_, results) => retryNotes(results.map(({ answer }) => answer ?? {})).join('\n') || null,
   found: {
     route: deliveryList,
@@ -163,10 +164,15 @@ export function changeCommands(): readonly Command[] {
         '--include-once',
         'let a filter find tasks with effect: once too; it leaves them out otherwise',
       ),
-    changeCommand(requeueDelivery).option(
-      '--include-once',
-      'let a filter find deliveries with effect: once too; it leaves them out otherwise',
-    ),
+    changeCommand(requeueDelivery)
+      .option(
+        '--new-input',
+        'replace the request of each call by one from the current variables and model, with a new idempotency key',
+      )
+      .option(
+        '--include-once',
+        'let a filter find deliveries with effect: once too; it leaves them out otherwise',
+      ),
     changeCommand(replay),
     changeCommand(cancel)
       .option('--compensate', 'first run the undo steps of finished work, then end; needs format 7')

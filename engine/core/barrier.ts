@@ -21,6 +21,7 @@ import {
   type StimulusOf,
 } from './apply-stimulus.ts';
 import { callTarget } from './calls/call-target.ts';
+import { requestOf } from './compensation/interrupted-calls.ts';
 import { findCall } from './data/correlation.ts';
 import { endFailedAttempt } from './semantics/call-attempts.ts';
 import { startCall } from './semantics/call.ts';
@@ -93,8 +94,8 @@ export function resumeCall(step: Step, { key, channel }: StimulusOf<'callResumed
   return release(step, channel === undefined ? wait : { ...wait, requestChannel: channel });
 }
 
-/** Makes the call again from the current variables. @throws ElementFailure if they give no valid request, so that the old task stays */
-export function renewCall(step: Step, { key }: StimulusOf<'callRenewed'>): AdvanceResult {
+/** Makes the call again from the current variables. @throws ElementFailure if they give no valid request, so that the old one stays */
+export function renewCall(step: Step, { key, isDelivery }: StimulusOf<'callRenewed'>): AdvanceResult {
   const wait = findCall(step, key);
   if (wait === undefined) return callGone(step);
   if (step.before.status === 'failed' && wait.isSuspended !== true) return failedRefusal(step.before);
@@ -103,9 +104,25 @@ export function renewCall(step: Step, { key }: StimulusOf<'callRenewed'>): Advan
   const target = node.kind === 'serviceTask' && node.job === undefined ? callTarget(node) : null;
   if (node.kind !== 'serviceTask' || target === null)
     return refusal('SUTRA.CORE.CALL_NOT_RENEWABLE', `${node.id} is another engine's task or listener`);
-  endFailedAttempt(step, token, { isSettled: true });
+  const refused = isDelivery === true ? deliveryRefusal(step, wait) : null;
+  if (refused !== null) return refused;
+  endFailedAttempt(step, token, { isSettled: isDelivery !== true });
   startCall(step, token, node, target);
   return wait.isSuspended === true ? resume(step, wait) : run(step);
+}
+
+/** The new request has a new key, so the service could not tell it from a second one. @throws NeedsRequests */
+function deliveryRefusal(step: Step, { idempotencyKey, elementId }: WaitOf<'call'>): AdvanceResult | null {
+  const standing = requestOf(step, idempotencyKey)?.delivery ?? null;
+  if (standing === null) return callGone(step);
+  if (standing === 'not-done') return null;
+  const risk = 'so a request with a new key could do the work twice';
+  return standing === 'in-flight'
+    ? refusal('SUTRA.CORE.REQUEST_IN_FLIGHT', `the request of ${elementId} is in flight, ${risk}`, true)
+    : refusal(
+        'SUTRA.CORE.REQUEST_IN_DOUBT',
+        `an attempt of ${elementId} may have had its effect, ${risk}; look it up at the service, then run sutra delivery resolve, or else repeat the step with sutra instance move`,
+      );
 }
 
 function release(step: Step, { isSuspended: wasSuspended, ...wait }: WaitOf<'call'>): AdvanceResult {

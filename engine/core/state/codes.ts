@@ -537,6 +537,20 @@ export const coreCodes = {
     remedy:
       'Nothing was changed. Retry the task. If its process has the rule `handsOutCurrentVariables`, its worker gets the current variables.',
   },
+  'SUTRA.CORE.REQUEST_IN_DOUBT': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning:
+      'An attempt of the request may have had its effect, so it cannot be replaced by one with a new idempotency key.',
+    remedy:
+      'Nothing was changed. Look the request up at its service. If the work is done, resolve the delivery. Otherwise repeat the step with `sutra instance move`.',
+  },
+  'SUTRA.CORE.REQUEST_IN_FLIGHT': {
+    httpStatus: 409,
+    retry: 'safe',
+    meaning: 'The request is being sent, so it cannot be replaced by one with a new idempotency key.',
+    remedy: 'Nothing was changed. Try again when the attempt has ended.',
+  },
   'SUTRA.CORE.CALL_NOT_RETRIED': {
     httpStatus: 409,
     retry: 'never',

@@ -75,6 +75,8 @@ export interface RequestState {
   readonly isInDoubt: boolean;
   /** The request goes over HTTP, and is in flight or in doubt. It must not be repeated under a new key. */
   readonly keepsKey?: boolean;
+  /** This is null for a task. */
+  readonly delivery?: DeliveryStanding | null;
   /** The task or delivery is out of attempts. */
   readonly isTerminal?: boolean;
   /** A task that is out of attempts has the message of its last failure, and the code if its worker gave one. */
@@ -85,6 +87,9 @@ export interface RequestState {
   /** This is the strongest doubt of any failed attempt. */
   readonly doubt?: Doubt | null;
 }
+
+/** With `not-done`, no attempt of the delivery can have had an effect. */
+export type DeliveryStanding = 'in-flight' | 'in-doubt' | 'not-done';
 
 export const NOT_BEGUN: RequestState = { busyUntilMs: null, isInDoubt: false };
 

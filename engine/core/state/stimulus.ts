@@ -74,8 +74,8 @@ export type Stimulus =
   | { readonly kind: 'callSuspended'; readonly key: string; readonly variables?: Context | undefined }
   /** An operator has given a suspended call's task new attempts. `channel` is set if the task was upgraded to another channel. */
   | { readonly kind: 'callResumed'; readonly key: string; readonly channel?: string | undefined }
-  /** An operator has removed the terminal task of the call under `key`, so that the call is made again. */
-  | { readonly kind: 'callRenewed'; readonly key: string }
+  /** An operator has removed the terminal task of the call under `key`, so that the call is made again. A delivery is withdrawn here. */
+  | { readonly kind: 'callRenewed'; readonly key: string; readonly isDelivery?: true }
   /** The service has taken the request of the call under `key` with this HTTP status, and has not answered it. */
   | { readonly kind: 'callAccepted'; readonly key: string; readonly status: number }
   /** The current attempt of the call that waits under `key` has failed. This applies to calls with `q:retry`. */

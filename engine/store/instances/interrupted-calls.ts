@@ -5,6 +5,7 @@
  * has passed, which keeps it from every claim.
  */
 import type { HiddenSpans } from '../../core/hiding/hidden-spans.ts';
+import type { DeliveryStanding } from '../../core/state/interrupted-call.ts';
 import type { Place } from '../../ports/scope.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Doubt } from '../../ports/task-completion.ts';
@@ -20,6 +21,7 @@ export interface LockedRequest {
   readonly busyUntilMs: number | null;
   readonly isInDoubt: boolean;
   readonly keepsKey: boolean;
+  readonly delivery: DeliveryStanding | null;
   readonly isTerminal: boolean;
   readonly failureMessage: string | null;
   readonly failureCode: string | null;
@@ -44,6 +46,8 @@ WITH deliveries AS (
     o.policy @> '{"isInDoubt": true}' OR (o.state <> 'poisoned' AND ${HAS_LOST_ATTEMPT})
       OR (${heedsDoubt('o')} AND o.doubt_since IS NOT NULL) AS is_in_doubt,
     ${heedsDoubt('o')} AND ${isInDoubt('o')} AS keeps_key,
+    CASE WHEN o.state <> 'poisoned' AND o.attempts > COALESCE(o.failed_attempt, 0) AND o.visible_at > now() THEN 'in-flight'
+      WHEN ${isInDoubt('o')} THEN 'in-doubt' ELSE 'not-done' END AS delivery,
     CASE WHEN (o.policy ->> 'failedAttempt')::integer > 0 THEN 'unstated' END AS doubt,
     o.state = 'poisoned' AS is_terminal, NULL AS failure_message, NULL AS failure_code, NULL::jsonb AS hidden_spans
   FROM outbox AS o
@@ -52,7 +56,7 @@ WITH deliveries AS (
 ),
 tasks AS (
   SELECT t.id, t.idempotency_key, t.visible_at, t.lock_owner IS NOT NULL,
-    t.policy @> '{"isInDoubt": true}' OR t.lost_locks > 0, false,
+    t.policy @> '{"isInDoubt": true}' OR t.lost_locks > 0, false, NULL,
     COALESCE(t.policy ->> 'doubt', CASE WHEN t.failures > 0 AND t.policy ->> 'isUndoable' IS NULL THEN 'unstated' END),
     t.state = 'failed',
     CASE WHEN t.state = 'failed' THEN t.last_error END,
@@ -67,7 +71,7 @@ SELECT id, idempotency_key AS "idempotencyKey",
   CASE WHEN has_begun AND visible_at > now() THEN ceil(extract(epoch FROM visible_at) * 1000)::double precision END
     AS "busyUntilMs",
   is_in_doubt OR (has_begun AND visible_at <= now()) AS "isInDoubt", doubt, keeps_key AS "keepsKey",
-  is_terminal AS "isTerminal",
+  delivery, is_terminal AS "isTerminal",
   failure_message AS "failureMessage", failure_code AS "failureCode", hidden_spans AS "hiddenSpans"
 FROM (TABLE deliveries UNION ALL TABLE tasks) AS request`,
 };

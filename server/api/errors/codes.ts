@@ -209,6 +209,18 @@ export const serverCodes = {
     remedy:
       'Nothing was changed. The engine keeps sending it until the receiver accepts it. To give up sooner, cancel the instance.',
   },
+  'SUTRA.DELIVERY.NOT_A_CALL': {
+    httpStatus: 409,
+    retry: 'never',
+    meaning: 'The delivery is a send. No step waits for it, so nothing can compute its request again.',
+    remedy: 'Nothing was changed. Retry the delivery as it is, or discard it.',
+  },
+  'SUTRA.DELIVERY.INPUT_REFUSED': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning: 'The current variables give no valid request, so the delivery was not replaced.',
+    remedy: 'Nothing was changed. The message names the cause; correct the variables or the model.',
+  },
   'SUTRA.DELIVERY.RESULT_REFUSED': {
     httpStatus: 422,
     retry: 'after-change',

@@ -100,4 +100,57 @@ describe('a pending call over HTTP', () => {
       await post(`/sutra/instances/${id}/cancel`);
     }
   });
+
+  const renew = ({ id }) => post(`/admin/deliveries/${id}/renew`);
+  async function pending(code, flow = 'order') {
+    bank.answer = () => status(code);
+    const id = await bank.run(flow, 'PT1M', ZIP);
+    return { id, delivery: (await bank.deliveries(id))[0] };
+  }
+
+  it('is computed again with --new-input, under a new key, whether it is out of attempts or failing', async () => {
+    await deploy();
+    const ids = [(await pending(410)).id, (await pending(503)).id];
+    const deploymentId = await deploy({ path: '/v2', zip: 'code' });
+    for (const id of ids) await post(`/admin/instances/${id}/migrate`, { deploymentId });
+    bank.answer = () => status(200);
+    await sutra('delivery', 'retry', '--channel', 'label', '--new-input');
+    await sutra('delivery', 'retry', '--failing', '--new-input');
+    await bank.engine.advance('PT2H');
+    assert.deepEqual(
+      bank.requests.slice(2).map(({ path, body }) => [path, body]),
+      ids.map(() => ['/label/v2', { code: '10115' }]),
+    );
+    assert.equal(new Set(bank.requests.map(({ key }) => key)).size, 4);
+    for (const id of ids)
+      assert.deepEqual([(await bank.read(id)).status, await bank.incidents(id)], ['completed', []]);
+  });
+
+  it('is not computed again in doubt, in flight, for a send, or from variables that give no request', async () => {
+    await deploy({ path: '/{zip}' });
+    const refusals = [
+      [await pending(500), 'SUTRA.CORE.REQUEST_IN_DOUBT'],
+      [await pending(410, 'note'), 'SUTRA.DELIVERY.NOT_A_CALL'],
+      [await pending(410), 'SUTRA.DELIVERY.INPUT_REFUSED'],
+    ];
+    await post(`/sutra/instances/${refusals[2][0].id}/variables`, { variables: { zip: '' } });
+    for (const [{ id, delivery }, code] of refusals) {
+      await assert.rejects(renew(delivery), { code });
+      assert.equal((await bank.deliveries(id))[0].id, delivery.id);
+    }
+    const { id, delivery } = await pending(503);
+    let inFlight;
+    bank.answer = async ({ key }) => {
+      if (key === delivery.idempotencyKey)
+        inFlight = await (
+          await fetch(`${bank.engine.url}/admin/deliveries/${delivery.id}/renew`, { method: 'POST' })
+        ).json();
+      return status(200);
+    };
+    await bank.engine.advance('PT2H');
+    assert.deepEqual(
+      [inFlight.code, (await bank.read(id)).status],
+      ['SUTRA.CORE.REQUEST_IN_FLIGHT', 'completed'],
+    );
+  });
 });

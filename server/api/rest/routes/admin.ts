@@ -9,6 +9,7 @@ import { retryDelivery, retryRoute } from '../instance-retry.ts';
 import { packageBody, packageOf } from '../package-upload.ts';
 import { deploymentParams, uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
+import { renewDeliveryRoute } from '../renew-delivery.ts';
 import { object, orNull } from '../request-fields.ts';
 import { resolveDeliveryRoute } from '../resolve-delivery.ts';
 import { defineRoute, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
@@ -147,6 +148,7 @@ export function adminRoutes({ tasks }: Pick<Services, 'tasks'>): readonly RestRo
     drainRoute,
     ...taskRoutes(tasks),
     ...deliveryRoutes,
+    renewDeliveryRoute,
     resolveDeliveryRoute,
     ...contractRoutes,
     retryRoute,

@@ -95,6 +95,7 @@ export const deliverySchemas: Readonly<Record<string, Schema>> = {
     'heldBy?': schemaRef('ServiceHold'),
     'warnings?': listOf(text),
   }),
+  RenewDeliveryAnswer: object({ ...repaired, status: { const: 'REPLACED' } }),
   ResolveDeliveryAnswer: object({ ...repaired, status: { const: 'RESOLVED' } }),
   DiscardDeliveryAnswer: object({ ...repaired, status: { const: 'DISCARDED' } }),
 };
