@@ -40,6 +40,11 @@ export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void 
     } else if (event === 'ceilingApplied') {
       if (isFirst(log, [origin.deploymentId, detail['message']].join(' ')))
         log.warn('ceiling.exceeded', { instanceId: origin.id, elementId, ...detail });
+    } else if (event === 'responseCannotCome') {
+      const status = String(detail['status']);
+      const warning = `the call waits for a later response after this ${status}, and names no channel for one; to complete it instead, give its channel response: { statuses: { ${status}: accept } }`;
+      if (isFirst(log, [origin.deploymentId, detail['processId'], elementId, status].join(' ')))
+        log.warn('call.response-cannot-come', { instanceId: origin.id, elementId, warning, ...detail });
     } else if (event === 'conditionNull') {
       const warning = 'a condition was not true, because an operand was null';
       if (isFirst(log, [origin.deploymentId, detail['processId'], elementId, detail['operand']].join(' ')))

@@ -285,6 +285,10 @@ export function noteAcceptedCall(step: Step, { key, status }: StimulusOf<'callAc
     channel,
     idempotencyKey: key,
   });
+  if (channel === null) {
+    const detail = { processId: step.scopeOf(wait).graph.process.id, channel: wait.requestChannel, status };
+    step.effects.push({ kind: 'warning', event: 'responseCannotCome', elementId: wait.elementId, detail });
+  }
   return step.finish();
 }
 

@@ -63,7 +63,8 @@ export async function startShop(env = {}) {
     deploy(edition, channels, flows, services = '') {
       const files = flowPackage(
         Object.entries(channels).map(
-          ([name, more]) => `name: ${name}, transport: http, bind: '${url}', ${more}`,
+          ([name, more]) =>
+            `name: ${name}, transport: http, bind: '${url}', ${more.replace('BANK/', `${url}/`)}`,
         ),
         Object.fromEntries(Object.entries(flows).map(([name, text]) => [`${name}${edition}`, text])),
         `shop${edition}`,

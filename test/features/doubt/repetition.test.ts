@@ -22,6 +22,7 @@ const channels = {
   mapped: `effect: once, response: { result: '={reference: body.id}' }`,
   brief: 'key-lifetime: PT1H',
   hasty: 'key-lifetime: PT0.2S',
+  token: `effect: once, auth: { kind: oauth2, token-url: 'BANK/?script=%5B504%5D', client-id: shop, reference: 'env:CLIENT' }`,
   secret: `auth: { kind: bearer, reference: 'env:BANK_TOKEN' }, service: bank`,
 };
 const flows = {
@@ -34,12 +35,20 @@ const flows = {
   short: plain('plain', QUICK),
   anew: plain('plain', 'retry: { max-attempts: 2, initial-delay: PT0.01S }'),
   timed: plain('plain', 'timeout: PT0.5S, retry: { max-attempts: 2, initial-delay: PT0.01S }'),
+  beside: `steps:
+  - parallel: [[{ call: once, ${CALL} }], [{ call: plain, input: { script: '=["hold", "hold", 200]' }, timeout: PT2S }]]
+  - end: paid`,
+  token: handled('token', QUICK),
   secret: handled('secret', QUICK),
 };
 
 let shop;
 before(async () => {
-  shop = await startShop({ SUTRA_OUTBOX_RETRY_MAX_ATTEMPTS: '4', SUTRA_OUTBOX_TICK_INTERVAL: 'PT0.05S' });
+  shop = await startShop({
+    CLIENT: 'client-secret',
+    SUTRA_OUTBOX_RETRY_MAX_ATTEMPTS: '4',
+    SUTRA_OUTBOX_TICK_INTERVAL: 'PT0.05S',
+  });
   for (const edition of [5, 6])
     await shop.deploy(
       edition,
@@ -86,6 +95,10 @@ test('with effect: once, only an attempt without an effect is repeated, in every
   }
 });
 
+test('a failure of the token endpoint raises no doubt', async () => {
+  assert.equal(await outcomeOf('token6', [200]), 'unpaid 0');
+});
+
 test('a claim that runs out while its request is in flight is doubt', async () => {
   for (const [flow, script, expected] of [
     ['once5', ['hold', 200], 'OUTCOME_UNKNOWN 1'],
@@ -129,6 +142,20 @@ test('a person resolves a call with a response or an error, and a send with noth
     const { entries } = (await shop.engine.get(`/sutra/instances/${each.id}/history`)).body;
     assert.ok(entries.some(({ detail }) => detail.command === 'resolveDelivery'));
   }
+});
+
+test('a failed instance keeps a resolution until its repair', async () => {
+  const order = await shop.order('beside6', [500]);
+  await shop.engine.until(order.id, ({ status }) => status === 'failed');
+  const { body } = await resolve(order, { result: { id: 'P-7' } });
+  assert.equal(body.status, 'RESOLVED');
+  assert.deepEqual(
+    (await shop.incidentsOf(order.id)).map(({ kind }) => kind),
+    ['instance-failed'],
+  );
+  await shop.engine.post(`/admin/instances/${order.id}/retry`, {});
+  const { state, payment } = await shop.settled(order.id);
+  assert.deepEqual([state, payment], ['paid', { id: 'P-7' }]);
 });
 
 test('a delivery that is still being tried cannot be resolved', async () => {

@@ -16,6 +16,7 @@ const saga = (channel) => `steps:
 const channels = {
   plain: '',
   mapped: `response: { statuses: { 402: { error: DECLINED }, 403: fail, 501: fail, 502: retry, 4xx: { error: DECLINED } } }`,
+  created: 'response: { statuses: { 201: accept } }',
   lenient: `response: { statuses: { 4xx: accept, 5xx: accept } }`,
   reading: `request: { method: GET, query: { script: '="[" + string join(for each in script return string(each), ",") + "]"' } }`,
 };
@@ -66,6 +67,14 @@ test('every 2xx but 202 completes a call of edition 6, whatever its body', async
     });
     await Promise.all(checks);
   }
+});
+
+test('the log names the status after which a call of edition 5 waits, and a remedy that works', async () => {
+  await check('plain', [[[201], 'waits 1', 'paid 1']]);
+  const lines = shop.engine.log.lines.filter((line) => /response-cannot-come.*"status":201/.test(line));
+  assert.equal(lines.length, 1);
+  assert.ok(lines[0].includes(channels.created), lines[0]);
+  await check('created', [[[201], 'paid 1', 'paid 1']]);
 });
 
 test('a success that cannot be read reaches no handler', () =>
