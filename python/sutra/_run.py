@@ -57,6 +57,12 @@ def _has_result(report: Report) -> bool:
     return "result" in report.fields or "resultBase64" in report.fields
 
 
+def _ends_lock(task: Task, reason: AbortedError) -> bool:
+    """An attempt's timeout ends its lock too. It may end later at the engine, which restarts it as the task arrives."""
+    has_own_timeout = task.attempt_deadline not in (None, task.deadline)
+    return isinstance(reason, LockLostError) or (isinstance(reason, DeadlineError) and has_own_timeout)
+
+
 class Run:
     """A run is also its handler's `HandlerContext`."""
 
@@ -162,7 +168,7 @@ class Run:
     def abort(self, reason: AbortedError) -> None:
         """The first reason stands, but the engine's word counts more than our own clock."""
         with self._state:
-            self._is_stopped_by_lock |= self._reason is None and isinstance(reason, LockLostError)
+            self._is_stopped_by_lock |= self._reason is None and _ends_lock(self.task, reason)
             if self._reason is None or (self._reason.code is None and reason.code is not None):
                 self._reason = reason
             self._lock.has_seen_stop = self._is_interrupted()

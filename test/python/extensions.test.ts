@@ -1,4 +1,4 @@
-/** In both SDKs, a handler's extension holds in whichever order it and the worker's own reach the engine. */
+/** In both SDKs, a handler's extension holds in whichever order it and the worker's own reach the engine, until the lock ends. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { parseDuration } from '../../worker/duration.ts';
@@ -12,11 +12,11 @@ const WORKERS = { TypeScript: Worker, ...(hasPython && { Python: PythonWorker })
 const secondsOf = (call) => parseDuration(call.body.lockDuration) / 1000;
 
 for (const [language, Kind] of Object.entries(WORKERS)) {
-  describe(`a handler's extension in ${language}`, { concurrency: true }, () => {
+  describe(`a handler in ${language}`, { concurrency: true }, () => {
     /** Starts a task that runs until the test ends. The test answers its extensions. */
-    async function begin(t, lockDuration) {
+    async function begin(t, lockDuration, more = {}) {
       const peer = await ScriptedPeer.start({
-        'fetch-and-lock': handOut(task('t1')),
+        'fetch-and-lock': handOut(task('t1', more)),
         'extend-lock': () => {},
         progress: (call) => refuse(call, 409, 'SUTRA.EXTERNAL_TASK.WITHDRAWN'),
       });
@@ -36,7 +36,7 @@ for (const [language, Kind] of Object.entries(WORKERS)) {
     }
 
     for (const isHandlerFirst of [true, false]) {
-      it(`is repeated if the worker's own, sent ${isHandlerFirst ? 'later' : 'earlier'}, may have undone it`, async (t) => {
+      it(`has its extension repeated if the worker's own, sent ${isHandlerFirst ? 'later' : 'earlier'}, may have undone it`, async (t) => {
         const { context, calls, extension } = await begin(t, 'PT15S');
         if (!isHandlerFirst) await extension(0);
         const callsAtReturn = context.extend('PT10M').then(() => calls().map(secondsOf));
@@ -47,7 +47,7 @@ for (const [language, Kind] of Object.entries(WORKERS)) {
       });
     }
 
-    it("is sent once if it is alone, and the worker's own follows only if it has shortened the lock", async (t) => {
+    it("has its extension sent once if it is alone, and the worker's own follows only if it has shortened the lock", async (t) => {
       const { context, calls, extension } = await begin(t, 'PT1H');
       for (const [index, duration] of ['PT2H', 'PT1M'].entries())
         await Promise.all([context.extend(duration), extension(index).then(usual)]);
@@ -59,14 +59,14 @@ for (const [language, Kind] of Object.entries(WORKERS)) {
       );
     });
 
-    it("is joined by the worker's own also with an engine that refuses atLeast", async (t) => {
+    it('keeps its lock with an engine that refuses atLeast', async (t) => {
       const { extension } = await begin(t, 'PT9S');
       refuse(await extension(0), 400, 'SUTRA.EXTERNAL_TASK.REQUEST_INVALID', { field: 'atLeast' });
       const { body } = await extension(1);
       assert.deepEqual([body.lockDuration, body.atLeast], ['PT9S', undefined]);
     });
 
-    it('fails once the lock is lost, and a later cancellation does not get the result reported', async (t) => {
+    it('cannot extend a lost lock, and a later cancellation does not get the result reported', async (t) => {
       const { peer, worker, context, finish } = await begin(t, 'PT1S');
       const ends = [];
       for (const end of ['completed', 'lock-lost']) worker.on(end, () => ends.push(end));
@@ -78,7 +78,21 @@ for (const [language, Kind] of Object.entries(WORKERS)) {
       assert.deepEqual([ends, peer.callsOf('complete')], [['lock-lost'], []]);
     });
 
-    it("does not hold up the worker's own while it hangs, for longer than the lock lasts", async (t) => {
+    it("has no result reported after the attempt's timeout, unlike after the call's", async (t) => {
+      const [lockedAt, attemptDeadline] = [0, 2_000].map((ms) => new Date(Date.now() + ms).toISOString());
+      const endWith = async (deadline) => {
+        const times = { lockedAt, attemptDeadline, deadline, effect: 'idempotent' };
+        const { worker, context, finish } = await begin(t, 'PT1H', times);
+        const ends = [];
+        for (const end of ['completed', 'lock-lost']) worker.on(end, () => ends.push(end));
+        await eventually(() => context.signal.aborted);
+        finish({ paid: 6 });
+        return eventually(() => ends[0]);
+      };
+      assert.deepEqual(await Promise.all([null, attemptDeadline].map(endWith)), ['lock-lost', 'completed']);
+    });
+
+    it("does not hold up the worker's extensions while its own hangs, for longer than the lock lasts", async (t) => {
       const { context, extension } = await begin(t, 'PT9S');
       const extended = context.extend('PT9S');
       for (const index of [1, 2, 3, 4]) usual(await extension(index));

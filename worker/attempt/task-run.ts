@@ -200,7 +200,7 @@ export class TaskRun implements Running {
 
   /** Tells the handler to stop. The first reason stands, except that one from the engine replaces the worker's own. */
   abort(loss: Loss): void {
-    if (this.#loss === null) this.#isStoppedByLock ||= loss.reason instanceof LockLostError;
+    if (this.#loss === null) this.#isStoppedByLock ||= endsLock(this.task, loss.reason);
     if (this.#loss === null || (this.#loss.code === null && loss.code !== null)) this.#loss = loss;
     this.#work.abort(loss.reason);
   }
@@ -528,6 +528,12 @@ export class TaskRun implements Running {
     this.#hasEnded = true;
     this.#options.onEnd(this, end);
   }
+}
+
+/** The timeout of an attempt ends its lock too. It may end later at the engine, which begins it anew while the task arrives. */
+function endsLock({ attemptDeadline, deadline }: Task, reason: AbortReason): boolean {
+  const hasOwnTimeout = attemptDeadline !== undefined && attemptDeadline !== deadline;
+  return reason instanceof LockLostError || (reason instanceof DeadlineError && hasOwnTimeout);
 }
 
 function isRepeatable(reply: Reply): boolean {
