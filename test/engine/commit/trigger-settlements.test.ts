@@ -1,7 +1,11 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { EngineError } from '../../../base/engine-error.ts';
-import { TriggerOutcomes, triggerText } from '../../../engine/commit/read/trigger-settlements.ts';
+import {
+  holdsTrigger,
+  TriggerOutcomes,
+  triggerText,
+} from '../../../engine/commit/read/trigger-settlements.ts';
 import type { SettledTriggers } from '../../../engine/commit/read/trigger-settlements.ts';
 
 const nowMs = 1_000_000;
@@ -33,6 +37,16 @@ describe('what a trigger settles', () => {
     const settled = outcomes();
     settled.settle(signal);
     assert.deepEqual(rowsOf(settled), { ...nothing, deliveredIds: [7] });
+  });
+
+  it('holds a start timer only at the time that was read, whose keys the start would get', () => {
+    const armed = { dueAtMs: nowMs, activatedAtMs: 0 };
+    const holds = (change) =>
+      holdsTrigger(
+        { ...timer, ...armed },
+        { signals: new Map(), startTimers: new Map([[triggerText(timer), { ...row, ...armed, ...change }]]) },
+      );
+    assert.deepEqual([{}, { dueAtMs: nowMs + 1 }, { activatedAtMs: 1 }].map(holds), [true, false, false]);
   });
 
   it('S2: a start timer goes on to its next time, and ends after its last', () => {
