@@ -12,6 +12,8 @@ type Path = readonly string[];
 
 export interface Neighbours {
   readonly strings: readonly string[];
+  /** These include the strings in branches. */
+  readonly allStrings: readonly string[];
   readonly paths: readonly Path[];
   /** The expressions read these fields of the secrets themselves. */
   readonly secretKeys: readonly string[];
@@ -31,6 +33,7 @@ export function neighboursIn(process: ProcessDefinition, names: ReadonlySet<stri
     const isSecret = (path: Path): boolean => path.some((name) => names.has(name));
     return {
       strings: trees.flatMap(fixedStringsIn),
+      allStrings: trees.flatMap(stringsIn),
       paths: paths.filter((path) => !isSecret(path)),
       secretKeys: paths.flatMap((path) => path.filter((_, index) => isSecret(path.slice(0, index)))),
       collectionKeys: trees
@@ -46,6 +49,10 @@ function fixedStringsIn(node: Expression): readonly string[] {
   if (node.kind === 'string') return [node.value];
   const isAssembled = node.kind === 'context' || node.kind === 'list' || node.kind === 'arithmetic';
   return isAssembled ? childExpressions(node).flatMap(fixedStringsIn) : [];
+}
+
+function stringsIn(node: Expression): readonly string[] {
+  return node.kind === 'string' ? [node.value] : childExpressions(node).flatMap(stringsIn);
 }
 
 function pathsIn(node: Expression): readonly Path[] {

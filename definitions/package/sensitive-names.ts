@@ -175,7 +175,7 @@ export function openNamesOf(process: ProcessDefinition): readonly string[] {
   return declaredIn(process).flatMap(({ name, isOpen }) => (isOpen === true ? [name] : []));
 }
 
-function renderedNamesOf(node: FlowNode): readonly string[] {
+export function renderedNamesOf(node: FlowNode): readonly string[] {
   return readsAndWrites(node).writes.flatMap(({ origin, path }) =>
     origin.kind === 'template' && origin.gives === 'text' ? path : [],
   );

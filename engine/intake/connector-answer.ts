@@ -45,7 +45,8 @@ export async function connectorStimulus(
       rule.variables === null ? {} : evaluate(rule.variables, `variables of status ${status}`);
     if (!isContext(variables))
       throw failed(`The variables of status ${status} of channel ${channel} are no context.`);
-    return { kind: 'callError', key, code: rule.code, message: `the service answered ${status}`, variables };
+    const message = `the service answered ${status}`;
+    return { kind: 'callError', key, code: rule.code, message, shownMessage: message, variables };
   }
   // An empty context writes no variable, where null would overwrite `payload`.
   const payload = connector.result === null ? (body ?? {}) : evaluate(connector.result, 'result');

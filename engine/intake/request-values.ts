@@ -10,7 +10,12 @@ import { sendsOf } from '../../definitions/model/channel-uses.ts';
 import { URL_HEADER, type Computed, type Connector } from '../../definitions/model/connector.ts';
 import type { FlowNode, ServiceTask } from '../../definitions/model/model.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
-import { ANYTHING, mentionsOf, namesComputedFrom } from '../../definitions/package/sensitive-names.ts';
+import {
+  ANYTHING,
+  mentionsOf,
+  namesComputedFrom,
+  renderedNamesOf,
+} from '../../definitions/package/sensitive-names.ts';
 import { declaredSecretsOf } from '../core/hiding/ordinary-data.ts';
 import { countQuoted, shownTextOf } from '../core/hiding/quoted-values.ts';
 import { SensitiveValues } from '../core/hiding/sensitive-values.ts';
@@ -89,6 +94,7 @@ function valuesInCall(content: Content, model: PackageModel, sender: Sender): re
   return [
     ...withWordsIfUnknown(ordinary.secretsAmong(secret), content.request, sender),
     ...unknownWordsIn(ordinary.secretsAmong(unsure), content.request, sender),
+    ...unexplainedWordsIn(partsFrom(computedNamesOf(model), calls, content), content.request, sender),
     ...values.foundIn(textOfValues(ordinary.secretsAmong(derived))),
     ...(getsCurrent ? ordinary.secretsAmong(values.collected()) : []),
   ];
@@ -106,13 +112,25 @@ function valuesInReshaped(content: Content, model: PackageModel, sender: Sender)
   const texts = whole.collected();
   const hasLostSource =
     sourceOfReshaped(content, model, lostNamesOf(content, model, texts, sender)) !== undefined;
-  if (!hasLostSource && ordinary.hasSecretIn(textOfValues(texts))) return held;
+  if (!hasLostSource && ordinary.hasSecretIn(textOfValues(texts))) {
+    const isComputed = sourceOfReshaped(content, model, computedNamesOf(model)) !== undefined;
+    const sent = isComputed ? texts.filter(([text]) => !ordinary.isInput(text)) : [];
+    return [...unexplainedWordsIn(sent, request, sender), ...held];
+  }
   const secrets = ordinary.secretsAmong(texts).filter(([text]) => !ordinary.isInput(text));
   return [...unknownWordsIn(secrets, request, sender), ...secrets, ...held];
 }
 
 function declaredNamesOf({ processes }: PackageModel): readonly string[] {
   return [...processes.values()].flatMap(declaredSecretsOf);
+}
+
+/** Rendered texts are left out, because their own words cannot be told from the data in them. */
+function computedNamesOf(model: PackageModel): readonly string[] {
+  const nodes = [...model.processes.values()].flatMap((process) => [...process.nodes.values()]);
+  const others = new Set([...declaredNamesOf(model), ...nodes.flatMap(renderedNamesOf)]);
+  const computed = namesComputedFrom(declaredNamesOf(model), model.processes);
+  return summaryOf(model).hiddenNames.filter((name) => computed.has(name) && !others.has(name));
 }
 
 /** Returns the names of the secrets whose present value the texts lack, and of the hidden variables that are computed from them. */
@@ -274,6 +292,17 @@ function unknownWordsIn(
   if (words.isEmpty) return [];
   const neighbours = new Set(ordinary.neighbours().flatMap(runsIn));
   return words.collected().filter(([word]) => !neighbours.has(word));
+}
+
+/** A computed text may hold earlier values beside the present one, as when a loop appends to it. No model has written those words. */
+function unexplainedWordsIn(
+  texts: readonly NamedValue[],
+  request: SentRequest,
+  sender: Sender,
+): readonly NamedValue[] {
+  const { ordinary } = sender;
+  const written = new Set(ordinary.constants().flatMap(runsIn));
+  return unknownWordsIn(ordinary.secretsAmong(texts), request, sender).filter(([word]) => !written.has(word));
 }
 
 function withWords(text: string): readonly string[] {

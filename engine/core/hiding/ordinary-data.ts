@@ -62,6 +62,12 @@ export class OrdinaryData {
     return all.filter((text) => this.#declaredValues().quotedIn(text).length === 0);
   }
 
+  /** Returns the lower-case strings that the models' expressions write themselves, where they mention a secret. */
+  constants(): readonly string[] {
+    const all = new Set(this.#scopes.map(({ process, names }) => neighboursIn(process, names)));
+    return [...all].flatMap(({ allStrings }) => allStrings.map((text) => text.toLowerCase()));
+  }
+
   /** Returns the values of variables that are declared sensitive, as a lower-case text contains them. */
   secretsIn(text: string): readonly NamedValue[] {
     return this.#declaredValues().foundIn(text);

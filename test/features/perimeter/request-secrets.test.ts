@@ -189,6 +189,30 @@ describe('a short secret that a request has held', () => {
     await assertHidden(id);
   });
 
+  for (const name of ['appended', 'peer'])
+    test(`is hidden if a text has both it and its successor: ${name}`, async (t) => {
+      const port = await listen(
+        t,
+        createServer((_, response) => response.writeHead(400).end(`Sent: ${QUOTE}`)),
+      );
+      const request = { method: 'POST', body: '={message: text}' };
+      const channels = [{ name: 'peer', transport: 'http', bind: `http://127.0.0.1:${port}/`, request }];
+      const module = name === 'peer' ? 'appended-http' : name;
+      const steps = [
+        lookUp(module),
+        { set: { note: '="Sent G-" + person.code' } },
+        { ...lookUp(module), id: 'again' },
+        ...noted(name, 'note + " and G-" + person.code'),
+      ];
+      const id = await begin(module, { [module]: { variables, steps } }, { channels });
+      await readers.answer(module, { ...person, code: 'z11111' });
+      if (name !== 'peer') await readers.complain(name, `Sent: ${QUOTE}`);
+      await eventually(
+        async () => (await readers.get(`/sutra/incidents?instanceId=${id}`)).incidents.length > 0,
+      );
+      await assertHidden(id, /Sent: G-\[withheld\]/);
+    });
+
   test('hides no other word of a text whose secrets are all known', async () => {
     const letter = { set: { letter: '=if order = null then "" else "Your parcel has code " + person.code' } };
     const steps = [lookUp('letter'), letter, { call: 'letter', input: { text: '=letter' } }];
