@@ -18,6 +18,8 @@ export interface Arguments {
   readonly minutes: number;
   /** The simulation runs on two replicas, and not on the pure core. */
   readonly hasReplicas: boolean;
+  /** The simulation plays each story twice, on two replicas in its own process. */
+  readonly hasTwins: boolean;
 }
 
 /** @throws RangeError for a number that is none */
@@ -35,6 +37,7 @@ export function readArguments({ inputs }: { readonly inputs: number }): Argument
       regressions: { type: 'boolean', default: false },
       minutes: { type: 'string' },
       replicas: { type: 'boolean', default: false },
+      twins: { type: 'boolean', default: false },
       keep: { type: 'string', default: join(tmpdir(), 'sutra-fuzz') },
     },
   });
@@ -50,7 +53,8 @@ export function readArguments({ inputs }: { readonly inputs: number }): Argument
     replaysRegressions: values.regressions,
     keptIn: values.keep,
     minutes: values.minutes === undefined ? Infinity : wholeNumber('minutes', values.minutes, 1),
-    hasReplicas: values.replicas,
+    hasReplicas: values.replicas || values.twins,
+    hasTwins: values.twins,
   };
 }
 

@@ -29,9 +29,13 @@ async function replay(simulation: Simulation, file: string): Promise<number> {
   return finding === null ? 0 : 1;
 }
 
+async function startStage({ hasTwins, hasReplicas, seed }: Arguments) {
+  if (hasTwins) return (await import('./simulation/twins/twin-stage.ts')).TwinStage.start(seed);
+  return hasReplicas ? (await import('./simulation/replica-stage.ts')).ReplicaStage.start(seed) : coreStage;
+}
+
 const options = readArguments({ inputs: 5_000 });
-const replicas = options.hasReplicas ? await import('./simulation/replica-stage.ts') : null;
-const stage = (await replicas?.ReplicaStage.start(options.seed)) ?? coreStage;
+const stage = await startStage(options);
 try {
   const simulation = new Simulation(stage);
   const failureCount = await (options.file === null

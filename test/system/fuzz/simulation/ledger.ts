@@ -1,4 +1,5 @@
 /** The ledger is what the world outside the engine knows: what was accepted, what was handed out, and what had an effect. */
+import { demand } from '../fuzz-failure.ts';
 import { allSteps, type PlacedStep, type Plan } from './plan.ts';
 import { TaskAccounts, type Period } from './task-accounts.ts';
 import type { Attempt, Message, Report, Request, View } from './world.ts';
@@ -20,6 +21,8 @@ export class Ledger {
   readonly settledKeys: string[] = [];
   /** The operator has tried the repairs with these verbs. */
   readonly repairs = new Set<string>();
+  /** The operator has paused the services of these channels. */
+  readonly paused = new Set<string>();
   /** The targets of calls recognise a repeated key, so this has one entry for each key. */
   readonly effects = new Map<
     string,
@@ -57,6 +60,7 @@ export class Ledger {
   }
 
   handedOut(attempt: Attempt, during: Period, lockMs: number): void {
+    demand(!this.paused.has(attempt.channel), 'rule 4: paused', `${attempt.channel} has begun an attempt`);
     this.accounts.handedOut(attempt, during, lockMs);
     this.held.push(attempt);
     this.progressCount += 1;
@@ -113,9 +117,9 @@ export class Ledger {
     this.accepted(channel, mark);
   }
 
-  /** An operator gives the task one more attempt. */
-  retried(taskId: string): void {
-    this.accounts.retried(taskId);
+  /** An operator gives the task more attempts. */
+  retried(task: View['tasks'][number], attempts: number, nowMs: number): void {
+    this.accounts.retried(task, attempts, nowMs);
     this.progressCount += 1;
   }
 

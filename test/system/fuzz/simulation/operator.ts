@@ -69,8 +69,10 @@ export async function operate(
   const { id, idempotencyKey: key } = tasks.find((task) => task.channel === name && task.state === 'failed');
   const mayReplay = ledger.accounts.optionsOf(name).replay !== 'forbidden';
   if (verb === 'retry') {
-    if (mayReplay) ledger.retried(id);
-    return world.retryTask(id);
+    // A delivery gets all its attempts again.
+    const attempts = ledger.plan.isPortable ? ledger.accounts.optionsOf(name).attempts : 1;
+    if (mayReplay) ledger.retried({ id, channel: name }, attempts, world.nowMs);
+    return world.retryTask(id, attempts);
   }
   const hasEffect = ledger.effects.has(key);
   if (verb === 'record') return hasEffect && world.resolveTask(id, ledger.resultAtTarget(key));

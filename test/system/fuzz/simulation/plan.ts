@@ -6,7 +6,7 @@ export type Notation = (typeof NOTATIONS)[number];
 
 /** The task options of a channel, spelt as in `channels.yaml`. */
 export interface TaskOptions {
-  readonly retry?: { readonly attempts: number; readonly delay: string };
+  readonly retry?: { readonly attempts: number; readonly delay: string; readonly multiplier?: number };
   readonly effect?: 'once' | 'idempotent';
   readonly 'lost-lock'?: 'spends' | 'free';
   readonly 'on-terminal'?: 'suspend';
@@ -55,6 +55,12 @@ export interface PlanStep {
   readonly hasInputs?: boolean;
   /** A call goes to an HTTP service, which accepts it and responds later. */
   readonly isRemote?: boolean;
+  /** The HTTP channel of a portable call maps the status 402 to a BPMN error. */
+  readonly isConnector?: boolean;
+  /** A portable call has a service of its own name, with a circuit. */
+  readonly hasCircuit?: boolean;
+  /** The API of a portable call forgets a key after `KEY_LIFETIME_MS`. */
+  readonly hasShortKeys?: boolean;
   /** A called flow gets a large input, and the undo steps of its calls read it. */
   readonly hasParcel?: boolean;
   /** A loop has this many runs. Default: 2. */
@@ -89,8 +95,13 @@ export interface Plan {
   readonly movesFrom5?: boolean;
   /** In the plan's stories, no worker fails (cancelled-sagas.ts). */
   readonly isTidy?: boolean;
+  /** The story is played again: without the second tenant, or by HTTP (twin-rules.ts). */
+  readonly twin?: 'tenant' | 'transport';
+  /** The calls can go by HTTP too. So each has its `retry` on its step, and an attempt begins as soon as it can. */
+  readonly isPortable?: boolean;
 }
 
+export const KEY_LIFETIME_MS = 60_000;
 const MAX_DEPTH = 3;
 const RETRY = { attempts: 2, delay: 'PT20S' };
 const JOB_OPTIONS: readonly (TaskOptions | undefined)[] = [
@@ -317,6 +328,15 @@ export function allSteps(steps: readonly PlanStep[], around: PlacedStep['around'
   ]);
 }
 
+/** The delay is fixed, because an operator's retry begins the backoff of a delivery again, and not that of a task. */
+export const portableRetry = (attempts: number) => ({ attempts, delay: 'PT20S', multiplier: 1, jitter: 0 });
+
+/** Returns the `retry` that a portable call has on its step, or that of its undo step. */
+export function stepRetryOf({ options }: Partial<PlanStep>, isUndo = false) {
+  if (options?.retry?.multiplier === undefined) return undefined;
+  return isUndo ? portableRetry(3) : options.retry;
+}
+
 export const hasReplies = ({ notation }: Plan): boolean => notation === 'flow' || notation === 'bpmn';
 export const itemsOf = ({ runs = 2 }: PlanStep): string =>
   `=[${Array.from({ length: runs }, (_, index) => index + 1).join(', ')}]`;
@@ -364,7 +384,10 @@ function smallerSteps(step: PlanStep): PlanStep[] {
     'undoneAs',
     'next',
     'isRemote',
-  ].filter((key) => key in step);
+    'isConnector',
+    'hasCircuit',
+    'hasShortKeys',
+  ].filter((key) => key in step && !(key === 'options' && step.options.retry?.multiplier));
   return [
     ...(blocks.length > 2 ? blocks.map((_, index) => ({ ...step, blocks: blocks.toSpliced(index, 1) })) : []),
     ...blocks.flatMap((block, index) =>
@@ -381,12 +404,14 @@ export function planLines({
   isStrict,
   hasFormat7,
   movesFrom5,
+  twin,
+  isPortable,
   steps,
   jobs,
 }: Plan): string[] {
   const jobLines = jobs.map(({ id, ...settings }) => `  ${id} ${JSON.stringify(settings)}`);
   return [
-    `${notation}, edition ${movesFrom5 ? '5, then ' : ''}${edition ?? 'not named'}${isStrict ? ', strict' : ''}${hasFormat7 ? ', format 7' : ''}:`,
+    `${notation}, edition ${movesFrom5 ? '5, then ' : ''}${edition ?? 'not named'}${isStrict ? ', strict' : ''}${hasFormat7 ? ', format 7' : ''}${isPortable ? ', portable' : ''}${twin ? `, twin by ${twin}` : ''}:`,
     ...stepLines(steps, '  '),
     ...jobLines,
   ];

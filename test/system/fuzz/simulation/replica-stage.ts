@@ -9,9 +9,9 @@ import { eventually } from '../../../support/eventually.ts';
 import { programArguments } from '../../../support/program.ts';
 import { Random } from '../random.ts';
 import type { Plan } from './plan.ts';
-import { ReplicaWorld } from './replica-world.ts';
+import { ProcessWorld } from './replica-world.ts';
 import type { Stage } from './simulate.ts';
-import { compilePlan, packageOf } from './write-package.ts';
+import { compilePlan, packageOf, TENANT } from './write-package.ts';
 
 const COMMAND = programArguments(new URL('tiny-replica.ts', import.meta.url));
 const PATIENCE_MS = 120_000;
@@ -26,9 +26,22 @@ const ALARM = {
   'flows/alarm.yaml': 'steps: [{ wait: { timer: PT0.001S } }]',
 };
 
+const MOVE_TIMES = `
+WITH timers AS (UPDATE timer SET due_at = due_at - $1::interval)
+UPDATE external_task
+SET visible_at = visible_at - $1::interval, deadline = deadline - $1::interval, locked_at = locked_at - $1::interval`;
+
+const READ_DUE = `
+SELECT EXISTS (SELECT FROM timer WHERE instance_id = $1 AND NOT held AND due_at <= now()) AS "hasTimer",
+  EXISTS (SELECT FROM signal_delivery WHERE NOT held) OR EXISTS (
+    SELECT FROM external_task
+    WHERE lock_owner IS NOT NULL AND visible_at <= now() AND policy -> 'contract' IS NOT NULL
+  ) AS "hasOther"`;
+
 export class ReplicaStage implements Stage {
   readonly storiesPerPlan = 2;
   readonly maxShrinkingRuns = 40;
+  readonly tenant = TENANT;
   killCount = 0;
   readonly sql: pg.Client;
   readonly #store;
@@ -39,6 +52,7 @@ export class ReplicaStage implements Stage {
   #isKillWanted = false;
   #count = 0;
   #callsUntilKill = 0;
+  #passedMs = 0;
 
   private constructor(store, proxy: TcpProxy, replicas: readonly EngineProcess[], seed: number) {
     this.#store = store;
@@ -73,12 +87,12 @@ export class ReplicaStage implements Stage {
   }
 
   /** Each world has its own module, with two deployments. */
-  worldsFor(plan: Plan): (() => ReplicaWorld) | null {
+  worldsFor(plan: Plan): (() => ProcessWorld) | null {
     if (compilePlan(plan) === null) return null;
     return () => {
       const module = `story-${++this.#count}`;
       const deploy = (version: string) => this.#deploy(packageOf(plan, module, version));
-      return new ReplicaWorld(this, plan, module, deploy);
+      return new ProcessWorld(this, plan, module, deploy);
     };
   }
 
@@ -103,6 +117,30 @@ export class ReplicaStage implements Stage {
     await Promise.all([slow, call(0)]);
     await sleep(4 * LATENCY_MS);
     this.#proxy.latencyMs = 0;
+  }
+
+  /** Waits until no replica is being killed, which could lose the answer. */
+  async callOnce(path: string, body: object): Promise<Answer> {
+    return new TestEngine({ url: await this.liveUrl() }, null).post(path, body);
+  }
+
+  get nowMs(): number {
+    return Date.now() + this.#passedMs;
+  }
+
+  /** Lets time pass by moving every due time back. */
+  async pass(durationMs: number): Promise<void> {
+    await this.sql.query(MOVE_TIMES, [`${durationMs} milliseconds`]);
+    this.#passedMs += durationMs;
+  }
+
+  async rest(instanceId: string): Promise<void> {
+    const isAtRest = async (): Promise<boolean> => {
+      const [{ hasTimer, hasOther }] = (await this.sql.query(READ_DUE, [instanceId])).rows;
+      if (hasTimer) await this.call('POST', '/sutra/processes/alarm/start?tenant=alarm', {});
+      return !hasTimer && !hasOther;
+    };
+    await eventually(isAtRest, () => 'due work is never done', PATIENCE_MS);
   }
 
   killSoon(): void {

@@ -1,10 +1,6 @@
-/**
- * A world on two replicas, spoken to over HTTP. It uses SQL only to let time pass, by moving every due time back, to see
- * that the engine has come to rest, and to check the stored rows.
- */
+/** A world on two replicas, spoken to over HTTP. It uses SQL only to see that a message was taken, and to check the stored rows. */
 import assert from 'node:assert/strict';
 import { Worker } from '../../../../worker/index.ts';
-import { TestEngine } from '../../../support/engine.ts';
 import { eventually } from '../../../support/eventually.ts';
 import { demand } from '../fuzz-failure.ts';
 import type { Plan } from './plan.ts';
@@ -13,22 +9,9 @@ import { checkStoredRows } from './stored-rows.ts';
 import { elementsFor } from './versions.ts';
 import type { Attempt, Message, Report, View, World } from './world.ts';
 import { ERROR_CODE } from './write-bpmn.ts';
-import { TENANT } from './write-package.ts';
 
 const TASKS = '/sutra/external-tasks';
 const PATIENCE_MS = 60_000;
-
-const MOVE_TIMES = `
-WITH timers AS (UPDATE timer SET due_at = due_at - $1::interval)
-UPDATE external_task
-SET visible_at = visible_at - $1::interval, deadline = deadline - $1::interval, locked_at = locked_at - $1::interval`;
-
-const READ_DUE = `
-SELECT EXISTS (SELECT FROM timer WHERE instance_id = $1 AND NOT held AND due_at <= now()) AS "hasTimer",
-  EXISTS (SELECT FROM signal_delivery WHERE NOT held) OR EXISTS (
-    SELECT FROM external_task
-    WHERE lock_owner IS NOT NULL AND visible_at <= now() AND policy -> 'contract' IS NOT NULL
-  ) AS "hasOther"`;
 
 const HAS_DUE_TASK = `
 SELECT FROM external_task
@@ -36,6 +19,7 @@ WHERE channel = $1 AND state = 'open' AND NOT held AND lock_owner IS NULL AND vi
   AND (deadline IS NULL OR deadline > now() + interval '1 minute')`;
 
 export class ReplicaWorld implements World {
+  readonly hasReplicas = true;
   readonly #stage;
   readonly #plan: Plan;
   readonly #module: string;
@@ -44,10 +28,9 @@ export class ReplicaWorld implements World {
   readonly #runIds: string[] = [];
   readonly #requests: Promise<void>[] = [];
   #instanceId = '';
-  #passedMs = 0;
   #version = '1';
 
-  /** @param stage the `ReplicaStage` that makes the calls */
+  /** @param stage the `ReplicaStage` or the `Tenant` that makes the calls */
   constructor(stage, plan: Plan, module: string, deploy: (version: string) => Promise<string>) {
     this.#stage = stage;
     this.#plan = plan;
@@ -56,7 +39,7 @@ export class ReplicaWorld implements World {
   }
 
   get nowMs(): number {
-    return Date.now() + this.#passedMs;
+    return this.#stage.nowMs;
   }
 
   async send(message: Message, isTwice: boolean): Promise<boolean> {
@@ -68,20 +51,25 @@ export class ReplicaWorld implements World {
   }
 
   async enqueue({ id: channel, attempts }): Promise<void> {
-    const run = await this.#post('/sutra/runs', { name: channel, tenant: TENANT, module: this.#module });
+    const run = await this.#post('/sutra/runs', {
+      name: channel,
+      tenant: this.#stage.tenant,
+      module: this.#module,
+    });
     const retry = attempts && { retry: { attempts } };
     const job = await this.#post(`/sutra/runs/${run.body.id}/steps`, { channel, input: {}, ...retry });
     assert.ok(job.status < 300, JSON.stringify(job.body));
     this.#runIds.push(run.body.id);
   }
 
-  async fetch(channel: string, lockMs: number, workerId: string): Promise<Attempt | null> {
+  async fetch(channel: string, lockMs: number, workerId: string, replica?: number): Promise<Attempt | null> {
     const wish = { channels: [channel], maxTasks: 1, lockDuration: `PT${lockMs / 1000}S` };
-    const { body } = await this.#post(`${TASKS}/fetch-and-lock`, {
-      workerId,
-      asyncResponseTimeout: 'PT0S',
-      ...wish,
-    });
+    const { body } = await this.#post(
+      `${TASKS}/fetch-and-lock`,
+      { workerId, asyncResponseTimeout: 'PT0S', ...wish },
+      {},
+      replica,
+    );
     const [task] = body.tasks;
     return task === undefined ? null : { taskId: task.id, ...task, workerId };
   }
@@ -129,7 +117,9 @@ export class ReplicaWorld implements World {
 
   async signal(name: string, payload: object): Promise<boolean> {
     const headers = { 'idempotency-key': `${this.#module} ${JSON.stringify(payload)}` };
-    return (await this.#post(`/sutra/signals/${name}?tenant=${TENANT}`, payload, headers)).status < 300;
+    return (
+      (await this.#post(`/sutra/signals/${name}?tenant=${this.#stage.tenant}`, payload, headers)).status < 300
+    );
   }
 
   async completeUserTask(tokenId: number, variables: object): Promise<boolean> {
@@ -138,8 +128,7 @@ export class ReplicaWorld implements World {
   }
 
   async pass(durationMs: number): Promise<void> {
-    await this.#stage.sql.query(MOVE_TIMES, [`${durationMs} milliseconds`]);
-    this.#passedMs += durationMs;
+    await this.#stage.pass(durationMs);
     await this.#rest();
   }
 
@@ -149,8 +138,8 @@ export class ReplicaWorld implements World {
     await this.#post(`/admin/instances/${this.#instanceId}/retry`, {});
   }
 
-  async retryTask(taskId: string): Promise<void> {
-    await this.#post(`/admin/external-tasks/${taskId}/retries`, { retries: 1 });
+  async retryTask(taskId: string, retries: number): Promise<void> {
+    await this.#post(`/admin/external-tasks/${taskId}/retries`, { retries });
   }
 
   renewTask(taskId: string): Promise<boolean> {
@@ -238,6 +227,60 @@ export class ReplicaWorld implements World {
     demand(incidents.length === 0, 'rule 6: incident after the end', JSON.stringify(incidents));
   }
 
+  /** Resolves when the message has been taken or refused. Its answer may come much later. */
+  async #request(message: Message, replica?: number): Promise<void> {
+    const { channel, key, body, answers } = message;
+    const path = `/channels/${this.#stage.tenant}/${this.#module}/${channel}`;
+    let isAnswered = false;
+    const request = this.#stage
+      .call('POST', path, body, { 'idempotency-key': key }, replica)
+      .then((answer) => {
+        const { instanceId, code, attributes, from } = answer.body;
+        const id = answer.headers.get('sutra-instance-id') ?? instanceId ?? attributes?.instanceId;
+        const isRefused = code !== undefined && (code.startsWith('SUTRA.INBOUND.') || id === undefined);
+        answers.push(isRefused ? { refusal: code } : { instanceId: id, reply: from && { from } });
+        if (!isRefused) this.#instanceId ||= id;
+        isAnswered = true;
+      });
+    this.#requests.push(request);
+    const isTaken = async () => isAnswered || (this.#instanceId !== '' && (await this.#isRecorded(message)));
+    await eventually(isTaken, () => `${channel} was neither taken nor refused`, PATIENCE_MS);
+  }
+
+  async #isRecorded({ channel, key }: Message): Promise<boolean> {
+    const text = 'SELECT FROM inbox WHERE tenant = $1 AND module = $2 AND channel = $3 AND dedup_key = $4';
+    return (await this.#stage.sql.query(text, [this.#stage.tenant, this.#module, channel, key])).rowCount > 0;
+  }
+
+  /** Unlocks and some repairs have no receipt, so they cannot be repeated. */
+  async #postOnce(path: string, body: object): Promise<boolean> {
+    const answer = await this.#stage.callOnce(path, body);
+    assert.ok(answer.status < 500, `${path}: ${JSON.stringify(answer.body)}`);
+    await this.#rest();
+    return answer.status < 300;
+  }
+
+  async #post(path: string, body: object, headers = {}, replica?: number) {
+    const answer = await this.#stage.call('POST', path, body, headers, replica);
+    assert.ok(answer.status < 500, `${path}: ${JSON.stringify(answer.body)}`);
+    await this.#rest();
+    return answer;
+  }
+
+  #rest(): Promise<void> {
+    return this.#stage.rest(this.#instanceId);
+  }
+}
+
+/** Only replicas that are processes can be killed, and only a clock that runs suits the SDK. */
+export class ProcessWorld extends ReplicaWorld {
+  readonly #stage;
+
+  constructor(stage, ...rest) {
+    super(stage, ...rest);
+    this.#stage = stage;
+  }
+
   kill(): void {
     this.#stage.killSoon();
   }
@@ -257,55 +300,6 @@ export class ReplicaWorld implements World {
       () => `the SDK got no task of ${channel}`,
       PATIENCE_MS,
     ).finally(() => worker.stop());
-    await this.#rest();
-  }
-
-  /** Resolves when the message has been taken or refused. Its answer may come much later. */
-  async #request(message: Message, replica?: number): Promise<void> {
-    const { channel, key, body, answers } = message;
-    const path = `/channels/${TENANT}/${this.#module}/${channel}`;
-    let isAnswered = false;
-    const request = this.#stage
-      .call('POST', path, body, { 'idempotency-key': key }, replica)
-      .then((answer) => {
-        const { instanceId, code, attributes, from } = answer.body;
-        const id = answer.headers.get('sutra-instance-id') ?? instanceId ?? attributes?.instanceId;
-        const isRefused = code !== undefined && (code.startsWith('SUTRA.INBOUND.') || id === undefined);
-        answers.push(isRefused ? { refusal: code } : { instanceId: id, reply: from && { from } });
-        if (!isRefused) this.#instanceId ||= id;
-        isAnswered = true;
-      });
-    this.#requests.push(request);
-    const isTaken = async () => isAnswered || (this.#instanceId !== '' && (await this.#isRecorded(message)));
-    await eventually(isTaken, () => `${channel} was neither taken nor refused`, PATIENCE_MS);
-  }
-
-  async #isRecorded({ channel, key }: Message): Promise<boolean> {
-    const text = 'SELECT FROM inbox WHERE tenant = $1 AND module = $2 AND channel = $3 AND dedup_key = $4';
-    return (await this.#stage.sql.query(text, [TENANT, this.#module, channel, key])).rowCount > 0;
-  }
-
-  /** Unlocks and some repairs have no receipt. So none is sent while a replica is being killed, which could lose its answer. */
-  async #postOnce(path: string, body: object): Promise<boolean> {
-    const answer = await new TestEngine({ url: await this.#stage.liveUrl() }, null).post(path, body);
-    assert.ok(answer.status < 500, `${path}: ${JSON.stringify(answer.body)}`);
-    await this.#rest();
-    return answer.status < 300;
-  }
-
-  async #post(path: string, body: object, headers = {}) {
-    const answer = await this.#stage.call('POST', path, body, headers);
-    assert.ok(answer.status < 500, `${path}: ${JSON.stringify(answer.body)}`);
-    await this.#rest();
-    return answer;
-  }
-
-  async #rest(): Promise<void> {
-    const isAtRest = async (): Promise<boolean> => {
-      const [{ hasTimer, hasOther }] = (await this.#stage.sql.query(READ_DUE, [this.#instanceId])).rows;
-      if (hasTimer) await this.#stage.call('POST', '/sutra/processes/alarm/start?tenant=alarm', {});
-      return !hasTimer && !hasOther;
-    };
-    await eventually(isAtRest, () => 'due work is never done', PATIENCE_MS);
+    await this.pass(0);
   }
 }

@@ -60,7 +60,7 @@ export function withSecrets(plan, id: string, flow) {
   if (canEnd(steps)) steps.push({ set: cleared, id: 'clear-secret' });
   if (plan.hasCards && id === 'main') {
     // Each version has another name for this secret, so every migration renames it.
-    const renamed = plan.steps.includes(ADDED_STEP) ? 'newName' : 'oldName';
+    const renamed = plan.steps.at(-1)?.id === ADDED_STEP.id ? 'newName' : 'oldName';
     variables[renamed] = { sensitive: true };
     Object.assign(first.set, { [renamed]: '="HUSH-renamed!"', ordinary: `=${JSON.stringify(ORDINARY)}` });
   }

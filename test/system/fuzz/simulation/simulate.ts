@@ -101,6 +101,7 @@ async function findingOf(
 ): Promise<Finding | null> {
   try {
     await story.play(script);
+    await story.makeTwin()?.play(story.events);
     return null;
   } catch (error) {
     return { plan, events: story.events, failure: failureOf(error) };

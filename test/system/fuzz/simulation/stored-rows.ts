@@ -9,6 +9,7 @@ const TABLES = [
   'instance_value',
   'instance_part',
   'external_task',
+  'outbox',
   'timer',
   'user_task',
   'signal_wait',
@@ -83,10 +84,10 @@ function ofWaits(rows, snapshot) {
     !timers.some(({ id }) => id === row.wait_id) && Date.parse(row.due_at) <= Date.now();
   return {
     tasks: [
-      rows.external_task.map((row) => [
+      [...rows.external_task, ...rows.outbox].map((row) => [
         row.idempotency_key,
         row.element_id,
-        row.held,
+        row.held ?? isFailed,
         row.policy.isInterrupted === true,
       ]),
       calls.map((call) => [call.idempotencyKey, call.elementId, isFailed, awaited.includes(call)]),
@@ -115,9 +116,10 @@ function ofWaits(rows, snapshot) {
 function ofIncidents(rows, { failure, interruptedCalls = [] }) {
   const placesOf = (kind: string) =>
     rows.incident.filter((row) => row.kind === kind && row.resolved_at === null).map((row) => row.element_id);
-  const terminal = rows.external_task.filter(
-    (row) => row.state === 'failed' && row.policy.terminalWaitId === undefined,
-  );
+  // A handler is told of a terminal task by a timer, unless the outcome is unknown.
+  const isCaught = ({ policy }): boolean =>
+    policy.isInterrupted || rows.timer.some((row) => row.wait_id === policy.terminalWaitId);
+  const terminal = rows.external_task.filter((row) => row.state === 'failed' && !isCaught(row));
   const unknown = interruptedCalls
     .filter(({ state }) => state === 'incident')
     .map(({ elementId }) => elementId);
@@ -127,6 +129,10 @@ function ofIncidents(rows, { failure, interruptedCalls = [] }) {
       failure === null || failure.code === 'SUTRA.CORE.SUSPENDED' ? [] : [failure.elementId],
     ],
     'incidents of tasks': [placesOf('task-terminal'), terminal.map((row) => row.element_id)],
+    'incidents of deliveries': [
+      placesOf('delivery-poisoned'),
+      rows.outbox.filter((row) => row.state === 'poisoned').map((row) => row.element_id),
+    ],
     'incidents of interrupted calls': [
       unknown.filter((id) => placesOf('outcome-unknown').includes(id)),
       unknown,

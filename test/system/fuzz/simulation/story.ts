@@ -12,9 +12,12 @@ import { checkIncidentsClose } from './incident-rules.ts';
 import { Ledger } from './ledger.ts';
 import { operate, otherRepairs, plainRepairs } from './operator.ts';
 import type { Plan } from './plan.ts';
+import { responseOf } from './responses.ts';
 import { checkAtEnd, checkAtRest, checkReplies } from './rules.ts';
 import { checkSecrets, quoteOf } from './secrets.ts';
 import { serve, SERVICE_VERBS, serviceEvents } from './services.ts';
+import { SURROUNDING_VERBS, Surroundings } from './surroundings.ts';
+import { Sights } from './twin-rules.ts';
 import { checkIncidentsStay } from './undo-rules.ts';
 import { BUSINESS_KEY, type Attempt, type Message, type View, type World } from './world.ts';
 
@@ -23,6 +26,8 @@ const SECOND_MS = 1_000;
 const LOCKS_MS = { fetch: 600 * SECOND_MS, 'fetch-briefly': 10 * SECOND_MS, 'fetch-plainly': 60 * SECOND_MS };
 /** These pauses outlast every lock, timer and retry delay of a plan. */
 const LONG_PAUSES_MS = [660 * SECOND_MS, 660 * SECOND_MS, 1.1 * DAY_MS];
+/** Only a worker can do these. The attempts of a portable plan begin by themselves. */
+const WORKERS_VERBS = /^(fetch|overtake|extend|mistake|contradict|repeat-report|renew)/;
 const MAX_ROUNDS = 300;
 
 /** These events may close the incident of any undo step. */
@@ -31,33 +36,53 @@ const CLOSING_VERBS = ['repair', 'redo', 'cancel', 'block'];
 export class Story {
   readonly events: string[] = [];
   readonly ledger: Ledger;
+  readonly surroundings: Surroundings;
   readonly #plan: Plan;
   readonly #world: World;
+  readonly #sights: Sights | undefined;
   #view: View;
 
-  constructor(plan: Plan, world: World) {
+  /** @param first what the same story has seen in another world */
+  constructor(plan: Plan, world: World, first?: Sights) {
     this.#plan = plan;
     this.#world = world;
     this.ledger = new Ledger(plan);
+    this.surroundings = new Surroundings(this.ledger, world, (attempt) =>
+      this.do(`hang-up ${this.#nameOf(attempt)}`),
+    );
+    if (first ?? world.makeTwin) this.#sights = new Sights(plan, world, first);
   }
 
   /** Plays the events, or as many random ones, and then lets all work finish. @throws FuzzFailure if a rule is broken */
   async play(script: readonly string[] | Random): Promise<void> {
     try {
-      await this.#send('begin', true);
-      for (const job of this.#plan.jobs) await this.#world.enqueue(job);
-      this.#view = await this.#world.view();
+      await this.#world.neighbour?.begin();
+      await this.begin();
       if (Array.isArray(script)) for (const event of script) await this.#tell(event);
       else await this.#improvise(script);
+      for (const event of this.surroundings.recoveries()) await this.do(event);
       for (const isRepairing of [false, true]) {
         await this.#finish(isRepairing);
         checkAtRest(this.ledger, this.#view);
         await checkSecrets(this.#plan, this.#world);
       }
+      await this.#sights?.note('end', this.ledger, this.#view);
     } finally {
-      await this.#world.close();
+      await this.#world.close().finally(() => this.#world.neighbour?.close());
     }
     checkAtEnd(this.ledger, this.#view);
+  }
+
+  async begin(): Promise<void> {
+    await this.#send('begin', true);
+    for (const job of this.#plan.jobs) await this.#world.enqueue(job);
+    await this.surroundings.fetchAll();
+    this.#view = await this.#world.view();
+  }
+
+  /** Returns the story that must see the same as this one has, if the plan asks for one. */
+  makeTwin(): Story | undefined {
+    return this.#world.makeTwin && new Story(this.#plan, this.#world.makeTwin(), this.#sights);
   }
 
   async #improvise(random: Random): Promise<void> {
@@ -65,37 +90,45 @@ export class Story {
     const smoothCount = this.#plan.isWide ? random.pick([0, 0, 1, 2, 6]) : 0;
     for (let left = smoothCount; left > 0; left -= 1) await this.#tell('work');
     for (let left = random.between(4, 40); left > 0 && !this.#isOver(); left -= 1)
-      await this.#tell(this.#choose(random));
+      await this.#tell(this.choose(random));
   }
 
   async #tell(event: string): Promise<void> {
     this.events.push(event);
-    if (!(await this.#do(event))) this.events.pop();
-    await checkSecrets(this.#plan, this.#world);
+    if (!(await this.do(event))) this.events.pop();
+    if (this.#plan.twin === undefined) await checkSecrets(this.#plan, this.#world);
   }
 
-  #choose(random: Random): string {
+  choose(random: Random): string {
+    const { neighbour } = this.#world;
+    if (neighbour !== undefined && random.chance(0.4)) return `other ${neighbour.choose(random)}`;
+    const events = [...this.#events(random), ...this.surroundings.events(this.#view)];
+    return random.weighted(events.filter(({ event }) => !this.#isForWorkers(event))).event;
+  }
+
+  #isForWorkers(event: string): boolean {
+    return this.#plan.isPortable === true && WORKERS_VERBS.test(event);
+  }
+
+  #events(random: Random): { weight: number; event: string }[] {
     const { ledger } = this;
     const world = this.#world;
     const weighted = (weight: number, events: readonly string[]) =>
       events.map((event) => ({ weight, event }));
     const channels = this.#channels();
-    const held = ledger.held.map((attempt) => {
-      const index = ledger.held.filter(({ channel }) => channel === attempt.channel).indexOf(attempt);
-      return index === 0 ? attempt.channel : `${attempt.channel} ${index}`;
-    });
+    const held = ledger.held.map((attempt) => this.#nameOf(attempt));
     const each = (verb: string, names: readonly string[]) => names.map((name) => `${verb} ${name}`);
     const unheld = channels.filter((channel) => !held.includes(channel));
     const messages = this.#waitsFor('message');
     const reported = ledger.reports.map(({ attempt }) => attempt.channel).slice(-3);
-    return random.weighted([
+    return [
       ...weighted(30, each('fetch', unheld)),
       ...weighted(12, each('fetch-briefly', unheld)),
       ...weighted(2, each('fetch-briefly', channels)),
       ...weighted(8, each('fetch-plainly', unheld)),
       ...Object.entries(ENDINGS).flatMap(([verb, ending]) =>
         weighted(
-          ending.weight,
+          this.#plan.isPortable ? Math.max(ending.weight, 4) : ending.weight,
           each(
             verb,
             held.filter((_, at) => this.#suits(ending, ledger.held[at])),
@@ -109,9 +142,9 @@ export class Story {
         Object.keys(SDK_ERRORS).flatMap((verb) => each(verb, unheld)),
       ),
       ...weighted(10, [...each('send', messages), ...this.#peoplesEvents()]),
-      ...weighted(world.kill ? 10 : 0, each('send-twice', messages)),
+      ...weighted(world.hasReplicas ? 10 : 0, each('send-twice', messages)),
       ...weighted(
-        world.kill ? 2 : 0,
+        world.hasReplicas ? 2 : 0,
         each(
           'repeat-message',
           ledger.messages.map(({ channel }) => channel),
@@ -125,10 +158,17 @@ export class Story {
       ...weighted(2, ['pass 90', 'pass 330', 'migrate']),
       ...weighted(world.kill ? 1 : 0, ['kill']),
       ...weighted(random.chance(0.2) ? 1 : 0, ['cancel']),
-    ]).event;
+    ];
   }
 
-  #suits({ suits }: Ending, { channel }: Attempt): boolean {
+  #nameOf(attempt: Attempt): string {
+    const index = this.ledger.held.filter(({ channel }) => channel === attempt.channel).indexOf(attempt);
+    return index === 0 ? attempt.channel : `${attempt.channel} ${index}`;
+  }
+
+  #suits(ending: Ending, attempt: Attempt): boolean {
+    const [{ suits }, { channel }] = [ending, attempt];
+    if (this.#plan.isPortable && responseOf(ending, attempt, this.ledger) === null) return false;
     return suits === undefined || Boolean(suits(this.ledger.steps.get(channel)?.step, this.#plan));
   }
 
@@ -166,18 +206,21 @@ export class Story {
   /** Fetches every task but those of undo steps, and completes them at the same time, so that they can share a commit. */
   async #work(): Promise<boolean> {
     const { held } = this.ledger;
-    const heldCount = held.length;
+    const heldCount = this.#plan.isPortable ? 0 : held.length;
     for (const { channel } of this.#view.tasks)
       if (!channel.startsWith('undo-')) await this.#act('fetch', channel, 0);
-    const ends = await Promise.all(
-      held.slice(heldCount).map((attempt) => this.#end(ENDINGS.complete, attempt)),
-    );
-    return ends.length > 0;
+    const attempts = held.slice(heldCount).filter(({ channel }) => !channel.startsWith('undo-'));
+    // The order within a commit is a race, which a twin might not repeat.
+    if (this.#plan.twin) for (const attempt of attempts) await this.#end(ENDINGS.complete, attempt);
+    else await Promise.all(attempts.map((attempt) => this.#end(ENDINGS.complete, attempt)));
+    return attempts.length > 0;
   }
 
   /** Does all the work that there is, and lets time pass, until nothing more happens. */
   async #finish(isRepairing: boolean): Promise<void> {
-    const pauses = [...LONG_PAUSES_MS];
+    // A day would outlast the keys of HTTP calls.
+    const allPauses = LONG_PAUSES_MS.slice(0, this.#plan.isPortable ? -1 : undefined);
+    const pauses = [...allPauses];
     let progressCount = this.ledger.progressCount;
     for (let round = 0; round < MAX_ROUNDS; round += 1) {
       const events = [
@@ -188,12 +231,12 @@ export class Story {
         ...this.#peoplesEvents(),
         ...(isRepairing && !this.#isWarnedOff() ? plainRepairs(this.#view) : []),
       ];
-      for (const event of events) await this.#do(event);
+      for (const event of events) await this.do(event);
       const hasProgressed = this.ledger.progressCount > progressCount;
       progressCount = this.ledger.progressCount;
-      if (hasProgressed) pauses.splice(0, Infinity, ...LONG_PAUSES_MS);
+      if (hasProgressed) pauses.splice(0, Infinity, ...allPauses);
       else if (pauses.length === 0 || this.#isOver()) return;
-      else await this.#do(`pass ${pauses.shift() / SECOND_MS}`);
+      else await this.do(`pass ${pauses.shift() / SECOND_MS}`);
     }
     throw new FuzzFailure('rule 6: the work ends', `work was left after ${MAX_ROUNDS} rounds`);
   }
@@ -211,16 +254,20 @@ export class Story {
   }
 
   /** Returns false if the event does not apply now. */
-  async #do(event: string): Promise<boolean> {
+  async do(event: string): Promise<boolean> {
     const [verb, name, index = '0'] = event.split(' ');
-    if ((await this.#act(verb, name, Number(index))) === false) return false;
+    const other = verb === 'other' && this.#world.neighbour.act(event.replace('other ', ''));
+    if ((await (other || this.#act(verb, name, Number(index)))) === false) return false;
+    await this.surroundings.fetchAll();
     const before = this.#view;
     this.#view = await this.#world.view();
+    await this.#sights?.note(event, this.ledger, this.#view);
     this.ledger.saw(this.#view);
     checkReplies(this.ledger, this.#view);
     checkAnswers(this.ledger, this.#view);
     checkIncidentsClose(before, this.#view, this.ledger.settledKeys.splice(0));
     if (!this.#world.kill) this.ledger.accounts.checkSpent(this.#view, this.#world.nowMs);
+    if (this.#plan.twin) this.ledger.accounts.checkLocks(this.#view, this.#world.nowMs);
     if (!CLOSING_VERBS.includes(verb)) checkIncidentsStay(before, this.#view, name);
     return true;
   }
@@ -229,6 +276,8 @@ export class Story {
     const { ledger } = this;
     const world = this.#world;
     const attempt = ledger.held.filter(({ channel }) => channel === name)[index];
+    if (this.#isForWorkers(verb)) return false;
+    if (verb === 'look' || verb === 'list') return true;
     if (verb in LOCKS_MS) return this.#channels().includes(name) && this.#fetch(verb, name);
     if (verb in ENDINGS) return attempt !== undefined && this.#end(ENDINGS[verb], attempt);
     if (verb === 'overtake') return attempt !== undefined && this.#overtake(name);
@@ -240,7 +289,7 @@ export class Story {
       return this.#waitsFor('message').includes(name) && this.#send(name, verb === 'send-twice');
     if (verb === 'signal' || verb === 'finish') return this.#give(verb, name);
     if (verb === 'repeat-message' || verb === 'repeat-report') return this.#repeat(verb, name);
-    if (verb === 'pass') return world.pass(Number(name) * SECOND_MS);
+    if (SURROUNDING_VERBS.includes(verb)) return this.surroundings.act(verb, name, this.#view);
     if (verb === 'kill') return world.kill?.();
     if (SERVICE_VERBS.includes(verb)) return serve(world, ledger, this.#view, verb, name);
     if (verb === 'work') return this.#work();
@@ -266,7 +315,7 @@ export class Story {
 
   /** Outlasts a short lock and the delay after it, and fetches the task while its first worker still runs. */
   async #overtake(channel: string): Promise<void> {
-    await this.#world.pass(90 * SECOND_MS);
+    await this.surroundings.pass(90 * SECOND_MS);
     await this.#fetch('fetch', channel);
   }
 
@@ -330,7 +379,12 @@ export class Story {
     if (shape === undefined) return true;
     const mark = ledger.newMark();
     const result = { note: quoteOf(attempt), ...ledger.resultOf(attempt.channel, mark), ...fields };
-    const report = { completionId: mark, result, ...shape };
+    const report = {
+      completionId: mark,
+      result,
+      ...shape,
+      ...(this.#plan.isPortable && responseOf(ending, attempt, ledger)),
+    };
     ledger.reported(attempt, report, ...(await this.#timed((world) => world.report(attempt, report))));
     return true;
   }

@@ -1,11 +1,15 @@
 /** Rule 4: the attempts, delays, keys and locks of tasks. Each method throws a `FuzzFailure` if what it notes breaks the rule. */
 import { getOrAdd } from '../../../../base/get-or-add.ts';
 import { demand } from '../fuzz-failure.ts';
-import { isOfEdition5, isOfEdition6, type PlacedStep, type Plan } from './plan.ts';
+import { isOfEdition5, isOfEdition6, KEY_LIFETIME_MS, type PlacedStep, type Plan } from './plan.ts';
 import type { Attempt, Report, View } from './world.ts';
 
 /** Jitter may shorten a delay to this share. */
 const LEAST_DELAY_SHARE = 0.8;
+
+/** The setting `outage-grace` of the replicas that get outages. A lock that is not extended gets three graces. */
+export const GRACE_MS = 120_000;
+const MAX_GRACES = 3;
 
 /** On replicas a request takes time, and the engine may have read its clock at any moment of it. */
 export interface Period {
@@ -21,7 +25,12 @@ interface Account {
   /** This is the last attempt, unless it has an accepted report. */
   holder: Attempt | null;
   lockEnd: Period;
+  graceCount: number;
   isDeclined?: boolean;
+  beganAtMs: number;
+  /** The first attempt that may have had its effect began at this time. */
+  doubtSinceMs?: number;
+  isRefusedInDoubt?: boolean;
 }
 
 export class TaskAccounts {
@@ -52,11 +61,17 @@ export class TaskAccounts {
     );
     if (account.holder !== null) {
       demand(during.toMs >= account.lockEnd.fromMs, 'rule 4: two holders', `${task} was still locked`);
-      if (spendsLostLocks || effect === 'once') this.failed(attempt, account.lockEnd.fromMs, {});
+      if (spendsLostLocks || effect === 'once') this.failed(account.holder, account.lockEnd.fromMs, {});
     }
     demand(account.attemptsLeft > 0, 'rule 4: attempts', `${task} had no attempt left`);
     demand(during.toMs >= account.notBeforeMs, 'rule 4: delay', `${task} came back too soon`);
+    demand(
+      !this.#hasKeyExpired(attempt, during.fromMs),
+      'rule 9: expired key',
+      `${task} was repeated in doubt`,
+    );
     account.holder = attempt;
+    account.beganAtMs = during.fromMs;
     this.#lock(attempt, during, lockMs);
   }
 
@@ -89,23 +104,69 @@ export class TaskAccounts {
   }
 
   failed(
-    { taskId, channel }: Attempt,
+    { taskId, channel, isProbe }: Attempt,
     atMs: number,
     { outcome = 'unknown', retryAfterMs = 0, isFinal = false },
   ): void {
     const account = this.#accounts.get(taskId);
-    const { effect, delayMs } = this.optionsOf(channel);
+    const { effect, delayMs, multiplier } = this.optionsOf(channel);
     const isLast = isFinal || (effect === 'once' && outcome === 'unknown');
-    account.attemptsLeft = isLast ? 0 : account.attemptsLeft - 1;
+    account.attemptsLeft = isLast ? 0 : account.attemptsLeft - (isProbe ? 0 : 1);
+    account.isRefusedInDoubt = isFinal && this.isInDoubt(taskId);
+    if (outcome === 'unknown') account.doubtSinceMs ??= account.beganAtMs;
     account.notBeforeMs =
-      atMs + Math.max(retryAfterMs, LEAST_DELAY_SHARE * delayMs * 2 ** account.failureCount);
+      atMs + Math.max(retryAfterMs, LEAST_DELAY_SHARE * delayMs * multiplier ** account.failureCount);
     account.failureCount += 1;
     account.holder = null;
   }
 
-  /** An operator gives the task one more attempt. It has no account if the answer to its only fetch was lost. */
-  retried(taskId: string): void {
-    Object.assign(this.#accounts.get(taskId) ?? {}, { attemptsLeft: 1, notBeforeMs: 0, holder: null });
+  /** An operator gives the task more attempts. It has no account if the answer to its only fetch was lost. */
+  retried({ id, channel }: View['tasks'][number], attemptsLeft: number, nowMs: number): void {
+    const account = this.#accounts.get(id) ?? {};
+    if (account.holder) account.doubtSinceMs ??= account.beganAtMs;
+    Object.assign(account, { attemptsLeft, notBeforeMs: 0, holder: null, isRefusedInDoubt: false });
+    const isWarned = ({ subjectId, code }) => subjectId === id && code === 'SUTRA.OUTBOX.KEY_EXPIRED';
+    if (this.optionsOf(channel).effect === 'once') account.doubtSinceMs = undefined;
+    else if (this.#view?.incidents.some(isWarned)) account.doubtSinceMs = nowMs;
+  }
+
+  isInDoubt(taskId: string): boolean {
+    return this.#accounts.get(taskId).doubtSinceMs !== undefined;
+  }
+
+  isRefusedInDoubt(taskId: string): boolean {
+    return this.#accounts.get(taskId)?.isRefusedInDoubt === true;
+  }
+
+  /** An outage extends the locks that were valid when it began. Those of interrupted calls have a limit of their own. */
+  suffered({ fromMs, toMs }: Period): void {
+    const graceEndMs = toMs + GRACE_MS;
+    for (const account of this.#accounts.values()) {
+      const { holder, lockEnd, graceCount, key } = account;
+      if (holder === null || lockEnd.toMs <= fromMs || lockEnd.toMs >= graceEndMs || graceCount >= MAX_GRACES)
+        continue;
+      const isSure = lockEnd.fromMs === lockEnd.toMs && !this.#isInterrupted(key);
+      account.lockEnd = { fromMs: isSure ? graceEndMs : lockEnd.fromMs, toMs: graceEndMs };
+      account.graceCount += Number(isSure);
+    }
+  }
+
+  /** Whether the attempt may lose its lock in a period that ends at this time. */
+  mayLose({ taskId }: Attempt, untilMs: number, isOutage: boolean): boolean {
+    const { lockEnd, graceCount } = this.#accounts.get(taskId);
+    return lockEnd.toMs <= untilMs && !(isOutage && graceCount < MAX_GRACES);
+  }
+
+  /** Where the clock stands still, a lock ends exactly when its account says. */
+  checkLocks({ tasks }: View, nowMs: number): void {
+    for (const { id, channel, state, idempotencyKey, lockExpiresAt } of tasks) {
+      const { holder = null, lockEnd } = this.#accounts.get(id) ?? {};
+      if (holder === null || this.#isInterrupted(idempotencyKey)) continue;
+      const leftMs = state === 'open' && lockExpiresAt ? Date.parse(lockExpiresAt) - nowMs : 0;
+      const message = `the lock of ${channel} has ${leftMs} ms left`;
+      demand(leftMs >= lockEnd.fromMs - nowMs, 'rule 4: lock too short', message);
+      demand(leftMs <= Math.max(lockEnd.toMs - nowMs, 0), 'rule 4: lock too long', message);
+    }
   }
 
   /** A block ends the locks on all tasks of the instance. */
@@ -134,7 +195,9 @@ export class TaskAccounts {
       const { spendsLostLocks, effect } = this.optionsOf(channel);
       const isLost = holder !== null && nowMs >= lockEnd.fromMs;
       const isSpent =
-        attemptsLeft === 0 || (isLost && (effect === 'once' || (spendsLostLocks && attemptsLeft === 1)));
+        attemptsLeft === 0 ||
+        this.#hasKeyExpired({ taskId: id, channel }, nowMs) ||
+        (isLost && (effect === 'once' || (spendsLostLocks && attemptsLeft === 1)));
       demand(
         isSpent,
         'rule 4: attempts left',
@@ -153,6 +216,7 @@ export class TaskAccounts {
       ...options,
       attempts: attempts ?? options?.retry?.attempts ?? (job === undefined ? 3 : 5),
       delayMs: 1000 * Number(options?.retry?.delay.match(/^PT(\d+)S$/)[1] ?? 0),
+      multiplier: options?.retry?.multiplier ?? 2,
       spendsLostLocks: (options?.['lost-lock'] ?? (isSpending ? 'spends' : 'free')) === 'spends',
     };
   }
@@ -160,7 +224,8 @@ export class TaskAccounts {
   /** The timeout of a call may cut its lock short. */
   #lock({ taskId, channel }: Attempt, { fromMs, toMs }: Period, lockMs: number): void {
     const leastMs = this.#steps.get(channel)?.step.hasTimeout ? 0 : lockMs;
-    this.#accounts.get(taskId).lockEnd = { fromMs: fromMs + leastMs, toMs: toMs + lockMs };
+    const lockEnd = { fromMs: fromMs + leastMs, toMs: toMs + lockMs };
+    Object.assign(this.#accounts.get(taskId), { lockEnd, graceCount: 0 });
   }
 
   /** The last holder of an interrupted call is heard for as long as the task exists. */
@@ -173,6 +238,12 @@ export class TaskAccounts {
       `a worker of ${attempt.channel} was heard without its lock`,
     );
     if (!isAccepted && !isStale && during.toMs < lockEnd.fromMs) this.#refused.push(attempt);
+  }
+
+  #hasKeyExpired({ taskId, channel }: Pick<Attempt, 'taskId' | 'channel'>, nowMs: number): boolean {
+    const { doubtSinceMs, holder, beganAtMs } = this.#accounts.get(taskId);
+    const sinceMs = doubtSinceMs ?? (holder === null ? nowMs : beganAtMs);
+    return this.#steps.get(channel)?.step.hasShortKeys === true && nowMs - sinceMs >= KEY_LIFETIME_MS;
   }
 
   #isInterrupted(key: string): boolean {

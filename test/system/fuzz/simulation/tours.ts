@@ -7,8 +7,8 @@ export const step = (id: string, blocks = [], more = {}) => ({
   blocks,
   ...more,
 });
-const undoable = (id: string) => step(id, [], { undoes: true, passesResult: true });
-const saga = (...steps) => step('guard1', [steps, []], { event: 'error', undoes: true });
+export const undoable = (id: string) => step(id, [], { undoes: true, passesResult: true });
+export const saga = (...steps) => step('guard1', [steps, []], { event: 'error', undoes: true });
 const inTime = (...steps) => step('guard2', [steps, []], { event: 'timer' });
 
 function tour(notation, steps, events: string): Script {

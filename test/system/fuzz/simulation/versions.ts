@@ -1,5 +1,5 @@
 /** A wide plan has a second version: it ends with one more call, and its undo steps have other ids and read more. */
-import { allSteps, type Plan, type PlanStep } from './plan.ts';
+import { allSteps, portableRetry, type Plan, type PlanStep } from './plan.ts';
 
 export const ADDED_STEP: PlanStep = { id: 'added', kind: 'call', blocks: [] };
 
@@ -10,7 +10,8 @@ export const firstIdOf = (elementId: string | null): string => elementId?.replac
 
 export function planOfVersion(plan: Plan, version: string): Plan {
   if (!plan.isWide || version === '1') return plan;
-  return { ...plan, steps: [...changed(plan.steps, true), ADDED_STEP] };
+  const added = plan.isPortable ? { ...ADDED_STEP, options: { retry: portableRetry(3) } } : ADDED_STEP;
+  return { ...plan, steps: [...changed(plan.steps, true), added] };
 }
 
 /** A migration can map only the elements of processes that are running, so a called one keeps its ids. */

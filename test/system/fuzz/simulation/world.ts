@@ -1,4 +1,5 @@
 /** A world runs one instance of a plan and its jobs. A story sees only what senders, workers and operators can see of it. */
+import type { Random } from '../random.ts';
 import type { Plan } from './plan.ts';
 
 export const BUSINESS_KEY = 'order-1';
@@ -12,11 +13,19 @@ export interface Attempt {
   /** A worker may leave the token out unless its channel declares an effect. */
   readonly lockToken?: string;
   readonly body?: object;
+  /** The attempt tests an open circuit. */
+  readonly isProbe?: boolean;
 }
 
 export type Request = Pick<Attempt, 'channel' | 'idempotencyKey' | 'body'>;
 
-export type Report = { readonly completionId: string } & (
+export type Report = {
+  readonly completionId: string;
+  /** An API says the same with this status (responses.ts). */
+  readonly status?: number | null;
+  /** The API refuses a request that is in doubt. */
+  readonly needsPerson?: boolean;
+} & (
   | { readonly kind: 'complete'; readonly result: object; readonly flaw?: 'invalid' | 'secret' }
   | { readonly kind: 'bpmn-error' }
   | { readonly kind: 'unlock'; readonly isTransferBroken?: boolean; readonly delayMs?: number }
@@ -71,6 +80,7 @@ export interface View {
   /** The open incidents of the instance. */
   readonly incidents: readonly {
     readonly id?: string;
+    readonly subjectId?: string | null;
     readonly kind: string;
     readonly code?: string;
     readonly elementId: string;
@@ -84,12 +94,23 @@ export interface View {
     readonly channel: string;
     readonly state: string;
     readonly idempotencyKey: string;
+    readonly lockExpiresAt?: string | null;
   }[];
+}
+
+/** Another tenant, whose events are written `other <event>` (twins/neighbour.ts). */
+export interface Neighbour {
+  begin(): Promise<void>;
+  choose(random: Random): string;
+  act(event: string): Promise<boolean>;
+  elapse(durationMs: number, isOutage: boolean, moveClock: () => Promise<void>): Promise<void>;
+  close(): Promise<void>;
 }
 
 /** Each method resolves when the engine has done all that needs no time to pass. A boolean says whether it accepted the input. */
 export interface World {
   readonly nowMs: number;
+  readonly hasReplicas?: boolean;
   /** With `isTwice`, the message and its repetition are under way at the same time, where the world has two replicas. */
   send(message: Message, isTwice: boolean): Promise<boolean>;
   enqueue(job: Plan['jobs'][number]): Promise<void>;
@@ -102,7 +123,7 @@ export interface World {
   pass(durationMs: number): Promise<void>;
   /** Sets the variables at each failed token, and retries the instance. */
   repair(tokenIds: readonly number[], variables: object): Promise<void>;
-  retryTask(taskId: string): Promise<void>;
+  retryTask(taskId: string, attempts: number): Promise<void>;
   resolveCall(number: number, isUndone: boolean, result?: object): Promise<boolean>;
   /** Migrates the instance to the other of two deployments, which are equal unless the plan is wide. */
   migrate(): Promise<void>;
@@ -122,6 +143,18 @@ export interface World {
   deliver?(request: Request): Promise<void>;
   respond?(request: Request, result: object): Promise<'accepted' | 'refused' | 'later'>;
   block?(): Promise<boolean>;
+  /** Only a plan with `twin` gets the next seven. This makes the world in which its story is played again. */
+  makeTwin?(): World;
+  readonly neighbour?: Neighbour;
+  /** Time passes while no replica reaches the database. */
+  suffer?(outageMs: number): Promise<void>;
+  setPaused?(service: string, isPaused: boolean): Promise<void>;
+  /** Gives or takes the secret that the targets of all calls ask for. */
+  setSecret?(hasSecret: boolean): void;
+  /** Returns the attempts that could begin since the last call. */
+  fetchAll?(lockMs: number): Promise<Attempt[]>;
+  /** Returns what the tenant gets from the lists of the API, by their paths. */
+  readLists?(): Promise<Record<string, unknown>>;
   /** Kills a replica during the next call. */
   kill?(): void;
   /** Lets a worker of the SDK handle the channel's due tasks with a handler that throws. */

@@ -1,5 +1,5 @@
 /** Writes the steps of a plan as a BPMN file, in Sutra's own vocabulary or in that of Camunda 7 or 8. */
-import { allSteps, itemsOf, takesMessage, type PlanStep } from './plan.ts';
+import { allSteps, itemsOf, stepRetryOf, takesMessage, type PlanStep } from './plan.ts';
 import { undoIdOf } from './versions.ts';
 
 export const ERROR_CODE = 'DECLINED';
@@ -8,6 +8,12 @@ export const DURATIONS = { sleep: 'PT1M', timeout: 'PT3M', deadline: 'PT5M' };
 const extensions = (inside: string): string => inside && `<extensionElements>${inside}</extensionElements>`;
 const timer = (duration: string): string =>
   `<timerEventDefinition><timeDuration>${duration}</timeDuration></timerEventDefinition>`;
+const retrying = (retry?: object): string =>
+  retry === undefined
+    ? ''
+    : `<q:retry ${Object.entries(retry)
+        .map(([key, value]) => `${key}="${value}"`)
+        .join(' ')}/>`;
 const cardinality = ({ runs = 2 }: PlanStep): string => `<loopCardinality>${runs}</loopCardinality>`;
 const named = (id: string): string => `<messageEventDefinition messageRef="message-${id}"/>`;
 
@@ -139,7 +145,13 @@ class ScopeWriter {
   #task(from: string, step: PlanStep): string {
     const { attributes, inside } = this.#dialect.task(step);
     this.#undoStep(step);
-    return this.#add([from], 'serviceTask', step.id, extensions(inside), attributes);
+    return this.#add(
+      [from],
+      'serviceTask',
+      step.id,
+      extensions(inside + retrying(stepRetryOf(step))),
+      attributes,
+    );
   }
 
   #undoStep(step: PlanStep): void {
@@ -147,7 +159,13 @@ class ScopeWriter {
     if (undoes) {
       const undo = this.#dialect.task({ id: `undo-${id}` });
       const marks = `isForCompensation="true" ${undo.attributes}`;
-      this.#add([], 'serviceTask', undoIdOf(step), extensions(undo.inside), marks);
+      this.#add(
+        [],
+        'serviceTask',
+        undoIdOf(step),
+        extensions(undo.inside + retrying(stepRetryOf(step, true))),
+        marks,
+      );
       this.#add([], 'boundaryEvent', `done-${id}`, '<compensateEventDefinition/>', `attachedToRef="${id}"`);
       this.#elements.push(
         `<association id="link-${id}" sourceRef="done-${id}" targetRef="${undoIdOf(step)}"/>`,

@@ -6,6 +6,8 @@ import {
   hasReplies,
   isOfEdition6,
   itemsOf,
+  KEY_LIFETIME_MS,
+  stepRetryOf,
   takesMessage,
   type Plan,
   type PlanStep,
@@ -26,6 +28,7 @@ const ANSWER_SCHEMA = JSON.stringify({
 const PAUSE_INPUT = { pause: { type: 'string', optional: true } };
 /** With tiny storage sizes, this is too large for a part. */
 const PARCEL = { text: 'x'.repeat(600) };
+const CIRCUIT = { failures: 1, 'open-for': 'PT80S' };
 const JUDGE_FLOW = 'inputs: { risk: number }\nsteps: [{ set: { isRisky: =risk > 80 } }]';
 
 /** Returns null if the compiler refuses the package. */
@@ -34,7 +37,15 @@ export function compilePlan(plan: Plan, version = '1') {
   return compilePackage(files.map(([path, text]) => ({ path, content: Buffer.from(text) }))).model;
 }
 
-export function packageOf(first: Plan, module: string, version: string): Record<string, string> {
+export const secretNameOf = (tenant: string): string => `TOKEN_${tenant}`;
+
+/** With `apiUrl`, the calls of a portable plan go to that API. */
+export function packageOf(
+  first: Plan,
+  module: string,
+  version: string,
+  { tenant = TENANT, apiUrl } = {},
+): Record<string, string> {
   const plan = planOfVersion(first, version);
   const steps = allSteps(plan.steps).map(({ step }) => step);
   const processes = [
@@ -46,7 +57,7 @@ export function packageOf(first: Plan, module: string, version: string): Record<
   const isBeforeMove = plan.movesFrom5 && version === '1';
   const needsKeys = isBeforeMove || !isOfEdition6(plan);
   const settings = {
-    labels: { tenant: TENANT, module, version },
+    labels: { tenant, module, version },
     ...(plan.edition !== null && { edition: isBeforeMove ? 5 : plan.edition }),
     ...(needsKeys && plan.hasFormat7 && { 'stable-keys': true }),
     ...(needsKeys && plan.isStrict && { 'strict-conditions': true }),
@@ -62,11 +73,13 @@ export function packageOf(first: Plan, module: string, version: string): Record<
   );
   for (const step of steps.filter(({ undoneAs }) => undoneAs === 'flow'))
     models.push([`flows/only-${step.id}.yaml`, stringify({ inputs: PAUSE_INPUT, steps: [bareCall(step)] })]);
+  const services = steps.filter(({ hasCircuit }) => hasCircuit).map(({ id }) => [id, { circuit: CIRCUIT }]);
   return {
     'package.yaml': JSON.stringify(settings),
     'channels.yaml': JSON.stringify({
       ...(isBeforeMove && { defaults: { task: { 'lost-lock': 'spends' } } }),
-      channels: channelsOf(plan, steps),
+      channels: channelsOf(plan, steps, apiUrl && { tenant, apiUrl }),
+      ...(services.length > 0 && { services: Object.fromEntries(services) }),
     }),
     ...Object.fromEntries(models),
     ...(steps.some(({ hasSchema }) => hasSchema) && { 'schemas/answer/default.json': ANSWER_SCHEMA }),
@@ -74,7 +87,7 @@ export function packageOf(first: Plan, module: string, version: string): Record<
   };
 }
 
-function channelsOf(plan: Plan, steps: readonly PlanStep[]): object[] {
+function channelsOf(plan: Plan, steps: readonly PlanStep[], api): object[] {
   const pull = (name: string, task) => ({ name, transport: 'pull', ...(task && { task }) });
   const http = (name: string, waits: boolean) => ({
     name,
@@ -88,6 +101,10 @@ function channelsOf(plan: Plan, steps: readonly PlanStep[]): object[] {
       if (takesMessage(step)) return [http(step.id, hasReplies(plan) && !step.isUnawaited)];
       if (step.kind === 'block') return step.undoes ? [pull(`undo-${step.id}`)] : [];
       if (step.kind !== 'call' && step.kind !== 'code') return [];
+      if (plan.isPortable) {
+        const undo = step.undoes ? [{ id: `undo-${step.id}`, isConnector: step.isConnector }] : [];
+        return [step, ...undo].map((each) => portableChannel(each, api));
+      }
       const remote = { name: step.id, transport: 'http', bind: 'https://bank.example/' };
       const own = {
         ...(step.isRemote ? remote : pull(step.id, step.options)),
@@ -96,6 +113,25 @@ function channelsOf(plan: Plan, steps: readonly PlanStep[]): object[] {
       return [own, ...(step.undoes ? [pull(`undo-${step.id}`)] : [])];
     }),
   ];
+}
+
+/** The timeout is the longest, because it runs by the real clock. */
+function portableChannel(
+  { id: name, options, isConnector, hasCircuit, hasShortKeys }: Partial<PlanStep>,
+  api,
+): object {
+  const shared = { ...(options?.effect && { effect: options.effect }), ...(hasCircuit && { service: name }) };
+  if (api === undefined) return { name, transport: 'pull', task: shared };
+  return {
+    name,
+    transport: 'http',
+    bind: `${api.apiUrl}/${api.tenant}/${name}`,
+    auth: { kind: 'bearer', reference: `env:${secretNameOf(api.tenant)}` },
+    timeout: 'PT10M',
+    ...shared,
+    ...(hasShortKeys && { 'key-lifetime': `PT${KEY_LIFETIME_MS / 1000}S` }),
+    ...(isConnector && { response: { statuses: { 402: { error: ERROR_CODE } } } }),
+  };
 }
 
 function flowFile(id: string, steps: readonly PlanStep[], { hasInputs, hasParcel }): object {
@@ -123,19 +159,26 @@ function undoCall(step: PlanStep): object {
   const { id, passesResult, readsMore, hasParcel } = step;
   const of = hasParcel ? `=if parcel.text = null then null else ${id}.${id}` : `=${id}.${id}`;
   const input = { of, ...(readsMore && { receipt: `=${id}.receipt` }) };
-  return { ...call(`undo-${id}`), id: undoIdOf(step), ...(passesResult && { input }) };
+  return {
+    ...call(`undo-${id}`),
+    id: undoIdOf(step),
+    ...(passesResult && { input }),
+    retry: stepRetryOf(step, true),
+  };
 }
 
 /** An operator's repair sets `pause`, after which an answer may lack the field. */
 const riskOf = (id: string): string => `(if pause != null and ${id}.risk = null then 0 else ${id}.risk)`;
 
-function bareCall({ id, hasTimeout, check, attempts, maxAttempts }: PlanStep): object {
+function bareCall({ id, hasTimeout, check, attempts, maxAttempts, options }: PlanStep): object {
+  const retry = stepRetryOf({ options });
   return {
     ...call(id),
     output: id,
     ...(hasTimeout && { timeout: DURATIONS.timeout }),
     ...(maxAttempts && { retry: { 'max-attempts': maxAttempts } }),
     ...(attempts && { retry: { attempts } }),
+    ...(retry && { retry }),
     ...(check === 'throws' && { throws: [{ code: ERROR_CODE, when: `=${riskOf(id)} > 80` }] }),
   };
 }

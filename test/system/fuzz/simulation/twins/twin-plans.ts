@@ -1,0 +1,39 @@
+/** The plans of stories that are played twice. */
+import type { Random } from '../../random.ts';
+import { hasReplies, portableRetry, widePlan, type Plan, type PlanStep } from '../plan.ts';
+
+/** Half of the stories go by HTTP and to a worker. The others run with a neighbour and alone, some of them by HTTP. */
+export function twinPlan(random: Random): Plan {
+  const twin = random.pick(['transport', 'tenant']);
+  return {
+    ...(twin === 'transport' || random.chance(0.3) ? portablePlan(random, twin) : widePlan(random)),
+    twin,
+  };
+}
+
+function portablePlan(random: Random, twin: string): Plan {
+  const plan = widePlan(random);
+  if (!hasReplies(plan) || !JSON.stringify(plan).includes('"call"')) return portablePlan(random, twin);
+  const convert = (step: PlanStep): PlanStep =>
+    step.kind === 'call'
+      ? portableCall(random, step, twin === 'tenant')
+      : { ...step, blocks: step.blocks.map((block) => block.map(convert)) };
+  return { ...plan, edition: 6, isStrict: true, isPortable: true, steps: plan.steps.map(convert), jobs: [] };
+}
+
+/** @param isOnlyByHttp the call may have what no task has */
+function portableCall(
+  random: Random,
+  { hasSchema: _, maxAttempts: __, ...step }: PlanStep,
+  isOnlyByHttp: boolean,
+): PlanStep {
+  const retry = portableRetry(step.attempts ?? random.between(2, 3));
+  const isOnce = random.chance(0.25);
+  return {
+    ...step,
+    options: { retry, ...(isOnce && { effect: 'once' }) },
+    ...(isOnlyByHttp && !isOnce && random.chance(0.5) && { hasShortKeys: true }),
+    ...(random.chance(0.5) && { isConnector: true }),
+    ...(random.chance(0.25) && { hasCircuit: true }),
+  };
+}
