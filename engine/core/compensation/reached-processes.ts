@@ -7,8 +7,8 @@ import {
   type CallActivity,
   type FlowNode,
 } from '../../../definitions/model/model.ts';
-import { historyOf } from '../migration/history-summary.ts';
 import { endedFlowsOf } from '../migration/processes.ts';
+import { historyOf } from '../migration/read-history.ts';
 import { calledGraph } from '../state/called-instance.ts';
 import { graphOf, type Graph } from '../state/graph.ts';
 import type { DeployedGraph } from '../state/live-state.ts';

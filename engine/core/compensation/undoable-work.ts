@@ -5,7 +5,7 @@
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { isActivity } from '../../../definitions/model/model.ts';
-import { historyOf } from '../migration/history-summary.ts';
+import { historyOf } from '../migration/read-history.ts';
 import { calledGraph } from '../state/called-instance.ts';
 import type { Graph } from '../state/graph.ts';
 import { lacksOutcome } from '../state/interrupted-call.ts';
@@ -14,6 +14,7 @@ import type { Step } from '../state/step.ts';
 import { finishAt } from './called-flows.ts';
 import { keyOf, type Element, type ReachedProcesses } from './reached-processes.ts';
 import { handlerOf, hasEffect, innerHandlerOf } from './undo-steps.ts';
+import { elementsBeforeImport, hasDroppedResult } from './unseen-work.ts';
 import { WorkLedger, type Undo } from './work-ledger.ts';
 
 export interface Handler {
@@ -73,19 +74,24 @@ export function unrecordedWork(
   if (undos.length === 0) return [];
   const history = historyOf(step);
   const ledger = history && new WorkLedger(step.root.graph, processes, history, undos);
+  const importedKeys = history && ledger && elementsBeforeImport(processes, ledger, history);
+  const isUnseen = (activity: Element): boolean =>
+    importedKeys?.has(keyOf(activity.graph, activity.node.id)) === true ||
+    (ledger !== null && hasDroppedResult(processes, ledger, activity));
   return undos.map((undo) => {
     const { handler, activities, recordCount } = undo;
     const counts = ledger?.countsOf(undo) ?? { finished: 0, unfinished: 0, doubtful: Infinity };
     const mayLack =
       history?.hasMigrationWarning === true || activities.some((each) => mayLackRecord(processes, each));
     const mayBeMore = counts.doubtful > 0 && counts.finished + counts.doubtful > recordCount;
+    const wasCutShort = (ledger?.positionsOf(handler, 'interrupted').length ?? 0) > 0;
     return {
       graph: handler.graph,
       handlerId: handler.node.id,
       activityIds: activities.map(({ node }) => node.id),
       unrecordedCount: Math.max(counts.finished - recordCount, 0),
       unfinishedCount: counts.unfinished,
-      isInDoubt: (mayLack && mayBeMore) || (ledger?.positionsOf(handler, 'interrupted').length ?? 0) > 0,
+      isInDoubt: (mayLack && mayBeMore) || wasCutShort || activities.some(isUnseen),
     };
   });
 }

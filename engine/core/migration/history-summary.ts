@@ -3,8 +3,6 @@
  * position counts the entries from 1, and 0 means never.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
-import { NeedsHistory } from '../state/incomplete.ts';
-import type { Step } from '../state/step.ts';
 
 export interface HistoryEntry {
   readonly event: string;
@@ -13,7 +11,7 @@ export interface HistoryEntry {
   readonly calledProcessId?: string;
 }
 
-const TRAIL_EVENTS = ['entered', 'completed', 'interrupted', 'lateSuccess'] as const;
+const TRAIL_EVENTS = ['entered', 'completed', 'interrupted', 'lateSuccess', 'resultDropped'] as const;
 
 /** The entries of a loop's runs are kept apart from those of the loop as a whole. */
 export type TrailEvent = `${'' | 'run '}${(typeof TRAIL_EVENTS)[number]}`;
@@ -38,6 +36,8 @@ export interface HistorySummary {
   readonly trails: Map<string | null, Map<string, Trail>>;
   /** The latest entry of these elements is an error. */
   readonly erringTrails: Set<Trail>;
+  /** The instance was imported, or its process has no start event. */
+  beganAtNoEvent: boolean;
   firstCompensated: number;
   lastMigrated: number;
   hasMigrationWarning: boolean;
@@ -56,17 +56,11 @@ export function emptySummary(): HistorySummary {
     lastWorkedBeforeMigration: 0,
     trails: new Map(),
     erringTrails: new Set(),
+    beganAtNoEvent: false,
     firstCompensated: 0,
     lastMigrated: 0,
     hasMigrationWarning: false,
   };
-}
-
-/** Returns null if the history is too long to read. @throws NeedsHistory */
-export function historyOf({ context }: Step): HistorySummary | null {
-  const history = context.history === undefined ? emptySummary() : context.history();
-  if (history === undefined) throw new NeedsHistory();
-  return history;
 }
 
 export function addEntries(summary: HistorySummary, entries: readonly HistoryEntry[]): HistorySummary {
@@ -91,6 +85,7 @@ export function addEntries(summary: HistorySummary, entries: readonly HistoryEnt
 function addToTrails(summary: HistorySummary, entry: HistoryEntry): void {
   const { event, elementId = null, detail = {}, calledProcessId = null } = entry;
   if (event === 'compensationThrown' || event === 'cancelling') summary.firstCompensated ||= summary.length;
+  if (event === 'started') summary.beganAtNoEvent = elementId === null;
   if (event === 'migrated') summary.lastMigrated = summary.length;
   if (event === 'migrationWarning') summary.hasMigrationWarning = true;
   if (elementId === null) return;
@@ -99,7 +94,7 @@ function addToTrails(summary: HistorySummary, entry: HistoryEntry): void {
   if (event === 'errorThrown') summary.erringTrails.add(trail);
   const found = TRAIL_EVENTS.find((each) => each === event);
   if (found === undefined && event !== 'failed') return;
-  // Under Camunda 7's rules, an activity completes after an error that nothing has caught, but has not done its work.
+  // Under some rules, an activity completes after an error that nothing has caught, but has not done its work.
   const kind = summary.erringTrails.delete(trail) && found === 'completed' ? 'interrupted' : found;
   if (kind !== undefined)
     getOrAdd(trail, 'loopCounter' in detail ? (`run ${kind}` as const) : kind, () => []).push(summary.length);

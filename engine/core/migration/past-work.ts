@@ -10,8 +10,9 @@ import type { ReachedProcesses } from '../compensation/reached-processes.ts';
 import { handlerOf, undoStepIds } from '../compensation/undo-steps.ts';
 import type { Graph } from '../state/graph.ts';
 import type { Step } from '../state/step.ts';
-import { historyOf, type HistorySummary } from './history-summary.ts';
+import type { HistorySummary } from './history-summary.ts';
 import type { ProcessPair, ProcessPairs } from './processes.ts';
+import { historyOf } from './read-history.ts';
 import type { MigrationWarning } from './reasons.ts';
 
 export type Change = 'unchanged' | 'changed' | 'unknown';

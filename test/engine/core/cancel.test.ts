@@ -174,6 +174,25 @@ test('without the history, only the undo steps that can lack a record are in dou
   assert.deepEqual(detail, { reason: 'test', undoStepsInDoubt: 'unb' });
 });
 
+test('the undo steps of the work before an import are in doubt', () => {
+  const position = { elementIds: ['ship'] };
+  const run = new Run({
+    main: { steps: [a, child, ship, undoable('c')] },
+    child: { inputs: {}, steps: [b] },
+  });
+  run.mustAdvance({ ...run.startStimulus({ at: null }), position });
+  assert.deepEqual([left(run.mustAdvance(COMPENSATE)), doubtful(run)], [undefined, 'unb, una']);
+});
+
+test('so are those of an interrupted block in which a late result was dropped', () => {
+  const late = { try: [pay], 'on-timeout': { id: 'late', after: 'P1D', steps: [] } };
+  const begun = () => started([late, ship]).fire('late');
+  assert.equal(doubtful(begun().mustAdvance(COMPENSATE)), undefined);
+  const run = begun();
+  run.effects.push({ kind: 'history', event: 'resultDropped', elementId: 'charge', detail: {} });
+  assert.equal(doubtful(run.mustAdvance(COMPENSATE)), 'refund');
+});
+
 const failing = saga(a, b, ship);
 const UNDOING = {
   'its own flow': [[failing]],

@@ -1,0 +1,11 @@
+/** Gives a turn the summary of its instance's history, which the commit reads only on request. */
+import { NeedsHistory } from '../state/incomplete.ts';
+import type { Step } from '../state/step.ts';
+import { emptySummary, type HistorySummary } from './history-summary.ts';
+
+/** Returns null if the history is too long to read. @throws NeedsHistory */
+export function historyOf({ context }: Step): HistorySummary | null {
+  const history = context.history === undefined ? emptySummary() : context.history();
+  if (history === undefined) throw new NeedsHistory();
+  return history;
+}
