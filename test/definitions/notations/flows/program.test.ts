@@ -36,6 +36,11 @@ test('a migration and the retry of an undo step change no call', () => {
   assertEnoughRuns(counts['migrated'] > 10, JSON.stringify(counts));
 });
 
+test('a called flow with undo steps of its own waits for the late report of a call that only an end follows', () => {
+  const { counts } = campaign(checks['meaning-of-functions'], { seed: 1, from: 66, count: 1, maxShrunk: 0 });
+  assert.deepEqual(counts, { same: 1 });
+});
+
 test('flows with inputs make the calls of the program, also after convert or a migration, and lint calls none of their work idle', () => {
   const counts = assertNoFault(checks['meaning-of-functions'], 40);
   assertEnoughRuns(counts['same'] > 35, JSON.stringify(counts));

@@ -444,7 +444,7 @@ class Generator {
       step['on-timeout'] = [handler({ after: 'P2D', ...beside() })];
     if (hasEscalation) step['on-escalation'] = [handler({ code: 'LATE', ...beside() })];
     const undone = this.#undoable(at, step, 0.1);
-    // The interrupted last call of such a `try` has a rule of its own, which the interpreter leaves out.
+    // The interpreter leaves out a timeout of the only call of such a `try`.
     if (undone !== step) step.try.push({ send: 'out', id: this.#id('send'), body: '=order' });
     return undone;
   }

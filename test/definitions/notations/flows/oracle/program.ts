@@ -4,36 +4,10 @@
  * The outside sees what the flow waits for (`open`), what it has sent, and how it has ended. Where the rules leave an order
  * open, as between two branches that can both move, `pick` chooses.
  */
+import { NO_TAIL, tailAt, takeLateReport } from './late-calls.ts';
 import { Jump, now, Paths } from './paths.ts';
+import { Scope } from './scope.ts';
 import { allIn, branchesOf, callLabel, evaluate, isAny, listsOf, scopesOf, undoOf } from './steps.ts';
-
-class Scope {
-  values = new Map();
-
-  constructor(parent, { names, undone = new Set() }) {
-    this.parent = parent;
-    this.names = new Set(names);
-    this.undone = undone;
-  }
-
-  holderOf(name) {
-    return this.names.has(name) ? this : this.parent?.holderOf(name);
-  }
-
-  get(name) {
-    return this.holderOf(name)?.values.get(name);
-  }
-
-  set(name, value) {
-    const holder = this.holderOf(name) ?? this;
-    holder.names.add(name);
-    holder.values.set(name, value);
-  }
-
-  visibleNames() {
-    return [...(this.parent?.visibleNames() ?? []), ...this.names];
-  }
-}
 
 /** Returns the fork at which two places part, if they are on different branches of it. */
 function forkBetween(one, other) {
@@ -110,11 +84,11 @@ export class Program {
   }
 
   *#steps(steps, at) {
-    for (const step of steps) {
+    for (const [index, step] of steps.entries()) {
       yield now;
       const [verb] = Object.keys(step);
       this.reached.add(step.id);
-      const inside = { ...at, ids: [...at.ids, step.id] };
+      const inside = { ...at, ids: [...at.ids, step.id], ...tailAt(step, steps[index + 1], at) };
       const hasFinished = yield* this.#verbs[verb](step, inside) ?? [];
       if (undoOf(step) !== null && hasFinished !== false) this.#remember(step, inside);
     }
@@ -285,8 +259,11 @@ export class Program {
     try {
       first = yield* this.#first(label, ...timers);
     } finally {
-      if (first?.index !== 0 && undoOf(step) !== null && this.#isUnderWay(label, sentIn))
-        this.#awaitReport(step, at, label);
+      const isLate = first?.index !== 0 && this.#isUnderWay(label, sentIn);
+      const isAlone = first === undefined && at.beside.every(({ isOver }) => isOver);
+      if (isLate && undoOf(step) !== null) this.#awaitReport(step, at, { step, label, callers: [] });
+      else if (isLate && isAlone && at.tail)
+        at.tail.block.lastCall = { step, label, ...at.tail, scope: at.scope };
     }
     if (first.index === 1) this.#throw('SUTRA.CALL.TIMEOUT', at);
     for (const [name, value] of Object.entries(first.answer.variables ?? {})) at.scope.set(name, value);
@@ -322,7 +299,18 @@ export class Program {
       scope.set(name, step.input?.[name] === undefined ? null : this.#value(step.input[name], at));
     const flow = { isRunning: true };
     const blocks = undoOf(step) === null ? at.blocks : [...at.blocks, flow];
-    const inside = { ...at, scope, blocks, flows: [...at.flows, flow], handling: [], beside: [] };
+    const outer = undoOf(step) === null ? at.tail : { block: flow, callers: [] };
+    const tail = outer && { ...outer, callers: [{ step, at }, ...outer.callers] };
+    const inside = {
+      ...at,
+      scope,
+      blocks,
+      flows: [...at.flows, flow],
+      handling: [],
+      beside: [],
+      tail,
+      endTail: tail,
+    };
     const main = this.#paths.start(this.#steps(step.steps, inside));
     inside.beside.push(main);
     // Its handlers go on beside the caller, unless its own undo steps make the `flow` step a block.
@@ -336,6 +324,7 @@ export class Program {
       if (jump.kind !== 'end') throw jump;
     } finally {
       flow.isRunning = false;
+      this.#awaitLastCall(step, at, flow);
     }
     inside.beside.push(...handlers);
     if (handlers.some(({ isOver }) => !isOver)) at.beside.push(this.#paths.adopt(inside.beside));
@@ -457,11 +446,21 @@ export class Program {
     let { caught } = at;
     const handle = (handler) => {
       this.effective.add(handler.id);
-      return this.#steps(handler.steps, { ...at, caught, handling: [...at.handling, block] });
+      return this.#steps(handler.steps, {
+        ...at,
+        ...(handler.continue && NO_TAIL),
+        caught,
+        handling: [...at.handling, block],
+      });
     };
     const runBeside = (handler) => at.beside.push(this.#paths.start(handle(handler)));
     const inside = { ...at, tries: [...at.tries, { step, runBeside }], onBlock: (own) => (block = own) };
-    const body = this.#paths.start(this.#block(step, inside, (own) => this.#steps(step.try, own)));
+    const tailOf = () => (undoOf(step) === null ? at.tail : { block, callers: [] });
+    const body = this.#paths.start(
+      this.#block(step, inside, (own) =>
+        this.#steps(step.try, { ...own, tail: tailOf(), endTail: undefined }),
+      ),
+    );
     let handler;
     const timers = (step['on-timeout'] ?? []).map((each) =>
       this.#expect(this.#label('timer', each.id, at), () =>
@@ -477,8 +476,11 @@ export class Program {
       if (handler['code-variable'] !== undefined) this.#write(at, handler['code-variable'], jump.code);
     } finally {
       for (const timer of timers) this.#close(timer);
+      if (block !== undefined) this.#awaitLastCall(step, at, block);
     }
     if (handler !== undefined) {
+      // The block around goes on, so it does not finish with a call that this handler has interrupted.
+      delete at.tail?.block.lastCall;
       yield* handle(handler);
       return false;
     }
@@ -504,17 +506,16 @@ export class Program {
   }
 
   /** Rule 6: an interrupted call may still succeed. Only its undo steps see the result. */
-  #awaitReport(step, at, label) {
+  #awaitReport(step, at, call) {
     const record = Object.assign(this.#remember(step, at), { report: 'awaited' });
-    this.#expect(`late ${label}`, ({ result, error }) => {
-      const { scope } = record.at;
-      if (error === undefined && step.output !== undefined) {
-        scope.names.add(step.output);
-        scope.set(step.output, result);
-      }
-      const isThrown = step.throws?.some(({ when }) => evaluate(when, (name) => scope.get(name)) === true);
-      record.report = error !== undefined || isThrown ? 'failed' : 'succeeded';
-    });
+    this.#expect(`late ${call.label}`, (report) => takeLateReport(record, call, report));
+  }
+
+  /** Rule 6: a `try` or a flow would have finished with its interrupted last call, so its undo steps take that call's place. */
+  #awaitLastCall(step, at, block) {
+    if (block.lastCall === undefined || this.#undoable.some((record) => record.at.blocks.includes(block)))
+      return;
+    this.#awaitReport(step, at, block.lastCall);
   }
 
   /** Rule 6 holds in a called flow too. No `compensate` of the caller covers its call. */
@@ -556,7 +557,7 @@ export class Program {
       this.#paths.hadChoice ||= candidates.length > 1;
       const [record] = records.splice(records.indexOf(this.#pick(candidates)), 1);
       this.effective.add(id).add(`${record.step.id}-compensation`);
-      const at = { ...record.at, tries: from?.tries ?? [], isUndoing: true };
+      const at = { ...record.at, ...NO_TAIL, tries: from?.tries ?? [], isUndoing: true };
       try {
         yield* this.#block({}, at, (inside) => this.#steps(undoOf(record.step), inside));
       } catch (jump) {
