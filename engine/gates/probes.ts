@@ -27,8 +27,3 @@ export function probeOf(state: GateState, attempt: number, last: Probe | null = 
   const delayMs = 1.5 * openMs + Math.min(count * openMs, MAX_GROWN_DELAY_MS);
   return { attempt, count: count + 1, sinceMs, delayMs: nowMs - sinceMs < FREE_FOR_MS ? delayMs : null };
 }
-
-/** Returns the shortest delay after this attempt if it is a free probe, and otherwise null. */
-export function freeProbeDelayMs(probe: Probe | null | undefined, attempt: number): number | null {
-  return probe?.attempt === attempt ? probe.delayMs : null;
-}

@@ -70,7 +70,7 @@ export interface Delivery extends Omit<Sent, 'version' | 'processId'>, SentConte
   readonly doubtMs?: number | null;
   /** So many earlier attempts count towards no limit. Both `attempt` and the `maxAttempts` of `retry` include them. */
   readonly freeAttempts?: number;
-  /** Only a claim at a gate reads this. */
+  /** This attempt is the probe of an open circuit. */
   readonly probe?: Probe | null;
 }
 

@@ -11,7 +11,6 @@ import { backoffDelayMs } from '../../base/backoff.ts';
 import { formatDuration } from '../../base/iso8601.ts';
 import type { Settings } from '../../config/settings.ts';
 import { backoffMs } from '../../definitions/model/backoff.ts';
-import { freeProbeDelayMs } from '../gates/probes.ts';
 import type { Delivery, DeliveryFailure, DeliveryResult } from '../ports/transport.ts';
 
 /**
@@ -109,7 +108,7 @@ export function afterFailure(
     return giveUp('SUTRA.OUTBOX.REFUSED', error, failure.mayHaveArrived !== true);
   }
   const isOfService = (failure.isUntried ?? failure.isWithheld ?? failure.isOfEngine) === undefined;
-  const probeDelayMs = isOfService ? freeProbeDelayMs(delivery.probe, attempt) : null;
+  const probeDelayMs = isOfService ? (delivery.probe?.delayMs ?? null) : null;
   const isFree = failure.isUntried === true || probeDelayMs !== null;
   const maxAttempts = Math.min(
     rules.retry.maxAttempts ?? Infinity,

@@ -10,7 +10,6 @@ import { MAX_RETRY_TIMEOUT } from '../../base/operate/ceiling-excess.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { backoffMs } from '../../definitions/model/backoff.ts';
 import { DEFAULT_TERMS } from '../../definitions/model/task-contract.ts';
-import { freeProbeDelayMs } from '../gates/probes.ts';
 import { DOUBTS, type Doubt, type Failed, type TaskCall, type Unlocked } from '../ports/task-completion.ts';
 import type { TaskChange } from '../store/tasks/end-attempts.ts';
 import type { TaskRecord } from '../store/tasks/settle.ts';
@@ -79,14 +78,14 @@ export function afterFailure(
 /** Gives the attempt back if it was a free probe of the service's circuit. Returns null for any other. */
 function asFreeProbe(spent: TaskChange, { maxRetryTimeoutMs }: RetryDefaults): TaskChange | null {
   const { task, message, details, marks } = spent;
-  const probeDelayMs = freeProbeDelayMs(task.policy.probe, task.generation);
-  if (probeDelayMs === null) return null;
+  const { probe } = task.policy;
+  if (probe?.attempt !== task.generation || probe.delayMs === null) return null;
   // Any failure of a call that cannot be undone counts as a doubt, and this one is left out of `failures`.
   const doubt = task.policy.isUndoable === true ? {} : ({ doubt: 'unstated' } as const);
   return {
     ...reopened(task),
     retries: Math.max(task.retries, spent.retries, 1),
-    delayMs: Math.max(spent.delayMs ?? 0, Math.min(probeDelayMs, maxRetryTimeoutMs)),
+    delayMs: Math.max(spent.delayMs ?? 0, Math.min(probe.delayMs, maxRetryTimeoutMs)),
     message,
     details,
     marks: { ...marks, ...doubt },

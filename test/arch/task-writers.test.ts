@@ -9,6 +9,7 @@ const WRITERS = {
     'tasks/fetch.ts': 'locks tasks for a fetch',
     'tasks/lock.ts': 'locks a task by its id, extends a lock, notes progress',
     'tasks/publish.ts': 'counts what an attempt has published',
+    'services/probes.ts': 'notes that a locked task is the probe of a circuit',
     'streams/sticky.ts': 'keeps a task for a worker, and locks it for that worker',
     'tasks/end-attempts.ts': 'writes every decided end of an attempt that leaves the task in place',
     'instances/writes.ts': 'deletes a task that is done',
