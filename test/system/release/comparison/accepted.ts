@@ -24,17 +24,7 @@ export const acceptedDifferences = {
       matches: ({ actions, older, newer }) =>
         unjudgedCallIds(actions).some((id) => owedCountOf(newer, id) > owedCountOf(older, id)),
     },
-    {
-      reason: 'The history has the warnings of a migration.',
-      matches: ({ aspects, changes, older, newer }) =>
-        aspects.join() === 'records' &&
-        changes.every(({ path }) => path.startsWith('records.history.')) &&
-        changesBetween(
-          older.records.history,
-          newer.records.history.filter(({ event }) => event !== 'migrationWarning'),
-          'history',
-        ).length === 0,
-    },
+    { reason: 'The history has the warnings of a migration.', matches: hasOnlyMoreWarnings },
     {
       reason:
         'A retry that fails for another cause gets a new incident. Release 0.6.0 went on naming the old cause.',
@@ -45,8 +35,19 @@ export const acceptedDifferences = {
         namesFailure(newer.views),
     },
   ],
-  '0.7.0': [],
+  '0.7.0': [{ reason: 'The history has more warnings of a migration.', matches: hasOnlyMoreWarnings }],
 };
+
+function hasOnlyMoreWarnings({ aspects, changes, older, newer }): boolean {
+  if (aspects.join() !== 'records' || !changes.every(({ path }) => path.startsWith('records.history.')))
+    return false;
+  const isWarning = ({ event }) => event === 'migrationWarning';
+  const known = older.records.history.filter(isWarning).map(({ detail }) => detail.message);
+  const rest = newer.records.history.filter(
+    (entry) => !isWarning(entry) || known.includes(entry.detail.message),
+  );
+  return changesBetween(older.records.history, rest, 'history').length === 0;
+}
 
 const namesFailure = ({ incidents, instance }): boolean =>
   incidents.some(({ message }) => message === instance.failure?.message);
