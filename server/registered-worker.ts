@@ -220,8 +220,7 @@ export class RegisteredWorker implements Service {
       };
       const publish = (value: unknown): Promise<void> => {
         publisher ??= this.#publisher(lock, work);
-        usage.hasTakenSignal ||= publisher.hasFailed;
-        return publisher.publish(value);
+        return publisher.publish(value, () => (usage.hasTakenSignal = true));
       };
       // These are not enumerable, so that a function can still copy or serialise its task.
       const given = Object.defineProperties(seen, {

@@ -38,13 +38,15 @@ export class Publisher {
     this.#options = options;
   }
 
-  get hasFailed(): boolean {
-    return this.#failure !== null;
-  }
-
-  publish(value: unknown): Promise<void> {
+  /** `onFailed` is called before the handler can learn from this promise that the values do not reach the engine. */
+  publish(value: unknown, onFailed: () => void): Promise<void> {
+    // A handler may return before the promise is rejected.
+    if (this.#failure !== null) onFailed();
     const added = this.#add(value);
-    added.catch((error: unknown) => this.#log(error));
+    added.catch((error: unknown) => {
+      if (this.#failure !== null) onFailed();
+      this.#log(error);
+    });
     return added;
   }
 

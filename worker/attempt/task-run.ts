@@ -298,15 +298,7 @@ export class TaskRun implements Running {
         if (!this.isAborted) log(`task ${this.task.id}: ${line}`);
       },
     });
-    const publisher = this.#publisher;
-    const lookIfFailed = (): void => {
-      if (publisher.hasFailed) this.#lookAfterFailure();
-    };
-    // A handler may await the promise, or return before it is rejected.
-    lookIfFailed();
-    const added = publisher.publish(value);
-    added.catch(lookIfFailed);
-    return added;
+    return this.#publisher.publish(value, () => this.#lookAfterFailure());
   }
 
   async #sendValues(values: string, sequence: number): Promise<void> {

@@ -119,14 +119,25 @@ for (const target of testDatabases()) {
       if (callsOf(instanceId) === 1) await once(signal, 'abort');
       return { paid: signal.aborted ? 6 : 40 };
     };
+    let isLockLost = false;
+    const publishing = async (_input, task) => {
+      calls.push(task.instanceId);
+      if (callsOf(task.instanceId) > 1) return { paid: 40 };
+      await eventually(() => isLockLost);
+      try {
+        for (;;) await task.publish('x'.repeat(60_000));
+      } catch {
+        return { paid: 6 };
+      }
+    };
     before(async () => {
       const env = { SUTRA_EXTERNAL_TASK_DEFAULT_LOCK_DURATION: KEPT_LOCK, ...RETRIES };
       engine = await TestEngine.start({
         database: await target.open(),
         env,
-        registered: { waiting, paying },
+        registered: { waiting, paying, publishing },
       });
-      await deploy(engine, ['waiting', 'paying']);
+      await deploy(engine, ['waiting', 'paying', 'publishing']);
     });
     after(() => engine.stop());
 
@@ -142,6 +153,14 @@ for (const target of testDatabases()) {
       const id = await start('paying');
       await eventually(() => callsOf(id) === 1, 'the function runs');
       await passTime(engine, id, 'PT1M');
+      assert.deepEqual([(await engine.ended(id)).variables.paid, callsOf(id)], [40, 2]);
+    });
+
+    it('calls a function again that has heard of that loss only from publish', async () => {
+      const id = await start('publishing');
+      await eventually(() => callsOf(id) === 1, 'the function runs');
+      await passTime(engine, id, 'PT1M');
+      isLockLost = true;
       assert.deepEqual([(await engine.ended(id)).variables.paid, callsOf(id)], [40, 2]);
     });
 
