@@ -51,6 +51,8 @@ _RESULT_AFTER_STOP = (
 _RESULT_AFTER_LOSS = (
     "its result is not reported, because the handler was told that its lock is lost and may have stopped early"
 )
+# A handler sees the lock's end in whole milliseconds, so the end may pass this much earlier for it.
+_ROUNDING_SECONDS = 0.002
 
 
 def _has_result(report: Report) -> bool:
@@ -77,6 +79,8 @@ class Run:
         self._can_see_abort = False
         # The handler was stopped because of its lock. A later reason, such as a cancellation, does not change that.
         self._is_stopped_by_lock = False
+        # The handler has read the end of a lock that was running out, and may stop when that time has come.
+        self._watches_lock_end = False
         self._publisher = Publisher(self._send_values)
 
     @property
@@ -95,9 +99,12 @@ class Run:
 
     @property
     def lock_expires_at(self) -> str:
-        # An end in the past tells a handler of the loss as well as `aborted` does.
+        # An end that passes tells a handler of the loss as well as `aborted` does.
         expires_at = self._lock.expires_at
-        self._look_if_lock_ended()
+        self._watches_lock_end |= expires_at - monotonic() < self._lock.duration / 3
+        self._check_watched_end(expires_at)
+        if self._is_stopped_by_lock or self._watches_lock_end:
+            self._look()
         return rfc3339(expires_at)
 
     def cancelled(self, refusal: CallError) -> None:
@@ -168,7 +175,8 @@ class Run:
     def abort(self, reason: AbortedError) -> None:
         """The first reason stands, but the engine's word counts more than our own clock."""
         with self._state:
-            self._is_stopped_by_lock |= self._reason is None and _ends_lock(self.task, reason)
+            if self._reason is None and _ends_lock(self.task, reason):
+                self._is_stopped_by_lock = True
             if self._reason is None or (self._reason.code is None and reason.code is not None):
                 self._reason = reason
             self._lock.has_seen_stop = self._is_interrupted()
@@ -186,6 +194,7 @@ class Run:
             spawn("lock", lambda: self._lock.keep(self._stop_keeping, self._lock_ended))
             handle = partial(result_of, partial(self._call_handler, channel), self.stop_work, application)
             report = report_of(handle, self.task, classify, self._sends_stacks)
+            self._check_watched_end(self._lock.expires_at)
             # A loss after this moment, while published values are still sent, cannot have cut the work short.
             seen_loss = self._reason if self._has_seen_loss() else None
             if application is None:
@@ -222,7 +231,14 @@ class Run:
         if self._lock.is_overdue:
             self._stop_keeping.set()
             self.abort(ran_out())
-            self._is_stopped_by_lock |= not self._is_interrupted()
+            if not self._is_interrupted():
+                self._is_stopped_by_lock = True
+
+    def _check_watched_end(self, expires_at: float) -> None:
+        """The handler may see the lock's end pass before the thread that keeps the lock does."""
+        if self._watches_lock_end and expires_at - monotonic() <= _ROUNDING_SECONDS:
+            self._stop_keeping.set()
+            self.abort(ran_out())
 
     def _look_if_lock_ended(self) -> None:
         if self._is_stopped_by_lock or self._lock.is_overdue:

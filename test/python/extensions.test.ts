@@ -78,6 +78,19 @@ for (const [language, Kind] of Object.entries(WORKERS)) {
       assert.deepEqual([ends, peer.callsOf('complete')], [['lock-lost'], []]);
     });
 
+    it('has no result reported if it sees the end of its lock pass before the worker does', async (t) => {
+      const { peer, worker, context, finish } = await begin(t, 'PT1S');
+      const ends = [];
+      for (const end of ['completed', 'lock-lost']) worker.on(end, () => ends.push(end));
+      if (language === 'Python') context.returnAtLockEnd({ paid: 6 });
+      else {
+        while (context.lockExpiresAt > new Date());
+        finish({ paid: 6 });
+      }
+      await eventually(() => ends.length);
+      assert.deepEqual([ends, peer.callsOf('complete')], [['lock-lost'], []]);
+    });
+
     it("has no result reported after the attempt's timeout, unlike after the call's", async (t) => {
       const [lockedAt, attemptDeadline] = [0, 2_000].map((ms) => new Date(Date.now() + ms).toISOString());
       const endWith = async (deadline) => {

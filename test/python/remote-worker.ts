@@ -53,7 +53,12 @@ export class PythonWorker extends EventEmitter {
           error ? reject(new CallError(error, null, null)) : resolve(result);
         tell(action, value);
       });
-    const context = { signal: run.controller.signal, extend: ask('extend'), progress: ask('progress') };
+    const context = {
+      signal: run.controller.signal,
+      extend: ask('extend'),
+      progress: ask('progress'),
+      returnAtLockEnd: (result) => tell('return-at-lock-end', result),
+    };
     try {
       tell('return', await this.#options.channels[task.channel](task, context));
     } catch ({ name, message, code, variables, retryAfter }) {

@@ -5,6 +5,7 @@ import os
 import queue
 import sys
 import threading
+from datetime import datetime, timezone
 
 import sutra
 
@@ -35,18 +36,27 @@ def error_of(told):
     return (TimeoutError if told["name"] == "TimeoutError" else RuntimeError)(told["message"])
 
 
+def work_until_lock_ends(context):
+    # No other thread runs meanwhile, so the handler is the first to notice.
+    sys.setswitchinterval(60)
+    while datetime.fromisoformat(context.lock_expires_at) > datetime.now(timezone.utc):
+        pass
+
+
 def handle(task, context):
     key = f"{task.id}#{task.attempts}"
     mine = orders[key] = queue.Queue()
     tell("begun", key=key, task={"id": task.id, "attempts": task.attempts, "channel": task.channel, "body": task.body})
     with context.aborted.calling(lambda: tell("aborted", key=key, reason=type(context.reason).__name__)):
-        while (order := mine.get())["action"] not in ("return", "raise"):
+        while (order := mine.get())["action"] not in ("return", "raise", "return-at-lock-end"):
             try:
                 tell("answered", key=key, result=getattr(context, order["action"])(order["value"]))
             except sutra.CallError as error:
                 tell("answered", key=key, error=str(error))
     if order["action"] == "raise":
         raise error_of(order["value"])
+    if order["action"] == "return-at-lock-end":
+        work_until_lock_ends(context)
     return order["value"]
 
 

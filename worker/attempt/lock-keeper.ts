@@ -54,6 +54,8 @@ const PROBE_TIMEOUT_MS = 5_000;
 const RENEWAL = { atLeast: true };
 const TRIES_PER_GRACE = 4;
 const MIN_GRACE_INTERVAL_MS = 100;
+/** A handler sees the lock's end and the time in whole milliseconds, so the end may pass this much earlier for it. */
+const ROUNDING_MS = 2;
 
 /** Returns the longest time between two tries of a call that must reach the engine within its outage grace. */
 export function graceIntervalMs(graceMs: number): number {
@@ -94,6 +96,16 @@ export class LockKeeper {
   /** The lock has run out by the worker's clock, and only the engine knows whether it still holds. */
   get isOverdue(): boolean {
     return this.#isOverdue && !this.#isStopped;
+  }
+
+  /** Less than a third of the lock is left, so its renewal is late. */
+  get isRunningOut(): boolean {
+    return this.#expiresAt - this.#options.backoff.now() < this.#durationMs / 3;
+  }
+
+  /** Notices the lock's end without waiting for the timer, which a busy handler holds up. */
+  checkClock(): void {
+    if (this.#expiresAt - this.#options.backoff.now() <= ROUNDING_MS) this.#runOut();
   }
 
   /** From now on the lock is lost when it runs out, and at once if it is overdue. */

@@ -106,6 +106,8 @@ export class TaskRun implements Running {
   #canSeeAbort = false;
   /** The handler was stopped because of its lock. A later reason, such as a cancellation, does not change that. */
   #isStoppedByLock = false;
+  /** The handler has read the end of a lock that was running out, and may stop when that time has come. */
+  #watchesLockEnd = false;
 
   constructor(options: TaskRunOptions) {
     this.#options = options;
@@ -176,6 +178,7 @@ export class TaskRun implements Running {
     this.#keeper.start();
     try {
       const report = await outcomeOf(this.task, this.#context(), this.#options);
+      if (this.#watchesLockEnd) this.#keeper.checkClock();
       // A loss after this moment, while published values are still sent, cannot have cut the work short.
       const seenLoss = this.#hasSeenLoss ? this.#loss : null;
       if (this.#publisher !== null) await this.#publisher.close();
@@ -499,9 +502,10 @@ export class TaskRun implements Running {
     if (this.isAborted || this.#keeper.isOverdue) this.#look();
   }
 
-  /** An end in the past tells a handler of the loss as well as its signal does. */
+  /** An end that passes tells a handler of the loss as well as its signal does. */
   #showLockEnd(): Date {
-    if (this.#isStoppedByLock || this.#keeper.isOverdue) this.#look();
+    this.#watchesLockEnd ||= this.#keeper.isRunningOut;
+    if (this.#isStoppedByLock || this.#watchesLockEnd) this.#look();
     return new Date(Date.now() + this.#keeper.expiresAt - monotonicNow());
   }
 
