@@ -40,7 +40,7 @@ interface FormProps {
 export function OperationForm({ action, filter: all, fields = {}, onClose, children }: FormProps) {
   const filter = Object.fromEntries(Object.entries(all).filter(([, value]) => (value ?? '') !== ''));
   const request = typeof fields === 'string' ? null : { action, filter, onlyApplicable: true, ...fields };
-  const check = action === 'migrate' || action === 'move' ? CHECKED_COUNT : undefined;
+  const check = action === 'retry' ? undefined : CHECKED_COUNT;
   const { data, error } = useLoad(
     request && JSON.stringify(request),
     () => post<OperationDryRun>('/sutra/operations', { ...request, dryRun: true, check }),

@@ -29,6 +29,10 @@ for (const target of hasBrowser ? anyDatabase() : [])
 
     const { instanceId: other } = (await admin.post('/sutra/processes/order/start', {})).body;
     await work(admin, 'work');
+    await tab.page.goto(`${admin.url}/console/instances?processId=order&status=running`);
+    await tab.button('Change all').click();
+    await tab.page.getByLabel('Action').selectOption('cancel');
+    await tab.see(/1 instance, such as .*leaves these undo steps.*refund/);
     const { id } = (await admin.post('/sutra/operations', { action: 'cancel', filter: { ids: other } })).body;
     await tab.page.goto(`${admin.url}/console/operations/${id}`);
     await tab.see(/leaves these undo steps.*refund/);
