@@ -44,7 +44,13 @@ import { mustBeTaken, sizeError } from './size-limit.ts';
 import { startInstance } from './start.ts';
 import type { AdvanceResult } from './state/effect.ts';
 import { ElementFailure } from './state/element-failure.ts';
-import { NeedsHistory, NeedsParts, NeedsRecord, NeedsRequests } from './state/incomplete.ts';
+import {
+  NeedsHistory,
+  NeedsParts,
+  NeedsRecord,
+  NeedsRequests,
+  NeedsUndelivered,
+} from './state/incomplete.ts';
 import type { Snapshot } from './state/snapshot.ts';
 import { Step } from './state/step.ts';
 import type { AdvanceContext, Stimulus } from './state/stimulus.ts';
@@ -80,6 +86,8 @@ export function advance(
     if (error instanceof NeedsParts) return { kind: 'incomplete', needsParts: true, records: [] };
     if (error instanceof NeedsHistory)
       return { kind: 'incomplete', needsParts: false, needsHistory: true, records: [] };
+    if (error instanceof NeedsUndelivered)
+      return { kind: 'incomplete', needsParts: false, needsUndelivered: true, records: [] };
     if (error instanceof NeedsRequests)
       return { kind: 'incomplete', needsParts: false, needsRequests: true, records: [] };
     // No token has run yet, so unusable data leads to a refusal of the stimulus, and the instance does not fail.

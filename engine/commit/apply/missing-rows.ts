@@ -13,6 +13,8 @@ export class MissingRows {
   readonly requestsOf = new Set<string>();
   /** The histories of these instances must be read. */
   readonly historiesOf = new Set<string>();
+  /** The queued messages of these instances must be listed. */
+  readonly undeliveredOf = new Set<string>();
   /** These data store records must be read. The keys are made by `recordText`. */
   readonly records = new Map<string, RecordRequest>();
   /** A message is to be buffered, and it is not known whether there is room. */
@@ -26,6 +28,7 @@ export class MissingRows {
       partsOf.size +
       requestsOf.size +
       historiesOf.size +
+      this.undeliveredOf.size +
       records.size +
       Number(lacksBufferRoom)
     );

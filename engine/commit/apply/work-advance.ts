@@ -13,7 +13,7 @@ import { addEntries, type HistorySummary } from '../../core/migration/history-su
 import { calledIn } from '../../core/state/called-instance.ts';
 import type { AdvanceResult } from '../../core/state/effect.ts';
 import { NOT_BEGUN, type RequestState } from '../../core/state/interrupted-call.ts';
-import type { AdvanceContext, RecordReader, Stimulus } from '../../core/state/stimulus.ts';
+import type { AdvanceContext, RecordReader, Sender, Stimulus } from '../../core/state/stimulus.ts';
 import { isOfNewerRelease } from '../../deployments/stored-edition.ts';
 import type { RecordRequest } from '../../store/instances/data-records.ts';
 import { partOfKey } from '../../turns/implicit-key.ts';
@@ -36,7 +36,11 @@ export interface AdvanceState extends MigrationState {
   /** This is null until a turn asks. It holds the requests by instance or part, and then by idempotency key. */
   readonly requests: ReadonlyMap<string, ReadonlyMap<string, RequestState>> | null;
   /** This too is null until a turn asks. The keys are the ids of instances. */
-  readonly histories: ReadonlyMap<string, HistorySummary> | null;
+  readonly histories: ReadonlyMap<
+    string,
+    { readonly summary: HistorySummary; readonly turnCount: number }
+  > | null;
+  readonly undelivered: ReadonlyMap<string, readonly Sender[]> | null;
 }
 
 /** A commit reads no longer history. This is a guess at how many turns it can read in well under a second. */
@@ -102,11 +106,18 @@ class TurnContext implements AdvanceContext {
     const { readTurn, journal } = this.#work;
     if (readTurn > MAX_HISTORY_TURNS) return null;
     const stored = this.#state.histories?.get(this.instanceId);
-    if (stored === undefined || journal.length === 0) return stored;
+    if (stored === undefined) return undefined;
+    if (stored.turnCount < readTurn) return null;
+    if (journal.length === 0) return stored.summary;
     return addEntries(
-      structuredClone(stored),
+      structuredClone(stored.summary),
       journal.flatMap(({ entries }) => entries),
     );
+  }
+
+  undelivered(): readonly Sender[] | undefined {
+    const stored = this.#state.undelivered?.get(this.instanceId);
+    return stored && [...stored, ...this.#work.sends.filter(({ expectsAnswer }) => !expectsAnswer)];
   }
 
   requestOf(key: string): RequestState | null | undefined {
@@ -163,10 +174,15 @@ export class WorkAdvance {
 
   #missing(
     work: InstanceWork,
-    { needsParts, needsRequests, needsHistory, records }: Extract<AdvanceResult, { kind: 'incomplete' }>,
+    result: Extract<AdvanceResult, { kind: 'incomplete' }>,
     choice: PartChoice,
   ): Advanced {
     const { id, tenant } = work.origin;
+    const { needsParts, needsRequests, needsHistory, needsUndelivered, records } = result;
+    if (needsUndelivered === true) {
+      this.#needs.undeliveredOf.add(id);
+      return { kind: 'busy' };
+    }
     if (needsHistory === true) {
       this.#needs.historiesOf.add(id);
       return { kind: 'busy' };

@@ -8,10 +8,10 @@ import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import type { RetryCeilings } from '../../../definitions/package/over-ceilings.ts';
 import { withoutSharedInputs } from '../../core/calls/shared-inputs.ts';
 import { TIMER_ALIAS } from '../../core/data/aliases.ts';
-import type { HistorySummary } from '../../core/migration/history-summary.ts';
 import { calledDeployments, calledIn } from '../../core/state/called-instance.ts';
 import { decodePart } from '../../core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
+import type { Sender } from '../../core/state/stimulus.ts';
 import type { LiveDeployment } from '../../deployments/routing.ts';
 import { findOverlapping, timerStartsOf } from '../../deployments/timer-starts.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
@@ -44,6 +44,7 @@ import {
   type PartKey,
   type PartRow,
 } from '../../store/instances/parts.ts';
+import { readUndelivered } from '../../store/instances/withdrawals.ts';
 import { itemText, lockOperationItems } from '../../store/operations/items.ts';
 import { lockOutboxRows, outboxRowsExist } from '../../store/outbox/outbox.ts';
 import { lockSent, sentExist } from '../../store/send-queue.ts';
@@ -64,7 +65,7 @@ import { TurnTime } from '../apply/turn-time.ts';
 import type { BatchSize } from '../batch-size.ts';
 import { BufferState, type BufferLimits } from './buffer-state.ts';
 import type { ClockEstimate } from './clock-estimate.ts';
-import { summariseHistories } from './histories.ts';
+import { summariseHistories, type ReadHistory } from './histories.ts';
 import type { LargeValues, StoredIds } from './large-values.ts';
 import { lockRows } from './lock-rows.ts';
 import type { EchoedKey } from './read-set.ts';
@@ -240,7 +241,8 @@ export class BatchState implements LockedState {
   buffer: BufferState | null = null;
   takenPlaces: Map<string, number> | null = null;
   requests: Map<string, ReadonlyMap<string, LockedRequest>> | null = null;
-  histories: Map<string, HistorySummary> | null = null;
+  histories: Map<string, ReadHistory> | null = null;
+  undelivered: Map<string, Sender[]> | null = null;
   readonly #bufferLimits: BufferLimits;
   readonly #runner: StatementRunner;
   readonly #loadModel: LoadModel;
@@ -429,6 +431,15 @@ export class BatchState implements LockedState {
     return true;
   }
 
+  async #readUndelivered(instanceIds: ReadonlySet<string>): Promise<boolean> {
+    if (instanceIds.size === 0) return false;
+    const undelivered = (this.undelivered ??= new Map<string, Sender[]>());
+    for (const id of instanceIds) undelivered.set(id, []);
+    for (const row of await readUndelivered(this.#runner, [...instanceIds]))
+      undelivered.get(row.instanceId)?.push(row);
+    return true;
+  }
+
   async #readRecords(requests: Iterable<RecordRequest>): Promise<boolean> {
     let wanted = [...requests];
     if (wanted.length === 0) return false;
@@ -464,8 +475,9 @@ export class BatchState implements LockedState {
       await summariseHistories(
         this.#runner,
         needs.historiesOf,
-        (this.histories ??= new Map<string, HistorySummary>()),
+        (this.histories ??= new Map<string, ReadHistory>()),
       );
+    const hasUndelivered = await this.#readUndelivered(needs.undeliveredOf);
     if (needs.lacksBufferRoom) await this.buffer?.readRoom();
     return (
       hasLocked ||
@@ -474,6 +486,7 @@ export class BatchState implements LockedState {
       hasRecords ||
       hasRequests ||
       hasHistories ||
+      hasUndelivered ||
       needs.lacksBufferRoom
     );
   }

@@ -1,4 +1,6 @@
 /** Lists the undo steps that a cancellation leaves. */
+import { historyOf } from '../migration/read-history.ts';
+import { NeedsUndelivered } from '../state/incomplete.ts';
 import type { DueHandler, LiveToken } from '../state/live-state.ts';
 import type { WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
@@ -14,6 +16,7 @@ import {
   unrecordedWork,
   type Handler,
   type HandlerCounts,
+  type UndoableWork,
 } from './undoable-work.ts';
 
 export interface LeftUndoSteps {
@@ -23,7 +26,7 @@ export interface LeftUndoSteps {
   readonly doubtfulIds: readonly string[];
 }
 
-/** A plain cancellation leaves all that is owed. Call this before any token is removed. @throws NeedsHistory */
+/** A plain cancellation leaves all that is owed. Call this before any token is removed. @throws NeedsHistory, NeedsUndelivered */
 export function owedUndoSteps(step: Step): LeftUndoSteps {
   const stopped = [...step.root.tokens]
     .flatMap((token) => owedHandlersIn(step, token))
@@ -34,14 +37,51 @@ export function owedUndoSteps(step: Step): LeftUndoSteps {
   ].filter(({ record }) => step.interruptedCalls?.of(record)?.state !== 'failed');
   const recorded = recordedHandlers(step).due;
   for (const handler of stopped) countHandler(recorded, handler);
-  const unrecorded = unrecordedWork(step, new ReachedProcesses(step), recorded).toReversed();
+  const processes = new ReachedProcesses(step);
+  const unrecorded = unrecordedWork(step, processes, recorded).toReversed();
   const leftIds = [
     ...runningUndoSteps(step),
     ...stopped.flatMap((handler) => stepIdsOf(handler)),
     ...due.toReversed().flatMap(stepIdsOfRecord),
     ...unrecorded.flatMap((work) => stepIdsOf(work, work.unrecordedCount + work.unfinishedCount)),
   ];
-  return { leftIds, doubtfulIds: unrecorded.flatMap((work) => stepIdsOf(work, Number(work.isInDoubt))) };
+  const doubtfulIds = [
+    ...unrecorded.flatMap((work) => (isDoubtful(step, work) ? stepIdsOf(work) : [])),
+    ...undeliveredSteps(step, processes, unrecorded),
+    ...stepsOfBlindCalls(processes),
+  ];
+  return { leftIds, doubtfulIds };
+}
+
+/** Without the history, any undo step may be owed, because an import or a migration leaves work without a record in any model. */
+function isDoubtful(step: Step, { isInDoubt }: UndoableWork): boolean {
+  return isInDoubt || historyOf(step) === null;
+}
+
+/** An undo step that only sends has completed once its message is queued. The message is withdrawn, unless it is already on its way. */
+function undeliveredSteps(
+  { context }: Step,
+  processes: ReachedProcesses,
+  handlers: readonly Handler[],
+): readonly string[] {
+  if (handlers.length === 0 || context.undelivered === undefined) return [];
+  const messages = context.undelivered();
+  if (messages === undefined) throw new NeedsUndelivered();
+  const undoKeys = new Set(
+    handlers.flatMap(({ graph, handlerId }) => [
+      keyOf(graph, handlerId),
+      ...processes.inside({ graph, node: graph.node(handlerId) }).keys(),
+    ]),
+  );
+  const ids = messages.flatMap(({ processId, elementId }) => {
+    const graph = processes.get(processId);
+    return graph !== undefined && undoKeys.has(keyOf(graph, elementId)) ? elementId : [];
+  });
+  return [...new Set(ids)].sort();
+}
+
+function stepsOfBlindCalls(processes: ReachedProcesses): readonly string[] {
+  return processes.blindCallIds().map((id) => `any in the process that ${id} has called`);
 }
 
 /** Compares what an instance owes before a cancellation with compensation with the records that it has afterwards. */
@@ -84,8 +124,9 @@ export class UnreachableUndoSteps {
       const awaitedCount = Math.min(awaited.get(key)?.count ?? 0, work.unfinishedCount);
       const unfinishedCount = Math.max(work.unfinishedCount - awaitedCount, unconfirmed.get(key)?.count ?? 0);
       leftIds.push(stepIdsOf(work, work.unrecordedCount + unfinishedCount));
-      if (work.isInDoubt || awaitedCount > 0) doubtfulIds.push(stepIdsOf(work));
+      if (isDoubtful(this.#step, work) || awaitedCount > 0) doubtfulIds.push(stepIdsOf(work));
     }
+    doubtfulIds.push(stepsOfBlindCalls(this.#processes));
     return { leftIds: leftIds.flat(), doubtfulIds: doubtfulIds.flat() };
   }
 

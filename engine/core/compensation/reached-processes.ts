@@ -7,6 +7,7 @@ import {
   type CallActivity,
   type FlowNode,
 } from '../../../definitions/model/model.ts';
+import { unnamedCompletions } from '../migration/history-summary.ts';
 import { endedFlowsOf } from '../migration/processes.ts';
 import { historyOf } from '../migration/read-history.ts';
 import { calledGraph } from '../state/called-instance.ts';
@@ -34,6 +35,7 @@ export class ReachedProcesses {
   readonly #processes = new Map<string, DeployedGraph>();
   readonly #callers = new Map<string, Element[]>();
   readonly #callees = new Map<string, Graph[]>();
+  readonly #undeployed: { readonly callId: string; readonly processId: string }[] = [];
 
   /** A process that has left nothing in the snapshot counts with the version that a call would find now. @throws NeedsHistory */
   constructor(step: Step) {
@@ -50,6 +52,23 @@ export class ReachedProcesses {
     return [...this.#processes.values()].flatMap(({ graph }) =>
       [...graph.process.nodes.values()].map((node) => ({ graph, node })),
     );
+  }
+
+  /** Lists the call activities that may have run a process which is no longer deployed, or which the history does not name. */
+  blindCallIds(): readonly string[] {
+    const hasRun = (processId: string): boolean => historyOf(this.#step)?.trails.has(processId) ?? true;
+    const isUnnamed = ({ id, loop }: CallActivity): boolean => {
+      const history = historyOf(this.#step);
+      const event = loop === null ? 'completed' : 'run completed';
+      return history === null || unnamedCompletions(history, id, event).length > 0;
+    };
+    const ids = [
+      ...this.#undeployed.flatMap(({ callId, processId }) => (hasRun(processId) ? callId : [])),
+      ...this.elements.flatMap(({ node }) =>
+        node.kind === 'callActivity' && isComputed(node) && isUnnamed(node) ? node.id : [],
+      ),
+    ];
+    return [...new Set(ids)];
   }
 
   get(processId: string): Graph | undefined {
@@ -102,7 +121,10 @@ export class ReachedProcesses {
       if (found !== null)
         getOrAdd(this.#processes, processId, () => ({ ...found, graph: graphOf(found.process) }));
       const callee = this.get(processId);
-      if (callee === undefined) continue;
+      if (callee === undefined) {
+        this.#undeployed.push({ callId: node.id, processId });
+        continue;
+      }
       getOrAdd(this.#callers, processId, () => []).push({ graph, node });
       getOrAdd(this.#callees, keyOf(graph, node.id), () => []).push(callee);
     }
@@ -117,6 +139,10 @@ export class ReachedProcesses {
         : (historyOf(this.#step)?.trails.keys() ?? []);
     return [...new Set(ids)].filter((id) => id !== null);
   }
+}
+
+function isComputed({ called }: CallActivity): boolean {
+  return called.kind !== 'process' && called.kind !== 'dispatch';
 }
 
 function fixedBindingOf({ binding }: CallActivity): CallBinding<string> {

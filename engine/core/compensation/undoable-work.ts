@@ -14,7 +14,7 @@ import type { Step } from '../state/step.ts';
 import { finishAt } from './called-flows.ts';
 import { keyOf, type Element, type ReachedProcesses } from './reached-processes.ts';
 import { handlerOf, hasEffect, innerHandlerOf } from './undo-steps.ts';
-import { elementsBeforeImport, hasDroppedResult } from './unseen-work.ts';
+import { elementsBeforeImport, hasDroppedResult, isAmbiguous } from './unseen-work.ts';
 import { WorkLedger, type Undo } from './work-ledger.ts';
 
 export interface Handler {
@@ -83,13 +83,14 @@ export function unrecordedWork(
     const counts = ledger?.countsOf(undo) ?? { finished: 0, unfinished: 0, doubtful: Infinity };
     const mayLack =
       history?.hasMigrationWarning === true || activities.some((each) => mayLackRecord(processes, each));
-    const mayBeMore = counts.doubtful > 0 && counts.finished + counts.doubtful > recordCount;
+    const isUnsure = history !== null && activities.some((each) => isAmbiguous(processes, history, each));
+    const mayBeMore = isUnsure || (counts.doubtful > 0 && counts.finished + counts.doubtful > recordCount);
     const wasCutShort = (ledger?.positionsOf(handler, 'interrupted').length ?? 0) > 0;
     return {
       graph: handler.graph,
       handlerId: handler.node.id,
       activityIds: activities.map(({ node }) => node.id),
-      unrecordedCount: Math.max(counts.finished - recordCount, 0),
+      unrecordedCount: isUnsure ? 0 : Math.max(counts.finished - recordCount, 0),
       unfinishedCount: counts.unfinished,
       isInDoubt: (mayLack && mayBeMore) || wasCutShort || activities.some(isUnseen),
     };

@@ -1,5 +1,5 @@
-/** Finds the activities that may have had an effect although the history has no completion of them. */
-import type { HistorySummary } from '../migration/history-summary.ts';
+/** Finds the activities that may have had an effect although the history has no completion that is certainly theirs. */
+import { unnamedCompletions, type HistorySummary } from '../migration/history-summary.ts';
 import { keyOf, type Element, type ReachedProcesses } from './reached-processes.ts';
 import type { WorkLedger } from './work-ledger.ts';
 
@@ -15,6 +15,23 @@ export function hasDroppedResult(
       call.graph.undoableCalls?.has(call.node.id) !== true &&
       ledger.positionsOf(call, 'resultDropped').length > 0,
   );
+}
+
+/** Whether the activity shares its id with one of another process, and the history does not tell which of them has completed. */
+export function isAmbiguous(
+  processes: ReachedProcesses,
+  history: HistorySummary,
+  { graph, node }: Element,
+): boolean {
+  const { elements } = processes;
+  if (!elements.some((other) => other.graph !== graph && other.node.id === node.id)) return false;
+  const completedAt = (['completed', 'run completed'] as const).reduce(
+    (last, event) => Math.max(last, unnamedCompletions(history, node.id, event).at(-1) ?? 0),
+    0,
+  );
+  const enteredAt = (id: string): number =>
+    history.trails.get(null)?.get(id)?.get('entered')?.[0] ?? Infinity;
+  return elements.some((call) => call.node.kind === 'callActivity' && enteredAt(call.node.id) < completedAt);
 }
 
 /** Returns the keys of the elements that come before those at which an imported instance began. Any other instance has none. */

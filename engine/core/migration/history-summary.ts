@@ -38,12 +38,24 @@ export interface HistorySummary {
   readonly erringTrails: Set<Trail>;
   /** The instance was imported, or its process has no start event. */
   beganAtNoEvent: boolean;
+  /** The first entry that names a called process. */
+  firstNamed: number;
   firstCompensated: number;
   lastMigrated: number;
   hasMigrationWarning: boolean;
 }
 
 const WORK_EVENTS: ReadonlySet<string> = new Set(['completed', 'failed', 'errorThrown', 'messageReceived']);
+
+/** Lists the completions of an element that a release before 0.6.0 may have recorded, which did not name the called process. */
+export function unnamedCompletions(
+  { trails, firstNamed }: HistorySummary,
+  elementId: string,
+  event: 'completed' | 'run completed',
+): readonly number[] {
+  const positions = trails.get(null)?.get(elementId)?.get(event) ?? [];
+  return positions.filter((position) => firstNamed === 0 || position < firstNamed);
+}
 
 export function emptySummary(): HistorySummary {
   return {
@@ -57,6 +69,7 @@ export function emptySummary(): HistorySummary {
     trails: new Map(),
     erringTrails: new Set(),
     beganAtNoEvent: false,
+    firstNamed: 0,
     firstCompensated: 0,
     lastMigrated: 0,
     hasMigrationWarning: false,
@@ -85,6 +98,7 @@ export function addEntries(summary: HistorySummary, entries: readonly HistoryEnt
 function addToTrails(summary: HistorySummary, entry: HistoryEntry): void {
   const { event, elementId = null, detail = {}, calledProcessId = null } = entry;
   if (event === 'compensationThrown' || event === 'cancelling') summary.firstCompensated ||= summary.length;
+  if (calledProcessId !== null) summary.firstNamed ||= summary.length;
   if (event === 'started') summary.beganAtNoEvent = elementId === null;
   if (event === 'migrated') summary.lastMigrated = summary.length;
   if (event === 'migrationWarning') summary.hasMigrationWarning = true;

@@ -3,7 +3,7 @@ import { NeedsHistory } from '../state/incomplete.ts';
 import type { Step } from '../state/step.ts';
 import { emptySummary, type HistorySummary } from './history-summary.ts';
 
-/** Returns null if the history is too long to read. @throws NeedsHistory */
+/** Returns null if the history cannot be read in full. @throws NeedsHistory */
 export function historyOf({ context }: Step): HistorySummary | null {
   const history = context.history === undefined ? emptySummary() : context.history();
   if (history === undefined) throw new NeedsHistory();

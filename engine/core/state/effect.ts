@@ -237,6 +237,7 @@ export type AdvanceResult =
       readonly needsParts: boolean;
       readonly needsRequests?: true;
       readonly needsHistory?: true;
+      readonly needsUndelivered?: true;
       readonly records: readonly RecordKey[];
     }
   /** Nothing changed: the stimulus does not fit the snapshot. `isRetryable`: it may fit later. */

@@ -25,7 +25,12 @@ export class NeedsRequests extends Error {
   override readonly name = 'NeedsRequests';
 }
 
-/** A migration must know which steps the instance has run. */
+/** A migration or cancellation must know which steps the instance has run. */
 export class NeedsHistory extends Error {
   override readonly name = 'NeedsHistory';
+}
+
+/** A cancellation must know which messages it withdraws. */
+export class NeedsUndelivered extends Error {
+  override readonly name = 'NeedsUndelivered';
 }

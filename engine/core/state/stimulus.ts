@@ -269,8 +269,15 @@ export interface AdvanceContext {
    * Without this method, no request has begun.
    */
   requestOf?(idempotencyKey: string): RequestState | null | undefined;
-  /** Sums up the instance's history. Returns null if that is too long, or undefined if it has not been read yet. */
+  /** Sums up the instance's history. Returns null if that is too long, damaged or incomplete, or undefined if it has not been read yet. */
   history?(): HistorySummary | null | undefined;
+  /** Lists the senders of the queued messages that await no answer, or returns undefined if they have not been read yet. */
+  undelivered?(): readonly Sender[] | undefined;
+}
+
+export interface Sender {
+  readonly processId: string;
+  readonly elementId: string;
 }
 
 export interface CallDirectory {

@@ -1,4 +1,4 @@
-/** Reads the whole histories of many instances, for the timings of a process and for migrations. */
+/** Reads the whole histories of many instances, for the timings of a process, for migrations and for cancellations. */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
 import type { HistoryTurnRow } from '../queries/instances.ts';
@@ -42,17 +42,24 @@ export async function* readHistories(
   runner: StatementRunner,
   ids: readonly string[],
 ): AsyncGenerator<readonly PlacedTurn[]> {
+  for await (const turns of readStoredHistories(runner, ids))
+    yield turns.map((turn) => ({
+      ...turn,
+      entries: openPacked(runner.cipher, turn.entries, ids[turn.place] ?? ''),
+    }));
+}
+
+/** Does the same, but leaves the entries as they are stored, for `openPacked`. */
+export async function* readStoredHistories(
+  runner: StatementRunner,
+  ids: readonly string[],
+): AsyncGenerator<readonly PlacedTurn[]> {
   const idsPerChunk = CHUNK_ROWS / 4;
   for (let [first, afterTurn] = [0, 0]; first < ids.length;) {
     const chunkIds = ids.slice(first, first + idsPerChunk);
     const rows = await runner.run<PlacedTurn>(READ_HISTORIES, [chunkIds, afterTurn]);
     const offset = first;
-    yield rows.map(({ place, turn, at, entries }) => ({
-      place: offset + place,
-      turn,
-      at,
-      entries: openPacked(runner.cipher, entries, chunkIds[place] ?? ''),
-    }));
+    yield rows.map((row) => ({ ...row, place: offset + row.place }));
     const last = rows.at(-1);
     [first, afterTurn] = last === undefined ? [first + chunkIds.length, 0] : [first + last.place, last.turn];
   }

@@ -5,7 +5,9 @@
  * W2 Withdrawing a poisoned row or a terminal task resolves its incident, even one that is raised concurrently.
  * W3 A row that the relay is concurrently turning into a task is still withdrawn.
  */
+import type { Sender } from '../../core/state/stimulus.ts';
 import type { Connection, Statement } from '../driver/database.ts';
+import { returningRows } from '../driver/returning.ts';
 import { HAS_CONTRACT, IS_JOB, IS_SUSPENDING, undoableCallOf } from '../tasks/contract-rules.ts';
 import type { TaskPlace } from '../tasks/tasks.ts';
 
@@ -75,6 +77,25 @@ WITH${withdraw(
     `WHERE t.instance_id = ANY ($1::uuid[]) AND t.idempotency_key NOT LIKE '%canceling-%'`,
   )}`,
 };
+
+/** Indexes: outbox_instance, external_task_instance. */
+export const READ_UNDELIVERED: Statement = {
+  name: 'read_undelivered',
+  text: `
+SELECT instance_id AS "instanceId", process_id AS "processId", element_id AS "elementId"
+FROM outbox
+WHERE instance_id = ANY ($1::uuid[]) AND NOT expects_answer
+UNION
+SELECT instance_id, process_id, element_id
+FROM external_task
+WHERE instance_id = ANY ($1::uuid[]) AND NOT expects_answer`,
+};
+
+/** Lists the steps whose messages a cancellation would withdraw, apart from calls. */
+export const readUndelivered = returningRows<
+  Sender & { readonly instanceId: string },
+  [instanceIds: readonly string[]]
+>(READ_UNDELIVERED);
 
 /** Indexes: outbox_instance, external_task_instance. As after a timeout, a worker can make no late report. */
 export const WITHDRAW_ERASED: Statement = {

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { advance } from '../../../engine/core/advance.ts';
+import { addEntries, emptySummary } from '../../../engine/core/migration/history-summary.ts';
 import { NOT_BEGUN } from '../../../engine/core/state/interrupted-call.ts';
 import { call, Run, saga, undoable } from '../../definitions/notations/flows/called/package.ts';
 import * as bpmn from '../../support/model-builder.ts';
@@ -163,15 +164,48 @@ test('the undo steps of a block are named if its first call is under way, and in
   assert.deepEqual(rest(run.finishCalls('book')), ['refund 0']);
 });
 
-test('without the history, only the undo steps that can lack a record are in doubt', () => {
-  const { process, snapshot, calls } = started([a, child, ship], { child: { steps: [b] } }).finishCalls(
-    'a',
-    'b',
-  );
+/** Returns what a cancellation names if the instance has this history. */
+function namedWith({ process, snapshot, calls }, history) {
   const { instanceId, deploymentId } = snapshot;
-  const context = { instanceId, deploymentId, calls, nowMs: 0, history: () => null };
+  const context = { instanceId, deploymentId, calls, nowMs: 0, history: () => history };
   const [{ detail }] = advance(process, snapshot, COMPENSATE, context).effects;
-  assert.deepEqual(detail, { reason: 'test', undoStepsInDoubt: 'unb' });
+  return [detail.undoStepsLeft, detail.undoStepsInDoubt];
+}
+
+/** Sums up the history as a release before 0.6.0 wrote it. */
+const unnamedHistory = ({ effects }) =>
+  addEntries(
+    emptySummary(),
+    effects
+      .filter(({ kind }) => kind === 'history')
+      .map(({ event, elementId, detail }) => ({ event, elementId, detail })),
+  );
+
+test('without the history, all undo steps are in doubt', () => {
+  const run = started([a, child, ship], { child: { steps: [b] } }).finishCalls('a', 'b');
+  assert.deepEqual(namedWith(run, null), [undefined, 'unb, una']);
+  assert.deepEqual(namedWith(started([ship]), null), [undefined, undefined]);
+});
+
+test('a step whose id another flow has too is in doubt if the history names no called process', () => {
+  const namesake = { ...a, compensate: [call('other')] };
+  const run = started([child, ship, namesake], { child: { steps: [a] } }).finishCalls('a');
+  assert.deepEqual(namedWith(run, unnamedHistory(run)), [undefined, 'una']);
+  assert.deepEqual([left(run.mustAdvance(COMPENSATE)), doubtful(run)], ['una', undefined]);
+});
+
+test('a called process that the engine cannot find again is in doubt', () => {
+  const blind = [undefined, 'any in the process that child has called'];
+  const computed = started([{ ...child, flow: '="child"' }, ship], { child: { steps: [a] } }).finishCalls(
+    'a',
+  );
+  assert.deepEqual(namedWith(computed, null), blind);
+  assert.deepEqual(namedWith(computed, unnamedHistory(computed)), blind);
+  const { process, snapshot, calls, effects } = computed;
+  const undeployed = { process, snapshot, calls: { ...calls, resolve: () => null } };
+  const entries = effects.filter(({ kind }) => kind === 'history');
+  assert.deepEqual(namedWith(undeployed, addEntries(emptySummary(), entries)), blind);
+  assert.deepEqual([left(computed.mustAdvance(COMPENSATE)), doubtful(computed)], ['una', undefined]);
 });
 
 test('the undo steps of the work before an import are in doubt', () => {

@@ -143,6 +143,42 @@ for (const target of postgresqlOnly()) {
       assert.deepEqual((await api.get(`/sutra/incidents?instanceId=${id}`)).body.incidents, []);
     });
 
+    it('doubts the refund if the history is damaged, too large or incomplete, and reads the others', async () => {
+      await api.deploy(shopFiles('kiosk', '1', {}));
+      const harms = [
+        `UPDATE history SET entries = '[{'`,
+        `UPDATE history SET entries = repeat(' ', 33 * 1024 * 1024) || '[]'`,
+        'DELETE FROM history',
+      ];
+      const ids = [];
+      for (const harm of harms) {
+        ids.push(await paid('kiosk'));
+        await sql(store.url, `${harm} WHERE instance_id = '${ids.at(-1)}' AND turn = 2`);
+      }
+      ids.push(await paid('kiosk'));
+      const answers = await Promise.all(ids.map((id) => cancel(id, { compensate: true })));
+      assert.deepEqual(
+        answers.map(({ body }) => [body.status, body.warnings?.join().replace(/ these.*:/, '')]),
+        [
+          ...harms.map(() => ['terminated', 'the cancellation may leave refund']),
+          ['terminated', 'the cancellation leaves refund'],
+        ],
+      );
+    });
+
+    it('names an undo step whose queued message a plain cancellation withdraws', async () => {
+      const send = (id) => ({ send: 'stand', id, body: '={}' });
+      const more = [{ ...send('order'), compensate: [send('recall')] }, { compensate: 'order' }];
+      await api.deploy(shopFiles('stand', '1', { inputs: {} }, more));
+      const id = await paid('stand');
+      const doubts = async () =>
+        (await cancel(id, { dryRun: true })).body.preview.warnings.filter((text) => /may leave/.test(text));
+      assert.match((await doubts()).join(), /by hand: recall$/);
+      for (const task of [await api.fetchTask('stand'), await api.fetchTask('stand')])
+        await api.complete(task, {});
+      assert.deepEqual(await doubts(), []);
+    });
+
     async function paid(name) {
       const { instanceId } = (await api.post(`/sutra/processes/${name}/start`, {})).body;
       await api.complete(await api.fetchTask(name), {});

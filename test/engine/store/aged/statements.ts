@@ -89,7 +89,7 @@ export const USUAL = names(`
   read_instance_tasks read_instances read_last_link read_levels read_link_hash read_long_instance read_outcomes
   read_owners read_parts read_pending_items read_records read_replayable_task read_run read_run_head read_send_use
   read_snapshots read_job read_job_outcomes read_sticky_tasks read_stuck_work read_task_errors read_task_holder
-  read_task_places read_task_values read_tasks read_unsealed_links read_user_task read_values read_waiting
+  read_task_places read_task_values read_tasks read_undelivered read_unsealed_links read_user_task read_values read_waiting
   recheck_buffered_messages record_replies refuse_dead_letter release_buffered_keys release_locks
   suspect_transfer count_within_key_limits
   release_signal_deliveries release_jobs release_timers remove_data_record reopen_deployments reopen_job
