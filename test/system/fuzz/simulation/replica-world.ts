@@ -177,8 +177,8 @@ export class ReplicaWorld implements World {
     });
   }
 
-  async cancel(): Promise<void> {
-    await this.#post(`/sutra/instances/${this.#instanceId}/cancel`, {});
+  async cancel(compensates = false): Promise<void> {
+    await this.#post(`/sutra/instances/${this.#instanceId}/cancel`, compensates ? { compensate: true } : {});
   }
 
   async view(): Promise<View> {

@@ -9,7 +9,7 @@ export const step = (id: string, blocks = [], more = {}) => ({
 });
 export const undoable = (id: string) => step(id, [], { undoes: true, passesResult: true });
 export const saga = (...steps) => step('guard1', [steps, []], { event: 'error', undoes: true });
-const inTime = (...steps) => step('guard2', [steps, []], { event: 'timer' });
+export const inTime = (...steps) => step('guard2', [steps, []], { event: 'timer' });
 
 function tour(notation, steps, events: string): Script {
   const edition =

@@ -127,7 +127,6 @@ export interface World {
   resolveCall(number: number, isUndone: boolean, result?: object): Promise<boolean>;
   /** Migrates the instance to the other of two deployments, which are equal unless the plan is wide. */
   migrate(): Promise<void>;
-  /** Only the pure core gets plans of format 7, whose cancellations may compensate. */
   cancel(compensates?: boolean): Promise<void>;
   view(): Promise<View>;
   /** Returns all that a viewer can read about the instance, by where it stands. */
@@ -143,7 +142,7 @@ export interface World {
   deliver?(request: Request): Promise<void>;
   respond?(request: Request, result: object): Promise<'accepted' | 'refused' | 'later'>;
   block?(): Promise<boolean>;
-  /** Only a plan with `twin` gets the next seven. This makes the world in which its story is played again. */
+  /** Only a plan with `twin` gets this and the next six. It makes the world in which its story is played again. */
   makeTwin?(): World;
   readonly neighbour?: Neighbour;
   /** Time passes while no replica reaches the database. */

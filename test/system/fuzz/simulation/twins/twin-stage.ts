@@ -38,8 +38,7 @@ const HOLD_BACK = `
 SELECT o.id FROM outbox AS o JOIN instance AS i ON i.id = o.instance_id WHERE i.status = 'failed' FOR UPDATE OF o`;
 
 const READ_DELIVERIES = `
-SELECT o.id, o.idempotency_key AS key, o.attempts, o.visible_at <= now() AS "isDue",
-  o.visible_at > now() + interval '10 minutes' AS "isJustClaimed"
+SELECT o.id, o.idempotency_key AS key, o.visible_at <= now() AS "isDue", o.attempts <> o.judged_attempt AS "isInFlight"
 FROM outbox AS o
 JOIN instance AS i ON i.id = o.instance_id AND i.status <> 'failed'
 WHERE o.state = 'open' AND (o.deadline IS NULL OR o.deadline > now()) AND o.tenant NOT IN (SELECT tenant FROM removed_tenant)
@@ -151,19 +150,20 @@ export class TwinStage implements Stage {
   /** Lets the relays take all due deliveries, until the API holds each or it has been put off. Returns whether there were any. */
   async #send(): Promise<boolean> {
     const read = async () => (await this.sql.query({ name: 'deliveries', text: READ_DELIVERIES })).rows;
-    const dueIds = (await read()).flatMap(({ id, isDue }) => (isDue ? id : []));
-    if (dueIds.length === 0) return false;
+    const before = await read();
+    if (!before.some(({ isDue }) => isDue)) return false;
+    const heldIds = before.flatMap(({ id, isDue, isInFlight }) => (isInFlight && !isDue ? id : []));
     const heldCount = this.api.all.length;
     let waiting = [];
     const isSent = async (): Promise<boolean> => {
       for (const { parts } of this.replicas) parts.services.relay.wake(new Set(['http']));
       await this.#quiet();
-      waiting = (await read()).filter(({ id, key, isDue, isJustClaimed }) => {
+      waiting = (await read()).filter(({ id, key, isDue, isInFlight }) => {
         const request = this.api.all
           .slice(heldCount)
           .find((each) => each.idempotencyKey === publicKeyOf(key));
         if (request !== undefined) this.deliveryIds.set(request, id);
-        return isDue || (dueIds.includes(id) && isJustClaimed && request === undefined);
+        return isDue || (isInFlight && !heldIds.includes(id) && request === undefined);
       });
       return waiting.length === 0;
     };

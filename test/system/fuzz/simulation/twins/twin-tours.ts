@@ -1,7 +1,7 @@
 /** Few random stories fit into a short run. These fixed ones have each event of a twin where it matters. */
 import { portableRetry } from '../plan.ts';
 import type { Script } from '../simulate.ts';
-import { saga, step, undoable } from '../tours.ts';
+import { inTime, saga, step, undoable } from '../tours.ts';
 
 const portable = (id: string, more = {}, attempts = 3) =>
   step(id, [], { options: { retry: portableRetry(attempts) }, ...more });
@@ -19,7 +19,7 @@ export const TWIN_TOURS = {
     'tenant',
     'flow',
     [parallel([step('call1')], [step('call2')])],
-    `other pause call1; list; fetch call1; other remove; pause call2; fetch call2; other admit; other fetch call2; resume call2;
+    `other pause call1; list; fetch call1; other remove; pause call2; fetch call2; other admit; other fetch call2; other remove; list; resume call2;
     complete call1`,
   ),
   'a neighbour has the same messages, signals, user tasks, called flows, jobs and incidents': twin(
@@ -63,16 +63,18 @@ export const TWIN_TOURS = {
     'flow',
     [
       parallel(
-        [step('call1')],
-        [step('call2', [], { options: { 'lost-lock': 'free' } })],
+        [step('call1', [], { options: { 'lost-lock': 'spends' } })],
+        [step('call2')],
         [step('call3', [], { options: { effect: 'once' } })],
-        [step('call4', [], { options: { 'lost-lock': 'free' } })],
+        [step('call4')],
         [step('call5')],
       ),
     ],
     `fetch call5; pass 550; outage 30; fetch-briefly call4; pass 25; other fetch-briefly call1; fetch-briefly call1; fetch-briefly call2; fetch-briefly call3; extend call5;
     die call2; outage 30; fetch call2; complete call4; fetch call4; outage 700; complete call3; extend call1; outage 700; outage 700;
     fetch call2; complete call1; complete call5; pass 90`,
+    // Here, nothing removes an expired lock until the task is fetched again.
+    { edition: 5 },
   ),
   'an answer and a last failure arrive while another branch has failed': byHttp(
     'flow',
@@ -130,3 +132,37 @@ export const TWIN_TOURS = {
     'outage 700; pass 25; complete call1; outage 700; complete call2',
   ),
 };
+
+/** `END` stands for the response to `call1`. A refusal of `call2` interrupts it, and a success of `call2` fails the instance. */
+const SITUATIONS = [
+  'END; pass 130; END; pass 130; END; record call1',
+  'decline call2; END',
+  'decline call2; pass 90; END',
+  'END; decline call2',
+  'doubt call1; pass 130; END; decline call2',
+  'doubt call1; pass 130; decline call2; END',
+  'fail call1; pass 130; complete call2; END; repair',
+  'complete call2; END; pass 330',
+  'complete call2; outage 700; END; cancel-undoing',
+  'decline call2; outage 700; END',
+  'cancel; END',
+  'cancel-undoing; END',
+];
+const PAYMENTS = [
+  { isConnector: true },
+  { attempts: 2, hasCircuit: true },
+  { attempts: 2, options: { retry: portableRetry(2), effect: 'once' } },
+];
+
+/** A payment with a refund gets each response in each situation, by HTTP and from a worker. */
+export const TWIN_SITUATIONS = PAYMENTS.flatMap((settings) => {
+  const payment = portable('call1', { ...refunded, ...settings }, 2);
+  const steps = [
+    inTime(saga(parallel([payment], [portable('call2', { isConnector: true }), step('broken1')]))),
+  ];
+  return SITUATIONS.flatMap((events) =>
+    ['complete', 'fail', 'doubt', 'hang-up', 'give-up', settings.isConnector ? 'decline' : 'throttle'].map(
+      (verb) => byHttp('flow', steps, events.replaceAll('END', `${verb} call1`)),
+    ),
+  );
+});
