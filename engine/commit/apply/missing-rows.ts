@@ -11,8 +11,8 @@ export class MissingRows {
   readonly partsOf = new Set<string>();
   /** The tasks and outbox rows of these instances, or of parts as `<instance id>:<part id>`, must be locked and read. */
   readonly requestsOf = new Set<string>();
-  /** The histories of these instances must be read. */
-  readonly historiesOf = new Set<string>();
+  /** The histories of these instances must be read. The values count their turns. */
+  readonly historiesOf = new Map<string, number>();
   /** The queued messages of these instances must be listed. */
   readonly undeliveredOf = new Set<string>();
   /** These data store records must be read. The keys are made by `recordText`. */

@@ -46,6 +46,12 @@ export interface AdvanceState extends MigrationState {
 /** A commit reads no longer history. This is a guess at how many turns it can read in well under a second. */
 const MAX_HISTORY_TURNS = 10_000;
 
+/**
+ * A commit reads so many turns of all histories together, because other work waits for it. The remaining instances are busy.
+ * With less, an operation of the highest concurrency could run out of tries.
+ */
+const MAX_BATCH_HISTORY_TURNS = 3 * MAX_HISTORY_TURNS;
+
 export type Advanced =
   | {
       readonly kind: 'advanced';
@@ -184,7 +190,7 @@ export class WorkAdvance {
       return { kind: 'busy' };
     }
     if (needsHistory === true) {
-      this.#needs.historiesOf.add(id);
+      if (this.#hasRoomForHistory(work)) this.#needs.historiesOf.set(id, work.readTurn);
       return { kind: 'busy' };
     }
     if (needsRequests === true) {
@@ -202,6 +208,13 @@ export class WorkAdvance {
       return { kind: 'refused', error: turnFailed(work, cause) };
     }
     return this.lack(requests);
+  }
+
+  #hasRoomForHistory({ readTurn }: InstanceWork): boolean {
+    let total = readTurn;
+    for (const { turnCount } of this.#state.histories?.values() ?? []) total += turnCount;
+    for (const turnCount of this.#needs.historiesOf.values()) total += turnCount;
+    return total <= MAX_BATCH_HISTORY_TURNS;
   }
 
   #advance(

@@ -29,11 +29,11 @@ const unread = (): ReadHistory => ({ summary: emptySummary(), turnCount: 0, stor
 
 export async function summariseHistories(
   runner: StatementRunner,
-  instanceIds: ReadonlySet<string>,
+  instanceIds: readonly string[],
   histories: Map<string, ReadHistory>,
 ): Promise<void> {
   for (const id of instanceIds) histories.set(id, unread());
-  let ids: readonly string[] = [...instanceIds];
+  let ids = instanceIds;
   while (ids.length > 0) ids = await readUntilStopped(runner, ids, histories);
 }
 

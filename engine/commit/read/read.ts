@@ -474,7 +474,7 @@ export class BatchState implements LockedState {
     if (hasHistories)
       await summariseHistories(
         this.#runner,
-        needs.historiesOf,
+        [...needs.historiesOf.keys()],
         (this.histories ??= new Map<string, ReadHistory>()),
       );
     const hasUndelivered = await this.#readUndelivered(needs.undeliveredOf);

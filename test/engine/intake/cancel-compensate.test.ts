@@ -166,6 +166,33 @@ for (const target of postgresqlOnly()) {
       );
     });
 
+    it('reads long histories in several commits, and names the refund in each', async () => {
+      await api.deploy(shopFiles('market', '1', {}));
+      const ids = [];
+      while (ids.length < 6) ids.push(await paid('market'));
+      await sql(
+        store.url,
+        `WITH aged AS (UPDATE instance SET turn = 8000 WHERE process_id = 'market' RETURNING id)
+         INSERT INTO history (instance_id, turn, entries) SELECT id, generate_series(3, 8000), '[]' FROM aged`,
+      );
+      const request = { action: 'cancel', filter: { processId: 'market' } };
+      const { id } = (await api.post('/sutra/operations', request)).body;
+      await eventually(
+        async () => (await api.get(`/sutra/operations/${id}`)).body.state === 'done',
+        'its end',
+      );
+      const { items } = (await api.get(`/sutra/operations/${id}/items`)).body;
+      assert.deepEqual(
+        items.map(({ warnings }) => warnings),
+        ids.map(() => ['the cancellation leaves these undo steps, which will not run: refund']),
+      );
+      const [{ count }] = await sql(
+        store.url,
+        `SELECT count(DISTINCT xmin::text)::integer FROM instance WHERE process_id = 'market'`,
+      );
+      assert.ok(count > 1);
+    });
+
     it('names an undo step whose queued message a plain cancellation withdraws', async () => {
       const send = (id) => ({ send: 'stand', id, body: '={}' });
       const more = [{ ...send('order'), compensate: [send('recall')] }, { compensate: 'order' }];
