@@ -225,6 +225,7 @@ export class NetworkPass implements DeliveryPass {
     if (withheld === null && result.kind !== 'retry') this.#places.noteAnswer(place);
     if (gate !== undefined && withheld === null) await this.#gated.record(gate, delivery, result);
     await storeResult(this.#options, delivery, result, {
+      visibilityMs,
       untilMs: claimedAt + visibilityMs,
       halt: this.#halt.signal,
       onBlocked: () => this.#setAside(place, delivery, result),

@@ -4,6 +4,8 @@
  * Y1 It retries while the database is unavailable or the engine is at capacity, and gives up just before the row's
  *    visibility timeout. The row then becomes due again, and is sent again with the same idempotency key.
  * Y2 An outage grace keeps the row hidden until after the outage, so it then retries for much longer.
+ * Y3 A replica that was cut off alone gets no grace, and another may have sent the request again. A late failure is then
+ *    dropped, because it says nothing about that attempt.
  */
 import { performance } from 'node:perf_hooks';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -15,6 +17,7 @@ import { errorLabel, refusalKind } from '../scheduler/refusal.ts';
 import { raiseNotUndone } from '../store/instances/call-incidents.ts';
 import { findInboxRows } from '../store/instances/inbox.ts';
 import { noteDroppedResult } from '../store/instances/interrupted-calls.ts';
+import { prolongDelivery } from '../store/outbox/delivery.ts';
 import { engineFailure } from './attempt-outcome.ts';
 import type { DeliveryPassOptions } from './delivery-pass.ts';
 
@@ -27,7 +30,12 @@ const UNDER_GRACE_MS = 15 * 60_000;
 /** The obstacle of a result whose instance, record or outbox row is locked. */
 const BUSY = 'SUTRA.INTAKE.INSTANCE_BUSY';
 
+/** The obstacle of a late failure whose attempt is no longer the row's latest (Y3). */
+const OVERTAKEN = 'a later attempt';
+
 export interface RetryTerms {
+  /** The claim has hidden the row for this long. */
+  readonly visibilityMs: number;
   /** No try begins after this time of `performance.now()`, unless there is an outage grace. */
   readonly untilMs: number;
   /** After the abort, one last try is made. */
@@ -40,18 +48,21 @@ export async function storeResult(
   options: DeliveryPassOptions,
   delivery: Delivery,
   result: DeliveryResult,
-  { untilMs, halt, onBlocked }: RetryTerms,
+  { visibilityMs, untilMs, halt, onBlocked }: RetryTerms,
 ): Promise<void> {
   const lastTryAt = (options.runner.outageGraceMs ?? 0) > 0 ? performance.now() + UNDER_GRACE_MS : untilMs;
   for (let failures = 1; ; failures += 1) {
-    const obstacle = await trySettle(options, delivery, result);
+    const isLateFailure = performance.now() >= untilMs && !isSuccess(result);
+    const obstacle =
+      (isLateFailure ? await renewClaim(options, delivery, visibilityMs) : null) ??
+      (await trySettle(options, delivery, result));
     if (obstacle === null) return;
     const minDelayMs = obstacle === BUSY ? onBlocked() : 0;
     const delayMs = Math.max(
       backoffDelayMs(SETTLE_BACKOFF, failures, options.random),
       failures > 1 ? minDelayMs : 0,
     );
-    if (halt.aborted || performance.now() + delayMs >= lastTryAt) {
+    if (obstacle === OVERTAKEN || halt.aborted || performance.now() + delayMs >= lastTryAt) {
       const { transport, log } = options;
       log.warn('outbox.result-dropped', {
         transport,
@@ -64,6 +75,22 @@ export async function storeResult(
     // The sleep rejects only after the abort.
     await sleep(delayMs, undefined, { signal: halt, ref: false }).catch(() => undefined);
   }
+}
+
+function isSuccess(result: DeliveryResult): boolean {
+  return result.kind === 'delivered' || (result.kind === 'answered' && result.status < 300);
+}
+
+/** Keeps other replicas from beginning an attempt while this one is settled. Returns null, or else the obstacle. */
+function renewClaim(
+  { runner }: DeliveryPassOptions,
+  delivery: Delivery,
+  visibilityMs: number,
+): Promise<string | null> {
+  return prolongDelivery(runner, delivery, visibilityMs).then(
+    (isHeld) => (isHeld ? null : OVERTAKEN),
+    errorLabel,
+  );
 }
 
 /** Returns null if the result was stored, or else the code of the obstacle. */
@@ -103,11 +130,16 @@ async function enterAnswer(
     if (kind === 'outage' || kind === 'pressed') return errorLabel(error);
     const failure =
       kind === 'refused' && error instanceof EngineError
-        ? engineFailure(error.message, error.code)
+        ? engineFailure(refusalText(error, answer), error.code)
         : engineFailure(`taking the answer in failed: ${errorLabel(error)}`);
     await settlement.failed(delivery, { ...failure, mayHaveArrived: true });
     return null;
   }
+}
+
+/** A blocked instance takes no answer, so only the incident can tell a person what the service did. */
+function refusalText({ code, message }: EngineError, { status }: RemoteResponse): string {
+  return code === 'SUTRA.CORE.BLOCKED' ? `the service answered ${String(status)}, but ${message}` : message;
 }
 
 /** The row has also gone if the instance got the same answer in another way, and then nothing was dropped. */

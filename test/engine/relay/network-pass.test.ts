@@ -3,6 +3,8 @@ import { after, before, beforeEach, describe, test } from 'node:test';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Relay } from '../../../engine/relay/relay.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
+import { claimDeliveries } from '../../../engine/store/outbox/delivery.ts';
+import { silentLog } from '../../../engine/telemetry/observe.ts';
 import { testDatabases } from '../../support/database.ts';
 import type { RelayParts } from './fixtures.ts';
 import {
@@ -432,6 +434,34 @@ for (const target of testDatabases()) {
       await runner.signal.until(isEmpty);
       assert.equal(network.requests.length, 1);
     });
+
+    const lateFailures = [
+      { kind: 'refused', error: 'the peer answered 422' },
+      { kind: 'answered', status: 402, contentType: null, headers: {}, body: Buffer.alloc(0) },
+    ];
+    for (const late of lateFailures) {
+      for (const isOvertaken of [true, false]) {
+        test(`Y3: a late ${late.kind} failure ${isOvertaken ? 'yields to a later attempt' : 'reaches its call'} (${target.name})`, async () => {
+          await insertRows(database, 1, { expectsAnswer: true });
+          const warnings = [];
+          const { runner, relay, loopback } = unstarted({
+            requestLimits: { requestTimeoutMs: 1_000, visibilityMs: 0 },
+            log: { ...silentLog, warn: (event) => warnings.push(event) },
+          });
+          runner.outageGraceMs = 30_000;
+          loopback.takesOver = true;
+          network.answer = async () => {
+            runner.failing.add('claim_deliveries');
+            if (isOvertaken) await claimDeliveries(database, 'net', 1, 60_000);
+            return late;
+          };
+          await relay.start();
+          await runner.signal.until(async () => warnings.includes('outbox.result-dropped') || isEmpty());
+          assert.equal(loopback.givenUp.length + loopback.taken.length, isOvertaken ? 0 : 1);
+          assert.equal(await isEmpty(), !isOvertaken);
+        });
+      }
+    }
 
     test(`N4: stop lets requests finish, then ends those that hang, and leaves nothing (${target.name})`, async () => {
       await insertRows(database, 2, { channel: 'finishes' });
