@@ -3,6 +3,8 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { EngineError } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { quoteText } from '../../base/quote-text.ts';
+import { spendingProbesAdvice } from '../../definitions/checks/calls/spending-probes.ts';
+import { hasBehaviour } from '../../definitions/edition.ts';
 import { NO_POLICY, serviceOf, type ServicePolicy } from '../../definitions/model/service-policy.ts';
 import { hasService } from '../../definitions/notations/channels/transports.ts';
 import { DEPLOYMENTS_CHANGED } from '../../engine/deployments/deployer.ts';
@@ -113,6 +115,8 @@ export class ServiceCommands {
       warnings.push(notice);
       log.warn('service.limit-removed', { ...place, perSecond, notice });
     });
+    if (policy.circuit !== null && replaced.circuit === null && spendsProbes(this.#options.registry, reading))
+      warnings.push(spendingProbesAdvice(name).message);
     return { ...reading, warnings };
   }
 
@@ -127,6 +131,14 @@ export class ServiceCommands {
     const resumed = { pausedAt: null, pauseReason: null, closesCircuit: true } as const;
     return change(this.#options, name, filter, 'service.resumed', () => resumed);
   }
+}
+
+/** Tells whether the edition of the module's active version lets a circuit's failed probes use attempts. */
+function spendsProbes(registry: ServiceCommandOptions['registry'], { tenant, module }: ServiceName): boolean {
+  const active = registry
+    .live()
+    .find(({ model: { identity } }) => identity.tenant === tenant && identity.module === module);
+  return active !== undefined && !hasBehaviour(active.model, 'free-probes');
 }
 
 /** The live deployments come in order of preference, so the channel's active version decides, as it does in the relay. */

@@ -8,8 +8,12 @@ export function servicesWithCircuit({ services = [] }: PackageModel): NonNullabl
   return services.filter(({ policy }) => policy.circuit !== null);
 }
 
+export function spendingProbesAdvice(service: string): ReturnType<typeof keptMeaning> {
+  const effect = `each failed probe of the circuit of ${quoteText(service)} uses an attempt of a task or call that waits, so a long outage ends them in incidents; give them more attempts, or the circuit a longer open-for`;
+  return keptMeaning(effect, 6);
+}
+
 export const checkSpendingProbes: LintCheck = (model) =>
-  (hasBehaviour(model, 'free-probes') ? [] : servicesWithCircuit(model)).map(({ name, place }) => {
-    const effect = `each failed probe of the circuit of ${quoteText(name)} uses an attempt of a task or call that waits, so a long outage ends them in incidents; give them more attempts, or the circuit a longer open-for`;
-    return { ...keptMeaning(effect, 6), place };
-  });
+  hasBehaviour(model, 'free-probes')
+    ? []
+    : servicesWithCircuit(model).map(({ name, place }) => ({ ...spendingProbesAdvice(name), place }));

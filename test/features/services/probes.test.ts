@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { lintFiles } from '../../../definitions/package/report/lint.ts';
 import { NonRetryableError } from '../../../worker/index.ts';
+import { sutraOrThrow } from '../../support/command.ts';
 import { http, status, useBank } from './bank.ts';
 
 const SERVICE = {
@@ -36,7 +37,10 @@ describe('the probes of a circuit', () => {
     if (!works(body)) throw new Error('down');
     return {};
   };
-  const bank = useBank([packageOf('now', 6), packageOf('old', 5)], { 'now-task': work, 'old-task': work });
+  const bank = useBank([packageOf('now', 6), packageOf('old', 5), packageOf('own', 6)], {
+    'now-task': work,
+    'old-task': work,
+  });
 
   async function begin(flow, ranks, rule) {
     works = rule;
@@ -88,6 +92,39 @@ describe('the probes of a circuit', () => {
     const ids = await begin('now-task', [0, -1], () => false);
     await bank.engine.advance('PT11H');
     assert.deepEqual(await endsOf(ids), ['running', 'stuck']);
+  });
+
+  it('use no attempt of a worker that counts the retries down itself, or whose lock expires', async () => {
+    const post = (path, body) => bank.engine.request('POST', path, body);
+    const id = await bank.run('own-task', 'PT1S', { rank: 0 });
+    const seen = [];
+    for (const isLost of [false, false, false, true, false]) {
+      const fetch = { workerId: 'w', channels: ['own-task'], maxTasks: 1, lockDuration: 'PT1M' };
+      const [task] = (await post('/sutra/external-tasks/fetch-and-lock', fetch)).tasks;
+      seen.push(task.retries);
+      const failure = { workerId: 'w', errorMessage: 'down', retries: task.retries - 1 };
+      if (!isLost) await post(`/sutra/external-tasks/${task.id}/failure`, failure);
+      await bank.engine.advance(seen.length === 1 ? 'PT1M' : 'PT6H30M');
+    }
+    assert.deepEqual([seen, await endsOf([id])], [[3, 2, 1, 1, 1], ['running']]);
+  });
+
+  it('are named when an operator gives a circuit to a service of an earlier edition', async () => {
+    const policy = (module, circuit) =>
+      sutraOrThrow([
+        'service',
+        'policy',
+        'task',
+        '--module',
+        module,
+        '--circuit',
+        circuit,
+        '--url',
+        bank.engine.url,
+      ]);
+    const isWarned = async (...args) => /failed probe of the circuit/.test((await policy(...args)).stderr);
+    assert.deepEqual([await isWarned('old', 'none'), await isWarned('now', 'none')], [false, false]);
+    assert.deepEqual([await isWarned('old', '2,PT4H'), await isWarned('now', '2,PT4H')], [true, false]);
   });
 
   it('are named by lint only under an earlier edition', () => {

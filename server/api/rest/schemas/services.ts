@@ -34,7 +34,8 @@ export const serviceSchemas: Readonly<Record<string, Schema>> = {
     ...policy,
     'warnings?': {
       ...listOf(text),
-      description: 'They name a limit that the request may have removed by accident.',
+      description:
+        'They name a limit that the request may have removed by accident, or a new circuit whose probes use attempts.',
     },
   }),
   Service: object({
