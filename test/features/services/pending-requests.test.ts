@@ -7,11 +7,12 @@ import { sutraOrThrow } from '../../support/command.ts';
 import { http, status, useBank } from './bank.ts';
 
 const shop = (version, { path = '/v1', zip = 'zip', result = 'body' } = {}) => ({
-  'package.yaml': `labels: { tenant: acme, module: shop, version: '${version}' }\nedition: 6`,
+  'package.yaml': `labels: { tenant: acme, module: shop, version: '${version}' }\nedition: 6\nstable-keys: true`,
   'channels.yaml': JSON.stringify({
     channels: [
       http('label', { request: { path }, response: { result, statuses: { 202: 'wait' } } }),
       http('plain'),
+      http('once', { effect: 'once' }),
       { name: 'done', transport: 'http', bind: 'POST /done', 'ack-mode': 'on-persist' },
       { name: 'pack', transport: 'pull' },
     ],
@@ -20,6 +21,8 @@ const shop = (version, { path = '/v1', zip = 'zip', result = 'body' } = {}) => (
 steps: [{ call: label, input: { ${zip}: =zip }, response: done, retry: { attempts: 2, delay: PT1H } }]`,
   'flows/packed.yaml': `inputs: { zip: string }\nsteps: [{ call: pack, input: { ${zip}: =zip } }]`,
   'flows/deaf.yaml': 'steps: [{ call: plain }]',
+  'flows/twice.yaml':
+    'steps: [{ repeat: { until: "=false", at-most: 2 }, steps: [{ call: once, input: { n: 1 } }] }]',
   'flows/note.yaml': 'steps: [{ send: plain }]',
 });
 const ZIP = { zip: '10115' };
@@ -124,6 +127,17 @@ describe('a pending call over HTTP', () => {
     assert.equal(new Set(bank.requests.map(({ key }) => key)).size, 4);
     for (const id of ids)
       assert.deepEqual([(await bank.read(id)).status, await bank.incidents(id)], ['completed', []]);
+  });
+
+  it('never gets a key that an earlier or a later request has, and with effect: once only if nothing has happened', async () => {
+    const { id } = await pending(410, 'twice');
+    for (const code of [410, 200]) {
+      bank.answer = () => status(bank.requests.length === 4 ? 500 : code);
+      await renew((await bank.deliveries(id))[0]);
+      await bank.engine.advance('PT1M');
+    }
+    assert.deepEqual([bank.requests.length, new Set(bank.requests.map(({ key }) => key)).size], [4, 4]);
+    await assert.rejects(renew((await bank.deliveries(id))[0]), { code: 'SUTRA.CORE.REQUEST_IN_DOUBT' });
   });
 
   it('is not computed again in doubt, in flight, for a send, or from variables that give no request', async () => {
