@@ -5,7 +5,7 @@
 import { keepFailedAttempt } from './compensation/interrupted-calls.ts';
 import { attempt } from './execute.ts';
 import { failAttempt, hasNextAttempt } from './semantics/call-attempts.ts';
-import { failTerminalRequest, keepTerminalRequest } from './semantics/call.ts';
+import { failTerminalRequest, keepTerminalRequest, redactedMessages } from './semantics/call.ts';
 import type { LiveToken } from './state/live-state.ts';
 import type { CallError, KeptRequest, WaitOf } from './state/snapshot.ts';
 import type { Step } from './state/step.ts';
@@ -33,7 +33,15 @@ export function keepCallFailure(
   // Only the row knows whether an attempt may have had its effect, so compensation must learn that now.
   if (handledCode === null) keepFailedAttempt(step, token, doubt);
   else keepTerminalRequest(step, token);
-  const error = { code: handledCode ?? code, message, variables: {}, ...(shownMessage && { shownMessage }) };
+  // The repair may replace a sensitive value that the message quotes, or run on a replica that does not redact a kept error.
+  const redacted = handledCode === null ? null : redactedMessages(step, message, shownMessage);
+  const error = {
+    code: handledCode ?? code,
+    message,
+    variables: {},
+    ...(shownMessage && { shownMessage }),
+    ...redacted,
+  };
   const request = { code, isHandled: handledCode !== null };
   step.historyOf(token.scope, 'outcomeKept', wait.elementId);
   step.replaceWait({ ...wait, kept: { sequence: step.allocate(), kind: 'error', error, request } });

@@ -22,9 +22,10 @@ export interface Candidates {
   readonly rootNames: ReadonlySet<string>;
 }
 
+/** Returns the values to list in a turn's snapshot. The second parameter is the snapshot before that turn. */
 export function quotedValuesOf(
   snapshot: Snapshot,
-  earlier: readonly NamedValue[],
+  { quotedValues: earlier = [], nextSequence }: Snapshot,
   { dropped, droppedShared, inParts, rootNames }: Candidates,
 ): readonly NamedValue[] {
   const { parts = [], aliases, agenda = [] } = snapshot;
@@ -44,8 +45,11 @@ export function quotedValuesOf(
   const everything = (): unknown => [outsideParts(), parts.map((part) => [dataIn(part), part.output])];
   // While a loop runs, a part that is not loaded may quote an earlier value.
   const isLooping = snapshot.tokens.some(({ loop }) => loop !== undefined);
-  const kept = isLooping ? earlier : search(earlier, everything);
-  const unchecked = snapshot.tokens.some(({ loop }) => loop?.isParted === true) ? droppedShared : [];
+  // The request of an earlier turn may hold the value, so its outcome may quote it, whether that is kept or has yet to come.
+  const awaitsOutcome = snapshot.waits.some(({ kind, id }) => kind === 'call' && id < nextSequence);
+  const kept = isLooping || awaitsOutcome ? earlier : search(earlier, everything);
+  const isParted = snapshot.tokens.some(({ loop }) => loop?.isParted === true);
+  const unchecked = isParted || awaitsOutcome ? droppedShared : [];
   const added = [...search(dropped, everything), ...search(inParts, outsideParts), ...unchecked];
   return added.length === 0 ? kept : withinLimit([...kept, ...added]);
 }

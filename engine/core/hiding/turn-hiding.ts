@@ -71,7 +71,7 @@ export function withHiddenValues(result: Advanced, before: Snapshot, scopes: rea
       ? entry
       : { ...entry, payload: withHiddenScalars(entry.payload, values()) };
   });
-  const quotedValues = quotedValuesOf(result.snapshot, earlier, candidates);
+  const quotedValues = quotedValuesOf(result.snapshot, before, candidates);
   const formerNames = scopes[0] && formerNamesAfter(before, result.snapshot, scopes[0].graph.process);
   const snapshot = {
     ...(quotedValues.length > 0 && { quotedValues }),

@@ -256,7 +256,7 @@ function lastFailureOf(step: Step, { scope, waits }: LiveToken): Partial<BpmnErr
 }
 
 /** Takes the values that variables hold out of both forms of a request's last error. */
-function redactedMessages(
+export function redactedMessages(
   step: Step,
   message: string,
   shownMessage: string | null = null,

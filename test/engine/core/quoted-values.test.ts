@@ -20,10 +20,23 @@ function started(steps, flags, variables) {
 }
 
 test('a cleared value is hidden where it is quoted, and leaves the snapshot with the last quotation', () => {
-  const { instance, shown } = started([call()], {}, { account: 'DE-"4711"', note: 'to de-"4711"' });
+  const [first, second] = [call(), call()];
+  const steps = [first, second, set({ note: 'null' }), call()];
+  const { instance, shown } = started(steps, {}, { account: 'DE-"4711"', note: 'to de-"4711"' });
   instance.set({ account: null });
   assert.doesNotMatch(shown(), /4711/);
-  assert.doesNotMatch(JSON.stringify(instance.set({ note: null }).snapshot), /4711/);
+  instance.answer(first.id, {});
+  assert.doesNotMatch(shown(), /4711/);
+  instance.answer(second.id, {});
+  assert.doesNotMatch(JSON.stringify(instance.snapshot), /4711/);
+});
+
+test('a cleared value that nothing quotes is listed until the call that may quote it has ended', () => {
+  const first = call();
+  const { instance } = started([first, call()], {}, { account: 'DE-4711' });
+  assert.equal(instance.set({ account: null }).snapshot.quotedValues.length, 1);
+  instance.answer(first.id, {});
+  assert.doesNotMatch(JSON.stringify(instance.snapshot), /4711/);
 });
 
 test('a transient value that nothing quotes is not stored', () => {

@@ -31,6 +31,9 @@ const FILES = {
   'flows/declined.yaml': caught(`{ call: card, ${RETRY} }`, 'DECLINED'),
   'flows/terminal.yaml': caught(`{ call: pay, ${RETRY} }`, TERMINAL),
   'flows/refused.yaml': caught(`{ call: pay, ${RETRY} }`, 'SUTRA.OUTBOX.REFUSED'),
+  'flows/secret.yaml': `variables: { iban: { sensitive: true } }
+${caught(`{ call: pay, ${RETRY} }`, 'SUTRA.OUTBOX.REFUSED')}`,
+  'flows/echo.yaml': `variables: { iban: { sensitive: true } }\n${beside(`{ call: pay, output: payment, ${RETRY} }`)}`,
   'flows/whole.yaml': beside('{ call: pay, retry: { max-attempts: 2 } }'),
   'flows/last.yaml': caught(
     '{ call: pay, retry: { max-attempts: 2, non-retryable-codes: [SUTRA.OUTBOX.REFUSED] } }',
@@ -93,6 +96,37 @@ describe('a call over HTTP beside a failed branch', () => {
     }
   });
 
+  it('a kept failure does not quote a sensitive value that the repair replaces', async () => {
+    const iban = 'DE02120300000000202051';
+    bank.answer = () => (bank.requests.length === 1 ? status(503) : status(422, { unknown: iban }));
+    const id = await bank.run('secret', 'PT1H', { iban });
+    await bank.engine.request('POST', `/sutra/instances/${id}/variables`, {
+      variables: { iban: 'corrected' },
+    });
+    const { variables } = await repair(id);
+    assert.match(variables.caught[1], /answered 422/);
+    assert.doesNotMatch(JSON.stringify([variables, await bank.history(id)]), new RegExp(iban));
+  });
+
+  it('an answer that quotes a replaced sensitive value is hidden, whether it was kept or came later', async () => {
+    const iban = 'DE02120300000000202051';
+    for (const [duration, risk] of [
+      ['PT1H', null],
+      ['PT1S', 1],
+    ]) {
+      bank.requests = [];
+      bank.answer = () => (bank.requests.length === 1 ? status(503) : status(200, { to: iban, id: 'P-1' }));
+      const id = await bank.run('echo', duration, { iban, risk });
+      await bank.engine.request('POST', `/sutra/instances/${id}/variables`, {
+        variables: { iban: 'corrected' },
+      });
+      await (risk === null ? repair(id) : bank.engine.advance('PT1H'));
+      const instance = await bank.read(id);
+      assert.equal(instance.variables.payment.id, 'P-1');
+      assert.doesNotMatch(JSON.stringify([instance, await bank.history(id)]), new RegExp(iban));
+    }
+  });
+
   it('a last failure that no handler names stays an incident', async () => {
     const id = await failed('refused', () => status(503));
     await repair(id);
@@ -118,5 +152,7 @@ describe('a call over HTTP beside a failed branch', () => {
     await bank.engine.request('POST', `/admin/instances/${id}/block`, { reason: 'a leak' });
     await bank.engine.advance('PT1H');
     assert.deepEqual([bank.requests.length, (await bank.deliveries(id))[0].state], [2, 'poisoned']);
+    const { incidents } = await bank.engine.request('GET', `/sutra/incidents?instanceId=${id}`);
+    assert.match(JSON.stringify(incidents), /the service answered 200, but instance \S+ is blocked/);
   });
 });
