@@ -8,6 +8,7 @@
  * C3 A timer's time is the same cause in every version, because the restore may undo a deployment. If a deployment races with that
  *    time, both versions fire it, and the inbox keeps the second from starting.
  * C4 An id has the time of its cause, which may be long before the start: that of a send is the time of the sender's id.
+ *    So the instance keeps the id that it would have had, for its place in lists.
  */
 import { derivedId, idNextTo, timeOfId } from '../../base/new-id.ts';
 import { kindOfStableKey } from '../core/keys/public-key.ts';
@@ -60,7 +61,7 @@ function withCausedIds(
     if (!hasStableKeys(target)) return target;
     const { tenant, module, processId, stimulus } = target;
     const start = [tenant, module, processId, stimulus.startEventId, stimulus.trigger ?? 0];
-    return { ...target, instanceId: idNextTo(causeId, start) };
+    return { ...target, instanceId: idNextTo(causeId, start), sortId: target.instanceId };
   });
   if (settles.kind === 'startTimer') {
     const { tenant, module } = settles;
@@ -68,8 +69,8 @@ function withCausedIds(
   }
   const { buffer } = request;
   if (buffer === undefined) return { ...request, targets };
-  // A message that has to wait in the buffer keeps its cause as its id there.
-  return { ...request, targets, buffer: { ...buffer, message: { ...buffer.message, id: causeId } } };
+  // A message that has to wait in the buffer keeps its cause.
+  return { ...request, targets, buffer: { ...buffer, message: { ...buffer.message, causeId } } };
 }
 
 /** Returns null if an operator has asked for the start. */
@@ -87,6 +88,7 @@ function causeIdOf(settles: Settlement, { stimulus }: StartTarget): string | nul
     case 'sent':
       return derivedId(settles.sentAtMs, [settles.id], settles.position);
     case 'buffered':
+      return settles.causeId;
     case 'waiting':
       return settles.id;
     default:

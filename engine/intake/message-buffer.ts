@@ -119,7 +119,12 @@ export class MessageBuffer implements BufferPort {
       const detail = { messageId: id };
       const answer = await submit({
         ...(await requestOf(message)),
-        settles: { kind: 'buffered', id, receiverCount: message.receivedBy.length },
+        settles: {
+          kind: 'buffered',
+          id,
+          receiverCount: message.receivedBy.length,
+          causeId: message.causeId ?? id,
+        },
         cause: { event: 'messageUnbuffered', elementId: null, detail },
       });
       if (answer.kind === 'refused') throw answer.error;

@@ -5,7 +5,7 @@
 import type { Scope } from '../ports/scope.ts';
 import type { Database, Statement } from './driver/database.ts';
 import { returningOne, returningRows } from './driver/returning.ts';
-import { firstIdAt, IS_MISDATED } from './queries/instance-walks.ts';
+import { firstIdAt } from './queries/instance-walks.ts';
 import { inScopeSql, tenantsOf } from './queries/scope.ts';
 import { CLOCK_SLACK_MS, MAX_COUNTED_ROWS, readClock } from './queries/statistics.ts';
 import { listRemovedTenants, type RemovedTenant } from './removal/removed-tenants.ts';
@@ -60,13 +60,9 @@ ORDER BY owner.tenant COLLATE "C"`,
 
 const countTenantsWork = returningRows<LiveWork, [scope: string | null, maxRows: number]>(COUNT_TENANTS_WORK);
 
-/** Selects the instances that were created since `time`, although their ids are below `firstId`, the newest first. */
-const withOlderIds = (time: string, firstId: string): string =>
-  `FROM instance WHERE ${IS_MISDATED} AND created_at >= ${time} AND (id < ${firstId}) IS TRUE ORDER BY created_at DESC`;
-
 /**
  * Finds the time since which no table has more than $3 rows. All tables are then counted over the same period, because a
- * tenant's share would otherwise depend on its kind of work. Uses the primary key, `instance_misdated_created`, `receipt_expiry` and
+ * tenant's share would otherwise depend on its kind of work. Uses the primary key, `instance_sorted`, `receipt_expiry` and
  * `task_attempt_ended`.
  */
 export const FIND_LOAD_PERIOD: Statement = {
@@ -75,7 +71,7 @@ export const FIND_LOAD_PERIOD: Statement = {
 SELECT GREATEST(
   $1::timestamptz,
   (SELECT created_at FROM instance WHERE id >= $2::uuid ORDER BY id DESC OFFSET $3::integer LIMIT 1),
-  (SELECT created_at ${withOlderIds('$1::timestamptz', '$2::uuid')} OFFSET $3::integer LIMIT 1),
+  (SELECT created_at FROM instance WHERE sort_id >= $2::uuid ORDER BY sort_id DESC OFFSET $3::integer LIMIT 1),
   (SELECT created_at FROM receipt WHERE created_at >= $1::timestamptz ORDER BY created_at DESC OFFSET $3::integer LIMIT 1),
   (SELECT ended_at FROM task_attempt WHERE ended_at >= $1::timestamptz ORDER BY ended_at DESC OFFSET $3::integer LIMIT 1)
 ) AS since`,
@@ -100,10 +96,12 @@ export const COUNT_TENANTS_LOAD: Statement = {
 SELECT done.tenant, count(*) FILTER (WHERE is_start)::integer AS started, count(*) FILTER (WHERE NOT is_start)::integer AS completed
 FROM (
   SELECT tenant, module, true AS is_start
-  FROM (SELECT tenant, module, created_at FROM instance WHERE id >= $3::uuid ORDER BY id DESC LIMIT $4::integer) AS i
-  WHERE created_at >= $2::timestamptz
+  FROM (SELECT tenant, module, created_at, sort_id FROM instance WHERE id >= $3::uuid ORDER BY id DESC LIMIT $4::integer) AS i
+  WHERE created_at >= $2::timestamptz AND sort_id IS NULL
   UNION ALL
-  (SELECT tenant, module, true ${withOlderIds('$2::timestamptz', '$3::uuid')} LIMIT $4::integer)
+  SELECT tenant, module, true
+  FROM (SELECT tenant, module, created_at FROM instance WHERE sort_id >= $3::uuid ORDER BY sort_id DESC LIMIT $4::integer) AS i
+  WHERE created_at >= $2::timestamptz
   UNION ALL
   SELECT owner.tenant, owner.module, false
   FROM (SELECT instance_id, outcome FROM receipt WHERE created_at >= $2::timestamptz ORDER BY created_at DESC LIMIT $4::integer) AS r

@@ -23,6 +23,7 @@ import { START_REQUEST } from '../core/state/open-requests.ts';
 import type { Snapshot } from '../core/state/snapshot.ts';
 import type { Stimulus } from '../core/state/stimulus.ts';
 import type { StoredReply } from '../store/instances/inbox.ts';
+import type { LockedInstance } from '../store/instances/instances.ts';
 import { UNKNOWN_REQUESTS } from '../store/instances/outcomes.ts';
 import { InstanceParts, type PartChoice, type PartsRead } from './instance-parts.ts';
 
@@ -57,7 +58,7 @@ export interface InstanceOrigin {
   readonly processId: string;
 }
 
-export type DatedOrigin = InstanceOrigin & { readonly createdAtMs: number };
+export type DatedOrigin = InstanceOrigin & Pick<LockedInstance, 'createdAtMs' | 'sortId'>;
 
 type MigratedCallEffect = Extract<Effect, { readonly kind: 'callMigrated' }>;
 

@@ -23,6 +23,8 @@ import { warningsIn, type DryTurn } from './turn-preview.ts';
 export interface StartTarget {
   readonly kind: 'start';
   readonly instanceId: string;
+  /** If `instanceId` follows from a cause, this new id gives the instance its place in lists. */
+  readonly sortId?: string;
   readonly tenant: string;
   readonly module: string;
   readonly deploymentId: string;
@@ -119,6 +121,7 @@ export interface BufferedSettlement {
   readonly kind: 'buffered';
   readonly id: string;
   readonly receiverCount: number;
+  readonly causeId: string;
 }
 
 /** A message in the send queue. */

@@ -150,7 +150,9 @@ class ApplyPass implements TurnSteps {
   }
 
   holdersOf(key: AliasKey): readonly string[] {
-    return this.#state.aliasHolders.get(aliasText(key)) ?? [];
+    const holders = this.#state.aliasHolders.get(aliasText(key)) ?? [];
+    const sortIdOf = (id: string): string => this.#state.instances.get(id)?.sortId ?? id;
+    return holders.toSorted((one, other) => (sortIdOf(one) < sortIdOf(other) ? -1 : 1));
   }
 
   uniqueHolder(key: AliasKey): string | null {
@@ -403,9 +405,9 @@ class ApplyPass implements TurnSteps {
     };
   }
 
-  #startWork({ instanceId: id, tenant, module, deploymentId, processId }: StartTarget): InstanceWork {
-    const origin = { id, tenant, module, deploymentId, processId, createdAtMs: databaseNowMs() };
-    return new InstanceWork(origin, null, 0, null);
+  #startWork({ instanceId: id, sortId, tenant, module, deploymentId, processId }: StartTarget): InstanceWork {
+    const start = { createdAtMs: databaseNowMs(), sortId: sortId ?? null };
+    return new InstanceWork({ id, tenant, module, deploymentId, processId, ...start }, null, 0, null);
   }
 
   /** Aliases belong to the module of the process that registers them, which may be a called one. */
@@ -434,6 +436,7 @@ class ApplyPass implements TurnSteps {
       deploymentId: locked.deploymentId,
       processId: snapshot.processId,
       createdAtMs: locked.createdAtMs,
+      sortId: locked.sortId,
     };
     const work = new InstanceWork(origin, snapshot, locked.turn, this.#state.parts.get(instanceId) ?? null);
     this.works.set(instanceId, work);

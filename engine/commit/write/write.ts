@@ -322,7 +322,7 @@ function instanceRowsOf(
   const inserted = new InsertedValues();
   for (const work of works) {
     if (dropsEnded && isDropped(work, models)) continue;
-    const { id, deploymentId, tenant, module, createdAtMs } = work.origin;
+    const { id, deploymentId, tenant, module, createdAtMs, sortId } = work.origin;
     const written = largeValues.write(
       snapshotOf(work),
       work.isNew ? undefined : valueIds.get(id),
@@ -347,6 +347,7 @@ function instanceRowsOf(
       snapshot: written.text,
       turn,
       createdAtMs,
+      sortId,
       writtenBy: '',
       callKeys,
     });
@@ -400,9 +401,10 @@ function snapshotOf({ snapshot, origin }: InstanceWork): Snapshot {
 function instanceWriteOf(work: InstanceWork, text: string, models: WriteOptions['models']): InstanceWrite {
   const { status, failure: recorded, ends } = snapshotOf(work);
   const failure = status === 'failed' ? recorded : null;
-  const { id, deploymentId, tenant, module, processId } = work.origin;
+  const { id, sortId, deploymentId, tenant, module, processId } = work.origin;
   return {
     id,
+    sortId,
     deploymentId,
     tenant,
     module,

@@ -31,6 +31,8 @@ export interface BufferedMessage {
   /** These processes have received the publication. */
   readonly receivedBy: readonly string[];
   readonly isDeadLettered: boolean;
+  /** The ids of the instances that the message starts follow from this one. Default: `id`. */
+  readonly causeId?: string | null;
 }
 
 export interface StoredMessage extends BufferedMessage {
@@ -44,7 +46,7 @@ export interface BufferedWrite extends BufferedMessage {
 export const MESSAGE_COLUMNS = `id, position, tenant, module, channel, lookup_keys[1] AS "queueKey",
   lookup_keys[2:] AS "waitKeys", correlation_keys AS "correlationKeys", dedup_key AS "dedupKey", headers,
   content_type AS "contentType", body, may_start AS "mayStart", received_by AS "receivedBy",
-  is_dead_lettered AS "isDeadLettered"`;
+  is_dead_lettered AS "isDeadLettered", cause_id AS "causeId"`;
 
 export type MessageRow = Omit<StoredMessage, 'headers'> & { readonly headers: string };
 
@@ -183,15 +185,15 @@ export const INSERT_BUFFERED_MESSAGES = {
   name: 'insert_buffered_messages',
   text: `
 INSERT INTO buffered_message (id, tenant, module, channel, lookup_keys, correlation_keys, dedup_key, headers,
-  content_type, body, may_start, received_by, is_dead_lettered, expires_at, recheck_at)
+  content_type, body, may_start, received_by, is_dead_lettered, cause_id, expires_at, recheck_at)
 SELECT m.id, m.tenant, m.module, m.channel, ${list('m.lookup_keys')}, ${list('m.correlation_keys')},
   m.dedup_key, m.headers, m.content_type, m.body, ${list('m.may_start')}, ${list('m.received_by')},
-  m.is_dead_lettered, now() + m.keep_ms * interval '1 millisecond',
+  m.is_dead_lettered, m.cause_id, now() + m.keep_ms * interval '1 millisecond',
   CASE WHEN m.received_by = '[]' THEN now() + interval '10 seconds' END
 FROM unnest($1::uuid[], $2::text[], $3::text[], $4::text[], $5::jsonb[], $6::jsonb[], $7::text[], $8::text[],
-  $9::text[], $10::bytea[], $11::jsonb[], $12::jsonb[], $13::boolean[], $14::double precision[])
+  $9::text[], $10::bytea[], $11::jsonb[], $12::jsonb[], $13::boolean[], $14::double precision[], $15::uuid[])
   WITH ORDINALITY AS m (id, tenant, module, channel, lookup_keys, correlation_keys, dedup_key, headers,
-    content_type, body, may_start, received_by, is_dead_lettered, keep_ms, number)
+    content_type, body, may_start, received_by, is_dead_lettered, keep_ms, cause_id, number)
 ORDER BY m.number
 ${guardKey('(tenant, module, channel, dedup_key) WHERE dedup_key IS NOT NULL', 'body')}`,
 };
@@ -216,6 +218,7 @@ export function insertBufferedMessages(
     rows.map((row) => JSON.stringify(row.receivedBy)),
     rows.map((row) => row.isDeadLettered),
     rows.map((row) => row.keepMs),
+    rows.map((row) => row.causeId ?? null),
   ]);
 }
 

@@ -14,12 +14,14 @@ export interface LockedInstance {
   readonly snapshot: string | null;
   readonly turn: number;
   readonly createdAtMs: number;
+  /** Stands for the id in the order of starts, if the id follows from a cause. */
+  readonly sortId: string | null;
 }
 
 /** A batch locks hundreds of instances at once, so their snapshots come along only while they are short. */
 const SHORT_SNAPSHOT = 'CASE WHEN octet_length(snapshot) <= 65536 THEN snapshot END AS snapshot';
 
-const CREATED_AT = `date_part('epoch', created_at) * 1000 AS "createdAtMs"`;
+const START = `date_part('epoch', created_at) * 1000 AS "createdAtMs", sort_id AS "sortId"`;
 
 const open = openingPacked<LockedInstance>((row) => row.id, 'snapshot');
 
@@ -27,7 +29,7 @@ const open = openingPacked<LockedInstance>((row) => row.id, 'snapshot');
 export const LOCK_INSTANCES = {
   name: 'lock_instances',
   text: `
-SELECT id, deployment_id AS "deploymentId", tenant, module, ${SHORT_SNAPSHOT}, turn, ${CREATED_AT}
+SELECT id, deployment_id AS "deploymentId", tenant, module, ${SHORT_SNAPSHOT}, turn, ${START}
 FROM instance
 WHERE id = ANY($1::uuid[])
 FOR UPDATE SKIP LOCKED`,
@@ -41,7 +43,7 @@ export const lockInstances = returningRows<LockedInstance, [ids: readonly string
 export const LOCK_INSTANCES_OF_TASKS = {
   name: 'lock_instances_of_tasks',
   text: `
-SELECT id, deployment_id AS "deploymentId", tenant, module, ${SHORT_SNAPSHOT}, turn, ${CREATED_AT}
+SELECT id, deployment_id AS "deploymentId", tenant, module, ${SHORT_SNAPSHOT}, turn, ${START}
 FROM instance
 WHERE id = ANY(ARRAY(SELECT t.instance_id FROM external_task AS t WHERE t.id = ANY($1::uuid[])))
 FOR UPDATE SKIP LOCKED`,

@@ -18,6 +18,9 @@ import { INBOX_KEY_COLUMNS, sealReply, type InboxRow, type StoredReply } from '.
 /** The column `ends` has this value until the instance ends, and afterwards if its ends are not known. */
 export const UNKNOWN_ENDS = '-';
 
+/** Lists by time take the time in an instance's id for its `created_at`, unless the two differ by this much. */
+export const MAX_ID_DRIFT_MS = 2_000;
+
 export interface InstanceWrite {
   readonly id: string;
   readonly deploymentId: string;
@@ -32,6 +35,8 @@ export interface InstanceWrite {
   readonly failureCode: string | null;
   readonly failureMessage: string | null;
   readonly failureElement: string | null;
+  /** Lists show the instance at this id, if its own follows from a cause. It is written only when the instance is inserted. */
+  readonly sortId?: string | null;
   /** The business key is written only when the instance is inserted. */
   readonly businessKey?: string | null;
   /** The ids of the elements that have a token, separated by spaces. */
@@ -89,6 +94,14 @@ const OUTCOME_COLUMNS: Columns<InstanceWrite> = {
   ends: ['text', (row) => row.ends ?? UNKNOWN_ENDS],
 };
 
+const NOW_MS = `date_part('epoch', now()) * 1000`;
+
+/** A list by time relies on the time in `sort_id`, so one that is far from the start gets the time of the start. */
+const SORT_ID = `CASE
+      WHEN abs(('x' || left(replace(w.sort_id::text, '-', ''), 12))::bit(48)::bigint - ${NOW_MS}) >= ${MAX_ID_DRIFT_MS}
+      THEN (lpad(to_hex((${NOW_MS})::bigint), 12, '0') || right(w.sort_id::text, 22))::uuid
+      ELSE w.sort_id END`;
+
 const NEW_INSTANCES = clause(
   ({ inserts }) => inserts,
   new RowParameters<InstanceWrite>({
@@ -101,15 +114,17 @@ const NEW_INSTANCES = clause(
     snapshot: ['text', (row, cipher) => cipher.seal(row.snapshot, row.id)],
     turn: ['integer', (row) => row.turn],
     business_key: ['text', (row) => row.businessKey ?? null],
+    sort_id: ['uuid', (row) => row.sortId ?? null],
     ...OUTCOME_COLUMNS,
   }),
   ({ rows }) => `
 begun AS (
   INSERT INTO instance (id, deployment_id, tenant, module, process_id, status, snapshot, turn,
-    failure_code, failure_message, failure_element, reply, business_key, active_elements, ends, ended_at)
+    failure_code, failure_message, failure_element, reply, business_key, active_elements, ends, ended_at, sort_id)
   SELECT w.id, w.deployment_id, w.tenant, w.module, w.process_id, w.status, w.snapshot, w.turn,
     w.failure_code, w.failure_message, w.failure_element, w.reply, w.business_key, w.active_elements, w.ends,
-    CASE WHEN w.status IN ('completed', 'terminated') THEN now() END
+    CASE WHEN w.status IN ('completed', 'terminated') THEN now() END,
+    ${SORT_ID}
   FROM ${rows} AS w
 )`,
 );

@@ -1,12 +1,15 @@
 /** Chooses the walks (`walks.ts`) for a list of instances by tenant, module, deployment, process, status, end or time. */
 import type { Scope } from '../../ports/scope.ts';
 import type { Database } from '../driver/database.ts';
+import { MAX_ID_DRIFT_MS } from '../instances/writes.ts';
 import { walkToEnds, type EndRef } from './ends.ts';
 import type { Sql } from './filters.ts';
 import { rowsInScope } from './scope.ts';
 import { among, type Walk } from './walks.ts';
 
 type Names = readonly string[] | string | null | undefined;
+
+const ENDED = ['completed', 'terminated'];
 
 /** Every instance of the list meets these conditions. One that is null or absent says nothing. */
 export interface InstanceBounds {
@@ -21,10 +24,8 @@ export interface InstanceBounds {
   readonly createdBefore?: Date | null | undefined;
 }
 
-/** An id begins with the time of a replica's clock, or of the start's cause. `instance_misdated` has the rows whose `created_at` is further from it. */
-const MAX_ID_DRIFT_MS = 2_000;
-
-export const IS_MISDATED = `abs(('x' || left(replace(id::text, '-', ''), 12))::bit(48)::bigint
+/** An id begins with the time of a replica's clock, or of the start's cause. `instance_misdated` has the rows whose `created_at` is far from it. */
+const IS_MISDATED = `abs(('x' || left(replace(id::text, '-', ''), 12))::bit(48)::bigint
   - date_part('epoch', created_at AT TIME ZONE 'UTC') * 1000) >= ${MAX_ID_DRIFT_MS}`;
 
 /** Returns the lowest UUID that has this time as its version 7 timestamp, or the nearest UUID if there is no such timestamp. */
@@ -37,17 +38,45 @@ export function firstIdAt(ms: number): string {
 
 /** @param table is `instance`, or a subquery on it */
 export function rootWalks(database: Database, bounds: InstanceBounds, table = 'instance'): Walk[] {
-  const { createdAfter, createdBefore } = bounds;
-  const walks = walksOfAnyTime(database, bounds, table);
+  const misdated = { table, index: 'instance_misdated', where: IS_MISDATED };
+  return inPeriod(bounds, walksOfAnyTime(database, bounds, table), [misdated]);
+}
+
+/** These walks pass the instances without a `sort_id`, and may pass others. */
+export function unsortedWalks(database: Database, bounds: InstanceBounds): Walk[] {
+  const table = 'instance';
+  const misdated = {
+    table,
+    index: 'instance_misdated_unsorted',
+    where: `${IS_MISDATED} AND sort_id IS NULL`,
+  };
+  return inPeriod(bounds, walksOfAnyTime(database, bounds, table), [misdated]);
+}
+
+/** These walks pass the instances with a `sort_id`, in its order. */
+export function sortedWalks(database: Database, bounds: InstanceBounds): Walk[] {
+  const { status = null, processId = null } = bounds;
+  const [walk = { table: 'instance' }] = walksOfAnyTime(database, bounds, 'instance');
+  if (walk.index === undefined) return inPeriod(bounds, [walk], []);
+  const statuses = status === 'live' ? ['running', 'failed'] : status === 'ended' ? ENDED : status;
+  const keys = {
+    deployment_id: walk.keys?.['deployment_id'] ?? null,
+    process_id: walk.keys?.['process_id'] ?? among(processId),
+    status: among(statuses),
+    ends: null,
+  };
+  const sorted = { ...walk, index: 'instance_sorted_by_process', where: 'sort_id IS NOT NULL', keys };
+  return inPeriod(bounds, [sorted], []);
+}
+
+/** Limits the walks to the ids of the period of creation. @param misdated pass the rows whose ids have another time */
+function inPeriod({ createdAfter, createdBefore }: InstanceBounds, walks: Walk[], misdated: Walk[]): Walk[] {
   if (!createdAfter && !createdBefore) return walks;
   const between = [
     firstIdAt((createdAfter?.getTime() ?? -Infinity) - MAX_ID_DRIFT_MS),
     firstIdAt((createdBefore?.getTime() ?? Infinity) + MAX_ID_DRIFT_MS + 1),
   ] as const;
-  return [
-    ...walks.map((walk) => ({ between, ...walk })),
-    { table, index: 'instance_misdated', where: IS_MISDATED },
-  ];
+  return [...walks.map((walk) => ({ between, ...walk })), ...misdated];
 }
 
 function walksOfAnyTime(database: Database, bounds: InstanceBounds, table: string): Walk[] {
@@ -81,7 +110,7 @@ function processWalks(database: Database, bounds: InstanceBounds, table: string,
   });
   if (status === 'completed' || status === 'terminated') return [ended([status])];
   if (status !== null && status !== 'ended') return [live];
-  return [...(status === null ? [live] : []), ended(['completed', 'terminated'])];
+  return [...(status === null ? [live] : []), ended(ENDED)];
 }
 
 /** Builds the query for the deployments whose instances can match, or returns null if those of any can. */

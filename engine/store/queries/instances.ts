@@ -21,8 +21,9 @@ import {
   indexedIdSuffix,
   isIndexedSuffix,
 } from './filters.ts';
-import { rootWalks } from './instance-walks.ts';
-import { readLargePage, type Page, type PageRequest } from './list.ts';
+import { readNewestFirst } from './instance-order.ts';
+import type { InstanceBounds } from './instance-walks.ts';
+import type { Page, PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
 
 export const INSTANCE_STATUSES = lists.instances.status.type;
@@ -91,31 +92,34 @@ export const IDS_BY_KEY =
 export const INSTANCE_LIST = 'list_instances';
 
 /**
- * Lists instances, newest first, by their time-ordered ids. Uses the indexes of `instance-walks.ts`, or the primary key,
- * `instance_short_id`, `instance_business_key`, `incident_open` or the primary key of `alias`. With `endedAfter` the latest end comes first.
+ * Lists instances, newest first. Uses the indexes of `instance-walks.ts`, or the primary key, `instance_short_id`,
+ * `instance_business_key`, `incident_open` or the primary key of `alias`. With `endedAfter` the latest end comes first.
  */
-export function listInstances(
+export async function listInstances(
   database: Database,
   filter: InstanceFilter,
   page: PageRequest,
 ): Promise<Page<InstanceSummary>> {
   const builder = instancesMatching(database, filter).select(database.knex.raw(SUMMARY_COLUMNS));
+  const bounds = boundsOf(filter);
+  const query = { list: INSTANCE_LIST, builder, page, open: openSummaries };
+  if (filter.endedAfter)
+    return readEndedPage(
+      database,
+      { ...query, table: 'instance', isNarrow: bounds === null },
+      filter.endedAfter,
+    );
+  const found = await readNewestFirst(database, { ...query, bounds });
+  for (const row of found.rows) Reflect.deleteProperty(row, 'sortId');
+  return found;
+}
+
+/** Returns the bounds of the walks, or null if an index of the filter finds its few rows. */
+export function boundsOf(filter: InstanceFilter): InstanceBounds | null {
   const { ids, key, aliasValue, idSuffix, stuck, failureCode, failureElement, elementId } = filter;
-  const isNarrow = Boolean(ids ?? key ?? aliasValue) || isIndexedSuffix(idSuffix) || stuck === true;
+  if (Boolean(ids ?? key ?? aliasValue) || isIndexedSuffix(idSuffix) || stuck === true) return null;
   const implied = (failureCode ?? failureElement) ? 'failed' : elementId ? 'live' : null;
-  const walks = rootWalks(database, { ...filter, status: filter.status ?? implied });
-  const query = {
-    list: INSTANCE_LIST,
-    table: 'instance',
-    builder,
-    page,
-    open: openSummaries,
-    isNarrow,
-    walks,
-  };
-  return filter.endedAfter
-    ? readEndedPage(database, query, filter.endedAfter)
-    : readLargePage(database, query, 'desc');
+  return { ...filter, status: filter.status ?? implied };
 }
 
 const CONDITIONS: Conditions<InstanceFilter> = {

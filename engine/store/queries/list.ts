@@ -12,7 +12,7 @@ import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Database } from '../driver/database.ts';
 import type { OpenRows } from '../encryption/open-rows.ts';
 import type { Sql } from './filters.ts';
-import { walkRows, type Walk } from './walks.ts';
+import { walkRows, type Walk, type Walked } from './walks.ts';
 
 export interface Page<Row> {
   readonly rows: readonly Row[];
@@ -119,7 +119,7 @@ export async function readLargePage<Row extends { readonly id: string }>(
     afterCursor(query, order).orderByRaw(`${byIdText('id')} ${order}`);
     return readPage(database, query, keyOf);
   }
-  const { rows, stoppedAt } = await walkRows<Row>(database, {
+  const walked = await walkRows<Row>(database, {
     builder,
     alias: table,
     walks,
@@ -128,9 +128,19 @@ export async function readLargePage<Row extends { readonly id: string }>(
     count: page.limit + 1,
     maxScannedRows: page.maxScannedRows ?? null,
   });
+  return pageOfWalks(database, query, walked, keyOf);
+}
+
+/** Makes a page of walks that were asked for one row more than it has. */
+export function pageOfWalks<Row>(
+  database: StatementRunner,
+  query: ListQuery<Row>,
+  { rows, stoppedAt }: Walked<Row>,
+  keyOf: (row: Row) => readonly string[],
+): Page<Row> {
   const found = pageOf(database, query, rows, keyOf);
   const hasEndedEarly = found.nextCursor === null && stoppedAt !== null;
-  return hasEndedEarly ? { rows: found.rows, nextCursor: encodeCursor(list, [stoppedAt]) } : found;
+  return hasEndedEarly ? { rows: found.rows, nextCursor: encodeCursor(query.list, [stoppedAt]) } : found;
 }
 
 /** Leaves out the rows up to the id that the cursor names. */
@@ -170,6 +180,10 @@ export function decodeCursor(list: string, cursor: string, shape: readonly RegEx
     if (key.every((part, index) => shape[index]?.test(part) === true)) return key;
   }
   throw new EngineError('SUTRA.OPERATE.CURSOR_INVALID', 'the cursor was not given out by this list');
+}
+
+export function isCursorOf(list: string, cursor: string): boolean {
+  return parseCursor(cursor)?.[0] === list;
 }
 
 /** The longest cursor holds a record's key of 512 characters, each escaped in JSON, and then encoded as base64. */

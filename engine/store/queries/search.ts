@@ -1,14 +1,16 @@
 /** The statements of a search by value (`server/api/views/value-search.ts`). They find candidates, and never look into a payload. */
 import type { Knex } from 'knex';
+import { timeOfId } from '../../../base/new-id.ts';
 import { persistenceUnavailable } from '../driver/connection-errors.ts';
 import type { Database, Statement } from '../driver/database.ts';
 import { onlyRow, returningRows } from '../driver/returning.ts';
 import { termIds, type Term } from '../instances/terms.ts';
-import { IDS_BY_KEY, INSTANCE_LIST, instancesMatching, type InstanceFilter } from './instances.ts';
+import { hasSortIds, readNewestFirst, type InstanceListQuery } from './instance-order.ts';
+import { boundsOf, IDS_BY_KEY, INSTANCE_LIST, instancesMatching, type InstanceFilter } from './instances.ts';
 import {
   encodeCursor,
-  FIRST_ID,
   idOfCursor,
+  isCursorOf,
   LAST_ID,
   MAX_SCANNED_ROWS,
   runComposed,
@@ -102,14 +104,28 @@ export interface Candidates<Row> extends Page<Row> {
   readonly reachedAt?: Date;
 }
 
-export function cursorAfter(id: string): string {
-  return encodeCursor(INSTANCE_LIST, [id]);
+export interface InstanceCandidate extends Candidate {
+  /** The list goes on after this row with this cursor. */
+  readonly cursor: string;
 }
 
-function candidatesIn(database: Database, filter: InstanceFilter): Knex.QueryBuilder {
-  return instancesMatching(database, filter)
-    .select({ instanceId: 'id', createdAt: 'created_at' })
-    .orderBy('id', 'desc');
+/** The hits of a lookup have cursors of this list if they are in the order of their starts, and not of their ids. */
+const SORTED_HITS = 'list_sorted_hits';
+
+async function readCandidates(
+  database: Database,
+  query: Omit<InstanceListQuery<never>, 'open'>,
+): Promise<Page<InstanceCandidate>> {
+  query.builder.select('id', { createdAt: 'created_at' });
+  const { rows, nextCursor } = await readNewestFirst<{ id: string; createdAt: Date }>(database, query);
+  return {
+    rows: rows.map(({ id, createdAt, sortId }) => ({
+      instanceId: id,
+      createdAt,
+      cursor: encodeCursor(query.list, [sortId]),
+    })),
+    nextCursor,
+  };
 }
 
 /** Lists the ids of instances with this business key or alias value. Uses `instance_business_key` and `alias_pkey`. */
@@ -124,63 +140,74 @@ function listKeyedIds(
   return runComposed(database, keyed.where('id', '<', before).orderBy('id', 'desc').limit(limit));
 }
 
-/** Lists the instances that the lookup finds, newest first. Uses the primary key. */
-export async function listIndexedInstances(
+/** Lists the ids that the lookup finds, the highest first. */
+async function listHits(
   database: Database,
-  filter: InstanceFilter,
   lookup: Lookup,
-  { limit, cursor }: PageRequest,
-): Promise<Candidates<Candidate>> {
-  const before = idOfCursor(INSTANCE_LIST, cursor) ?? LAST_ID;
+  before: string,
+  limit: number,
+): Promise<string[]> {
   const found = await Promise.all([
     database.run<{ id: string }>(LIST_INDEXED_IDS, [lookup.termIds, before, limit]),
     lookup.key === null ? [] : listKeyedIds(database, lookup.key, before, limit),
   ]);
-  const ids = [...new Set(found.flat().map(({ id }) => id))].toSorted().toReversed().slice(0, limit);
+  return [...new Set(found.flat().map(({ id }) => id))].toSorted().toReversed().slice(0, limit);
+}
+
+/** Returns all hits if they are to be sorted by their starts. The first page decides that, because the order must not change. */
+async function hitsToSort(
+  database: Database,
+  lookup: Lookup,
+  cursor: string | null,
+): Promise<string[] | null> {
+  if (cursor !== null)
+    return isCursorOf(SORTED_HITS, cursor) ? listHits(database, lookup, LAST_ID, 2 ** 31 - 1) : null;
+  if (!(await hasSortIds(database))) return null;
+  const ids = await listHits(database, lookup, LAST_ID, MAX_SCANNED_ROWS + 1);
+  return ids.length > MAX_SCANNED_ROWS ? null : ids;
+}
+
+/** Lists the instances that the lookup finds, newest first. Too many to sort come in the order of their ids. Uses the primary key. */
+export async function listIndexedInstances(
+  database: Database,
+  filter: InstanceFilter,
+  lookup: Lookup,
+  page: PageRequest,
+): Promise<Candidates<InstanceCandidate>> {
+  const { limit, cursor } = page;
+  const all = await hitsToSort(database, lookup, cursor);
+  const ids = all ?? (await listHits(database, lookup, idOfCursor(INSTANCE_LIST, cursor) ?? LAST_ID, limit));
   if (ids.length === 0) return { rows: [], nextCursor: null };
-  const builder = candidatesIn(database, filter).whereRaw('id = ANY (?::uuid[])', [ids]);
+  const builder = instancesMatching(database, filter).whereRaw('id = ANY (?::uuid[])', [ids]);
+  if (all !== null) return readCandidates(database, { list: SORTED_HITS, builder, page, bounds: null });
+  builder.select({ instanceId: 'id', createdAt: 'created_at' }).orderBy('id', 'desc');
+  const rows = await runComposed<Candidate>(database, builder);
+  const cursorAfter = (id: string): string => encodeCursor(INSTANCE_LIST, [id]);
   const last = ids[limit - 1];
   return {
-    rows: await runComposed<Candidate>(database, builder),
+    rows: rows.map((row) => ({ ...row, cursor: cursorAfter(row.instanceId) })),
     nextCursor: last === undefined ? null : cursorAfter(last),
   };
 }
 
-/** Uses the primary key. */
-export const FIND_WINDOW_END: Statement = {
-  name: 'find_window_end',
-  text: `
-SELECT id, created_at AS "createdAt"
-FROM instance
-WHERE id = (SELECT id FROM instance WHERE id < $1::uuid ORDER BY id DESC OFFSET ${MAX_SCANNED_ROWS} LIMIT 1)`,
-};
-
-/** Lists candidates, newest first, by the primary key. If `deploymentIds` is null, it scans all deployments. */
+/** Lists candidates, newest first. If `deploymentIds` is null, it scans all deployments. */
 export async function listScannedInstances(
   database: Database,
   filter: InstanceFilter,
   deploymentIds: readonly string[] | null,
   { limit, cursor }: PageRequest,
-): Promise<Candidates<Candidate>> {
-  const before = idOfCursor(INSTANCE_LIST, cursor) ?? LAST_ID;
-  // These filters have indexes, which find their few rows without a window.
-  const isNarrow = Boolean(filter.ids ?? filter.key ?? filter.aliasValue) || filter.status === 'failed';
-  const [end] = isNarrow
-    ? []
-    : await database.run<{ id: string; createdAt: Date }>(FIND_WINDOW_END, [before]);
-  // Only the time in the id is kept, because the instance may be outside the caller's scope.
-  const from = end === undefined ? FIRST_ID : end.id.slice(0, 13) + FIRST_ID.slice(13);
-  const builder = candidatesIn(database, filter)
-    .where('id', '<', before)
-    .where('id', '>=', from)
-    .limit(limit);
+): Promise<Candidates<InstanceCandidate>> {
+  const builder = instancesMatching(database, filter);
   if (deploymentIds !== null) builder.whereRaw('deployment_id = ANY (?::text[])', [[...deploymentIds]]);
-  const rows = await runComposed<Candidate>(database, builder);
-  const last = rows[limit - 1];
-  if (last !== undefined) return { rows, nextCursor: cursorAfter(last.instanceId) };
-  return end === undefined
-    ? { rows, nextCursor: null }
-    : { rows, nextCursor: cursorAfter(from), reachedAt: end.createdAt };
+  const page = { limit, cursor, maxScannedRows: MAX_SCANNED_ROWS };
+  const found = await readCandidates(database, {
+    list: INSTANCE_LIST,
+    builder,
+    page,
+    bounds: boundsOf(filter),
+  });
+  const reachedId = found.rows.length < limit ? idOfCursor(INSTANCE_LIST, found.nextCursor) : null;
+  return reachedId === null ? found : { ...found, reachedAt: new Date(timeOfId(reachedId)) };
 }
 
 /** Uses the primary keys and `alias_instance`. It leaves out the instances that the lookup of $2 and $3 finds. */

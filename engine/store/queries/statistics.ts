@@ -9,7 +9,7 @@ import type { Scope } from '../../ports/scope.ts';
 import type { Database } from '../driver/database.ts';
 import { onlyRow } from '../driver/returning.ts';
 import { SERVES_AS_RECEIPT } from '../tasks/receipts.ts';
-import { firstIdAt, IS_MISDATED } from './instance-walks.ts';
+import { firstIdAt } from './instance-walks.ts';
 import { runComposed } from './list.ts';
 import { inScopeSql, rowsInScope } from './scope.ts';
 
@@ -199,7 +199,7 @@ export async function readClock(database: Database): Promise<Date> {
 export const CLOCK_SLACK_MS = 600_000;
 
 /**
- * Counts started and ended instances, and completed tasks, by interval. Uses the primary key, `instance_misdated_created`,
+ * Counts started and ended instances, and completed tasks, by interval. Uses the primary key, `instance_sorted`,
  * `instance_ended`, `receipt_expiry` and `task_attempt_ended`.
  * Intervals begin at multiples of their length, so that a chart's bars keep their heights as it moves.
  */
@@ -221,7 +221,9 @@ export async function countThroughput(
   const firstId = firstIdAt(fromMs - CLOCK_SLACK_MS);
   const started = since(instances(), 'created_at')
     .where('id', '>', firstId)
-    .unionAll(since(instances(), 'created_at').whereRaw(`${IS_MISDATED} AND (id <= ?) IS TRUE`, [firstId]));
+    .unionAll(
+      since(instances(), 'created_at').whereRaw('sort_id > ? AND (id <= ?) IS TRUE', [firstId, firstId]),
+    );
   const ended = since(instances(), 'ended_at');
   const completed = since(completions(database, scope), 'created_at').select(knex.raw(CHANNEL_NAME));
   const count = (rows: Knex.QueryBuilder, keys = 'slot') =>

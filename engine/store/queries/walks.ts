@@ -37,7 +37,11 @@ export interface WalkRequest {
   readonly alias: string;
   readonly walks: readonly Walk[];
   readonly order: 'asc' | 'desc';
+  /** This column takes the place of the id, and rows in which it is null are left out. It needs an index of its own. */
+  readonly idColumn?: string;
   readonly afterId: string | null;
+  /** The rows beyond this id are not needed. */
+  readonly lastId?: string | null;
   readonly count: number;
   readonly maxScannedRows: number | null;
 }
@@ -127,29 +131,32 @@ class Walker {
   }
 
   async read<Row>(walks: readonly Walk[], maxRows: number | null): Promise<Walked<Row>> {
-    const { builder, alias, order, count } = this.#request;
+    const { builder, alias, order, count, idColumn = 'id', lastId = null } = this.#request;
     const stoppedAt = maxRows === null ? null : await this.#endOf(walks, maxRows);
     const ids = this.#firstIds(walks, count, (walk) => {
       const passed = this.#knex.raw(`(? OFFSET 0) AS ${alias}`, [
-        passing(this.#knex, walk, this.#request, stoppedAt),
+        passing(this.#knex, walk, this.#request, stoppedAt ?? lastId),
       ]);
-      const matching = builder.clone().clear('select').clear('order').select('id').from(passed);
+      const matching = builder.clone().clear('select').clear('order').select({ id: idColumn }).from(passed);
       // The order is repeated, because the planner may turn a filter into a join that loses it.
-      return matching.orderByRaw(orderOf(walk.keys, alias, order)).limit(count);
+      return matching.orderByRaw(orderOf(walk.keys, alias, this.#request)).limit(count);
     });
-    const page = builder.clone().clear('where').clear('order').whereRaw('id = ANY (ARRAY(?))', [ids]);
-    return { rows: await run<Row>(this.#runner, page.orderBy('id', order)), stoppedAt };
+    const page = builder
+      .clone()
+      .clear('where')
+      .clear('order')
+      .whereRaw(`${idColumn} = ANY (ARRAY(?))`, [ids]);
+    return { rows: await run<Row>(this.#runner, page.orderBy(idColumn, order)), stoppedAt };
   }
 
   /** Returns an id up to which the walks pass about `maxRows` rows, or null if they have fewer. */
   async #endOf(walks: readonly Walk[], maxRows: number): Promise<string | null> {
-    const { count, order } = this.#request;
+    const { count, order, idColumn = 'id', lastId = null } = this.#request;
     const ends = this.#firstIds(walks, 1, (walk) =>
-      this.#knex.raw('(SELECT id FROM (? OFFSET GREATEST(?, ? / g.group_count) LIMIT 1) AS last)', [
-        passing(this.#knex, walk, this.#request, null),
-        count,
-        Math.ceil(maxRows / walks.length),
-      ]),
+      this.#knex.raw(
+        `(SELECT ${idColumn} AS id FROM (? OFFSET GREATEST(?, ? / g.group_count) LIMIT 1) AS last)`,
+        [passing(this.#knex, walk, this.#request, lastId), count, Math.ceil(maxRows / walks.length)],
+      ),
     );
     const [end] = await run<{ id: string }>(this.#runner, ends);
     // The random end of the id is dropped, because the row may be outside the caller's scope.
@@ -197,9 +204,10 @@ function groupsOf(knex: Knex, { table, where = 'true', keys = {}, keysWhere = ['
 function passing(
   knex: Knex,
   { table, where = 'true', keys = {}, between }: Walk,
-  { order, afterId }: Pick<WalkRequest, 'order' | 'afterId'>,
+  request: Pick<WalkRequest, 'order' | 'afterId' | 'idColumn'>,
   lastId: string | null,
 ): Knex.Raw {
+  const { order, afterId, idColumn } = request;
   const [first, ...others] = Object.keys(keys);
   const bounds = [
     [order === 'asc' ? '>' : '<', afterId],
@@ -209,19 +217,24 @@ function passing(
   ].filter(([, id]) => id !== null);
   const conditions = [
     where,
+    ...(idColumn === undefined ? [] : [`r.${idColumn} IS NOT NULL`]),
     // With `=` the planner would drop the column from the order, which the primary key could then provide too.
     ...(first === undefined ? [] : [`r.${first} = ANY (ARRAY[g.${first}])`]),
     ...others.map((column) => `r.${column} = g.${column}`),
-    ...bounds.map(([operator]) => `r.id ${operator ?? ''} ?::uuid`),
+    ...bounds.map(([operator]) => `r.${idColumn ?? 'id'} ${operator ?? ''} ?::uuid`),
   ];
   return knex.raw(
-    `SELECT * FROM ${table} AS r WHERE ${conditions.join(' AND ')} ORDER BY ${orderOf(keys, 'r', order)}`,
+    `SELECT * FROM ${table} AS r WHERE ${conditions.join(' AND ')} ORDER BY ${orderOf(keys, 'r', request)}`,
     bounds.map(([, id]) => id ?? null),
   );
 }
 
-function orderOf(keys: Walk['keys'], row: string, order: WalkRequest['order']): string {
-  return [...Object.keys(keys ?? {}).slice(0, 1), 'id']
+function orderOf(
+  keys: Walk['keys'],
+  row: string,
+  { order, idColumn = 'id' }: Pick<WalkRequest, 'order' | 'idColumn'>,
+): string {
+  return [...Object.keys(keys ?? {}).slice(0, 1), idColumn]
     .map((column) => `${row}.${column} ${order}`)
     .join(', ');
 }

@@ -6,10 +6,9 @@ import type { Scope } from '../../../engine/ports/scope.ts';
 import { listInstances, type InstanceSummary } from '../../../engine/store/queries/instances.ts';
 import type { PageRequest } from '../../../engine/store/queries/list.ts';
 import {
-  cursorAfter,
   listIndexedInstances,
   listScannedInstances,
-  type Candidate,
+  type InstanceCandidate,
 } from '../../../engine/store/queries/search.ts';
 import type { Services } from '../services.ts';
 import { deploymentsWithin, searchList, type SearchedList, type SearchPage } from '../views/value-search.ts';
@@ -41,12 +40,12 @@ export async function findInstances(
   const filter = { scope, ...same, ends, ids: ids ?? same.ids };
   const wanted = valueQueryOf({ variable, value });
   if (wanted === null) return listInstances(database, filter, page);
-  const list: SearchedList<Candidate, InstanceSummary> = {
+  const list: SearchedList<InstanceCandidate, InstanceSummary> = {
     concerns: deploymentsWithin(scope, filter),
     indexed:
       filter.ids === null ? (lookup, batch) => listIndexedInstances(database, filter, lookup, batch) : null,
     scanned: (deploymentIds, batch) => listScannedInstances(database, filter, deploymentIds, batch),
-    cursorAfter: ({ instanceId }) => cursorAfter(instanceId),
+    cursorAfter: ({ cursor }) => cursor,
     resultOf: (_, instance) => instance,
   };
   return searchList(services, list, wanted, page);

@@ -1,9 +1,13 @@
 /** An instance that the engine starts by itself has the same keys after a restore, and shares them with no other start. */
 import assert from 'node:assert/strict';
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { afterEach, describe, it } from 'node:test';
 import pg from 'pg';
 import { derivedId, idNextTo, timeOfId } from '../../../base/new-id.ts';
 import { throwSignal } from '../../../engine/intake/throw-signal.ts';
+import { chain, eight } from '../../server/api/camunda/small-models.ts';
 import { sutra } from '../../support/command.ts';
 import { postgresqlOnly } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
@@ -88,9 +92,11 @@ for (const target of postgresqlOnly()) {
     });
     const create = async () => databases[databases.push(await target.create()) - 1];
     /** Stops the engine that runs, and starts another. */
-    const start = async (database, isHeld = false) => {
+    const start = async (database, isHeld = false, env = {}) => {
       await stop();
-      return engines[engines.push(await TestEngine.start({ database: await database.open(), isHeld })) - 1];
+      return engines[
+        engines.push(await TestEngine.start({ database: await database.open(), isHeld, env })) - 1
+      ];
     };
     const backUp = async (database) => {
       await stop();
@@ -154,7 +160,10 @@ for (const target of postgresqlOnly()) {
       await answer(engine);
       const task = await engine.fetchTask('pay');
       await answer(engine);
-      await eventually(async () => (await sql(engine, 'SELECT FROM buffered_message')).length === 1);
+      const buffered = await eventually(
+        async () => (await sql(engine, 'SELECT id FROM buffered_message'))[0],
+      );
+      assert.ok(buffered.id > task.id, 'the list of the buffer has the message at its own time');
       await engine.complete(task, {});
       const second = await payments(engine, 1);
 
@@ -163,6 +172,47 @@ for (const target of postgresqlOnly()) {
       assert.deepEqual([...(await payments(restored, 1)).values()], [task.idempotencyKey]);
       await answer(restored);
       assert.deepEqual(await payments(restored, 1), second);
+    });
+
+    it('keep the keys of a message that the backup has waiting for room', async (t) => {
+      const folder = await mkdtemp(join(tmpdir(), 'caused-'));
+      t.after(() => rm(folder, { recursive: true }));
+      for (const at of ['a', 'b', 'c']) await writeFile(join(folder, `${at}.json`), JSON.stringify({ at }));
+      const env = { SUTRA_OUTBOUND_ALLOW: `file://${folder}` };
+      const files = packageOf({ filed: heard('files', 'filed') });
+      files['channels.yaml'] += `
+  - { name: files, transport: file, direction: inbound, bind: 'file://${folder}', settle: PT0S, max-concurrent-instances: 1 }`;
+      const database = await create();
+      const first = await start(database, false, env);
+      await first.deploy(files);
+      await eventually(async () => (await sql(first, 'SELECT FROM waiting_message')).length === 2);
+      const backup = await backUp(database);
+      const keys = await payments(await start(database, false, env), 3);
+      assert.equal(new Set(keys.values()).size, 3);
+      assert.deepEqual(await payments(await start(backup, false, env), 3), keys);
+    });
+
+    it('get a published message in the order of their starts', async () => {
+      const engine = await start(await create(), false, { SUTRA_COMPAT_CAMUNDA8: 'true' });
+      const waiting = `<bpmn:startEvent id="on"><bpmn:signalEventDefinition signalRef="news"/></bpmn:startEvent>
+        <bpmn:intermediateCatchEvent id="W"><bpmn:messageEventDefinition messageRef="m"/></bpmn:intermediateCatchEvent>`;
+      const roots = `<bpmn:signal id="news" name="news"/><bpmn:message id="m" name="go"><bpmn:extensionElements>
+        <zeebe:subscription correlationKey="=&quot;k&quot;"/></bpmn:extensionElements></bpmn:message>`;
+      await engine.deploy({
+        ...packageOf({ order: '{ call: ask, input: none }, { signal: news }' }, { tenant: 'default' }),
+        'bpmn/waiter.bpmn': eight('waiter', 'W', waiting + chain('on', 'W'), roots),
+      });
+      await engine.post('/sutra/processes/order/start', {});
+      const { instanceId } = (await engine.post('/sutra/processes/waiter/start', {})).body;
+      await engine.complete(await engine.fetchTask('ask'), {});
+      const running = async () =>
+        (await engine.get('/sutra/instances?processId=waiter&status=running')).body.instances;
+      await eventually(async () => (await running()).length === 2);
+      await engine.post('/v2/messages/publication', { name: 'go', correlationKey: 'k' });
+      assert.deepEqual(
+        (await running()).map(({ id }) => id === instanceId),
+        [false],
+      );
     });
 
     it("take a timer's time for one cause in all versions, and each deployment of a past date or run by hand for another", async () => {
@@ -226,6 +276,39 @@ for (const target of postgresqlOnly()) {
       );
       const sums = [...(await read('/metrics')).matchAll(/^sutra_instance_duration_seconds_sum.* (\S+)$/gm)];
       assert.ok(sums.length > 0 && sums.every(([, seconds]) => seconds < 600), String(sums));
+    });
+
+    it('are listed and searched in the order of their starts, although their causes are older', async () => {
+      const engine = await start(await create());
+      const keep = `{ set: { kind: '="same"' } }`;
+      const files = packageOf({
+        order: `${keep}, { call: ask, input: none }, { send: notes }, { id: again, call: ask, input: none }, { signal: news }`,
+        plain: keep,
+        noted: `{ start: notes }, ${keep}, ${pay('noted')}`,
+        informed: `{ start: { signal: news } }, ${keep}, ${pay('informed')}`,
+      });
+      await engine.deploy({ ...files, 'package.yaml': `${files['package.yaml']}\nsearchable: [kind]` });
+      await engine.post('/sutra/processes/order/start', {});
+      for (let round = 0; round < 2; round += 1) {
+        await engine.post('/sutra/processes/plain/start', {});
+        await engine.complete(await engine.fetchTask('ask'), {});
+        await engine.fetchTask('pay');
+      }
+      for (const filter of [
+        '',
+        'tenant=acme',
+        'createdAfter=2020-01-01T00:00:00Z',
+        'variable=kind&value=same',
+      ]) {
+        const found = [];
+        for (let next = ''; next !== null;) {
+          const { instances, nextCursor } = (await engine.get(`/sutra/instances?limit=2&${filter}${next}`))
+            .body;
+          found.push(...instances.map(({ processId }) => processId));
+          next = nextCursor && `&cursor=${nextCursor}`;
+        }
+        assert.deepEqual(found, ['informed', 'plain', 'noted', 'plain', 'order'], filter);
+      }
     });
 
     it('are left out if an operator skips their overdue times under the hold', async () => {

@@ -88,6 +88,7 @@ const ENDING = {
 const TABLES: Record<string, Record<string, string>> = {
   instance: {
     id: 'id',
+    sort_id: 'CASE WHEN i % 11 > 0 THEN id END',
     ...ENDING,
     status: `CASE WHEN is_live AND (is_rare OR ${HAS_FAILED}) THEN 'failed' WHEN is_live THEN 'running' WHEN is_rare THEN 'terminated' ELSE 'completed' END`,
     failure_code: `CASE WHEN is_live AND (is_rare OR ${HAS_FAILED}) THEN who END`,

@@ -68,8 +68,8 @@ export const USUAL = names(`
   due_timers_from_position end_lock end_worker_locks erase_instance_rows expire_lock extend_interrupted_lock
   extend_arriving_lock extend_lock fill_search_columns find_buffered_duplicates find_cancellable_jobs find_ended_locks find_inbox_rows
   find_instances_by_alias find_locked_tasks find_receipts find_runs find_jobs_by_key find_timer_instances
-  find_subject_instances find_unique_conflicts find_window_end finish_buffer_checks first_waiting_of_keys
-  free_sticky_tasks grace_rejected_tasks has_waiting_key hold_instances hold_signal_deliveries hold_jobs
+  find_subject_instances find_unique_conflicts finish_buffer_checks first_waiting_of_keys
+  free_sticky_tasks grace_rejected_tasks has_sort_ids has_waiting_key hold_instances hold_signal_deliveries hold_jobs
   insert_missing_user_tasks insert_subjects instances_exist interrupt_requests is_signal_due link_old_audit_entries
   list_busy_deployments list_executions list_indexed_ids list_instance_attempts list_instance_parts
   list_instances_to_fill list_involved_instances list_searched_deployments list_jobs list_waiting
@@ -239,7 +239,7 @@ export const WITH_ARGUMENTS: Record<string, Arguments | ((size: number) => Argum
   write_keyed_turn: { ...turn, 16: `'new'`, 20: '2' },
   write_later_turns: { ...turns(1), ...all(13, 18, NONE), ...all(20, 30, NONE) },
   write_turn: { ...turn, 14: '2' },
-  write_turns: { ...all(1, 15, NONE), ...turns(16), ...all(28, 33, NONE), ...all(35, 45, NONE) },
+  write_turns: { ...all(1, 16, NONE), ...turns(17), ...all(29, 34, NONE), ...all(36, 46, NONE) },
 };
 
 const LOWERING: Scan = [
@@ -287,7 +287,6 @@ export const SCANS: Record<string, Scan> = {
     'external_task',
     "It reads a service's delayed tasks, but only after its settings change.",
   ],
-  find_window_end: ['instance', 'It steps over 10,000 ids.', 1_500],
   read_lateness: ['send_queue', 'It reads the messages from SQL that wait, only for the metrics.'],
   lower_outbox_policies: LOWERING,
   lower_task_policies: LOWERING,

@@ -6,7 +6,9 @@ import { listAuditEntries } from '../../../../engine/store/audit/entries.ts';
 import { instanceTable } from '../../../../engine/store/camunda/search.ts';
 import type { Database } from '../../../../engine/store/driver/database.ts';
 import { listInstances } from '../../../../engine/store/queries/instances.ts';
+import { encodeCursor } from '../../../../engine/store/queries/list.ts';
 import { listRuns } from '../../../../engine/store/queries/runs.ts';
+import { listIndexedInstances, listScannedInstances } from '../../../../engine/store/queries/search.ts';
 import { listExternalTasks } from '../../../../engine/store/queries/tasks.ts';
 import { testDatabases } from '../../../support/database.ts';
 import { filling, numbering, SETTLED_ROWS, timeOf } from '../aged/rows.ts';
@@ -14,7 +16,18 @@ import { filling, numbering, SETTLED_ROWS, timeOf } from '../aged/rows.ts';
 const SIZE = 400;
 
 /** Some instances were started by replicas whose clocks were wrong, in either direction. */
-const MISDATING = `UPDATE instance SET created_at = created_at + (hashtext(id::text) % 200) * interval '1 second' WHERE right(id::text, 1) = '0'`;
+const MISDATING = `UPDATE instance SET created_at = created_at + (hashtext(id::text) % 200) * interval '1 second' WHERE right(id::text, 1) = '0' AND sort_id IS NULL`;
+
+/** About half of the instances have ids of their own. */
+const UNSORTING = `UPDATE instance SET sort_id = NULL WHERE left(md5(id::text), 1) < '8'`;
+
+/** The others started up to 200 s after their causes. */
+const DELAYING = `UPDATE instance SET (created_at, sort_id) = (
+  SELECT at, (lpad(to_hex((extract(epoch FROM at) * 1000)::bigint), 12, '0') || right(id::text, 22))::uuid
+  FROM (SELECT created_at + abs(hashtext(id::text) % 200) * interval '1 second' AS at) AS late
+) WHERE sort_id IS NOT NULL`;
+
+const NEWEST_FIRST = 'instance ORDER BY COALESCE(sort_id, id) DESC';
 
 const name = fc.constantFrom('a', 'b', 'rare', 'old');
 const instant = fc.integer({ min: 0, max: SIZE }).map(timeOf);
@@ -69,13 +82,20 @@ for (const target of testDatabases()) {
       );
     before(async () => {
       database = await target.open();
-      for (const text of [numbering(SIZE), ...SETTLED_ROWS, ...filling('true', 'i DESC'), MISDATING])
+      for (const text of [
+        numbering(SIZE),
+        ...SETTLED_ROWS,
+        ...filling('true', 'i DESC'),
+        UNSORTING,
+        MISDATING,
+        DELAYING,
+      ])
         await sql(text);
     });
     after(() => database.close());
 
     async function checkInstances(numRuns: number): Promise<void> {
-      const all = await rowsOf('instance ORDER BY id DESC');
+      const all = await rowsOf(NEWEST_FIRST);
       const property = fc.asyncProperty(instanceFilter, paging, async (filter, page) => {
         const found = await readAll((each) => listInstances(database, filter, each), page);
         assert.deepEqual(idsOf(found), idsOf(all.filter((row) => matches(row, filter)).slice(0, 40)));
@@ -85,8 +105,45 @@ for (const target of testDatabases()) {
 
     it('find the instances of any combination of filters', () => checkInstances(80));
 
+    it('find all instances of an end, and all candidates of a search, once and in order', async () => {
+      const page = { limit: 7, maxScannedRows: 30 };
+      for (const endId of ['a', 'rare']) {
+        const ends = [{ tenant: 'a', module: 'a', processId: 'a', endId }];
+        const wanted = await rowsOf(
+          NEWEST_FIRST.replace(
+            'ORDER',
+            `WHERE tenant = 'a' AND '${endId}' = ANY (string_to_array(ends, ' ')) ORDER`,
+          ),
+        );
+        const found = await readAll(
+          (each) => listInstances(database, { scope: null, ends }, each),
+          page,
+          SIZE,
+        );
+        assert.deepEqual(idsOf(found), idsOf(wanted), endId);
+      }
+      await sql(`UPDATE instance SET business_key = 'same'`);
+      const lookup = { termIds: [], key: 'same' };
+      const all = idsOf(await rowsOf(NEWEST_FIRST));
+      const scan = (each) => listScannedInstances(database, { scope: null }, null, each);
+      const lookUp = (each) => listIndexedInstances(database, { scope: null }, lookup, each);
+      const instancesOf = (rows) => rows.map(({ instanceId }) => instanceId);
+      for (const read of [scan, lookUp]) {
+        const found = await readAll(read, { limit: 90 }, SIZE);
+        assert.deepEqual(instancesOf(found), all);
+        assert.deepEqual(
+          instancesOf((await read({ limit: 3, cursor: found[9].cursor })).rows),
+          all.slice(10, 13),
+        );
+      }
+      // A lookup that has begun in the order of ids, as one with many hits does, goes on in that order.
+      const byId = all.toSorted().toReversed();
+      const cursor = encodeCursor('list_instances', [byId[9]]);
+      assert.deepEqual(instancesOf((await lookUp({ limit: 30, cursor })).rows), byId.slice(10, 40));
+    });
+
     it('find an instance by the end of its id, whatever its length or case', async () => {
-      const all = await rowsOf('instance ORDER BY id DESC');
+      const all = await rowsOf(NEWEST_FIRST);
       for (const length of [2, 5, 6, 8, 14, 36]) {
         const suffix = all[SIZE - 9].id.slice(-length);
         const read = (page) => listInstances(database, { scope: null, idSuffix: suffix.toUpperCase() }, page);
@@ -187,6 +244,10 @@ for (const target of testDatabases()) {
 
     it('find the same instances while their indexes are not built', async () => {
       await sql('DROP INDEX instance_live_by_process, instance_ended_by_process, instance_misdated');
+      await sql('DROP INDEX instance_sorted_by_process, instance_misdated_unsorted');
+      await checkInstances(20);
+      await sql('UPDATE instance SET sort_id = NULL');
+      await sql('DROP INDEX instance_sorted');
       await checkInstances(20);
     });
   });
