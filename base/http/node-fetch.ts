@@ -11,10 +11,12 @@ import {
   type IncomingMessage,
 } from 'node:http';
 import { Agent as HttpsAgent, request as httpsRequest } from 'node:https';
+import type { Socket } from 'node:net';
 import { pipeline, type Readable, type Transform } from 'node:stream';
-import type { ConnectionOptions } from 'node:tls';
+import { TLSSocket, type ConnectionOptions } from 'node:tls';
 import { createBrotliDecompress, createUnzip } from 'node:zlib';
 import { writeBody, type UploadInit } from '../../worker/http/upload.ts';
+import { isError } from '../as-error.ts';
 import { getOrAdd } from '../get-or-add.ts';
 import { forwardOptions, proxyFor, tunnelAgent, type ReadVariable } from './proxy.ts';
 
@@ -27,6 +29,13 @@ const DECODERS: ReadonlyMap<string, () => Transform> = new Map<string, () => Tra
   ['deflate', createUnzip],
   ['br', createBrotliDecompress],
 ]);
+
+const unsentErrors = new WeakSet<object>();
+
+/** Tells whether a request of `nodeFetch` has failed with this error before its connection was open, so that no byte of it has left. */
+export function isUnsent(error: unknown): boolean {
+  return isError(error) && unsentErrors.has(error);
+}
 
 /** @param client a certificate and its key, for servers that ask for one, or a context that may also have authorities */
 export function nodeFetch(
@@ -49,7 +58,11 @@ export function nodeFetch(
     const [send, agent] = proxy.protocol === 'https:' ? [httpsRequest, secure] : [httpRequest, plain];
     return send({ ...forwardOptions(proxy, url, headers), method, agent });
   };
-  return async (input, { method = 'GET', headers, body, signal, onSent }: UploadInit = {}) => {
+  const exchange = async (
+    input: Parameters<typeof fetch>[0],
+    { method = 'GET', headers, body, signal, onSent }: UploadInit,
+    onOpen: () => void,
+  ): Promise<Response> => {
     signal?.throwIfAborted();
     const url = new URL(input);
     if (url.username !== '' || url.password !== '') throw codedError('URL_HAS_CREDENTIALS');
@@ -59,6 +72,7 @@ export function nodeFetch(
       ...Object.fromEntries(new Headers(headers)),
     };
     const request = open(url, method, all);
+    request.once('socket', (socket) => whenOpen(socket, onOpen));
     const answer = await new Promise<IncomingMessage>((resolve, reject) => {
       const abort = (): void => {
         // A request that waits for its tunnel has no socket yet, and would not report its end.
@@ -75,6 +89,20 @@ export function nodeFetch(
     });
     return responseOf(answer);
   };
+  return (input, init = {}) => {
+    let isOpen = false;
+    return exchange(input, init, () => (isOpen = true)).catch((error: unknown) => {
+      if (!isOpen && isError(error)) unsentErrors.add(error);
+      throw error;
+    });
+  };
+}
+
+/** A TLS socket has sent no `Finished` message until the end of its handshake. */
+function whenOpen(socket: Socket, onOpen: () => void): void {
+  if (socket instanceof TLSSocket && socket.getFinished() === undefined) socket.once('secureConnect', onOpen);
+  else if (socket.connecting) socket.once('connect', onOpen);
+  else onOpen();
 }
 
 function responseOf(answer: IncomingMessage): Response {

@@ -1,5 +1,6 @@
 /** Reads a remote service's response within bounds, and words its failures for an operator. */
 import { isError } from '../../base/as-error.ts';
+import { isUnsent } from '../../base/http/node-fetch.ts';
 import { parseRetryAfter } from '../../base/http/retry-after.ts';
 import { redactSecrets } from '../../base/redact-secrets.ts';
 import type { DeliveryFailure, OnReceived } from '../../engine/ports/transport.ts';
@@ -116,8 +117,8 @@ export function networkReason(error: unknown, signal: AbortSignal): string {
   return typeof code === 'string' ? `could not be reached: ${code}` : 'could not be reached';
 }
 
-/** These errors come before a connection is open, so no byte of the request has left. */
-const NOT_CONNECTED = /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN|ENETUNREACH)$|CERT|SIGNATURE/;
+/** These errors say by their code that no service has read the request. In TLS 1.3, a server refuses a certificate only after the handshake. */
+const NOT_RECEIVED = /^(ECONNREFUSED|ENOTFOUND|EAI_AGAIN)$|CERT|SIGNATURE|UNKNOWN_CA/;
 
 /** Describes a request that got no complete response. */
 export function unanswered(error: unknown, signal: AbortSignal): Failure {
@@ -126,6 +127,6 @@ export function unanswered(error: unknown, signal: AbortSignal): Failure {
     error: `the peer ${networkReason(error, signal)}`,
     retryAfterMs: null,
   } as const;
-  const isUnsent = isError(error) && 'code' in error && NOT_CONNECTED.test(String(error.code));
-  return isUnsent ? failure : { mayHaveArrived: true, ...failure };
+  const isNotReceived = isError(error) && 'code' in error && NOT_RECEIVED.test(String(error.code));
+  return isNotReceived || isUnsent(error) ? failure : { mayHaveArrived: true, ...failure };
 }

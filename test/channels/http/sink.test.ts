@@ -1,13 +1,17 @@
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
+import { createServer as createSecureServer } from 'node:https';
 import type { AddressInfo } from 'node:net';
 import { describe, it } from 'node:test';
+import { createSecureContext } from 'node:tls';
 import { gzipSync } from 'node:zlib';
-import { nodeFetch } from '../../../base/http/node-fetch.ts';
+import { isUnsent, nodeFetch } from '../../../base/http/node-fetch.ts';
 import { parseRetryAfter } from '../../../base/http/retry-after.ts';
 import { HttpSink } from '../../../channels/http/sink.ts';
 import type { ChannelEndpoint, Delivery, DeliveryResult } from '../../../engine/ports/transport.ts';
 import { silentMeter } from '../../../engine/telemetry/observe.ts';
+import { certificate } from '../../support/certificates.ts';
 import { accessWith } from './access.ts';
 
 interface Received {
@@ -47,9 +51,9 @@ async function withPeer(
   }
 }
 
-function sinkTo(bind: string, auth: ChannelEndpoint['auth'] = null): HttpSink {
+function sinkTo(bind: string, auth: ChannelEndpoint['auth'] = null, env = {}): HttpSink {
   const sink = new HttpSink({
-    fetch: nodeFetch(() => undefined),
+    fetch: nodeFetch((name) => env[name]),
     maxPayloadBytes: 1_000,
     meter: silentMeter,
     access: accessWith({ 'env:TOKEN': 'the-secret' }),
@@ -208,6 +212,47 @@ describe('the HTTP sink', () => {
       const result = await sinkTo(url).deliver(delivery(), patient());
       assert.deepEqual(result, { kind: 'retry', error: 'the peer answered 503', retryAfterMs: 7_000 });
     });
+  });
+
+  it('knows that a request has not left if its connection never opened', async () => {
+    const mayHaveArrived = async (sink: HttpSink, signal = patient()) => {
+      const result = await sink.deliver(delivery(), signal);
+      assert.equal(result.kind, 'retry');
+      return result.mayHaveArrived === true;
+    };
+    await withPeer(status(200), async ({ url, received }) => {
+      assert.equal(await mayHaveArrived(sinkTo(url.replace('http:', 'https:'))), false, 'a failed handshake');
+      assert.equal(await mayHaveArrived(sinkTo(url), AbortSignal.abort()), false, 'a replica that stops');
+      // This server opens no tunnel.
+      for (const proxy of [new URL(url).origin, 'ftp://proxy.invalid']) {
+        const sink = sinkTo('https://bank.invalid', null, { HTTPS_PROXY: proxy });
+        assert.equal(await mayHaveArrived(sink), false, proxy);
+      }
+      assert.deepEqual(received, []);
+    });
+    let count = 0;
+    const cutsSecond: Respond = (response, { socket }) =>
+      (count += 1) === 2 ? socket.destroy() : response.end();
+    await withPeer(cutsSecond, async ({ url }) => {
+      const sink = sinkTo(url);
+      await sink.deliver(delivery({ expectsAnswer: true }), patient());
+      assert.equal(await mayHaveArrived(sink), true, 'a connection that is used again');
+    });
+  });
+
+  it('does not take a request for unsent once its TLS handshake has ended', async (t) => {
+    const { cert, key } = certificate('localhost');
+    const server = createSecureServer({ cert, key }, ({ url, socket }, response) =>
+      url === '/cut' ? socket.destroy() : response.end(),
+    );
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    t.after(() => server.close().closeAllConnections());
+    const send = nodeFetch(() => undefined, { secureContext: createSecureContext({ ca: cert }) });
+    const url = `https://localhost:${server.address().port}`;
+    const wasSent = (error) => error.code === 'ECONNRESET' && !isUnsent(error);
+    await assert.rejects(send(`${url}/cut`), wasSent);
+    await (await send(url)).text();
+    await assert.rejects(send(`${url}/cut`), wasSent, 'on a connection that is used again');
   });
 
   it('gives up waiting with its signal, before the headers and inside a body', async () => {
