@@ -79,6 +79,6 @@ function takesFailedRequests({ nodes }: ProcessDefinition): boolean {
   );
 }
 
-function isCall(node: FlowNode): node is ServiceTask {
+export function isCall(node: FlowNode): node is ServiceTask {
   return node.kind === 'serviceTask' || node.kind === 'businessRuleTask';
 }

@@ -136,6 +136,11 @@ export const lintCodes = {
     'Copy its target into the package, and name it with `$ref`.',
     { countsFrom: 6 },
   ),
+  'SUTRA.LINT.DOUBT_REACHES_HANDLER': mistake(
+    'Advice: a handler can take over from a request over HTTP that may have had its effect. It may then treat the work as not done, or do it again under a new key.',
+    'Remove the handler, so that a person decides. Or give the call undo steps, or let the handler ask the service for the outcome.',
+    { countsFrom: 6 },
+  ),
   'SUTRA.LINT.RESPONSE_CANNOT_COME': mistake(
     'Advice: a status of a call’s channel is mapped to `wait`, and the call names no channel for the later response.',
     'Name an incoming channel with `response` or `q:source`, or map the status to `accept`.',

@@ -8,9 +8,10 @@ import { AT_MOST } from '../../notations/flows/flow.ts';
 
 export const TIMEOUT = 'SUTRA.CALL.TIMEOUT';
 export const TERMINAL = 'SUTRA.EXTERNAL_TASK.TERMINAL';
+export const EXHAUSTED = 'SUTRA.OUTBOX.ATTEMPTS_EXHAUSTED';
 
 /** A call whose request was given up throws one of these. */
-export const GIVEN_UP: readonly string[] = ['SUTRA.OUTBOX.ATTEMPTS_EXHAUSTED', 'SUTRA.OUTBOX.REFUSED'];
+export const GIVEN_UP: readonly string[] = [EXHAUSTED, 'SUTRA.OUTBOX.REFUSED'];
 
 /**
  * Says why a handler can never catch one of the engine's codes, and what to do. Returns null if it can.

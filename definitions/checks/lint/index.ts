@@ -8,6 +8,7 @@ import type { Finding } from '../../../base/engine-error.ts';
 import type { ProcessDefinition } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
 import { inFlowWords } from '../../notations/flows/flow-words.ts';
+import { checkDoubtHandlers } from '../calls/doubt-handlers.ts';
 import { checkDoubtfulRequests } from '../calls/doubtful-requests.ts';
 import { checkLaterResponses } from '../calls/later-responses.ts';
 import { checkLostUndoSteps } from '../calls/lost-undo-steps.ts';
@@ -84,6 +85,7 @@ const packageChecks: readonly LintCheck[] = [
   checkMissingInputs,
   checkLostUndoSteps,
   checkDoubtfulRequests,
+  checkDoubtHandlers,
   checkSplitFlows,
   checkSchemaReferences,
 ];

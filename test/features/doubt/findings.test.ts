@@ -22,11 +22,11 @@ function findingsOf(edition, keys, order, channel = `transport: http, bind: 'htt
 test('an earlier edition is told where a 5xx counts as work not done, and each remedy ends that advice', () => {
   assert.match(findingsOf(5, '', SAGA), /5xx such as 500.*effect: once.*edition 6/);
   for (const [edition, keys] of [
-    [6, ''],
     [5, 'effect: once'],
     [5, 'request: { method: GET }'],
   ])
     assert.equal(findingsOf(edition, keys, SAGA), '');
+  assert.doesNotMatch(findingsOf(6, '', SAGA), /5xx such as 500/);
 });
 
 test('an earlier edition is told where a call outlives its key, and each remedy ends that advice', () => {
@@ -47,4 +47,38 @@ test('effect: once is refused where it cannot hold', () => {
   assert.match(findingsOf(6, 'effect: once', call('timeout: PT1M')), /withdraws its request/);
   assert.match(findingsOf(6, 'effect: once', call(), 'transport: pull'), /write it under task/);
   assert.match(findingsOf(6, 'key-lifetime: PT0S', call()), /longer than PT0S/);
+});
+
+const PAY = '{ call: pay, input: none }';
+const AGAIN = '[{ call: pay, id: again, input: none }]';
+const UNDO = 'compensate: [{ set: { isRefunded: true } }]';
+const tried = (more, code, steps = '[{ end: unpaid }]') =>
+  `{ try: [{ call: pay, input: none, ${more} }], on-error: { ${code && `code: ${code},`} steps: ${steps} } }`;
+const [TERMINAL, TIMEOUT] = ['SUTRA.EXTERNAL_TASK.TERMINAL', 'SUTRA.CALL.TIMEOUT'];
+
+test('lint names a handler that can take a request in doubt, or repeat it under a new key', () => {
+  const [GOES_ON, REPEATS] = ['without a person', 'under a new idempotency key'];
+  const waits = '[{ wait: { timer: PT1S } }]';
+  const rows = [
+    [tried('retry: 2', TERMINAL), '', GOES_ON],
+    [tried('retry: 2', 'SUTRA.OUTBOX.ATTEMPTS_EXHAUSTED'), '', GOES_ON],
+    [tried('timeout: PT1M', TIMEOUT), '', GOES_ON],
+    [tried('timeout: PT1M', ''), '', GOES_ON],
+    [tried('retry: 2', TERMINAL, AGAIN), '', REPEATS],
+    [tried(`timeout: PT1M, ${UNDO}`, TIMEOUT, AGAIN), '', REPEATS],
+    [`{ repeat: { at-most: 3 }, steps: [${tried('timeout: PT1M', TIMEOUT, waits)}] }`, '', REPEATS],
+    [`{ try: [${PAY}], on-timeout: { after: PT1M, steps: ${AGAIN} } }`, 'effect: once', REPEATS],
+    [`{ for-each: item, in: '=[1, 2]', steps: [${tried('retry: 2', TERMINAL, waits)}] }`, '', GOES_ON],
+    [`{ try: [${PAY}], on-timeout: { after: P9D, steps: [{ end: late }] } }`, '', undefined],
+    [tried('retry: 2', 'SUTRA.OUTBOX.REFUSED'), '', undefined],
+    [tried('retry: 2', ''), '', undefined],
+    [tried('retry: 2', TERMINAL), 'effect: once', undefined],
+    [tried('retry: 2', TERMINAL), 'request: { method: GET }', undefined],
+    [tried(`retry: 2, ${UNDO}`, TERMINAL, '[{ compensate: all }]'), '', undefined],
+  ];
+  for (const [step, keys, expected] of rows) {
+    const findings = findingsOf(6, keys, `steps: [${step}]`);
+    const found = findings && ([REPEATS, GOES_ON].find((words) => findings.includes(words)) ?? findings);
+    assert.equal(found, expected ?? '', step);
+  }
 });

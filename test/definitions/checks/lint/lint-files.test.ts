@@ -61,6 +61,7 @@ const channels = `  - { name: orders, transport: http, bind: 'POST /channels/ord
   - { name: near, transport: local }
   - { name: slips, transport: pull }
   - { name: slow, transport: http, bind: 'https://bank.invalid', response: { statuses: { 202: wait } } }
+  - { name: pay, transport: http, bind: 'https://bank.invalid', effect: once }
   - { name: work, transport: pull, task: { lock-duration: PT30S } }`;
 
 function files(
@@ -72,6 +73,8 @@ steps: [{ wait: { timer: { at: =until } } }, { call: slips, input: { untl: =unti
     'scenarios/slips.yaml':
       '{ name: s, start: { process: slips }, expect: { sent: [{ channel: slips, body: { id: 1 } }] } }',
     'flows/later.yaml': 'steps: [{ call: slow }]',
+    'flows/twice.yaml':
+      'steps: [{ try: [{ call: pay }], on-timeout: { after: PT1M, steps: [{ call: pay, id: again }] } }]',
     'flows/codes.yaml': 'steps: [{ try: [{ fail: SOLD_OUT }], on-error: { code: SOLDOUT } }]',
     'flows/caller.yaml': 'audit: true\nsteps: [{ flow: called, input: { paid: [] } }, { compensate: all }]',
     ...APPROVER,

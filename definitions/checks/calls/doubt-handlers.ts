@@ -1,0 +1,91 @@
+/** Reports the handlers that can take over from a request over HTTP while it is in doubt, so that no person is asked. */
+import { quoteText } from '../../../base/quote-text.ts';
+import { hasBehaviour } from '../../edition.ts';
+import { enclosingIdsOf } from '../../model/compensation.ts';
+import {
+  isActivity,
+  isEventSubProcess,
+  type FlowNode,
+  type ProcessDefinition,
+  type ServiceTask,
+} from '../../model/model.ts';
+import type { ChannelDefinition } from '../../model/package-model.ts';
+import { nodesOf } from '../../model/paths.ts';
+import { undoableCallsOf } from '../../model/undoable-calls.ts';
+import { EXHAUSTED, TERMINAL, TIMEOUT } from '../lint/engine-errors.ts';
+import { labelOf, warning, type LintCheck } from '../lint/lint-check.ts';
+import { isCall, repeatsInDoubt } from './doubtful-requests.ts';
+import { nodesAfter } from './later-nodes.ts';
+
+export const checkDoubtHandlers: LintCheck = ({ processes, channels }) =>
+  [...processes.values()].flatMap((process) =>
+    [...process.nodes.values()].filter(isCall).flatMap((call) => {
+      const channel = channels.get(channelOf(call) ?? '');
+      if (channel === undefined || channel.connector?.isOfModel === true) return [];
+      const heedsDoubt = repeatsInDoubt(channel) && hasBehaviour(process, 'doubt-of-requests');
+      const risk = heedsDoubt || channel.effect === 'once' ? riskOf(process, call, channel) : null;
+      const doubt = `After a timeout or a 5xx, the request on channel ${quoteText(channel.name)} may have had its effect`;
+      return risk === null
+        ? []
+        : warning('SUTRA.LINT.DOUBT_REACHES_HANDLER', call.place, `${doubt}, and ${risk}`);
+    }),
+  );
+
+function riskOf(process: ProcessDefinition, call: ServiceTask, channel: ChannelDefinition): string | null {
+  const handlers = handlersAround(process, call);
+  const ofErrors = handlers.filter((handler) => catchesDoubt(handler, call, channel));
+  const repeating = [...ofErrors, ...handlers.filter(isDeadline)].find((handler) =>
+    callsAgain(process, handler, channel.name),
+  );
+  if (repeating !== undefined)
+    return `${labelOf(repeating)} can send it again under a new idempotency key; ask the service for the outcome first, or leave the repetition to the call's own retry`;
+  // A saga remembers the doubt, and asks a person when it needs the outcome.
+  if (ofErrors[0] === undefined || undoableCallsOf(process).has(call.id)) return null;
+  return `${labelOf(ofErrors[0])} then goes on without a person; unless its steps allow for that, remove the handler or give the call undo steps`;
+}
+
+/** Lists the boundary events, and the start events of event sub-processes, from the call outwards. */
+function handlersAround(process: ProcessDefinition, call: ServiceTask): readonly FlowNode[] {
+  const around = nodesOf(process, [call.id, ...enclosingIdsOf(process, call.id)]);
+  const eventIds = around.flatMap((node) => {
+    const parent = process.nodes.get(node.parentId);
+    const siblings = nodesOf(process, (parent?.kind === 'subProcess' ? parent : process).children);
+    const insideIds = siblings.flatMap((each) =>
+      each !== node && each.kind === 'subProcess' && isEventSubProcess(each) ? each.children : [],
+    );
+    const starts = nodesOf(process, insideIds).filter(({ kind }) => kind === 'startEvent');
+    return [...(isActivity(node) ? node.boundaryEventIds : []), ...starts.map(({ id }) => id)];
+  });
+  return nodesOf(process, eventIds);
+}
+
+function catchesDoubt(handler: FlowNode, call: ServiceTask, { effect, service }: ChannelDefinition): boolean {
+  // The first doubt then raises an incident, and another finding reports the call's timeout.
+  if (effect === 'once' || !('triggers' in handler)) return false;
+  const hasAttempts =
+    call.taskRetry !== undefined || (service !== undefined && call.boundaryEventIds.includes(handler.id));
+  const codes = [
+    ...(hasAttempts ? [TERMINAL, EXHAUSTED] : []),
+    ...(call.timeoutMs === null ? [] : [TIMEOUT, null]),
+  ];
+  return handler.triggers.some((trigger) => trigger.kind === 'error' && codes.includes(trigger.errorCode));
+}
+
+function isDeadline(handler: FlowNode): boolean {
+  if (handler.kind !== 'boundaryEvent' && handler.kind !== 'startEvent') return false;
+  return handler.isInterrupting && handler.triggers.some(({ kind }) => kind === 'timer');
+}
+
+/** The next run of a loop over a list is other work, and no repetition. */
+function callsAgain(process: ProcessDefinition, handler: FlowNode, channel: string): boolean {
+  const aroundIds = enclosingIdsOf(process, handler.id);
+  const isNextItem = (node: FlowNode): boolean =>
+    aroundIds.includes(node.id) && isActivity(node) && node.loop?.kind === 'multiInstance';
+  const calls = (node: FlowNode): boolean =>
+    node.kind === 'subProcess' ? nodesOf(process, node.children).some(calls) : channelOf(node) === channel;
+  return nodesAfter(process, handler).some((node) => !isNextItem(node) && calls(node));
+}
+
+function channelOf(node: FlowNode): string | null {
+  return isCall(node) && node.implementation.kind === 'channel' ? node.implementation.channel : null;
+}
