@@ -27,6 +27,7 @@ import {
   hasKeptOutcomes,
   meetBarrier,
   renewCall,
+  resolutionRefusal,
   resumeCall,
   suspendCall,
 } from './barrier.ts';
@@ -131,7 +132,8 @@ function apply(
     step.sizeError = limits.sizeError;
     step.isRepairing = isRepairing;
     const keyed = withStoredKey(step, stimulus);
-    const held = snapshot.status === 'failed' ? meetBarrier(step, keyed) : null;
+    const held =
+      resolutionRefusal(step, keyed) ?? (snapshot.status === 'failed' ? meetBarrier(step, keyed) : null);
     return held ?? takeLateReport(step, keyed) ?? meetDeadline(step, keyed) ?? applyTo(step, keyed);
   };
   const result = applyOnce(false);
@@ -184,7 +186,7 @@ function applyTo(step: Step, stimulus: Exclude<Stimulus, { readonly kind: 'start
     case 'resolveCall':
       return resolveCall(step, stimulus);
     case 'retry':
-      return retry(step);
+      return retry(step, stimulus);
     case 'move':
       return moveTokens(step, stimulus);
     case 'modify':

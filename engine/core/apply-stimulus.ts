@@ -20,7 +20,7 @@ import { publicKeyOf } from './keys/public-key.ts';
 import { admitMessage, type Admission } from './messages/admit-message.ts';
 import { adHocAt } from './semantics/ad-hoc.ts';
 import { throwBpmnError } from './semantics/bpmn-error.ts';
-import { failAttempt, isOfDeadAttempt } from './semantics/call-attempts.ts';
+import { CALL_IN_DOUBT, failAttempt, isOfDeadAttempt } from './semantics/call-attempts.ts';
 import {
   failTerminalCall,
   failTerminalRequest,
@@ -459,11 +459,15 @@ function adHocGone({ instanceId }: Snapshot, tokenId: number): AdvanceResult {
 }
 
 /** Runs every failed token again at its element, starting with the phase that failed. */
-export function retry(step: Step): AdvanceResult {
+export function retry(step: Step, { leavesDoubt }: StimulusOf<'retry'>): AdvanceResult {
   const { before } = step;
   if (before.status !== 'failed') {
     if (isEnded(before)) return endedRefusal(before);
     return refusal('SUTRA.CORE.NOT_FAILED', `instance ${before.instanceId} is ${before.status}`);
+  }
+  if (leavesDoubt === true && before.failure?.code === CALL_IN_DOUBT) {
+    const text = `the request of ${before.failure.elementId} may have had its effect; check that, then run \`sutra instance retry ${before.instanceId}\` or \`sutra instance move\``;
+    return refusal(CALL_IN_DOUBT, text);
   }
   step.requireParts();
   const suspended = [...step.waits.values()].find(isSuspended);

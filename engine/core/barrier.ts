@@ -125,6 +125,18 @@ function deliveryRefusal(step: Step, { idempotencyKey, elementId }: WaitOf<'call
       );
 }
 
+/** A retry may have overtaken an operator's resolution, and its request could then contradict that outcome. @throws NeedsRequests */
+export function resolutionRefusal(step: Step, stimulus: Stimulus): AdvanceResult | null {
+  const key = 'isResolution' in stimulus ? stimulus.key : null;
+  if (key === null || findCall(step, key) === undefined) return null;
+  if (requestOf(step, key)?.isTerminal === true) return null;
+  return refusal(
+    'SUTRA.CORE.REQUEST_IN_FLIGHT',
+    'the delivery has just been retried, so it cannot be resolved',
+    true,
+  );
+}
+
 function release(step: Step, { isSuspended: wasSuspended, ...wait }: WaitOf<'call'>): AdvanceResult {
   step.replaceWait(wait);
   return wasSuspended === true ? resume(step, wait) : step.finish();

@@ -116,7 +116,8 @@ export function afterFailure(
   );
   if (!isFree && attempt - freeAttempts >= maxAttempts) {
     const last = Math.min(attempt, own?.maxAttempts ?? Infinity) - freeAttempts;
-    const text = `attempt ${String(last)} of at most ${String(maxAttempts)} failed: ${error}`;
+    const doubt = keepsKey ? ', and the request may have had its effect' : '';
+    const text = `attempt ${String(last)} of at most ${String(maxAttempts)} failed${doubt}: ${error}`;
     return giveUp('SUTRA.OUTBOX.ATTEMPTS_EXHAUSTED', text, failure.isOfEngine !== true);
   }
   const delayMs =

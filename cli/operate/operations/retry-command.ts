@@ -38,7 +38,10 @@ const retry: ChangeCommand = {
   found: {
     route: instanceList,
     state: ({ stuck }) => (stuck === true ? [FAILED, STUCK] : [FAILED]),
-    isMeant: (row, options) => row['status'] === 'failed' || hasMatchingIncident(row, options),
+    isMeant: (row, options) =>
+      row['status'] === 'failed'
+        ? rowOf(row, 'failure')?.['code'] !== 'SUTRA.CALL.OUTCOME_UNKNOWN'
+        : hasMatchingIncident(row, options),
     filters: [...failedInstanceFilters, stuckFilter],
     columns: instanceColumns,
   },

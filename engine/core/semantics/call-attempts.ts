@@ -13,7 +13,9 @@ import { growingDelayMs } from '../../../base/backoff.ts';
 import { describeExcess, MAX_RETRY_TIMEOUT, type Excess } from '../../../base/operate/ceiling-excess.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { ServiceTask } from '../../../definitions/model/model.ts';
+import { http, transportKindOf } from '../../../definitions/notations/channels/transports.ts';
 import { keepFailedAttempt, keepInterruptedCall, requestOf } from '../compensation/interrupted-calls.ts';
+import { publicKeyOf } from '../keys/public-key.ts';
 import type { CoreCode } from '../state/codes.ts';
 import type { Doubt } from '../state/interrupted-call.ts';
 import type { LiveToken } from '../state/live-state.ts';
@@ -35,6 +37,9 @@ export interface AttemptFailure extends Pick<BpmnError, 'shownMessage' | 'shownC
   readonly minDelayMs?: number;
   readonly doubt?: Doubt | undefined;
 }
+
+/** An instance fails with this code if nothing catches the timeout of a request in doubt (R6). */
+export const CALL_IN_DOUBT = 'SUTRA.CALL.OUTCOME_UNKNOWN' satisfies CoreCode;
 
 const ATTEMPT_OF_KEY = /\.([1-9]\d*)$/;
 
@@ -67,9 +72,9 @@ export function attemptOf(wait: Wait): CallAttempt | null {
 export function failAttempt(step: Step, token: LiveToken, node: ServiceTask, failure: AttemptFailure): void {
   const call = endFailedAttempt(step, token, failure);
   const hasNext = call !== undefined && hasNextAttempt(token, node, call, failure.code);
-  if (hasNext && !failure.isSettled && keepsKey(step, token, call)) {
-    const message = `${failure.message}; the request may have had its effect, so it is not repeated under a new key`;
-    throwBpmnError(step, token, { ...failure, message });
+  if (call !== undefined && !failure.isSettled && isWithdrawnInDoubt(step, token, call, hasNext)) {
+    const message = `${failure.message}; the request may have had its effect, so look up its key ${publicKeyOf(call.idempotencyKey)} at the service`;
+    throwBpmnError(step, token, { ...failure, message, uncaughtAs: CALL_IN_DOUBT });
     return;
   }
   const delayMs = hasNext ? delayAfter(step, token, node, call) : null;
@@ -96,8 +101,20 @@ export function failAttempt(step: Step, token: LiveToken, node: ServiceTask, fai
 }
 
 /** Whether R6 holds for a request that is being withdrawn. @throws NeedsRequests */
-function keepsKey(step: Step, { scope }: LiveToken, { idempotencyKey }: WaitOf<'call'>): boolean {
-  return scope.graph.rules.keepsKeysInDoubt && requestOf(step, idempotencyKey)?.keepsKey === true;
+function isWithdrawnInDoubt(
+  step: Step,
+  { scope }: LiveToken,
+  call: WaitOf<'call'>,
+  hasNext: boolean,
+): boolean {
+  const channel = channelsAt(step, scope)?.outgoingOf?.(call.requestChannel);
+  const isHttp = transportKindOf(channel) === http;
+  const heedsDoubt = scope.graph.rules.keepsKeysInDoubt || channel?.effect === 'once';
+  // A migration may have changed the transport, so the row is always read before another attempt.
+  if (!heedsDoubt || !(isHttp || hasNext)) return false;
+  const request = requestOf(step, call.idempotencyKey);
+  // A request that is gone without having been accepted was discarded, and only its row knew the outcome.
+  return request === null ? isHttp && call.acceptedWith === undefined : request.keepsKey === true;
 }
 
 /** Removes the waits of the current attempt (R1), and returns that of its request. */

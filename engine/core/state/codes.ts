@@ -522,6 +522,14 @@ export const coreCodes = {
     remedy:
       'The instance is kept at the throwing element. Add a boundary error event, or remove the cause and retry.',
   },
+  'SUTRA.CALL.OUTCOME_UNKNOWN': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning:
+      'The timeout of a call has passed while its request over HTTP may have had its effect, and no handler catches it. Only a retry by its id repeats the call.',
+    remedy:
+      'Look the request up at the service. If nothing happened, `sutra instance retry <id>` sends it under a new key. Otherwise go on after the call with `sutra instance move`.',
+  },
   'SUTRA.CALL.TIMEOUT': {
     httpStatus: 422,
     retry: 'after-change',

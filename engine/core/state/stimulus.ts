@@ -59,6 +59,8 @@ export type Stimulus =
       readonly isKept?: true;
       /** Set if the message is a worker's result, and its handler may have seen that the call was interrupted. */
       readonly isAfterStop?: true;
+      /** Set if an operator gives the outcome of a delivery, which must still be out of attempts. */
+      readonly isResolution?: true;
       readonly message: InboundMessage;
     }
   | { readonly kind: 'timer'; readonly waitId: number }
@@ -67,7 +69,12 @@ export type Stimulus =
   /** A signal from outside the instance, which satisfies all waits for it. Only the commit reads `trace`. */
   | { readonly kind: 'signal'; readonly name: string; readonly payload: Value; readonly trace?: TraceContext }
   /** The worker of the call that waits under `key` reports a BPMN error. */
-  | (CallError & { readonly kind: 'callError'; readonly key: string; readonly isKept?: true })
+  | (CallError & {
+      readonly kind: 'callError';
+      readonly key: string;
+      readonly isKept?: true;
+      readonly isResolution?: true;
+    })
   /** The worker of the call under `key` has reported a failure with variables, which are local to the task. */
   | { readonly kind: 'setCallVariables'; readonly key: string; readonly variables: Context }
   /** The task of the call under `key` is terminal, and its channel has `on-terminal: suspend`. Its failure may have variables. */
@@ -135,8 +142,8 @@ export type Stimulus =
       readonly interruptedCallId: number;
       readonly undo: { readonly result: Value } | null;
     }
-  /** Run the failed elements again, after the cause is gone. */
-  | { readonly kind: 'retry' }
+  /** Run the failed elements again, after the cause is gone. With `leavesDoubt`, a call that may have had its effect refuses that. */
+  | { readonly kind: 'retry'; readonly leavesDoubt?: true }
   /** An operator moves tokens to other elements. `variables` are first written to the root scope. */
   | { readonly kind: 'move'; readonly moves: readonly Move[]; readonly variables: Context }
   /** An operator cancels and starts activities in a called instance, or in the root if `callId` is 0. `variables` are written first. */

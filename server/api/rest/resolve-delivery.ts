@@ -41,6 +41,7 @@ export const resolveDeliveryRoute: RestRoute = defineRoute({
     ...COMMAND_CODES,
     'SUTRA.EXTERNAL_TASK.REQUEST_INVALID',
     'SUTRA.DELIVERY.RESULT_REFUSED',
+    'SUTRA.CORE.REQUEST_IN_FLIGHT',
     'SUTRA.CORE.BLOCKED',
   ],
   handle: async ({ params: { id }, body, caller }, services) => {

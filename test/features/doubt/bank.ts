@@ -53,6 +53,7 @@ export async function startShop(env = {}) {
 
   return {
     engine,
+    database,
     url,
     keysOf,
     start,

@@ -34,7 +34,9 @@ const flows = {
   hasty: plain('hasty', SLOW),
   short: plain('plain', QUICK),
   anew: plain('plain', 'retry: { max-attempts: 2, initial-delay: PT0.01S }'),
-  timed: plain('plain', 'timeout: PT0.5S, retry: { max-attempts: 2, initial-delay: PT0.01S }'),
+  timed: plain('plain', 'timeout: PT1H, retry: { max-attempts: 2, initial-delay: PT0.01S }'),
+  limited: plain('plain', `timeout: P1D, ${SLOW}`),
+  limitedOnce: plain('once', 'timeout: P1D'),
   beside: `steps:
   - parallel: [[{ call: once, ${CALL} }], [{ call: plain, input: { script: '=["hold", "hold", 200]' }, timeout: PT2S }]]
   - end: paid`,
@@ -46,6 +48,7 @@ let shop;
 before(async () => {
   shop = await startShop({
     CLIENT: 'client-secret',
+    SUTRA_COMPAT_CAMUNDA7: 'true',
     SUTRA_OUTBOX_RETRY_MAX_ATTEMPTS: '4',
     SUTRA_OUTBOX_TICK_INTERVAL: 'PT0.05S',
   });
@@ -68,6 +71,18 @@ const outcomeOf = async (flow, script) => stateOf(await shop.start(flow, script)
 const deliveryOf = async (id) =>
   (await shop.engine.get(`/sutra/deliveries?instanceId=${id}`)).body.deliveries[0];
 const failedOnce = (id) => eventually(async () => (await deliveryOf(id))?.lastError ?? undefined);
+const waitOf = async (id, kind) => (await shop.engine.instance(id)).waits.find((wait) => wait.kind === kind);
+const fireTimer = async (id) =>
+  shop.engine.post(`/sutra/instances/${id}/timers/${(await waitOf(id, 'timer')).id}/fire`, {});
+
+/** Ends the call's timeout once the first request has got its answer, or is being held. */
+async function timeOut(id, answer) {
+  if (answer === 'hold') await eventually(() => shop.keysOf(id)[0]);
+  else if (answer === 202) await eventually(async () => (await waitOf(id, 'call')).acceptedWith);
+  else await failedOnce(id);
+  await fireTimer(id);
+}
+
 const resolve = ({ incident }, body) =>
   shop.engine.post(`/admin/deliveries/${incident.subjectId}/resolve`, body);
 
@@ -229,10 +244,86 @@ test('max-attempts gives a call in doubt no new key', async () => {
   ];
   const found = rows.map(async ([flow, script]) => {
     const id = await shop.start(flow, script);
+    if (flow.startsWith('timed')) await timeOut(id, script[0]);
     const isOver = async () =>
       (await shop.incidentsOf(id)).length > 0 || (await shop.engine.instance(id)).status !== 'running';
     await eventually(async () => (await isOver()) || undefined);
     return [flow, script, (await shop.engine.instance(id)).status, new Set(shop.keysOf(id)).size];
   });
   assert.deepEqual(await Promise.all(found), rows);
+});
+
+test('the end of the attempts says whether the request is in doubt', async () => {
+  const [doubted, refused] = await Promise.all([
+    shop.order('short6', [500, 503]),
+    shop.order('short6', [503]),
+  ]);
+  assert.match(doubted.incident.message, /may have had its effect/);
+  assert.doesNotMatch(refused.incident.message, /may have had its effect/);
+});
+
+/** Returns `retried`, or the message of the refusal. */
+async function retryByCamunda(id) {
+  const [job] = (await shop.engine.get(`/engine-rest/job?processInstanceId=${id}&withException=true`)).body;
+  const { status, body } = await shop.engine.call('PUT', `/engine-rest/job/${job.id}/retries`, {
+    retries: 1,
+  });
+  return status === 204 ? 'retried' : body.message;
+}
+
+test('after a timeout in doubt, only a retry of that one instance makes a new key', async () => {
+  const rows = [
+    ['limited6', 500, 'SUTRA.CALL.OUTCOME_UNKNOWN', 1],
+    ['limited6', 'hold', 'SUTRA.CALL.OUTCOME_UNKNOWN', 1],
+    ['limitedOnce5', 500, 'SUTRA.CALL.OUTCOME_UNKNOWN', 1],
+    ['limited6', 503, 'SUTRA.CALL.TIMEOUT', 2],
+    ['limited5', 500, 'SUTRA.CALL.TIMEOUT', 2],
+  ];
+  const ids = await Promise.all(rows.map(([flow, first]) => shop.start(flow, [first, 200])));
+  await Promise.all(ids.map((id, at) => timeOut(id, rows[at][1])));
+  const failed = await Promise.all(ids.map((id) => shop.engine.instance(id)));
+  for (const process of ['limited5', 'limited6', 'limitedOnce5'])
+    await run('instance', 'retry', '--process', process);
+  await run('instance', 'retry', '--process', 'limited6', '--stuck');
+  assert.match(await retryByCamunda(ids[0]), /may have had its effect/);
+  const found = rows.map(async ([flow, first], at) => [
+    flow,
+    first,
+    failed[at].failure.code,
+    (await shop.settled(ids[at])).sent,
+  ]);
+  assert.deepEqual(await Promise.all(found), rows);
+  await run('instance', 'retry', ids[0]);
+  assert.equal(await stateOf(ids[0]), 'paid 2');
+});
+
+test('max-attempts makes no new key after a request in doubt was discarded', async () => {
+  const { id, incident } = await shop.order('timed6', [500, 400, 200]);
+  await run('delivery', 'discard', incident.subjectId);
+  assert.equal((await fireTimer(id)).body.status, 'failed');
+});
+
+test('the Camunda APIs retry a delivery only if that cannot do its work twice', async () => {
+  const [once, keyed] = await Promise.all([
+    shop.order('once6', [500, 200]),
+    shop.order('short6', [500, 500, 200]),
+  ]);
+  assert.match(await retryByCamunda(once.id), /may have had its effect/);
+  assert.equal(await retryByCamunda(keyed.id), 'retried');
+  assert.deepEqual([await stateOf(once.id), await stateOf(keyed.id)], ['OUTCOME_UNKNOWN 1', 'paid 3']);
+});
+
+test('a resolution that a retry has overtaken is refused', async (t) => {
+  const order = await shop.order('once6', [500, 'hold']);
+  const { database, engine } = shop;
+  const original = database.run.bind(database);
+  const { mock } = t.mock.method(database, 'run', async (statement, values) => {
+    const rows = await original(statement, values);
+    if (statement.name !== 'read_delivery_state') return rows;
+    mock.restore();
+    await engine.post(`/admin/deliveries/${order.incident.subjectId}/requeue`, {});
+    return rows;
+  });
+  assert.equal((await resolve(order, { errorCode: 'DECLINED' })).body.code, 'SUTRA.CORE.REQUEST_IN_FLIGHT');
+  assert.equal((await engine.instance(order.id)).status, 'running');
 });

@@ -18,7 +18,9 @@ export async function repair(
     throw new EngineError('SUTRA.CORE.OUTCOME_UNKNOWN', message);
   }
   if (subjectId === null) {
-    await instances.by(caller.principal).run(rootId, { kind: 'retry' }, 'retried by a client of Camunda');
+    await instances
+      .by(caller.principal)
+      .run(rootId, { kind: 'retry', leavesDoubt: true }, 'retried by a client of Camunda');
     return;
   }
   if ((await readDeliveryState(database, subjectId))?.needsDecision === true)

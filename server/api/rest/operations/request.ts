@@ -111,7 +111,7 @@ function commandOf(given: z.output<typeof fields>): CommandStimulus | string {
   if (kind === 'move') return moves === undefined ? 'moves' : { kind, moves, variables };
   return kind === 'cancel'
     ? { kind, reason: given.reason ?? DEFAULT_REASON, compensates: given.compensate }
-    : { kind };
+    : { kind, leavesDoubt: true };
 }
 
 export type OperationRequest = z.output<typeof schema> & { readonly json: string };
