@@ -30,6 +30,13 @@ export const pullCodes = {
     remedy:
       'Nothing was changed. The worker drops this attempt and fetches again. If it happens often, the work takes longer than its lock: ask for a longer lockDuration, or extend the lock while the work goes on.',
   },
+  'SUTRA.EXTERNAL_TASK.TIMEOUT_PENDING': {
+    httpStatus: 409,
+    retry: 'safe',
+    meaning: 'A completion has `timedOut`, and the engine has not yet ended the call at its timeout.',
+    remedy:
+      'Nothing was changed. For an `undoable` task, send the completion again, so that its work is undone.',
+  },
   'SUTRA.EXTERNAL_TASK.LOCK_HELD': {
     httpStatus: 409,
     retry: 'never',

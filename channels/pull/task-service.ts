@@ -462,6 +462,7 @@ function completionCall(completion: TaskCompletion): TaskCall {
     kind: 'completed',
     result: completion.result,
     hasSeenStop: completion.hasSeenStop,
+    hasTimedOut: completion.hasTimedOut,
   });
 }
 

@@ -160,9 +160,19 @@ export function endAttempt(known: KnownTask, call: TaskCall, rules: EndRules): D
     if (isUnproven) return refused('TOKEN_UNLOCKS');
     return ended(held, afterUnlock(task, action, rules.retryDefaults), null);
   }
-  if (action.kind === 'completed' && provesStopUnseen(held, action))
-    return endWithOutcome(held, { ...action, hasSeenStop: false });
+  if (action.kind === 'completed') return endWithResult(held, action);
   return action.kind === 'failed' ? endWithFailure(held, action) : endWithOutcome(held, action);
+}
+
+function endWithResult(held: Case, completed: Extract<Outcome, { kind: 'completed' }>): Decision {
+  const { task } = held;
+  // The worker's clock may run ahead, and the call's timer may be late. Half-done work would then complete the call.
+  if (completed.hasTimedOut === true && task.policy.isInterrupted !== true)
+    return { kind: 'refused', error: taskRefusal('TIMEOUT_PENDING', task.id) };
+  return endWithOutcome(
+    held,
+    provesStopUnseen(held, completed) ? { ...completed, hasSeenStop: false } : completed,
+  );
 }
 
 function endWithFailure(held: Case, failure: Failed): Decision {

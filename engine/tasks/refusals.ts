@@ -87,6 +87,11 @@ const REFUSALS = {
     sentence: (taskId: string) =>
       `Your lock on external task ${taskId} expired or was released; the task can be fetched again.`,
   },
+  TIMEOUT_PENDING: {
+    code: 'SUTRA.EXTERNAL_TASK.TIMEOUT_PENDING',
+    sentence: (taskId: string) =>
+      `The handler of external task ${taskId} was stopped at a timeout that the engine has not reached yet; report again shortly.`,
+  },
   LOCK_HELD: {
     code: 'SUTRA.EXTERNAL_TASK.LOCK_HELD',
     sentence: (taskId: string) =>
@@ -137,6 +142,7 @@ export function taskRefusal(refusal: TaskRefusal, taskId: string, reason?: GoneR
   const { code, sentence } = REFUSALS[refusal];
   const attributes: Record<string, unknown> = { taskId };
   if (refusal === 'WITHDRAWN') attributes['cancelRequested'] = true;
+  if (refusal === 'TIMEOUT_PENDING') attributes['retryable'] = true;
   if (reason !== undefined && refusal !== 'TOKEN_MISSING') attributes['reason'] = reason;
   return new EngineError(code, sentence(taskId), { attributes });
 }

@@ -60,7 +60,7 @@ def ran_out() -> LockLostError:
 def without_new_field(fields: Json, error: CallError) -> Json | None:
     """Returns the fields for another try if the error refuses one that an older engine does not know."""
     refused = error.attributes.get("field")
-    if refused not in ("stopSeen", "doubt", "arriving", "atLeast") or refused not in fields:
+    if refused not in ("stopSeen", "doubt", "arriving", "atLeast", "timedOut") or refused not in fields:
         return None
     return {name: value for name, value in fields.items() if name != refused}
 

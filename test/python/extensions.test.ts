@@ -95,14 +95,20 @@ for (const [language, Kind] of Object.entries(WORKERS)) {
       const [lockedAt, attemptDeadline] = [0, 2_000].map((ms) => new Date(Date.now() + ms).toISOString());
       const endWith = async (deadline) => {
         const times = { lockedAt, attemptDeadline, deadline, effect: 'idempotent' };
-        const { worker, context, finish } = await begin(t, 'PT1H', times);
+        const { peer, worker, context, finish } = await begin(t, 'PT1H', times);
         const ends = [];
         for (const end of ['completed', 'lock-lost']) worker.on(end, () => ends.push(end));
         await eventually(() => context.signal.aborted);
         finish({ paid: 6 });
-        return eventually(() => ends[0]);
+        return [
+          await eventually(() => ends[0]),
+          ...peer.callsOf('complete').map(({ body }) => body.timedOut),
+        ];
       };
-      assert.deepEqual(await Promise.all([null, attemptDeadline].map(endWith)), ['lock-lost', 'completed']);
+      assert.deepEqual(await Promise.all([null, attemptDeadline].map(endWith)), [
+        ['lock-lost'],
+        ['completed', true],
+      ]);
     });
 
     it("does not hold up the worker's extensions while its own hangs, for longer than the lock lasts", async (t) => {

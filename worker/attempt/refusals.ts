@@ -87,7 +87,14 @@ export function amendedFailure(fields: Fields, { field, limit }: Fields): Fields
 }
 
 /** An older engine refuses these fields of a call. */
-const NEW_FIELDS: readonly unknown[] = ['stopSeen', 'doubt', 'arriving', 'transferBroken', 'atLeast'];
+const NEW_FIELDS: readonly unknown[] = [
+  'stopSeen',
+  'doubt',
+  'arriving',
+  'transferBroken',
+  'atLeast',
+  'timedOut',
+];
 
 /** Returns the fields for another try if the reply refuses one that only a newer engine knows, and null otherwise. */
 export function withoutNewField(fields: Fields, reply: Reply): Fields | null {

@@ -249,8 +249,11 @@ export class TaskRun implements Running {
   async #finish(given: Report): Promise<void> {
     const loss = this.#loss;
     const stopSeen = this.#hasSeenStop;
-    const isUndoableResult = this.task.undoable === true && given.call === 'complete';
-    const report = isUndoableResult ? { ...given, fields: { ...given.fields, stopSeen } } : given;
+    const marks = {
+      ...(this.task.undoable === true && { stopSeen }),
+      ...(loss?.reason instanceof DeadlineError && this.#canSeeAbort && { timedOut: true }),
+    };
+    const report = given.call === 'complete' ? { ...given, fields: { ...given.fields, ...marks } } : given;
     if (loss !== null && this.#isInterrupted) {
       const judged = stopSeen ? afterSeenInterruption(this.task, report, this.#options.log) : report;
       await this.#report(afterInterruption(judged, loss.reason), true);

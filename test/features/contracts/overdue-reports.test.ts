@@ -54,6 +54,20 @@ describe('a stopped handler that outlasts its lock', { concurrency: true }, () =
     });
   }
 
+  it('cannot complete its call with a result that came after the deadline by its own clock', async () => {
+    const run = await Saga.begin(engine, [saga(pay({ timeout: 'PT1H' }))], { edition: 5 });
+    const task = await run.take('pay');
+    const report = { result: { id: 'half' }, stopSeen: true, timedOut: true };
+    const { status, body } = await run.call(task, 'complete', report);
+    assert.deepEqual(
+      [status, body.code, body.attributes.retryable],
+      [409, 'SUTRA.EXTERNAL_TASK.TIMEOUT_PENDING', true],
+    );
+    await endKnownLock(run);
+    assert.equal((await run.call(task, 'complete', report)).status, 200);
+    assert.deepEqual(await run.undoAll(), ['half']);
+  });
+
   it('has no incident until a compensation waits for it', async () => {
     const { run, task } = await outlast(4, {
       ...saga(pay()),

@@ -58,7 +58,10 @@ function completionRoutes(deps: Deps): readonly RestRoute[] {
   const stopSeen = nullish(z.boolean()).describe(
     'For an `undoable` task: whether the handler could see that the call was interrupted.',
   );
-  const fields = { lockToken, completionId: nullish(name), ...resultFields(nullish), stopSeen };
+  const timedOut = nullish(z.boolean()).describe(
+    "The handler was told to stop at the task's `deadline`, so its result never completes the call.",
+  );
+  const fields = { lockToken, completionId: nullish(name), ...resultFields(nullish), stopSeen, timedOut };
   const entry = object({ id: listedTaskId, ...fields });
   const completionOf = (
     id: string,
@@ -74,6 +77,7 @@ function completionRoutes(deps: Deps): readonly RestRoute[] {
       given.result === null && given.resultBase64 !== null ? { ...given, result: undefined } : given,
     ),
     hasSeenStop: given.stopSeen,
+    hasTimedOut: given.timedOut === true,
   });
   const viewOf = (completed: TaskAnswer): unknown => outcomeView(completed, 'COMPLETED');
   return [
@@ -83,7 +87,7 @@ function completionRoutes(deps: Deps): readonly RestRoute[] {
       params: { id: taskId },
       body: taskBody('CompleteRequest', object({ workerId, ...fields })),
       answers: { 200: jsonDoc('Accepted, or accepted before.', 'CompleteAnswer') },
-      codes: TURN_CODES,
+      codes: [...TURN_CODES, 'SUTRA.EXTERNAL_TASK.TIMEOUT_PENDING'],
       handle: async ({ params, body, caller, scope }) =>
         jsonAnswer(
           200,
