@@ -16,7 +16,7 @@ import {
   type DroppedResult,
   type NoteGuards,
 } from '../store/instances/interrupted-calls.ts';
-import { entriesWith, type FoundEntry } from '../store/queries/history-search.ts';
+import { entriesWith, type FoundEntry } from '../store/instances/history-search.ts';
 import { workerIdOf } from '../store/tasks/lock-owner.ts';
 import { explainTask } from '../tasks/known-tasks.ts';
 import type { Log } from '../telemetry/observe.ts';

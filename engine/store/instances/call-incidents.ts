@@ -11,7 +11,7 @@ import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { UndoableCall } from '../../ports/transport.ts';
 import type { Statement } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
-import { entriesWith } from '../queries/history-search.ts';
+import { entriesWith } from './history-search.ts';
 import { reportIncidents, RETURNING_INCIDENT, type WithIncident } from '../raised-incidents.ts';
 import { RESOLVE_WITHDRAWN_INCIDENTS } from './withdrawals.ts';
 

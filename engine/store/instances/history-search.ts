@@ -1,7 +1,7 @@
 /** Searches the latest part of a history, to find out what became of a call whose result the engine has refused. */
 import type { HistoryEffect } from '../../core/state/effect.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
-import { readHistoryBack } from './instances.ts';
+import { readHistoryBack } from '../queries/instances.ts';
 
 export type FoundEntry = Pick<HistoryEffect, 'elementId' | 'detail'> & { readonly event: string };
 
