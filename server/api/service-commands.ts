@@ -3,9 +3,13 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { EngineError } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { quoteText } from '../../base/quote-text.ts';
-import { spendingProbesAdvice } from '../../definitions/checks/calls/spending-probes.ts';
 import { hasBehaviour } from '../../definitions/edition.ts';
-import { NO_POLICY, serviceOf, type ServicePolicy } from '../../definitions/model/service-policy.ts';
+import {
+  NO_POLICY,
+  serviceOf,
+  spendingProbesAdvice,
+  type ServicePolicy,
+} from '../../definitions/model/service-policy.ts';
 import { hasService } from '../../definitions/notations/channels/transports.ts';
 import { DEPLOYMENTS_CHANGED } from '../../engine/deployments/deployer.ts';
 import type { DeploymentRegistry } from '../../engine/deployments/registry.ts';
