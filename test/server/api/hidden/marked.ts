@@ -26,6 +26,7 @@ const FLOWS = {
   yearly: flow({ start: { timer: '0 0 1 1 *' } }, { wait: { timer: 'P1D' } }),
   lose: flow(copies, { send: { destination: '=card' }, id: 'lost' }),
   tell: flow({ send: 'hook', body: '={number: card}' }, { wait: { timer: 'P1D' } }),
+  charge: flow({ call: 'hook', input: { number: '=card' } }),
   ask: flow(copies, {
     'user-task': 'Check',
     title: '="Check " + card',
@@ -148,6 +149,8 @@ export function makers(admin) {
       (await admin.get(`/sutra/external-tasks/${await make.terminalTask()}`)).body.instanceId,
     userTask: async () =>
       (await first(`/sutra/user-tasks?instanceId=${await make.asking()}`, 'userTasks')).id,
+    request: async () =>
+      (await first(`/sutra/deliveries?state=poisoned&instanceId=${await start('charge')}`, 'deliveries')).id,
     delivery: async () =>
       (await first(`/sutra/deliveries?state=poisoned&instanceId=${await start('tell')}`, 'deliveries')).id,
     letter: async () => (await admin.post('/orders', { card: MARKER })).body.attributes.deadLetterId,

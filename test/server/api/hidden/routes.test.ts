@@ -62,6 +62,7 @@ const SUBJECTS = [
   [/^GET \S+\/external-tasks?\/\{/, ['terminalTask', 'limitedTask']],
   [/\/external-tasks?\/\{|\/external-task\/retries/, ['terminalTask']],
   [/\/(user-tasks|task)\/\{/, ['userTask']],
+  [/\/deliveries\/\{id\}\/renew/, ['delivery', 'request']],
   [/\/deliveries\/\{/, ['delivery']],
   [/\/dead-letters\/\{/, ['letter']],
   [/\/buffered-messages\/\{/, ['buffered']],
