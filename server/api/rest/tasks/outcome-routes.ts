@@ -49,19 +49,22 @@ const TURN_CODES = [
 
 const FAILURE_REPORT = { isFailureReport: true };
 
+const stopFlags = {
+  stopSeen: nullish(z.boolean()).describe(
+    'For an `undoable` task: whether the handler could see that the call was interrupted.',
+  ),
+  timedOut: nullish(z.boolean()).describe(
+    "The handler was told to stop at the task's `deadline`, so its result never completes the call.",
+  ),
+};
+
 export function outcomeRoutes(deps: Deps): readonly RestRoute[] {
   return [...completionRoutes(deps), ...failureRoutes(deps), bpmnErrorRoute(deps)];
 }
 
 function completionRoutes(deps: Deps): readonly RestRoute[] {
   const { tasks, log } = deps;
-  const stopSeen = nullish(z.boolean()).describe(
-    'For an `undoable` task: whether the handler could see that the call was interrupted.',
-  );
-  const timedOut = nullish(z.boolean()).describe(
-    "The handler was told to stop at the task's `deadline`, so its result never completes the call.",
-  );
-  const fields = { lockToken, completionId: nullish(name), ...resultFields(nullish), stopSeen, timedOut };
+  const fields = { lockToken, completionId: nullish(name), ...resultFields(nullish), ...stopFlags };
   const entry = object({ id: listedTaskId, ...fields });
   const completionOf = (
     id: string,
