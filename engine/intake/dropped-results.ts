@@ -11,12 +11,12 @@ import type { TaskCall } from '../ports/task-completion.ts';
 import type { UndoableCall } from '../ports/transport.ts';
 import { findInstancesByAlias } from '../store/instances/aliases.ts';
 import { raiseNotUndone, readInstanceOrigin } from '../store/instances/call-incidents.ts';
+import { entriesWith, type FoundEntry } from '../store/instances/history-search.ts';
 import {
   noteDroppedResult,
   type DroppedResult,
   type NoteGuards,
 } from '../store/instances/interrupted-calls.ts';
-import { entriesWith, type FoundEntry } from '../store/instances/history-search.ts';
 import { workerIdOf } from '../store/tasks/lock-owner.ts';
 import { explainTask } from '../tasks/known-tasks.ts';
 import type { Log } from '../telemetry/observe.ts';

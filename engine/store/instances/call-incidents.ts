@@ -11,8 +11,8 @@ import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { UndoableCall } from '../../ports/transport.ts';
 import type { Statement } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
-import { entriesWith } from './history-search.ts';
 import { reportIncidents, RETURNING_INCIDENT, type WithIncident } from '../raised-incidents.ts';
+import { entriesWith } from './history-search.ts';
 import { RESOLVE_WITHDRAWN_INCIDENTS } from './withdrawals.ts';
 
 const MESSAGES = {
