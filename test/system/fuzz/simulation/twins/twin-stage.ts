@@ -69,6 +69,7 @@ export class TwinStage implements Stage {
   readonly deliveryIds = new WeakMap<object, string>();
   readonly #store;
   #count = 0;
+  #sendCount = 0;
 
   private constructor(store, seed: number) {
     this.#store = store;
@@ -154,10 +155,17 @@ export class TwinStage implements Stage {
     if (!before.some(({ isDue }) => isDue)) return false;
     const heldIds = before.flatMap(({ id, isDue, isInFlight }) => (isInFlight && !isDue ? id : []));
     const heldCount = this.api.all.length;
+    const replicas = (this.#sendCount += 1) % 2 === 0 ? this.replicas : this.replicas.toReversed();
     let waiting = [];
     const isSent = async (): Promise<boolean> => {
-      for (const { parts } of this.replicas) parts.services.relay.wake(new Set(['http']));
-      await this.#quiet();
+      // Two relays at once skip each other's rows, so either of two due requests could become a circuit's probe.
+      for (const replica of replicas) {
+        replica.maySend = true;
+        replica.parts.services.relay.wake(new Set(['http']));
+        await this.#quiet();
+        replica.maySend = false;
+        await this.#quiet();
+      }
       waiting = (await read()).filter(({ id, key, isDue, isInFlight }) => {
         const request = this.api.all
           .slice(heldCount)
@@ -168,12 +176,9 @@ export class TwinStage implements Stage {
       return waiting.length === 0;
     };
     await this.sql.query(`BEGIN; ${HOLD_BACK}`);
-    for (const replica of this.replicas) replica.maySend = true;
     try {
       await eventually(isSent, () => `the relay does not send ${JSON.stringify(waiting)}`, PATIENCE_MS);
     } finally {
-      for (const replica of this.replicas) replica.maySend = false;
-      await this.#quiet();
       await this.sql.query('ROLLBACK');
     }
     return true;
