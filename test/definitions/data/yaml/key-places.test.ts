@@ -8,8 +8,9 @@ const step = (keys) => ['flow.yaml', `steps: [{ call: mail, ${keys} }]`];
 
 for (const [[path, text], advice] of [
   [channel('retry: 8'), /; it belongs under task\b/],
-  [channel('effect: once'), /; it belongs under task\.$/],
-  [channel('efect: once'), /; the nearest is effect, which belongs under task\.$/],
+  [channel('effect: once'), /; this one is pull, so write it under task\.$/],
+  [channel('lost-lock: spends'), /; it belongs under task\.$/],
+  [channel('lost-lok: spends'), /; the nearest is lost-lock, which belongs under task\.$/],
   [channel('method: GET'), /; it belongs under request\.$/],
   [channel('task: { attempts: 3 }'), /; it belongs under task\.retry\.$/],
   [channel('task: { codec: json }'), /; it belongs directly in channel 1\.$/],

@@ -154,10 +154,30 @@ remedy(
   'has a retry with attempts; remove it',
   {
     ...caught('{ call: a }', 'SUTRA.EXTERNAL_TASK.TERMINAL'),
+    channels: ["{ name: a, transport: http, bind: 'https://shop.example/a', key-lifetime: PT24H }"],
+  },
+  WITHOUT_HANDLER,
+  calls(start, 'a'),
+);
+remedy(
+  'remove the handler or give the call undo steps',
+  {
+    ...caught('{ call: a, retry: 3 }', 'SUTRA.EXTERNAL_TASK.TERMINAL'),
+    'package.yaml': "edition: 6\nlabels: { tenant: acme, module: shop, version: '1' }",
     channels: ["{ name: a, transport: http, bind: 'https://shop.example/a' }"],
   },
   WITHOUT_HANDLER,
   calls(start, 'a'),
+);
+remedy(
+  'map the status to accept',
+  flow('{ call: a }', {
+    channels: [
+      "{ name: a, transport: http, bind: 'https://shop.example/a', key-lifetime: PT24H, response: { statuses: { 202: wait } } }",
+    ],
+  }),
+  ['202: wait', '202: accept'],
+  (_, { channels }) => assert.equal(channels.get('a').connector.statuses.get('202').kind, 'accept'),
 );
 remedy(
   'remove one of the two',
