@@ -12,9 +12,9 @@ import {
 import type { ChannelDefinition } from '../../model/package-model.ts';
 import { nodesOf } from '../../model/paths.ts';
 import { undoableCallsOf } from '../../model/undoable-calls.ts';
-import { EXHAUSTED, TERMINAL, TIMEOUT } from '../lint/engine-errors.ts';
+import { EXHAUSTED, TERMINAL, TIMEOUT, isCall } from '../lint/engine-errors.ts';
 import { labelOf, warning, type LintCheck } from '../lint/lint-check.ts';
-import { isCall, repeatsInDoubt } from './doubtful-requests.ts';
+import { repeatsInDoubt } from './doubtful-requests.ts';
 import { nodesAfter } from './later-nodes.ts';
 
 export const checkDoubtHandlers: LintCheck = ({ processes, channels }) =>

@@ -4,13 +4,13 @@ import { hasBehaviour, keptMeaning } from '../../edition.ts';
 import { backoffMs } from '../../model/backoff.ts';
 import { channelUsesOf } from '../../model/channel-uses.ts';
 import { DEFAULT_KEY_LIFETIME_MS, READING_METHODS } from '../../model/connector.ts';
-import type { FlowNode, ProcessDefinition, ServiceTask } from '../../model/model.ts';
+import type { ProcessDefinition, ServiceTask } from '../../model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../../model/package-model.ts';
 import { backoffOfTask } from '../../model/retry.ts';
 import type { Backoff } from '../../model/task-contract.ts';
 import { undoableCallsOf } from '../../model/undoable-calls.ts';
 import { http } from '../../notations/channels/transports.ts';
-import { GIVEN_UP, TERMINAL } from '../lint/engine-errors.ts';
+import { GIVEN_UP, TERMINAL, isCall } from '../lint/engine-errors.ts';
 import type { LintCheck } from '../lint/lint-check.ts';
 
 /** A call with more attempts counts as endless. */
@@ -77,8 +77,4 @@ function takesFailedRequests({ nodes }: ProcessDefinition): boolean {
   return triggers.some(
     (each) => each.kind === 'error' && [TERMINAL, ...GIVEN_UP].includes(each.errorCode ?? ''),
   );
-}
-
-export function isCall(node: FlowNode): node is ServiceTask {
-  return node.kind === 'serviceTask' || node.kind === 'businessRuleTask';
 }

@@ -75,6 +75,6 @@ export function reasonAgainstCode(
   return `the engine does not throw that code there; ${near === null ? 'remove it' : `the nearest is ${quoteText(near)}`}`;
 }
 
-function isCall(node: FlowNode): node is ServiceTask {
+export function isCall(node: FlowNode): node is ServiceTask {
   return node.kind === 'serviceTask' || node.kind === 'businessRuleTask';
 }
