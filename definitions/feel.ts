@@ -47,6 +47,8 @@ export interface CompiledExpression {
   readonly names: readonly string[];
   /** A template lists the fields that it reads here, because its tree does not show them. */
   readonly templateReads?: readonly TemplateRead[];
+  /** A template's own text, without the values that it fills in. */
+  readonly templateText?: string;
   /**
    * Evaluates the expression with the variables of `lookup`. `turn` holds the budget and the time for `now()` and `today()`; use
    * the same one for a whole stimulus. An invalid operation gives null, and `onWarning` receives the reason.

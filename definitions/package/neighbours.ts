@@ -4,11 +4,13 @@
  */
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { argumentValues, childExpressions, type Expression } from '../feel/ast.ts';
+import type { Computed } from '../model/connector.ts';
 import type { ProcessDefinition } from '../model/model.ts';
 import { expressionsOf } from '../model/variables/reads-and-writes.ts';
+import { ALL_VARIABLES } from '../model/variables/template-names.ts';
 import { mentionsOf } from './derivations.ts';
 
-type Path = readonly string[];
+export type Path = readonly string[];
 
 export interface Neighbours {
   readonly strings: readonly string[];
@@ -42,6 +44,29 @@ export function neighboursIn(process: ProcessDefinition, names: ReadonlySet<stri
         .flatMap((path) => path.slice(-1)),
     };
   });
+}
+
+/** Returns the own texts of the process's templates and of their parameters, and the data that they read, which may be secret. */
+export function templatePartsIn({ nodes }: ProcessDefinition): Pick<Neighbours, 'allStrings' | 'paths'> {
+  const tasks = [...nodes.values()].filter((node) => 'implementation' in node);
+  const templates = tasks.flatMap(({ implementation: each }) =>
+    each.kind === 'template' ? each.template : [],
+  );
+  const params = tasks
+    .filter(({ implementation }) => implementation.kind === 'template')
+    .flatMap((task) => task.params.map(({ expression }) => expression));
+  return {
+    allStrings: [...templates, ...params].flatMap(stringsOf),
+    paths: [
+      ...templates.flatMap(({ names }) => names.map((name) => (name === ALL_VARIABLES ? [] : [name]))),
+      ...params.flatMap(({ tree }) => pathsIn(tree)),
+    ],
+  };
+}
+
+export function stringsOf(part: Computed | null): readonly string[] {
+  if (part === null || typeof part === 'string') return [part ?? ''];
+  return [part.templateText ?? '', ...stringsIn(part.tree)];
 }
 
 /** A string in a branch does not count, because a secret may have chosen it. */

@@ -161,8 +161,20 @@ const innerDerivations = new WeakMap<Processes, readonly Derivation[]>();
 
 /** Returns the given names, and those of the variables that are computed from them. */
 export function namesComputedFrom(names: readonly string[], processes: Processes): ReadonlySet<string> {
-  const derivations = getOrAdd(innerDerivations, processes, () => derivationsInside([...processes.values()]));
-  return spread(names, derivations);
+  return spread(names, innerDerivationsOf(processes));
+}
+
+/** Returns the variables that are computed from those of the given names, and are more than copies of them. */
+export function namesComposedFrom(names: readonly string[], processes: Processes): ReadonlySet<string> {
+  const reached = namesComputedFrom(names, processes);
+  const composed = innerDerivationsOf(processes)
+    .filter(({ reads, isCopy }) => isCopy !== true && reads.some((name) => reached.has(name)))
+    .flatMap((each) => each.names);
+  return namesComputedFrom(composed, processes);
+}
+
+function innerDerivationsOf(processes: Processes): readonly Derivation[] {
+  return getOrAdd(innerDerivations, processes, () => derivationsInside([...processes.values()]));
 }
 
 function derivationsInside(all: readonly ProcessDefinition[]): readonly PlacedDerivation[] {
@@ -175,7 +187,7 @@ export function openNamesOf(process: ProcessDefinition): readonly string[] {
   return declaredIn(process).flatMap(({ name, isOpen }) => (isOpen === true ? [name] : []));
 }
 
-export function renderedNamesOf(node: FlowNode): readonly string[] {
+function renderedNamesOf(node: FlowNode): readonly string[] {
   return readsAndWrites(node).writes.flatMap(({ origin, path }) =>
     origin.kind === 'template' && origin.gives === 'text' ? path : [],
   );

@@ -110,7 +110,8 @@ export class RequestSecrets implements NoteHiding {
     const hasForeignSecrets = models.some(
       (model) => model?.deploymentId !== deploymentId && (model === null || hasSecrets({ model })),
     );
-    const sender = { values, ordinary, names, formerNames, hasForeignSecrets, isAwaited };
+    const readable = [...new Set([own, ...models])].filter((model) => model !== null);
+    const sender = { values, ordinary, models: readable, names, formerNames, hasForeignSecrets, isAwaited };
     values.addQuoted(valuesInRequest(request, own, sender));
     return { values, names, models: [own, ...models] };
   }

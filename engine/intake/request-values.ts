@@ -7,23 +7,24 @@ import { parseExactJson } from '../../definitions/data/values/exact-json.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
 import type { CompiledExpression } from '../../definitions/feel.ts';
 import { sendsOf } from '../../definitions/model/channel-uses.ts';
-import { URL_HEADER, type Computed, type Connector } from '../../definitions/model/connector.ts';
+import { partsOfConnector, URL_HEADER } from '../../definitions/model/connector.ts';
 import type { FlowNode, ServiceTask } from '../../definitions/model/model.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
-import {
-  ANYTHING,
-  mentionsOf,
-  namesComputedFrom,
-  renderedNamesOf,
-} from '../../definitions/package/sensitive-names.ts';
+import { ANYTHING, mentionsOf, namesComputedFrom } from '../../definitions/package/sensitive-names.ts';
 import { declaredSecretsOf } from '../core/hiding/ordinary-data.ts';
 import { countQuoted, shownTextOf } from '../core/hiding/quoted-values.ts';
 import { SensitiveValues } from '../core/hiding/sensitive-values.ts';
 import { runsIn } from '../core/hiding/short-fields.ts';
-import type { Secrets } from '../core/hiding/snapshot-values.ts';
 import type { NamedValue } from '../core/state/snapshot.ts';
 import { summaryOf } from '../deployments/version-summary.ts';
 import type { Delivery } from '../ports/transport.ts';
+import {
+  compositionOf,
+  isGiven,
+  unexplainedWordsIn,
+  unknownWordsIn,
+  type SenderData,
+} from './request-words.ts';
 
 export type SentRequest = Pick<
   Delivery,
@@ -38,7 +39,7 @@ export type SentRequest = Pick<
 >;
 
 /** Describes the instance that has sent a request, as it is now. */
-export interface Sender extends Secrets {
+export interface Sender extends SenderData {
   /** The sensitive names of all its packages, including derived and former ones. */
   readonly names: ReadonlySet<string>;
   readonly formerNames: readonly string[];
@@ -62,10 +63,14 @@ export function valuesInRequest(
   const content = { request, body, isJson: parsed.ok };
   const text = shownTextOf([body, request.headers], new Set());
   const isCall = model !== null && sender.isAwaited;
+  const known = sender.hasForeignSecrets ? sender.values.foundIn(text) : sender.values.quotedIn(text);
+  // The request's own package may not know that a caller has computed one of its texts.
+  const computed = known.filter(([, name]) => !isGiven(name, sender));
   return [
     ...(isCall ? valuesInCall(content, model, sender) : valuesInUnawaited(content, sender)),
     ...(model === null ? [] : valuesInReshaped(content, model, sender)),
-    ...(sender.hasForeignSecrets ? sender.values.foundIn(text) : sender.values.quotedIn(text)),
+    ...unexplainedWordsIn(splittable(computed, request), sender),
+    ...known,
   ].map(([value, name]) => [value, name]);
 }
 
@@ -91,12 +96,17 @@ function valuesInCall(content: Content, model: PackageModel, sender: Sender): re
   const getsCurrent =
     calls.some(passesAllVariables) &&
     [...model.processes.values()].some(({ rules }) => rules.handsOutCurrentVariables);
+  const current = getsCurrent ? ordinary.secretsAmong(values.collected()) : [];
+  const computed = partsFrom(compositionOf(model).computedNames, calls, content);
   return [
     ...withWordsIfUnknown(ordinary.secretsAmong(secret), content.request, sender),
-    ...unknownWordsIn(ordinary.secretsAmong(unsure), content.request, sender),
-    ...unexplainedWordsIn(partsFrom(computedNamesOf(model), calls, content), content.request, sender),
+    ...unknownWordsIn(splittable(ordinary.secretsAmong(unsure), content.request), sender),
+    ...unexplainedWordsIn(
+      splittable([...computed, ...current.filter(([, name]) => !isGiven(name, sender))], content.request),
+      sender,
+    ),
     ...values.foundIn(textOfValues(ordinary.secretsAmong(derived))),
-    ...(getsCurrent ? ordinary.secretsAmong(values.collected()) : []),
+    ...current,
   ];
 }
 
@@ -113,24 +123,16 @@ function valuesInReshaped(content: Content, model: PackageModel, sender: Sender)
   const hasLostSource =
     sourceOfReshaped(content, model, lostNamesOf(content, model, texts, sender)) !== undefined;
   if (!hasLostSource && ordinary.hasSecretIn(textOfValues(texts))) {
-    const isComputed = sourceOfReshaped(content, model, computedNamesOf(model)) !== undefined;
+    const isComputed = sourceOfReshaped(content, model, compositionOf(model).computedNames) !== undefined;
     const sent = isComputed ? texts.filter(([text]) => !ordinary.isInput(text)) : [];
-    return [...unexplainedWordsIn(sent, request, sender), ...held];
+    return [...unexplainedWordsIn(splittable(sent, request), sender), ...held];
   }
   const secrets = ordinary.secretsAmong(texts).filter(([text]) => !ordinary.isInput(text));
-  return [...unknownWordsIn(secrets, request, sender), ...secrets, ...held];
+  return [...unknownWordsIn(splittable(secrets, request), sender), ...secrets, ...held];
 }
 
 function declaredNamesOf({ processes }: PackageModel): readonly string[] {
   return [...processes.values()].flatMap(declaredSecretsOf);
-}
-
-/** Rendered texts are left out, because their own words cannot be told from the data in them. */
-function computedNamesOf(model: PackageModel): readonly string[] {
-  const nodes = [...model.processes.values()].flatMap((process) => [...process.nodes.values()]);
-  const others = new Set([...declaredNamesOf(model), ...nodes.flatMap(renderedNamesOf)]);
-  const computed = namesComputedFrom(declaredNamesOf(model), model.processes);
-  return summaryOf(model).hiddenNames.filter((name) => computed.has(name) && !others.has(name));
 }
 
 /** Returns the names of the secrets whose present value the texts lack, and of the hidden variables that are computed from them. */
@@ -165,7 +167,7 @@ function readsField(request: SentRequest, model: PackageModel, keys: readonly st
   return [
     ...copies.map(({ expression }) => expression),
     ...nodes.flatMap(sendsOf).map(({ body }) => body),
-    ...(connector ? partsOf(connector) : []),
+    ...(connector ? partsOfConnector(connector) : []),
   ].some(
     (part) =>
       part !== null && typeof part !== 'string' && mentionsAny(part, keys) && mentionsAny(part, names),
@@ -192,16 +194,12 @@ function sourceOfReshaped(
   const bodies = nodes.flatMap(sendsOf).map((send) => send.body);
   const inputs = [...bodies, ...calls.flatMap(({ params }) => params.map(({ expression }) => expression))];
   const passesAll = bodies.includes(null) || calls.some(passesAllVariables);
-  const read = [...inputs, ...(passesAll && connector ? partsOf(connector) : [])];
+  const read = [...inputs, ...(passesAll && connector ? partsOfConnector(connector) : [])];
   return names.find(
     (name) =>
       read.some((part) => part !== null && typeof part !== 'string' && mentionsOf(part).has(name)) ||
       (passesAll && typeof body === 'string' && body.includes(name)),
   );
-}
-
-function partsOf({ url, path, query, headers, body }: Connector): readonly (Computed | null)[] {
-  return [url, ...path, ...query.values(), ...headers.values(), body];
 }
 
 function nodesOf({ elementId }: SentRequest, { processes }: PackageModel): readonly FlowNode[] {
@@ -263,7 +261,11 @@ function valuesInUnawaited({ request, body, isJson }: Content, sender: Sender): 
   // The instance still knows a secret of the request, and so it also knows what stood beside it.
   const neighbours = new Set(ordinary.neighbours().flatMap(withWords));
   const secrets = ordinary.secretsAmong(values.collected().filter(([text]) => !neighbours.has(text)));
-  return [...unknownWordsIn(secrets, request, sender), ...secrets, ...known.foundIn(textOfValues(secrets))];
+  return [
+    ...unknownWordsIn(splittable(secrets, request), sender),
+    ...secrets,
+    ...known.foundIn(textOfValues(secrets)),
+  ];
 }
 
 /** If the instance no longer knows the secret from which "G-483920" was made, any run of letters or digits may be that secret. */
@@ -273,36 +275,11 @@ function withWordsIfUnknown(
   sender: Sender,
 ): readonly NamedValue[] {
   const unknown = texts.filter(([text]) => !sender.ordinary.hasSecretIn(text));
-  return [...unknownWordsIn(unknown, request, sender), ...texts];
+  return [...unknownWordsIn(splittable(unknown, request), sender), ...texts];
 }
 
-/** Returns the runs of letters or digits that belong neither to a known secret nor to what the model puts beside one. */
-function unknownWordsIn(
-  texts: readonly NamedValue[],
-  { body }: SentRequest,
-  { ordinary }: Sender,
-): readonly NamedValue[] {
-  if (body.length > MAX_SPLIT_BYTES) return [];
-  const words = new SensitiveValues();
-  for (const [text, name] of texts) {
-    const known = new Set(ordinary.secretsIn(text).flatMap(([secret]) => runsIn(secret)));
-    const unknown = runsIn(text).filter((word) => !known.has(word));
-    words.collect(unknown, new Set(), name);
-  }
-  if (words.isEmpty) return [];
-  const neighbours = new Set(ordinary.neighbours().flatMap(runsIn));
-  return words.collected().filter(([word]) => !neighbours.has(word));
-}
-
-/** A computed text may hold earlier values beside the present one, as when a loop appends to it. No model has written those words. */
-function unexplainedWordsIn(
-  texts: readonly NamedValue[],
-  request: SentRequest,
-  sender: Sender,
-): readonly NamedValue[] {
-  const { ordinary } = sender;
-  const written = new Set(ordinary.constants().flatMap(runsIn));
-  return unknownWordsIn(ordinary.secretsAmong(texts), request, sender).filter(([word]) => !written.has(word));
+function splittable(texts: readonly NamedValue[], { body }: SentRequest): readonly NamedValue[] {
+  return body.length > MAX_SPLIT_BYTES ? [] : texts;
 }
 
 function withWords(text: string): readonly string[] {

@@ -87,7 +87,7 @@ export function compileHandlebars(
     if (tag) options.onValue(tag, kind);
     return '';
   });
-  return templateOf(file, compiler.reads, (rendering) => {
+  return templateOf(file, compiler.texts.join(' '), compiler.reads, (rendering) => {
     write(rendering, null);
     if (filler !== null && rendering.holes.length > 0) fillHoles(rendering, filler);
   });
@@ -105,6 +105,7 @@ function fillHoles(rendering: Rendering, filler: Filler): void {
 
 class Compiler {
   readonly reads = new Reads();
+  readonly texts: string[] = [];
   /** The template's text in all its branches, with a placeholder (`HOLE`) for each value that is escaped by its position. */
   outline = '';
   /** Each hole has its tag here, or null if its value is one of ours that needs no escaping. */
@@ -138,6 +139,7 @@ class Compiler {
       throw this.#problem(node, 'partials and decorators are not supported');
     const { value } = node;
     this.outline += value;
+    this.texts.push(value);
     const unescaped = this.#options.format === 'json' ? value.replaceAll(/\\./g, '') : value;
     if (unescaped.split('"').length % 2 === 0) this.#isQuoted = !this.#isQuoted;
     return (rendering) => rendering.write(value);

@@ -95,6 +95,7 @@ export class Reads {
 /** Wraps a render function as an expression. @param path the template's file, which messages show in place of its text */
 export function templateOf(
   path: string,
+  templateText: string,
   reads: Reads,
   run: (rendering: Rendering) => void,
 ): CompiledExpression {
@@ -105,6 +106,7 @@ export function templateOf(
     tree: { kind: 'list', items, from: 0, to: 0 },
     names: [...reads.variables],
     templateReads: reads.fields,
+    templateText,
     evaluate: (lookup, turn) => {
       const rendering = new Rendering(lookup, new Meter(turn));
       try {

@@ -23,7 +23,8 @@ export function compileXslt(file: PackageFile): CompiledExpression {
   if (document === null) throw new TemplateSyntaxError(findings[0]?.message ?? '', findings[0]?.place ?? {});
   const translation = new Translation(document);
   const parts = translation.stylesheet();
-  return templateOf(file.path, translation.reads, (rendering) => {
+  const text = parts.filter((part) => typeof part === 'string').join(' ');
+  return templateOf(file.path, text, translation.reads, (rendering) => {
     for (const part of parts) rendering.write(typeof part === 'string' ? part : part(rendering));
   });
 }

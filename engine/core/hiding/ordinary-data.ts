@@ -8,7 +8,7 @@ import { isContext, ownProperty, type Context, type Value } from '../../../defin
 import { REDACTED_VALUES } from '../../../definitions/model/messaging.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { namesReadIn, namesWrittenBy } from '../../../definitions/model/variables/reads-and-writes.ts';
-import { neighboursIn } from '../../../definitions/package/neighbours.ts';
+import { neighboursIn, type Path } from '../../../definitions/package/neighbours.ts';
 import { declaredIn } from '../../../definitions/package/sensitive-names.ts';
 import type { NamedValue } from '../state/snapshot.ts';
 import { shownTextOf } from './quoted-values.ts';
@@ -66,6 +66,16 @@ export class OrdinaryData {
   constants(): readonly string[] {
     const all = new Set(this.#scopes.map(({ process, names }) => neighboursIn(process, names)));
     return [...all].flatMap(({ allStrings }) => allStrings.map((text) => text.toLowerCase()));
+  }
+
+  /** Returns the lower-case texts at the paths in all scopes, without those under a hidden name. */
+  textsAt(paths: readonly Path[]): readonly string[] {
+    const all = this.#scopes.flatMap(({ variables, names }) =>
+      paths
+        .filter((path) => !path.some((name) => names.has(name)))
+        .map((path) => contentsOf(path.reduce(propertyOf, variables), names).texts),
+    );
+    return [...new Set(all)].flatMap((texts) => [...texts]);
   }
 
   /** Returns the values of variables that are declared sensitive, as a lower-case text contains them. */

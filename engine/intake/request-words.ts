@@ -1,0 +1,130 @@
+/**
+ * Finds the words of a request that may be a secret which its instance no longer knows. A word here is a run of letters or digits.
+ * It is in question unless a known secret, the model or ordinary data explains it.
+ */
+import { getOrAdd } from '../../base/get-or-add.ts';
+import { partsOfConnector } from '../../definitions/model/connector.ts';
+import { REDACTED_VALUES } from '../../definitions/model/messaging.ts';
+import type { PackageModel } from '../../definitions/model/package-model.ts';
+import { SOURCE_TEXT } from '../../definitions/model/variables/template-names.ts';
+import { stringsOf, templatePartsIn, type Path } from '../../definitions/package/neighbours.ts';
+import { namesComposedFrom } from '../../definitions/package/sensitive-names.ts';
+import { declaredSecretsOf } from '../core/hiding/ordinary-data.ts';
+import { SensitiveValues } from '../core/hiding/sensitive-values.ts';
+import { runsIn } from '../core/hiding/short-fields.ts';
+import type { Secrets } from '../core/hiding/snapshot-values.ts';
+import type { NamedValue } from '../core/state/snapshot.ts';
+import { summaryOf } from '../deployments/version-summary.ts';
+
+export interface SenderData extends Secrets {
+  /** The packages of the request and of its instance. */
+  readonly models: readonly PackageModel[];
+}
+
+interface Composition {
+  /** These hidden variables get their values from outside. */
+  readonly givenNames: readonly string[];
+  /** The model writes these hidden variables from others, so they may hold earlier values beside the present ones. */
+  readonly computedNames: readonly string[];
+  /** The templates and connectors write these words themselves. */
+  readonly words: readonly string[];
+  /** The templates read this data. */
+  readonly paths: readonly Path[];
+}
+
+const compositions = new WeakMap<PackageModel, Composition>();
+
+export function compositionOf(model: PackageModel): Composition {
+  return getOrAdd(compositions, model, () => {
+    const processes = [...model.processes.values()];
+    const declared = [REDACTED_VALUES, SOURCE_TEXT, ...processes.flatMap(declaredSecretsOf)];
+    const composed = namesComposedFrom(declared, model.processes);
+    const givenNames = declared.filter((name) => !composed.has(name));
+    const templates = processes.map(templatePartsIn);
+    const connectors = [...model.channels.values()].flatMap(({ connector }) => connector ?? []);
+    const strings = [
+      ...templates.flatMap(({ allStrings }) => allStrings),
+      ...connectors.flatMap((connector) =>
+        [connector.base, ...partsOfConnector(connector)].flatMap(stringsOf),
+      ),
+    ];
+    return {
+      givenNames,
+      computedNames: summaryOf(model).hiddenNames.filter((name) => !givenNames.includes(name)),
+      words: [...new Set(runsIn(strings.join(' ').toLowerCase()))],
+      paths: templates.flatMap(({ paths }) => paths),
+    };
+  });
+}
+
+/** Whether a variable of that name holds only the secret itself. That is not known of a package which the instance has left. */
+export function isGiven(name: string, { models }: SenderData): boolean {
+  const all = models.map(compositionOf);
+  return (
+    all.some(({ givenNames }) => givenNames.includes(name)) &&
+    !all.some(({ computedNames }) => computedNames.includes(name))
+  );
+}
+
+/** Returns the words that belong neither to a known secret nor to what the model puts beside one. */
+export function unknownWordsIn(texts: readonly NamedValue[], { ordinary }: Secrets): readonly NamedValue[] {
+  return otherWordsIn(
+    texts,
+    (text) => ordinary.secretsIn(text),
+    () => ordinary.neighbours(),
+  );
+}
+
+/** A computed text may hold earlier values beside the present one, as when a loop appends to it. No model has written those words. */
+export function unexplainedWordsIn(texts: readonly NamedValue[], sender: SenderData): readonly NamedValue[] {
+  const { ordinary, values, models } = sender;
+  const ofModel = ({ words, paths }: Composition): readonly string[] => [
+    ...words,
+    ...ordinary.textsAt(paths).filter((text) => values.quotedIn(text).length === 0),
+  ];
+  return otherWordsIn(
+    ordinary.secretsAmong(texts),
+    (text) => ordinary.secretsIn(text).filter(([, name]) => isGiven(name, sender)),
+    () => [...ordinary.neighbours(), ...ordinary.constants(), ...models.map(compositionOf).flatMap(ofModel)],
+  );
+}
+
+/** An escape would join the word after it, as in "code%204711". */
+const ESCAPES = /\\[nrt]|%[\da-f]{2}/g;
+
+function otherWordsIn(
+  texts: readonly NamedValue[],
+  secretsIn: (text: string) => readonly NamedValue[],
+  ordinaryTexts: () => readonly string[],
+): readonly NamedValue[] {
+  const words = new SensitiveValues();
+  let ordinary: ReadonlySet<string> | undefined;
+  for (const [text, name] of texts) {
+    const known = new Set(secretsIn(text).flatMap(([secret]) => runsIn(secret)));
+    const isExplained = (word: string): boolean =>
+      known.has(word) || (ordinary ??= new Set(ordinaryTexts().flatMap(runsIn))).has(word);
+    for (const word of new Set([text, text.replace(ESCAPES, ' ')].flatMap(runsIn))) {
+      const pieces = isExplained(word) ? [] : piecesOf(word, isExplained);
+      words.collect(
+        pieces.filter((piece) => !isExplained(piece)),
+        new Set(),
+        name,
+      );
+    }
+  }
+  return words.collected();
+}
+
+/** The length is a guess. It bounds the work for a word that is encoded data. */
+const MAX_JOINED_CHARACTERS = 16;
+
+/** `"G" + code` joins two parts into one word, so this also returns the word without an explained beginning or end. */
+function piecesOf(word: string, isExplained: (word: string) => boolean): readonly string[] {
+  const starts = [0];
+  const ends = [word.length];
+  for (let length = 1; length < word.length && length <= MAX_JOINED_CHARACTERS; length += 1) {
+    if (isExplained(word.slice(0, length))) starts.push(length);
+    if (isExplained(word.slice(-length))) ends.push(word.length - length);
+  }
+  return starts.flatMap((start) => ends.map((end) => word.slice(start, end)));
+}
