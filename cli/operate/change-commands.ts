@@ -20,7 +20,7 @@ import {
   type Selection,
 } from './run-change.ts';
 import { formatPreviews } from './views/migrate-view.ts';
-import { retryNotes } from './views/row-notes.ts';
+import { holdNotes } from './views/row-notes.ts';
 
 const MAX_CONCURRENCY = 64;
 
@@ -63,7 +63,7 @@ const requeueDelivery: ChangeCommand = {
   idField: 'deliveryId',
   send: (client, id, { newInput }) =>
     client.post(`/admin/deliveries/${id}/${newInput === true ? 'renew' : 'requeue'}`),
-  noteOf: (_, results) => retryNotes(results.map(({ answer }) => answer ?? {})).join('\n') || null,
+  noteOf: (_, results) => holdNotes(results.map(({ answer }) => answer ?? {})).join('\n') || null,
   found: {
     route: deliveryList,
     state: ({ failing }) => [{ state: failing === true ? 'open' : 'poisoned' }],

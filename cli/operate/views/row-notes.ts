@@ -10,16 +10,8 @@ export function deliveryNotes(deliveries: readonly Row[]): readonly string[] {
   return [...failingNotes(deliveries), ...holdNotes(deliveries)];
 }
 
-/** Returns the warnings in the answers to retries of deliveries, and says which services hold some of them back. */
-export function retryNotes(answers: readonly Row[]): readonly string[] {
-  const warnings = answers.flatMap(({ warnings: given }): readonly unknown[] =>
-    Array.isArray(given) ? given : [],
-  );
-  return [...warnings.map((each) => `warning: ${onOneLine(String(each))}`), ...holdNotes(answers)];
-}
-
 /** Returns one line for each service that holds some of the deliveries back. */
-function holdNotes(deliveries: readonly Row[]): readonly string[] {
+export function holdNotes(deliveries: readonly Row[]): readonly string[] {
   const holds = deliveries.flatMap((delivery) => {
     const hold = rowOf(delivery, 'heldBy');
     return hold === null

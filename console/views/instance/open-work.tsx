@@ -104,7 +104,9 @@ function DeliveryItem({ delivery, name }: { delivery: Delivery; name: string }) 
   const { heldBy } = delivery;
   const canRequeue = useCan('operate') && delivery.state === 'poisoned';
   const requeue = () =>
-    post(path`/admin/deliveries/${delivery.id}/requeue`).then(() => 'The delivery is on its way again.');
+    post<{ warnings?: string[] }>(path`/admin/deliveries/${delivery.id}/requeue`).then(({ warnings }) =>
+      warnings ? `Warning: ${warnings.join('. ')}.` : 'The delivery is on its way again.',
+    );
   return (
     <li>
       <div>

@@ -26,8 +26,8 @@ export async function refuse(services: Services, id: string, isRetry = false): P
 }
 
 /** Returns the warning for the retry of a delivery whose key has expired. @param isSent its incident has said so before */
-export function expiryWarning(id: string, isSent: boolean): string {
-  const risk = `delivery ${id} may have had its effect, and the lifetime of its key has passed`;
+export function expiryWarning(isSent: boolean): string {
+  const risk = 'the request may have had its effect, and the lifetime of its key has passed';
   return isSent
     ? `${risk}, so the service may do the work again`
     : `${risk}, so it is not sent, and raises the incident SUTRA.OUTBOX.KEY_EXPIRED`;

@@ -222,7 +222,8 @@ test('after that lifetime, only a warned retry of that incident sends the reques
   assert.equal((await shop.engine.post(`/admin/instances/${id}/retry`, {})).status, 409);
   await run('delivery', 'retry', '--instance', id, '--include-once');
   assert.equal(await stateOf(id), 'ATTEMPTS_EXHAUSTED 2');
-  assert.match((await run('delivery', 'retry', incident.subjectId)).stderr, /warning: .* so it is not sent/);
+  const { stderr } = await run('delivery', 'retry', incident.subjectId);
+  assert.match(stderr, /^warning: .* so it is not sent.*\n$/);
   assert.equal(await stateOf(id), 'KEY_EXPIRED 2');
   assert.match(
     (await run('delivery', 'retry', incident.subjectId)).stderr,

@@ -110,7 +110,7 @@ const deliveryRoutes: readonly RestRoute[] = [
       const { id, ...rest } =
         (await retryDelivery(services, params.id)) ?? (await refuse(services, params.id, true));
       const { heldBy, isKeyExpired = false } = (await readHeld(services, id)) ?? {};
-      const warned = before?.isKeyExpired === true && { warnings: [expiryWarning(id, !isKeyExpired)] };
+      const warned = before?.isKeyExpired === true && { warnings: [expiryWarning(!isKeyExpired)] };
       return jsonAnswer(200, {
         deliveryId: id,
         ...rest,
