@@ -30,11 +30,14 @@ import type { Call, Route } from './api/http/route.ts';
 const PROBE_INTERVAL_MS = 250;
 const HELD_NOTICE =
   'The engine is held: it serves only operators, and does nothing by itself. To end the hold, start it without --hold';
+const REPEATS_NOTICE =
+  'The engine cannot know what was done after a backup, and will do it again: also with effect: once, and after the key-lifetime. The console and GET /sutra/hold list such work if it waits, but not the steps that instances have yet to reach';
 const WAITING_NOTICE = `Replicas with and without --hold cannot run together. It takes up to ${ALIVE_MS / 1000} s to see whether these still run`;
 
 /** Returns the database's time, from which the hold counts. */
 export async function beginHold(database: Database, log: Log): Promise<Date> {
   log.warn('hold.begun', { notice: HELD_NOTICE });
+  log.warn('hold.repeats', { notice: REPEATS_NOTICE });
   return new Date((await readTurnTime(database)).nowMs);
 }
 

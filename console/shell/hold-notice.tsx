@@ -22,7 +22,7 @@ const KINDS = [
 export function HoldNotice() {
   const { data } = useApi<Hold>(useCan('read') ? '/sutra/hold' : null);
   if (data?.isHeld === false) return null;
-  const { overdue, timers = [] } = data ?? {};
+  const { overdue, timers = [], repeats } = data ?? {};
   return (
     <Notice tone="warn">
       <strong>The engine is held</strong>
@@ -54,7 +54,34 @@ export function HoldNotice() {
           />
         </details>
       )}
+      {repeats && <Repeats repeats={repeats} />}
     </Notice>
+  );
+}
+
+function Repeats({ repeats: { count, items } }: { repeats: NonNullable<Hold['repeats']> }) {
+  return (
+    <>
+      <p>
+        The engine cannot know what was done after a backup, and will do it again: also with{' '}
+        <code>effect: once</code>, after a key has expired, and in steps that instances have yet to reach.
+      </p>
+      {count > 0 && (
+        <details key={location.pathname}>
+          <summary>Waiting work to look up at its receiver ({count.toLocaleString()})</summary>
+          <Table
+            rows={items}
+            empty={null}
+            columns={[
+              ['Instance', ({ instanceId }) => <InstanceLink id={instanceId} />],
+              ['Work', ({ kind, id, channel }) => `${kind} ${id} on ${channel}`],
+              ['Idempotency key', ({ idempotencyKey }) => idempotencyKey],
+              ['Key expires', ({ keyExpiresAt: at }) => (at === null ? 'effect: once' : <Time at={at} />)],
+            ]}
+          />
+        </details>
+      )}
+    </>
   );
 }
 

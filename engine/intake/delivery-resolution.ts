@@ -12,8 +12,6 @@ import type { Sent } from '../ports/transport.ts';
 import { callErrorOf } from './completion-plan.ts';
 import { connectorStimulus } from './connector-answer.ts';
 
-const RESOLUTION = { isKept: true, isResolution: true } as const;
-
 /**
  * A result stands for the body of a 200, so the channel's codec, schema and `response.result` apply. A failed instance keeps the
  * outcome until its repair.
@@ -26,14 +24,14 @@ export async function resolutionStimulus(
   budget: TurnBudget,
 ): Promise<Extract<Stimulus, { kind: 'message' | 'callError' }>> {
   const { channel, idempotencyKey: key } = call;
-  if (outcome.kind === 'bpmnError') return { ...callErrorOf(key, outcome, model), ...RESOLUTION };
+  if (outcome.kind === 'bpmnError') return { ...callErrorOf(key, outcome, model), isKept: true };
   const result: TaskResult = outcome.result ?? { contentType: 'application/json', body: Buffer.from('{}') };
   const settings = channelOfResult(model, channel) ?? { name: channel, codec: null, schemaName: null };
   const decode = (): InboundMessage => checkedMessage(model, settings, deliveryOfResult(call, result));
   const connector = model.channels.get(channel)?.connector;
   if (connector === undefined) {
     const message = withKey(decode(), publicKeyOf(key));
-    return { kind: 'message', channel, key, aliases: [], message, ...RESOLUTION };
+    return { kind: 'message', channel, key, aliases: [], message, isKept: true };
   }
   const stimulus = await connectorStimulus(
     { ...connector, statuses: new Map() },
@@ -42,5 +40,5 @@ export async function resolutionStimulus(
     () => Promise.resolve(decode()),
     budget,
   );
-  return { ...stimulus, ...RESOLUTION };
+  return { ...stimulus, isKept: true };
 }

@@ -233,6 +233,7 @@ for (const target of hasBrowser ? postgresqlOnly() : [])
     const tab = await openTab(browser, `${held.url}/console`);
     await tab.see('The engine is held');
     await tab.see(/3 timers, 1 timer start, 1 schedule/);
+    await tab.see('cannot know what was done after a backup');
     await tab.page.getByText('Overdue timers').click();
     await tab.page.locator(`.notice a[href$="${ids[0]}"]`).waitFor();
     await tab.close();

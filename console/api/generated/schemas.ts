@@ -324,6 +324,17 @@ export type Hold = {
     elementId: string;
     dueAt: string;
   }>;
+  repeats?: {
+    count: number;
+    items: ReadonlyArray<{
+      kind: "task" | "delivery";
+      id: string;
+      instanceId: string;
+      channel: string;
+      idempotencyKey: string;
+      keyExpiresAt: string | null;
+    }>;
+  };
 };
 
 export type Incident = {

@@ -20,6 +20,9 @@ const CODES: readonly string[] = [
   'SUTRA.CORE.BLOCKED',
 ];
 
+const HELD_WARNING =
+  'the old request may have been sent after the backup; the new one has another key, so look the old one up before you end the hold';
+
 export const renewDeliveryRoute: RestRoute = defineRoute({
   method: 'POST',
   path: '/admin/deliveries/{id}/renew',
@@ -44,7 +47,8 @@ export const renewDeliveryRoute: RestRoute = defineRoute({
       .run(instanceId, { kind: 'callRenewed', key, isDelivery: true }, null, 'renewDelivery')
       .catch(refuseInput);
     services.log.info('outbox.delivery-replaced', { deliveryId: id, transport });
-    return jsonAnswer(200, { deliveryId: id, channel, transport, instanceId, status: 'REPLACED' });
+    const warned = services.heldSince !== undefined && { warnings: [HELD_WARNING] };
+    return jsonAnswer(200, { deliveryId: id, channel, transport, instanceId, status: 'REPLACED', ...warned });
   },
 });
 

@@ -1,4 +1,7 @@
-/** An operator ends a delivery that is out of attempts with the outcome found at its remote service. */
+/**
+ * An operator ends a delivery that is out of attempts with the outcome found at its remote service. Under the hold that may be any
+ * delivery: none is in flight, and one that waits may have been sent after the backup.
+ */
 import { databaseNowMs } from '../../../base/database-time.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import { InvariantError } from '../../../base/invariant-error.ts';
@@ -9,6 +12,7 @@ import { withPublicKey } from '../../../engine/core/keys/public-key.ts';
 import { commandCause } from '../../../engine/intake/command-cause.ts';
 import { resolutionStimulus } from '../../../engine/intake/delivery-resolution.ts';
 import { addHistoryEntry } from '../../../engine/store/instances/interrupted-calls.ts';
+import { deleteOutboxRows } from '../../../engine/store/outbox/outbox.ts';
 import { discardDelivery } from '../../../engine/store/outbox/repair.ts';
 import { readDeliveryState } from '../../../engine/store/queries/deliveries.ts';
 import { jsonAnswer } from '../http/answer.ts';
@@ -30,7 +34,7 @@ export const resolveDeliveryRoute: RestRoute = defineRoute({
   operationId: 'resolveDelivery',
   tag: 'admin',
   summary:
-    'Ends a delivery that is out of attempts with the response, or the BPMN error, that a person found at its service. A send needs neither.',
+    'Ends a delivery that is out of attempts, or any under the hold, with the response, or the BPMN error, that a person found at its service. A send needs neither.',
   params: { id: uuidOf('a delivery id') },
   body: taskBody('ResolveDeliveryRequest', resolveRequest),
   answers: {
@@ -45,9 +49,10 @@ export const resolveDeliveryRoute: RestRoute = defineRoute({
     'SUTRA.CORE.BLOCKED',
   ],
   handle: async ({ params: { id }, body, caller }, services) => {
-    const { database, deployments, instances, settings, log } = services;
+    const { database, deployments, instances, settings, heldSince, log } = services;
     const row = await readDeliveryState(database, id);
-    if (row?.state !== 'poisoned') return refuse(services, id);
+    const isWaiting = row?.state === 'open';
+    if (row === null || (isWaiting && heldSince === undefined)) return refuse(services, id);
     const { tenant, module, channel, transport, instanceId, idempotencyKey: dedupKey } = withPublicKey(row);
     if (row.expectsAnswer) {
       const outcome = outcomeOf(body);
@@ -55,7 +60,8 @@ export const resolveDeliveryRoute: RestRoute = defineRoute({
       const model = await deployments.modelToRun(row.deploymentId);
       if (model === null) throw new InvariantError(`the deployment of delivery ${id} has no model`);
       const budget = new TurnBudget(databaseNowMs(), settings.feel);
-      const stimulus = await resolutionStimulus(row, outcome, model, budget).catch(refuseResult);
+      const answer = await resolutionStimulus(row, outcome, model, budget).catch(refuseResult);
+      const stimulus = isWaiting ? answer : { ...answer, isResolution: true as const };
       // With the key in the inbox, a response that still comes is a duplicate.
       const commands = instances.by(caller.principal).withKey({ tenant, module, channel, dedupKey });
       await commands.run(instanceId, stimulus, body.reason, COMMAND);
@@ -63,7 +69,10 @@ export const resolveDeliveryRoute: RestRoute = defineRoute({
       if (body.errorCode !== null)
         throw invalidField('errorCode', 'needs a call, and this delivery is a send');
       const entry = commandCause({ command: COMMAND, reason: body.reason }, caller.principal);
-      if ((await discardDelivery(database, id)) === null) return refuse(services, id);
+      const isRemoved = isWaiting
+        ? (await deleteOutboxRows(database, [id])) > 0
+        : (await discardDelivery(database, id)) !== null;
+      if (!isRemoved) return refuse(services, id);
       await addHistoryEntry(database, instanceId, entry);
     }
     log.info('outbox.delivery-resolved', { deliveryId: id, transport });

@@ -1,11 +1,12 @@
 /** Liveness, readiness, the hold, and the state of connections to brokers. */
 import { EngineError } from '../../../../base/engine-error.ts';
 import { within } from '../../../../base/within.ts';
+import { withPublicKey } from '../../../../engine/core/keys/public-key.ts';
 import { isInScope } from '../../../../engine/ports/scope.ts';
 import type { ProcessReports } from '../../../../engine/ports/siblings.ts';
 import type { Database } from '../../../../engine/store/driver/database.ts';
 import { probeDatabase } from '../../../../engine/store/queries/deployments.ts';
-import { readOverdue } from '../../../../engine/store/queries/overdue.ts';
+import { readOverdue, readRepeats } from '../../../../engine/store/queries/overdue.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import * as about from '../concerns.ts';
@@ -47,7 +48,14 @@ const holdRoute = defineRoute({
   answers: { 200: jsonDoc('The hold.', 'Hold') },
   handle: async (call, { database, heldSince: since }) => {
     if (since === undefined) return jsonAnswer(200, { isHeld: false });
-    return jsonAnswer(200, { isHeld: true, since, ...(await readOverdue(database, accessOf(call), since)) });
+    const overdue = await readOverdue(database, accessOf(call), since);
+    const { count, items } = await readRepeats(database, call.scope);
+    return jsonAnswer(200, {
+      isHeld: true,
+      since,
+      ...overdue,
+      repeats: { count, items: items.map(withPublicKey) },
+    });
   },
 });
 

@@ -95,7 +95,7 @@ export const deliverySchemas: Readonly<Record<string, Schema>> = {
     'heldBy?': schemaRef('ServiceHold'),
     'warnings?': listOf(text),
   }),
-  RenewDeliveryAnswer: object({ ...repaired, status: { const: 'REPLACED' } }),
+  RenewDeliveryAnswer: object({ ...repaired, status: { const: 'REPLACED' }, 'warnings?': listOf(text) }),
   ResolveDeliveryAnswer: object({ ...repaired, status: { const: 'RESOLVED' } }),
   DiscardDeliveryAnswer: object({ ...repaired, status: { const: 'DISCARDED' } }),
 };

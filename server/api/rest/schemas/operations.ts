@@ -76,8 +76,24 @@ export const operationSchemas: Readonly<Record<string, Schema>> = {
         operations: count,
       }),
       'timers?': listOf(object({ instanceId: uuid, processId: text, elementId: text, dueAt: instant })),
+      'repeats?': object(
+        {
+          count,
+          items: listOf(
+            object({
+              kind: { enum: ['task', 'delivery'] },
+              id: uuid,
+              instanceId: uuid,
+              channel: text,
+              idempotencyKey: text,
+              keyExpiresAt: orNull(instant),
+            }),
+          ),
+        },
+        'Waiting work that may have been done after the backup, and would be done again: with `effect: once`, or from `keyExpiresAt` on. `items` has the 100 most urgent.',
+      ),
     },
-    'Only a held engine gives the optional fields. Counts end at 10,000, and `timers` has the 100 that have been due longest.',
+    'Only a held engine gives the optional fields. The counts of `overdue` end at 10,000, and `timers` has the 100 that have been due longest.',
   ),
   TenantRemoval: object({
     tenant: text,
