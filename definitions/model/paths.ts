@@ -46,6 +46,18 @@ export function upstreamOf(
   return found;
 }
 
+const repeatables = new WeakMap<FlowNode, boolean>();
+
+/** Tells whether one path can come to the node again in one run of its scope: by a cycle, or in an ad hoc sub-process. */
+export function isRepeatable(process: ProcessDefinition, node: FlowNode): boolean {
+  return getOrAdd(repeatables, node, () => {
+    const parent = process.nodes.get(node.parentId);
+    if (parent?.kind === 'subProcess' && parent.variant.kind === 'adHoc') return true;
+    const upstream = upstreamOf(process, node.id, { passesBoundaries: true });
+    return successorsOf(process, node).some((id) => upstream.has(id));
+  });
+}
+
 const JOINS: ReadonlySet<FlowNode['kind']> = new Set([
   'parallelGateway',
   'inclusiveGateway',

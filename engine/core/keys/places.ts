@@ -9,16 +9,22 @@
  * K3 Tokens that can pass the same elements of one scope side by side are on different paths. A path begins at a non-interrupting
  *    boundary event, at a split whose branches merge without a join, and at a branch that a cycle leaves behind.
  * K4 A scope that began without `stable-keys` gets its place on first use: after a migration, or when it calls a package with the key.
+ * K5 Release 0.7.0 does not count throws. A scope that it has stored therefore begins a new series for the throws that can repeat,
+ *    so that after a restore no round takes the place of another. The series is named by the scope's last token id at that time.
  */
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import { sha256 } from '../../../base/sha256.ts';
-import type { SequenceFlow } from '../../../definitions/model/model.ts';
-import { overlappingBranchesOf } from '../../../definitions/model/paths.ts';
+import type { ProcessDefinition, SequenceFlow } from '../../../definitions/model/model.ts';
+import { isRepeatable, overlappingBranchesOf } from '../../../definitions/model/paths.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
-import type { Scope } from '../state/snapshot.ts';
+import type { Scope, VisitCount } from '../state/snapshot.ts';
 import { PLACE_LENGTH } from './public-key.ts';
 
 /** The purposes are hashed, so renaming one would change the keys of running instances. */
 type Purpose = 'call' | 'send' | 'canceling' | 'scope' | 'loop' | 'path' | 'undo';
+
+/** A scope keeps its series as a count on this path. No token has the path, so 0.7.0 drops the count (K5). */
+const SERIES_PATH = 'series';
 
 /** A package's `stable-keys` also holds for the processes that it calls. */
 export function hasStableKeys(from: LiveScope): boolean {
@@ -44,7 +50,37 @@ export function undoPlace(token: LiveToken): { readonly place: string } | null {
  */
 export function signalPlace({ scope, path, elementId }: LiveToken): { readonly place: string } | null {
   if (!hasStableKeys(scope)) return null;
-  return { place: hashOf(countVisit({ scope, path, elementId: `${elementId} signal` }), 'signal') };
+  const { graph } = scope;
+  const series = isRepeatable(graph.process, graph.node(elementId)) ? (seriesOf(scope)?.[2] ?? 0) : 0;
+  // Each round takes a token id, so the series is above the earlier counts, however many of them are missing.
+  const visit = countVisit({ scope, path, elementId: `${elementId} signal` }, series);
+  return { place: hashOf(visit, `signal ${series}`) };
+}
+
+/** Gives a scope that was just loaded a series, if it has none (K5). A scope that begins in this turn has the series 0. */
+export function beginSeries(scope: LiveScope): void {
+  if (!lacksSeries(scope)) return;
+  const lastId = [...scope.tokens].reduce((last, { id }) => Math.max(last, id), 0);
+  scope.visits = [...(scope.visits ?? []), [SERIES_PATH, '', lastId]];
+}
+
+function seriesOf({ visits }: LiveScope): VisitCount | undefined {
+  return visits?.find(([path]) => path === SERIES_PATH);
+}
+
+const throwers = new WeakMap<ProcessDefinition, boolean>();
+
+function lacksSeries(scope: LiveScope): boolean {
+  const { process } = scope.graph;
+  const repeatsThrows = getOrAdd(throwers, process, () =>
+    [...process.nodes.values()].some(
+      (node) =>
+        (node.kind === 'intermediateThrowEvent' || node.kind === 'endEvent') &&
+        node.results.some(({ kind }) => kind === 'signal') &&
+        isRepeatable(process, node),
+    ),
+  );
+  return repeatsThrows && hasStableKeys(scope) && seriesOf(scope) === undefined;
 }
 
 /** Returns the scope's place, and gives it one if it has none. */
@@ -88,17 +124,22 @@ export function joinPaths(heir: LiveToken | null, { scope, path }: LiveToken): v
 }
 
 /** Adds a scope's place and counts to its stored form. A path without a token never comes back, so its counts are dropped. */
-export function withPlaces(stored: Scope, { place, visits, tokens }: LiveScope): Scope {
+export function withPlaces(stored: Scope, scope: LiveScope): Scope {
+  const { place, tokens } = scope;
+  const visits = lacksSeries(scope) ? [...(scope.visits ?? []), [SERIES_PATH, '', 0] as const] : scope.visits;
   const placed = place === null ? stored : { place, ...stored };
   if (visits === null) return placed;
-  const paths = new Set([...tokens].map(({ path }) => path));
-  return { visits: visits.filter(([path]) => path === '' || paths.has(path)), ...placed };
+  const paths = new Set(['', SERIES_PATH, ...[...tokens].map(({ path }) => path)]);
+  return { visits: visits.filter(([path]) => paths.has(path)), ...placed };
 }
 
-function countVisit({ scope, path, elementId }: Pick<LiveToken, 'scope' | 'path' | 'elementId'>): string {
+function countVisit(
+  { scope, path, elementId }: Pick<LiveToken, 'scope' | 'path' | 'elementId'>,
+  floor = 0,
+): string {
   const visits = scope.visits ?? [];
   const earlier = visits.find(([onPath, id]) => onPath === path && id === elementId);
-  const count = (earlier?.[2] ?? 0) + 1;
+  const count = Math.max(earlier?.[2] ?? 0, floor) + 1;
   scope.visits = [...visits.filter((each) => each !== earlier), [path, elementId, count]];
   return JSON.stringify([placeScope(scope), path, elementId, count]);
 }

@@ -15,7 +15,7 @@ import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { partsBytesAfter } from '../data/instance-size.ts';
 import { storedContents } from '../data/stored-contents.ts';
 import { hasSensitiveScope, withHiddenValues } from '../hiding/turn-hiding.ts';
-import { hasStableKeys, joinPaths, placeScope } from '../keys/places.ts';
+import { beginSeries, hasStableKeys, joinPaths, placeScope } from '../keys/places.ts';
 import { Agenda } from './agenda.ts';
 import { calledGraph, calledInstanceEffect, isCalledInstance } from './called-instance.ts';
 import { CompensationBook } from './compensation-book.ts';
@@ -151,6 +151,7 @@ export class Step {
     this.scopes = scopes;
     this.waits = waits;
     this.parts = parts;
+    for (const scope of scopes.values()) beginSeries(scope);
     const root = scopes.get(0);
     if (root === undefined) throw new InvariantError('the snapshot has no root scope');
     this.root = root;

@@ -171,6 +171,30 @@ test('branches that merge without a join keep their keys at the step that they s
   assert.deepEqual(paid('a', 'b'), paid('b', 'a'));
 });
 
+test('the throws of a cycle keep their places, whenever a branch beside it goes on', () => {
+  const inside = `<startEvent id="s"/><parallelGateway id="split"/>${call('a', 'work')}${call('b', 'work')}${call('c', 'work')}
+    <intermediateThrowEvent id="tell"><signalEventDefinition signalRef="news"/></intermediateThrowEvent>
+    ${flows('s -> split', 'split -> a', 'a -> tell', 'tell -> a', 'split -> b', 'b -> c')}`;
+  const placesAfter = (p, ...ids) => {
+    const files = packageFiles({
+      channels: '',
+      definitions: '<signal id="news" name="news"/>',
+      processes: { p },
+    });
+    const instance = new Instance(processesOf({ 'bpmn/p.bpmn': files['bpmn/p.bpmn'] })[0]).start();
+    for (const id of ids) instance.answer(id);
+    return signalsOf(instance.effects).map(({ place }) => place);
+  };
+  for (const p of [
+    inside,
+    `<startEvent id="o"/><subProcess id="sub">${inside}</subProcess>${flows('o -> sub')}`,
+  ]) {
+    const places = placesAfter(p, 'a', 'a', 'b', 'a');
+    assert.equal(new Set(places).size, 3);
+    assert.deepEqual(placesAfter(p, 'b', 'a', 'a', 'a'), places);
+  }
+});
+
 test('the runs of a non-interrupting handler keep their keys, and leave nothing behind in the snapshot', () => {
   const process = bpmnOf(`<startEvent id="s"/><userTask id="wait"/>
     <boundaryEvent id="daily" attachedToRef="wait" cancelActivity="false">
