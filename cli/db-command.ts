@@ -187,6 +187,7 @@ function format(report: DatabaseReport): string {
       ({ role, remedy }) =>
         `warning   ${role} cannot use every table, so its replicas may fail requests and cannot start. As the owner, run: ${remedy}`,
     ),
+    ...(report.warnings ?? []).map((warning) => `warning   ${warning}`),
   ].join('\n');
 }
 

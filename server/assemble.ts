@@ -35,6 +35,7 @@ import { HealthWatch } from '../engine/scheduler/health-watch.ts';
 import { createLostLockLoop } from '../engine/scheduler/lost-lock-loop.ts';
 import { OperationLoop } from '../engine/scheduler/operation-loop.ts';
 import { createOutageGraceLoop } from '../engine/scheduler/outage-grace-loop.ts';
+import { RandomStartWatch } from '../engine/scheduler/random-starts.ts';
 import { Retention } from '../engine/scheduler/retention.ts';
 import { createScheduleLoop } from '../engine/scheduler/schedule-loop.ts';
 import { SendLoop } from '../engine/scheduler/send-loop.ts';
@@ -180,6 +181,7 @@ export function assembleParts(deps: EngineDeps): Parts {
     log,
     isReady,
     heldSince: deps.heldSince,
+    randomStarts: new RandomStartWatch({ database, registry, isHeld: deps.heldSince !== undefined, log }),
   };
   const operations = new OperationLoop({ ...services, takeStep: (row) => takeStep(services, row) });
   const registeredWorker = createRegisteredWorker(
@@ -243,6 +245,7 @@ function backgroundServices(
       service: createStalledSessionLoop(database, log),
       runsWhenHeld: true,
     },
+    { name: 'random-starts', phase: 'housekeeping', service: services.randomStarts, runsWhenHeld: true },
     { name: 'folder-watch', phase: 'producer', service: folderWatch(services, deployer) },
     { name: 'registered-worker', phase: 'worker', service: registeredWorker },
     { name: 'retention', phase: 'housekeeping', service: new Retention({ database, settings, log }) },

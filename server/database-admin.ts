@@ -3,7 +3,10 @@ import { keyIdOf } from '../base/encryption-keys.ts';
 import { EngineError } from '../base/engine-error.ts';
 import { processSecrets } from '../config/load.ts';
 import type { Settings } from '../config/settings.ts';
+import type { PackageModel } from '../definitions/model/package-model.ts';
 import { measureLiveVersions, type LiveVersions } from '../engine/deployments/version-heap.ts';
+import { givesRandomIds, overdueWarnings, replicaWarnings } from '../engine/scheduler/random-starts.ts';
+import { listLiveDeployments } from '../engine/store/deployments.ts';
 import { withServerReason } from '../engine/store/driver/connection-errors.ts';
 import type { Database } from '../engine/store/driver/database.ts';
 import { NEWEST_FORMAT } from '../engine/store/driver/session-settings.ts';
@@ -54,6 +57,8 @@ export interface DatabaseReport {
   readonly versions: LiveVersions | null;
   readonly laggingSequences: readonly LaggingSequence[];
   readonly missingGrants: readonly MissingGrant[];
+  /** They name the starts that a restore repeats under other keys. */
+  readonly warnings?: readonly string[];
 }
 
 /** So many rows of a table are read well within the time limit of a statement. The number is a guess. */
@@ -84,6 +89,13 @@ export async function administerDatabase(
     const replicas = isMigrated
       ? [...(await listOldReplicas(database)), ...(await listReplicas(database))]
       : [];
+    const format = isMigrated ? await refreshFormat(database) : null;
+    const older = format !== null && givesRandomIds({ format }) ? replicas.filter(givesRandomIds) : [];
+    const models = hasRaisedFormat || older.length > 0 ? await readActiveModels(database, log) : [];
+    // After the rise, a held replica no longer knows that an older one may have run.
+    const warnings = await (hasRaisedFormat
+      ? overdueWarnings(database, models)
+      : replicaWarnings(database, models, older));
     return {
       kind: database.kind,
       database: database.kind === 'embedded' ? dataDir : status.database,
@@ -99,19 +111,28 @@ export async function administerDatabase(
       hasRaisedFormat,
       encryptionKeys: keys?.needed.map(keyIdOf) ?? null,
       hasPlainPayloads: keys?.hasPlain ?? null,
-      format: isMigrated ? await refreshFormat(database) : null,
+      format,
       replicas: replicas.map((replica) => ({ description: describeReplica(replica), ...replica })),
       backfills: isMigrated ? await listBackfills(database) : [],
       health: isMigrated ? await readDatabaseHealth(database) : null,
       versions: isMigrated ? await measureLiveVersions(database) : null,
       laggingSequences: isMigrated ? await findLaggingSequences(database, MAX_SEQUENCE_ROWS) : [],
       missingGrants: isMigrated ? await listMissingGrants(database) : [],
+      ...(warnings.length > 0 && { warnings }),
     };
   } catch (error) {
     throw withServerReason(error);
   } finally {
     await database.close();
   }
+}
+
+async function readActiveModels(database: Database, log: Log): Promise<readonly PackageModel[]> {
+  // The import is lazy, because most calls need no compiler.
+  const { DeploymentRegistry } = await import('../engine/deployments/registry.ts');
+  const registry = new DeploymentRegistry({ database, log, pollIntervalMs: 0, changed: () => undefined });
+  const active = (await listLiveDeployments(database)).filter(({ state }) => state === 'active');
+  return (await Promise.all(active.map(({ id }) => registry.model(id)))).filter((model) => model !== null);
 }
 
 async function upgrade(database: Database, { lockWaitMs, raisesFormat }: Migration, log: Log) {

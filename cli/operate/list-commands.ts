@@ -284,13 +284,14 @@ async function printList(client: EngineClient, list: ListCommand, options: ListO
     printJson({ [list.route.field]: rows, ...rest });
     return;
   }
-  const { nextCursor, search } = rest;
+  const { nextCursor, search, warnings = [] } = rest;
   const columns = list.route === instanceList ? withAskedColumns(options) : list.columns;
   if (rows.length === 0) note(`no ${plural(list.route)}${nextCursor === null ? '' : ' so far'}`);
   else print(formatTable(rows, columns(client.nowMs), terminalWidth()));
   if (search !== undefined) note(searchNote(search, nextCursor));
   else if (nextCursor !== null) note(`${String(rows.length)} are shown; there are more: --limit, --all`);
   for (const line of list.notes?.(rows) ?? []) note(line);
+  for (const warning of warnings) note(`warning: ${onOneLine(warning)}`);
   if (list.hint !== undefined && rows.length > 0) note(`\n${list.hint}`);
 }
 

@@ -30,6 +30,7 @@ export interface ListPage {
   readonly nextCursor: string | null;
   /** A search by value reports here how much it has covered. */
   readonly search?: Row;
+  readonly warnings?: readonly string[];
 }
 
 /** The API returns at most this many rows in one page. */
@@ -44,10 +45,12 @@ export async function readPage(
   const limit = String(Math.min(wanted, MAX_PAGE_ROWS));
   const answer = await getPage(client, route, { ...query, limit });
   const search = rowOf(answer, 'search');
+  const { warnings } = answer;
   return {
     rows: rowsOf(answer, route.field),
     nextCursor: stringField(answer, 'nextCursor'),
     ...(search && { search }),
+    ...(Array.isArray(warnings) && { warnings: warnings.map(String) }),
   };
 }
 
@@ -104,7 +107,7 @@ export async function readRows(
     const maxMs = rows.length === 0 ? MAX_SEARCH_MS : MAX_SEARCH_AFTER_HIT_MS;
     const isLate = search !== undefined && performance.now() - startedAt > maxMs;
     if (page.nextCursor === null || (limit !== null && (rows.length >= limit || isLate))) {
-      return { rows, nextCursor: page.nextCursor, ...(search && { search: { ...search, scannedCount } }) };
+      return { ...page, rows, ...(search && { search: { ...search, scannedCount } }) };
     }
     cursor = page.nextCursor;
   }

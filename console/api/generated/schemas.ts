@@ -335,6 +335,7 @@ export type Hold = {
       keyExpiresAt: string | null;
     }>;
   };
+  warnings?: ReadonlyArray<string>;
 };
 
 export type Incident = {

@@ -7,7 +7,6 @@ import {
   object,
   oneOf,
   orNull,
-  page,
   schemaRef,
   text,
   uuid,
@@ -65,5 +64,9 @@ export const startSchemas: Readonly<Record<string, Schema>> = {
     },
     nextAt: { ...orNull(instant), description: 'Null: the timer has no later time.' },
   }),
-  TimerStartPage: page('timerStarts', 'TimerStart'),
+  TimerStartPage: object({
+    timerStarts: listOf(schemaRef('TimerStart')),
+    nextCursor: orNull(text),
+    'warnings?': { ...listOf(text), description: 'Under the hold, those of `GET /sutra/hold`.' },
+  }),
 };
