@@ -2,6 +2,7 @@
 import { getOrAdd } from '../../base/get-or-add.ts';
 import type { Log } from '../telemetry/observe.ts';
 import type { InstanceWork } from '../turns/instance-work.ts';
+import { cancellationWarnings } from '../turns/turn-preview.ts';
 
 export const NAME_MISSING = 'condition.name-missing';
 export const CONDITION_NULL = 'condition.null';
@@ -14,8 +15,11 @@ export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void 
   for (const { event, elementId, detail } of warnings ?? []) {
     // The answer to the command has this warning.
     if (event === 'undoUnchanged' || event === 'migrationWarning' || event === 'commandWarning') continue;
-    if (event === 'cancelled' || event === 'cancelling') continue;
-    if (event === 'outcomeUnknown') {
+    if (event === 'cancelled' || event === 'cancelling') {
+      // The Camunda API answers a cancellation without a body.
+      for (const warning of cancellationWarnings(detail))
+        log.warn('instance.undo-steps-left', { instanceId: origin.id, warning });
+    } else if (event === 'outcomeUnknown') {
       const warning = 'the call was interrupted, and no report says whether it had its effect';
       log.warn('call.outcome-unknown', { instanceId: origin.id, elementId, warning, ...detail });
     } else if (event === 'undoSkipped') {

@@ -56,6 +56,12 @@ const CANCELLATION_WARNINGS = {
     'the cancellation may leave these undo steps; when the instance has ended, look in its history and at their targets before you run them by hand',
 };
 
+export function cancellationWarnings(detail: Readonly<Record<string, unknown>>): readonly string[] {
+  return Object.entries(CANCELLATION_WARNINGS).flatMap(([name, text]) =>
+    name in detail ? `${text}: ${String(detail[name])}` : [],
+  );
+}
+
 /** Returns the field `warnings` of an answer, or no field if the command gave none. */
 export function warningsIn(effects: readonly Effect[]): Pick<TurnPreview, 'warnings'> {
   const warnings = effects.flatMap((effect) => {
@@ -63,9 +69,7 @@ export function warningsIn(effects: readonly Effect[]): Pick<TurnPreview, 'warni
     if (effect.kind !== 'history') return [];
     if (effect.event === 'migrationWarning') return String(effect.detail['message']);
     if (effect.event === 'cancelled' || effect.event === 'cancelling')
-      return Object.entries(CANCELLATION_WARNINGS).flatMap(([name, text]) =>
-        name in effect.detail ? `${text}: ${String(effect.detail[name])}` : [],
-      );
+      return cancellationWarnings(effect.detail);
     if (effect.event !== 'undoUnchanged') return [];
     const { name, tokenId } = effect.detail;
     const remedy =
