@@ -46,6 +46,7 @@ import { startInstance } from './start.ts';
 import type { AdvanceResult } from './state/effect.ts';
 import { ElementFailure } from './state/element-failure.ts';
 import {
+  NeedsCalledDeployments,
   NeedsHistory,
   NeedsParts,
   NeedsRecord,
@@ -87,6 +88,8 @@ export function advance(
     if (error instanceof NeedsParts) return { kind: 'incomplete', needsParts: true, records: [] };
     if (error instanceof NeedsHistory)
       return { kind: 'incomplete', needsParts: false, needsHistory: true, records: [] };
+    if (error instanceof NeedsCalledDeployments)
+      return { kind: 'incomplete', needsParts: false, needsCalledDeployments: true, records: [] };
     if (error instanceof NeedsUndelivered)
       return { kind: 'incomplete', needsParts: false, needsUndelivered: true, records: [] };
     if (error instanceof NeedsRequests)

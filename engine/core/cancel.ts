@@ -20,7 +20,7 @@ import type { AdvanceResult } from './state/effect.ts';
 import { historyEffect } from './state/history-effect.ts';
 import type { Step } from './state/step.ts';
 
-/** @throws NeedsParts, NeedsRequests, NeedsHistory, NeedsUndelivered */
+/** @throws NeedsParts, NeedsRequests, NeedsCalledDeployments, NeedsHistory, NeedsUndelivered */
 export function cancel(step: Step, { reason, lastWork, compensates }: StimulusOf<'cancel'>): AdvanceResult {
   const { before, root } = step;
   if (isEnded(before)) return endedRefusal(before);

@@ -13,6 +13,8 @@ export class MissingRows {
   readonly requestsOf = new Set<string>();
   /** The histories of these instances must be read. The values count their turns. */
   readonly historiesOf = new Map<string, number>();
+  /** The deployments that these instances have called must be listed and loaded. */
+  readonly callsOf = new Set<string>();
   /** The queued messages of these instances must be listed. */
   readonly undeliveredOf = new Set<string>();
   /** These data store records must be read. The keys are made by `recordText`. */
@@ -28,6 +30,7 @@ export class MissingRows {
       partsOf.size +
       requestsOf.size +
       historiesOf.size +
+      this.callsOf.size +
       this.undeliveredOf.size +
       records.size +
       Number(lacksBufferRoom)

@@ -40,6 +40,7 @@ export interface AdvanceState extends MigrationState {
     string,
     { readonly summary: HistorySummary; readonly turnCount: number }
   > | null;
+  readonly calledDeployments: ReadonlyMap<string, readonly string[]> | null;
   readonly undelivered: ReadonlyMap<string, readonly Sender[]> | null;
 }
 
@@ -121,6 +122,11 @@ class TurnContext implements AdvanceContext {
     );
   }
 
+  calledDeployments(): readonly string[] | undefined {
+    const stored = this.#state.calledDeployments?.get(this.instanceId);
+    return stored && [...stored, ...(this.#work.calls ?? [])].sort();
+  }
+
   undelivered(): readonly Sender[] | undefined {
     const stored = this.#state.undelivered?.get(this.instanceId);
     return stored && [...stored, ...this.#work.sends.filter(({ expectsAnswer }) => !expectsAnswer)];
@@ -185,6 +191,10 @@ export class WorkAdvance {
   ): Advanced {
     const { id, tenant } = work.origin;
     const { needsParts, needsRequests, needsHistory, needsUndelivered, records } = result;
+    if (result.needsCalledDeployments === true) {
+      this.#needs.callsOf.add(id);
+      return { kind: 'busy' };
+    }
     if (needsUndelivered === true) {
       this.#needs.undeliveredOf.add(id);
       return { kind: 'busy' };

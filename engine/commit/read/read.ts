@@ -21,6 +21,7 @@ import { deadLettersExist, lockDeadLetters, type LetterKey } from '../../store/d
 import type { Database } from '../../store/driver/database.ts';
 import { knownFormat } from '../../store/format/format.ts';
 import { findInstancesByAlias, findUniqueConflicts, type AliasKey } from '../../store/instances/aliases.ts';
+import { readCalls } from '../../store/instances/calls.ts';
 import { lockAndCountPlaces } from '../../store/instances/channel-places.ts';
 import {
   readRecords,
@@ -242,6 +243,7 @@ export class BatchState implements LockedState {
   takenPlaces: Map<string, number> | null = null;
   requests: Map<string, ReadonlyMap<string, LockedRequest>> | null = null;
   histories: Map<string, ReadHistory> | null = null;
+  calledDeployments: Map<string, string[]> | null = null;
   undelivered: Map<string, Sender[]> | null = null;
   readonly #bufferLimits: BufferLimits;
   readonly #runner: StatementRunner;
@@ -431,6 +433,16 @@ export class BatchState implements LockedState {
     return true;
   }
 
+  async #readCalls(instanceIds: ReadonlySet<string>): Promise<boolean> {
+    if (instanceIds.size === 0) return false;
+    const called = (this.calledDeployments ??= new Map<string, string[]>());
+    for (const id of instanceIds) called.set(id, []);
+    const rows = await readCalls(this.#runner, [...instanceIds]);
+    for (const { instanceId, deploymentId } of rows) called.get(instanceId)?.push(deploymentId);
+    await this.loadModels(rows.map(({ deploymentId }) => deploymentId));
+    return true;
+  }
+
   async #readUndelivered(instanceIds: ReadonlySet<string>): Promise<boolean> {
     if (instanceIds.size === 0) return false;
     const undelivered = (this.undelivered ??= new Map<string, Sender[]>());
@@ -477,6 +489,7 @@ export class BatchState implements LockedState {
         [...needs.historiesOf.keys()],
         (this.histories ??= new Map<string, ReadHistory>()),
       );
+    const hasCalls = await this.#readCalls(needs.callsOf);
     const hasUndelivered = await this.#readUndelivered(needs.undeliveredOf);
     if (needs.lacksBufferRoom) await this.buffer?.readRoom();
     return (
@@ -486,6 +499,7 @@ export class BatchState implements LockedState {
       hasRecords ||
       hasRequests ||
       hasHistories ||
+      hasCalls ||
       hasUndelivered ||
       needs.lacksBufferRoom
     );

@@ -26,7 +26,7 @@ export interface LeftUndoSteps {
   readonly doubtfulIds: readonly string[];
 }
 
-/** A plain cancellation leaves all that is owed. Call this before any token is removed. @throws NeedsHistory, NeedsUndelivered */
+/** A plain cancellation leaves all that is owed. Call this before any token is removed. @throws NeedsCalledDeployments, NeedsHistory, NeedsUndelivered */
 export function owedUndoSteps(step: Step): LeftUndoSteps {
   const stopped = [...step.root.tokens]
     .flatMap((token) => owedHandlersIn(step, token))
@@ -46,7 +46,7 @@ export function owedUndoSteps(step: Step): LeftUndoSteps {
     ...unrecorded.flatMap((work) => stepIdsOf(work, work.unrecordedCount + work.unfinishedCount)),
   ];
   const doubtfulIds = [
-    ...unrecorded.flatMap((work) => (isDoubtful(step, work) ? stepIdsOf(work) : [])),
+    ...unrecorded.flatMap((work) => (isDoubtful(step, work) ? work.stepIds : [])),
     ...undeliveredSteps(step, processes, unrecorded),
     ...stepsOfBlindCalls(processes),
   ];
@@ -92,7 +92,7 @@ export class UnreachableUndoSteps {
   readonly #unconfirmed: readonly UnconfirmedStep[];
   #before: HandlerCounts = new Map();
 
-  /** Create this before any token is interrupted. @throws NeedsHistory, NeedsRequests */
+  /** Create this before any token is interrupted. @throws NeedsCalledDeployments, NeedsHistory, NeedsRequests */
   constructor(step: Step) {
     this.#step = step;
     this.#processes = new ReachedProcesses(step);
@@ -124,7 +124,7 @@ export class UnreachableUndoSteps {
       const awaitedCount = Math.min(awaited.get(key)?.count ?? 0, work.unfinishedCount);
       const unfinishedCount = Math.max(work.unfinishedCount - awaitedCount, unconfirmed.get(key)?.count ?? 0);
       leftIds.push(stepIdsOf(work, work.unrecordedCount + unfinishedCount));
-      if (isDoubtful(this.#step, work) || awaitedCount > 0) doubtfulIds.push(stepIdsOf(work));
+      if (isDoubtful(this.#step, work) || awaitedCount > 0) doubtfulIds.push(work.stepIds);
     }
     doubtfulIds.push(stepsOfBlindCalls(this.#processes));
     return { leftIds: leftIds.flat(), doubtfulIds: doubtfulIds.flat() };

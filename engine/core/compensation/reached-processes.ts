@@ -14,6 +14,7 @@ import { calledGraph } from '../state/called-instance.ts';
 import { graphOf, type Graph } from '../state/graph.ts';
 import type { DeployedGraph } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
+import { areAlike, calledVersions, namedCallees } from './called-versions.ts';
 
 export interface Element {
   readonly graph: Graph;
@@ -32,26 +33,30 @@ export function keyOf({ process }: Graph, elementId: string): string {
 
 export class ReachedProcesses {
   readonly #step: Step;
-  readonly #processes = new Map<string, DeployedGraph>();
-  readonly #callers = new Map<string, Element[]>();
-  readonly #callees = new Map<string, Graph[]>();
+  /** The keys name a deployment and a process. The first of several versions that are alike stands for all of them. */
+  readonly #reached = new Map<string, DeployedGraph>();
+  /** The versions of each process that are not alike, those of the snapshot first. */
+  readonly #versions = new Map<string, Set<Graph>>();
+  /** The instance has called no deployment with these processes, so they count with the version that a call would find now. */
+  readonly #presumedIds = new Set<string>();
+  readonly #callers = new Map<string, Map<FlowNode, Element>>();
+  readonly #callees = new Map<string, Set<Graph>>();
   readonly #undeployed: { readonly callId: string; readonly processId: string }[] = [];
 
-  /** A process that has left nothing in the snapshot counts with the version that a call would find now. @throws NeedsHistory */
+  /** @throws NeedsHistory, NeedsCalledDeployments */
   constructor(step: Step) {
     this.#step = step;
     const ended = endedFlowsOf(step.before).map((flow) => calledGraph(step.context, flow));
-    for (const each of [...step.scopes.values(), ...ended])
-      getOrAdd(this.#processes, each.graph.process.id, () => each);
-    for (const caller of this.#processes.values())
+    for (const each of [...step.scopes.values(), ...ended]) this.#add(each);
+    for (const caller of this.#reached.values())
       for (const node of caller.graph.process.nodes.values())
         if (node.kind === 'callActivity') this.#addCall(caller, node);
   }
 
   get elements(): readonly Element[] {
-    return [...this.#processes.values()].flatMap(({ graph }) =>
-      [...graph.process.nodes.values()].map((node) => ({ graph, node })),
-    );
+    return [...this.#versions.values()]
+      .flatMap((graphs) => [...graphs])
+      .flatMap((graph) => [...graph.process.nodes.values()].map((node) => ({ graph, node })));
   }
 
   /** Lists the call activities that may have run a process which is no longer deployed, or which the history does not name. */
@@ -65,19 +70,35 @@ export class ReachedProcesses {
     const ids = [
       ...this.#undeployed.flatMap(({ callId, processId }) => (hasRun(processId) ? callId : [])),
       ...this.elements.flatMap(({ node }) =>
-        node.kind === 'callActivity' && isComputed(node) && isUnnamed(node) ? node.id : [],
+        node.kind === 'callActivity' && namedCallees(node) === null && isUnnamed(node) ? node.id : [],
       ),
     ];
     return [...new Set(ids)];
   }
 
   get(processId: string): Graph | undefined {
-    return this.#processes.get(processId)?.graph;
+    return this.#versions.get(processId)?.values().next().value;
+  }
+
+  /** Returns the version by which the work of an earlier one is judged, unless any later deployment could replace it. */
+  successorOf(graph: Graph): Graph | undefined {
+    const { id } = graph.process;
+    const like = [...(this.#versions.get(id) ?? [])].find((each) => areAlike(each, graph));
+    if (like === graph) return like;
+    return this.#presumedIds.has(id) ? undefined : (like ?? this.get(id));
+  }
+
+  /** Whether a process in or around the activity may have run in versions that are not alike. */
+  hasMixedVersions(activity: Element): boolean {
+    const inner = [...this.inside(activity).values()].map(({ graph }) => graph);
+    return [...this.withCallers(activity.graph), ...inner].some(
+      ({ process }) => (this.#versions.get(process.id)?.size ?? 0) > 1,
+    );
   }
 
   /** Lists the call activities that may call the process. */
   callsOf({ process }: Graph): readonly Element[] {
-    return this.#callers.get(process.id) ?? [];
+    return [...(this.#callers.get(process.id)?.values() ?? [])];
   }
 
   /** Lists the process, and those through which the instance may have called it. */
@@ -111,38 +132,46 @@ export class ReachedProcesses {
     if (node.kind === 'subProcess')
       return [{ graph, ids: node.children, isCertain: node.variant.kind !== 'adHoc' }];
     const isCertain = node.kind === 'callActivity' && node.called.kind === 'process';
-    const callees = this.#callees.get(keyOf(graph, node.id)) ?? [];
+    const callees = [...(this.#callees.get(keyOf(graph, node.id)) ?? [])];
     return callees.map((callee) => ({ graph: callee, ids: callee.process.children, isCertain }));
   }
 
+  #add({ graph, deploymentId }: DeployedGraph): Graph {
+    return getOrAdd(this.#reached, `${deploymentId} ${graph.process.id}`, () => {
+      const versions = getOrAdd(this.#versions, graph.process.id, () => new Set());
+      const like = [...versions].find((each) => areAlike(each, graph)) ?? graph;
+      versions.add(like);
+      return { graph: like, deploymentId };
+    }).graph;
+  }
+
   #addCall({ graph, deploymentId }: DeployedGraph, node: CallActivity): void {
-    for (const processId of this.#calledIds(node)) {
-      const found = this.#step.context.calls?.resolve(processId, fixedBindingOf(node), deploymentId) ?? null;
-      if (found !== null)
-        getOrAdd(this.#processes, processId, () => ({ ...found, graph: graphOf(found.process) }));
-      const callee = this.get(processId);
-      if (callee === undefined) {
-        this.#undeployed.push({ callId: node.id, processId });
-        continue;
+    // Only the history knows the processes that an expression has chosen.
+    for (const processId of namedCallees(node) ?? historyOf(this.#step)?.trails.keys() ?? []) {
+      if (processId === null) continue;
+      const { versions, isIncomplete } = calledVersions(this.#step.context, deploymentId, node, processId);
+      const callees =
+        versions.length > 0
+          ? versions.map((each) => this.#add(each))
+          : this.#presume(processId, node, deploymentId);
+      if (isIncomplete || callees.length === 0) this.#undeployed.push({ callId: node.id, processId });
+      for (const callee of callees) {
+        getOrAdd(this.#callers, processId, () => new Map()).set(node, { graph, node });
+        getOrAdd(this.#callees, keyOf(graph, node.id), () => new Set()).add(callee);
       }
-      getOrAdd(this.#callers, processId, () => []).push({ graph, node });
-      getOrAdd(this.#callees, keyOf(graph, node.id), () => []).push(callee);
     }
   }
 
-  /** Only the history knows the processes that an expression has chosen. */
-  #calledIds({ called }: CallActivity): readonly string[] {
-    if (called.kind === 'process') return [called.processId];
-    const ids =
-      called.kind === 'dispatch'
-        ? [...called.cases.map(({ processId }) => processId), called.defaultProcessId]
-        : (historyOf(this.#step)?.trails.keys() ?? []);
-    return [...new Set(ids)].filter((id) => id !== null);
+  /** Such a process may still have done work: before an import, or in the instance's own package before a migration. */
+  #presume(processId: string, node: CallActivity, callerDeploymentId: string): readonly Graph[] {
+    const known = this.get(processId);
+    if (known !== undefined) return [known];
+    const found =
+      this.#step.context.calls?.resolve(processId, fixedBindingOf(node), callerDeploymentId) ?? null;
+    if (found === null) return [];
+    this.#presumedIds.add(processId);
+    return [this.#add({ deploymentId: found.deploymentId, graph: graphOf(found.process) })];
   }
-}
-
-function isComputed({ called }: CallActivity): boolean {
-  return called.kind !== 'process' && called.kind !== 'dispatch';
 }
 
 function fixedBindingOf({ binding }: CallActivity): CallBinding<string> {

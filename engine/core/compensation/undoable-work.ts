@@ -13,7 +13,7 @@ import type { CompensationRecord } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { finishAt } from './called-flows.ts';
 import { keyOf, type Element, type ReachedProcesses } from './reached-processes.ts';
-import { handlerOf, hasEffect, innerHandlerOf } from './undo-steps.ts';
+import { handlerOf, hasEffect, innerHandlerOf, undoStepIds } from './undo-steps.ts';
 import { elementsBeforeImport, hasDroppedResult, isAmbiguous } from './unseen-work.ts';
 import { WorkLedger, type Undo } from './work-ledger.ts';
 
@@ -53,6 +53,8 @@ export function recordedHandlers(step: Step): { due: HandlerCounts; awaited: Han
 export interface UndoableWork extends Handler {
   /** The activities that the handler undoes. */
   readonly activityIds: readonly string[];
+  /** The handler's steps, in all versions that may have run. */
+  readonly stepIds: readonly string[];
   /** So many completions have no record. */
   readonly unrecordedCount: number;
   /** So many runs of a block have had an effect, and still run or were interrupted. */
@@ -80,6 +82,18 @@ export function unrecordedWork(
     (ledger !== null && hasDroppedResult(processes, ledger, activity));
   return undos.map((undo) => {
     const { handler, activities, recordCount } = undo;
+    const { graph, node } = handler;
+    const work = {
+      graph,
+      handlerId: node.id,
+      activityIds: activities.flatMap((each) => (each.graph === graph ? each.node.id : [])),
+      stepIds: [...new Set(activities.flatMap((each) => undoStepIds(each.graph, node.id)))],
+    };
+    // The history does not say which version has done which run.
+    if (activities.some((each) => processes.hasMixedVersions(each))) {
+      const isInDoubt = (ledger?.runCountOf(undo) ?? Infinity) > recordCount || activities.some(isUnseen);
+      return { ...work, unrecordedCount: 0, unfinishedCount: 0, isInDoubt };
+    }
     const counts = ledger?.countsOf(undo) ?? { finished: 0, unfinished: 0, doubtful: Infinity };
     const mayLack =
       history?.hasMigrationWarning === true || activities.some((each) => mayLackRecord(processes, each));
@@ -87,9 +101,7 @@ export function unrecordedWork(
     const mayBeMore = isUnsure || (counts.doubtful > 0 && counts.finished + counts.doubtful > recordCount);
     const wasCutShort = (ledger?.positionsOf(handler, 'interrupted').length ?? 0) > 0;
     return {
-      graph: handler.graph,
-      handlerId: handler.node.id,
-      activityIds: activities.map(({ node }) => node.id),
+      ...work,
       unrecordedCount: isUnsure ? 0 : Math.max(counts.finished - recordCount, 0),
       unfinishedCount: counts.unfinished,
       isInDoubt: (mayLack && mayBeMore) || wasCutShort || activities.some(isUnseen),
@@ -105,7 +117,7 @@ function undosOf(processes: ReachedProcesses, recorded: HandlerCounts): readonly
     if (handlerId === null) continue;
     const key = keyOf(graph, handlerId);
     undos.set(key, {
-      handler: { graph, node: graph.node(handlerId) },
+      handler: undos.get(key)?.handler ?? { graph, node: graph.node(handlerId) },
       activities: [activity, ...(undos.get(key)?.activities ?? [])],
       recordCount: recorded.get(key)?.count ?? 0,
     });

@@ -24,7 +24,8 @@ export function isAmbiguous(
   { graph, node }: Element,
 ): boolean {
   const { elements } = processes;
-  if (!elements.some((other) => other.graph !== graph && other.node.id === node.id)) return false;
+  if (!elements.some((other) => other.graph.process.id !== graph.process.id && other.node.id === node.id))
+    return false;
   const completedAt = (['completed', 'run completed'] as const).reduce(
     (last, event) => Math.max(last, unnamedCompletions(history, node.id, event).at(-1) ?? 0),
     0,

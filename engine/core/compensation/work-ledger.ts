@@ -68,6 +68,14 @@ export class WorkLedger {
     };
   }
 
+  /** Counts the runs that have begun, whatever the model says. No version of the activities can have left more to undo. */
+  runCountOf({ activities }: Undo): number {
+    const byId = new Map(activities.map((activity) => [activity.node.id, activity]));
+    return [...byId.values()]
+      .flatMap((activity) => [...this.#periodsOf(activity, true), ...this.#periodsOf(activity, false)])
+      .reduce((count, { runCount }) => count + runCount, 0);
+  }
+
   /** Lists the positions of an element's entries. Releases before 0.6.0 did not name the called process of an entry. */
   positionsOf({ graph, node }: Element, event: TrailEvent): readonly number[] {
     const isUnnamed = graph.process.id === this.#root.process.id || !this.#root.process.nodes.has(node.id);

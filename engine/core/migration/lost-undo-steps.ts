@@ -20,7 +20,7 @@ type Warning = Omit<MigrationWarning, 'isCounted'>;
 
 const REMEDY = 'if the instance compensates, undo it by hand';
 
-/** @throws NeedsHistory */
+/** @throws NeedsCalledDeployments, NeedsHistory */
 export function lostUndoSteps(step: Step, next: Step, pairs: ProcessPairs): readonly MigrationWarning[] {
   const [old, now] = [new ReachedProcesses(step), new ReachedProcesses(next)];
   const unrecorded = unrecordedWork(step, old, recordedHandlers(step).due).flatMap((work) =>
@@ -38,12 +38,12 @@ function warningAbout(
   now: ReachedProcesses,
   pairs: ProcessPairs,
 ): readonly Warning[] {
-  const { graph, handlerId, unrecordedCount, unfinishedCount, isInDoubt } = work;
+  const { graph, stepIds, unrecordedCount, unfinishedCount, isInDoubt } = work;
   const processId = graph.process.id;
-  const target = now.get(processId);
+  const target = now.successorOf(graph);
   const hasHandler = (id: string): boolean => target !== undefined && handlerOf(target, id) !== null;
   const subject = `${stepListText(undoStepIds(graph, elementId))} in ${processId}`;
-  const steps = undoStepIds(graph, handlerId).join(', ');
+  const steps = stepIds.join(', ');
   const isAsBefore = hasHandler(elementId) && !old.withCallers(graph).some((each) => keepsMore(each, now));
   if ((unrecordedCount > 0 || isInDoubt) && !isAsBefore) {
     const finished = unrecordedCount > 0 ? 'has finished' : 'may have finished';
@@ -59,7 +59,7 @@ function warningAbout(
 
 /** Whether the new version of a process keeps compensation records that the old one has dropped. */
 function keepsMore(from: Graph, now: ReachedProcesses): boolean {
-  const to = now.get(from.process.id);
+  const to = now.successorOf(from);
   if (to === undefined || (to.hasNestedCompensation && !from.hasNestedCompensation)) return true;
   return from.process.inputs === undefined && to.process.inputs !== undefined && now.callsOf(to).length > 0;
 }

@@ -156,6 +156,8 @@ function contextIn(context: AdvanceContext, deploymentId: string): AdvanceContex
     ...context,
     nowMs: context.nowMs,
     ...(context.requestOf && { requestOf: context.requestOf.bind(context) }),
+    ...(context.history && { history: context.history.bind(context) }),
+    ...(context.calledDeployments && { calledDeployments: context.calledDeployments.bind(context) }),
     deploymentId,
     channels: context.calls?.channelsOf(deploymentId),
   };

@@ -1,5 +1,6 @@
 /** Maps the elements of the old model to those of the new model, for the instance's process and the processes that it calls. */
 import type { FlowNode, ProcessDefinition } from '../../../definitions/model/model.ts';
+import { namedCallees } from '../compensation/called-versions.ts';
 import { graphOf, type Graph } from '../state/graph.ts';
 import type { ProcessReference } from '../state/interrupted-call.ts';
 import type { LiveScope } from '../state/live-state.ts';
@@ -140,13 +141,7 @@ export function endedFlowsOf(snapshot: Snapshot): readonly ProcessReference[] {
 
 /** Lists the ids of the processes that a process calls. Ids that an expression computes are unknown and left out. */
 function calledIds({ nodes }: ProcessDefinition): readonly string[] {
-  return [...nodes.values()].flatMap((node) => {
-    if (node.kind !== 'callActivity' || node.called.kind === 'expression') return [];
-    if (node.called.kind === 'process') return [node.called.processId];
-    const { cases, defaultProcessId } = node.called;
-    return [
-      ...cases.map(({ processId }) => processId),
-      ...(defaultProcessId === null ? [] : [defaultProcessId]),
-    ];
-  });
+  return [...nodes.values()].flatMap((node) =>
+    node.kind === 'callActivity' ? (namedCallees(node) ?? []) : [],
+  );
 }

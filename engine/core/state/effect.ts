@@ -237,6 +237,7 @@ export type AdvanceResult =
       readonly needsParts: boolean;
       readonly needsRequests?: true;
       readonly needsHistory?: true;
+      readonly needsCalledDeployments?: true;
       readonly needsUndelivered?: true;
       readonly records: readonly RecordKey[];
     }

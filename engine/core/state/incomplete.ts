@@ -30,6 +30,11 @@ export class NeedsHistory extends Error {
   override readonly name = 'NeedsHistory';
 }
 
+/** A migration or cancellation must know which versions of other packages the instance has called. */
+export class NeedsCalledDeployments extends Error {
+  override readonly name = 'NeedsCalledDeployments';
+}
+
 /** A cancellation must know which messages it withdraws. */
 export class NeedsUndelivered extends Error {
   override readonly name = 'NeedsUndelivered';

@@ -278,6 +278,8 @@ export interface AdvanceContext {
   requestOf?(idempotencyKey: string): RequestState | null | undefined;
   /** Sums up the instance's history. Returns null if that is too long, damaged or incomplete, or undefined if it has not been read yet. */
   history?(): HistorySummary | null | undefined;
+  /** Lists the other deployments whose processes the instance has called, or returns undefined if they have not been read yet. */
+  calledDeployments?(): readonly string[] | undefined;
   /** Lists the senders of the queued messages that await no answer, or returns undefined if they have not been read yet. */
   undelivered?(): readonly Sender[] | undefined;
 }

@@ -1,9 +1,9 @@
 /**
  * Records which live instances have called processes of other deployments, which keeps those deployments from retiring
- * (`deployments.ts`). It also writes the rows by which called instances are listed.
+ * (`deployments.ts`) and tells a cancellation which versions have run. It also writes the rows by which called instances are listed.
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
-import { returningNothing } from '../driver/returning.ts';
+import { returningNothing, returningRows } from '../driver/returning.ts';
 
 export interface InstanceCall {
   readonly instanceId: string;
@@ -27,6 +27,17 @@ export async function insertCalls(runner: StatementRunner, calls: readonly Insta
     calls.map((call) => call.instanceId),
   ]);
 }
+
+/** Uses `instance_call_instance`. Without `ctid`, a plan made on a small table scans the whole primary key, which has both other columns. */
+export const READ_CALLS = {
+  name: 'read_calls',
+  text: `
+SELECT instance_id AS "instanceId", deployment_id AS "deploymentId", ctid::text
+FROM instance_call
+WHERE instance_id = ANY($1::uuid[])`,
+};
+
+export const readCalls = returningRows<InstanceCall, [instanceIds: readonly string[]]>(READ_CALLS);
 
 /** Uses `instance_call_instance`. */
 export const DELETE_CALLS = {

@@ -202,7 +202,7 @@ test('a called process that the engine cannot find again is in doubt', () => {
   assert.deepEqual(namedWith(computed, null), blind);
   assert.deepEqual(namedWith(computed, unnamedHistory(computed)), blind);
   const { process, snapshot, calls, effects } = computed;
-  const undeployed = { process, snapshot, calls: { ...calls, resolve: () => null } };
+  const undeployed = { process, snapshot, calls: { ...calls, resolve: () => null, get: () => null } };
   const entries = effects.filter(({ kind }) => kind === 'history');
   assert.deepEqual(namedWith(undeployed, addEntries(emptySummary(), entries)), blind);
   assert.deepEqual([left(computed.mustAdvance(COMPENSATE)), doubtful(computed)], ['una', undefined]);

@@ -82,7 +82,7 @@ export const USUAL = names(`
   next_timer_due next_timer_from_position next_visible_at note_progress outbox_rows_exist park_tasks
   peek_sent prefer_workers probe_database prolong_delivery purge_audit_links
   raise_call_incidents read_all_parts read_buffer_heads read_buffer_queues read_buffer_room read_buffered_message
-  read_business_keys read_call_incidents read_called_instances read_data_record read_dead_letter
+  read_business_keys read_call_incidents read_called_instances read_calls read_data_record read_dead_letter
   read_delivery_state read_deployment_load read_due_schedule read_external_task read_first_incidents read_gates
   read_held_task read_histories read_history read_history_back read_inbox_reply read_instance read_instance_aliases
   read_instance_deliveries read_instance_incidents read_instance_keys read_instance_origin read_instance_standing

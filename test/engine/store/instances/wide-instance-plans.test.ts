@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import type { Database, Statement } from '../../../../engine/store/driver/database.ts';
-import { DELETE_CALLS } from '../../../../engine/store/instances/calls.ts';
+import { DELETE_CALLS, READ_CALLS } from '../../../../engine/store/instances/calls.ts';
 import {
   LOCK_RECORDS,
   READ_RECORDS,
@@ -55,6 +55,7 @@ const statements: readonly (readonly [Statement, string, string, readonly string
   [LOCK_RECORDS, `(${names})`, 'data_record_pkey', ['tenant', 'store', 'key']],
   [UPDATE_RECORDS, `(${names}, '{1,2}', '{1,2}')`, 'data_record_pkey', ['tenant', 'store', 'key']],
   [DELETE_RECORDS, `(${names})`, 'data_record_pkey', ['tenant', 'store', 'key']],
+  [READ_CALLS, `(${ids})`, 'instance_call_instance', ['instance_id']],
   [DELETE_CALLS, `(${ids})`, 'instance_call_instance', ['instance_id']],
 ];
 
