@@ -349,7 +349,13 @@ for (const target of testDatabases()) {
         `INSERT INTO backfill (name, format, created_at) VALUES ('an-index', 1, ${then})`,
       ])
         await sql(database, text);
-      const metrics = await scrapeWith(engine, (all) => sum(all, 'sutra_overdue_seconds', 'upgrade') > 0);
+      // The gauges of queues are read at other times than those of overdue work.
+      const metrics = await scrapeWith(
+        engine,
+        (all) =>
+          sum(all, 'sutra_overdue_seconds', 'upgrade') > 0 &&
+          sum(all, 'sutra_task_queue_oldest_age_seconds', 'work') >= 86_400,
+      );
       assert.deepEqual(
         overdue(metrics).filter(([, value]) => Number(value) < 86_400),
         [],
