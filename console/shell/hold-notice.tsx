@@ -5,6 +5,7 @@ import { useApi } from '../api/use-api.ts';
 import { Notice } from '../components/layout.tsx';
 import { Table } from '../components/table.tsx';
 import { InstanceLink, Time } from '../components/values.tsx';
+import { OwnerLink } from '../views/task.tsx';
 
 /** The engine counts no further. */
 const MAX_COUNT = 10_000;
@@ -76,7 +77,7 @@ function Repeats({ repeats: { count, items } }: { repeats: NonNullable<Hold['rep
             rows={items}
             empty={null}
             columns={[
-              ['Instance', ({ instanceId }) => <InstanceLink id={instanceId} />],
+              ['Instance', (item) => <OwnerLink {...item} />],
               ['Work', ({ kind, id, channel }) => `${kind} ${id} on ${channel}`],
               ['Idempotency key', ({ idempotencyKey }) => idempotencyKey],
               ['Key expires', ({ keyExpiresAt: at }) => (at === null ? 'effect: once' : <Time at={at} />)],

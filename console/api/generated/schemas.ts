@@ -330,6 +330,7 @@ export type Hold = {
       kind: "task" | "delivery";
       id: string;
       instanceId: string;
+      elementId: string;
       channel: string;
       idempotencyKey: string;
       keyExpiresAt: string | null;

@@ -69,13 +69,14 @@ interface Repeat {
   readonly kind: 'task' | 'delivery';
   readonly id: string;
   readonly instanceId: string;
+  readonly elementId: string;
   readonly channel: string;
   readonly idempotencyKey: string;
   /** The earliest time at which the service may forget the key. It is null with `effect: once`. */
   readonly keyExpiresAt: Date | null;
 }
 
-const REPEAT_COLUMNS = `id, instance_id AS "instanceId", channel, idempotency_key AS "idempotencyKey"`;
+const REPEAT_COLUMNS = `id, instance_id AS "instanceId", element_id AS "elementId", channel, idempotency_key AS "idempotencyKey"`;
 
 /** An attempt that the backup lacks began after the last one that it has. */
 const KEY_EXPIRES_AT = `COALESCE(claimed_at, created_at)

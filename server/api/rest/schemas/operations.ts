@@ -84,6 +84,7 @@ export const operationSchemas: Readonly<Record<string, Schema>> = {
               kind: { enum: ['task', 'delivery'] },
               id: uuid,
               instanceId: uuid,
+              elementId: text,
               channel: text,
               idempotencyKey: text,
               keyExpiresAt: orNull(instant),
