@@ -504,7 +504,7 @@ export const behaviours = {
   },
   'doubt-of-requests': {
     since: 6,
-    now: 'A request over HTTP is in doubt after a timeout, a lost connection, a 303, or a 5xx other than 503. A 409 is then retried, and any other refusal raises an incident unless the channel maps its exact status. A saga treats the outcome as unknown, and `q:retry` makes no new key.',
+    now: 'A request over HTTP is in doubt after a timeout, a lost connection, a 303, or a 5xx other than 503. A 409 is then retried, and any other refusal raises an incident unless the channel maps its exact status. A saga treats the outcome as unknown, and neither `q:retry` nor a later step repeats the call under a new key.',
     before:
       'The last response decides. Only a saga counts a timeout, a lost connection or a 504 as an unknown outcome.',
   },

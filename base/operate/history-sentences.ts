@@ -49,6 +49,7 @@ const SENTENCES: Readonly<Record<string, readonly [sentence: string, tone?: Even
   reportAwaited: [`told to stop; its report is awaited${KEY}`, 'warn'],
   lateSuccess: [`succeeded after its interruption, and can be undone${KEY}`, 'warn'],
   lateFailure: [`ended after its interruption, with nothing to undo${KEY}`],
+  leftInDoubt: [`ended while its request may have had its effect${KEY}`, 'bad'],
   outcomeUnknown: [`outcome unknown: it may have had its effect${KEY}`, 'bad'],
   undoSkipped: [`not undone, because its outcome is unknown${KEY}`, 'bad'],
   undoUnchanged: ['is an undo step, and keeps its earlier value of {name}', 'warn'],

@@ -12,6 +12,7 @@ import type { OpenTask, OutlineElement, ShownEntry } from './shown-entries.ts';
 /** These events are about a visit that may have ended. */
 const LATE: ReadonlySet<string> = new Set([
   'flowTaken',
+  'leftInDoubt',
   'reportAwaited',
   'lateSuccess',
   'lateFailure',

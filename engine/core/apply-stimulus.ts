@@ -5,6 +5,7 @@
 import { InvariantError } from '../../base/invariant-error.ts';
 import type { Context } from '../../definitions/data/values/value.ts';
 import type { FlowNode } from '../../definitions/model/model.ts';
+import { CALL_IN_DOUBT } from './calls/calls-in-doubt.ts';
 import { resumeCompensations } from './compensation/compensation.ts';
 import { overtakesTimeout } from './compensation/interrupted-calls.ts';
 import { raiseUndoIncidents } from './compensation/interrupted-undo.ts';
@@ -20,7 +21,7 @@ import { publicKeyOf } from './keys/public-key.ts';
 import { admitMessage, type Admission } from './messages/admit-message.ts';
 import { adHocAt } from './semantics/ad-hoc.ts';
 import { throwBpmnError } from './semantics/bpmn-error.ts';
-import { CALL_IN_DOUBT, failAttempt, isOfDeadAttempt } from './semantics/call-attempts.ts';
+import { failAttempt, isOfDeadAttempt } from './semantics/call-attempts.ts';
 import {
   failTerminalCall,
   failTerminalRequest,
@@ -344,6 +345,7 @@ export function receiveCallFailure(step: Step, stimulus: StimulusOf<'callFailed'
   if (!('retry' in node) || node.retry === null || stimulus.keepsKey === true) {
     const handled = stimulus.isTerminal === true ? handledCodeOf(token, code) : undefined;
     if (handled === undefined) return refusal('SUTRA.CORE.CALL_NOT_RETRIED', `${node.id} has no q:retry`);
+    if (stimulus.keepsKey === true) step.leaveInDoubt(wait);
     if (before.status === 'failed') return whileFailed(step, wait, stimulus, handled);
     attempt(step, token, () => {
       failTerminalRequest(step, token, handled, { code, message, shownMessage });
@@ -466,7 +468,7 @@ export function retry(step: Step, { leavesDoubt }: StimulusOf<'retry'>): Advance
     return refusal('SUTRA.CORE.NOT_FAILED', `instance ${before.instanceId} is ${before.status}`);
   }
   if (leavesDoubt === true && before.failure?.code === CALL_IN_DOUBT) {
-    const text = `the request of ${before.failure.elementId} may have had its effect; check that, then run \`sutra instance retry ${before.instanceId}\` or \`sutra instance move\``;
+    const text = `${before.failure.elementId} would repeat a request that may have had its effect; check that, then run \`sutra instance retry ${before.instanceId}\` or \`sutra instance move\``;
     return refusal(CALL_IN_DOUBT, text);
   }
   step.requireParts();
@@ -475,6 +477,7 @@ export function retry(step: Step, { leavesDoubt }: StimulusOf<'retry'>): Advance
     const text = `instance ${before.instanceId} is suspended, because the task of ${suspended.elementId} is out of attempts; retry or resolve that task first`;
     return refusal('SUTRA.CORE.SUSPENDED', text);
   }
+  step.callsInDoubt.confirm(before.failure);
   step.failures.length = 0;
   const failed = [...step.tokens.values()].filter(({ state }) => state === 'failed');
   // A stuck join or a failed conditional event has no failed token. A retry only evaluates it again.

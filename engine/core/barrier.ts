@@ -25,6 +25,7 @@ import { requestOf } from './compensation/interrupted-calls.ts';
 import { findCall } from './data/correlation.ts';
 import { endFailedAttempt } from './semantics/call-attempts.ts';
 import { startCall } from './semantics/call.ts';
+import { newIdempotencyKey } from './semantics/send.ts';
 import { setFailureVariables } from './set-variables.ts';
 import type { CoreCode } from './state/codes.ts';
 import type { AdvanceResult } from './state/effect.ts';
@@ -107,7 +108,7 @@ export function renewCall(step: Step, { key, isDelivery }: StimulusOf<'callRenew
   const refused = isDelivery === true ? deliveryRefusal(step, wait) : null;
   if (refused !== null) return refused;
   endFailedAttempt(step, token, { isSettled: isDelivery !== true });
-  startCall(step, token, node, target);
+  startCall(step, token, node, target, { attempt: 1, key: newIdempotencyKey(step, token, 'call') });
   return wait.isSuspended === true ? resume(step, wait) : run(step);
 }
 
@@ -121,7 +122,7 @@ function deliveryRefusal(step: Step, { idempotencyKey, elementId }: WaitOf<'call
     ? refusal('SUTRA.CORE.REQUEST_IN_FLIGHT', `the request of ${elementId} is in flight, ${risk}`, true)
     : refusal(
         'SUTRA.CORE.REQUEST_IN_DOUBT',
-        `an attempt of ${elementId} may have had its effect, ${risk}; look it up at the service, then run sutra delivery resolve, or else repeat the step with sutra instance move`,
+        `an attempt of ${elementId} may have had its effect, ${risk}; look it up at the service, then run sutra delivery resolve, or else repeat the step with sutra instance move and sutra instance retry`,
       );
 }
 

@@ -44,7 +44,7 @@ interface Obstacle {
 /** @throws NeedsParts if not all parts of the instance are loaded */
 export function moveTokens(
   step: Step,
-  { moves, variables }: Extract<Stimulus, { readonly kind: 'move' }>,
+  { moves, variables, leavesDoubt }: Extract<Stimulus, { readonly kind: 'move' }>,
 ): AdvanceResult {
   const { before } = step;
   if (isEnded(before)) return endedRefusal(before);
@@ -72,6 +72,9 @@ export function moveTokens(
       planned.map(({ token }) => token),
     );
   }
+  const failed = step.tokens.get(before.failure?.tokenId ?? -1);
+  const movesFailed = failed !== undefined && planned.some(({ token }) => isInside(failed, token));
+  if (movesFailed && leavesDoubt !== true) step.callsInDoubt.confirm(before.failure);
   for (const plan of planned) moveOne(step, plan);
   const isRepaired = before.status === 'failed' && !keepOtherFailures(step);
   // Conditions were not evaluated while the instance was failed, so a repair evaluates them all, as a retry does.

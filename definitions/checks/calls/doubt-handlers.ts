@@ -1,6 +1,6 @@
 /** Reports the handlers that can take over from a request over HTTP while it is in doubt, so that no person is asked. */
 import { quoteText } from '../../../base/quote-text.ts';
-import { hasBehaviour } from '../../edition.ts';
+import { hasBehaviour, keptMeaning } from '../../edition.ts';
 import { enclosingIdsOf } from '../../model/compensation.ts';
 import {
   isActivity,
@@ -21,28 +21,25 @@ export const checkDoubtHandlers: LintCheck = ({ processes, channels }) =>
   [...processes.values()].flatMap((process) =>
     [...process.nodes.values()].filter(isCall).flatMap((call) => {
       const channel = channels.get(channelOf(call) ?? '');
-      if (channel === undefined || channel.connector?.isOfModel === true) return [];
-      const heedsDoubt = repeatsInDoubt(channel) && hasBehaviour(process, 'doubt-of-requests');
-      const risk = heedsDoubt || channel.effect === 'once' ? riskOf(process, call, channel) : null;
-      const doubt = `After a timeout or a 5xx, the request on channel ${quoteText(channel.name)} may have had its effect`;
-      return risk === null
-        ? []
-        : warning('SUTRA.LINT.DOUBT_REACHES_HANDLER', call.place, `${doubt}, and ${risk}`);
+      if (channel === undefined || !repeatsInDoubt(channel) || channel.connector?.isOfModel === true)
+        return [];
+      const handlers = handlersAround(process, call);
+      const ofErrors = handlers.filter((handler) => catchesDoubt(handler, call, channel));
+      const doubt = `a timeout or a 5xx, the request on channel ${quoteText(channel.name)} may have had its effect`;
+      if (!hasBehaviour(process, 'doubt-of-requests')) {
+        const repeating = [...ofErrors, ...handlers.filter(isDeadline)].find((handler) =>
+          callsAgain(process, handler, channel.name),
+        );
+        if (repeating === undefined) return [];
+        const effect = `after ${doubt}, and ${labelOf(repeating)} can send it again under a new idempotency key; give the channel effect: once to have a person decide`;
+        return { ...keptMeaning(effect, 6), place: call.place };
+      }
+      // A saga remembers the doubt, and asks a person when it needs the outcome.
+      if (ofErrors[0] === undefined || undoableCallsOf(process).has(call.id)) return [];
+      const message = `After ${doubt}, and ${labelOf(ofErrors[0])} then goes on without a person; unless its steps allow for that, remove the handler or give the call undo steps`;
+      return warning('SUTRA.LINT.DOUBT_REACHES_HANDLER', call.place, message);
     }),
   );
-
-function riskOf(process: ProcessDefinition, call: ServiceTask, channel: ChannelDefinition): string | null {
-  const handlers = handlersAround(process, call);
-  const ofErrors = handlers.filter((handler) => catchesDoubt(handler, call, channel));
-  const repeating = [...ofErrors, ...handlers.filter(isDeadline)].find((handler) =>
-    callsAgain(process, handler, channel.name),
-  );
-  if (repeating !== undefined)
-    return `${labelOf(repeating)} can send it again under a new idempotency key; ask the service for the outcome first, or leave the repetition to the call's own retry`;
-  // A saga remembers the doubt, and asks a person when it needs the outcome.
-  if (ofErrors[0] === undefined || undoableCallsOf(process).has(call.id)) return null;
-  return `${labelOf(ofErrors[0])} then goes on without a person; unless its steps allow for that, remove the handler or give the call undo steps`;
-}
 
 /** Lists the boundary events, and the start events of event sub-processes, from the call outwards. */
 function handlersAround(process: ProcessDefinition, call: ServiceTask): readonly FlowNode[] {
@@ -59,9 +56,8 @@ function handlersAround(process: ProcessDefinition, call: ServiceTask): readonly
   return nodesOf(process, eventIds);
 }
 
-function catchesDoubt(handler: FlowNode, call: ServiceTask, { effect, service }: ChannelDefinition): boolean {
-  // The first doubt then raises an incident, and another finding reports the call's timeout.
-  if (effect === 'once' || !('triggers' in handler)) return false;
+function catchesDoubt(handler: FlowNode, call: ServiceTask, { service }: ChannelDefinition): boolean {
+  if (!('triggers' in handler)) return false;
   const hasAttempts =
     call.taskRetry !== undefined || (service !== undefined && call.boundaryEventIds.includes(handler.id));
   const codes = [

@@ -137,8 +137,8 @@ export const lintCodes = {
     { countsFrom: 6 },
   ),
   'SUTRA.LINT.DOUBT_REACHES_HANDLER': mistake(
-    'Advice: a handler can take over from a request over HTTP that may have had its effect. It may then treat the work as not done, or do it again under a new key.',
-    'Remove the handler, so that a person decides. Or give the call undo steps, or let the handler ask the service for the outcome.',
+    'Advice: a handler can take over from a request over HTTP that may have had its effect. It may then treat the work as not done.',
+    'Remove the handler, so that a person decides. Or give the call undo steps.',
     { countsFrom: 6 },
   ),
   'SUTRA.LINT.RESPONSE_CANNOT_COME': mistake(

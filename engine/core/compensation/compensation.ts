@@ -206,6 +206,7 @@ function startHandler(step: Step, runner: LiveToken, { record, scopeId }: Compen
   }
   const variables = step.compensations.values.variablesOf(record);
   const result = step.interruptedCalls?.undo(record);
+  if (record.interruptedCallId !== undefined) step.callsInDoubt.forget(record.interruptedCallId);
   const handlerScope = step.newScope(runner, result ? mergeContext(variables, result) : variables, {
     kind: 'handler',
     elementId: record.handlerId,

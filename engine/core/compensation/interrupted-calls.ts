@@ -75,6 +75,7 @@ export function keepInterruptedCall(
   if (kept !== undefined) takeLateResult(step, call, kept.message);
   else if (busyUntilMs === null) settleWithoutResult(step, call, request);
   else {
+    if (request.keepsKey === true) step.leaveInDoubt(wait);
     step.satisfyWait(wait);
     awaitReport(step, call, busyUntilMs);
   }
@@ -236,6 +237,7 @@ export function settleCall(
     variables: state === 'unknown' ? call.variables : result,
     ...(call.callers && state !== 'unknown' && { callers: [] }),
   });
+  if (state === 'failed') step.callsInDoubt.forget(call.id);
   step.historyIn(scopeOfCall(step, call), EVENTS[state], elementId, { interruptedCallId, idempotencyKey });
 }
 

@@ -32,6 +32,12 @@ export function migratedSnapshot(
     ...(before.interruptedCalls && {
       interruptedCalls: before.interruptedCalls.map((call) => migratedCall(step, pairs, call)),
     }),
+    ...(before.callsInDoubt && {
+      callsInDoubt: before.callsInDoubt.map((call) => {
+        const pair = pairs.ofEnded({ deploymentId: before.deploymentId, processId: call.processId });
+        return { ...call, elementId: pair?.nodeId(call.elementId) ?? call.elementId };
+      }),
+    }),
     failure: before.failure === null ? null : migratedFailure(step, pairs, before.failure),
   };
 }

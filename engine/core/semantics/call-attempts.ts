@@ -13,8 +13,8 @@ import { growingDelayMs } from '../../../base/backoff.ts';
 import { describeExcess, MAX_RETRY_TIMEOUT, type Excess } from '../../../base/operate/ceiling-excess.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { ServiceTask } from '../../../definitions/model/model.ts';
-import { http, transportKindOf } from '../../../definitions/notations/channels/transports.ts';
-import { keepFailedAttempt, keepInterruptedCall, requestOf } from '../compensation/interrupted-calls.ts';
+import { CALL_IN_DOUBT, isInDoubt } from '../calls/calls-in-doubt.ts';
+import { keepFailedAttempt, keepInterruptedCall } from '../compensation/interrupted-calls.ts';
 import { publicKeyOf } from '../keys/public-key.ts';
 import type { CoreCode } from '../state/codes.ts';
 import type { Doubt } from '../state/interrupted-call.ts';
@@ -37,9 +37,6 @@ export interface AttemptFailure extends Pick<BpmnError, 'shownMessage' | 'shownC
   readonly minDelayMs?: number;
   readonly doubt?: Doubt | undefined;
 }
-
-/** An instance fails with this code if nothing catches the timeout of a request in doubt (R6). */
-export const CALL_IN_DOUBT = 'SUTRA.CALL.OUTCOME_UNKNOWN' satisfies CoreCode;
 
 const ATTEMPT_OF_KEY = /\.([1-9]\d*)$/;
 
@@ -71,12 +68,12 @@ export function attemptOf(wait: Wait): CallAttempt | null {
  */
 export function failAttempt(step: Step, token: LiveToken, node: ServiceTask, failure: AttemptFailure): void {
   const call = endFailedAttempt(step, token, failure);
-  const hasNext = call !== undefined && hasNextAttempt(token, node, call, failure.code);
-  if (call !== undefined && !failure.isSettled && isWithdrawnInDoubt(step, token, call, hasNext)) {
+  if (call !== undefined && !failure.isSettled && isInDoubt(step.context, call)) {
     const message = `${failure.message}; the request may have had its effect, so look up its key ${publicKeyOf(call.idempotencyKey)} at the service`;
     throwBpmnError(step, token, { ...failure, message, uncaughtAs: CALL_IN_DOUBT });
     return;
   }
+  const hasNext = call !== undefined && hasNextAttempt(token, node, call, failure.code);
   const delayMs = hasNext ? delayAfter(step, token, node, call) : null;
   if (call === undefined || delayMs === null) {
     throwBpmnError(step, token, failure);
@@ -98,23 +95,6 @@ export function failAttempt(step: Step, token: LiveToken, node: ServiceTask, fai
     purpose: 'call-retry',
     retry: { attempt, key: keyOfAttempt(call.idempotencyKey, attempt) },
   });
-}
-
-/** Whether R6 holds for a request that is being withdrawn. @throws NeedsRequests */
-function isWithdrawnInDoubt(
-  step: Step,
-  { scope }: LiveToken,
-  call: WaitOf<'call'>,
-  hasNext: boolean,
-): boolean {
-  const channel = channelsAt(step, scope)?.outgoingOf?.(call.requestChannel);
-  const isHttp = transportKindOf(channel) === http;
-  const heedsDoubt = scope.graph.rules.keepsKeysInDoubt || channel?.effect === 'once';
-  // A migration may have changed the transport, so the row is always read before another attempt.
-  if (!heedsDoubt || !(isHttp || hasNext)) return false;
-  const request = requestOf(step, call.idempotencyKey);
-  // A request that is gone without having been accepted was discarded, and only its row knew the outcome.
-  return request === null ? isHttp && call.acceptedWith === undefined : request.keepsKey === true;
 }
 
 /** Removes the waits of the current attempt (R1), and returns that of its request. */

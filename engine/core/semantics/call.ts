@@ -8,6 +8,7 @@ import { setProperty, type Context } from '../../../definitions/data/values/valu
 import type { ServiceTask } from '../../../definitions/model/model.ts';
 import { originalBody, REQUEST_NAMES } from '../../../definitions/model/original-body.ts';
 import { callTarget, type CallTarget } from '../calls/call-target.ts';
+import { digestOf } from '../calls/calls-in-doubt.ts';
 import { callersUpToHandler } from '../compensation/called-flows.ts';
 import { keepInterruptedCall, requestOf as requestStateOf } from '../compensation/interrupted-calls.ts';
 import { evaluateAliases, registerAliases } from '../data/aliases.ts';
@@ -32,7 +33,7 @@ import type { BpmnError, CallAttempt } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { errorCatcher, throwBpmnError } from './bpmn-error.ts';
 import { catchesExactly, failAttempt, type AttemptFailure } from './call-attempts.ts';
-import { channelsAt, emitSend, newIdempotencyKey } from './send.ts';
+import { channelsAt, emitSend, heedsDoubt, holdRepetition, newIdempotencyKey } from './send.ts';
 
 /** A call throws this BPMN error when its task is out of attempts. */
 const TASK_TERMINAL = 'SUTRA.EXTERNAL_TASK.TERMINAL';
@@ -47,7 +48,7 @@ export function startAttempt(step: Step, token: LiveToken, node: ServiceTask, ne
 
 /**
  * Sends a request and lets the token wait for the response. Everything that can fail happens before the send.
- * @param next the attempt to make, or null for the first
+ * @param next the attempt to make, or null for a new call
  * @param more additional variables that only the worker gets
  */
 export function startCall(
@@ -60,6 +61,8 @@ export function startCall(
 ): void {
   const request = requestOf(step, token, node, target, more);
   const { channel, headers, contentType, body, priority, retries, fairnessKey } = request;
+  if (next === null) holdRepetition(step, token, request);
+  const digest = heedsDoubt(step, token.scope, request) ? { digest: digestOf(request) } : null;
   const aliases = evaluateAliases(step, token, node.aliases);
   registerAliases(step, token.scope, node.id, node.aliases, aliases);
   const idempotencyKey = next?.key ?? newIdempotencyKey(step, token, 'call');
@@ -75,18 +78,10 @@ export function startCall(
     idempotencyKey,
     aliases,
     attempt: next?.attempt ?? 1,
+    ...digest,
   });
   holdForInlineWork(step, token);
-  if (deadlineMs !== null) {
-    step.addWait(token, {
-      kind: 'timer',
-      id: step.allocate(),
-      tokenId: token.id,
-      elementId: node.id,
-      dueAtMs: deadlineMs,
-      purpose: 'call-timeout',
-    });
-  }
+  if (deadlineMs !== null) armTimeout(step, token, node, deadlineMs);
   const effect: SendEffect = {
     kind: 'send',
     deploymentId: token.scope.deploymentId,
@@ -108,6 +103,11 @@ export function startCall(
   const keyed = fairnessKey === null ? effect : { fairnessKey, ...effect };
   const retried = node.taskRetry === undefined ? keyed : { retry: node.taskRetry, ...keyed };
   emitSend(step, token.scope, retries === null ? retried : { retries, ...retried }, audited);
+}
+
+function armTimeout(step: Step, token: LiveToken, { id: elementId }: ServiceTask, dueAtMs: number): void {
+  const id = step.allocate();
+  step.addWait(token, { kind: 'timer', id, tokenId: token.id, elementId, dueAtMs, purpose: 'call-timeout' });
 }
 
 function deadlineOf({ context }: Step, { timeoutMs }: ServiceTask): number | null {

@@ -34,7 +34,7 @@ export function messageOccurs(
       throw new InvariantError(`a ${node.kind} makes no call`);
     }
     // If the response was matched by an alias and not by the request's key, the request is still open and must be withdrawn.
-    if (wait.idempotencyKey !== key) step.withdrawWait(wait);
+    if (wait.idempotencyKey !== key) step.withdrawWait(wait, true);
     else step.satisfyWait(wait);
     step.complete(holder);
     takeRequest(step, holder, message);

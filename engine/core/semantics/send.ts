@@ -1,6 +1,10 @@
 /** Sends an instance's messages to the outbox. */
 import type { Value } from '../../../definitions/data/values/value.ts';
+import { METHOD_HEADER, READING_METHODS } from '../../../definitions/model/connector.ts';
 import type { SendDefinition } from '../../../definitions/model/model.ts';
+import type { ChannelDefinition } from '../../../definitions/model/package-model.ts';
+import { http, transportKindOf } from '../../../definitions/notations/channels/transports.ts';
+import type { SentRequest } from '../calls/calls-in-doubt.ts';
 import { auditSend } from '../data/audit.ts';
 import { evaluateVariables } from '../data/copied-values.ts';
 import { evaluate, evaluateHeaders, kindOf } from '../data/evaluate.ts';
@@ -79,12 +83,31 @@ export function sendMessage(step: Step, token: LiveToken, definition: SendDefini
   };
   const message = outgoingMessage(step, scope, channelsAt(step, scope)?.outgoingOf?.(channel), effect);
   const sent = message === effect ? effect : { ...effect, ...message };
+  holdRepetition(step, token, sent);
   emitSend(
     step,
     scope,
     fairnessKey === null ? sent : { fairnessKey, ...sent },
     auditSend(step, scope, scope.graph.node(elementId), body, definition.body),
   );
+}
+
+/** Whether the request goes over HTTP, may have an effect, and must not be repeated under a new key while it is in doubt. */
+export function heedsDoubt(step: Step, scope: LiveScope, request: SentRequest): boolean {
+  const channel = channelsAt(step, scope)?.outgoingOf?.(request.channel);
+  if (transportKindOf(channel) !== http || onlyReads(channel, request)) return false;
+  return scope.graph.rules.keepsKeysInDoubt || channel?.effect === 'once';
+}
+
+/** A request that only reads may go, since that is how a model asks for an outcome. @throws ElementFailure */
+export function holdRepetition(step: Step, token: LiveToken, request: SentRequest): void {
+  if (step.callsInDoubt.all.length === 0) return;
+  const channel = channelsAt(step, token.scope)?.outgoingOf?.(request.channel);
+  if (!onlyReads(channel, request)) step.callsInDoubt.hold(token, request);
+}
+
+function onlyReads(channel: ChannelDefinition | undefined, { headers }: SentRequest): boolean {
+  return channel?.effect !== 'once' && READING_METHODS.includes(headers[METHOD_HEADER] ?? '');
 }
 
 function destinationOf(step: Step, token: LiveToken, definition: SendDefinition): string {

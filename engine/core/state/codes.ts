@@ -526,9 +526,9 @@ export const coreCodes = {
     httpStatus: 409,
     retry: 'after-change',
     meaning:
-      'The timeout of a call has passed while its request over HTTP may have had its effect, and no handler catches it. Only a retry by its id repeats the call.',
+      'A call has ended while its request over HTTP may have had its effect. Either no handler catches its timeout, or a later step could repeat its work and has sent nothing. Only a retry or a move by its id lets the instance send again.',
     remedy:
-      'Look the request up at the service. If nothing happened, `sutra instance retry <id>` sends it under a new key. Otherwise go on after the call with `sutra instance move`.',
+      'Look the request up at the service. If nothing happened, or the failed step does other work, `sutra instance retry <id>` sends that step’s request under a new key. Otherwise go on after the step with `sutra instance move`.',
   },
   'SUTRA.CALL.TIMEOUT': {
     httpStatus: 422,

@@ -170,6 +170,7 @@ export interface HistoryEffect {
     | 'flowTaken'
     | 'sent'
     | 'responseAwaited'
+    | 'leftInDoubt'
     | 'attemptFailed'
     | 'attemptStarted'
     | 'errorThrown'

@@ -77,6 +77,7 @@ function serialize(snapshot: Snapshot, scopes: readonly StoredScope[]): string {
     undoValues: snapshot.undoValues,
     overwrites: snapshot.overwrites,
     interruptedCalls: snapshot.interruptedCalls,
+    callsInDoubt: snapshot.callsInDoubt,
     undoDeploymentIds: snapshot.undoDeploymentIds,
     revisions: snapshot.revisions,
     agenda: snapshot.agenda,

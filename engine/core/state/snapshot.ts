@@ -45,6 +45,8 @@ export interface Snapshot {
   /** Each of these variables may have changed since the compensation records up to this id were made (overwrites.ts). */
   readonly overwrites?: readonly (readonly [name: string, recordId: number])[];
   readonly interruptedCalls?: readonly InterruptedCall[];
+  /** No request may repeat these calls (calls/calls-in-doubt.ts). Only a package of format 8 has any. */
+  readonly callsInDoubt?: readonly CallInDoubt[];
   /** Flows of these other deployments have left steps to undo, so each turn needs their models. */
   readonly undoDeploymentIds?: readonly string[];
   /** These are the revisions of data store records as they were last read (semantics/store-records.ts). */
@@ -349,6 +351,8 @@ export type Wait =
       readonly kept?: KeptOutcome;
       /** The service has taken the request with this HTTP status, and the call waits for a later response. */
       readonly acceptedWith?: number;
+      /** A request over HTTP has this if it heeds doubt, so that its repetition can be recognised (calls/calls-in-doubt.ts). */
+      readonly digest?: string;
       /** The local variables of a task that has no scope of its own (local-variables.ts). */
       readonly locals?: Context;
     })
@@ -366,6 +370,21 @@ export type Wait =
   | (WaitBase & { readonly kind: 'condition'; readonly wasTrue: boolean })
   /** An ad hoc sub-process that waits for someone to launch an activity or to complete it. */
   | (WaitBase & { readonly kind: 'ad-hoc' });
+
+/** A call that has ended while its request may have had its effect. */
+export interface CallInDoubt {
+  /** The id of the call's wait. It is null if the call stands for others too, whose doubt its own outcome must not end. */
+  readonly id: number | null;
+  /** The token that has made the call, or the one that it holds. */
+  readonly tokenId: number;
+  readonly processId: string;
+  readonly elementId: string;
+  readonly channel: string;
+  readonly idempotencyKey: string;
+  readonly digest: string;
+  /** The call's item in each loop, by the loop's token. Group 0 has the scope of its undo handler, or 0. */
+  readonly runs: readonly (readonly [group: number, run: number])[];
+}
 
 /** A change of a user task that waits for its listeners. The token currently waits for the job of the listener at `index`. */
 export interface TaskChange {

@@ -12,6 +12,7 @@ import type { Value } from '../../../definitions/data/values/value.ts';
 import type { Context } from '../../../definitions/data/values/value.ts';
 import { TurnBudget } from '../../../definitions/feel.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
+import { CallsInDoubt, isInDoubt } from '../calls/calls-in-doubt.ts';
 import { partsBytesAfter } from '../data/instance-size.ts';
 import { storedContents } from '../data/stored-contents.ts';
 import { hasSensitiveScope, withHiddenValues } from '../hiding/turn-hiding.ts';
@@ -41,7 +42,7 @@ import {
 import { inheritRequests } from './open-requests.ts';
 import type { Placement } from './placement.ts';
 import { RecordBook } from './record-book.ts';
-import type { AliasValue, Failure, InstanceStatus, Scope, Snapshot, Wait } from './snapshot.ts';
+import type { AliasValue, Failure, InstanceStatus, Scope, Snapshot, Wait, WaitOf } from './snapshot.ts';
 import type { AdvanceContext } from './stimulus.ts';
 import { TokenQueue } from './token-queue.ts';
 
@@ -87,6 +88,7 @@ export class Step {
   readonly compensations: CompensationBook;
   /** The interrupted calls that compensation may undo. It is null until the instance has one. */
   interruptedCalls: InterruptedCallBook | null;
+  readonly callsInDoubt: CallsInDoubt;
   undoDeploymentIds: Snapshot['undoDeploymentIds'];
   /** Scopes in which an inclusive join may have become ready. */
   readonly changedScopes = new Set<LiveScope>();
@@ -152,6 +154,7 @@ export class Step {
     this.waits = waits;
     this.parts = parts;
     for (const scope of scopes.values()) beginSeries(scope);
+    this.callsInDoubt = new CallsInDoubt(tokens, snapshot.callsInDoubt);
     const root = scopes.get(0);
     if (root === undefined) throw new InvariantError('the snapshot has no root scope');
     this.root = root;
@@ -407,10 +410,16 @@ export class Step {
     this.changedScopes.add('tokens' in holder ? holder : holder.scope);
   }
 
-  /** Removes a wait that is no longer wanted, and clears its timer or withdraws its request. */
-  withdrawWait(wait: Wait): void {
-    this.satisfyWait(wait);
+  /**
+   * Removes a wait that is no longer wanted, and clears its timer or withdraws its request.
+   * @param isAnswered a call's response has come by another way than its request
+   * @throws NeedsRequests
+   */
+  withdrawWait(wait: Wait, isAnswered = false): void {
     const isNew = wait.id >= this.before.nextSequence;
+    if (wait.kind === 'call' && !isNew && !isAnswered && isInDoubt(this.context, wait))
+      this.leaveInDoubt(wait);
+    this.satisfyWait(wait);
     if (wait.kind === 'timer' && !isNew) this.#clearedTimerIds.push(wait.id);
     if (wait.kind !== 'call') return;
     const { idempotencyKey, elementId } = wait;
@@ -420,6 +429,14 @@ export class Step {
 
   withdrawWaits(holder: LiveToken | LiveScope): void {
     for (const wait of holder.waits) this.withdrawWait(wait);
+  }
+
+  /** Notes that a call ends although its request may have had its effect. Call this before its wait is removed. */
+  leaveInDoubt(wait: WaitOf<'call'>): void {
+    const token = this.holderOf(wait);
+    if ('tokens' in token) throw new InvariantError(`the call ${wait.id} has no token`);
+    this.callsInDoubt.add(token, wait);
+    this.historyIn(token.scope, 'leftInDoubt', wait.elementId, { idempotencyKey: wait.idempotencyKey });
   }
 
   // --- effects -----------------------------------------------------------------------------------
@@ -502,6 +519,8 @@ export class Step {
       snapshot = { compensations: main.compensations, ...snapshot };
     const { undoDeploymentIds } = this;
     if (undoDeploymentIds && this.endedAs === null) snapshot = { undoDeploymentIds, ...snapshot };
+    const callsInDoubt = this.callsInDoubt.all;
+    if (callsInDoubt.length > 0 && this.endedAs === null) snapshot = { callsInDoubt, ...snapshot };
     const revisions = this.#revisions === null ? this.before.revisions : Object.fromEntries(this.#revisions);
     if (revisions !== undefined && this.endedAs === null) snapshot = { revisions, ...snapshot };
     snapshot = this.compensations.values.addTo(snapshot);

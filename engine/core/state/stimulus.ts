@@ -145,7 +145,13 @@ export type Stimulus =
   /** Run the failed elements again, after the cause is gone. With `leavesDoubt`, a call that may have had its effect refuses that. */
   | { readonly kind: 'retry'; readonly leavesDoubt?: true }
   /** An operator moves tokens to other elements. `variables` are first written to the root scope. */
-  | { readonly kind: 'move'; readonly moves: readonly Move[]; readonly variables: Context }
+  | {
+      readonly kind: 'move';
+      readonly moves: readonly Move[];
+      readonly variables: Context;
+      /** The move is one of many, so nobody has looked at this instance's calls in doubt. */
+      readonly leavesDoubt?: true;
+    }
   /** An operator cancels and starts activities in a called instance, or in the root if `callId` is 0. `variables` are written first. */
   | {
       readonly kind: 'modify';

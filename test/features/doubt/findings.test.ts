@@ -56,29 +56,39 @@ const tried = (more, code, steps = '[{ end: unpaid }]') =>
   `{ try: [{ call: pay, input: none, ${more} }], on-error: { ${code && `code: ${code},`} steps: ${steps} } }`;
 const [TERMINAL, TIMEOUT] = ['SUTRA.EXTERNAL_TASK.TERMINAL', 'SUTRA.CALL.TIMEOUT'];
 
-test('lint names a handler that can take a request in doubt, or repeat it under a new key', () => {
-  const [GOES_ON, REPEATS] = ['without a person', 'under a new idempotency key'];
+test('lint names a handler that can take a request in doubt', () => {
   const waits = '[{ wait: { timer: PT1S } }]';
   const rows = [
-    [tried('retry: 2', TERMINAL), '', GOES_ON],
-    [tried('retry: 2', 'SUTRA.OUTBOX.ATTEMPTS_EXHAUSTED'), '', GOES_ON],
-    [tried('timeout: PT1M', TIMEOUT), '', GOES_ON],
-    [tried('timeout: PT1M', ''), '', GOES_ON],
-    [tried('retry: 2', TERMINAL, AGAIN), '', REPEATS],
-    [tried(`timeout: PT1M, ${UNDO}`, TIMEOUT, AGAIN), '', REPEATS],
-    [`{ repeat: { at-most: 3 }, steps: [${tried('timeout: PT1M', TIMEOUT, waits)}] }`, '', REPEATS],
-    [`{ try: [${PAY}], on-timeout: { after: PT1M, steps: ${AGAIN} } }`, 'effect: once', REPEATS],
-    [`{ for-each: item, in: '=[1, 2]', steps: [${tried('retry: 2', TERMINAL, waits)}] }`, '', GOES_ON],
-    [`{ try: [${PAY}], on-timeout: { after: P9D, steps: [{ end: late }] } }`, '', undefined],
-    [tried('retry: 2', 'SUTRA.OUTBOX.REFUSED'), '', undefined],
-    [tried('retry: 2', ''), '', undefined],
-    [tried('retry: 2', TERMINAL), 'effect: once', undefined],
-    [tried('retry: 2', TERMINAL), 'request: { method: GET }', undefined],
-    [tried(`retry: 2, ${UNDO}`, TERMINAL, '[{ compensate: all }]'), '', undefined],
+    [tried('retry: 2', TERMINAL), '', true],
+    [tried('retry: 2', 'SUTRA.OUTBOX.ATTEMPTS_EXHAUSTED'), '', true],
+    [tried('timeout: PT1M', TIMEOUT), '', true],
+    [tried('timeout: PT1M', ''), '', true],
+    [tried('retry: 2', TERMINAL, AGAIN), '', true],
+    [`{ repeat: { at-most: 3 }, steps: [${tried('timeout: PT1M', TIMEOUT, waits)}] }`, '', true],
+    [`{ for-each: item, in: '=[1, 2]', steps: [${tried('retry: 2', TERMINAL, waits)}] }`, '', true],
+    [`{ try: [${PAY}], on-timeout: { after: P9D, steps: [{ end: late }] } }`, '', false],
+    [tried('retry: 2', 'SUTRA.OUTBOX.REFUSED'), '', false],
+    [tried('retry: 2', ''), '', false],
+    [tried('retry: 2', TERMINAL), 'effect: once', false],
+    [tried('retry: 2', TERMINAL), 'request: { method: GET }', false],
+    [tried(`retry: 2, ${UNDO}`, TERMINAL, '[{ compensate: all }]'), '', false],
   ];
-  for (const [step, keys, expected] of rows) {
-    const findings = findingsOf(6, keys, `steps: [${step}]`);
-    const found = findings && ([REPEATS, GOES_ON].find((words) => findings.includes(words)) ?? findings);
-    assert.equal(found, expected ?? '', step);
-  }
+  for (const [step, keys, isNamed] of rows)
+    assert.match(findingsOf(6, keys, `steps: [${step}]`), isNamed ? /goes on without a person/ : /^$/, step);
+});
+
+test('an earlier edition is told where a handler can repeat a request in doubt', () => {
+  const waits = '[{ wait: { timer: PT1S } }]';
+  const deadline = `{ try: [${PAY}], on-timeout: { after: PT1M, steps: ${AGAIN} } }`;
+  const rows = [
+    [tried('retry: 2', TERMINAL, AGAIN), '', true],
+    [tried(`timeout: PT1M, ${UNDO}`, TIMEOUT, AGAIN), '', true],
+    [`{ repeat: { at-most: 3 }, steps: [${tried('timeout: PT1M', TIMEOUT, waits)}] }`, '', true],
+    [deadline, '', true],
+    [deadline, 'effect: once', false],
+    [tried('timeout: PT1M', TIMEOUT), '', false],
+    [`{ for-each: item, in: '=[1, 2]', steps: [${tried('retry: 2', TERMINAL, waits)}] }`, '', false],
+  ];
+  for (const [step, keys, isNamed] of rows)
+    assert.equal(/can send it again.*edition 6/.test(findingsOf(5, keys, `steps: [${step}]`)), isNamed, step);
 });

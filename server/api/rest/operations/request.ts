@@ -108,7 +108,7 @@ function commandOf(given: z.output<typeof fields>): CommandStimulus | string {
     return deploymentId === undefined
       ? 'deploymentId'
       : { kind, deploymentId, elements, ...(useCurrent && { useCurrent }), isStrict: strict };
-  if (kind === 'move') return moves === undefined ? 'moves' : { kind, moves, variables };
+  if (kind === 'move') return moves === undefined ? 'moves' : { kind, moves, variables, leavesDoubt: true };
   return kind === 'cancel'
     ? { kind, reason: given.reason ?? DEFAULT_REASON, compensates: given.compensate }
     : { kind, leavesDoubt: true };

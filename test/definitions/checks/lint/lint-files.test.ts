@@ -5,6 +5,7 @@ import { lintCodes } from '../../../../definitions/checks/lint/codes.ts';
 import { compilePackage } from '../../../../definitions/package/package.ts';
 import { lintFiles } from '../../../../definitions/package/report/lint.ts';
 import { packageFiles } from '../../../support/packages.ts';
+import { filesOf } from '../../package/scenarios/scenario-package.ts';
 import { APPROVER } from './approver-table.ts';
 import { tableFile } from './table-file.ts';
 
@@ -61,7 +62,6 @@ const channels = `  - { name: orders, transport: http, bind: 'POST /channels/ord
   - { name: near, transport: local }
   - { name: slips, transport: pull }
   - { name: slow, transport: http, bind: 'https://bank.invalid', response: { statuses: { 202: wait } } }
-  - { name: pay, transport: http, bind: 'https://bank.invalid', effect: once }
   - { name: work, transport: pull, task: { lock-duration: PT30S } }`;
 
 function files(
@@ -73,8 +73,6 @@ steps: [{ wait: { timer: { at: =until } } }, { call: slips, input: { untl: =unti
     'scenarios/slips.yaml':
       '{ name: s, start: { process: slips }, expect: { sent: [{ channel: slips, body: { id: 1 } }] } }',
     'flows/later.yaml': 'steps: [{ call: slow }]',
-    'flows/twice.yaml':
-      'steps: [{ try: [{ call: pay }], on-timeout: { after: PT1M, steps: [{ call: pay, id: again }] } }]',
     'flows/codes.yaml': 'steps: [{ try: [{ fail: SOLD_OUT }], on-error: { code: SOLDOUT } }]',
     'flows/caller.yaml': 'audit: true\nsteps: [{ flow: called, input: { paid: [] } }, { compensate: all }]',
     ...APPROVER,
@@ -104,13 +102,20 @@ steps:
   return Object.entries(texts).map(([path, text]) => ({ path, content: new TextEncoder().encode(text) }));
 }
 
+/** Only edition 6 has these findings. */
+const NEWEST = filesOf({
+  'package.yaml': "edition: 6\nlabels: { tenant: acme, module: pay, version: '1' }",
+  'channels.yaml': "channels: [{ name: pay, transport: http, bind: 'https://bank.invalid' }]",
+  'flows/late.yaml': 'steps: [{ try: [{ call: pay, timeout: PT1M }], on-error: { steps: [{ end: late }] } }]',
+});
+
 function codesOf(findings: ReturnType<typeof lintFiles>): readonly string[] {
   return [...new Set(findings.map(({ code }) => code))].filter((code) => code.startsWith('SUTRA.LINT.'));
 }
 
 describe('the checks of lint', () => {
   it('all run, and each finding has its place and its remedy', () => {
-    const findings = lintFiles(files(), { operator });
+    const findings = [...lintFiles(files(), { operator }), ...lintFiles(NEWEST)];
     assert.deepEqual(
       codesOf(findings).toSorted(),
       Object.keys(lintCodes).toSorted(),

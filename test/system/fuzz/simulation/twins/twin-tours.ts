@@ -111,6 +111,11 @@ export const TWIN_TOURS = {
     ],
     'fail call1; doubt call2; pass 25; crash; record call2; retry call1; record call3',
   ),
+  'a person repeats a call that has timed out in doubt': byHttp(
+    'flow',
+    [portable('call1', { hasTimeout: true }), portable('call2', { hasTimeout: true })],
+    'doubt call1; fire; redo call1; work; fire; repair',
+  ),
   'the probes of a circuit spend no attempt': byHttp(
     'bpmn',
     [step('each1', [[portable('call1', { hasCircuit: true }, 2)]])],

@@ -1,0 +1,112 @@
+/**
+ * Remembers the calls that have ended while their request over HTTP was in doubt, and holds back what could repeat their work.
+ *
+ * D1 The engine cannot tell a repetition from other work. So it holds the same step, and any other request on the same channel.
+ * D2 Another item of a loop and another undo handler are other work, unless they make the very same request.
+ * D3 The doubt ends when a person retries or moves the step that it holds, or when a saga finds the call failed or undoes it.
+ */
+import { sha256 } from '../../../base/sha256.ts';
+import { stringifyWithValues } from '../../../definitions/data/values/value-codec.ts';
+import { URL_HEADER } from '../../../definitions/model/connector.ts';
+import { isActivity } from '../../../definitions/model/model.ts';
+import { publicKeyOf } from '../keys/public-key.ts';
+import type { CoreCode } from '../state/codes.ts';
+import type { SendEffect } from '../state/effect.ts';
+import { ElementFailure } from '../state/element-failure.ts';
+import { NeedsRequests } from '../state/incomplete.ts';
+import type { LiveScope, LiveToken } from '../state/live-state.ts';
+import type { CallInDoubt, Failure, WaitOf } from '../state/snapshot.ts';
+import type { AdvanceContext } from '../state/stimulus.ts';
+
+export const CALL_IN_DOUBT = 'SUTRA.CALL.OUTCOME_UNKNOWN' satisfies CoreCode;
+
+/** Beyond this many calls, one more stands for all others on its channel, so that a wide loop cannot swell the snapshot. */
+const MAX_CALLS = 100;
+const MAX_NAMED_KEYS = 5;
+
+export type SentRequest = Pick<SendEffect, 'channel' | 'headers' | 'body'>;
+
+export class CallsInDoubt {
+  all: readonly CallInDoubt[];
+  readonly #tokens: ReadonlyMap<number, LiveToken>;
+
+  constructor(tokens: ReadonlyMap<number, LiveToken>, stored: readonly CallInDoubt[] = []) {
+    this.#tokens = tokens;
+    this.all = stored;
+  }
+
+  add({ id: tokenId, scope }: LiveToken, wait: WaitOf<'call'>): void {
+    const { id, elementId, idempotencyKey, requestChannel: channel, digest = '' } = wait;
+    const isFull = this.all.length >= MAX_CALLS;
+    if (isFull && this.all.some((call) => call.channel === channel && call.runs.length === 0)) return;
+    const [processId, runs] = [scope.graph.process.id, isFull ? [] : runsAround(scope)];
+    const call = { id: isFull ? null : id, tokenId, processId, elementId, channel, idempotencyKey };
+    this.all = [...this.all, { ...call, digest, runs }];
+  }
+
+  /** @throws ElementFailure if the token's request could repeat a call in doubt */
+  hold(token: LiveToken, request: SentRequest): void {
+    const [digest, runs] = [digestOf(request), new Map(runsAround(token.scope))];
+    const isOtherWork = (call: CallInDoubt): boolean =>
+      call.digest !== digest && call.runs.some(([group, run]) => (runs.get(group) ?? run) !== run);
+    const isSameStep = ({ processId, elementId }: CallInDoubt): boolean =>
+      elementId === token.elementId && processId === token.scope.graph.process.id;
+    const repeated = this.all.filter(
+      (call) => (call.channel === request.channel || isSameStep(call)) && !isOtherWork(call),
+    );
+    if (repeated.length === 0) return;
+    // A person sees only the first failure, so a call stays with the first token that it holds.
+    const unclaimed = repeated.filter(({ tokenId }) => this.#tokens.get(tokenId)?.state !== 'failed');
+    this.all = this.all.map((call) => (unclaimed.includes(call) ? { ...call, tokenId: token.id } : call));
+    throw new ElementFailure(CALL_IN_DOUBT, heldText(token, repeated));
+  }
+
+  /** Ends the doubt of which the failure has told a person. */
+  confirm(failure: Failure | null): void {
+    if (failure?.code === CALL_IN_DOUBT)
+      this.all = this.all.filter(({ tokenId }) => tokenId !== failure.tokenId);
+  }
+
+  forget(waitId: number): void {
+    this.all = this.all.filter(({ id }) => id !== waitId);
+  }
+}
+
+/** Whether the request of a call that stops waiting heeds doubt, and may have had its effect. @throws NeedsRequests */
+export function isInDoubt(context: AdvanceContext, wait: WaitOf<'call'>): boolean {
+  const isDecided = (wait.kept ?? wait.acceptedWith) !== undefined;
+  if (wait.digest === undefined || isDecided || context.requestOf === undefined) return false;
+  const request = context.requestOf(wait.idempotencyKey);
+  if (request === undefined) throw new NeedsRequests();
+  // A request that is gone was discarded, and only its row knew the outcome.
+  return request === null || request.keepsKey === true;
+}
+
+/** The digest is short, because the request may hold a secret. Two that collide only make a person look. */
+export function digestOf({ headers, body }: SentRequest): string {
+  return sha256(`${headers[URL_HEADER] ?? ''} ${stringifyWithValues(body)}`).toString('hex', 0, 4);
+}
+
+/** Lists the undo handler and the items that the scope works on (D2). A loop that may stop early tries one thing in several ways. */
+function runsAround(innermost: LiveScope): CallInDoubt['runs'] {
+  const items: [group: number, run: number][] = [];
+  let handlerId = 0;
+  for (let scope = innermost; scope.owner !== null; scope = scope.owner.scope) {
+    const { kind, id, index, owner, graph, elementId } = scope;
+    if (kind === 'handler' || kind === 'restored') handlerId ||= id;
+    if (kind !== 'frame' || index === undefined) continue;
+    const node = graph.node(elementId);
+    const loop = isActivity(node) ? node.loop : null;
+    if (loop?.kind === 'multiInstance' && loop.completionCondition === null) items.push([owner.id, index]);
+  }
+  return [[0, handlerId], ...items];
+}
+
+function heldText({ elementId }: LiveToken, calls: readonly CallInDoubt[]): string {
+  const named = calls
+    .slice(0, MAX_NAMED_KEYS)
+    .map((call) => `${call.elementId} with the key ${publicKeyOf(call.idempotencyKey)}`);
+  const hasMore = calls.length > MAX_NAMED_KEYS || calls.some(({ id }) => id === null);
+  const list = `${named.join(', ')}${hasMore ? ', and those that the history names' : ''}`;
+  return `${elementId} has sent nothing, because it could repeat a call that may have had its effect: ${list}. Look that up at the service. A retry of this instance lets this request and later ones go`;
+}

@@ -1,0 +1,179 @@
+/** What an instance may still send after one of its calls has ended in doubt. */
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { sutra } from '../../support/command.ts';
+import { eventually } from '../../support/eventually.ts';
+import { startShop } from './bank.ts';
+
+const TERMINAL = 'SUTRA.EXTERNAL_TASK.TERMINAL';
+const call = (id, more = '', item = 'null', channel = 'pay') =>
+  `{ call: ${channel}, id: ${id}, input: { script: =script, item: '=${item}' }, retry: 1, ${more} }`;
+const tried = (step, handler = '{ set: { isUnpaid: true } }', code = TERMINAL) =>
+  `{ try: [${step}], on-error: { code: ${code}, steps: [${handler}] } }`;
+const flow = (...steps) => `steps: [${steps.join(', ')}, { end: done }]`;
+const each = (list, step, more = '') =>
+  `{ for-each: item, in: '=${list}', one-by-one: true, ${more} steps: [${step}] }`;
+const NOTED = '{ set: { note: unknown } }';
+const AGAIN = call('again', '', '2');
+const REFUNDED = `compensate: [${call('refund', '', '"refund"')}]`;
+const inTime = (step, handler, after = 'P1D') =>
+  `{ try: [${step}], on-timeout: { after: ${after}, steps: [${handler}] } }`;
+
+const flows = {
+  again: flow(tried(call('first'), AGAIN)),
+  later: flow(tried(call('first')), AGAIN, call('third', '', '3')),
+  round: flow(`{ repeat: { at-most: 2 }, steps: [${tried(call('first'))}] }`),
+  sends: flow(tried(call('first'), `{ send: pay, body: '={script: script}' }`)),
+  caught: flow(
+    `{ id: outer, try: [${tried(call('first'), AGAIN)}], on-error: { steps: [{ end: caught }] } }`,
+  ),
+  child: `steps: [${call('first')}]`,
+  parent: flow(tried('{ flow: childEDITION }', AGAIN)),
+  asks: flow(tried(call('first'), call('ask', '', '1', 'other'))),
+  reads: flow(
+    tried(call('first', '', '"POST"', 'either'), call('ask', '', '"GET"', 'either')),
+    call('again', '', '"POST"', 'either'),
+  ),
+  items: flow(each('[1, 2, 3]', tried(call('first', '', 'item'), NOTED))),
+  tries: flow(each('[1, 2, 3]', tried(call('first'), NOTED))),
+  cards: flow(each('[1, 2, 3]', tried(call('first', '', 'item'), NOTED), 'until: =script = null,')),
+  twice: flow(
+    `{ repeat: { at-most: 2 }, steps: [${each('[1, 2]', tried(call('first', '', 'item'), NOTED))}] }`,
+  ),
+  many: flow(each('for n in 1..120 return n', tried(call('first', '', 'item'), NOTED))),
+  branches: flow(tried(call('first')), `{ parallel: [[${AGAIN}], [${call('third', '', '3')}]] }`),
+  undone: flow(call('paid', REFUNDED), tried(call('first', '', '1'), '{ compensate: all }')),
+  deadline: flow(inTime(call('first'), AGAIN)),
+  once: flow(inTime(call('first', '', '1', 'once'), call('again', '', '2', 'once'))),
+  saga: flow(tried(call('first', REFUNDED), `{ compensate: all }, ${AGAIN}`)),
+  beside: flow(
+    `{ parallel: [[${tried(call('first'), AGAIN)}], [{ call: other, input: { script: '=["hold"]' }, timeout: P1D }]] }`,
+  ),
+  plain: flow(call('first'), AGAIN),
+};
+const channels = {
+  pay: '',
+  other: '',
+  once: 'effect: once',
+  either: `request: { method: =item, query: { script: =string(script) } }`,
+};
+
+let shop;
+before(async () => {
+  shop = await startShop();
+  for (const edition of [5, 6]) {
+    const texts = Object.entries(flows).map(([name, text]) => [name, text.replace('EDITION', edition)]);
+    await shop.deploy(edition, channels, Object.fromEntries(texts));
+  }
+});
+after(() => shop.stop());
+
+const run = (...args) => sutra([...args, '--url', shop.engine.url]);
+const stateOf = async (id) => {
+  const { state, sent } = await shop.settled(id);
+  return `${state} ${sent}`;
+};
+const fireTimer = async (id) => {
+  const { id: waitId } = (await shop.engine.instance(id)).waits.find(({ kind }) => kind === 'timer');
+  await shop.engine.post(`/sutra/instances/${id}/timers/${waitId}/fire`, {});
+};
+const held = async (name) => {
+  const id = await shop.start(name, ['hold', 200]);
+  await eventually(() => shop.keysOf(id)[0]);
+  return id;
+};
+
+test('a step that could repeat a call in doubt sends nothing, and other work goes on', async () => {
+  const rows = [
+    ['again6', 'OUTCOME_UNKNOWN 1', 'done 2'],
+    ['later6', 'OUTCOME_UNKNOWN 1', 'done 3'],
+    ['round6', 'OUTCOME_UNKNOWN 1', 'done 2'],
+    ['sends6', 'OUTCOME_UNKNOWN 1', 'done 2'],
+    ['caught6', 'OUTCOME_UNKNOWN 1', 'done 2'],
+    ['parent6', 'OUTCOME_UNKNOWN 1', 'done 2'],
+    ['tries6', 'OUTCOME_UNKNOWN 1', 'done 3'],
+    ['cards6', 'OUTCOME_UNKNOWN 1', 'done 3'],
+    ['twice6', 'OUTCOME_UNKNOWN 2', 'done 4'],
+    ['reads6', 'OUTCOME_UNKNOWN 2', 'done 3'],
+    ['asks6', 'done 2', 'done 2'],
+    ['items6', 'done 3', 'done 3'],
+    ['again5', 'done 2', 'done 2'],
+  ];
+  const found = rows.map(async ([name]) => [
+    name,
+    ...(await Promise.all([500, 503].map(async (first) => stateOf(await shop.start(name, [first, 200]))))),
+  ]);
+  assert.deepEqual(await Promise.all(found), rows);
+});
+
+test('the failure and the history name the key, and one retry lets this and later requests go', async () => {
+  for (const name of ['later6', 'branches6']) {
+    const { id, incident } = await shop.order(name, ['cut', 200]);
+    const [key] = shop.keysOf(id);
+    assert.ok(incident.message.includes(`first with the key ${key}`), incident.message);
+    const { entries } = (await shop.engine.get(`/sutra/instances/${id}/history`)).body;
+    assert.equal(entries.find(({ event }) => event === 'leftInDoubt').detail.idempotencyKey, key);
+    await run('instance', 'retry', id);
+    assert.equal(await stateOf(id), 'done 3');
+  }
+});
+
+test('a retry or a move of many instances ends no doubt, and a move of one does', async () => {
+  const { id } = await shop.order('later6', [500, 200]);
+  await run('instance', 'retry', '--process', 'later6');
+  await run('instance', 'move', '--process', 'later6', '--from', 'again', '--to', 'again');
+  assert.equal(await stateOf(id), 'OUTCOME_UNKNOWN 1');
+  await run('instance', 'move', id, '--from', 'again', '--to', 'third');
+  assert.equal(await stateOf(id), 'done 2');
+});
+
+test('a deadline or a move that ends a request in flight leaves it in doubt', async () => {
+  const [deadline, once, earlier, moved] = await Promise.all(
+    ['deadline6', 'once5', 'deadline5', 'plain6'].map(held),
+  );
+  await Promise.all([deadline, once, earlier].map(fireTimer));
+  await run('instance', 'move', moved, '--from', 'first', '--to', 'first');
+  assert.deepEqual(await Promise.all([deadline, once, earlier, moved].map(stateOf)), [
+    'OUTCOME_UNKNOWN 1',
+    'OUTCOME_UNKNOWN 1',
+    'done 2',
+    'OUTCOME_UNKNOWN 1',
+  ]);
+});
+
+test('an undo step goes, and a saga that has settled the call may make it again', async () => {
+  assert.equal(await stateOf(await shop.start('undone6', [200, 500, 200])), 'done 3');
+  for (const [decision, expected] of [
+    [{ action: 'undo', result: {} }, 'done 3'],
+    [{ action: 'let-go' }, 'done 2'],
+  ]) {
+    const { id } = await shop.order('saga6', [500, 200]);
+    const [{ number }] = (await shop.engine.instance(id)).interruptedCalls;
+    const answer = await shop.engine.post(
+      `/admin/instances/${id}/interrupted-calls/${number}/resolve`,
+      decision,
+    );
+    assert.equal(answer.status, 200, JSON.stringify(answer.body));
+    assert.equal(await stateOf(id), expected);
+  }
+});
+
+test('doubt that arises while another branch has failed outlasts the repair of that branch', async () => {
+  const id = await shop.start('beside6', ['hold', 'hold']);
+  await eventually(() => shop.keysOf(id)[1]);
+  await fireTimer(id);
+  await shop.passTime(id, 'PT1M');
+  await eventually(async () => {
+    const { entries } = (await shop.engine.get(`/sutra/instances/${id}/history`)).body;
+    return entries.find(({ event }) => event === 'outcomeKept');
+  });
+  const { body } = await shop.engine.post(`/admin/instances/${id}/retry`, {});
+  assert.equal(body.status, 'failed');
+  assert.equal((await shop.engine.instance(id)).failure.elementId, 'again');
+});
+
+test('a loop stops for a person after 101 calls in doubt', async () => {
+  const { state, sent, incident } = await shop.order('many6', [500]);
+  assert.deepEqual([state, sent], ['OUTCOME_UNKNOWN', 101]);
+  assert.match(incident.message, /those that the history names/);
+});
