@@ -22,6 +22,7 @@ import { readDatabaseHealth, type DatabaseHealth } from '../engine/store/mainten
 import { findLaggingSequences, type LaggingSequence } from '../engine/store/maintenance/sequences.ts';
 import { finishMigrations, migrate, readMigrationStatus } from '../engine/store/migrate.ts';
 import { openDatabase } from '../engine/store/open-database.ts';
+import { listOldTexts, oldTextsNotice } from '../engine/store/tasks/old-texts.ts';
 import { createLog, withLevel } from '../engine/telemetry/log.ts';
 import type { Log } from '../engine/telemetry/observe.ts';
 
@@ -57,7 +58,7 @@ export interface DatabaseReport {
   readonly versions: LiveVersions | null;
   readonly laggingSequences: readonly LaggingSequence[];
   readonly missingGrants: readonly MissingGrant[];
-  /** They name the starts that a restore repeats under other keys. */
+  /** They name the starts that a restore repeats under other keys, and the tenants whose old texts may show secrets. */
   readonly warnings?: readonly string[];
 }
 
@@ -93,9 +94,13 @@ export async function administerDatabase(
     const older = format !== null && givesRandomIds({ format }) ? replicas.filter(givesRandomIds) : [];
     const models = hasRaisedFormat || older.length > 0 ? await readActiveModels(database, log) : [];
     // After the rise, a held replica no longer knows that an older one may have run.
-    const warnings = await (hasRaisedFormat
+    const keyWarnings = await (hasRaisedFormat
       ? overdueWarnings(database, models)
       : replicaWarnings(database, models, older));
+    const warnings = [
+      ...(isMigrated ? await listOldTexts(database) : []).map(oldTextsNotice),
+      ...keyWarnings,
+    ];
     return {
       kind: database.kind,
       database: database.kind === 'embedded' ? dataDir : status.database,

@@ -1,6 +1,7 @@
 /**
  * Hides the short secrets that release 0.7.0 has left in errors, their codes, progress notes and published values. Only a request
  * tells which secrets those may quote, so this reaches the texts of the tasks and deliveries that still exist.
+ * It warns of the others, which only an operator may withhold (`api/tenants/withhold-old-texts.ts`).
  */
 import { hiddenSpansOf, joinedSpans } from '../engine/core/hiding/hidden-spans.ts';
 import { isNamedCode } from '../engine/intake/named-codes.ts';
@@ -9,6 +10,7 @@ import type { Backfill } from '../engine/scheduler/backfill-loop.ts';
 import { errorLabel, isOutage } from '../engine/scheduler/refusal.ts';
 import type { Database } from '../engine/store/driver/database.ts';
 import { readExternalTask } from '../engine/store/queries/tasks.ts';
+import { listOldTexts, oldTextsNotice } from '../engine/store/tasks/old-texts.ts';
 import {
   listReportedRequests,
   readReportedTexts,
@@ -33,7 +35,11 @@ const PLACEHOLDERS = /\{"withheld":"[^"]*"\}/g;
 
 export function secretsBackfill(deps: Deps): Backfill {
   const { database, secrets, log } = deps;
+  let hasWarned = false;
   return async ({ afterId, since }) => {
+    for (const old of hasWarned ? [] : await listOldTexts(database))
+      log.warn('secrets.old-texts', { tenant: old.tenant, notice: oldTextsNotice(old) });
+    hasWarned = true;
     const requests = secrets.isInUse ? await listReportedRequests(database, afterId, since, BATCH_SIZE) : [];
     let isWhole = true;
     for (const request of requests.filter(({ isWanted }) => isWanted)) {

@@ -20,6 +20,7 @@ import { serviceCommands } from './service-commands.ts';
 import { setCommand } from './set-command.ts';
 import { deadLetterCommand, instanceCommand, taskCommand } from './show-commands.ts';
 import { tenantListCommand } from './tenants/list-command.ts';
+import { oldTextsCommand } from './tenants/old-texts-command.ts';
 import { tenantRemovalCommands } from './tenants/removal-commands.ts';
 import { fireTimerCommand, runTimerStartCommand, skipTimerStartCommand } from './timer-command.ts';
 import { timingsCommand } from './timings-command.ts';
@@ -44,6 +45,7 @@ export function operateCommands(): readonly Command[] {
     ...changeCommands(),
     ...eraseCommands(),
     ...tenantRemovalCommands(),
+    oldTextsCommand(),
     ...operationCommands(),
     ...userTaskCommands(),
     ...runCommands(),

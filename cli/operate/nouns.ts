@@ -123,7 +123,7 @@ export const nouns: Readonly<Record<string, Noun>> = {
   },
   tenant: {
     description: 'The customers or teams that share the database.',
-    verbs: { list: null, remove: null, admit: null },
+    verbs: { list: null, remove: null, admit: null, 'withhold-old-texts': null },
   },
   principal: {
     description: 'People and programs, with their roles and keys.',

@@ -104,6 +104,7 @@ import * as causedStarts from './migrations/0073-caused-starts.ts';
 import * as deliveryGrace from './migrations/0074-delivery-grace.ts';
 import * as removedPackages from './migrations/0075-removed-packages.ts';
 import * as shownCodes from './migrations/0076-shown-codes.ts';
+import * as oldTexts from './migrations/0077-old-texts.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -191,6 +192,7 @@ export const migrations: readonly Migration[] = [
   deliveryGrace,
   removedPackages,
   shownCodes,
+  oldTexts,
 ];
 
 const TAKE_LOCK: Statement = {

@@ -48,6 +48,7 @@ import { outcomeRoutes } from './rest/tasks/outcome-routes.ts';
 import { timerStartRoutes } from './rest/timer-start-routes.ts';
 import { guardScope } from './scope-guard.ts';
 import type { Services } from './services.ts';
+import { oldTextsRoute } from './tenants/old-texts-route.ts';
 import { removalRoutes } from './tenants/removal-routes.ts';
 import { weaveRoutes } from './weave/index.ts';
 
@@ -108,6 +109,7 @@ export function restRoutes(services: Services): readonly ServedRoute[] {
     ...adminRoutes(services),
     ...erasureRoutes,
     ...removalRoutes,
+    oldTextsRoute,
     ...dataStoreRoutes,
     ...loginRoutes,
     ...principalRoutes,

@@ -363,6 +363,7 @@ export const tables = {
   encryption_guard: { notSearched: ENGINE_STATE, tenancy: 'shared' },
   key_watch: { notSearched: ENGINE_STATE, tenancy: { stage: 'rest' } },
   old_release: { notSearched: ENGINE_STATE, tenancy: 'shared' },
+  old_text: { notSearched: ENGINE_STATE, tenancy: { stage: 'rest' } },
   outage_grace: { notSearched: ENGINE_STATE, tenancy: 'shared' },
   principal_revision: { notSearched: ENGINE_STATE, tenancy: 'shared' },
   purge_progress: { notSearched: ENGINE_STATE, tenancy: 'shared' },

@@ -113,7 +113,9 @@ export const tokenId = orNull(
     .meta({ type: 'integer', minimum: 0 }),
 );
 
-export const dryRun = z.boolean().default(false).describe('Nothing is written; the answer has a `preview`.');
+export const flag = z.boolean().default(false);
+
+export const dryRun = flag.describe('Nothing is written; the answer has a `preview`.');
 
 export function whole(maximum: number): z.ZodType<number> {
   const isValid = (value: unknown): boolean =>

@@ -24,7 +24,7 @@ import {
 } from '../rest/rest-route.ts';
 import type { Services } from '../services.ts';
 
-const ofTenant = {
+export const ofTenant = {
   method: 'POST',
   concerns: about.tenant,
   grant: 'admin',
@@ -95,12 +95,9 @@ export const removalRoutes: readonly RestRoute[] = [
   }),
 ];
 
-function requireAllTenants(scope: Scope): void {
+export function requireAllTenants(scope: Scope, action = 'removing or admitting a tenant'): void {
   if (scope !== null)
-    throw new EngineError(
-      'SUTRA.AUTH.FORBIDDEN',
-      'removing or admitting a tenant needs the role admin for all tenants',
-    );
+    throw new EngineError('SUTRA.AUTH.FORBIDDEN', `${action} needs the role admin for all tenants`);
 }
 
 function pathsOf({ deployments }: Services, tenant: string): readonly string[] {

@@ -123,6 +123,13 @@ export const operationSchemas: Readonly<Record<string, Schema>> = {
     tenant: text,
     warnings: { ...listOf(text), description: 'They name those whose grants for the name hold again.' },
   }),
+  WithheldTexts: object({
+    tenant: text,
+    isDryRun: flag,
+    rowCount: { ...count, description: 'The rows that were withheld since the request without a cursor.' },
+    warnings: { ...listOf(text), description: 'The last answer says which old texts stay, and why.' },
+    nextCursor: orNull(text),
+  }),
   OperationSummary: object(summary),
   OperationPage: page('operations', 'OperationSummary'),
   Operation: object({

@@ -48,6 +48,7 @@ export const READ_NOTHING_AGED = names(`
   list_replicas_by_hold list_keeping_erasures lock_kept_lists replace_search
   advance_erasure close_erasure find_erasure lock_erasure_request read_erasure write_erasure begin_key_watch purge_key_watches
   list_stopped_services note_skipped_start read_skipped_starts
+  forget_old_texts list_old_texts list_old_versions
 `);
 
 export const USUAL = names(`
