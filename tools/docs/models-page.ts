@@ -113,7 +113,7 @@ and \`\${execution.setVariable('name', value)}\` or \`setProcessBusinessKey\`. A
 
 \`http-connector\` and \`soap-http-connector\` become an [outbound HTTP channel](http-channel.md#calling-a-rest-api) named
 \`<process id>.<element id>\`. The inputs are \`url\`, \`method\`, \`payload\`, \`contentType\` and a map of \`headers\`. The outputs see \`statusCode\`, \`response\`
-and \`headers\`, whose names are in lower case. Any status is an answer, a redirect is not followed, and a failed connection is retried. A payload
+and \`headers\`, whose names are in lower case. Any status is an answer unless it leaves the request [in doubt](http-channel.md#doubt), a redirect is not followed, and a failed connection is retried. A payload
 of a JSON type must be valid JSON. A host that is computed must be listed in \`sutra.outbound.allow\`. A connector with other inputs, a
 computed content type or a parameter without a translation is code for a worker.
 

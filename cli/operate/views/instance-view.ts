@@ -188,7 +188,6 @@ function lastError(row: Row): readonly string[] {
 
 /** Returns the commands that an operator can use on the instance in its present state. */
 export function instanceAdvice(instance: Row): readonly string[] {
-  const id = shown(instance, 'id');
   const tasks = rowsOf(instance, 'openTasks').filter((task) => stringField(task, 'state') === 'failed');
   const deliveries = rowsOf(instance, 'deliveries').filter(
     (each) => stringField(each, 'state') === 'poisoned',
@@ -198,12 +197,23 @@ export function instanceAdvice(instance: Row): readonly string[] {
   if (code === 'SUTRA.CORE.BLOCKED') return [];
   const isRetriable = stringField(instance, 'status') === 'failed' && code !== 'SUTRA.CORE.SUSPENDED';
   return [
-    ...(isRetriable ? [...setAdvice(instance), `sutra instance retry ${id}`] : []),
+    ...(isRetriable ? retryAdvice(instance) : []),
     ...tasks.slice(0, 3).flatMap(taskAdvice),
     ...deliveries.slice(0, 3).flatMap(deliveryAdvice),
     ...failing
       .slice(0, 3)
       .map((delivery) => `sutra delivery retry ${shown(delivery, 'id')}   # to try it now`),
+  ];
+}
+
+function retryAdvice(instance: Row): readonly string[] {
+  const [id, failure] = [shown(instance, 'id'), rowOf(instance, 'failure') ?? {}];
+  const retry = `sutra instance retry ${id}`;
+  if (failure['code'] !== 'SUTRA.CALL.OUTCOME_UNKNOWN') return [...setAdvice(instance), retry];
+  const from = shellWord(shown(failure, 'elementId'));
+  return [
+    `${retry}   # if the request had no effect, or this step does other work`,
+    `sutra instance move ${id} --from ${from} --to <element>   # if the work is done`,
   ];
 }
 

@@ -1,14 +1,16 @@
 /**
  * Remembers the calls that have ended while their request over HTTP was in doubt, and holds back what could repeat their work.
  *
- * D1 The engine cannot tell a repetition from other work. So it holds the same step, and any other request on the same channel.
+ * D1 The engine cannot tell a repetition from other work. So it holds any request on the same channel, and the same request on any.
  * D2 Another item of a loop and another undo handler are other work, unless they make the very same request.
  * D3 The doubt ends when a person retries or moves the step that it holds, or when a saga finds the call failed or undoes it.
  */
 import { sha256 } from '../../../base/sha256.ts';
 import { stringifyWithValues } from '../../../definitions/data/values/value-codec.ts';
-import { URL_HEADER } from '../../../definitions/model/connector.ts';
-import { isActivity } from '../../../definitions/model/model.ts';
+import { METHOD_HEADER, URL_HEADER } from '../../../definitions/model/connector.ts';
+import { isActivity, type FlowNode, type ProcessDefinition } from '../../../definitions/model/model.ts';
+import type { ChannelDefinition } from '../../../definitions/model/package-model.ts';
+import { nodesOf } from '../../../definitions/model/paths.ts';
 import { publicKeyOf } from '../keys/public-key.ts';
 import type { CoreCode } from '../state/codes.ts';
 import type { SendEffect } from '../state/effect.ts';
@@ -17,6 +19,7 @@ import { NeedsRequests } from '../state/incomplete.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { CallInDoubt, Failure, WaitOf } from '../state/snapshot.ts';
 import type { AdvanceContext } from '../state/stimulus.ts';
+import { callTarget } from './call-target.ts';
 
 export const CALL_IN_DOUBT = 'SUTRA.CALL.OUTCOME_UNKNOWN' satisfies CoreCode;
 
@@ -45,15 +48,14 @@ export class CallsInDoubt {
   }
 
   /** @throws ElementFailure if the token's request could repeat a call in doubt */
-  hold(token: LiveToken, request: SentRequest): void {
-    const [digest, runs] = [digestOf(request), new Map(runsAround(token.scope))];
+  hold(context: AdvanceContext, token: LiveToken, channel: string, digest: string): void {
+    const runs = new Map(runsAround(token.scope));
     const isOtherWork = (call: CallInDoubt): boolean =>
       call.digest !== digest && call.runs.some(([group, run]) => (runs.get(group) ?? run) !== run);
-    const isSameStep = ({ processId, elementId }: CallInDoubt): boolean =>
-      elementId === token.elementId && processId === token.scope.graph.process.id;
-    const repeated = this.all.filter(
-      (call) => (call.channel === request.channel || isSameStep(call)) && !isOtherWork(call),
-    );
+    const isAlike = (call: CallInDoubt): boolean =>
+      call.digest === digest ||
+      [call.channel, currentChannelOf(context, token.scope, call)].includes(channel);
+    const repeated = this.all.filter((call) => isAlike(call) && !isOtherWork(call));
     if (repeated.length === 0) return;
     // A person sees only the first failure, so a call stays with the first token that it holds.
     const unclaimed = repeated.filter(({ tokenId }) => this.#tokens.get(tokenId)?.state !== 'failed');
@@ -83,8 +85,22 @@ export function isInDoubt(context: AdvanceContext, wait: WaitOf<'call'>): boolea
 }
 
 /** The digest is short, because the request may hold a secret. Two that collide only make a person look. */
-export function digestOf({ headers, body }: SentRequest): string {
-  return sha256(`${headers[URL_HEADER] ?? ''} ${stringifyWithValues(body)}`).toString('hex', 0, 4);
+export function digestOf({ headers, body }: SentRequest, channel: ChannelDefinition | undefined): string {
+  const target = `${headers[METHOD_HEADER] ?? 'POST'} ${headers[URL_HEADER] ?? channel?.bind ?? ''}`;
+  // A connector in a model has a channel for each task, so only the target tells which tasks do the same work.
+  const content = channel?.connector?.isOfModel === true ? '' : stringifyWithValues(body);
+  return sha256(`${target} ${content}`).toString('hex', 0, 4);
+}
+
+/** Returns the channel that the call's step has in the scope's package, where a migration may have renamed it. */
+function currentChannelOf(
+  { calls }: AdvanceContext,
+  { graph, deploymentId }: LiveScope,
+  { processId, elementId }: CallInDoubt,
+): string | undefined {
+  const process = processId === graph.process.id ? graph.process : calls?.get(deploymentId, processId);
+  const node = process?.nodes.get(elementId);
+  return node !== undefined && 'implementation' in node ? callTarget(node)?.channel : undefined;
 }
 
 /** Lists the undo handler and the items that the scope works on (D2). A loop that may stop early tries one thing in several ways. */
@@ -97,9 +113,24 @@ function runsAround(innermost: LiveScope): CallInDoubt['runs'] {
     if (kind !== 'frame' || index === undefined) continue;
     const node = graph.node(elementId);
     const loop = isActivity(node) ? node.loop : null;
-    if (loop?.kind === 'multiInstance' && loop.completionCondition === null) items.push([owner.id, index]);
+    if (loop?.kind !== 'multiInstance' || loop.completionCondition !== null) continue;
+    if (!canLeaveLoop(graph.process, node)) items.push([owner.id, index]);
   }
   return [[0, handlerId], ...items];
+}
+
+/** Whether the node is or contains an event that can end the loop around it: `break`, `end` or an escalation. */
+function canLeaveLoop(process: ProcessDefinition, node: FlowNode, isInInnerLoop = false): boolean {
+  if (node.kind === 'subProcess')
+    return nodesOf(process, node.children).some((child) =>
+      canLeaveLoop(process, child, isInInnerLoop || (isActivity(child) && child.loop !== null)),
+    );
+  if (node.kind !== 'endEvent' && node.kind !== 'intermediateThrowEvent') return false;
+  return node.results.some((result) => {
+    if (result.kind !== 'terminate') return result.kind === 'escalation';
+    const scope = result.isAll === true ? 'process' : result.exit?.scope;
+    return scope === 'process' || (scope === 'loop' && !isInInnerLoop);
+  });
 }
 
 function heldText({ elementId }: LiveToken, calls: readonly CallInDoubt[]): string {
@@ -108,5 +139,5 @@ function heldText({ elementId }: LiveToken, calls: readonly CallInDoubt[]): stri
     .map((call) => `${call.elementId} with the key ${publicKeyOf(call.idempotencyKey)}`);
   const hasMore = calls.length > MAX_NAMED_KEYS || calls.some(({ id }) => id === null);
   const list = `${named.join(', ')}${hasMore ? ', and those that the history names' : ''}`;
-  return `${elementId} has sent nothing, because it could repeat a call that may have had its effect: ${list}. Look that up at the service. A retry of this instance lets this request and later ones go`;
+  return `${elementId} has sent nothing, because it could repeat a call that may have had its effect: ${list}. Look that up at the service. If it had no effect, or ${elementId} does other work, retry this instance. Otherwise move it past ${elementId}`;
 }

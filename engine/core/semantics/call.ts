@@ -8,7 +8,6 @@ import { setProperty, type Context } from '../../../definitions/data/values/valu
 import type { ServiceTask } from '../../../definitions/model/model.ts';
 import { originalBody, REQUEST_NAMES } from '../../../definitions/model/original-body.ts';
 import { callTarget, type CallTarget } from '../calls/call-target.ts';
-import { digestOf } from '../calls/calls-in-doubt.ts';
 import { callersUpToHandler } from '../compensation/called-flows.ts';
 import { keepInterruptedCall, requestOf as requestStateOf } from '../compensation/interrupted-calls.ts';
 import { evaluateAliases, registerAliases } from '../data/aliases.ts';
@@ -33,7 +32,7 @@ import type { BpmnError, CallAttempt } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { errorCatcher, throwBpmnError } from './bpmn-error.ts';
 import { catchesExactly, failAttempt, type AttemptFailure } from './call-attempts.ts';
-import { channelsAt, emitSend, heedsDoubt, holdRepetition, newIdempotencyKey } from './send.ts';
+import { channelsAt, digestForDoubt, emitSend, holdRepetition, newIdempotencyKey } from './send.ts';
 
 /** A call throws this BPMN error when its task is out of attempts. */
 const TASK_TERMINAL = 'SUTRA.EXTERNAL_TASK.TERMINAL';
@@ -62,7 +61,7 @@ export function startCall(
   const request = requestOf(step, token, node, target, more);
   const { channel, headers, contentType, body, priority, retries, fairnessKey } = request;
   if (next === null) holdRepetition(step, token, request);
-  const digest = heedsDoubt(step, token.scope, request) ? { digest: digestOf(request) } : null;
+  const digest = digestForDoubt(step, token.scope, request);
   const aliases = evaluateAliases(step, token, node.aliases);
   registerAliases(step, token.scope, node.id, node.aliases, aliases);
   const idempotencyKey = next?.key ?? newIdempotencyKey(step, token, 'call');
@@ -78,7 +77,7 @@ export function startCall(
     idempotencyKey,
     aliases,
     attempt: next?.attempt ?? 1,
-    ...digest,
+    ...(digest !== null && { digest }),
   });
   holdForInlineWork(step, token);
   if (deadlineMs !== null) armTimeout(step, token, node, deadlineMs);

@@ -4,7 +4,7 @@ import { METHOD_HEADER, READING_METHODS } from '../../../definitions/model/conne
 import type { SendDefinition } from '../../../definitions/model/model.ts';
 import type { ChannelDefinition } from '../../../definitions/model/package-model.ts';
 import { http, transportKindOf } from '../../../definitions/notations/channels/transports.ts';
-import type { SentRequest } from '../calls/calls-in-doubt.ts';
+import { digestOf, type SentRequest } from '../calls/calls-in-doubt.ts';
 import { auditSend } from '../data/audit.ts';
 import { evaluateVariables } from '../data/copied-values.ts';
 import { evaluate, evaluateHeaders, kindOf } from '../data/evaluate.ts';
@@ -92,18 +92,19 @@ export function sendMessage(step: Step, token: LiveToken, definition: SendDefini
   );
 }
 
-/** Whether the request goes over HTTP, may have an effect, and must not be repeated under a new key while it is in doubt. */
-export function heedsDoubt(step: Step, scope: LiveScope, request: SentRequest): boolean {
+/** Returns the request's digest if it goes over HTTP, may have an effect, and must keep its key while in doubt. Otherwise null. */
+export function digestForDoubt(step: Step, scope: LiveScope, request: SentRequest): string | null {
   const channel = channelsAt(step, scope)?.outgoingOf?.(request.channel);
-  if (transportKindOf(channel) !== http || onlyReads(channel, request)) return false;
-  return scope.graph.rules.keepsKeysInDoubt || channel?.effect === 'once';
+  if (transportKindOf(channel) !== http || onlyReads(channel, request)) return null;
+  return scope.graph.rules.keepsKeysInDoubt || channel?.effect === 'once' ? digestOf(request, channel) : null;
 }
 
 /** A request that only reads may go, since that is how a model asks for an outcome. @throws ElementFailure */
 export function holdRepetition(step: Step, token: LiveToken, request: SentRequest): void {
   if (step.callsInDoubt.all.length === 0) return;
   const channel = channelsAt(step, token.scope)?.outgoingOf?.(request.channel);
-  if (!onlyReads(channel, request)) step.callsInDoubt.hold(token, request);
+  if (!onlyReads(channel, request))
+    step.callsInDoubt.hold(step.context, token, request.channel, digestOf(request, channel));
 }
 
 function onlyReads(channel: ChannelDefinition | undefined, { headers }: SentRequest): boolean {

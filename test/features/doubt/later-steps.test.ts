@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { sutra } from '../../support/command.ts';
 import { eventually } from '../../support/eventually.ts';
+import { flowPackage } from '../perimeter/packages.ts';
 import { startShop } from './bank.ts';
 
 const TERMINAL = 'SUTRA.EXTERNAL_TASK.TERMINAL';
@@ -37,6 +38,12 @@ const flows = {
   items: flow(each('[1, 2, 3]', tried(call('first', '', 'item'), NOTED))),
   tries: flow(each('[1, 2, 3]', tried(call('first'), NOTED))),
   cards: flow(each('[1, 2, 3]', tried(call('first', '', 'item'), NOTED), 'until: =script = null,')),
+  breaks: flow(each('[1, 2, 3]', `${tried(call('first', '', 'item'), 'next')}, break`)),
+  ends: flow(each('[1, 2, 3]', tried(`${call('first', '', 'item')}, { end: paid }`, NOTED))),
+  polls: flow(
+    each('[1, 2]', `${tried(call('first', '', 'item'), NOTED)}, { repeat: { at-most: 2 }, steps: [break] }`),
+  ),
+  alias: flow(tried(call('first'), call('again', '', 'null', 'other'))),
   twice: flow(
     `{ repeat: { at-most: 2 }, steps: [${each('[1, 2]', tried(call('first', '', 'item'), NOTED))}] }`,
   ),
@@ -93,10 +100,14 @@ test('a step that could repeat a call in doubt sends nothing, and other work goe
     ['parent6', 'OUTCOME_UNKNOWN 1', 'done 2'],
     ['tries6', 'OUTCOME_UNKNOWN 1', 'done 3'],
     ['cards6', 'OUTCOME_UNKNOWN 1', 'done 3'],
+    ['breaks6', 'OUTCOME_UNKNOWN 1', 'done 2'],
+    ['ends6', 'OUTCOME_UNKNOWN 1', 'paid 2'],
+    ['alias6', 'OUTCOME_UNKNOWN 1', 'done 2'],
     ['twice6', 'OUTCOME_UNKNOWN 2', 'done 4'],
     ['reads6', 'OUTCOME_UNKNOWN 2', 'done 3'],
     ['asks6', 'done 2', 'done 2'],
     ['items6', 'done 3', 'done 3'],
+    ['polls6', 'done 2', 'done 2'],
     ['again5', 'done 2', 'done 2'],
   ];
   const found = rows.map(async ([name]) => [
@@ -113,9 +124,34 @@ test('the failure and the history name the key, and one retry lets this and late
     assert.ok(incident.message.includes(`first with the key ${key}`), incident.message);
     const { entries } = (await shop.engine.get(`/sutra/instances/${id}/history`)).body;
     assert.equal(entries.find(({ event }) => event === 'leftInDoubt').detail.idempotencyKey, key);
+    const { stderr } = await run('instance', 'show', id);
+    assert.match(
+      stderr,
+      /retry \S+ +# if the request had no effect.*\n.*move \S+ --from again --to <element>/,
+    );
     await run('instance', 'retry', id);
     assert.equal(await stateOf(id), 'done 3');
   }
+});
+
+test('a migration that renames the channel keeps the doubt', async () => {
+  const deploy = (version, channel) => {
+    const steps = [tried(call('first', '', '1', channel)), '{ wait: { timer: P1D } }'];
+    const files = flowPackage(
+      [`name: ${channel}, transport: http, bind: '${shop.url}'`],
+      { renamed: flow(...steps, call('again', '', '2', channel)) },
+      'renamed',
+      version,
+    );
+    return shop.engine.deploy({ ...files, 'package.yaml': `${files['package.yaml']}\nedition: 6` });
+  };
+  await deploy('1', 'old');
+  const { id } = await shop.order('renamed', [500, 200]);
+  const deploymentId = await deploy('2', 'new');
+  const { body } = await shop.engine.post(`/admin/instances/${id}/migrate`, { deploymentId });
+  assert.equal(body.status, 'running', JSON.stringify(body));
+  await fireTimer(id);
+  assert.equal(await stateOf(id), 'OUTCOME_UNKNOWN 1');
 });
 
 test('a retry or a move of many instances ends no doubt, and a move of one does', async () => {
