@@ -8,9 +8,8 @@
 import { sha256 } from '../../../base/sha256.ts';
 import { stringifyWithValues } from '../../../definitions/data/values/value-codec.ts';
 import { METHOD_HEADER, URL_HEADER } from '../../../definitions/model/connector.ts';
-import { isActivity, type FlowNode, type ProcessDefinition } from '../../../definitions/model/model.ts';
+import { isActivity } from '../../../definitions/model/model.ts';
 import type { ChannelDefinition } from '../../../definitions/model/package-model.ts';
-import { nodesOf } from '../../../definitions/model/paths.ts';
 import { publicKeyOf } from '../keys/public-key.ts';
 import type { CoreCode } from '../state/codes.ts';
 import type { SendEffect } from '../state/effect.ts';
@@ -20,6 +19,7 @@ import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { CallInDoubt, Failure, WaitOf } from '../state/snapshot.ts';
 import type { AdvanceContext } from '../state/stimulus.ts';
 import { callTarget } from './call-target.ts';
+import { mayStopEarly } from './early-stop.ts';
 
 export const CALL_IN_DOUBT = 'SUTRA.CALL.OUTCOME_UNKNOWN' satisfies CoreCode;
 
@@ -103,7 +103,7 @@ function currentChannelOf(
   return node !== undefined && 'implementation' in node ? callTarget(node)?.channel : undefined;
 }
 
-/** Lists the undo handler and the items that the scope works on (D2). A loop that may stop early tries one thing in several ways. */
+/** Lists the undo handler and the items that the scope works on (D2). */
 function runsAround(innermost: LiveScope): CallInDoubt['runs'] {
   const items: [group: number, run: number][] = [];
   let handlerId = 0;
@@ -113,24 +113,9 @@ function runsAround(innermost: LiveScope): CallInDoubt['runs'] {
     if (kind !== 'frame' || index === undefined) continue;
     const node = graph.node(elementId);
     const loop = isActivity(node) ? node.loop : null;
-    if (loop?.kind !== 'multiInstance' || loop.completionCondition !== null) continue;
-    if (!canLeaveLoop(graph.process, node)) items.push([owner.id, index]);
+    if (loop?.kind === 'multiInstance' && !mayStopEarly(graph, node, loop)) items.push([owner.id, index]);
   }
   return [[0, handlerId], ...items];
-}
-
-/** Whether the node is or contains an event that can end the loop around it: `break`, `end` or an escalation. */
-function canLeaveLoop(process: ProcessDefinition, node: FlowNode, isInInnerLoop = false): boolean {
-  if (node.kind === 'subProcess')
-    return nodesOf(process, node.children).some((child) =>
-      canLeaveLoop(process, child, isInInnerLoop || (isActivity(child) && child.loop !== null)),
-    );
-  if (node.kind !== 'endEvent' && node.kind !== 'intermediateThrowEvent') return false;
-  return node.results.some((result) => {
-    if (result.kind !== 'terminate') return result.kind === 'escalation';
-    const scope = result.isAll === true ? 'process' : result.exit?.scope;
-    return scope === 'process' || (scope === 'loop' && !isInInnerLoop);
-  });
 }
 
 function heldText({ elementId }: LiveToken, calls: readonly CallInDoubt[]): string {

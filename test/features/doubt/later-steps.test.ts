@@ -43,6 +43,13 @@ const flows = {
   polls: flow(
     each('[1, 2]', `${tried(call('first', '', 'item'), NOTED)}, { repeat: { at-most: 2 }, steps: [break] }`),
   ),
+  skips: flow(
+    '{ set: { paid: null } }',
+    each(
+      '[1, 2]',
+      `{ choose: [{ when: =paid = null, steps: [${tried(call('first', 'output: paid', 'item'), NOTED)}] }] }`,
+    ),
+  ),
   alias: flow(tried(call('first'), call('again', '', 'null', 'other'))),
   twice: flow(
     `{ repeat: { at-most: 2 }, steps: [${each('[1, 2]', tried(call('first', '', 'item'), NOTED))}] }`,
@@ -102,6 +109,7 @@ test('a step that could repeat a call in doubt sends nothing, and other work goe
     ['cards6', 'OUTCOME_UNKNOWN 1', 'done 3'],
     ['breaks6', 'OUTCOME_UNKNOWN 1', 'done 2'],
     ['ends6', 'OUTCOME_UNKNOWN 1', 'paid 2'],
+    ['skips6', 'OUTCOME_UNKNOWN 1', 'done 2'],
     ['alias6', 'OUTCOME_UNKNOWN 1', 'done 2'],
     ['twice6', 'OUTCOME_UNKNOWN 2', 'done 4'],
     ['reads6', 'OUTCOME_UNKNOWN 2', 'done 3'],
