@@ -1,11 +1,12 @@
 /** The commands of `sutra db` open the database of the settings without starting an engine on it. */
+import { asError } from '../base/as-error.ts';
 import { keyIdOf } from '../base/encryption-keys.ts';
 import { EngineError } from '../base/engine-error.ts';
 import { processSecrets } from '../config/load.ts';
 import type { Settings } from '../config/settings.ts';
 import type { PackageModel } from '../definitions/model/package-model.ts';
 import { measureLiveVersions, type LiveVersions } from '../engine/deployments/version-heap.ts';
-import { givesRandomIds, overdueWarnings, replicaWarnings } from '../engine/scheduler/random-starts.ts';
+import { givesRandomIds, replicaWarnings, restoreWarnings } from '../engine/scheduler/random-starts.ts';
 import { listLiveDeployments } from '../engine/store/deployments.ts';
 import { withServerReason } from '../engine/store/driver/connection-errors.ts';
 import type { Database } from '../engine/store/driver/database.ts';
@@ -92,14 +93,9 @@ export async function administerDatabase(
       : [];
     const format = isMigrated ? await refreshFormat(database) : null;
     const older = format !== null && givesRandomIds({ format }) ? replicas.filter(givesRandomIds) : [];
-    const models = hasRaisedFormat || older.length > 0 ? await readActiveModels(database, log) : [];
-    // After the rise, a held replica no longer knows that an older one may have run.
-    const keyWarnings = await (hasRaisedFormat
-      ? overdueWarnings(database, models)
-      : replicaWarnings(database, models, older));
     const warnings = [
       ...(isMigrated ? await listOldTexts(database) : []).map(oldTextsNotice),
-      ...keyWarnings,
+      ...(hasRaisedFormat || older.length > 0 ? await keyWarnings(database, older, log) : []),
     ];
     return {
       kind: database.kind,
@@ -129,6 +125,28 @@ export async function administerDatabase(
     throw withServerReason(error);
   } finally {
     await database.close();
+  }
+}
+
+/**
+ * Warns of the `older` replicas. Without any, the format has just risen, and a later hold no longer knows that one may have run.
+ * A failure is only a warning too, because the rest of the report needs no right to read the packages.
+ */
+async function keyWarnings(
+  database: Database,
+  older: readonly Replica[],
+  log: Log,
+): Promise<readonly string[]> {
+  try {
+    const models = await readActiveModels(database, log);
+    return await (older.length > 0
+      ? replicaWarnings(database, models, older)
+      : restoreWarnings(database, models));
+  } catch (error) {
+    const { message } = asError(withServerReason(error));
+    return [
+      `It is not known whether a restore would repeat starts of 0.7.0 under other idempotency keys: ${message}`,
+    ];
   }
 }
 

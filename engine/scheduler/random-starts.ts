@@ -8,6 +8,7 @@
  */
 import { databaseNowMs } from '../../base/database-time.ts';
 import { WakeLoop } from '../../base/wake-loop.ts';
+import { within } from '../../base/within.ts';
 import { startPointsOf } from '../../definitions/model/model.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
 import { local, transportKindOf } from '../../definitions/notations/channels/transports.ts';
@@ -23,9 +24,13 @@ import type { Log } from '../telemetry/observe.ts';
 /** Every replica that knows this format derives ids from causes. */
 const DERIVING_FORMAT = 8;
 const MAX_NAMED = 10;
-const RAISE = "stop the replicas of 0.7.0 and run 'sutra db migrate --raise-format'";
+/** A shutdown waits this long for the warnings. The number is a guess. */
+const MAX_STOP_MS = 2_000;
 const IN_DOUBT =
   'may already have run under other idempotency keys, if this database was restored and a replica of 0.7.0 ran after its backup';
+const NO_OLDER_REPLICA =
+  'Run no replica of 0.7.0 on a restored database: it repeats every such start under other keys, and a round of a cycle that ' +
+  "signals may then take the keys of another. To shut it out, run 'sutra db migrate --raise-format' when you have dealt with these starts";
 
 export const givesRandomIds = ({ format }: Pick<Replica, 'format'>): boolean => format < DERIVING_FORMAT;
 
@@ -69,10 +74,7 @@ function warningAbout(names: readonly string[], text: string): string[] {
   return all.length === 0 ? [] : [`${text}. This concerns ${all.slice(0, MAX_NAMED).join(', ')}${more}`];
 }
 
-export async function overdueWarnings(
-  database: Database,
-  models: readonly PackageModel[],
-): Promise<string[]> {
+async function overdueWarnings(database: Database, models: readonly PackageModel[]): Promise<string[]> {
   const names: string[] = [];
   for (const model of models) {
     const starts = stableStartsOf(model).filter(({ event }) => event.kind === 'timer');
@@ -87,6 +89,19 @@ export async function overdueWarnings(
   );
 }
 
+/** Names the starts that an engine on this database may repeat under other keys, if it was restored below format 8. */
+export async function restoreWarnings(
+  database: Database,
+  models: readonly PackageModel[],
+): Promise<string[]> {
+  const ofReceivers = warningAbout(
+    await receiversOf(database, models, 'pending'),
+    `Starts by signals and by local or stored messages, pending or sent again, ${IN_DOUBT}. Under 'sutra serve --hold', ` +
+      "stop their effects with 'sutra service pause'; after the hold, cancel each instance that is a repeat",
+  );
+  return [...(await overdueWarnings(database, models)), ...ofReceivers];
+}
+
 /** @param replicas are live, and give random ids */
 export async function replicaWarnings(
   database: Database,
@@ -99,7 +114,8 @@ export async function replicaWarnings(
   return warningAbout(
     [...timed.map(({ name }) => name), ...(await receiversOf(database, models, 'possible'))],
     `The replica ${describeReplica(first)} gives random ids to the instances that timers, signals and local or stored messages ` +
-      `start, so a restore would repeat them under other idempotency keys. To end that, ${RAISE}, and then take a backup`,
+      `start, so a restore would repeat them under other idempotency keys. To end that, stop the replicas of 0.7.0, ` +
+      "run 'sutra db migrate --raise-format', and then take a backup",
   );
 }
 
@@ -117,6 +133,7 @@ export class RandomStartWatch implements Service {
   readonly #options: RandomStartOptions;
   readonly #loop: WakeLoop;
   #isInDoubt = false;
+  #firstWarnings: readonly string[] = [];
   /** These deployments were checked while an older replica ran. */
   #checked: LiveDeployments = [];
 
@@ -129,13 +146,17 @@ export class RandomStartWatch implements Service {
   async start(): Promise<void> {
     const { database, isHeld } = this.#options;
     if (!givesRandomIds({ format: knownFormat(database) })) return;
-    this.#isInDoubt = isHeld;
-    await (isHeld ? this.#logHoldWarnings() : this.#loop.start());
+    if (!isHeld) return this.#loop.start();
+    this.#isInDoubt = true;
+    this.#firstWarnings = await this.holdWarnings(null);
+    this.#logHoldWarnings(this.#firstWarnings);
   }
 
   async stop(): Promise<void> {
     await this.#loop.stop();
-    await this.#logHoldWarnings();
+    // A database that fails or hangs must not disturb the shutdown, so the warnings of the start then stand.
+    const latest = this.holdWarnings(null).catch(() => this.#firstWarnings);
+    this.#logHoldWarnings(await within(MAX_STOP_MS, latest, this.#firstWarnings));
   }
 
   /** Says which starts the end of the hold may repeat under other keys. */
@@ -143,19 +164,13 @@ export class RandomStartWatch implements Service {
     if (!this.#isInDoubt) return [];
     const { database } = this.#options;
     const models = this.#activeModels().filter(({ identity }) => isInScope(scope, identity));
-    const ofReceivers = warningAbout(
-      await receiversOf(database, models, 'pending'),
-      `Starts by signals and by local or stored messages, pending or sent again, ${IN_DOUBT}. Before you end the hold, ` +
-        "stop their effects with 'sutra service pause'; then cancel each instance that is a repeat",
-    );
-    const warnings = [...(await overdueWarnings(database, models)), ...ofReceivers];
+    const warnings = await restoreWarnings(database, models);
     if (warnings.length === 0 || !givesRandomIds({ format: knownFormat(database) })) return warnings;
-    return [...warnings, `So that this cannot recur, ${RAISE} when you have dealt with these starts`];
+    return [...warnings, NO_OLDER_REPLICA];
   }
 
-  async #logHoldWarnings(): Promise<void> {
-    for (const notice of await this.holdWarnings(null))
-      this.#options.log.warn('hold.keys-in-doubt', { notice });
+  #logHoldWarnings(warnings: readonly string[]): void {
+    for (const notice of warnings) this.#options.log.warn('hold.keys-in-doubt', { notice });
   }
 
   async #check(): Promise<number | null> {

@@ -7,6 +7,7 @@ import { collectingLog, TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
 import { sql } from '../../support/own-servers.ts';
 import { call, flows, packageFiles } from '../../support/packages.ts';
+import { principalWith, startSecured } from '../../support/principals.ts';
 import { MixedReplicas } from './mixed-replicas.ts';
 import { hasRelease, releases } from './release-build.ts';
 
@@ -47,6 +48,11 @@ const PACKAGES = [
     },
   ),
   packageOf('numbered', false, { nightly: YEARLY, noted: 'notes' }),
+  {
+    'package.yaml': `edition: 5\nenvironment: [BANK]\nlabels: { tenant: other, module: m, version: '1' }`,
+    'channels.yaml': "channels: [{ name: bank, transport: http, bind: 'http://127.0.0.1/${BANK}' }]",
+    'flows/pay.yaml': 'steps: [{ send: bank }]',
+  },
 ];
 const OVERDUE = `UPDATE start_timer SET due_at = now() - interval '1 hour' WHERE process_id = 'nightly'`;
 
@@ -84,11 +90,11 @@ for (const target of hasRelease('0.7.0') ? postgresqlOnly() : []) {
 
     before(async () => {
       await replicas.create(target);
-      const first = await replicas.startOld();
+      const first = await replicas.startOld({ BANK: 'bank' });
       for (const files of PACKAGES) await first.deploy(files);
       for (const id of ['cycle', 'once']) await first.post(`/sutra/processes/${id}/start`, {});
       await first.process.kill('SIGTERM');
-      while (backups.length < 3) {
+      while (backups.length < 4) {
         const backup = await target.create();
         replicas.atEnd(() => backup.drop());
         await backup.drop();
@@ -121,7 +127,10 @@ for (const target of hasRelease('0.7.0') ? postgresqlOnly() : []) {
       const [notice, ...more] = logged(beside, 'replica.random-ids');
       assert.deepEqual([namesIn(notice), more], ['informed, later, nightly, noted, queued', []]);
       assert.match(notice, /^The replica 0\.7\.0 .* --raise-format/);
-      assert.deepEqual([status.code, status.stdout.split('\n').at(-2)], [0, `warning   ${notice}`]);
+      assert.deepEqual(
+        [status.code, status.stdout.split('\n').at(-2), status.stderr],
+        [0, `warning   ${notice}`, ''],
+      );
       assert.doesNotMatch((await sutra(['db', 'status'], replicas.store.env)).stdout, /warning/);
     });
 
@@ -138,13 +147,16 @@ for (const target of hasRelease('0.7.0') ? postgresqlOnly() : []) {
       const warnings = await warningsNow();
       assert.deepEqual(warnings.map(namesIn), ['nightly', 'informed, noted, queued', undefined]);
       assert.match(warnings[0], /may already have run under other idempotency keys.*timer-start skip/);
-      assert.match(warnings[2], /--raise-format/);
+      assert.match(warnings[2], /^Run no replica of 0\.7\.0 .*--raise-format/);
       assert.deepEqual(logged(held, 'hold.keys-in-doubt'), warnings);
       const { code, stderr } = await sutra(['timer-start', 'list', '--url', held.url]);
       assert.deepEqual([code, stderr], [0, warnings.map((each) => `warning: ${each}\n`).join('')]);
 
       const raised = await sutra(['db', 'migrate', '--raise-format'], backup.env);
-      assert.deepEqual([raised.code, raised.stdout.split('\n').at(-2)], [0, `warning   ${warnings[0]}`]);
+      assert.deepEqual(
+        [raised.code, raised.stdout.split('\n').slice(-3, -1)],
+        [0, warnings.slice(0, 2).map((each) => `warning   ${each}`)],
+      );
       await held.post('/admin/timer-starts/nightly/skip?module=m');
       assert.equal((await warningsNow())[0], warnings[1]);
       await held.stop();
@@ -154,6 +166,29 @@ for (const target of hasRelease('0.7.0') ? postgresqlOnly() : []) {
       const ofFormat8 = await open(backup, true);
       assert.equal((await ofFormat8.get('/sutra/hold')).body.warnings, undefined);
       assert.deepEqual(logged(ofFormat8, 'hold.keys-in-doubt'), []);
+    });
+
+    it('names them only to those who may read them, and a failing query disturbs no command or shutdown', async () => {
+      const backup = backups[3];
+      const log = collectingLog();
+      const held = await startSecured({ database: await backup.open({ log }), log, isHeld: true });
+      replicas.atEnd(() => held.stop());
+      const seenBy = async (grant) => {
+        const viewer = await principalWith(held, [{ role: 'viewer', ...grant }]);
+        const answers = [await viewer.get('/sutra/hold'), await viewer.get('/sutra/timer-starts')];
+        return answers.map(({ status: code, body }) => `${code} ${namesIn(body.warnings?.[0])}`);
+      };
+      assert.deepEqual(await seenBy({ tenant: 'acme' }), ['200 informed, noted', '200 informed, noted']);
+      for (const grant of [{ tenant: 'other' }, { tenant: 'acme', module: 'numbered' }])
+        assert.deepEqual(await seenBy(grant), ['200 undefined', '200 undefined']);
+
+      const first = logged(held, 'hold.keys-in-doubt');
+      await sql(backup.url, 'ALTER TABLE waiting_message RENAME TO elsewhere');
+      await held.stop();
+      assert.deepEqual(logged(held, 'hold.keys-in-doubt'), [...first, ...first]);
+      const raised = await sutra(['db', 'migrate', '--raise-format'], backup.env);
+      assert.equal(raised.code, 0, raised.stderr);
+      assert.match(raised.stdout, /warning {3}It is not known whether a restore/);
     });
 
     it('gives no round of a cycle the keys of another, and keeps those of a single throw', async () => {
