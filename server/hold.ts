@@ -31,7 +31,7 @@ const PROBE_INTERVAL_MS = 250;
 const HELD_NOTICE =
   'The engine is held: it serves only operators, and does nothing by itself. To end the hold, start it without --hold';
 const REPEATS_NOTICE =
-  'The engine cannot know what was done after a backup, and will do it again: also with effect: once, and after the key-lifetime. The console and GET /sutra/hold list such work if it waits, but not the steps that instances have yet to reach';
+  "The engine cannot know what was done after a backup, and will do it again: also with effect: once, and after the key-lifetime. The console and 'sutra hold show' list such work if it waits, but not the steps that instances have yet to reach";
 const WAITING_NOTICE = `Replicas with and without --hold cannot run together. It takes up to ${ALIVE_MS / 1000} s to see whether these still run`;
 
 /** Returns the database's time, from which the hold counts. */

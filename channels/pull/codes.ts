@@ -98,7 +98,7 @@ export const pullCodes = {
     httpStatus: 409,
     retry: 'never',
     meaning:
-      'Only a task that is out of attempts can be retried or resolved, and this one has attempts left.',
+      'Only a task that is out of attempts can be retried or resolved, and this one has attempts left. Under the hold, any task without a lock can be resolved.',
     remedy: 'Nothing was changed. The engine hands the task out by itself when it is due.',
   },
   'SUTRA.EXTERNAL_TASK.NOT_LOCKABLE': {

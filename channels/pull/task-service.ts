@@ -385,7 +385,7 @@ export class TaskService {
   }
 
   /**
-   * Ends a terminal task with the outcome that a person found at its target.
+   * Ends a terminal task, or under the hold a waiting one, with the outcome that a person found at its target.
    * @throws EngineError NOT_FOUND, WITHDRAWN, BLOCKED, NOT_TERMINAL, COMPLETION_REJECTED
    */
   async resolve({ taskId, ...resolution }: TaskResolution): Promise<TaskPlace> {

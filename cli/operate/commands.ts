@@ -18,7 +18,7 @@ import { releaseCommands } from './release-commands.ts';
 import { runCommands } from './run-commands.ts';
 import { serviceCommands } from './service-commands.ts';
 import { setCommand } from './set-command.ts';
-import { deadLetterCommand, instanceCommand, taskCommand } from './show-commands.ts';
+import { deadLetterCommand, holdCommand, instanceCommand, taskCommand } from './show-commands.ts';
 import { tenantListCommand } from './tenants/list-command.ts';
 import { oldTextsCommand } from './tenants/old-texts-command.ts';
 import { tenantRemovalCommands } from './tenants/removal-commands.ts';
@@ -35,6 +35,7 @@ export function operateCommands(): readonly Command[] {
     explainCommand(),
     taskCommand(),
     deadLetterCommand(),
+    holdCommand(),
     setCommand(),
     moveCommand(),
     fireTimerCommand(),

@@ -50,7 +50,7 @@ function resolveCommand(noun: keyof typeof RESOLVED): Command {
   const { path, aboutResult, verb } = RESOLVED[noun];
   const command = operateCommand(`${noun} resolve`)
     .description(
-      `End a ${noun} that is out of attempts, with the outcome that you found in the other system. It is not ${verb} again.`,
+      `End a ${noun} that is out of attempts, or waits under the hold, with the outcome that you found in the other system. It is not ${verb} again.`,
     )
     .argument('<id>', `the ${noun}`, uuid)
     .addOption(

@@ -105,6 +105,10 @@ export const nouns: Readonly<Record<string, Noun>> = {
     synonyms: { retry: 'dead-letter replay' },
   },
   deployment: { description: 'The stored versions of packages.', verbs: { list: null } },
+  hold: {
+    description: 'The work that an engine with --hold would do at once, or twice.',
+    verbs: { show: null },
+  },
   service: {
     description: 'Limit and pause the work that goes to another system.',
     verbs: { list: 'services', policy: 'service-policy', pause: 'pause', resume: 'resume' },

@@ -1,4 +1,4 @@
-/** Defines `sutra instance show`, `sutra task show` and `sutra dead-letter show`, which print one item in full. */
+/** Defines the verb `show` of instances, tasks, dead letters and the hold, which prints one item in full. */
 import { Option, type Command } from 'commander';
 import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
 import { Refusal, type EngineClient } from '../client/engine-client.ts';
@@ -7,6 +7,7 @@ import { taskState } from './columns.ts';
 import {
   count,
   note,
+  noteWarnings,
   operateCommand,
   print,
   printJson,
@@ -17,6 +18,7 @@ import {
 } from './command.ts';
 import { formatDeadLetter } from './views/dead-letter-view.ts';
 import { formatEvent } from './views/event-view.ts';
+import { formatHold, holdAdvice } from './views/hold-view.ts';
 import { formatInstance, instanceAdvice } from './views/instance-view.ts';
 import { formatSteps, printedStep, readSteps } from './views/steps-view.ts';
 import { formatTask } from './views/task-view.ts';
@@ -220,6 +222,23 @@ export function taskCommand(): Command {
         print(formatTask(task, client.nowMs, terminalWidth()));
         if (stringField(task, 'state') === 'failed')
           note(`\nOnce the cause is gone:\n  sutra task retry ${id}`);
+      }),
+    );
+}
+
+export function holdCommand(): Command {
+  return operateCommand('hold show')
+    .description('Show what a held engine has overdue, and the waiting work that it could do twice.')
+    .action((options: OperateOptions) =>
+      runAgainstEngine(options, async (client) => {
+        const hold = await client.get('/sutra/hold');
+        if (options.json === true) {
+          printJson(hold);
+          return;
+        }
+        print(formatHold(hold, client.nowMs, terminalWidth()));
+        for (const line of holdAdvice(hold)) note(line);
+        noteWarnings(hold);
       }),
     );
 }

@@ -184,6 +184,8 @@ export interface TaskResolution {
   /** The actor is null if authentication is off. */
   readonly actor: string | null;
   readonly reason: string | null;
+  /** Under the hold no worker can take a task that waits, and it may have been done after the backup. So it can be resolved too. */
+  readonly isEngineHeld: boolean;
 }
 
 /** Another version of a task's contract, and the policy that a new task would have on it. */

@@ -273,7 +273,11 @@ function repair(held: Case, action: Repair): Decision {
     if (state === 'failed') return { kind: 'replayed', task: { taskId, channel, instanceId } };
     return ended(held, { ...terminal(task, TERMINAL, ''), isFailure: false, message: null }, null);
   }
-  if (state === 'open') return { kind: 'refused', error: taskRefusal('NOT_TERMINAL', taskId) };
+  if (state === 'open' && (!action.isEngineHeld || task.lockOwner !== null))
+    return {
+      kind: 'refused',
+      error: taskRefusal(action.isEngineHeld ? 'UNDER_WAY' : 'NOT_TERMINAL', taskId),
+    };
   const rejection = rejectionOf(rules.models.get(task.deploymentId), task.channel, action.outcome);
   const plan =
     rejection === null

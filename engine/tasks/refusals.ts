@@ -127,6 +127,12 @@ const REFUSALS = {
     sentence: (taskId: string) =>
       `External task ${taskId} is not terminal; it needs no new budget and no resolution.`,
   },
+  UNDER_WAY: {
+    code: 'SUTRA.EXTERNAL_TASK.NOT_TERMINAL',
+    sentence: (taskId: string) =>
+      `External task ${taskId} is locked by a worker, which may still report. After the hold, the end of that lock repeats ` +
+      'it under its key, or raises an incident with effect: once. To end it now, move its instance or cancel its job.',
+  },
   REPLAY_FORBIDDEN: {
     code: 'SUTRA.EXTERNAL_TASK.REPLAY_FORBIDDEN',
     sentence: (taskId: string) =>

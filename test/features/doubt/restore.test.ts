@@ -3,10 +3,12 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { after, before, test } from 'node:test';
+import { TestRun } from '../../engine/runs/run-calls.ts';
+import { sutra } from '../../support/command.ts';
 import { anyDatabase } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
-import { principalWith, startSecured } from '../../support/principals.ts';
+import { ADMIN_KEY, principalWith, startSecured } from '../../support/principals.ts';
 
 const files = (url) => ({
   'package.yaml': `edition: 6\nlabels: { tenant: t, module: shop, version: '1' }`,
@@ -34,11 +36,14 @@ const bank = createServer((request, response) =>
 );
 const ids = {};
 let store;
+let locked;
+let jobs;
 let held;
 const deliveryOf = async (flow) =>
   (await held.get(`/sutra/deliveries?instanceId=${ids[flow]}`)).body.deliveries[0];
 const repair = async (flow, verb, body) =>
   (await held.post(`/admin/deliveries/${(await deliveryOf(flow)).id}/${verb}`, body)).body;
+const run = (...words) => sutra([...words, '--url', held.url], { ENGINE_API_KEY: ADMIN_KEY });
 
 before(async () => {
   await once(bank.listen(0, '127.0.0.1'), 'listening');
@@ -46,6 +51,12 @@ before(async () => {
   const env = { SUTRA_OUTBOX_RETRY_BASE_DELAY: 'PT5M' };
   const first = await TestEngine.start({ database: await store.open(), env });
   await first.deploy(files(`http://127.0.0.1:${bank.address().port}`));
+  await first.post('/sutra/processes/work/start', {});
+  locked = await first.fetchTask('work');
+  const mails = await TestRun.create(first);
+  const jobIds = [await mails.add('mail')];
+  while (jobIds.length < 3) jobIds.push(await mails.add('mail', { after: jobIds.at(-1) }));
+  jobs = { runId: mails.id, ids: jobIds };
   for (const flow of ['renewed', 'keyed', 'once', 'tell', 'work', 'doubted', 'note', 'chore', 'failed'])
     ids[flow] = (await first.post(`/sutra/processes/${flow}/start`, {})).body.instanceId;
   await eventually(async () => (await first.get('/sutra/deliveries?failing=true')).body.deliveries[6]);
@@ -79,6 +90,41 @@ test('the hold lists the work that its receiver may not recognise as a repetitio
   assert.deepEqual([count, items[0].id, items[0].idempotencyKey], [5, id, idempotencyKey]);
   assert.deepEqual(await seenBy('other'), { count: 0, items: [] });
   assert.match(held.log.lines.join('\n'), /warn hold\.repeats.*effect: once/);
+});
+
+test('the command shows that work with its keys, and how to record it', async () => {
+  const { code, stdout, stderr } = await run('hold', 'show');
+  const { id, idempotencyKey } = await deliveryOf('once');
+  assert.equal(code, 0, stderr);
+  assert.match(
+    stdout,
+    new RegExp(`\\(5 of 5\\):\\nKIND .*\\ndelivery +${id} +once +${idempotencyKey} +effect: once\\n`),
+  );
+  assert.match(stdout, / keyed .*\(in 59 min\)\n/);
+  assert.match(stderr, /sutra task\|delivery resolve <id>/);
+});
+
+test('under the hold, a person resolves a task that waits, but not one that a worker has locked', async () => {
+  const { items } = (await held.get('/sutra/hold')).body.repeats;
+  const resolved = await run(
+    'task',
+    'resolve',
+    items.find(({ kind }) => kind === 'task').id,
+    '--result',
+    '{"id":"P-8"}',
+  );
+  assert.equal(resolved.code, 0, resolved.stderr);
+  const { status, variables } = await held.instance(ids.work);
+  assert.deepEqual([status, variables.payment], ['completed', { id: 'P-8' }]);
+  const refused = await held.post(`/admin/external-tasks/${locked.id}/resolve`, { result: {} });
+  assert.equal(refused.body.code, 'SUTRA.EXTERNAL_TASK.NOT_TERMINAL');
+  assert.match(refused.body.detail, /locked by a worker.*move its instance/);
+});
+
+test('the jobs of a run can be resolved in any order, and none comes back', async () => {
+  for (const id of [jobs.ids[1], jobs.ids[0]])
+    assert.equal((await held.post(`/admin/external-tasks/${id}/resolve`, { result: {} })).status, 200);
+  assert.equal(await new TestRun(held, jobs.runId).statuses(), 'RUNNING SUCCEEDED SUCCEEDED QUEUED');
 });
 
 test('under the hold, a person resolves a call or a send that still waits', async () => {

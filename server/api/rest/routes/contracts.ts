@@ -39,7 +39,7 @@ export const contractRoutes: readonly RestRoute[] = [
     operationId: 'resolveTask',
     tag: 'admin',
     summary:
-      'Ends a task that is out of attempts with the result, or the BPMN error, that a person found at its target.',
+      'Ends a task that is out of attempts, or under the hold one that waits, with the result, or the BPMN error, that a person found at its target.',
     params: { id: taskId },
     body: taskBody('ResolveRequest', resolveRequest),
     answers: { 200: jsonDoc('The instance has the outcome, and the task is gone.', 'ResolveAnswer') },
@@ -52,9 +52,14 @@ export const contractRoutes: readonly RestRoute[] = [
       'SUTRA.EXTERNAL_TASK.COMPLETION_REJECTED',
       'SUTRA.INTAKE.INSTANCE_BUSY',
     ],
-    handle: async ({ params: { id }, body, caller }, { tasks }) => {
-      const actor = caller.principal?.name ?? null;
-      const place = await tasks.resolve({ taskId: id, outcome: outcomeOf(body), actor, reason: body.reason });
+    handle: async ({ params: { id }, body, caller }, { tasks, heldSince }) => {
+      const place = await tasks.resolve({
+        taskId: id,
+        outcome: outcomeOf(body),
+        actor: caller.principal?.name ?? null,
+        reason: body.reason,
+        isEngineHeld: heldSince !== undefined,
+      });
       return jsonAnswer(200, { taskId: id, ...place, status: 'RESOLVED' });
     },
   }),
