@@ -8,10 +8,14 @@
  */
 import { endedRefusal, isEnded, run, type StimulusOf } from './apply-stimulus.ts';
 import { undoAfterwards, undoAtEnd } from './compensation/compensation.ts';
-import { owedUndoSteps, UnreachableUndoSteps, type LeftUndoSteps } from './compensation/left-undo-steps.ts';
+import {
+  leftDetail,
+  owedUndoSteps,
+  UnreachableUndoSteps,
+  type LeftUndoSteps,
+} from './compensation/left-undo-steps.ts';
 import { keepForCancellation, keepStoppedSteps } from './compensation/nested-compensation.ts';
 import { attachRunningUndo, detachRunningUndo } from './compensation/running-undo.ts';
-import { stepListText } from './compensation/undo-steps.ts';
 import { runLastWork } from './depth-first/cancelled-instance.ts';
 import { applyPostponed } from './depth-first/postponed.ts';
 import { removeTokensOf } from './semantics/interrupt.ts';
@@ -20,13 +24,20 @@ import type { AdvanceResult } from './state/effect.ts';
 import { historyEffect } from './state/history-effect.ts';
 import type { Step } from './state/step.ts';
 
-/** @throws NeedsParts, NeedsRequests, NeedsCalledDeployments, NeedsHistory, NeedsUndelivered */
-export function cancel(step: Step, { reason, lastWork, compensates }: StimulusOf<'cancel'>): AdvanceResult {
+/**
+ * @param owed the undo steps that were owed before the caller removed tokens
+ * @throws NeedsParts, NeedsRequests, NeedsCalledDeployments, NeedsHistory, NeedsUndelivered
+ */
+export function cancel(
+  step: Step,
+  { reason, lastWork, compensates }: StimulusOf<'cancel'>,
+  owed?: LeftUndoSteps,
+): AdvanceResult {
   const { before, root } = step;
   if (isEnded(before)) return endedRefusal(before);
   step.requireParts();
   if (compensates === true) return root.isCancelling ? step.finish() : compensateAndEnd(step, reason);
-  step.history('cancelled', null, { reason, ...leftDetail(owedUndoSteps(step)) });
+  step.history('cancelled', null, { reason, ...leftDetail(owed ?? owedUndoSteps(step)) });
   if (lastWork !== undefined && root.graph.rules.finishesInterruptedElements)
     runLastWork(step, root, lastWork);
   step.compensations.causedBy('operator', () => removeTokensOf(step, root));
@@ -58,11 +69,4 @@ function compensateAndEnd(step: Step, reason: string): AdvanceResult {
   // A running undo step may have been answered while the instance was failed.
   step.isRepairing = runner !== null && step.before.status === 'failed';
   return run(step);
-}
-
-function leftDetail({ leftIds, doubtfulIds }: LeftUndoSteps): Readonly<Record<string, string>> {
-  return {
-    ...(leftIds.length > 0 && { undoStepsLeft: stepListText(leftIds) }),
-    ...(doubtfulIds.length > 0 && { undoStepsInDoubt: stepListText(doubtfulIds) }),
-  };
 }

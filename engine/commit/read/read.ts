@@ -433,6 +433,14 @@ export class BatchState implements LockedState {
     return true;
   }
 
+  async #readHistories(instanceIds: readonly string[]): Promise<boolean> {
+    if (instanceIds.length === 0) return false;
+    const histories = (this.histories ??= new Map<string, ReadHistory>());
+    await summariseHistories(this.#runner, instanceIds, histories);
+    await this.loadModels([...histories.values()].flatMap(({ summary }) => [...summary.migratedFrom.keys()]));
+    return true;
+  }
+
   async #readCalls(instanceIds: ReadonlySet<string>): Promise<boolean> {
     if (instanceIds.size === 0) return false;
     const called = (this.calledDeployments ??= new Map<string, string[]>());
@@ -482,13 +490,7 @@ export class BatchState implements LockedState {
     const hasReadParts = await this.#readAllParts(needs.partsOf);
     const hasRecords = await this.#readRecords(needs.records.values());
     const hasRequests = await this.#lockRequests(needs.requestsOf);
-    const hasHistories = needs.historiesOf.size > 0;
-    if (hasHistories)
-      await summariseHistories(
-        this.#runner,
-        [...needs.historiesOf.keys()],
-        (this.histories ??= new Map<string, ReadHistory>()),
-      );
+    const hasHistories = await this.#readHistories([...needs.historiesOf.keys()]);
     const hasCalls = await this.#readCalls(needs.callsOf);
     const hasUndelivered = await this.#readUndelivered(needs.undeliveredOf);
     if (needs.lacksBufferRoom) await this.buffer?.readRoom();

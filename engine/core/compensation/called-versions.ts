@@ -18,6 +18,7 @@ export interface CalledVersions {
 /** @throws NeedsCalledDeployments, but only if the call can leave its own deployment */
 export function calledVersions(
   context: AdvanceContext,
+  rootDeploymentId: string,
   callerDeploymentId: string,
   { binding }: CallActivity,
   processId: string,
@@ -31,7 +32,7 @@ export function calledVersions(
   const calledIds = context.calledDeployments === undefined ? [] : context.calledDeployments();
   if (calledIds === undefined) throw new NeedsCalledDeployments();
   return {
-    versions: [context.deploymentId, ...calledIds].flatMap(versionIn),
+    versions: [rootDeploymentId, ...calledIds].flatMap(versionIn),
     isIncomplete: calledIds.some((id) => context.calls?.packageOf?.(id) === undefined),
   };
 }

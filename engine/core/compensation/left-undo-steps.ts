@@ -6,10 +6,19 @@ import type { WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { callersUpToHandler } from './called-flows.ts';
 import { handlersIn, unstartedHandlers } from './compensation-records.ts';
+import { formerUndoSteps } from './former-undo-steps.ts';
 import { requestOf } from './interrupted-calls.ts';
 import { keyOf, ReachedProcesses } from './reached-processes.ts';
 import { isStopped, owedHandlersIn } from './stopped-steps.ts';
-import { handlerOf, hasEffect, stepIdsAfter, tokensWithin, undoScopeOf, undoStepIds } from './undo-steps.ts';
+import {
+  handlerOf,
+  hasEffect,
+  stepIdsAfter,
+  stepListText,
+  tokensWithin,
+  undoScopeOf,
+  undoStepIds,
+} from './undo-steps.ts';
 import {
   countHandler,
   recordedHandlers,
@@ -26,6 +35,14 @@ export interface LeftUndoSteps {
   readonly doubtfulIds: readonly string[];
 }
 
+/** Returns the details of the history entry that names the steps. */
+export function leftDetail({ leftIds, doubtfulIds }: LeftUndoSteps): Readonly<Record<string, string>> {
+  return {
+    ...(leftIds.length > 0 && { undoStepsLeft: stepListText(leftIds) }),
+    ...(doubtfulIds.length > 0 && { undoStepsInDoubt: stepListText(doubtfulIds) }),
+  };
+}
+
 /** A plain cancellation leaves all that is owed. Call this before any token is removed. @throws NeedsCalledDeployments, NeedsHistory, NeedsUndelivered */
 export function owedUndoSteps(step: Step): LeftUndoSteps {
   const stopped = [...step.root.tokens]
@@ -38,7 +55,7 @@ export function owedUndoSteps(step: Step): LeftUndoSteps {
   const recorded = recordedHandlers(step).due;
   for (const handler of stopped) countHandler(recorded, handler);
   const processes = new ReachedProcesses(step);
-  const unrecorded = unrecordedWork(step, processes, recorded).toReversed();
+  const unrecorded = unrecordedWork(processes, recorded).toReversed();
   const leftIds = [
     ...runningUndoSteps(step),
     ...stopped.flatMap((handler) => stepIdsOf(handler)),
@@ -48,9 +65,9 @@ export function owedUndoSteps(step: Step): LeftUndoSteps {
   const doubtfulIds = [
     ...unrecorded.flatMap((work) => (isDoubtful(step, work) ? work.stepIds : [])),
     ...undeliveredSteps(step, processes, unrecorded),
-    ...stepsOfBlindCalls(processes),
+    ...processes.blindSteps(),
   ];
-  return { leftIds, doubtfulIds };
+  return withDoubtful({ leftIds, doubtfulIds }, formerUndoSteps(step, processes, recorded));
 }
 
 /** Without the history, any undo step may be owed, because an import or a migration leaves work without a record in any model. */
@@ -80,8 +97,8 @@ function undeliveredSteps(
   return [...new Set(ids)].sort();
 }
 
-function stepsOfBlindCalls(processes: ReachedProcesses): readonly string[] {
-  return processes.blindCallIds().map((id) => `any in the process that ${id} has called`);
+function withDoubtful({ leftIds, doubtfulIds }: LeftUndoSteps, moreIds: readonly string[]): LeftUndoSteps {
+  return { leftIds, doubtfulIds: [...doubtfulIds, ...moreIds.filter((id) => !doubtfulIds.includes(id))] };
 }
 
 /** Compares what an instance owes before a cancellation with compensation with the records that it has afterwards. */
@@ -118,7 +135,7 @@ export class UnreachableUndoSteps {
     }
     const unconfirmed = this.#unconfirmedCounts();
     const doubtfulIds: (readonly string[])[] = [];
-    for (const work of unrecordedWork(this.#step, this.#processes, recorded).toReversed()) {
+    for (const work of unrecordedWork(this.#processes, recorded).toReversed()) {
       const key = keyOf(work.graph, work.handlerId);
       // The handler of a block runs if the block's last call turns out to have succeeded.
       const awaitedCount = Math.min(awaited.get(key)?.count ?? 0, work.unfinishedCount);
@@ -126,8 +143,9 @@ export class UnreachableUndoSteps {
       leftIds.push(stepIdsOf(work, work.unrecordedCount + unfinishedCount));
       if (isDoubtful(this.#step, work) || awaitedCount > 0) doubtfulIds.push(work.stepIds);
     }
-    doubtfulIds.push(stepsOfBlindCalls(this.#processes));
-    return { leftIds: leftIds.flat(), doubtfulIds: doubtfulIds.flat() };
+    doubtfulIds.push(this.#processes.blindSteps());
+    const formerIds = formerUndoSteps(this.#step, this.#processes, recorded);
+    return withDoubtful({ leftIds: leftIds.flat(), doubtfulIds: doubtfulIds.flat() }, formerIds);
   }
 
   /** Counts each run of an activity once, however many of its steps nobody waits for. */
@@ -178,7 +196,7 @@ function mayHaveRun(step: Step, token: LiveToken, wait: WaitOf<'call'>): boolean
   return (request.doubt ?? null) !== null && callersUpToHandler(token) === null;
 }
 
-function stepIdsOf({ graph, handlerId }: Handler, count = 1): readonly string[] {
+export function stepIdsOf({ graph, handlerId }: Handler, count = 1): readonly string[] {
   const ids = undoStepIds(graph, handlerId);
   return Array.from({ length: count }, () => ids).flat();
 }
@@ -190,8 +208,10 @@ function stepIdsOfRecord({ record: { handlerId, elementId }, graph }: DueHandler
 function runningUndoSteps({ root }: Step): readonly string[] {
   return tokensWithin(root)
     .filter((token) => undoScopeOf(token) !== null)
-    .flatMap((token) => [
-      ...((token.childScopes?.size ?? 0) === 0 ? [token.elementId] : []),
-      ...stepIdsAfter(token),
-    ]);
+    .flatMap(runningStepsOf);
+}
+
+/** Lists the step at which a token of a handler stands, and those that it has yet to reach. */
+export function runningStepsOf(token: LiveToken): readonly string[] {
+  return [...((token.childScopes?.size ?? 0) === 0 ? [token.elementId] : []), ...stepIdsAfter(token)];
 }

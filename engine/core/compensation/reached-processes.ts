@@ -7,7 +7,7 @@ import {
   type CallActivity,
   type FlowNode,
 } from '../../../definitions/model/model.ts';
-import { unnamedCompletions } from '../migration/history-summary.ts';
+import { unnamedCompletions, type HistorySummary } from '../migration/history-summary.ts';
 import { endedFlowsOf } from '../migration/processes.ts';
 import { historyOf } from '../migration/read-history.ts';
 import { calledGraph } from '../state/called-instance.ts';
@@ -31,8 +31,15 @@ export function keyOf({ process }: Graph, elementId: string): string {
   return `${process.id} ${elementId}`;
 }
 
+/** An instance as it was before a migration. */
+interface EarlierInstance {
+  readonly root: DeployedGraph;
+  readonly history: HistorySummary;
+}
+
 export class ReachedProcesses {
   readonly #step: Step;
+  readonly #earlier: EarlierInstance | null;
   /** The keys name a deployment and a process. The first of several versions that are alike stands for all of them. */
   readonly #reached = new Map<string, DeployedGraph>();
   /** The versions of each process that are not alike, those of the snapshot first. */
@@ -41,16 +48,27 @@ export class ReachedProcesses {
   readonly #presumedIds = new Set<string>();
   readonly #callers = new Map<string, Map<FlowNode, Element>>();
   readonly #callees = new Map<string, Set<Graph>>();
-  readonly #undeployed: { readonly callId: string; readonly processId: string }[] = [];
+  readonly #undeployed: { readonly call: Element; readonly processId: string }[] = [];
 
   /** @throws NeedsHistory, NeedsCalledDeployments */
-  constructor(step: Step) {
+  constructor(step: Step, earlier: EarlierInstance | null = null) {
     this.#step = step;
+    this.#earlier = earlier;
     const ended = endedFlowsOf(step.before).map((flow) => calledGraph(step.context, flow));
-    for (const each of [...step.scopes.values(), ...ended]) this.#add(each);
+    for (const each of earlier === null ? [...step.scopes.values(), ...ended] : [earlier.root])
+      this.#add(each);
     for (const caller of this.#reached.values())
       for (const node of caller.graph.process.nodes.values())
         if (node.kind === 'callActivity') this.#addCall(caller, node);
+  }
+
+  get root(): Graph {
+    return (this.#earlier ?? this.#step).root.graph;
+  }
+
+  /** @throws NeedsHistory */
+  get history(): HistorySummary | null {
+    return this.#earlier?.history ?? historyOf(this.#step);
   }
 
   get elements(): readonly Element[] {
@@ -59,21 +77,27 @@ export class ReachedProcesses {
       .flatMap((graph) => [...graph.process.nodes.values()].map((node) => ({ graph, node })));
   }
 
-  /** Lists the call activities that may have run a process which is no longer deployed, or which the history does not name. */
-  blindCallIds(): readonly string[] {
-    const hasRun = (processId: string): boolean => historyOf(this.#step)?.trails.has(processId) ?? true;
+  /** Describes the undo steps of each call that may have run a process which cannot be found, or which the history does not name. */
+  blindSteps(isWanted: (call: Element) => boolean = () => true): readonly string[] {
+    const hasRun = (processId: string): boolean => this.history?.trails.has(processId) ?? true;
     const isUnnamed = ({ id, loop }: CallActivity): boolean => {
-      const history = historyOf(this.#step);
+      const { history } = this;
       const event = loop === null ? 'completed' : 'run completed';
       return history === null || unnamedCompletions(history, id, event).length > 0;
     };
-    const ids = [
-      ...this.#undeployed.flatMap(({ callId, processId }) => (hasRun(processId) ? callId : [])),
-      ...this.elements.flatMap(({ node }) =>
-        node.kind === 'callActivity' && namedCallees(node) === null && isUnnamed(node) ? node.id : [],
+    const calls = [
+      ...this.#undeployed.flatMap(({ call, processId }) => (hasRun(processId) ? call : [])),
+      ...this.elements.filter(
+        ({ node }) => node.kind === 'callActivity' && namedCallees(node) === null && isUnnamed(node),
       ),
     ];
-    return [...new Set(ids)];
+    return [
+      ...new Set(calls.filter(isWanted).map(({ node }) => `any in the process that ${node.id} has called`)),
+    ];
+  }
+
+  versionsOf({ process }: Graph): readonly Graph[] {
+    return [...(this.#versions.get(process.id) ?? [])];
   }
 
   get(processId: string): Graph | undefined {
@@ -146,15 +170,22 @@ export class ReachedProcesses {
   }
 
   #addCall({ graph, deploymentId }: DeployedGraph, node: CallActivity): void {
+    const rootId = (this.#earlier ?? this.#step).root.deploymentId;
     // Only the history knows the processes that an expression has chosen.
-    for (const processId of namedCallees(node) ?? historyOf(this.#step)?.trails.keys() ?? []) {
+    for (const processId of namedCallees(node) ?? this.history?.trails.keys() ?? []) {
       if (processId === null) continue;
-      const { versions, isIncomplete } = calledVersions(this.#step.context, deploymentId, node, processId);
+      const { versions, isIncomplete } = calledVersions(
+        this.#step.context,
+        rootId,
+        deploymentId,
+        node,
+        processId,
+      );
       const callees =
         versions.length > 0
           ? versions.map((each) => this.#add(each))
           : this.#presume(processId, node, deploymentId);
-      if (isIncomplete || callees.length === 0) this.#undeployed.push({ callId: node.id, processId });
+      if (isIncomplete || callees.length === 0) this.#undeployed.push({ call: { graph, node }, processId });
       for (const callee of callees) {
         getOrAdd(this.#callers, processId, () => new Map()).set(node, { graph, node });
         getOrAdd(this.#callees, keyOf(graph, node.id), () => new Set()).add(callee);
@@ -166,6 +197,8 @@ export class ReachedProcesses {
   #presume(processId: string, node: CallActivity, callerDeploymentId: string): readonly Graph[] {
     const known = this.get(processId);
     if (known !== undefined) return [known];
+    // A migration to a model without calls has deleted the list of called deployments.
+    if (this.#earlier !== null) return [];
     const found =
       this.#step.context.calls?.resolve(processId, fixedBindingOf(node), callerDeploymentId) ?? null;
     if (found === null) return [];

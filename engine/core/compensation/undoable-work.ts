@@ -5,7 +5,6 @@
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { isActivity } from '../../../definitions/model/model.ts';
-import { historyOf } from '../migration/read-history.ts';
 import { calledGraph } from '../state/called-instance.ts';
 import type { Graph } from '../state/graph.ts';
 import { lacksOutcome } from '../state/interrupted-call.ts';
@@ -30,7 +29,10 @@ export function countHandler(counts: HandlerCounts, { graph, handlerId }: Handle
 }
 
 /** Counts the compensation records that the instance holds. The `awaited` ones depend on a call whose outcome is not known yet. */
-export function recordedHandlers(step: Step): { due: HandlerCounts; awaited: HandlerCounts } {
+export function recordedHandlers(
+  step: Step,
+  isWanted: (record: CompensationRecord) => boolean = () => true,
+): { due: HandlerCounts; awaited: HandlerCounts } {
   const [due, awaited]: [HandlerCounts, HandlerCounts] = [new Map(), new Map()];
   const visit = (record: CompensationRecord, graph: Graph): void => {
     const inner = record.called === undefined ? graph : calledGraph(step.context, record.called).graph;
@@ -46,7 +48,7 @@ export function recordedHandlers(step: Step): { due: HandlerCounts; awaited: Han
   );
   const stored = step.compensations.stored(false).map((record) => ({ record, scopeId: record.scopeId }));
   for (const { record, scopeId } of [...stored, ...unstarted])
-    visit(record, (step.scopes.get(scopeId) ?? step.root).graph);
+    if (isWanted(record)) visit(record, (step.scopes.get(scopeId) ?? step.root).graph);
   return { due, awaited };
 }
 
@@ -68,14 +70,13 @@ export interface UndoableWork extends Handler {
  * @throws NeedsHistory, but only if some process has undo steps
  */
 export function unrecordedWork(
-  step: Step,
   processes: ReachedProcesses,
   recorded: HandlerCounts,
 ): readonly UndoableWork[] {
   const undos = undosOf(processes, recorded);
   if (undos.length === 0) return [];
-  const history = historyOf(step);
-  const ledger = history && new WorkLedger(step.root.graph, processes, history, undos);
+  const { history } = processes;
+  const ledger = history && new WorkLedger(processes, history, undos);
   const importedKeys = history && ledger && elementsBeforeImport(processes, ledger, history);
   const isUnseen = (activity: Element): boolean =>
     importedKeys?.has(keyOf(activity.graph, activity.node.id)) === true ||
@@ -127,15 +128,15 @@ function undosOf(processes: ReachedProcesses, recorded: HandlerCounts): readonly
 
 /** Whether the present models allow that the activity has had an effect and has no record. */
 function mayLackRecord(processes: ReachedProcesses, activity: Element): boolean {
-  const { graph, node } = activity;
+  const isEarlyEffect = (inner: Element): boolean =>
+    hasEffect(inner.graph, inner.node) && finishAt(inner.graph, inner.node.id) === null;
+  return mayDropRecord(processes, activity) || [...processes.inside(activity).values()].some(isEarlyEffect);
+}
+
+/** Whether the record of the finished activity can end with a scope around it. */
+export function mayDropRecord(processes: ReachedProcesses, { graph, node }: Element): boolean {
   const isNested = node.parentId !== graph.process.id || (isActivity(node) && node.loop !== null);
   const isClosed = (each: Graph): boolean =>
     each.process.inputs === undefined && processes.callsOf(each).length > 0;
-  const isEarlyEffect = (inner: Element): boolean =>
-    hasEffect(inner.graph, inner.node) && finishAt(inner.graph, inner.node.id) === null;
-  return (
-    (isNested && !graph.hasNestedCompensation) ||
-    processes.withCallers(graph).some(isClosed) ||
-    [...processes.inside(activity).values()].some(isEarlyEffect)
-  );
+  return (isNested && !graph.hasNestedCompensation) || processes.withCallers(graph).some(isClosed);
 }

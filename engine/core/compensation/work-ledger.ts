@@ -41,8 +41,8 @@ export class WorkLedger {
   /** Counts, for each handler, the runs that were interrupted and got a record all the same, as after a late result. */
   readonly #lateCounts = new Map<Undo, number>();
 
-  constructor(root: Graph, processes: ReachedProcesses, history: HistorySummary, undos: readonly Undo[]) {
-    this.#root = root;
+  constructor(processes: ReachedProcesses, history: HistorySummary, undos: readonly Undo[]) {
+    this.#root = processes.root;
     this.#processes = processes;
     this.#history = history;
     const blocks = undos.flatMap((undo) =>
@@ -74,6 +74,18 @@ export class WorkLedger {
     return [...byId.values()]
       .flatMap((activity) => [...this.#periodsOf(activity, true), ...this.#periodsOf(activity, false)])
       .reduce((count, { runCount }) => count + runCount, 0);
+  }
+
+  /** Tells whether the runs of an element belong to the runs of a block that are still open: all of them, or none. */
+  placeOf(inner: Element, block: Element): 'inside' | 'outside' | 'unknown' {
+    const period = this.#periodsOf(block, true).at(-1);
+    if (period?.to !== Infinity) return 'unknown';
+    const positions = (['entered', 'completed'] as const).flatMap((event) => this.positionsOf(inner, event));
+    const earlierCount = positions.filter((position) => position < period.from).length;
+    // An import places tokens without a history of the work before them.
+    if (earlierCount === positions.length) return this.#history.beganAtNoEvent ? 'unknown' : 'outside';
+    const isShared = period.runCount > 1 || this.#otherCallsOf(inner.graph, block).flat().length > 0;
+    return earlierCount > 0 || isShared ? 'unknown' : 'inside';
   }
 
   /** Lists the positions of an element's entries. Releases before 0.6.0 did not name the called process of an entry. */

@@ -42,6 +42,10 @@ export interface HistorySummary {
   firstNamed: number;
   firstCompensated: number;
   lastMigrated: number;
+  /** The position at which a migration has last left each deployment. */
+  readonly migratedFrom: Map<string, number>;
+  /** The ids that migrations have given to elements with a token. */
+  readonly renamed: Map<string, string>;
   hasMigrationWarning: boolean;
 }
 
@@ -55,6 +59,20 @@ export function unnamedCompletions(
 ): readonly number[] {
   const positions = trails.get(null)?.get(elementId)?.get(event) ?? [];
   return positions.filter((position) => firstNamed === 0 || position < firstNamed);
+}
+
+/** Returns the summary with its trails cut off at the position. */
+export function summaryBefore(summary: HistorySummary, position: number): HistorySummary {
+  const trails: HistorySummary['trails'] = new Map();
+  for (const [processId, elements] of summary.trails)
+    for (const [id, trail] of elements)
+      for (const [event, positions] of trail) {
+        const earlier = positions.filter((each) => each < position);
+        if (earlier.length === 0) continue;
+        const cut = getOrAdd(trails, processId, () => new Map<string, Trail>());
+        getOrAdd(cut, id, (): Trail => new Map()).set(event, earlier);
+      }
+  return { ...summary, trails };
 }
 
 export function emptySummary(): HistorySummary {
@@ -72,6 +90,8 @@ export function emptySummary(): HistorySummary {
     firstNamed: 0,
     firstCompensated: 0,
     lastMigrated: 0,
+    migratedFrom: new Map(),
+    renamed: new Map(),
     hasMigrationWarning: false,
   };
 }
@@ -101,8 +121,10 @@ function addToTrails(summary: HistorySummary, entry: HistoryEntry): void {
   if (calledProcessId !== null) summary.firstNamed ||= summary.length;
   if (event === 'started') summary.beganAtNoEvent = elementId === null;
   if (event === 'migrated') summary.lastMigrated = summary.length;
+  if (event === 'migrated') summary.migratedFrom.set(String(detail['from']), summary.length);
   if (event === 'migrationWarning') summary.hasMigrationWarning = true;
   if (elementId === null) return;
+  if (event === 'elementMigrated') summary.renamed.set(elementId, String(detail['to']));
   const elements = getOrAdd(summary.trails, calledProcessId, () => new Map<string, Trail>());
   const trail = getOrAdd(elements, elementId, (): Trail => new Map());
   if (event === 'errorThrown') summary.erringTrails.add(trail);

@@ -23,7 +23,7 @@ const REMEDY = 'if the instance compensates, undo it by hand';
 /** @throws NeedsCalledDeployments, NeedsHistory */
 export function lostUndoSteps(step: Step, next: Step, pairs: ProcessPairs): readonly MigrationWarning[] {
   const [old, now] = [new ReachedProcesses(step), new ReachedProcesses(next)];
-  const unrecorded = unrecordedWork(step, old, recordedHandlers(step).due).flatMap((work) =>
+  const unrecorded = unrecordedWork(old, recordedHandlers(step).due).flatMap((work) =>
     work.activityIds.flatMap((id) => warningAbout(work, id, old, now, pairs)),
   );
   const warnings = [...unrecorded, ...closedFlows(step, next), ...movedWork(step, pairs, old, now)];

@@ -42,6 +42,26 @@ const CALLED_TWICE = {
   'leave a record of each run': [open(undoable('charge')), open(undoable('debit'))],
 };
 
+/** Each row has the package's own flows before and after a migration. Without its own `pay`, it calls another package's. */
+const MIGRATED = {
+  'changes nothing': [{ pay: PAYS }, { pay: PAYS }, 'refund'],
+  'takes its undo step away': [{ pay: PAYS }, { pay: BARE }, undefined, 'refund'],
+  'renames its step': [{ pay: PAYS }, { pay: flow(undoable('debit')) }, undefined, 'refund'],
+  'moves it to a package without the undo step': [{ pay: PAYS }, {}, undefined, 'refund'],
+  'drops its call': [{}, { order: flow(call('gate'), { flow: 'mail' }), mail: BARE }, undefined, 'refund'],
+  'drops all calls': [
+    {},
+    { order: flow(call('gate')) },
+    undefined,
+    'any in the process that first has called, any in the process that second has called',
+  ],
+  'drops a flow without undo steps': [{ pay: BARE }, { order: flow(call('gate')) }],
+  'takes away the undo step of work that has not run': [
+    { pay: flow(call('charge'), { 'for-each': 'n', in: '=[]', steps: [undoable('fee')] }) },
+    { pay: BARE },
+  ],
+};
+
 /** Returns the steps that are left and those in doubt, each in alphabetical order. */
 function namedIn(warnings = []) {
   const named = (words) => warnings.find((each) => each.includes(words))?.split(': ')[1];
@@ -127,6 +147,20 @@ for (const target of testDatabases()) {
       assert.deepEqual(namedIn((await cancel({})).warnings), [undefined, 'refund']);
     });
 
+    it('counts as it ran beside another tenant with the same names', async () => {
+      await charge(PAYS);
+      const first = id;
+      await api.fetchTask('work');
+      await charge(BARE);
+      const named = [namedIn((await cancel({})).warnings)];
+      id = first;
+      named.push(namedIn((await cancel({})).warnings));
+      assert.deepEqual(named, [
+        [undefined, undefined],
+        ['refund', undefined],
+      ]);
+    });
+
     it('counts as it ran if an expression has chosen it', async () => {
       await charge(PAYS, [{ flow: '="pay"', id: 'first' }, call('gate')]);
       await deploy('payments', { pay: BARE });
@@ -172,6 +206,14 @@ for (const target of testDatabases()) {
       await cancel({});
       assert.match(String(warnings), /^charge in pay has finished .* so refund will not run/);
     });
+
+    for (const [name, [ownFlows, nextFlows, left, doubtful]] of Object.entries(MIGRATED))
+      it(`is judged by a cancellation after a migration that ${name}`, async () => {
+        await charge(ownFlows.pay === undefined ? PAYS : BARE, ORDER, ownFlows);
+        await migrate({ order: flow(...ORDER), ...nextFlows });
+        const named = [await dryWarnings(true), (await cancel({})).warnings];
+        for (const warnings of named) assert.deepEqual(namedIn(warnings), [left, doubtful]);
+      });
 
     for (const [name, cancelBy] of Object.entries({
       'Camunda 7': (client) => client.rest('DELETE', `process-instance/${id}`),

@@ -92,7 +92,7 @@ export function checkWarnings(
   if (ledger.plan.isTidy) checkConverse(ledger, view, last, migrationCount > 0);
 }
 
-/** A migration that takes all undo steps from a finished call is the last that can name them. */
+/** A migration that takes all undo steps from a finished call names them, and so does a cancellation. */
 function checkRemovals(view: View, former: readonly PlacedStep[], steps: readonly PlacedStep[]): void {
   const before = {
     ...view,
@@ -101,7 +101,7 @@ function checkRemovals(view: View, former: readonly PlacedStep[], steps: readonl
       view.history.findIndex(({ event }) => event === 'migrated'),
     ),
   };
-  const { ofMigrations } = new Warnings(view);
+  const { ofMigrations, left, doubtful } = new Warnings(view);
   for (const [index, placed] of former.entries()) {
     const [{ id, kind }, undoers] = [placed.step, undoersOf(placed)];
     if (kind !== 'call' || undoers.length === 0 || undoersOf(steps[index]).length > 0) continue;
@@ -111,6 +111,15 @@ function checkRemovals(view: View, former: readonly PlacedStep[], steps: readonl
       count(before, ['completed'], id) === 0 || undoers.some((each) => isTold(each.id)),
       'rule 5: removed by a migration',
       `${id} has lost its undo steps without a warning`,
+    );
+    const isToldAgain = (undoer: string) =>
+      count(before, ['entered'], `undo-${undoer}`) + namedCount([...left, ...doubtful], undoer) > 0;
+    demand(
+      !view.history.some(isCancellation) ||
+        count(before, ['completed'], id) === 0 ||
+        undoers.some((each) => isToldAgain(each.id)),
+      'rule 5: forgotten after a migration',
+      `the cancellation does not name the undo steps that ${id} has lost`,
     );
   }
 }
@@ -141,14 +150,14 @@ function checkConverse(
       `the cancellation has interrupted the undo step of ${id}`,
     );
     const isInBlock = (each: PlanStep): boolean => each.kind === 'block';
+    const hasChanged = steps.some((each) => each.step.next);
     const mayDoubt =
       [step, ...around.map((each) => each.step)].some(isInBlock) ||
-      isMigrated ||
+      (isMigrated && hasChanged) ||
       count(view, ['interrupted'], `undo-${id}`) > 0;
     const isDoubted = namedCount(warnings.doubtful, id) > 0;
     demand(!isDoubted || (mayDoubt && doneCount > 0), 'rule 5: doubted without need', counts);
     const isWarned = namedCount(warnings.ofMigrations, id) > 0;
-    const hasChanged = steps.some((each) => each.step.next);
     demand(!isWarned || (hasChanged && doneCount > 0), 'rule 5: migration warns without need', counts);
   }
 }

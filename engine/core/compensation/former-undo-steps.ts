@@ -1,0 +1,69 @@
+/**
+ * Finds the undo steps that a migration has taken from work without a record. The present model cannot name them, and a migration
+ * by release 0.7.0 or earlier gave no warning. So each earlier deployment judges the history up to the migration that left it.
+ */
+import { enclosingIdsOf } from '../../../definitions/model/compensation.ts';
+import { summaryBefore } from '../migration/history-summary.ts';
+import { historyOf } from '../migration/read-history.ts';
+import { graphOf } from '../state/graph.ts';
+import type { Step } from '../state/step.ts';
+import { ReachedProcesses } from './reached-processes.ts';
+import { handlerOf, undoStepIds } from './undo-steps.ts';
+import { mayDropRecord, unrecordedWork, type HandlerCounts, type UndoableWork } from './undoable-work.ts';
+
+/** They are only doubtful, because the history does not tell how a migration has mapped finished steps. @throws NeedsHistory, NeedsCalledDeployments */
+export function formerUndoSteps(
+  step: Step,
+  now: ReachedProcesses,
+  recorded: HandlerCounts,
+): readonly string[] {
+  const history = historyOf(step);
+  if (history === null) return [];
+  const ids = [...history.migratedFrom].flatMap(([deploymentId, position]) => {
+    const process = step.context.calls?.get(deploymentId, step.before.processId) ?? null;
+    if (process === null) return `any of the deployment ${deploymentId}`;
+    const root = { deploymentId, graph: graphOf(process) };
+    const old = new ReachedProcesses(step, { root, history: summaryBefore(history, position) });
+    const lost = unrecordedWork(old, new Map()).filter(
+      (work) => lacksOldRecord(work, old, now, recorded) || isLeftUnfinished(work, now, history.renamed),
+    );
+    return [...lost.flatMap(({ stepIds }) => stepIds), ...old.blindSteps()];
+  });
+  return [...new Set(ids)];
+}
+
+/** A migration keeps every record, but may rename its handler. */
+function lacksOldRecord(
+  { graph, activityIds, stepIds, unrecordedCount, isInDoubt }: UndoableWork,
+  old: ReachedProcesses,
+  now: ReachedProcesses,
+  recorded: HandlerCounts,
+): boolean {
+  const versions = now.versionsOf(graph);
+  const bareIds = activityIds.filter((id) => versions.every((each) => handlerOf(each, id) === null));
+  if (isInDoubt) return bareIds.length > 0;
+  const heldCount = [...recorded.values()]
+    .filter((held) => versions.includes(held.graph))
+    .filter((held) => undoStepIds(held.graph, held.handlerId).join() === stepIds.join())
+    .reduce((sum, { count }) => sum + count, 0);
+  return (
+    unrecordedCount > heldCount && bareIds.some((id) => mayDropRecord(old, { graph, node: graph.node(id) }))
+  );
+}
+
+function isLeftUnfinished(
+  { graph, activityIds, unfinishedCount }: UndoableWork,
+  now: ReachedProcesses,
+  renamed: ReadonlyMap<string, string>,
+): boolean {
+  const ids = new Set(activityIds);
+  for (const id of ids) ids.add(renamed.get(id) ?? id);
+  const isUndone = now
+    .versionsOf(graph)
+    .some((each) =>
+      [...ids]
+        .flatMap((id) => [id, ...enclosingIdsOf(each.process, id)])
+        .some((id) => handlerOf(each, id) !== null),
+    );
+  return unfinishedCount > 0 && !isUndone;
+}
