@@ -54,6 +54,10 @@ const SENTENCES: Readonly<Record<string, readonly [sentence: string, tone?: Even
   undoSkipped: [`not undone, because its outcome is unknown${KEY}`, 'bad'],
   undoUnchanged: ['is an undo step, and keeps its earlier value of {name}', 'warn'],
   undoInterrupted: ['its undoing was interrupted, and is not repeated', 'bad'],
+  undoLeft: [
+    'partly cancelled[; undo steps left: {undoStepsLeft}][; undo steps in doubt: {undoStepsInDoubt}]',
+    'warn',
+  ],
   notUndone: [`its late result was not undone${KEY}`, 'bad'],
   resultDropped: [
     'a result on channel {channel}[ from {workerId}] was dropped, because {why|its call had ended}',

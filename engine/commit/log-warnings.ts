@@ -15,7 +15,7 @@ export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void 
   for (const { event, elementId, detail } of warnings ?? []) {
     // The answer to the command has this warning.
     if (event === 'undoUnchanged' || event === 'migrationWarning' || event === 'commandWarning') continue;
-    if (event === 'cancelled' || event === 'cancelling') {
+    if (event === 'cancelled' || event === 'cancelling' || event === 'undoLeft') {
       // The Camunda API answers a cancellation without a body.
       for (const warning of cancellationWarnings(detail))
         log.warn('instance.undo-steps-left', { instanceId: origin.id, warning });

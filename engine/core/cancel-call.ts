@@ -2,6 +2,7 @@
 import { calledInstanceGone, endedRefusal, isEnded, run, type StimulusOf } from './apply-stimulus.ts';
 import { keepOtherFailures } from './barrier.ts';
 import { cancel } from './cancel.ts';
+import { DroppedUndoSteps } from './compensation/dropped-undo-steps.ts';
 import { interruptActivity } from './semantics/interrupt.ts';
 import { dropRun, openRuns } from './semantics/loops.ts';
 import type { AdvanceResult } from './state/effect.ts';
@@ -9,7 +10,7 @@ import { isRun, removeJoining, type LiveToken } from './state/live-state.ts';
 import { activeRunCount } from './state/loop-facts.ts';
 import type { Step } from './state/step.ts';
 
-/** @throws NeedsParts if not all parts of the instance are loaded */
+/** @throws NeedsParts, NeedsRequests, NeedsCalledDeployments, NeedsHistory, NeedsUndelivered */
 export function cancelCall(step: Step, { callId, reason }: StimulusOf<'cancelCall'>): AdvanceResult {
   const { before } = step;
   if (isEnded(before)) return endedRefusal(before);
@@ -18,12 +19,15 @@ export function cancelCall(step: Step, { callId, reason }: StimulusOf<'cancelCal
   if (call === null) return calledInstanceGone(step, callId);
   const token = outermostWithOnly(call);
   if (token === null) return cancel(step, { kind: 'cancel', reason });
-  cancelToken(step, token);
+  const dropped = new DroppedUndoSteps(step);
+  cancelToken(step, token, dropped);
+  dropped.addToHistory();
   return run(step, before.status === 'failed' && !keepOtherFailures(step));
 }
 
 /** Interrupts the token's activity and removes the token, without taking any outgoing flow. */
-export function cancelToken(step: Step, token: LiveToken): void {
+export function cancelToken(step: Step, token: LiveToken, dropped: DroppedUndoSteps): void {
+  dropped.add(token);
   step.compensations.causedBy('operator', () => interruptActivity(step, token));
   if (token.state === 'joining') removeJoining(token);
   const { owner } = token.scope;
@@ -42,7 +46,7 @@ export function isOnlyOne(token: LiveToken): boolean {
 }
 
 /** Returns the token of the outermost activity that would be empty without `token`, or null if the whole process would be. */
-function outermostWithOnly(token: LiveToken): LiveToken | null {
+export function outermostWithOnly(token: LiveToken): LiveToken | null {
   if (!isOnlyOne(token)) return token;
   return token.scope.owner && outermostWithOnly(token.scope.owner);
 }

@@ -14,8 +14,10 @@ import {
   type StimulusOf,
 } from './apply-stimulus.ts';
 import { keepOtherFailures } from './barrier.ts';
-import { cancelCall, cancelToken, isOnlyOne } from './cancel-call.ts';
+import { cancelToken, isOnlyOne, outermostWithOnly } from './cancel-call.ts';
 import { cancel } from './cancel.ts';
+import { DroppedUndoSteps } from './compensation/dropped-undo-steps.ts';
+import { owedUndoSteps } from './compensation/left-undo-steps.ts';
 import { correctUndoSteps } from './compensation/undo-corrections.ts';
 import { auditVariables } from './data/audit.ts';
 import { assignAll } from './data/scope-variables.ts';
@@ -30,7 +32,7 @@ import type { Modification } from './state/stimulus.ts';
 /** Maps each scope to the ids of the elements at which it gets new tokens. */
 type Starts = Map<LiveScope, string[]>;
 
-/** @throws NeedsParts if not all parts of the instance are loaded */
+/** @throws NeedsParts, NeedsRequests, NeedsCalledDeployments, NeedsHistory, NeedsUndelivered */
 export function modify(step: Step, { callId, instructions, variables }: StimulusOf<'modify'>): AdvanceResult {
   const { before } = step;
   if (isEnded(before)) return endedRefusal(before);
@@ -51,11 +53,13 @@ export function modify(step: Step, { callId, instructions, variables }: Stimulus
     assignAll(process, variables);
     correctUndoSteps(step, process, variables);
   }
+  const owed = instructions.some(({ action }) => action === 'cancel') ? owedUndoSteps(step) : undefined;
+  const dropped = new DroppedUndoSteps(step);
   try {
     const starts: Starts = new Map();
     for (const each of instructions) {
       const scope = each.action === 'start' ? scopeFor(step, process, each) : null;
-      if (scope === null) cancelAt(step, process, each, starts);
+      if (scope === null) cancelAt(step, process, each, starts, dropped);
       else starts.set(scope, [...(starts.get(scope) ?? []), each.elementId]);
     }
     for (const [scope, elementIds] of starts)
@@ -64,11 +68,13 @@ export function modify(step: Step, { callId, instructions, variables }: Stimulus
     if (error instanceof ElementFailure) return refusal(error.code, error.message);
     throw error;
   }
-  const reason = 'a modification has left nothing in it';
-  if (process.tokens.size === 0)
-    return callId === 0
-      ? cancel(step, { kind: 'cancel', reason })
-      : cancelCall(step, { kind: 'cancelCall', callId, reason });
+  if (process.tokens.size === 0) {
+    const caller = process.owner && outermostWithOnly(process.owner);
+    if (caller === null)
+      return cancel(step, { kind: 'cancel', reason: 'a modification has left nothing in it' }, owed);
+    cancelToken(step, caller, dropped);
+  }
+  dropped.addToHistory();
   const result = run(step, before.status === 'failed' && !keepOtherFailures(step));
   if (step.placement?.isPending !== true) return result;
   // A token has not reached its element. That is refused, because a retry would enter the sub-process at its start event.
@@ -83,6 +89,7 @@ function cancelAt(
   process: LiveScope,
   { elementId, tokenId }: Modification,
   starts: Starts,
+  dropped: DroppedUndoSteps,
 ): void {
   if (!process.graph.process.nodes.has(elementId))
     refuse(`the process ${process.graph.process.id} has no element ${JSON.stringify(elementId)}`);
@@ -104,7 +111,7 @@ function cancelAt(
       !starts.has(token.scope)
     )
       token = token.scope.owner;
-    if (token.state !== 'gone') cancelToken(step, token);
+    if (token.state !== 'gone') cancelToken(step, token, dropped);
   }
 }
 

@@ -38,6 +38,7 @@ const LOGGED_EVENTS: ReadonlySet<string> = new Set([
   'numberKeptAsText',
   'cancelled',
   'cancelling',
+  'undoLeft',
 ]);
 
 export interface JournalEntry {

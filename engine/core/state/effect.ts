@@ -188,6 +188,7 @@ export interface HistoryEffect {
     | 'outcomeUnknown'
     | 'undoSkipped'
     | 'undoInterrupted'
+    | 'undoLeft'
     | 'undoUnchanged'
     | 'notUndone'
     | 'decided'

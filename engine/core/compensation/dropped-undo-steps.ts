@@ -1,0 +1,97 @@
+/** Names the undo steps that an operator leaves by cancelling some activities, or a called instance, while the root goes on. */
+import { historyOf } from '../migration/read-history.ts';
+import { isRun, type LiveToken } from '../state/live-state.ts';
+import type { CompensationRecord } from '../state/snapshot.ts';
+import type { Step } from '../state/step.ts';
+import { leftDetail, runningStepsOf, stepIdsOf, type LeftUndoSteps } from './left-undo-steps.ts';
+import { keyOf, ReachedProcesses, type Element } from './reached-processes.ts';
+import { owedHandlersIn, type OwedHandler } from './stopped-steps.ts';
+import { tokensWithin, undoScopeOf } from './undo-steps.ts';
+import { countHandler, recordedHandlers, unrecordedWork, type HandlerCounts } from './undoable-work.ts';
+import { WorkLedger } from './work-ledger.ts';
+
+export class DroppedUndoSteps {
+  readonly #step: Step;
+  readonly #records: ReadonlySet<CompensationRecord>;
+  readonly #due: HandlerCounts;
+  readonly #stopped: readonly OwedHandler[];
+  readonly #running: readonly { readonly token: LiveToken; readonly ids: readonly string[] }[];
+  /** Has one token for each cancelled element. */
+  readonly #cancelled = new Map<string, LiveToken>();
+
+  /** Create this before any token is interrupted. */
+  constructor(step: Step) {
+    this.#step = step;
+    this.#records = new Set(step.compensations.stored(false));
+    this.#due = recordedHandlers(step).due;
+    this.#stopped = [...step.root.tokens].flatMap((token) => owedHandlersIn(step, token));
+    this.#running = tokensWithin(step.root)
+      .filter((token) => undoScopeOf(token) !== null)
+      .map((token) => ({ token, ids: runningStepsOf(token) }));
+  }
+
+  add(token: LiveToken): void {
+    this.#cancelled.set(keyOf(token.scope.graph, token.elementId), token);
+  }
+
+  /** Call this when the tokens have gone, and before any other runs. @throws NeedsCalledDeployments, NeedsHistory */
+  addToHistory(): void {
+    const step = this.#step;
+    if (this.#cancelled.size === 0) return;
+    for (const { token, handlerId } of this.#stopped.filter((each) => each.token.state === 'gone'))
+      countHandler(this.#due, { graph: token.scope.graph, handlerId });
+    const { due } = recordedHandlers(step);
+    // A saga moves the records out of the activity, and only a later throw event would run them.
+    const moved = recordedHandlers(step, (record) => !this.#records.has(record)).due;
+    const unrecorded = this.#unrecorded();
+    const leftIds = [
+      ...this.#running.flatMap(({ token, ids }) => (token.state === 'gone' ? ids : [])),
+      ...[...this.#due]
+        .reverse()
+        .flatMap(([key, before]) => stepIdsOf(before, before.count - (due.get(key)?.count ?? 0))),
+      ...unrecorded.leftIds,
+    ];
+    const doubtfulIds = new Set([
+      ...[...moved.values()].flatMap((each) => stepIdsOf(each)),
+      ...unrecorded.doubtfulIds,
+    ]);
+    if (leftIds.length + doubtfulIds.size > 0)
+      step.history('undoLeft', null, leftDetail({ leftIds, doubtfulIds: [...doubtfulIds] }));
+  }
+
+  #unrecorded(): LeftUndoSteps {
+    const processes = new ReachedProcesses(this.#step);
+    const history = historyOf(this.#step);
+    const ledger = history && new WorkLedger(processes, history, []);
+    const blocks = [...this.#cancelled.values()].map((token) => {
+      const block: Element = { graph: token.scope.graph, node: token.scope.graph.node(token.elementId) };
+      const keys = new Set([keyOf(block.graph, token.elementId), ...processes.inside(block).keys()]);
+      return { block, keys, isOneRun: isRun(token) };
+    });
+    const [leftIds, doubtfulIds]: [string[], string[]] = [[], []];
+    for (const work of unrecordedWork(processes, this.#due).toReversed()) {
+      const { graph, activityIds, unrecordedCount, unfinishedCount, isInDoubt } = work;
+      const places = blocks.flatMap(({ block, keys, isOneRun }) =>
+        activityIds.flatMap((id) => {
+          const node = graph.node(id);
+          if (!keys.has(keyOf(graph, id))) return [];
+          const place = ledger?.placeOf({ graph, node }, block) ?? 'unknown';
+          if (!isOneRun || place === 'outside') return place;
+          // A called instance has records of its own top level until it ends, so any other such work is another run's.
+          const isTopLevel =
+            node.parentId === graph.process.id &&
+            processes.callsOf(graph).every((call) => call.node === block.node);
+          return isTopLevel && unfinishedCount === 0 ? 'outside' : 'unknown';
+        }),
+      );
+      if (places.every((place) => place === 'outside')) continue;
+      const count = unrecordedCount + unfinishedCount;
+      const isSure = places.length === activityIds.length && !places.includes('unknown');
+      if (isSure) leftIds.push(...stepIdsOf(work, count));
+      if (history === null || isInDoubt || (!isSure && count > 0)) doubtfulIds.push(...work.stepIds);
+    }
+    const isCancelled = ({ graph, node }: Element): boolean =>
+      blocks.some(({ keys }) => keys.has(keyOf(graph, node.id)));
+    return { leftIds, doubtfulIds: [...doubtfulIds, ...processes.blindSteps(isCancelled)] };
+  }
+}

@@ -1,0 +1,174 @@
+/** A client of Camunda cancels a part of an instance and gets no body back, so the history and the log name the undo steps that it leaves. */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { testDatabases } from '../../../support/database.ts';
+import { TestEngine } from '../../../support/engine.ts';
+import { chain, clientOf, element, external, seven } from './small-models.ts';
+
+const ENV = { SUTRA_COMPAT_CAMUNDA7: 'true', SUTRA_COMPAT_CAMUNDA8: 'true' };
+const runs = (count) =>
+  `<bpmn:multiInstanceLoopCharacteristics><bpmn:loopCardinality>${count}</bpmn:loopCardinality></bpmn:multiInstanceLoopCharacteristics>`;
+
+const undoneBy = (id, undoId) =>
+  `<bpmn:boundaryEvent id="${id}-undo" attachedToRef="${id}"><bpmn:compensateEventDefinition/></bpmn:boundaryEvent>` +
+  element(
+    'serviceTask',
+    undoId,
+    `isForCompensation="true" camunda:type="external" camunda:topic="${undoId}"`,
+  );
+const association = (id, undoId) =>
+  `<bpmn:association id="to-${undoId}" sourceRef="${id}-undo" targetRef="${undoId}"/>`;
+const undoable = (id, undoId) => undoneBy(id, undoId) + association(id, undoId);
+const calls = (id, processId, loop = '') =>
+  element('callActivity', id, `calledElement="${processId}"`, '', loop);
+const thenBook = (id, node) => node + external('book') + chain(id, 'book');
+
+const CHARGE = external('charge') + undoable('charge', 'refund');
+const PAY = seven('pay', 'charge', thenBook('charge', CHARGE));
+const VIA_BANK = [
+  seven('pay', 'via', thenBook('via', calls('via', 'bank'))),
+  seven('bank', 'charge', CHARGE),
+];
+const BARE = seven('pay', 'charge', thenBook('charge', external('charge')));
+const SUB = `<bpmn:subProcess id="part"><bpmn:startEvent id="in"/>${chain('in', 'charge')}${thenBook('charge', CHARGE)}</bpmn:subProcess>`;
+
+/** The element `part` runs beside `ship`, which keeps the root going. */
+const order = (part) =>
+  seven(
+    'order',
+    'fork',
+    `<bpmn:parallelGateway id="fork"/>${part}${external('ship')}${chain('fork', 'part')}${chain('fork', 'ship')}`,
+  );
+
+for (const target of testDatabases()) {
+  describe(`the cancellation of a part of an instance on ${target.name}`, () => {
+    let api, stored, client, id, tenant;
+    let count = 0;
+    before(async () => {
+      stored = await target.createInProcess();
+      api = await TestEngine.start({ database: await stored.open(), env: ENV });
+      client = clientOf(api);
+    });
+    after(async () => {
+      await api.stop();
+      await stored.drop();
+    });
+
+    async function begin(models, flows = {}) {
+      // The tasks of the last instance must not be fetched.
+      await api.post(`/sutra/instances/${id}/cancel`, {});
+      tenant = `tenant-${++count}`;
+      await api.deploy({
+        'package.yaml': `labels: { tenant: ${tenant}, module: shop, version: '1' }`,
+        ...Object.fromEntries(models.map((text, index) => [`bpmn/model-${index}.bpmn`, text])),
+        ...flows,
+      });
+      id = (await client.rest('POST', `process-definition/key/order/tenant-id/${tenant}/start`, {})).id;
+    }
+
+    const finish = async (topic) => client.complete((await client.take(topic))[0]);
+    const calledIds = () => client.ids(`process-instance?superProcessInstance=${id}`);
+    const remove = (calledId) => client.rest('DELETE', `process-instance/${calledId}`);
+    const cancelIn = (instanceId, ...ids) =>
+      client.rest('POST', `process-instance/${instanceId}/modification`, {
+        instructions: ids.map((activityId) => ({ type: 'cancel', activityId })),
+      });
+
+    /** Returns the steps that each entry of the history names as left and as doubtful, once the log is seen to agree. */
+    async function named() {
+      const { entries } = (await api.get(`/sutra/instances/${id}/history`)).body;
+      const pairs = entries
+        .map(({ detail }) => [detail.undoStepsLeft, detail.undoStepsInDoubt])
+        .filter((pair) => pair.some(Boolean));
+      const lines = api.log.lines.filter((line) => line.includes('undo-steps-left') && line.includes(id));
+      assert.equal(lines.length, pairs.flat().filter(Boolean).length);
+      return pairs;
+    }
+
+    const LEFT = [['refund', undefined]];
+    const WAYS = {
+      'its deletion': async () => remove((await calledIds())[0]),
+      'a modification of its caller': () => cancelIn(id, 'part'),
+      'a modification that empties it': async () => cancelIn((await calledIds())[0], 'book'),
+      'a modification that empties its caller': () => cancelIn(id, 'part', 'ship'),
+      'a modification by a client of Camunda 8': async () => {
+        const filter = { tenantId: tenant, elementId: 'part' };
+        const [found] = (await client.ok('POST', '/v2/element-instances/search', { filter })).items;
+        await client.ok('POST', `/v2/process-instances/${found.processInstanceKey}/modification`, {
+          terminateInstructions: [{ elementInstanceKey: found.elementInstanceKey }],
+        });
+      },
+    };
+
+    for (const [name, cancel] of Object.entries(WAYS))
+      it(`names the undo step of a called instance once, after ${name}`, async () => {
+        await begin([order(calls('part', 'pay')), PAY]);
+        await finish('charge');
+        await cancel();
+        assert.deepEqual(await named(), LEFT);
+      });
+
+    for (const [name, [models, expected]] of Object.entries({
+      'a sub-process': [[order(SUB)], LEFT],
+      'a process that has returned to it': [[order(calls('part', 'pay')), ...VIA_BANK], LEFT],
+      'its unfinished call activity': [
+        [order(calls('part', 'pay') + undoable('part', 'refund')), BARE],
+        LEFT,
+      ],
+      'a model without undo steps': [[order(calls('part', 'pay')), BARE], []],
+    }))
+      it(`judges ${name}, and names nothing before the first effect`, async () => {
+        await begin(models);
+        await cancelIn(id, 'part');
+        assert.deepEqual(await named(), []);
+        await begin(models);
+        await finish('charge');
+        await cancelIn(id, 'part');
+        assert.deepEqual(await named(), expected);
+      });
+
+    it('names nothing of the work beside it', async () => {
+      await begin([order(calls('part', 'pay')), ...VIA_BANK]);
+      await finish('charge');
+      await cancelIn(id, 'ship');
+      assert.deepEqual(await named(), []);
+    });
+
+    for (const [name, [models, hasReturned, expected]] of Object.entries({
+      'is still running': [[PAY], false, []],
+      'has returned': [[PAY], true, []],
+      'has charged in a further process, which the history does not assign': [
+        VIA_BANK,
+        false,
+        [[undefined, 'refund']],
+      ],
+    }))
+      it(`tells one run from another that ${name}`, async () => {
+        await begin([order(calls('part', 'pay', runs(3))), ...models]);
+        const [done, idle] = await client.take('charge');
+        await client.complete(done);
+        if (hasReturned) await finish('book');
+        await remove(idle.processInstanceId);
+        assert.deepEqual(await named(), expected);
+      });
+
+    it('names the undo step of the one run that it ends', async () => {
+      await begin([order(calls('part', 'pay', runs(2))), PAY]);
+      const tasks = await client.take('charge');
+      for (const task of tasks) await client.complete(task);
+      await remove(tasks[0].processInstanceId);
+      assert.deepEqual(await named(), LEFT);
+    });
+
+    it('doubts the undo step that a flow with inputs leaves to its caller', async () => {
+      const steps = [{ call: 'charge', compensate: [{ call: 'work', id: 'refund' }] }, { call: 'work' }];
+      await begin([order(calls('part', 'pay'))], {
+        'channels.yaml': 'channels: [{ name: work, transport: pull }, { name: charge, transport: pull }]',
+        'flows/pay.yaml': JSON.stringify({ inputs: {}, steps }),
+      });
+      await api.complete(await api.fetchTask('charge'), {});
+      await remove((await calledIds())[0]);
+      assert.deepEqual(await named(), [[undefined, 'refund']]);
+    });
+  });
+}
