@@ -22,7 +22,7 @@ import { readExternalTask } from '../store/queries/tasks.ts';
 import { partOfKey } from '../turns/implicit-key.ts';
 import { readInstanceSecrets, type SensitiveDeps } from './instance-secrets.ts';
 import { isNamedCode } from './named-codes.ts';
-import { valuesInRequest, type SentRequest } from './request-values.ts';
+import { addValuesOfRequest, type SentRequest } from './request-values.ts';
 
 interface RequestSecretsDeps extends SensitiveDeps {
   readonly remembered: RowCache;
@@ -112,7 +112,7 @@ export class RequestSecrets implements NoteHiding {
     );
     const readable = [...new Set([own, ...models])].filter((model) => model !== null);
     const sender = { values, ordinary, models: readable, names, formerNames, hasForeignSecrets, isAwaited };
-    values.addQuoted(valuesInRequest(request, own, sender));
+    addValuesOfRequest(request, own, sender);
     return { values, names, models: [own, ...models] };
   }
 }

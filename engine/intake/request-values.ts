@@ -18,13 +18,7 @@ import { runsIn } from '../core/hiding/short-fields.ts';
 import type { NamedValue } from '../core/state/snapshot.ts';
 import { summaryOf } from '../deployments/version-summary.ts';
 import type { Delivery } from '../ports/transport.ts';
-import {
-  compositionOf,
-  isGiven,
-  unexplainedWordsIn,
-  unknownWordsIn,
-  type SenderData,
-} from './request-words.ts';
+import { compositionOf, isGiven, RequestWords, type SenderData } from './request-words.ts';
 
 export type SentRequest = Pick<
   Delivery,
@@ -49,35 +43,34 @@ export interface Sender extends SenderData {
   readonly isAwaited: boolean;
 }
 
-/** A request's texts are split into words only up to this size of its body. */
-const MAX_SPLIT_BYTES = 1024 * 1024;
-
-/** @param model is null if this replica cannot read the request's package */
-export function valuesInRequest(
-  request: SentRequest,
-  model: PackageModel | null,
-  sender: Sender,
-): readonly NamedValue[] {
+/**
+ * Adds the request's secrets to the sender's values.
+ * @param model is null if this replica cannot read the request's package
+ */
+export function addValuesOfRequest(request: SentRequest, model: PackageModel | null, sender: Sender): void {
   const parsed = parseExactJson(request.body);
   const body = parsed.ok ? (parsed.value as Value) : Buffer.from(request.body).toString();
-  const content = { request, body, isJson: parsed.ok };
+  const words = new RequestWords(sender);
+  const content = { request, body, isJson: parsed.ok, words };
   const text = shownTextOf([body, request.headers], new Set());
   const isCall = model !== null && sender.isAwaited;
   const known = sender.hasForeignSecrets ? sender.values.foundIn(text) : sender.values.quotedIn(text);
   // The request's own package may not know that a caller has computed one of its texts.
-  const computed = known.filter(([, name]) => !isGiven(name, sender));
-  return [
+  words.addUnexplained(known.filter(([, name]) => !isGiven(name, sender)));
+  const held = [
     ...(isCall ? valuesInCall(content, model, sender) : valuesInUnawaited(content, sender)),
     ...(model === null ? [] : valuesInReshaped(content, model, sender)),
-    ...unexplainedWordsIn(splittable(computed, request), sender),
     ...known,
-  ].map(([value, name]) => [value, name]);
+  ];
+  sender.values.addQuoted(held.map(([value, name]) => [value, name]));
+  words.addTo(sender.values);
 }
 
 interface Content {
   readonly request: SentRequest;
   readonly body: Value;
   readonly isJson: boolean;
+  readonly words: RequestWords;
 }
 
 /** Collects a call's inputs that come from a sensitive variable, which may be transient or have been overwritten. */
@@ -98,13 +91,10 @@ function valuesInCall(content: Content, model: PackageModel, sender: Sender): re
     [...model.processes.values()].some(({ rules }) => rules.handsOutCurrentVariables);
   const current = getsCurrent ? ordinary.secretsAmong(values.collected()) : [];
   const computed = partsFrom(compositionOf(model).computedNames, calls, content);
+  content.words.addUnknown(ordinary.secretsAmong(unsure));
+  content.words.addUnexplained([...computed, ...current.filter(([, name]) => !isGiven(name, sender))]);
   return [
-    ...withWordsIfUnknown(ordinary.secretsAmong(secret), content.request, sender),
-    ...unknownWordsIn(splittable(ordinary.secretsAmong(unsure), content.request), sender),
-    ...unexplainedWordsIn(
-      splittable([...computed, ...current.filter(([, name]) => !isGiven(name, sender))], content.request),
-      sender,
-    ),
+    ...withWordsIfUnknown(ordinary.secretsAmong(secret), content, sender),
     ...values.foundIn(textOfValues(ordinary.secretsAmong(derived))),
     ...current,
   ];
@@ -112,7 +102,7 @@ function valuesInCall(content: Content, model: PackageModel, sender: Sender): re
 
 /** A URL, a connector's body or another format than JSON does not tell where an input went, or how it was escaped. */
 function valuesInReshaped(content: Content, model: PackageModel, sender: Sender): readonly NamedValue[] {
-  const { request, body } = content;
+  const { request, body, words } = content;
   const { values, ordinary, names } = sender;
   const source = sourceOfReshaped(content, model, [...summaryOf(model).hiddenNames, ...sender.formerNames]);
   if (source === undefined) return [];
@@ -124,11 +114,12 @@ function valuesInReshaped(content: Content, model: PackageModel, sender: Sender)
     sourceOfReshaped(content, model, lostNamesOf(content, model, texts, sender)) !== undefined;
   if (!hasLostSource && ordinary.hasSecretIn(textOfValues(texts))) {
     const isComputed = sourceOfReshaped(content, model, compositionOf(model).computedNames) !== undefined;
-    const sent = isComputed ? texts.filter(([text]) => !ordinary.isInput(text)) : [];
-    return [...unexplainedWordsIn(splittable(sent, request), sender), ...held];
+    if (isComputed) words.addUnexplained(texts.filter(([text]) => !ordinary.isInput(text)));
+    return held;
   }
   const secrets = ordinary.secretsAmong(texts).filter(([text]) => !ordinary.isInput(text));
-  return [...unknownWordsIn(splittable(secrets, request), sender), ...secrets, ...held];
+  words.addUnknown(secrets);
+  return [...secrets, ...held];
 }
 
 function declaredNamesOf({ processes }: PackageModel): readonly string[] {
@@ -176,7 +167,7 @@ function readsField(request: SentRequest, model: PackageModel, keys: readonly st
 
 /** An object that was sent whole shows its keys: a lost one then stands beside one whose value is still there. */
 function listsLostField({ body, headers }: SentRequest, fields: ReadonlyMap<string, boolean>): boolean {
-  const text = `${Buffer.from(body.subarray(0, MAX_SPLIT_BYTES)).toString()} ${headers[URL_HEADER] ?? ''}`;
+  const text = `${Buffer.from(body).toString()} ${headers[URL_HEADER] ?? ''}`;
   const listed = new Set(text.match(/\b\w+(?=\\?"?[:=>])/g)?.map((key) => fields.get(key)));
   return listed.has(false) && listed.has(true);
 }
@@ -240,7 +231,8 @@ function pathAndQueryOf({ headers }: SentRequest): readonly string[] {
 }
 
 /** The scope of a send or an interrupted call may have ended, so this collects all that the view of its task withholds. */
-function valuesInUnawaited({ request, body, isJson }: Content, sender: Sender): readonly NamedValue[] {
+function valuesInUnawaited(content: Content, sender: Sender): readonly NamedValue[] {
+  const { request, body, isJson, words } = content;
   const { headers, channel, idempotencyKey, quotedCount } = request;
   const { names, values: known, ordinary } = sender;
   const values = new SensitiveValues();
@@ -253,33 +245,27 @@ function valuesInUnawaited({ request, body, isJson }: Content, sender: Sender): 
   values.collect(body, names, isWhollyHidden ? first : null);
   if (names.has('header')) values.collect(headers, names, first);
   const texts = values.collected();
+  // If the instance still knows a secret of the request, it also knows what stood beside it.
+  const isKnown = known.quotedIn(textOfValues(texts)).length > 0 || ordinary.hasSecretIn(textOfValues(texts));
+  const neighbours = new Set(isKnown ? ordinary.neighbours().flatMap(withWords) : []);
+  const isInQuestion = ([text]: NamedValue): boolean => !neighbours.has(text);
   // Any word of a text such as "Pay DE89…" may be the value.
-  if (request.body.length <= MAX_SPLIT_BYTES)
-    for (const [text, name] of texts) values.collect(withWords(text), names, name);
-  if (known.quotedIn(textOfValues(texts)).length === 0 && !ordinary.hasSecretIn(textOfValues(texts)))
-    return withWordsIfUnknown(values.collected(), request, sender);
-  // The instance still knows a secret of the request, and so it also knows what stood beside it.
-  const neighbours = new Set(ordinary.neighbours().flatMap(withWords));
-  const secrets = ordinary.secretsAmong(values.collected().filter(([text]) => !neighbours.has(text)));
-  return [
-    ...unknownWordsIn(splittable(secrets, request), sender),
-    ...secrets,
-    ...known.foundIn(textOfValues(secrets)),
-  ];
+  for (const [text, name] of words.splittable(texts.filter(isInQuestion)))
+    values.collect(withWords(text), names, name);
+  if (!isKnown) return withWordsIfUnknown(values.collected(), content, sender);
+  const secrets = ordinary.secretsAmong(values.collected().filter(isInQuestion));
+  words.addUnknown(secrets);
+  return [...secrets, ...known.foundIn(textOfValues(secrets))];
 }
 
 /** If the instance no longer knows the secret from which "G-483920" was made, any run of letters or digits may be that secret. */
 function withWordsIfUnknown(
   texts: readonly NamedValue[],
-  request: SentRequest,
-  sender: Sender,
+  { words }: Content,
+  { ordinary }: Sender,
 ): readonly NamedValue[] {
-  const unknown = texts.filter(([text]) => !sender.ordinary.hasSecretIn(text));
-  return [...unknownWordsIn(splittable(unknown, request), sender), ...texts];
-}
-
-function splittable(texts: readonly NamedValue[], { body }: SentRequest): readonly NamedValue[] {
-  return body.length > MAX_SPLIT_BYTES ? [] : texts;
+  words.addUnknown(texts.filter(([text]) => !ordinary.hasSecretIn(text)));
+  return texts;
 }
 
 function withWords(text: string): readonly string[] {

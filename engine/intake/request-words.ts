@@ -9,10 +9,12 @@ import type { PackageModel } from '../../definitions/model/package-model.ts';
 import { SOURCE_TEXT } from '../../definitions/model/variables/template-names.ts';
 import { stringsOf, templatePartsIn, type Path } from '../../definitions/package/neighbours.ts';
 import { namesComposedFrom } from '../../definitions/package/sensitive-names.ts';
+import type { Span } from '../core/hiding/cut-values.ts';
 import { declaredSecretsOf } from '../core/hiding/ordinary-data.ts';
 import { SensitiveValues } from '../core/hiding/sensitive-values.ts';
 import { runsIn } from '../core/hiding/short-fields.ts';
 import type { Secrets } from '../core/hiding/snapshot-values.ts';
+import { searchForParts } from '../core/hiding/word-parts.ts';
 import type { NamedValue } from '../core/state/snapshot.ts';
 import { summaryOf } from '../deployments/version-summary.ts';
 
@@ -66,53 +68,96 @@ export function isGiven(name: string, { models }: SenderData): boolean {
   );
 }
 
-/** Returns the words that belong neither to a known secret nor to what the model puts beside one. */
-export function unknownWordsIn(texts: readonly NamedValue[], { ordinary }: Secrets): readonly NamedValue[] {
-  return otherWordsIn(
-    texts,
-    (text) => ordinary.secretsIn(text),
-    () => ordinary.neighbours(),
-  );
-}
-
-/** A computed text may hold earlier values beside the present one, as when a loop appends to it. No model has written those words. */
-export function unexplainedWordsIn(texts: readonly NamedValue[], sender: SenderData): readonly NamedValue[] {
-  const { ordinary, values, models } = sender;
-  const ofModel = ({ words, paths }: Composition): readonly string[] => [
-    ...words,
-    ...ordinary.textsAt(paths).filter((text) => values.quotedIn(text).length === 0),
-  ];
-  return otherWordsIn(
-    ordinary.secretsAmong(texts),
-    (text) => ordinary.secretsIn(text).filter(([, name]) => isGiven(name, sender)),
-    () => [...ordinary.neighbours(), ...ordinary.constants(), ...models.map(compositionOf).flatMap(ofModel)],
-  );
-}
+/** Texts are split into words only if they have at most this many characters together. The number is a guess. */
+const MAX_SPLIT_CHARACTERS = 1024 * 1024;
 
 /** An escape would join the word after it, as in "code%204711". */
 const ESCAPES = /\\[nrt]|%[\da-f]{2}/g;
 
-function otherWordsIn(
-  texts: readonly NamedValue[],
-  secretsIn: (text: string) => readonly NamedValue[],
-  ordinaryTexts: () => readonly string[],
-): readonly NamedValue[] {
-  const words = new SensitiveValues();
-  let ordinary: ReadonlySet<string> | undefined;
-  for (const [text, name] of texts) {
-    const known = new Set(secretsIn(text).flatMap(([secret]) => runsIn(secret)));
-    const isExplained = (word: string): boolean =>
-      known.has(word) || (ordinary ??= new Set(ordinaryTexts().flatMap(runsIn))).has(word);
-    for (const word of new Set([text, text.replace(ESCAPES, ' ')].flatMap(runsIn))) {
-      const pieces = isExplained(word) ? [] : piecesOf(word, isExplained);
-      words.collect(
-        pieces.filter((piece) => !isExplained(piece)),
-        new Set(),
-        name,
-      );
+/** Gathers the words of one request that are in question. */
+export class RequestWords {
+  readonly #sender: SenderData;
+  readonly #words = new Set<string>();
+  /** These are the words, and what is left of them without an explained beginning or end. */
+  readonly #pieces = new SensitiveValues();
+  readonly #ordinaryWords: ReadonlySet<string>[] = [];
+  /** This is the name of a text that was too large to split. */
+  #unsplitName: string | undefined;
+
+  constructor(sender: SenderData) {
+    this.#sender = sender;
+  }
+
+  /** Adds the words that belong neither to a known secret nor to what the model puts beside one. */
+  addUnknown(texts: readonly NamedValue[]): void {
+    const { ordinary } = this.#sender;
+    this.#add(
+      texts,
+      (text) => ordinary.secretsIn(text),
+      () => ordinary.neighbours(),
+    );
+  }
+
+  /** A computed text may hold earlier values beside the present one, as when a loop appends to it. No model has written those words. */
+  addUnexplained(texts: readonly NamedValue[]): void {
+    const { ordinary, values, models } = this.#sender;
+    const ofModel = ({ words, paths }: Composition): readonly string[] => [
+      ...words,
+      ...ordinary.textsAt(paths).filter((text) => values.quotedIn(text).length === 0),
+    ];
+    this.#add(
+      ordinary.secretsAmong(texts),
+      (text) => ordinary.secretsIn(text).filter(([, name]) => isGiven(name, this.#sender)),
+      () => [
+        ...ordinary.neighbours(),
+        ...ordinary.constants(),
+        ...models.map(compositionOf).flatMap(ofModel),
+      ],
+    );
+  }
+
+  /** Returns no texts if they are too large. Any word may then be a secret, so all that is said about the request is hidden. */
+  splittable(texts: readonly NamedValue[]): readonly NamedValue[] {
+    if (texts.reduce((sum, [text]) => sum + text.length, 0) <= MAX_SPLIT_CHARACTERS) return texts;
+    this.#unsplitName = texts[0]?.[1];
+    return [];
+  }
+
+  /** Makes the values hide the words, and their parts. */
+  addTo(values: SensitiveValues): void {
+    const pieces = this.#pieces.collected();
+    const name = this.#unsplitName ?? pieces[0]?.[1];
+    if (name === undefined) return;
+    values.addQuoted(pieces);
+    const isOrdinary = (word: string): boolean => this.#ordinaryWords.some((each) => each.has(word));
+    const spansIn = this.#unsplitName === undefined ? searchForParts(this.#words, isOrdinary) : wholeOf;
+    values.setUnknown({ name, spansIn });
+  }
+
+  #add(
+    texts: readonly NamedValue[],
+    secretsIn: (text: string) => readonly NamedValue[],
+    ordinaryTexts: () => readonly string[],
+  ): void {
+    const mixed = texts.filter(([text]) => !secretsIn(text).some(([secret]) => secret === text));
+    if (mixed.length === 0) return;
+    const ordinary = new Set(ordinaryTexts().flatMap(runsIn));
+    this.#ordinaryWords.push(ordinary);
+    for (const [text, name] of this.splittable(mixed)) {
+      const known = new Set(secretsIn(text).flatMap(([secret]) => runsIn(secret)));
+      const isExplained = (word: string): boolean => known.has(word) || ordinary.has(word);
+      for (const word of new Set([text, text.replace(ESCAPES, ' ')].flatMap(runsIn))) {
+        if (isExplained(word)) continue;
+        const pieces = piecesOf(word, isExplained).filter((piece) => !isExplained(piece));
+        this.#words.add(word);
+        this.#pieces.collect(pieces, new Set(), name);
+      }
     }
   }
-  return words.collected();
+}
+
+function wholeOf(text: string): readonly Span[] {
+  return text === '' ? [] : [[0, text.length]];
 }
 
 /** The length is a guess. It bounds the work for a word that is encoded data. */

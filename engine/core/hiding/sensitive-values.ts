@@ -27,6 +27,12 @@ type Purpose = 'view' | 'store';
 /** Returns a collected value as it must be searched for, or null if it is no secret. */
 type Narrow = (value: NamedValue) => NamedValue | null;
 
+/** Finds the places of a lower-case text that may quote a value which is no longer known. */
+export interface UnknownValues {
+  readonly name: string;
+  readonly spansIn: (text: string) => readonly Span[];
+}
+
 /** A loop's turns see the same large variables and the same list of quoted values, so each of them is indexed only once. */
 const tablesOfVariables = new WeakMap<object, Map<string, ValueTable>>();
 const tablesOfLists = new WeakMap<readonly NamedValue[], ValueTable>();
@@ -38,6 +44,7 @@ export class SensitiveValues {
   readonly #quoted: ValueTable[] = [];
   readonly #redactions = new Redactions();
   readonly #narrow: Narrow;
+  #unknown: UnknownValues | null = null;
 
   constructor(narrow: Narrow = (value) => value) {
     this.#narrow = narrow;
@@ -65,6 +72,11 @@ export class SensitiveValues {
   /** Adds values that no variable at hand holds. They do not count for `MAX_SEARCHED`. */
   addQuoted(values: readonly NamedValue[]): void {
     if (values.length > 0) this.#quoted.push(getOrAdd(tablesOfLists, values, () => new ValueTable(values)));
+  }
+
+  /** Makes `hide`, `hideIn` and `spansIn` cover these places too. */
+  setUnknown(unknown: UnknownValues): void {
+    this.#unknown = unknown;
   }
 
   /** Collects all scalar values inside properties that have one of the names, at any depth. */
@@ -162,21 +174,22 @@ export class SensitiveValues {
       fragmented.flatMap(([form, , field]) => (field === undefined ? form : [])),
       MIN_CHARACTERS,
     );
-    if (found.length + cut.length === 0) return [];
+    const spans = [...cut, ...(this.#unknown?.spansIn(lower) ?? [])];
+    if (found.length + spans.length === 0) return [];
     // Lower-casing changes the length of a few letters. The match positions would then be wrong, so everything is withheld.
     if (lower.length !== text.length) return [[0, text.length]];
     const isHidden = new Uint8Array(text.length + 1);
-    for (const [from, to] of cut) isHidden.fill(1, from, to);
+    for (const [from, to] of spans) isHidden.fill(1, from, to);
     for (const secret of found)
       for (const at of quotationsIn(lower, secret)) isHidden.fill(1, at, at + secret[0].length);
-    const spans: Span[] = [];
+    const joined: Span[] = [];
     let from = isHidden.indexOf(1);
     while (from !== -1) {
       const to = isHidden.indexOf(0, from);
-      spans.push([from, to]);
+      joined.push([from, to]);
       from = isHidden.indexOf(1, to);
     }
-    return spans;
+    return joined;
   }
 
   /** Returns the values that occur anywhere in a lower-case text, each as it is written there. */
@@ -232,6 +245,7 @@ export class SensitiveValues {
       const found = this.#quotedInOne(text, purpose);
       const best = found.find(([form]) => form === text) ?? found[0];
       if (best !== undefined) return best[1];
+      if (this.#unknown !== null && this.#unknown.spansIn(text).length > 0) return this.#unknown.name;
     }
     return null;
   }

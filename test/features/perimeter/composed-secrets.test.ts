@@ -10,6 +10,8 @@ const order = { id: 'ORD-0042', town: 'Lisbon' };
 const QUOTE = 'Parcel ORD-0042 to Lisbon: xq83920.pdf, xz11111.pdf';
 const SHOWN = 'Parcel ORD-0042 to Lisbon: x[withheld].pdf, x[withheld].pdf';
 
+const CODES = ['q83920', 'z11111'];
+
 const files = {
   'templates/first.hbs': 'Code G-{{person.code}}',
   'templates/next.hbs': 'Parcel {{order.id}} to {{place}}: {{note}} and G-{{person.code}}',
@@ -31,14 +33,16 @@ describe('an earlier value of a secret', () => {
   const readers = new Readers();
 
   /** The steps `before` see the first code, and those `after` the second. */
-  async function run(name, { before = begun, after, variables = {}, flows = {}, ...options }) {
+  async function run(
+    name,
+    { before = begun, after, variables = {}, flows = {}, codes = CODES, input, ...options },
+  ) {
     const lookUp = (id) => ({ call: name, id, input: 'none', output: 'person' });
     const steps = [lookUp('ask'), ...before, lookUp('again'), ...after];
     const flow = { variables: { person: secret, ...variables }, steps };
     await readers.deploy(name, { [name]: flow, ...flows }, 1, { files, ...options });
-    const id = await readers.start(name, { order });
-    await readers.answer(name, { code: 'q83920' });
-    await readers.answer(name, { code: 'z11111' });
+    const id = await readers.start(name, { order, ...input });
+    for (const code of codes) await readers.answer(name, { code });
     return id;
   }
 
@@ -91,6 +95,44 @@ describe('an earlier value of a secret', () => {
     await readers.complain('changed', QUOTE);
     await assertHidden(id);
   });
+
+  for (const [name, codes, quote, shown] of [
+    ['digits', ['483920', '771204'], 'G483920, 771204.pdf', 'G[withheld], [withheld].pdf'],
+    ['letters', ['asthma', 'gout'], 'sample_Asthma.pdf, gout2', 'sample_[withheld].pdf, [withheld]2'],
+  ])
+    test(`is hidden if it is joined to another, unlike the words that only resemble them: ${name}`, async () => {
+      const id = await run(name, {
+        codes,
+        before: [{ set: { note: '="Parcel" + person.code' } }],
+        after: [
+          { set: { note: '=note + person.code' } },
+          { call: name, id: 'third', input: 'none', output: 'person' },
+          call(name, '=note + " " + person.code'),
+        ],
+      });
+      await readers.answer(name, { code: 'z11111' });
+      const others = 'Parcel ORD-0042 is asthmatic, 839 of 4812:';
+      await readers.complain(name, `${others} ${quote}`);
+      await assertHidden(id, `"lastError":"${others} ${shown}"`);
+      assert.doesNotMatch(await readers.read(id), new RegExp(`(?<![a-f\\d])(?:${codes.join('|')})\\b`, 'i'));
+    });
+
+  const large = { scan: 'p'.repeat(1024 * 1024) };
+  const withScan = (name) => ({ call: name, input: { text: '=note', scan: '=scan' } });
+  const sendWithScan = (name) => ({ send: name, body: '={text: note, scan: scan}' });
+  const appendedScan = { set: { note: '=note + " " + scan' } };
+  const WHOLE = '"lastError":"[withheld]"';
+  for (const [name, { steps, expected = SHOWN, variables }] of Object.entries({
+    'small-send': { steps: [sendWithScan('small-send')] },
+    'known-secret': { steps: [withScan('known-secret')], variables: { scan: secret } },
+    'large-text': { steps: [appendedScan, call('large-text', '=note')], expected: WHOLE },
+  }))
+    test(`is hidden in a request of over 1 MiB, whose error goes whole only if the text is that large: ${name}`, async () => {
+      const after = [appended, ...steps, { 'user-task': 'Look' }];
+      const id = await run(name, { after, variables, input: large });
+      await readers.complain(name, QUOTE);
+      await assertHidden(id, expected);
+    });
 
   test('is hidden in a called flow of a package without secrets', async () => {
     await readers.deploy('courier', { courier: { steps: [call('courier', '=letter')] } });
