@@ -23,7 +23,7 @@ import { readDatabaseHealth, type DatabaseHealth } from '../engine/store/mainten
 import { findLaggingSequences, type LaggingSequence } from '../engine/store/maintenance/sequences.ts';
 import { finishMigrations, migrate, readMigrationStatus } from '../engine/store/migrate.ts';
 import { openDatabase } from '../engine/store/open-database.ts';
-import { listOldTexts, oldTextsNotice } from '../engine/store/tasks/old-texts.ts';
+import { oldTextsNotices } from '../engine/store/tasks/old-texts.ts';
 import { createLog, withLevel } from '../engine/telemetry/log.ts';
 import type { Log } from '../engine/telemetry/observe.ts';
 
@@ -94,7 +94,7 @@ export async function administerDatabase(
     const format = isMigrated ? await refreshFormat(database) : null;
     const older = format !== null && givesRandomIds({ format }) ? replicas.filter(givesRandomIds) : [];
     const warnings = [
-      ...(isMigrated ? await listOldTexts(database) : []).map(oldTextsNotice),
+      ...(isMigrated ? await oldTextsNotices(database) : []),
       ...(hasRaisedFormat || older.length > 0 ? await keyWarnings(database, older, log) : []),
     ];
     return {

@@ -3,6 +3,7 @@
  * that have ended (`../tasks/old-texts.ts`).
  *
  * Shape: `written_before` moves on whenever the row of an older replica goes, which covers a rolling upgrade and going back.
+ * `deployment_ids` are the tenant's versions of that time. `deployed_at` cannot tell them later, because a rollback moves it.
  * A replica that was killed has written nothing after the 20 seconds for which its last heartbeat counted.
  *
  * Rejected: withholding those texts when they are read. No reader may see sensitive values, so everybody would lose them unasked.
@@ -14,17 +15,22 @@ export const name = '0077-old-texts';
 
 /** A version without a summary may have secrets. */
 const noting = (time: string): string => `
-INSERT INTO old_text (tenant, written_before)
-SELECT DISTINCT tenant, date_trunc('milliseconds', ${time})
+INSERT INTO old_text (tenant, written_before, deployment_ids)
+SELECT tenant, date_trunc('milliseconds', ${time}), array_agg(id)
 FROM deployment
-WHERE deployed_at < ${time} AND (has_former_secrets OR summary IS NULL OR strpos(summary, '"sensitiveNames":[]') = 0)
+WHERE deployed_at < ${time}
+GROUP BY tenant
+HAVING bool_or(has_former_secrets OR summary IS NULL OR strpos(summary, '"sensitiveNames":[]') = 0)
 ORDER BY tenant
-ON CONFLICT (tenant) DO UPDATE SET written_before = GREATEST(old_text.written_before, EXCLUDED.written_before);`;
+ON CONFLICT (tenant) DO UPDATE
+SET written_before = GREATEST(old_text.written_before, EXCLUDED.written_before),
+  deployment_ids = ARRAY(SELECT DISTINCT unnest(old_text.deployment_ids || EXCLUDED.deployment_ids));`;
 
 export const sql = `
 CREATE TABLE old_text (
   tenant          text PRIMARY KEY,
-  written_before  timestamptz NOT NULL
+  written_before  timestamptz NOT NULL,
+  deployment_ids  text[] NOT NULL
 );
 ${noting('statement_timestamp()')}
 

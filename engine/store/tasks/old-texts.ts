@@ -4,6 +4,7 @@
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { PAYLOAD_TABLES, type PayloadTable } from '../catalogue/selections.ts';
+import { causeOf, codeOf } from '../driver/connection-errors.ts';
 import type { Connection, Statement } from '../driver/database.ts';
 import { returningNothing, returningRows } from '../driver/returning.ts';
 import { opening, withoutDamaged } from '../encryption/open-rows.ts';
@@ -37,6 +38,18 @@ export function oldTextsNotice({ tenant }: OldTexts): string {
   );
 }
 
+/** A role that was granted its tables one by one lacks this one after the migration, and `sutra db status` must still work. */
+export async function oldTextsNotices(connection: Connection): Promise<readonly string[]> {
+  try {
+    return (await listOldTexts(connection)).map(oldTextsNotice);
+  } catch (error) {
+    if (codeOf(causeOf(error)) !== '42501') throw error;
+    return [
+      'this role may not read the table old_text, which names the tenants whose old errors may show secrets',
+    ];
+  }
+}
+
 export const FORGET_OLD_TEXTS: Statement = {
   name: 'forget_old_texts',
   text: `
@@ -52,13 +65,13 @@ export const LIST_OLD_VERSIONS: Statement = {
   text: `
 SELECT min(id) AS id, module, bool_or(has_former_secrets) AS "hasFormerSecrets"
 FROM deployment
-WHERE tenant = $1::text AND deployed_at < $2::timestamptz
+WHERE id IN (SELECT unnest(deployment_ids) FROM old_text WHERE tenant = $1::text)
 GROUP BY module, COALESCE(summary, id)`,
 };
 
 export const listOldVersions = returningRows<
   { readonly id: string; readonly module: string; readonly hasFormerSecrets: boolean },
-  [tenant: string, writtenBefore: Date]
+  [tenant: string]
 >(LIST_OLD_VERSIONS);
 
 export interface TextColumn {

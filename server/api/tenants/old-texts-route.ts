@@ -1,7 +1,7 @@
 /** The route that withholds the texts in which an earlier release may have left a short secret. */
 import { EngineError } from '../../../base/engine-error.ts';
 import { hasTenant } from '../../../engine/store/removal/preview.ts';
-import { forgetOldTexts, listOldTexts, type OldTexts } from '../../../engine/store/tasks/old-texts.ts';
+import { forgetOldTexts, listOldTexts } from '../../../engine/store/tasks/old-texts.ts';
 import { jsonAnswer } from '../http/answer.ts';
 import { paging } from '../rest/query-parameters.ts';
 import { dryRun, flag, object } from '../rest/request-fields.ts';
@@ -40,16 +40,16 @@ export const oldTextsRoute: RestRoute = defineRoute({
     const old = (await listOldTexts(database)).find((each) => each.tenant === tenant);
     if (old === undefined) return jsonAnswer(200, { ...answer, rowCount: 0, warnings: [], nextCursor: null });
     const { counts, nextCursor } = await withholdOldTexts(services, old, { ...body, ...query });
-    const warnings = nextCursor === null ? warningsOf(old, counts) : [];
+    const warnings = nextCursor === null ? warningsOf(counts) : [];
     if (nextCursor === null && warnings.length === 0 && !body.dryRun)
       await forgetOldTexts(database, tenant, old.writtenBefore);
     return jsonAnswer(200, { ...answer, rowCount: counts.withheld, warnings, nextCursor });
   },
 });
 
-function warningsOf({ isFinal }: OldTexts, { deleted, failed }: Counts): readonly string[] {
+function warningsOf({ early, deleted, failed }: Counts): readonly string[] {
   return [
-    !isFinal &&
+    early > 0 &&
       'an older replica still runs, or the backfill request-secrets has yet to pass over its last writes; run this again afterwards',
     failed > 0 &&
       `instances that are still failed with an old error keep showing it (${failed}); retry or cancel them, and run this again`,

@@ -4,10 +4,9 @@
  */
 import { parseExactJsonText } from '../../../definitions/data/values/exact-json.ts';
 import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
-import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { WITHHELD_TEXT } from '../../../engine/core/hiding/hidden-spans.ts';
 import { plainDeploymentIds } from '../../../engine/deployments/plain-deployments.ts';
-import { isNamedCode } from '../../../engine/intake/named-codes.ts';
+import { codesNamedIn, isNamedCode } from '../../../engine/intake/named-codes.ts';
 import {
   decodeCursor,
   DIGITS_PART,
@@ -34,8 +33,11 @@ interface Request {
   readonly cursor: string | null;
 }
 
-/** The numbers of rows since the first request: those that are withheld, and those that stay, by their reason. */
-export type Counts = Record<'deleted' | 'failed' | 'withheld', number>;
+/**
+ * The numbers of rows since the first request: those that are withheld, and those that stay, by their reason. `early` counts the
+ * requests that came while old texts could still be added.
+ */
+export type Counts = Record<'deleted' | 'early' | 'failed' | 'withheld', number>;
 
 /** A request begins no further read after this many reads and changes. The number is a guess. */
 const MAX_STEPS = 200;
@@ -50,21 +52,24 @@ export async function withholdOldTexts(
   const listOf = (index: number): string =>
     ['old_texts', old.tenant, old.writtenBefore.getTime(), dryRun, deletedInstances, index].join(' ');
   const { counts, ...start } = positionOf(cursor, listOf);
-  const wanted = { ...old, modules: await modulesWithSecrets(services, old) };
+  if (!old.isFinal) counts.early += 1;
+  const { modules, codes } = await readOldVersions(services, old);
+  const wanted = { ...old, modules };
   const countBefore = counts.withheld;
   let readCount = 0;
   for (const [index, column] of TEXT_COLUMNS.entries()) {
-    if (index < start.index || wanted.modules.length === 0) continue;
+    if (index < start.index || modules.length === 0) continue;
     let key: readonly string[] | null = (index === start.index ? start.key : null) ?? firstKeyOf(column);
     while (key !== null) {
       if (readCount + counts.withheld - countBefore >= MAX_STEPS) {
-        const numbers = [counts.withheld, counts.deleted, counts.failed].map(String);
+        const numbers = [counts.withheld, counts.deleted, counts.failed, counts.early].map(String);
         return { counts, nextCursor: encodeCursor(listOf(index), [...numbers, ...key]) };
       }
       const { texts, lastKey } = await readOldTexts(database, column, wanted, key);
       for (const row of texts.filter(({ text }) => text !== null)) {
         const model = row.deploymentId === null ? null : await deployments.model(row.deploymentId);
-        const text = withheldText(column, row, old, model);
+        const isNamed = (code: string): boolean => codes.has(code) || isNamedCode(code, [model]);
+        const text = withheldText(column, row, old, isNamed);
         if (text === row.text) continue;
         const exception = row.exception === 'deleted' && deletedInstances ? null : row.exception;
         counts[exception ?? 'withheld'] += 1;
@@ -87,12 +92,14 @@ function positionOf(
   cursor: string | null,
   listOf: (index: number) => string,
 ): { readonly index: number; readonly key: readonly string[] | null; readonly counts: Counts } {
-  if (cursor === null) return { index: 0, key: null, counts: { withheld: 0, deleted: 0, failed: 0 } };
+  if (cursor === null)
+    return { index: 0, key: null, counts: { withheld: 0, deleted: 0, failed: 0, early: 0 } };
   const index = TEXT_COLUMNS.findIndex((_, each) => isCursorOf(listOf(each), cursor));
   const keyParts = Object.values(TEXT_COLUMNS[index]?.table.key ?? {}).map(
     (type) => KEY_PARTS[type] ?? DIGITS_PART,
   );
-  const [withheld, deleted, failed, ...key] = decodeCursor(listOf(index), cursor, [
+  const [withheld, deleted, failed, early, ...key] = decodeCursor(listOf(index), cursor, [
+    DIGITS_PART,
     DIGITS_PART,
     DIGITS_PART,
     DIGITS_PART,
@@ -101,22 +108,34 @@ function positionOf(
   return {
     index,
     key,
-    counts: { withheld: Number(withheld), deleted: Number(deleted), failed: Number(failed) },
+    counts: {
+      withheld: Number(withheld),
+      deleted: Number(deleted),
+      failed: Number(failed),
+      early: Number(early),
+    },
   };
 }
 
-/** Retired versions must be compiled to judge them, so the result is kept for the next request. */
-const lastModules = new WeakMap<Services, { readonly key: string; readonly modules: readonly string[] }>();
+interface OldVersions {
+  readonly key: string;
+  /** These modules have secrets or an unreadable version, call such a module, or are called by one. */
+  readonly modules: readonly string[];
+  /** A history may have the codes of earlier versions and of called packages. */
+  readonly codes: ReadonlySet<string | null>;
+}
 
-/** These include the modules that call one with secrets, or are called by it. An unreadable version may have secrets. */
-async function modulesWithSecrets(
+/** Retired versions must be compiled to judge them, so the result is kept for the next request. */
+const lastVersions = new WeakMap<Services, OldVersions>();
+
+async function readOldVersions(
   services: Services,
   { tenant, writtenBefore }: OldTexts,
-): Promise<readonly string[]> {
+): Promise<OldVersions> {
   const key = `${tenant} ${writtenBefore.getTime()}`;
-  const last = lastModules.get(services);
-  if (last?.key === key) return last.modules;
-  const versions = await listOldVersions(services.database, tenant, writtenBefore);
+  const last = lastVersions.get(services);
+  if (last?.key === key) return last;
+  const versions = await listOldVersions(services.database, tenant);
   const readable = [];
   for (const { id, hasFormerSecrets } of versions) {
     const model = await services.deployments.model(id);
@@ -124,18 +143,21 @@ async function modulesWithSecrets(
   }
   const plainIds = plainDeploymentIds(readable);
   const modules = versions.filter(({ id }) => !plainIds.has(id)).map(({ module }) => module);
-  lastModules.set(services, { key, modules });
-  return modules;
+  const codes = new Set(readable.flatMap(({ model }) => [...codesNamedIn(model)]));
+  lastVersions.set(services, { key, modules, codes });
+  return { key, modules, codes };
 }
 
-function withheldText({ kind }: TextColumn, row: OldText, old: OldTexts, model: PackageModel | null): string {
+type IsNamed = (code: string) => boolean;
+
+function withheldText({ kind }: TextColumn, row: OldText, old: OldTexts, isNamed: IsNamed): string {
   const text = row.text ?? '';
   if (kind === 'history') {
     const entries = journalOf(text);
-    const withheld = entries.map((entry) => withheldEntry(entry, row, old, model));
+    const withheld = entries.map((entry) => withheldEntry(entry, row, old, isNamed));
     return withheld.some((entry, index) => entry !== entries[index]) ? toPlainJson(withheld) : text;
   }
-  if (kind !== 'published') return kind === 'code' && isNamedCode(text, [model]) ? text : WITHHELD_TEXT;
+  if (kind !== 'published') return kind === 'code' && isNamed(text) ? text : WITHHELD_TEXT;
   // The values keep their number, because the ids of their events count them.
   const parsed = parseExactJsonText(text);
   return parsed.ok && Array.isArray(parsed.value)
@@ -147,8 +169,10 @@ function withheldEntry(
   entry: JournalEntry,
   { at }: OldText,
   { writtenBefore }: OldTexts,
-  model: PackageModel | null,
+  isNamed: IsNamed,
 ): JournalEntry {
+  // The engine has written this message from the models alone.
+  if (entry.event === 'migrationWarning') return entry;
   const { detail } = entry;
   // A later turn may have copied the last error of an older task, before the backfill had reached it.
   const isOldTask = new Date(String(detail['parkedAt'])) < writtenBefore;
@@ -156,9 +180,7 @@ function withheldEntry(
     at < writtenBefore ? ['code', 'errorMessage', 'lastError', 'message'] : isOldTask ? ['lastError'] : [];
   const shown = fields.filter((field) => {
     const text = detail[field];
-    return (
-      typeof text === 'string' && text !== WITHHELD_TEXT && !(field === 'code' && isNamedCode(text, [model]))
-    );
+    return typeof text === 'string' && text !== WITHHELD_TEXT && !(field === 'code' && isNamed(text));
   });
   if (shown.length === 0) return entry;
   return {

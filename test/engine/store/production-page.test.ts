@@ -121,14 +121,17 @@ if (hasServerPrograms && postgresqlOnly().length > 0) {
       await sql(
         owner(),
         'GRANT SELECT ON sutra.external_task TO reports',
-        'REVOKE ALL ON sutra.outage_grace, sutra.skipped_start FROM sutra_app',
+        'REVOKE ALL ON sutra.old_text, sutra.outage_grace, sutra.skipped_start FROM sutra_app',
       );
       const { code, stdout } = await db(owner(), 'migrate');
       assert.equal(code, 0);
       const remedies = stdout.match(/GRANT .*/g);
       assert.deepEqual(remedies, [
-        'GRANT DELETE, INSERT, SELECT, UPDATE ON sutra.outage_grace, sutra.skipped_start TO sutra_app;',
+        'GRANT DELETE, INSERT, SELECT, UPDATE ON sutra.old_text, sutra.outage_grace, sutra.skipped_start TO sutra_app;',
       ]);
+      const own = await db(app(), 'status');
+      assert.deepEqual([own.code, own.stdout.match(/GRANT .*/g)], [0, remedies], own.stderr);
+      assert.match(own.stdout, /^warning .* may not read the table old_text/m);
       await sql(owner(), ...remedies);
       assert.deepEqual(JSON.parse((await db(owner(), 'status', '--json')).stdout).missingGrants, []);
     });

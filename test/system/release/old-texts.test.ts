@@ -14,15 +14,19 @@ const QUOTE = 'G-q83920 is wrong';
 const input = { person: '=person' };
 const steps = [
   { try: [{ call: 'work', input }], 'on-error': { code: 'REFUSED', steps: [{ set: { seen: '=true' } }] } },
-  { call: 'peer', input },
+  {
+    id: 'second',
+    try: [{ call: 'peer', input }, { escalate: 'LATE' }],
+    'on-escalation': { steps: [{ set: { late: '=true' } }] },
+  },
   { set: { person: '=null' } },
 ];
 
 /** Each module has a process and channels of its own name. */
-function packageOf(tenant, module, sensitive, port) {
+function packageOf(tenant, module, sensitive, port, version = 1) {
   const named = (value) => JSON.stringify(value).replaceAll(/"(work|peer)"/g, `"${tenant}-${module}-$1"`);
   return {
-    'package.yaml': `edition: 5\nlabels: { tenant: ${tenant}, module: ${module}, version: '1' }`,
+    'package.yaml': `edition: 5\nlabels: { tenant: ${tenant}, module: ${module}, version: '${version}' }`,
     'channels.yaml': named({
       channels: [
         { name: 'work', transport: 'pull', task: { effect: 'idempotent' } },
@@ -111,6 +115,14 @@ if (hasRelease('0.7.0'))
       await replicas.sql(
         `INSERT INTO history (instance_id, turn, entries) SELECT '${deletedId}', generate_series(100, 700), '${entries}'`,
       );
+      const enginesOwn = JSON.stringify([
+        { event: 'migrationWarning', elementId: null, detail: { message: 'undo it by hand' } },
+        { event: 'failed', elementId: 'work', detail: { code: 'SUTRA.RUNTIME.CODEC.DECODE_FAILED' } },
+        { event: 'errorThrown', elementId: 'work', detail: { code: 'REFUSED' } },
+      ]);
+      await replicas.sql(
+        `INSERT INTO history (instance_id, turn, entries) VALUES ('${deletedId}', 99, '${enginesOwn}')`,
+      );
 
       const warnedTenants = async (verb = 'status') =>
         (await sutra(['db', verb], env)).stdout.match(
@@ -122,6 +134,8 @@ if (hasRelease('0.7.0'))
       await old.process.kill('SIGTERM');
       const engine = await replicas.startNew(keysEnv('first'));
       const newId = await play(engine, 'acme-codes');
+      // A version that is deployed again gets a new time.
+      for (const version of [2, 1]) await engine.deploy(packageOf('acme', 'codes', true, port, version));
       const logged = () => engine.log.lines.filter((line) => line.startsWith('warn secrets.old-texts'));
       await eventually(() => logged().length === 2);
 
@@ -145,18 +159,31 @@ if (hasRelease('0.7.0'))
       assert.match(stderr, /still failed .*\(1\).*\n.*--deleted-instances/);
       const after = await read(engine, ids['acme-codes']);
       assert.equal(after, before.replaceAll(/(?<=")[^"\\]*(?:q83920|half way)[^"\\]*/g, '[withheld]'));
-      assert.match(after, /"code":"REFUSED"/);
+      assert.match(after, /"code":"REFUSED".*"code":"LATE"/);
       assert.doesNotMatch(await read(engine, lateId), /q83920/);
       assert.match(await read(engine, deletedId), /q83920/);
 
       await engine.post(`/sutra/instances/${failedId}/cancel`, {});
-      assert.ok((await engine.post(path, { dryRun: true, deletedInstances: true })).body.nextCursor);
+      // A run that has begun too early has skipped texts, even if it is no longer early when it ends.
+      await replicas.sql(
+        `INSERT INTO replica (id, host, pid, release, format) VALUES (gen_random_uuid(), 'web', 1, '0.7.0', 7)`,
+      );
+      const all = { dryRun: true, deletedInstances: true };
+      let part = (await engine.post(path, all)).body;
+      assert.ok(part.nextCursor);
+      await replicas.sql('UPDATE replica SET format = 8');
+      while (part.nextCursor !== null)
+        part = (await engine.post(`${path}?cursor=${part.nextCursor}`, all)).body;
+      assert.match(part.warnings.join(), /older replica/);
       assert.equal((await withhold('--deleted-instances')).stderr, '');
       for (const id of [failedId, deletedId]) assert.doesNotMatch(await read(engine, id), /q83920/);
       assert.deepEqual(await untouched(), others);
       assert.deepEqual(await warnedTenants(), ['zeta']);
       assert.equal((await preview()).rowCount, 0);
       assert.deepEqual(await replicas.sql(`SELECT turn FROM history WHERE entries ~ 'withheld|q83920'`), []);
+      assert.deepEqual(await replicas.sql('SELECT entries FROM history WHERE turn = 99'), [
+        { entries: enginesOwn },
+      ]);
       const refusal = await engine.post('/admin/tenants/zeta/withhold-old-texts?cursor=abc', {});
       assert.equal(refusal.body.code, 'SUTRA.OPERATE.CURSOR_INVALID');
       assert.equal(await replicas.format(), 7);
