@@ -130,7 +130,9 @@ describe('an earlier value of a secret', () => {
     test(`is hidden in a request of over 1 MiB, whose error goes whole only if the text is that large: ${name}`, async () => {
       const after = [appended, ...steps, { 'user-task': 'Look' }];
       const id = await run(name, { after, variables, input: large });
-      await readers.complain(name, QUOTE);
+      const task = await readers.engine.fetchTask(name);
+      if (expected === WHOLE) await readers.report(task, 'publish', { values: [QUOTE, { note: QUOTE }] });
+      await readers.report(task, 'failure', { errorMessage: QUOTE, retryable: false });
       await assertHidden(id, expected);
     });
 
