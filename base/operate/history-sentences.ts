@@ -55,7 +55,7 @@ const SENTENCES: Readonly<Record<string, readonly [sentence: string, tone?: Even
   undoUnchanged: ['is an undo step, and keeps its earlier value of {name}', 'warn'],
   undoInterrupted: ['its undoing was interrupted, and is not repeated', 'bad'],
   undoLeft: [
-    'partly cancelled[; undo steps left: {undoStepsLeft}][; undo steps in doubt: {undoStepsInDoubt}]',
+    'an operator has ended an activity[; undo steps left: {undoStepsLeft}][; undo steps in doubt: {undoStepsInDoubt}]',
     'warn',
   ],
   notUndone: [`its late result was not undone${KEY}`, 'bad'],

@@ -17,7 +17,7 @@ export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void 
     if (event === 'undoUnchanged' || event === 'migrationWarning' || event === 'commandWarning') continue;
     if (event === 'cancelled' || event === 'cancelling' || event === 'undoLeft') {
       // The Camunda API answers a cancellation without a body.
-      for (const warning of cancellationWarnings(detail))
+      for (const warning of cancellationWarnings(event, detail))
         log.warn('instance.undo-steps-left', { instanceId: origin.id, warning });
     } else if (event === 'outcomeUnknown') {
       const warning = 'the call was interrupted, and no report says whether it had its effect';

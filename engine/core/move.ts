@@ -3,12 +3,14 @@
  *
  * V1 Either all moves apply or none does. Each is checked against the instance as it was before the first move.
  * V2 The token's activity ends as if an event had interrupted it. Completed activities can still be compensated.
+ *    The history and the answer name the undo steps that end with the activity.
  * V3 A token stays in its scope, and begins at the target as if it had come over a sequence flow.
  * V4 The instance is failed afterwards if and only if one of its failures remains.
  */
 import { isActivity, type FlowNode } from '../../definitions/model/model.ts';
 import { endedRefusal, isEnded, refusal, run } from './apply-stimulus.ts';
 import { keepOtherFailures } from './barrier.ts';
+import { DroppedUndoSteps } from './compensation/dropped-undo-steps.ts';
 import { keepRepeatedActivity, keepUnfinished } from './compensation/nested-compensation.ts';
 import { correctUndoSteps } from './compensation/undo-corrections.ts';
 import { stepListText, undoScopeOf, undoStepIds } from './compensation/undo-steps.ts';
@@ -41,7 +43,7 @@ interface Obstacle {
   readonly message: string;
 }
 
-/** @throws NeedsParts if not all parts of the instance are loaded */
+/** @throws NeedsParts, NeedsRequests, NeedsCalledDeployments, NeedsHistory */
 export function moveTokens(
   step: Step,
   { moves, variables, leavesDoubt }: Extract<Stimulus, { readonly kind: 'move' }>,
@@ -75,7 +77,10 @@ export function moveTokens(
   const failed = step.tokens.get(before.failure?.tokenId ?? -1);
   const movesFailed = failed !== undefined && planned.some(({ token }) => isInside(failed, token));
   if (movesFailed && leavesDoubt !== true) step.callsInDoubt.confirm(before.failure);
+  const dropped = new DroppedUndoSteps(step);
+  for (const { token } of planned) if ((token.childScopes?.size ?? 0) > 0) dropped.add(token);
   for (const plan of planned) moveOne(step, plan);
+  dropped.addToHistory(true);
   const isRepaired = before.status === 'failed' && !keepOtherFailures(step);
   // Conditions were not evaluated while the instance was failed, so a repair evaluates them all, as a retry does.
   return run(step, isRepaired);

@@ -51,14 +51,18 @@ export function missingVariablesIn(effects: readonly Effect[]): Pick<TurnPreview
 
 /** The details of a cancellation's history entry that list undo steps, each with its warning. */
 const CANCELLATION_WARNINGS = {
-  undoStepsLeft: 'the cancellation leaves these undo steps, which will not run',
+  undoStepsLeft: 'leaves these undo steps, which will not run',
   undoStepsInDoubt:
-    'the cancellation may leave these undo steps; when the instance has ended, look in its history and at their targets before you run them by hand',
+    'may leave these undo steps; when the instance has ended, look in its history and at their targets before you run them by hand',
 };
 
-export function cancellationWarnings(detail: Readonly<Record<string, unknown>>): readonly string[] {
+export function cancellationWarnings(
+  event: string,
+  detail: Readonly<Record<string, unknown>>,
+): readonly string[] {
+  const subject = event === 'undoLeft' ? 'ending the activity' : 'the cancellation';
   return Object.entries(CANCELLATION_WARNINGS).flatMap(([name, text]) =>
-    name in detail ? `${text}: ${String(detail[name])}` : [],
+    name in detail ? `${subject} ${text}: ${String(detail[name])}` : [],
   );
 }
 
@@ -68,8 +72,8 @@ export function warningsIn(effects: readonly Effect[]): Pick<TurnPreview, 'warni
     if (isCommandWarning(effect)) return String(effect.detail['message']);
     if (effect.kind !== 'history') return [];
     if (effect.event === 'migrationWarning') return String(effect.detail['message']);
-    if (effect.event === 'cancelled' || effect.event === 'cancelling')
-      return cancellationWarnings(effect.detail);
+    if (effect.event === 'cancelled' || effect.event === 'cancelling' || effect.event === 'undoLeft')
+      return cancellationWarnings(effect.event, effect.detail);
     if (effect.event !== 'undoUnchanged') return [];
     const { name, tokenId } = effect.detail;
     const remedy =

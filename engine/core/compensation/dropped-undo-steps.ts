@@ -1,4 +1,4 @@
-/** Names the undo steps that an operator leaves by cancelling some activities, or a called instance, while the root goes on. */
+/** Names the undo steps that an operator leaves by cancelling some activities or a called instance, or by a move, while the root goes on. */
 import { historyOf } from '../migration/read-history.ts';
 import { isRun, type LiveToken } from '../state/live-state.ts';
 import type { CompensationRecord } from '../state/snapshot.ts';
@@ -16,8 +16,7 @@ export class DroppedUndoSteps {
   readonly #due: HandlerCounts;
   readonly #stopped: readonly OwedHandler[];
   readonly #running: readonly { readonly token: LiveToken; readonly ids: readonly string[] }[];
-  /** Has one token for each cancelled element. */
-  readonly #cancelled = new Map<string, LiveToken>();
+  readonly #cancelled = new Map<string, { readonly block: Element; readonly isOneRun: boolean }>();
 
   /** Create this before any token is interrupted. */
   constructor(step: Step) {
@@ -31,18 +30,24 @@ export class DroppedUndoSteps {
   }
 
   add(token: LiveToken): void {
-    this.#cancelled.set(keyOf(token.scope.graph, token.elementId), token);
+    const [{ graph }, { elementId }] = [token.scope, token];
+    const block = { graph, node: graph.node(elementId) };
+    this.#cancelled.set(keyOf(graph, elementId), { block, isOneRun: isRun(token) });
   }
 
-  /** Call this when the tokens have gone, and before any other runs. @throws NeedsCalledDeployments, NeedsHistory */
-  addToHistory(): void {
+  /**
+   * Call this when the tokens have gone, and before any other runs.
+   * @param goesOn the tokens were moved, so the model still decides about the records that a saga keeps
+   * @throws NeedsCalledDeployments, NeedsHistory
+   */
+  addToHistory(goesOn = false): void {
     const step = this.#step;
     if (this.#cancelled.size === 0) return;
     for (const { token, handlerId } of this.#stopped.filter((each) => each.token.state === 'gone'))
       countHandler(this.#due, { graph: token.scope.graph, handlerId });
     const { due } = recordedHandlers(step);
     // A saga moves the records out of the activity, and only a later throw event would run them.
-    const moved = recordedHandlers(step, (record) => !this.#records.has(record)).due;
+    const moved = recordedHandlers(step, (record) => !goesOn && !this.#records.has(record)).due;
     const unrecorded = this.#unrecorded();
     const leftIds = [
       ...this.#running.flatMap(({ token, ids }) => (token.state === 'gone' ? ids : [])),
@@ -63,10 +68,9 @@ export class DroppedUndoSteps {
     const processes = new ReachedProcesses(this.#step);
     const history = historyOf(this.#step);
     const ledger = history && new WorkLedger(processes, history, []);
-    const blocks = [...this.#cancelled.values()].map((token) => {
-      const block: Element = { graph: token.scope.graph, node: token.scope.graph.node(token.elementId) };
-      const keys = new Set([keyOf(block.graph, token.elementId), ...processes.inside(block).keys()]);
-      return { block, keys, isOneRun: isRun(token) };
+    const blocks = [...this.#cancelled.values()].map(({ block, isOneRun }) => {
+      const keys = new Set([keyOf(block.graph, block.node.id), ...processes.inside(block).keys()]);
+      return { block, keys, isOneRun };
     });
     const [leftIds, doubtfulIds]: [string[], string[]] = [[], []];
     for (const work of unrecordedWork(processes, this.#due).toReversed()) {

@@ -127,6 +127,36 @@ for (const target of testDatabases()) {
         assert.deepEqual(await named(), expected);
       });
 
+    it('names the undo steps of an activity that a move ends, in the answer and the dry run too', async () => {
+      const move = async (more) =>
+        (await api.post(`/admin/instances/${id}/move`, { moves: [{ from: 'part', to: 'ship' }], ...more }))
+          .body;
+      for (const models of [[order(SUB)], [order(calls('part', 'pay')), PAY]]) {
+        await begin(models);
+        assert.doesNotMatch(JSON.stringify(await move({ dryRun: true })), /undo steps/);
+        await finish('charge');
+        for (const dryRun of [true, false])
+          assert.match(
+            JSON.stringify(await move({ dryRun })),
+            /leaves these undo steps, which will not run: refund"/,
+          );
+        assert.deepEqual(await named(), LEFT);
+      }
+    });
+
+    it('names nothing after a move if a saga keeps the undo steps', async () => {
+      const paid = { call: 'charge', compensate: [{ call: 'work', id: 'refund' }] };
+      await begin([order(calls('part', 'pay'))], {
+        'channels.yaml': 'channels: [{ name: work, transport: pull }, { name: charge, transport: pull }]',
+        'flows/pay.yaml': JSON.stringify({ inputs: {}, steps: [paid, { call: 'work' }] }),
+      });
+      await api.complete(await api.fetchTask('charge'), {});
+      const { status } = await api.post(`/admin/instances/${id}/move`, {
+        moves: [{ from: 'part', to: 'ship' }],
+      });
+      assert.deepEqual([status, await named()], [200, []]);
+    });
+
     it('names nothing of the work beside it', async () => {
       await begin([order(calls('part', 'pay')), ...VIA_BANK]);
       await finish('charge');
