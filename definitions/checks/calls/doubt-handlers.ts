@@ -21,25 +21,46 @@ export const checkDoubtHandlers: LintCheck = ({ processes, channels }) =>
   [...processes.values()].flatMap((process) =>
     [...process.nodes.values()].filter(isCall).flatMap((call) => {
       const channel = channels.get(channelOf(call) ?? '');
-      if (channel === undefined || !repeatsInDoubt(channel) || channel.connector?.isOfModel === true)
-        return [];
-      const handlers = handlersAround(process, call);
-      const ofErrors = handlers.filter((handler) => catchesDoubt(handler, call, channel));
-      const doubt = `a timeout or a 5xx, the request on channel ${quoteText(channel.name)} may have had its effect`;
-      if (!hasBehaviour(process, 'doubt-of-requests')) {
-        const repeating = [...ofErrors, ...handlers.filter(isDeadline)].find((handler) =>
-          callsAgain(process, handler, channel.name),
-        );
-        if (repeating === undefined) return [];
-        const effect = `after ${doubt}, and ${labelOf(repeating)} can send it again under a new idempotency key; give the channel effect: once to have a person decide`;
-        return { ...keptMeaning(effect, 6), place: call.place };
-      }
-      // A saga remembers the doubt, and asks a person when it needs the outcome.
-      if (ofErrors[0] === undefined || undoableCallsOf(process).has(call.id)) return [];
-      const message = `After ${doubt}, and ${labelOf(ofErrors[0])} then goes on without a person; unless its steps allow for that, remove the handler or give the call undo steps`;
-      return warning('SUTRA.LINT.DOUBT_REACHES_HANDLER', call.place, message);
+      if (channel === undefined || channel.connector?.isOfModel === true) return [];
+      const isGuessed = repeatsInDoubt(channel) && !hasBehaviour(process, 'doubt-of-requests');
+      const risk = (isGuessed ? repetitionOf : riskOf)(process, call, channel);
+      if (risk === null) return [];
+      const doubt = `a timeout or a 5xx, the request on channel ${quoteText(channel.name)} may have had its effect, and ${risk}`;
+      return isGuessed
+        ? { ...keptMeaning(`after ${doubt}`, 6), place: call.place }
+        : warning('SUTRA.LINT.DOUBT_REACHES_HANDLER', call.place, `After ${doubt}`);
     }),
   );
+
+const SENDS_AGAIN = 'can send it again under a new idempotency key';
+
+/** Finds the handler that an engine which heeds doubt would stop. */
+function repetitionOf(
+  process: ProcessDefinition,
+  call: ServiceTask,
+  channel: ChannelDefinition,
+): string | null {
+  const repeating = handlersAround(process, call)
+    .filter((handler) => catchesDoubt(handler, call, channel) || isTimer(handler, true))
+    .find((handler) => callsAgain(process, handler, channel.name));
+  if (repeating === undefined) return null;
+  return `${labelOf(repeating)} ${SENDS_AGAIN}; give the channel effect: once to have a person decide`;
+}
+
+function riskOf(process: ProcessDefinition, call: ServiceTask, channel: ChannelDefinition): string | null {
+  const isOnce = channel.effect === 'once';
+  if (!isOnce && !repeatsInDoubt(channel)) return null;
+  const handlers = handlersAround(process, call);
+  // The engine stops a repetition only after the call has ended.
+  const beside = handlers.find((each) => isTimer(each, false) && callsAgain(process, each, channel.name));
+  if (beside !== undefined)
+    return `${labelOf(beside)} ${SENDS_AGAIN} while the call still waits; let that handler cancel the call, or give other work its own channel`;
+  // With `effect: once` the first doubt raises an incident. A saga remembers the doubt, and asks a person when it needs the outcome.
+  if (isOnce || undoableCallsOf(process).has(call.id)) return null;
+  const taking = handlers.find((handler) => catchesDoubt(handler, call, channel));
+  if (taking === undefined) return null;
+  return `${labelOf(taking)} then goes on without a person; unless its steps allow for that, remove the handler or give the call undo steps`;
+}
 
 /** Lists the boundary events, and the start events of event sub-processes, from the call outwards. */
 function handlersAround(process: ProcessDefinition, call: ServiceTask): readonly FlowNode[] {
@@ -67,9 +88,9 @@ function catchesDoubt(handler: FlowNode, call: ServiceTask, { service }: Channel
   return handler.triggers.some((trigger) => trigger.kind === 'error' && codes.includes(trigger.errorCode));
 }
 
-function isDeadline(handler: FlowNode): boolean {
+function isTimer(handler: FlowNode, isInterrupting: boolean): boolean {
   if (handler.kind !== 'boundaryEvent' && handler.kind !== 'startEvent') return false;
-  return handler.isInterrupting && handler.triggers.some(({ kind }) => kind === 'timer');
+  return handler.isInterrupting === isInterrupting && handler.triggers.some(({ kind }) => kind === 'timer');
 }
 
 /** The next run of a loop over a list is other work, and no repetition. */

@@ -137,7 +137,7 @@ export const lintCodes = {
     { countsFrom: 6 },
   ),
   'SUTRA.LINT.DOUBT_REACHES_HANDLER': mistake(
-    'Advice: a handler can take over from a request over HTTP that may have had its effect. It may then treat the work as not done.',
+    'Advice: a handler can take over from a request over HTTP that may have had its effect. It may then treat the work as not done, or do it again beside the call.',
     'Remove the handler, so that a person decides. Or give the call undo steps.',
     { countsFrom: 6 },
   ),

@@ -4,6 +4,8 @@
  * D1 The engine cannot tell a repetition from other work. So it holds any request on the same channel, and the same request on any.
  * D2 Another item of a loop and another undo handler are other work, unless they make the very same request.
  * D3 The doubt ends when a person retries or moves the step that it holds, or when a saga finds the call failed or undoes it.
+ * D4 A model may abandon a healthy request on purpose: one that has lost a race to a result, or that its service has accepted.
+ *    That is no doubt, unless a timer or an operator has given up waiting.
  */
 import { sha256 } from '../../../base/sha256.ts';
 import { stringifyWithValues } from '../../../definitions/data/values/value-codec.ts';
@@ -17,7 +19,7 @@ import { ElementFailure } from '../state/element-failure.ts';
 import { NeedsRequests } from '../state/incomplete.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { CallInDoubt, Failure, WaitOf } from '../state/snapshot.ts';
-import type { AdvanceContext } from '../state/stimulus.ts';
+import type { AdvanceContext, Stimulus } from '../state/stimulus.ts';
 import { callTarget } from './call-target.ts';
 import { mayStopEarly } from './early-stop.ts';
 
@@ -27,15 +29,41 @@ export const CALL_IN_DOUBT = 'SUTRA.CALL.OUTCOME_UNKNOWN' satisfies CoreCode;
 const MAX_CALLS = 100;
 const MAX_NAMED_KEYS = 5;
 
+const GIVING_UP: ReadonlySet<Stimulus['kind']> = new Set(['timer', 'fireTimer', 'move', 'modify']);
+
 export type SentRequest = Pick<SendEffect, 'channel' | 'headers' | 'body'>;
 
 export class CallsInDoubt {
   all: readonly CallInDoubt[];
+  /** The kind of the turn's stimulus. */
+  cause: Stimulus['kind'] = 'start';
+  #endsRace = false;
   readonly #tokens: ReadonlyMap<number, LiveToken>;
 
   constructor(tokens: ReadonlyMap<number, LiveToken>, stored: readonly CallInDoubt[] = []) {
     this.#tokens = tokens;
     this.all = stored;
+  }
+
+  /** Whether the request of a call that stops waiting heeds doubt, and may have had its effect. @throws NeedsRequests */
+  isInDoubt(context: AdvanceContext, wait: WaitOf<'call'>): boolean {
+    if (wait.digest === undefined || wait.kept !== undefined || context.requestOf === undefined) return false;
+    if (wait.acceptedWith !== undefined) return GIVING_UP.has(this.cause);
+    const request = context.requestOf(wait.idempotencyKey);
+    if (request === undefined) throw new NeedsRequests();
+    // A request that is gone was discarded, and only its row knew the outcome.
+    if (request === null) return true;
+    return request.keepsKey === true && (request.isInDoubt || !this.#endsRace);
+  }
+
+  /** Runs the interruption of the branches or runs that another has outrun (D4). */
+  endRace(interrupt: () => void): void {
+    this.#endsRace = this.cause === 'message';
+    try {
+      interrupt();
+    } finally {
+      this.#endsRace = false;
+    }
   }
 
   add({ id: tokenId, scope }: LiveToken, wait: WaitOf<'call'>): void {
@@ -72,16 +100,6 @@ export class CallsInDoubt {
   forget(waitId: number): void {
     this.all = this.all.filter(({ id }) => id !== waitId);
   }
-}
-
-/** Whether the request of a call that stops waiting heeds doubt, and may have had its effect. @throws NeedsRequests */
-export function isInDoubt(context: AdvanceContext, wait: WaitOf<'call'>): boolean {
-  const isDecided = (wait.kept ?? wait.acceptedWith) !== undefined;
-  if (wait.digest === undefined || isDecided || context.requestOf === undefined) return false;
-  const request = context.requestOf(wait.idempotencyKey);
-  if (request === undefined) throw new NeedsRequests();
-  // A request that is gone was discarded, and only its row knew the outcome.
-  return request === null || request.keepsKey === true;
 }
 
 /** The digest is short, because the request may hold a secret. Two that collide only make a person look. */

@@ -24,12 +24,13 @@ function leavesLoop(graph: Graph, node: FlowNode, isInInnerLoop = false): boolea
 /** Whether a condition in the loop reads an outer variable that the loop writes, such as a flag that skips the remaining items. */
 function branchesOnEarlierRuns(graph: Graph, loop: FlowNode): boolean {
   const inside = descendantsOf(graph, loop);
+  // In a loop without variables of its own, all variables are outer ones.
   const outer = graph.runScopes.get(loop.id)?.outer;
   const written = new Set(inside.flatMap((node) => namesWrittenBy(node).after));
   return inside
     .flatMap(({ id }) => graph.facts(id).outgoing)
     .flatMap(({ condition }) => condition?.names ?? [])
-    .some((name) => written.has(name) && outer?.has(name) === true);
+    .some((name) => written.has(name) && (outer?.has(name) ?? true));
 }
 
 function descendantsOf(graph: Graph, node: FlowNode): readonly FlowNode[] {

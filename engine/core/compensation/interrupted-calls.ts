@@ -75,7 +75,7 @@ export function keepInterruptedCall(
   if (kept !== undefined) takeLateResult(step, call, kept.message);
   else if (busyUntilMs === null) settleWithoutResult(step, call, request);
   else {
-    if (request.keepsKey === true) step.leaveInDoubt(wait);
+    if (step.callsInDoubt.isInDoubt(step.context, wait)) step.leaveInDoubt(wait);
     step.satisfyWait(wait);
     awaitReport(step, call, busyUntilMs);
   }

@@ -13,7 +13,7 @@ import { growingDelayMs } from '../../../base/backoff.ts';
 import { describeExcess, MAX_RETRY_TIMEOUT, type Excess } from '../../../base/operate/ceiling-excess.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { ServiceTask } from '../../../definitions/model/model.ts';
-import { CALL_IN_DOUBT, isInDoubt } from '../calls/calls-in-doubt.ts';
+import { CALL_IN_DOUBT } from '../calls/calls-in-doubt.ts';
 import { keepFailedAttempt, keepInterruptedCall } from '../compensation/interrupted-calls.ts';
 import { publicKeyOf } from '../keys/public-key.ts';
 import type { CoreCode } from '../state/codes.ts';
@@ -68,7 +68,7 @@ export function attemptOf(wait: Wait): CallAttempt | null {
  */
 export function failAttempt(step: Step, token: LiveToken, node: ServiceTask, failure: AttemptFailure): void {
   const call = endFailedAttempt(step, token, failure);
-  if (call !== undefined && !failure.isSettled && isInDoubt(step.context, call)) {
+  if (call !== undefined && !failure.isSettled && step.callsInDoubt.isInDoubt(step.context, call)) {
     const message = `${failure.message}; the request may have had its effect, so look up its key ${publicKeyOf(call.idempotencyKey)} at the service`;
     throwBpmnError(step, token, { ...failure, message, uncaughtAs: CALL_IN_DOUBT });
     return;

@@ -307,10 +307,12 @@ function endInstance(
   }
   if (loop.outputCollection !== null) assignOutputs(owner, loop, outputsOf(step, owner, state));
   keepRuns(step, owner, node);
-  keepUnfinished(step, owner);
-  const others = [...(owner.childScopes ?? [])].flatMap(({ tokens }) => [...tokens]);
-  if (state.isParted && others.length < state.active) step.requireParts();
-  if (!unwind(step, owner.scope, others)) removeInside(step, owner);
+  step.callsInDoubt.endRace(() => {
+    keepUnfinished(step, owner);
+    const others = [...(owner.childScopes ?? [])].flatMap(({ tokens }) => [...tokens]);
+    if (state.isParted && others.length < state.active) step.requireParts();
+    if (!unwind(step, owner.scope, others)) removeInside(step, owner);
+  });
   step.complete(owner);
 }
 

@@ -92,8 +92,10 @@ export function terminateScope(
   scope: LiveScope,
   outcome: 'completed' | 'terminated' = 'terminated',
 ): void {
-  for (const token of scope.tokens) keepUnfinished(step, token);
-  removeTokensOf(step, scope);
+  step.callsInDoubt.endRace(() => {
+    for (const token of scope.tokens) keepUnfinished(step, token);
+    removeTokensOf(step, scope);
+  });
   endScope(step, scope, outcome);
 }
 

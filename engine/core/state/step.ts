@@ -12,7 +12,7 @@ import type { Value } from '../../../definitions/data/values/value.ts';
 import type { Context } from '../../../definitions/data/values/value.ts';
 import { TurnBudget } from '../../../definitions/feel.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
-import { CallsInDoubt, isInDoubt } from '../calls/calls-in-doubt.ts';
+import { CallsInDoubt } from '../calls/calls-in-doubt.ts';
 import { partsBytesAfter } from '../data/instance-size.ts';
 import { storedContents } from '../data/stored-contents.ts';
 import { hasSensitiveScope, withHiddenValues } from '../hiding/turn-hiding.ts';
@@ -417,7 +417,7 @@ export class Step {
    */
   withdrawWait(wait: Wait, isAnswered = false): void {
     const isNew = wait.id >= this.before.nextSequence;
-    if (wait.kind === 'call' && !isNew && !isAnswered && isInDoubt(this.context, wait))
+    if (wait.kind === 'call' && !isNew && !isAnswered && this.callsInDoubt.isInDoubt(this.context, wait))
       this.leaveInDoubt(wait);
     this.satisfyWait(wait);
     if (wait.kind === 'timer' && !isNew) this.#clearedTimerIds.push(wait.id);

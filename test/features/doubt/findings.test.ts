@@ -92,3 +92,12 @@ test('an earlier edition is told where a handler can repeat a request in doubt',
   for (const [step, keys, isNamed] of rows)
     assert.equal(/can send it again.*edition 6/.test(findingsOf(5, keys, `steps: [${step}]`)), isNamed, step);
 });
+
+test('lint names a timer that calls again beside a call that still waits', () => {
+  const beside = (steps, more = 'continue: true,') =>
+    `steps: [{ try: [${PAY}], on-timeout: { after: PT1M, ${more} steps: ${steps} } }]`;
+  for (const keys of ['', 'effect: once'])
+    assert.match(findingsOf(6, keys, beside(AGAIN)), /while the call still waits/);
+  assert.equal(findingsOf(6, '', beside(AGAIN, '')), '');
+  assert.equal(findingsOf(6, '', beside('[{ set: { isLate: true } }]')), '');
+});

@@ -63,6 +63,10 @@ const flows = {
   beside: flow(
     `{ parallel: [[${tried(call('first'), AGAIN)}], [{ call: other, input: { script: '=["hold"]' }, timeout: P1D }]] }`,
   ),
+  race: flow(
+    `{ parallel: { any: [[${call('first').replace('retry: 1', 'retry: { attempts: 2, delay: PT1H }')}], [{ call: work }]] } }`,
+    AGAIN,
+  ),
   plain: flow(call('first'), AGAIN),
 };
 const channels = {
@@ -77,7 +81,7 @@ before(async () => {
   shop = await startShop();
   for (const edition of [5, 6]) {
     const texts = Object.entries(flows).map(([name, text]) => [name, text.replace('EDITION', edition)]);
-    await shop.deploy(edition, channels, Object.fromEntries(texts));
+    await shop.deploy(edition, channels, Object.fromEntries(texts), '  - { name: work, transport: pull }');
   }
 });
 after(() => shop.stop());
@@ -183,6 +187,31 @@ test('a deadline or a move that ends a request in flight leaves it in doubt', as
     'done 2',
     'OUTCOME_UNKNOWN 1',
   ]);
+});
+
+test('a request that loses a race is in doubt only if an attempt of it has failed', async () => {
+  for (const [first, expected] of [
+    ['hold', 'done 2'],
+    [202, 'done 2'],
+    [500, 'OUTCOME_UNKNOWN 1'],
+  ]) {
+    const id = await shop.start('race6', [first, 200]);
+    await eventually(async () => {
+      const [delivery] = (await shop.engine.get(`/sutra/deliveries?instanceId=${id}`)).body.deliveries;
+      return (
+        (first === 'hold' ? shop.keysOf(id)[0] : delivery === undefined || delivery.lastError) || undefined
+      );
+    });
+    await shop.engine.complete(await shop.engine.fetchTask('work'), {});
+    assert.equal(await stateOf(id), expected);
+  }
+});
+
+test('a deadline leaves a request in doubt that its service has accepted', async () => {
+  const { id, state } = await shop.order('deadline6', [202, 200]);
+  assert.equal(state, 'waits');
+  await fireTimer(id);
+  assert.equal(await stateOf(id), 'OUTCOME_UNKNOWN 1');
 });
 
 test('an undo step goes, and a saga that has settled the call may make it again', async () => {

@@ -240,7 +240,7 @@ test('max-attempts gives a call in doubt no new key', async () => {
     ['anew6', [[200, '{'], 200], 'running', 1],
     ['anew5', [500, 400, 200], 'completed', 2],
     ['timed6', ['hold', 200], 'failed', 1],
-    ['timed6', [202, 200], 'completed', 2],
+    ['timed6', [202, 200], 'failed', 1],
     ['timed5', ['hold', 200], 'completed', 2],
   ];
   const found = rows.map(async ([flow, script]) => {
