@@ -2,10 +2,7 @@
 import type { Span } from './cut-values.ts';
 import { MIN_CHARACTERS } from './text-search.ts';
 
-/**
- * Returns a search of lower-case texts, whose cost grows only with their length. A part with a digit counts anywhere. Letters count
- * only as a whole run, because "tion" is in many words by chance.
- */
+/** Returns a search of lower-case texts, whose cost grows only with their length. It errs towards hiding: "tion" is in many words. */
 export function searchForParts(
   words: Iterable<string>,
   isOrdinary: (word: string) => boolean,
@@ -17,15 +14,8 @@ export function searchForParts(
     for (const { 0: run, index } of text.matchAll(/[\p{L}\d]+/gu)) {
       if (isOrdinary(run)) continue;
       for (const [at, part] of shortestPartsOf(run).entries())
-        if (parts.has(part) && /\d/.test(part)) spans.push([index + at, index + at + part.length]);
+        if (parts.has(part)) spans.push([index + at, index + at + part.length]);
     }
-    for (const { 0: run, index } of text.matchAll(/\p{L}+/gu))
-      if (
-        run.length >= MIN_CHARACTERS &&
-        !isOrdinary(run) &&
-        shortestPartsOf(run).every((part) => parts.has(part))
-      )
-        spans.push([index, index + run.length]);
     return spans;
   };
 }

@@ -98,7 +98,7 @@ describe('an earlier value of a secret', () => {
 
   for (const [name, codes, quote, shown] of [
     ['digits', ['483920', '771204'], 'G483920, 771204.pdf', 'G[withheld], [withheld].pdf'],
-    ['letters', ['asthma', 'gout'], 'sample_Asthma.pdf, gout2', 'sample_[withheld].pdf, [withheld]2'],
+    ['letters', ['asthma', 'gout'], 'sampleAsthma.pdf, gout2', 'sample[withheld].pdf, [withheld]2'],
   ])
     test(`is hidden if it is joined to another, unlike the words that only resemble them: ${name}`, async () => {
       const id = await run(name, {
@@ -111,7 +111,7 @@ describe('an earlier value of a secret', () => {
         ],
       });
       await readers.answer(name, { code: 'z11111' });
-      const others = 'Parcel ORD-0042 is asthmatic, 839 of 4812:';
+      const others = 'Parcel ORD-0042 is astute, 839 of 4812:';
       await readers.complain(name, `${others} ${quote}`);
       await assertHidden(id, `"lastError":"${others} ${shown}"`);
       assert.doesNotMatch(await readers.read(id), new RegExp(`(?<![a-f\\d])(?:${codes.join('|')})\\b`, 'i'));
