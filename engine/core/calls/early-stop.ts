@@ -1,42 +1,65 @@
 /** Tells a loop that works on every item from one that may stop at its first success, and so tries one thing in several ways. */
+import { enclosingIdsOf } from '../../../definitions/model/compensation.ts';
 import { isActivity, type FlowNode, type MultiInstanceLoop } from '../../../definitions/model/model.ts';
 import { nodesOf } from '../../../definitions/model/paths.ts';
-import { namesWrittenBy } from '../../../definitions/model/variables/reads-and-writes.ts';
+import { namesWrittenBy, readsAndWrites } from '../../../definitions/model/variables/reads-and-writes.ts';
 import type { Graph } from '../state/graph.ts';
 
 export function mayStopEarly(graph: Graph, node: FlowNode, loop: MultiInstanceLoop): boolean {
-  return loop.completionCondition !== null || leavesLoop(graph, node) || branchesOnEarlierRuns(graph, node);
+  if (loop.completionCondition !== null) return true;
+  const inside = descendantsOf(graph, node);
+  return inside.some((each) => leavesLoop(graph, each, inside)) || branchesOnEarlierRuns(graph, node, inside);
 }
 
-/** Whether the node is or contains an event that can end the loop around it: `break`, `end` or an escalation. */
-function leavesLoop(graph: Graph, node: FlowNode, isInInnerLoop = false): boolean {
-  if (node.kind !== 'endEvent' && node.kind !== 'intermediateThrowEvent')
-    return childrenOf(graph, node).some((child) =>
-      leavesLoop(graph, child, isInInnerLoop || (isActivity(child) && child.loop !== null)),
-    );
+/** Whether the node can end the loop by `break`, `end`, an escalation, a signal, or an error of the model that nothing inside catches. */
+function leavesLoop(graph: Graph, node: FlowNode, inside: readonly FlowNode[]): boolean {
+  const enclosingIds = enclosingIdsOf(graph.process, node.id);
+  const around = inside.filter(({ id }) => id === node.id || enclosingIds.includes(id));
+  const isUncaught = ({ errorCode }: { readonly errorCode: string }): boolean =>
+    !around
+      .flatMap(({ id }) => graph.facts(id).boundaries)
+      .flatMap(({ triggers }) => triggers)
+      .some((trigger) => trigger.kind === 'error' && (trigger.errorCode ?? errorCode) === errorCode);
+  if (node.kind === 'serviceTask') return node.throws.some(isUncaught);
+  if (node.kind !== 'endEvent' && node.kind !== 'intermediateThrowEvent') return false;
   return node.results.some((result) => {
-    if (result.kind !== 'terminate') return result.kind === 'escalation';
+    // A rethrow passes a failure on, so it cannot stand for a success.
+    if (result.kind === 'error') return result.catcherId === undefined && isUncaught(result);
+    if (result.kind !== 'terminate') return result.kind === 'escalation' || result.kind === 'signal';
     const scope = result.isAll === true ? 'process' : result.exit?.scope;
+    const isInInnerLoop = around.some((each) => isActivity(each) && each.loop !== null);
     return scope === 'process' || (scope === 'loop' && !isInInnerLoop);
   });
 }
 
-/** Whether a condition in the loop reads an outer variable that the loop writes, such as a flag that skips the remaining items. */
-function branchesOnEarlierRuns(graph: Graph, loop: FlowNode): boolean {
-  const inside = descendantsOf(graph, loop);
-  // In a loop without variables of its own, all variables are outer ones.
+/** Whether a gateway in the loop, or a conditional event, depends on an outer variable that the loop may write, such as a flag `paid`. */
+function branchesOnEarlierRuns(graph: Graph, loop: FlowNode, inside: readonly FlowNode[]): boolean {
+  const conditions = [
+    ...inside.flatMap(({ id }) => graph.facts(id).outgoing).flatMap(({ condition }) => condition ?? []),
+    ...[...graph.process.nodes.values()]
+      .flatMap((node) => ('triggers' in node ? node.triggers : []))
+      .flatMap((trigger) => (trigger.kind === 'conditional' ? trigger.condition : [])),
+  ];
+  const deciding = new Set(conditions.flatMap(({ names }) => names));
+  const writers = [loop, ...inside];
+  // The set grows during the iteration, so this follows a flag through any number of copies.
+  for (const name of deciding)
+    for (const node of inside.filter((each) => namesWrittenBy(each).after.includes(name)))
+      for (const source of readsAndWrites(node).expressions.flatMap(({ names }) => names))
+        deciding.add(source);
+  const written = new Set(writers.flatMap((node) => namesWrittenBy(node).after));
+  const writesAnyName = writers
+    .flatMap((node) => readsAndWrites(node).writes)
+    .some(({ path, origin }) => path.length === 0 && origin.kind !== 'error-report');
+  // In a loop without variables of its own, all but its item and its counter are outer ones.
   const outer = graph.runScopes.get(loop.id)?.outer;
-  const written = new Set(inside.flatMap((node) => namesWrittenBy(node).after));
-  return inside
-    .flatMap(({ id }) => graph.facts(id).outgoing)
-    .flatMap(({ condition }) => condition?.names ?? [])
-    .some((name) => written.has(name) && (outer?.has(name) ?? true));
+  const { locals } = readsAndWrites(loop);
+  return [...deciding].some(
+    (name) => (writesAnyName || written.has(name)) && (outer?.has(name) ?? !locals.includes(name)),
+  );
 }
 
 function descendantsOf(graph: Graph, node: FlowNode): readonly FlowNode[] {
-  return childrenOf(graph, node).flatMap((child) => [child, ...descendantsOf(graph, child)]);
-}
-
-function childrenOf({ process }: Graph, node: FlowNode): readonly FlowNode[] {
-  return node.kind === 'subProcess' ? nodesOf(process, node.children) : [];
+  const children = node.kind === 'subProcess' ? nodesOf(graph.process, node.children) : [];
+  return children.flatMap((child) => [child, ...descendantsOf(graph, child)]);
 }

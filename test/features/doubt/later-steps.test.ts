@@ -50,6 +50,32 @@ const flows = {
       `{ choose: [{ when: =paid = null, steps: [${tried(call('first', 'output: paid', 'item'), NOTED)}] }] }`,
     ),
   ),
+  derives: flow(
+    '{ set: { paid: null } }',
+    each(
+      '[1, 2]',
+      `{ set: { isDue: =paid = null } }, { choose: [{ when: =isDue, steps: [${tried(call('first', 'output: paid', 'item'), NOTED)}] }] }`,
+    ),
+  ),
+  throws: flow(
+    `{ id: outer, try: [${each('[1, 2]', tried(call('first', 'throws: [{ code: PAID, when: =item > 0 }]', 'item'), NOTED))}], on-error: { code: PAID, steps: [{ end: paid }] } }`,
+  ),
+  declines: flow(
+    each(
+      '[1, 2]',
+      `{ try: [${call('first', 'throws: [{ code: DECLINED, when: =item > 1 }]', 'item')}], on-error: [{ code: ${TERMINAL}, steps: [${NOTED}] }, { code: DECLINED, steps: [next] }] }`,
+    ),
+  ),
+  counts: flow(
+    '{ set: { total: 0 } }',
+    each(
+      '[1, 2]',
+      tried(
+        `{ choose: [{ when: =item > 0, steps: [${call('first', '', 'item')}, { set: { total: =total + 1 } }] }] }`,
+        NOTED,
+      ),
+    ),
+  ),
   alias: flow(tried(call('first'), call('again', '', 'null', 'other'))),
   twice: flow(
     `{ repeat: { at-most: 2 }, steps: [${each('[1, 2]', tried(call('first', '', 'item'), NOTED))}] }`,
@@ -114,6 +140,10 @@ test('a step that could repeat a call in doubt sends nothing, and other work goe
     ['breaks6', 'OUTCOME_UNKNOWN 1', 'done 2'],
     ['ends6', 'OUTCOME_UNKNOWN 1', 'paid 2'],
     ['skips6', 'OUTCOME_UNKNOWN 1', 'done 2'],
+    ['derives6', 'OUTCOME_UNKNOWN 1', 'done 2'],
+    ['throws6', 'OUTCOME_UNKNOWN 1', 'paid 2'],
+    ['declines6', 'done 2', 'done 2'],
+    ['counts6', 'done 2', 'done 2'],
     ['alias6', 'OUTCOME_UNKNOWN 1', 'done 2'],
     ['twice6', 'OUTCOME_UNKNOWN 2', 'done 4'],
     ['reads6', 'OUTCOME_UNKNOWN 2', 'done 3'],
