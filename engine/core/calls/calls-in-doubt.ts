@@ -29,7 +29,13 @@ export const CALL_IN_DOUBT = 'SUTRA.CALL.OUTCOME_UNKNOWN' satisfies CoreCode;
 const MAX_CALLS = 100;
 const MAX_NAMED_KEYS = 5;
 
-const GIVING_UP: ReadonlySet<Stimulus['kind']> = new Set(['timer', 'fireTimer', 'move', 'modify']);
+const GIVING_UP: ReadonlySet<Stimulus['kind']> = new Set([
+  'timer',
+  'fireTimer',
+  'move',
+  'modify',
+  'cancelCall',
+]);
 
 export type SentRequest = Pick<SendEffect, 'channel' | 'headers' | 'body'>;
 
