@@ -46,6 +46,7 @@ const RETRIES: Readonly<Record<OtherKind, readonly [effect: string, urlOf: (inci
 const ONE_BY_ONE = new Set([
   'SUTRA.EXTERNAL_TASK.OUTCOME_UNKNOWN',
   'SUTRA.OUTBOX.OUTCOME_UNKNOWN',
+  'SUTRA.CALL.OUTCOME_UNKNOWN',
   'SUTRA.OUTBOX.KEY_EXPIRED',
   SUSPENDED,
   BLOCKED,
