@@ -21,7 +21,7 @@ import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { CallInDoubt, Failure, WaitOf } from '../state/snapshot.ts';
 import type { AdvanceContext, Stimulus } from '../state/stimulus.ts';
 import { callTarget } from './call-target.ts';
-import { mayStopEarly } from './early-stop.ts';
+import { mayStopCaller, mayStopEarly } from './early-stop.ts';
 
 export const CALL_IN_DOUBT = 'SUTRA.CALL.OUTCOME_UNKNOWN' satisfies CoreCode;
 
@@ -131,10 +131,12 @@ function currentChannelOf(
 function runsAround(innermost: LiveScope): CallInDoubt['runs'] {
   const items: [group: number, run: number][] = [];
   let handlerId = 0;
+  let stopsCallers = false;
   for (let scope = innermost; scope.owner !== null; scope = scope.owner.scope) {
     const { kind, id, index, owner, graph, elementId } = scope;
     if (kind === 'handler' || kind === 'restored') handlerId ||= id;
-    if (kind !== 'frame' || index === undefined) continue;
+    stopsCallers ||= kind === 'called' && mayStopCaller(graph);
+    if (kind !== 'frame' || index === undefined || stopsCallers) continue;
     const node = graph.node(elementId);
     const loop = isActivity(node) ? node.loop : null;
     if (loop?.kind === 'multiInstance' && !mayStopEarly(graph, node, loop)) items.push([owner.id, index]);

@@ -1,14 +1,29 @@
 /** Tells a loop that works on every item from one that may stop at its first success, and so tries one thing in several ways. */
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import { enclosingIdsOf } from '../../../definitions/model/compensation.ts';
 import { isActivity, type FlowNode, type MultiInstanceLoop } from '../../../definitions/model/model.ts';
 import { nodesOf } from '../../../definitions/model/paths.ts';
 import { namesWrittenBy, readsAndWrites } from '../../../definitions/model/variables/reads-and-writes.ts';
 import type { Graph } from '../state/graph.ts';
 
+const verdicts = new WeakMap<MultiInstanceLoop, boolean>();
+
 export function mayStopEarly(graph: Graph, node: FlowNode, loop: MultiInstanceLoop): boolean {
-  if (loop.completionCondition !== null) return true;
-  const inside = descendantsOf(graph, node);
-  return inside.some((each) => leavesLoop(graph, each, inside)) || branchesOnEarlierRuns(graph, node, inside);
+  return getOrAdd(verdicts, loop, () => {
+    if (loop.completionCondition !== null) return true;
+    const inside = descendantsOf(graph, node);
+    return (
+      inside.some((each) => leavesLoop(graph, each, inside)) || branchesOnEarlierRuns(graph, node, inside)
+    );
+  });
+}
+
+/** Whether a called process can end a loop of its caller. Its `break` and `end` reach no further than itself. */
+export function mayStopCaller(graph: Graph): boolean {
+  const nodes = [...graph.process.nodes.values()];
+  const terminates = (node: FlowNode): boolean =>
+    node.kind === 'endEvent' && node.results.every(({ kind }) => kind === 'terminate');
+  return nodes.some((node) => !terminates(node) && leavesLoop(graph, node, nodes));
 }
 
 /** Whether the node can end the loop by `break`, `end`, an escalation, a signal, or an error of the model that nothing inside catches. */

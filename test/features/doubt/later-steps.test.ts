@@ -89,6 +89,12 @@ const flows = {
   beside: flow(
     `{ parallel: [[${tried(call('first'), AGAIN)}], [{ call: other, input: { script: '=["hold"]' }, timeout: P1D }]] }`,
   ),
+  card: `inputs: { script: any, item: number }\n${flow(tried(`${call('first', '', 'item')}, { fail: PAID }`, NOTED))}`,
+  wallet: flow(
+    tried(each('[1, 2]', '{ flow: cardEDITION, input: { script: =script, item: =item } }'), NOTED, 'PAID'),
+  ),
+  line: `inputs: { script: any, item: number }\n${flow(tried(call('first', '', 'item'), '{ end: noted }'))}`,
+  lines: flow(each('[1, 2]', '{ flow: lineEDITION, input: { script: =script, item: =item } }')),
   race: flow(
     `{ parallel: { any: [[${call('first').replace('retry: 1', 'retry: { attempts: 2, delay: PT1H }')}], [{ call: work }]] } }`,
     AGAIN,
@@ -148,6 +154,8 @@ test('a step that could repeat a call in doubt sends nothing, and other work goe
     ['twice6', 'OUTCOME_UNKNOWN 2', 'done 4'],
     ['reads6', 'OUTCOME_UNKNOWN 2', 'done 3'],
     ['asks6', 'done 2', 'done 2'],
+    ['wallet6', 'OUTCOME_UNKNOWN 1', 'done 2'],
+    ['lines6', 'done 2', 'done 2'],
     ['items6', 'done 3', 'done 3'],
     ['polls6', 'done 2', 'done 2'],
     ['again5', 'done 2', 'done 2'],
