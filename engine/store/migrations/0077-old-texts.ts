@@ -42,6 +42,7 @@ BEGIN
   RETURN NULL;
 END
 $$;
+REVOKE ALL ON FUNCTION note_old_texts FROM PUBLIC;
 
 CREATE TRIGGER note_old_texts AFTER DELETE ON replica FOR EACH ROW WHEN (OLD.format < 8) EXECUTE FUNCTION note_old_texts();
 `;

@@ -32,6 +32,7 @@ const READABLE = {
   instance: 'failure_code failure_element business_key active_elements ends',
   instance_event: 'facts',
   instance_part: 'stable_keys',
+  old_text: 'deployment_ids',
   operation: 'action scope authority actor_name next_cursor',
   operation_item: 'warnings',
   outbox: 'policy',
