@@ -100,7 +100,9 @@ test('the command shows that work with its keys, and how to record it', async ()
     stdout,
     new RegExp(`\\(5 of 5\\):\\nKIND .*\\ndelivery +${id} +once +${idempotencyKey} +effect: once\\n`),
   );
-  assert.match(stdout, / keyed .*\(in 59 min\)\n/);
+  const { items } = (await held.get('/sutra/hold')).body.repeats;
+  const { keyExpiresAt } = items.find(({ channel }) => channel === 'keyed');
+  assert.match(stdout, new RegExp(` keyed .* ${keyExpiresAt} \\(in \\d+ min\\)\\n`));
   assert.match(stderr, /sutra task\|delivery resolve <id>/);
 });
 
