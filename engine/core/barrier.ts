@@ -108,6 +108,7 @@ export function renewCall(step: Step, { key, isDelivery }: StimulusOf<'callRenew
   const refused = isDelivery === true ? deliveryRefusal(step, wait) : null;
   if (refused !== null) return refused;
   endFailedAttempt(step, token, { isSettled: isDelivery !== true });
+  // This continues a call that was allowed to start, so other calls in doubt do not hold it.
   startCall(step, token, node, target, { attempt: 1, key: newIdempotencyKey(step, token, 'call') });
   return wait.isSuspended === true ? resume(step, wait) : run(step);
 }

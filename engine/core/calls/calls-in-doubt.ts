@@ -1,7 +1,8 @@
 /**
  * Remembers the calls that have ended while their request over HTTP was in doubt, and holds back what could repeat their work.
  *
- * D1 The engine cannot tell a repetition from other work. So it holds any request on the same channel, and the same request on any.
+ * D1 The engine cannot tell a repetition from other work. So it holds every request on the call's channel, and an
+ *    identical request on any other channel.
  * D2 Another item of a loop and another undo handler are other work, unless they make the very same request.
  * D3 The doubt ends when a person retries or moves the step that it holds, or when a saga finds the call failed or undoes it.
  * D4 A model may abandon a healthy request on purpose: one that has lost a race to a result, or that its service has accepted.

@@ -2,16 +2,15 @@
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { enclosingIdsOf } from '../../../definitions/model/compensation.ts';
 import { isActivity, type FlowNode, type MultiInstanceLoop } from '../../../definitions/model/model.ts';
-import { nodesOf } from '../../../definitions/model/paths.ts';
 import { namesWrittenBy, readsAndWrites } from '../../../definitions/model/variables/reads-and-writes.ts';
-import type { Graph } from '../state/graph.ts';
+import { nodesInside, type Graph } from '../state/graph.ts';
 
-const verdicts = new WeakMap<MultiInstanceLoop, boolean>();
+const verdicts = new WeakMap<MultiInstanceLoop | Graph, boolean>();
 
 export function mayStopEarly(graph: Graph, node: FlowNode, loop: MultiInstanceLoop): boolean {
   return getOrAdd(verdicts, loop, () => {
     if (loop.completionCondition !== null) return true;
-    const inside = descendantsOf(graph, node);
+    const inside = nodesInside(graph.process, node);
     return (
       inside.some((each) => leavesLoop(graph, each, inside)) || branchesOnEarlierRuns(graph, node, inside)
     );
@@ -20,10 +19,12 @@ export function mayStopEarly(graph: Graph, node: FlowNode, loop: MultiInstanceLo
 
 /** Whether a called process can end a loop of its caller. Its `break` and `end` reach no further than itself. */
 export function mayStopCaller(graph: Graph): boolean {
-  const nodes = [...graph.process.nodes.values()];
   const terminates = (node: FlowNode): boolean =>
     node.kind === 'endEvent' && node.results.every(({ kind }) => kind === 'terminate');
-  return nodes.some((node) => !terminates(node) && leavesLoop(graph, node, nodes));
+  return getOrAdd(verdicts, graph, () => {
+    const nodes = [...graph.process.nodes.values()];
+    return nodes.some((node) => !terminates(node) && leavesLoop(graph, node, nodes));
+  });
 }
 
 /** Whether the node can end the loop by `break`, `end`, an escalation, a signal, or an error of the model that nothing inside catches. */
@@ -72,9 +73,4 @@ function branchesOnEarlierRuns(graph: Graph, loop: FlowNode, inside: readonly Fl
   return [...deciding].some(
     (name) => (writesAnyName || written.has(name)) && (outer?.has(name) ?? !locals.includes(name)),
   );
-}
-
-function descendantsOf(graph: Graph, node: FlowNode): readonly FlowNode[] {
-  const children = node.kind === 'subProcess' ? nodesOf(graph.process, node.children) : [];
-  return children.flatMap((child) => [child, ...descendantsOf(graph, child)]);
 }

@@ -107,7 +107,7 @@ export class ReachedProcesses {
   /** Returns the version by which the work of an earlier one is judged, unless any later deployment could replace it. */
   successorOf(graph: Graph): Graph | undefined {
     const { id } = graph.process;
-    const like = [...(this.#versions.get(id) ?? [])].find((each) => areAlike(each, graph));
+    const like = this.versionsOf(graph).find((each) => areAlike(each, graph));
     if (like === graph) return like;
     return this.#presumedIds.has(id) ? undefined : (like ?? this.get(id));
   }
@@ -115,9 +115,7 @@ export class ReachedProcesses {
   /** Whether a process in or around the activity may have run in versions that are not alike. */
   hasMixedVersions(activity: Element): boolean {
     const inner = [...this.inside(activity).values()].map(({ graph }) => graph);
-    return [...this.withCallers(activity.graph), ...inner].some(
-      ({ process }) => (this.#versions.get(process.id)?.size ?? 0) > 1,
-    );
+    return [...this.withCallers(activity.graph), ...inner].some((graph) => this.versionsOf(graph).length > 1);
   }
 
   /** Lists the call activities that may call the process. */

@@ -120,8 +120,10 @@ function addToTrails(summary: HistorySummary, entry: HistoryEntry): void {
   if (event === 'compensationThrown' || event === 'cancelling') summary.firstCompensated ||= summary.length;
   if (calledProcessId !== null) summary.firstNamed ||= summary.length;
   if (event === 'started') summary.beganAtNoEvent = elementId === null;
-  if (event === 'migrated') summary.lastMigrated = summary.length;
-  if (event === 'migrated') summary.migratedFrom.set(String(detail['from']), summary.length);
+  if (event === 'migrated') {
+    summary.lastMigrated = summary.length;
+    summary.migratedFrom.set(String(detail['from']), summary.length);
+  }
   if (event === 'migrationWarning') summary.hasMigrationWarning = true;
   if (elementId === null) return;
   if (event === 'elementMigrated') summary.renamed.set(elementId, String(detail['to']));

@@ -382,7 +382,10 @@ export interface CallInDoubt {
   readonly channel: string;
   readonly idempotencyKey: string;
   readonly digest: string;
-  /** The call's item in each loop, by the loop's token. Group 0 has the scope of its undo handler, or 0. */
+  /**
+   * Says which work the call belongs to. Each loop around it gives a pair of the loop's token id and the item's index.
+   * The pair of group 0 has the scope id of the undo handler that made the call, or 0 if none did.
+   */
   readonly runs: readonly (readonly [group: number, run: number])[];
 }
 
