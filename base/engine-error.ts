@@ -39,6 +39,8 @@ export interface Finding {
   readonly isAdvice?: true;
   /** The warning is newer than the package's edition. Until the package has this one, not even `--strict` counts it. */
   readonly countsFrom?: number;
+  /** This describes each element that the finding shows only by an id which a modelling tool made. */
+  readonly names?: Readonly<Record<string, string>>;
 }
 
 export interface EngineErrorOptions {

@@ -519,6 +519,12 @@ export const behaviours = {
     now: 'Findings and conflicts that release 0.7.0 did not report count like any other.',
     before: 'They are shown, but count neither for an exit code nor for any `--strict`.',
   },
+  'named-elements': {
+    since: 6,
+    now: 'The message of a finding names an element by its label, and a step as it is written.',
+    before:
+      'It has the id, unless the finding is newer than the edition. A further line explains the ids of a modelling tool.',
+  },
   'free-probes': {
     since: 6,
     now: 'A task or a request over HTTP that fails as the probe of an open circuit uses no attempt, for up to a day.',

@@ -201,7 +201,8 @@ export const editionPlaces: Readonly<Record<LaterBehaviour, EditionPlaces | null
   'exact-schema-numbers': null,
   'xsd-exact-numbers': null,
   'migrations-check-variables': null,
-  // These concern only generated types and tests.
+  // These concern only messages, generated types and tests.
+  'named-elements': null,
   'typed-labels': null,
   'typed-forms-and-errors': null,
   'test-engine-aborts': null,

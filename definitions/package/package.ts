@@ -43,6 +43,7 @@ import { deploymentIdOf, readIdentity, withLabels, type IdentityReading } from '
 import { CHANNELS_FILE, layOut, type PackageLayout } from './layout.ts';
 import type { PackageParts } from './package-parts.ts';
 import { markAdvice } from './report/mark-advice.ts';
+import { withElementNames } from './report/name-elements.ts';
 import { retentionOf } from './retention.ts';
 import type { SchemasReading } from './schemas.ts';
 import { checkSearchable } from './searchable.ts';
@@ -65,6 +66,8 @@ export interface CompileOptions {
   readonly trialEdition?: Edition;
   /** The checks follow every `$ref`, whatever the edition. */
   readonly followsAllReferences?: true;
+  /** Findings name elements by their ids, because lint compares them before it rewords them. */
+  readonly keepsIds?: true;
   /** This bounds all expressions of one BPMN or DMN file. It has no default, because a stored package must always open. */
   readonly maxExpressionLength?: number;
   /** The engine has generated the package for one channel, so it needs no model. */
@@ -111,7 +114,9 @@ export function* packageSteps(
   const labels = readIdentity(files, options.folderName, options.edition);
   const edition = options.trialEdition ?? labels.namedEdition ?? options.edition ?? CURRENT_EDITION;
   const { model, findings } = yield* compileUnder(edition, files, labels, options);
-  return { model, findings: markAdvice({ edition }, withoutNewKeys(findings)) };
+  const marked = markAdvice({ edition }, withoutNewKeys(findings));
+  const keepsIds = options.keepsIds ?? options.parts?.isStored;
+  return { model, findings: keepsIds ? marked : yield* withElementNames(marked, files, edition) };
 }
 
 function* compileUnder(

@@ -29,6 +29,7 @@ import {
   type TaskCeilings,
 } from '../../definitions/package/package.ts';
 import { markAdvice } from '../../definitions/package/report/mark-advice.ts';
+import { withElementNames } from '../../definitions/package/report/name-elements.ts';
 import { savedPackageSteps, withStandardPaths } from '../../definitions/package/standard-names.ts';
 import { isInScope, type Scope } from '../ports/scope.ts';
 import type { Transport } from '../ports/transport.ts';
@@ -185,8 +186,8 @@ export class Deployer {
     const unset = faults.map((fault): Finding => ({ ...fault, severity: 'warning' }));
     this.#checkBinds(model, scope);
     if (!this.#isActive(model)) await registry.heap.requireRoom(parts, () => registry.loadAll());
-    const warnings = [...findings, ...overCeilings, ...unset, ...pathWarnings(model), ...report];
-    return { model, warnings: [...markAdvice(model, warnings)] };
+    const warnings = markAdvice(model, [...overCeilings, ...unset, ...pathWarnings(model), ...report]);
+    return { model, warnings: [...findings, ...(await named(warnings, model))] };
   }
 
   /** Refuses what storing the package would refuse, as far as that can be known without a write. */
@@ -280,7 +281,7 @@ export class Deployer {
     const advice = ceilingFindings(model, ceilings, false);
     if (advice.length === 0 || !enforcesCeilings || (await isDeploymentKnown(database, model.deploymentId)))
       return advice;
-    throw invalid(ceilingFindings(model, ceilings, true));
+    throw invalid(await named(ceilingFindings(model, ceilings, true), model));
   }
 
   async #checkTransports(model: PackageModel): Promise<void> {
@@ -370,6 +371,10 @@ export class Deployer {
       }
     }
   }
+}
+
+function named(findings: readonly Finding[], { files, edition }: PackageModel): Promise<readonly Finding[]> {
+  return runInSlices(withElementNames(findings, files, edition));
 }
 
 /** @param warnings the report that the package would have had, so that one request names everything that a replica lacks */

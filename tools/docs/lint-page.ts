@@ -186,6 +186,10 @@ Of these entries, a model that was made for another engine is checked only for d
 code's remedy if that adds something. The last line counts errors and warnings. Lines and columns start at 1, and columns count
 characters. Output is coloured only in a terminal, and not if \`NO_COLOR\` is set.
 
+A message names an element by its label, as in \`exclusiveGateway "Approved?"\`, and a step by its \`name\`, its \`id\` or its first words, as in \`step "call: charge"\`.
+An element without a label is named by a neighbour. \`[element]\` is always the id. [Some editions](editions.md#new-findings) have ids in their messages too.
+If a finding shows an element only by an id that a modelling tool made, a further line says which element that is.
+
 \`--format json\`:
 
 | key | value |
@@ -197,6 +201,7 @@ characters. Output is coloured only in a terminal, and not if \`NO_COLOR\` is se
 | \`message\` | text |
 | \`remedy\` | text, or null when there is nothing more to say |
 | \`place\` | \`file\` from the working directory, \`line\`, \`column\`, \`elementId\`, where they apply |
+| \`names\` | those further lines: the kind and label for each such id |
 
 \`--format sarif\`: SARIF 2.1.0, for code scanners and editors. Each code is a rule.
 

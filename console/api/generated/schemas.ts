@@ -283,6 +283,7 @@ export type FindingList = {
     };
     isAdvice?: boolean;
     countsFrom?: number;
+    names?: Readonly<Record<string, string>>;
   }>;
 };
 

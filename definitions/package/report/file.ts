@@ -23,6 +23,7 @@ import { CHANNELS_FILE } from '../layout.ts';
 import { standardFileName } from '../standard-names.ts';
 import { sortFindings } from './lint.ts';
 import { markAdvice } from './mark-advice.ts';
+import { withElementNames } from './name-elements.ts';
 
 /** @param beside other files that this one may import, which are decision models */
 type Lint = (file: PackageFile, beside: readonly PackageFile[], edition: Edition) => readonly Finding[];
@@ -47,7 +48,8 @@ export function lintFile(
   if (kind === undefined) return null;
   // Under editions 4 and 5, a single file has never counted the findings that they brought.
   const counted = { edition: hasBehaviour({ edition }, 'newest-findings-count') ? edition : CURRENT_EDITION };
-  return sortFindings(markAdvice(counted, withoutNewKeys(kind.lint(file, beside, edition))));
+  const findings = markAdvice(counted, withoutNewKeys(kind.lint(file, beside, edition)));
+  return sortFindings(runAtOnce(withElementNames(findings, [file], edition)));
 }
 
 /** A scenario cannot be checked without its package. */

@@ -26,15 +26,18 @@ export function formatFindings(
   const lines = findings.flatMap((finding) => {
     const remedy = remedyOf(finding.code, codes, finding.place);
     const isNews = remedy !== null && !messageHasRemedy(finding, remedy);
-    return [formatFinding(finding, isColoured), ...(isNews ? [`    ${remedy}`] : [])];
+    const names = Object.entries(finding.names ?? {}).map(([id, name]) => `${id} is the ${name}.`);
+    const notes = [...(isNews ? [remedy] : []), ...names.map(onOneLine)];
+    return [formatFinding(finding, isColoured), ...notes.map((note) => `    ${note}`)];
   });
   return [...lines, summary].join('\n');
 }
 
 /** Formats the findings as docs/reference/lint.md describes. Each has its remedy, or null. */
 export function formatFindingsJson(findings: readonly Finding[], codes: CodeTable): string {
-  const listed = findings.map(({ code, severity, message, place, isAdvice, countsFrom }) => {
-    return { code, severity, message, remedy: remedyOf(code, codes, place), place, isAdvice, countsFrom };
+  const listed = findings.map(({ code, severity, message, place, isAdvice, countsFrom, names }) => {
+    const remedy = remedyOf(code, codes, place);
+    return { code, severity, message, remedy, place, isAdvice, countsFrom, names };
   });
   return JSON.stringify({ ...countFindings(findings), findings: listed }, null, 2);
 }

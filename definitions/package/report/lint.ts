@@ -1,11 +1,12 @@
 /** Runs the checks of a deployment and lint's own checks, and sorts the findings by file. */
 import { EngineError, type Finding } from '../../../base/engine-error.ts';
+import { runAtOnce } from '../../../base/steps.ts';
 import { checkOvertakingCalls } from '../../checks/calls/overtaking-calls.ts';
 import { checkUnauditedCalls } from '../../checks/calls/unaudited-calls.ts';
 import { lintModel, type OperatorLimits } from '../../checks/lint/index.ts';
 import { missingEditionAdvice } from '../../checks/omissions/package-options.ts';
 import { arePlain, followsAll } from '../../data/formats/plain-references.ts';
-import { hasBehaviour, hasReached, type Edition } from '../../edition.ts';
+import { CURRENT_EDITION, hasBehaviour, hasReached, type Edition } from '../../edition.ts';
 import type { PackageFile, PackageModel } from '../../model/package-model.ts';
 import { countedFrom } from '../../new-findings.ts';
 import { folderNameOf, readPackageFolder } from '../folder.ts';
@@ -15,10 +16,11 @@ import { unnamedEditionAdvice, type CompiledPackage, type CompileOptions } from 
 import { readScenarios } from '../scenarios/read-scenario.ts';
 import { samplesOf } from '../scenarios/samples.ts';
 import { checkShownSettings, checkShownValues } from '../sensitive-names.ts';
-import { compileSavedPackage } from '../standard-names.ts';
+import { compileSavedPackage, withStandardPaths } from '../standard-names.ts';
 import { changeFindings } from './changes.ts';
 import { editionMoveFindings } from './edition-move.ts';
 import { markAdvice } from './mark-advice.ts';
+import { withElementNames } from './name-elements.ts';
 
 export interface LintOptions extends Omit<CompileOptions, 'folderName'> {
   /** These are the limits of the engine that the package is meant for. Without them, no limit is checked. */
@@ -42,7 +44,16 @@ export async function lintPackage(dir: string, options: LintOptions = {}): Promi
 /** Lints a package that is already in memory. Lint's own checks run only if it has no errors. */
 export function lintFiles(
   files: readonly PackageFile[],
-  { toEdition, against, ...options }: LintOptions & CompileOptions = {},
+  options: LintOptions & CompileOptions = {},
+): readonly Finding[] {
+  const { namedEdition } = readIdentity(withStandardPaths(files), undefined);
+  const edition = namedEdition ?? options.edition ?? CURRENT_EDITION;
+  return runAtOnce(withElementNames(findingsOf(files, options), files, edition));
+}
+
+function findingsOf(
+  files: readonly PackageFile[],
+  { toEdition, against, ...options }: LintOptions & CompileOptions,
 ): readonly Finding[] {
   const { model, findings } = lintBehindReferences(files, options);
   const all = against === undefined || model === null ? findings : withChanges(findings, against, model);
@@ -83,7 +94,7 @@ function compileAndLint(
   { operator, ...options }: LintOptions & CompileOptions,
 ): CompiledPackage {
   const ceilings = operator === undefined ? {} : { ceilings: operator };
-  const { model, findings } = compileSavedPackage(files, { ...options, ...ceilings });
+  const { model, findings } = compileSavedPackage(files, { ...options, ...ceilings, keepsIds: true });
   if (model === null) return { model, findings };
   const { scenarios, findings: ofScenarios } = readScenarios(files, model);
   const samples = scenarios.flatMap(samplesOf);

@@ -53,6 +53,12 @@ const findings = listOf(
       type: 'number',
       description: 'Nothing counts this warning until the package has this edition.',
     },
+    'names?': {
+      type: 'object',
+      additionalProperties: text,
+      description:
+        'The kind and label of each element that the finding shows only by the id of a modelling tool.',
+    },
   }),
 );
 
