@@ -486,6 +486,11 @@ export const behaviours = {
     now: 'A condition that gives null raises an incident, unless the package has `strict-conditions: false`.',
     before: 'It counts as false, unless the package has `strict-conditions: true`. The log says so once.',
   },
+  'failed-expressions': {
+    since: 6,
+    now: 'A value that cannot be computed raises an incident at its step: a missing variable, a field of a string or of null, a wrong operand or argument, or a table with one result and no matching rule. So does a `response` that cannot be computed. Other engines’ files are exempt.',
+    before: 'The value is null, and the step goes on. The log says so once.',
+  },
   'default-stable-keys': {
     since: 6,
     now: 'An idempotency key follows from the place of its step, unless the package has `stable-keys: false`.',

@@ -18,6 +18,7 @@ import { Evaluation, type Warning } from './feel/compile/evaluation.ts';
 import { compileProgram, type Program } from './feel/compile/program.ts';
 import { builtinsOf, type FeelDialect } from './feel/dialect.ts';
 import { FeelSyntaxError } from './feel/errors.ts';
+import type { Failures } from './feel/failures.ts';
 import { parseExpression } from './feel/parse-expression.ts';
 import { RegularExpressions } from './feel/regular-expression.ts';
 import { toVariableValue } from './feel/result.ts';
@@ -52,6 +53,7 @@ export interface CompiledExpression {
   /**
    * Evaluates the expression with the variables of `lookup`. `turn` holds the budget and the time for `now()` and `today()`; use
    * the same one for a whole stimulus. An invalid operation gives null, and `onWarning` receives the reason.
+   * `failures` tells such a null from a plain one.
    * @throws FeelEvaluationError if the expression costs too much, nests too deeply, or gives a range or a function
    * @throws TurnBudgetError if the turn's budget is spent
    */
@@ -59,6 +61,7 @@ export interface CompiledExpression {
     lookup: VariableLookup,
     turn: TurnBudget,
     onWarning?: (warning: Warning) => void,
+    failures?: Failures,
   ) => Value;
 }
 
@@ -123,9 +126,9 @@ function refuseUnknownFunctions({ calledNames }: Program, dialect: FeelDialect):
 }
 
 function evaluatorOf(program: Program, patterns: RegularExpressions | null): CompiledExpression['evaluate'] {
-  return (lookup, turn, onWarning) => {
+  return (lookup, turn, onWarning, failures) => {
     const meter = new Meter(turn);
-    const run = new Evaluation(meter, onWarning);
+    const run = new Evaluation(meter, onWarning, failures);
     if (patterns !== null) {
       patterns.beginEvaluation();
       usePatterns(run, patterns);

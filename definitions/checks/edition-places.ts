@@ -3,6 +3,7 @@ import type { Place } from '../../base/engine-error.ts';
 import { hasPlainReferences } from '../data/formats/plain-references.ts';
 import type { Behaviour, behaviours } from '../edition.ts';
 import { channelUsesOf, isUsedByProcess, sendsOf } from '../model/channel-uses.ts';
+import type { Connector } from '../model/connector.ts';
 import { lostJobDefaults } from '../model/job-defaults.ts';
 import { isActivity, messageTriggersOf, type FlowNode, type ProcessDefinition } from '../model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../model/package-model.ts';
@@ -75,6 +76,13 @@ const atInterruptibleUndoing = atNodes(
 
 const atLenientConditions: FindPlaces = (model, moved) =>
   processesGaining('stopsAtNullConditions', model, moved).flatMap(lenientConditionsOf);
+
+const atFallibleExpressions: FindPlaces = (model, moved) => [
+  ...processesGaining('stopsAtFailedExpressions', model, moved)
+    .filter((process) => !process.rules.isOfOtherEngine && computesValues(process))
+    .map(({ place }) => place),
+  ...atChannels(({ connector }) => connector !== undefined && computesResponse(connector))(model, moved),
+];
 
 const atProcessesThatSend: FindPlaces = (model, moved) =>
   processesGaining('hasStableKeys', model, moved)
@@ -160,6 +168,10 @@ export const editionPlaces: Readonly<Record<LaterBehaviour, EditionPlaces | null
     find: atLenientConditions,
     edit: 'write strict-conditions: false in package.yaml',
   },
+  'failed-expressions': {
+    find: atFallibleExpressions,
+    edit: 'guard each value that may be missing, as in: if x = null then null else x.y, and give each table a last rule',
+  },
   'default-stable-keys': { find: atProcessesThatSend, edit: 'write stable-keys: false in package.yaml' },
   'default-lost-lock': {
     find: atFreeLostLocks,
@@ -226,6 +238,22 @@ function processesGaining(
   return [...model.processes.values()].filter(
     ({ id, rules }) => !rules[rule] && moved.processes.get(id)?.rules[rule] === true,
   );
+}
+
+function computesValues({ nodes, flows, result = [] }: ProcessDefinition): boolean {
+  const computes = (node: FlowNode): boolean =>
+    ('implementation' in node && node.implementation.kind === 'decision') ||
+    readsAndWrites(node).expressions.some(({ names }) => names.length > 0);
+  return (
+    result.length > 0 ||
+    [...nodes.values()].some(computes) ||
+    [...flows.values()].some(({ condition }) => condition !== null)
+  );
+}
+
+function computesResponse({ isOfModel, result, statuses }: Connector): boolean {
+  const hasVariables = [...statuses.values()].some((rule) => rule.kind === 'error' && rule.variables !== null);
+  return isOfModel !== true && (result !== null || hasVariables);
 }
 
 /** Returns the places of the conditions for which null counts as false. */

@@ -6,7 +6,8 @@
  */
 import type { Place } from '../../base/engine-error.ts';
 import type { Meter } from '../feel/budget.ts';
-import { Evaluation, type PlacedText } from '../feel/compile/evaluation.ts';
+import { Evaluation } from '../feel/compile/evaluation.ts';
+import type { Failures, PlacedText } from '../feel/failures.ts';
 import type { FeelValue } from '../feel/runtime.ts';
 import type { DmnCode } from './codes.ts';
 
@@ -73,10 +74,11 @@ export class DecisionRun extends Evaluation {
   readonly problems: Problems;
   steps: DecisionStep[] | undefined;
 
-  constructor(meter: Meter, problems: Problems = new Problems()) {
+  constructor(meter: Meter, failures?: Failures) {
+    const problems = new Problems();
     super(meter, ({ code, message, from }, text) =>
       problems.add('warning', code, message, () => text?.placeAt(from) ?? {}),
-    );
+ failures,    );
     this.problems = problems;
   }
 }

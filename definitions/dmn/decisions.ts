@@ -18,6 +18,7 @@ import { CURRENT_EDITION, type Edition, hasBehaviour } from '../edition.ts';
 import { Meter, type TurnBudget } from '../feel/budget.ts';
 import { deserialised } from '../feel/camunda/object-values.ts';
 import type { FeelType } from '../feel/compile/conformance.ts';
+import type { Failures } from '../feel/failures.ts';
 import type { FeelValue } from '../feel/runtime.ts';
 import { withoutNewKeys } from '../new-keys.ts';
 import { checkTexts, newKeysOfTexts } from './check-texts.ts';
@@ -71,9 +72,10 @@ export interface Decision {
   /**
    * Evaluates the decision. An input that `lookup` does not find is null.
    * @param steps gets the first steps of the evaluation, also if it throws
+   * @param failures also gets a missing input, and a table with one result that has neither a matching rule nor a default
    * @throws FeelEvaluationError, TurnBudgetError
    */
-  readonly evaluate: (lookup: InputLookup, turn: TurnBudget, steps?: DecisionStep[]) => DecisionResult;
+  readonly evaluate: (lookup: InputLookup, turn: TurnBudget, steps?: DecisionStep[], failures?: Failures) => DecisionResult;
 }
 
 export interface DecisionResult {
@@ -226,7 +228,7 @@ function decisionOf(
     shape: element.kind === 'decision' ? shapeOf(element.node) : { names: [name], rows: 'one' },
     versionTag: element.kind === 'decision' ? element.node.versionTag : null,
     sources,
-    evaluate: (lookup, turn, steps) => evaluate(decide, lookup, turn, steps),
+    evaluate: (lookup, turn, steps, failures) => evaluate(decide, lookup, turn, steps, failures),
   };
 }
 
@@ -241,9 +243,10 @@ function evaluate(
   lookup: InputLookup,
   turn: TurnBudget,
   steps?: DecisionStep[],
+  failures?: Failures,
 ): DecisionResult {
   const meter = new Meter(turn);
-  const run = new DecisionRun(meter);
+  const run = new DecisionRun(meter, failures);
   run.steps = steps;
   try {
     const value = decide((name) => deserialised(lookup(name), run.meter), run);

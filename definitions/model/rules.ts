@@ -8,11 +8,11 @@ import { getOrAdd } from '../../base/get-or-add.ts';
 import { hasBehaviour, type Behaviour, type Edition } from '../edition.ts';
 
 /**
- * The engine whose rules a file expects. Our own files and jBPM's expect none.
+ * The engine whose rules a file expects. Our own files expect none, and no rule is jBPM's.
  * `camunda7` includes Operaton, and `flowable` includes Activiti. A `mixed` file has the marks of one of those beside those of
  * Camunda 8 or jBPM, and is a `camunda8` file too if it has that engine's.
  */
-export type RuleDialect = 'camunda7' | 'flowable' | 'mixed' | 'camunda8';
+export type RuleDialect = 'camunda7' | 'flowable' | 'mixed' | 'camunda8' | 'jbpm';
 
 /** A dialect has the rule in the editions with this behaviour, or with `true` in all. */
 type Since = Behaviour | true;
@@ -306,6 +306,7 @@ const editionRules = {
   refusesUnwritableBodies: 'strict-formats',
   repliesOnlyToOwnPath: 'replies-to-own-path',
   reportsInterruptedUndo: 'interrupted-undo-incidents',
+  stopsAtFailedExpressions: 'failed-expressions',
   undoesInterruptedCalls: 'compensation-of-interrupted-calls',
   undoesResultsAfterStop: 'results-after-a-stop',
 } as const satisfies Record<string, Behaviour>;
@@ -321,7 +322,7 @@ export interface PackageRules {
 }
 
 export type Rules = Readonly<
-  Record<keyof typeof dialectRules | keyof typeof editionRules | keyof PackageRules, boolean>
+  Record<keyof typeof dialectRules | keyof typeof editionRules | keyof PackageRules | 'isOfOtherEngine', boolean>
 >;
 
 /** Processes share their records, of which there are only a few dozen. */
@@ -346,6 +347,7 @@ export function rulesOf(
       dialects.some((dialect) => applies(row.in[dialect])),
     ]);
     const ofPackage = Object.entries({ stopsAtNullConditions, hasStableKeys, auditsPackage });
-    return Object.freeze(Object.fromEntries([...ofEdition, ...ofDialects, ...ofPackage]) as Rules);
+    const ofFile = ['isOfOtherEngine', dialects.length > 0];
+    return Object.freeze(Object.fromEntries([...ofEdition, ...ofDialects, ...ofPackage, ofFile]) as Rules);
   });
 }

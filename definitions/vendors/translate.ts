@@ -96,6 +96,7 @@ function contextOf(
     dialects.push(
       isCamunda8 || isJbpm ? 'mixed' : isOfActivitiOrFlowable(base.root) ? 'flowable' : 'camunda7',
     );
+  if (isJbpm) dialects.push('jbpm');
   const isExactJuel =
     hasBehaviour({ edition }, 'exact-juel') && feelDialectOf(base.root, edition, isOwn) === 'camunda';
   const translates = (runner: Runner = unboundTasks === 'refuse' ? 'translate' : 'worker'): boolean =>

@@ -6,6 +6,7 @@ import { cancellationWarnings } from '../turns/turn-preview.ts';
 
 export const NAME_MISSING = 'condition.name-missing';
 export const CONDITION_NULL = 'condition.null';
+export const EXPRESSION_FAILED = 'expression.failed';
 
 /** Every instance may meet the same faulty condition, so each log remembers this many warnings and does not repeat them. */
 const MAX_REMEMBERED = 1_000;
@@ -49,6 +50,9 @@ export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void 
       const warning = `the call waits for a later response after this ${status}, and names no channel for one; to complete it instead, give its channel response: { statuses: { ${status}: accept } }`;
       if (isFirst(log, [origin.deploymentId, detail['processId'], elementId, status].join(' ')))
         log.warn('call.response-cannot-come', { instanceId: origin.id, elementId, warning, ...detail });
+    } else if (event === 'expressionFailed') {
+      const step = [origin.deploymentId, detail['processId'], elementId].join(' ');
+      logFailedExpression(log, step, { instanceId: origin.id, elementId, ...detail });
     } else if (event === 'conditionNull') {
       const warning = 'a condition was not true, because an operand was null';
       if (isFirst(log, [origin.deploymentId, detail['processId'], elementId, detail['operand']].join(' ')))
@@ -60,6 +64,12 @@ export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void 
       log.warn(NAME_MISSING, { instanceId: origin.id, elementId, warning, ...detail });
     }
   }
+}
+
+/** Logs once for each step that it went on without a value. */
+export function logFailedExpression(log: Log, step: string, fields: Readonly<Record<string, unknown>>): void {
+  const warning = 'a value could not be computed, and the step went on with null in its place';
+  if (isFirst(log, `${step} ${EXPRESSION_FAILED}`)) log.warn(EXPRESSION_FAILED, { warning, ...fields });
 }
 
 function preventionOf(doubt: unknown): string {

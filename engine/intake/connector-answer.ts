@@ -2,8 +2,11 @@
 import { EngineError } from '../../base/engine-error.ts';
 import { formatOf } from '../../definitions/data/formats/media-format.ts';
 import { isContext, ownProperty, type Context, type Value } from '../../definitions/data/values/value.ts';
+import { hasBehaviour } from '../../definitions/edition.ts';
 import type { CompiledExpression, TurnBudget } from '../../definitions/feel.ts';
+import { explainFailure, Failures } from '../../definitions/feel/failures.ts';
 import { statusRuleOf, type Connector } from '../../definitions/model/connector.ts';
+import type { PackageModel } from '../../definitions/model/package-model.ts';
 import type { DecodedChannel } from '../codec/codec.ts';
 import { withKey } from '../codec/dedup.ts';
 import { publicKeyOf } from '../core/keys/public-key.ts';
@@ -14,6 +17,14 @@ import type { InstanceTarget } from '../turns/turn.ts';
 const ANY_ERROR: DecodedChannel = { name: 'error', codec: null, schemaName: null, eventMode: 'none' };
 const XML_ERROR: DecodedChannel = { ...ANY_ERROR, codec: 'xml' };
 
+interface Evaluating {
+  readonly budget: TurnBudget;
+  /** The package that made the request. */
+  readonly model: Pick<PackageModel, 'edition'> | null | undefined;
+  /** Gets the cause of a value that could not be computed, if the package goes on with null. */
+  readonly onFailure?: (cause: string) => void;
+}
+
 /**
  * @param decode reads the body by the channel's codec and schema, or else by the settings that it is given
  * @throws EngineError when the body of a success is refused, or an expression fails
@@ -23,7 +34,7 @@ export async function connectorStimulus(
   { channel, idempotencyKey: key }: Pick<Delivery, 'channel' | 'idempotencyKey'>,
   answer: RemoteResponse,
   decode: (settings?: DecodedChannel) => Promise<InboundMessage>,
-  budget: TurnBudget,
+  { budget, model, onFailure }: Evaluating,
 ): Promise<Extract<InstanceTarget['stimulus'], { kind: 'message' | 'callError' }>> {
   const { status, headers } = answer;
   const rule = statusRuleOf(connector, status);
@@ -32,13 +43,21 @@ export async function connectorStimulus(
     answer.body.length === 0 ? null : isSuccess ? (await decode()).payload : await errorBody(answer, decode);
   const names: Context = { status, header: headers, body };
   const evaluate = (expression: CompiledExpression, what: string): Value => {
+    const isOwn = connector.isOfModel !== true;
+    const failures = new Failures(isOwn && hasBehaviour(model, 'failed-expressions'));
+    let value: Value;
     try {
-      return expression.evaluate((name) => ownProperty(names, name), budget);
+      value = expression.evaluate((name) => ownProperty(names, name), budget, undefined, failures);
     } catch (cause) {
       throw failed(
         `The ${what} of channel ${channel} failed: ${cause instanceof Error ? cause.message : 'unknown'}`,
       );
     }
+    if (failures.first === null || !isOwn) return value;
+    const cause = `The ${what} of channel ${channel} failed on ${described(answer)}: ${explainFailure(failures.first, expression.text)}`;
+    if (failures.areFatal) throw failed(cause);
+    onFailure?.(cause);
+    return value;
   };
   if (rule.kind === 'error') {
     const variables =
@@ -76,6 +95,11 @@ async function errorBody(
     if (error instanceof EngineError && error.code !== 'SUTRA.INTAKE.STOPPING') return null;
     throw error;
   }
+}
+
+function described({ status, body, contentType }: RemoteResponse): string {
+  const format = /json/i.test(contentType ?? '') ? '' : ' that is not labelled as JSON';
+  return body.length === 0 ? `a ${status} without a body` : `a ${status}${format}`;
 }
 
 function failed(message: string): EngineError {

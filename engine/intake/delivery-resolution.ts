@@ -38,7 +38,7 @@ export async function resolutionStimulus(
     call,
     { status: 200, headers: {}, ...result },
     () => Promise.resolve(decode()),
-    budget,
+    { budget, model },
   );
   return { ...stimulus, isKept: true };
 }

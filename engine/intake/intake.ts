@@ -64,6 +64,7 @@ import {
 } from '../turns/turn.ts';
 import { withCausedStarts, type CausedStartOptions } from './caused-starts.ts';
 import { planCompletion } from './completion-plan.ts';
+import { logFailedExpression } from '../commit/log-warnings.ts';
 import { connectorStimulus, plainAnswerOf } from './connector-answer.ts';
 import { DeadLetters } from './dead-letters.ts';
 import { recordLateCallback } from './dropped-results.ts';
@@ -520,10 +521,13 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     delivery: Delivery,
     answer: RemoteResponse,
   ): Promise<TurnRequest> {
-    const { tenant, module, channel, idempotencyKey, instanceId } = withPublicKey(delivery);
+    const { tenant, module, channel, idempotencyKey, instanceId, elementId } = withPublicKey(delivery);
     // The response is read by the deployment that made the connector's request.
     const { deploymentId } = delivery;
-    const own = this.#options.deployments.loadedModel(deploymentId)?.channels.get(channel);
+    const model = this.#options.deployments.loadedModel(deploymentId);
+    const own = model?.channels.get(channel);
+    const onFailure = (cause: string): void =>
+      logFailedExpression(this.#options.log, `${deploymentId} ${channel} ${elementId}`, { instanceId, elementId, cause });
     const decode = (): Promise<InboundMessage> => this.#decode(route, inbound);
     const stimulus: InstanceTarget['stimulus'] =
       own?.connector === undefined
@@ -542,7 +546,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
               settings === undefined
                 ? this.#decode({ ...route, channel: own, deploymentId }, inbound)
                 : this.#reader.read(undefined, settings, inbound),
-            this.#budget(),
+            { budget: this.#budget(), model, onFailure },
           );
     const dedup = { tenant, module, channel, dedupKey: idempotencyKey };
     return { ...turnFor(keptIfFailed(instanceTarget(instanceId, stimulus))), dedup };

@@ -9,7 +9,7 @@ import type { PackageAccess } from '../../config/package-access.ts';
 import { secretSource } from '../../config/secrets.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { PackageFile } from '../../definitions/model/package-model.ts';
-import { CONDITION_NULL, NAME_MISSING } from '../../engine/commit/log-warnings.ts';
+import { CONDITION_NULL, EXPRESSION_FAILED, NAME_MISSING } from '../../engine/commit/log-warnings.ts';
 import type { InboundPort } from '../../engine/ports/transport.ts';
 import type { EmbeddedDatabase } from '../../engine/store/embedded/database.ts';
 import { createLog, withLevel } from '../../engine/telemetry/log.ts';
@@ -46,11 +46,13 @@ const access: PackageAccess = {
 /** After one of these log events a request gets only SUTRA.INTERNAL, so the cause must be printed. */
 const INTERNAL_ERRORS: readonly string[] = ['http.internal-error', 'turn-failed'];
 
+/** A test can pass although a null has chosen the wrong branch or taken the place of a value. */
+const NULL_WARNINGS: readonly string[] = [NAME_MISSING, CONDITION_NULL, EXPRESSION_FAILED];
+
 const authorsLog: Log = {
   ...silentLog,
-  // A test can pass although a condition that gave null has chosen the wrong branch.
   warn: (event, fields) => {
-    if (event === NAME_MISSING || event === CONDITION_NULL) createLog(process.stderr).warn(event, fields);
+    if (NULL_WARNINGS.includes(event)) createLog(process.stderr).warn(event, fields);
   },
   error: (event, fields) => {
     if (INTERNAL_ERRORS.includes(event)) createLog(process.stderr).error(event, fields);

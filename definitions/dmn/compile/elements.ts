@@ -10,11 +10,11 @@
  */
 import { quoteText } from '../../../base/quote-text.ts';
 import { TypedFunction, type FunctionType } from '../../feel/compile/conformance.ts';
-import { Evaluation, Frame, Variables } from '../../feel/compile/evaluation.ts';
+import { Evaluation, Frame, nowhere, Variables } from '../../feel/compile/evaluation.ts';
 import { callBody } from '../../feel/compile/functions.ts';
 import type { FeelFunction, FeelValue } from '../../feel/runtime.ts';
 import { converted } from '../camunda/camunda7-types.ts';
-import { noteStep } from '../decision-run.ts';
+import { noteStep, textAt } from '../decision-run.ts';
 import { typesOf, valueIn, visibleBy, type DecisionNames } from '../decision-scope.ts';
 import type { Compute, Environment } from '../environment.ts';
 import { placeKey } from '../model-parts.ts';
@@ -68,7 +68,10 @@ export function compileInput(
     type,
     callable: null,
     compute: (environment) => {
-      const value = readInput(environment.lookup(name) ?? null, type, environment.run);
+      const given = environment.lookup(name);
+      if (given === undefined)
+        environment.run.noteFailure(nowhere, `there is no variable for ${subject}`, nowhere, textAt(variable.place));
+      const value = readInput(given ?? null, type, environment.run);
       return value instanceof TypeMismatch
         ? reportMismatch(value, subject, variable.place, environment)
         : value;

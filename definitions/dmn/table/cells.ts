@@ -6,7 +6,7 @@
  */
 import type { Expression, RangeLiteral, UnaryTests } from '../../feel/ast.ts';
 import { constantOf } from '../../feel/compile/constants.ts';
-import type { Test } from '../../feel/compile/tests.ts';
+import { isNullTest, type Test } from '../../feel/compile/tests.ts';
 import type { BoxedScope } from '../compile/scope.ts';
 import { compileTestText, type CompiledTests } from '../compile/text.ts';
 import { fail } from '../decision-run.ts';
@@ -22,6 +22,8 @@ export interface Cell {
   readonly test: Test | null;
   /** The cell matches exactly these values. The list is null if it may match others. */
   readonly keys: readonly Key[] | null;
+  /** The cell says what a null input means. */
+  readonly isOfNull?: boolean;
   readonly units: number;
   readonly height: number;
 }
@@ -38,7 +40,22 @@ export function compileCell(source: SourceText | null, input: ItemType, scope: B
   const keys = keysOf(tree);
   if (keys !== null) return { test: keyTest(keys), keys, units: 1, height: 1 };
   const quick = quickTest(tree, compiled);
-  return { test: quick ?? test, keys: null, units: quick === null ? units : 1, height };
+  const isOfNull = tree.tests.some(isNullTest);
+  return { test: quick ?? test, keys: null, isOfNull, units: quick === null ? units : 1, height };
+}
+
+/** Returns a cell for which a null input is no failure. */
+export function allowingNull(cell: Cell): Cell {
+  const { test } = cell;
+  if (test === null) return cell;
+  const lenient: Test = (frame, value) => {
+    const { failures } = frame.run;
+    const before = failures.first;
+    const isPassed = test(frame, value);
+    if (value === null) failures.first = before;
+    return isPassed;
+  };
+  return { ...cell, test: lenient };
 }
 
 function unreadable(source: SourceText): Cell {

@@ -10,18 +10,18 @@
 import type { Place } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { isFeelNumber } from '../../data/values/number.ts';
-import type { Frame } from '../../feel/compile/evaluation.ts';
+import { guarded, nowhere, type Frame } from '../../feel/compile/evaluation.ts';
 import { NameScope } from '../../feel/compile/scope.ts';
 import type { FeelValue } from '../../feel/runtime.ts';
 import { seenByFeel } from '../camunda/camunda7-types.ts';
 import type { BoxedScope, Compiled } from '../compile/scope.ts';
 import { compileTestText, compileText, type CompiledTests } from '../compile/text.ts';
-import { fail, noteStep } from '../decision-run.ts';
+import { fail, noteStep, textAt } from '../decision-run.ts';
 import { placeKey } from '../model-parts.ts';
 import type { DecisionTable, DmnDialect, TableInput } from '../model.ts';
 import { namesOnly } from '../types/inferred-type.ts';
 import { anyItem, listItem, type ItemType } from '../types/item-types.ts';
-import { compileCell, type Cell } from './cells.ts';
+import { allowingNull, compileCell, type Cell } from './cells.ts';
 import { ofColumnType } from './column-types.ts';
 import { policyOf, type Hit, type Policy } from './hit-policies.ts';
 import { createMatcher, type Matcher } from './matching.ts';
@@ -31,6 +31,8 @@ import { compileOutputs, type Outputs } from './outputs.ts';
 const OWN_HEIGHT = 6;
 /** A table costs this many units, in addition to its inputs and the rules that are tested. */
 const OWN_UNITS = 10;
+
+const NO_MATCH = 'no rule matches, and the table has no default; add a rule for this case, which may give null';
 
 interface Input {
   readonly compiled: Compiled;
@@ -61,14 +63,16 @@ export function compileDecisionTable(node: DecisionTable, scope: BoxedScope): Co
       compileCell(entry, inputs[index]?.compiled.type ?? anyItem, inputs[index]?.cellScope ?? scope),
     ),
   );
+  // A column with a test for null is guarded, as an expression with such a test is.
+  const takesNull = inputs.map((_, at) => rules.some((cells) => cells[at]?.isOfNull === true));
   const outputs = compileOutputs(node, policy.usesPriorities, scope);
   checkAggregation(node, scope);
   const table: Table = {
     dialect: scope.compilation.dialect,
     place,
     key: placeKey(place),
-    inputs,
-    match: createMatcher(rules),
+    inputs: inputs.map((input, at) => (takesNull[at] === true ? withGuard(input) : input)),
+    match: createMatcher(rules.map((cells) => cells.map((cell, at) => (takesNull[at] === true ? allowingNull(cell) : cell)))),
     outputs,
     policy,
   };
@@ -80,6 +84,10 @@ export function compileDecisionTable(node: DecisionTable, scope: BoxedScope): Co
     type: typeOf(node, policy, outputs.type),
     height: OWN_HEIGHT + heightOf(inputs, rules, outputs),
   };
+}
+
+function withGuard(input: Input): Input {
+  return { ...input, compiled: { ...input.compiled, code: guarded(input.compiled.code) } };
 }
 
 function heightOf(inputs: readonly Input[], rules: readonly (readonly Cell[])[], outputs: Outputs): number {
@@ -142,6 +150,7 @@ function decide(table: Table, frame: Frame): FeelValue {
 function valueOf({ dialect, policy, outputs, place }: Table, hits: readonly Hit[], frame: Frame): FeelValue {
   if (hits.length === 0) {
     const value = outputs.otherwise?.(frame);
+    if (value === undefined && !policy.collects) frame.run.noteFailure(nowhere, NO_MATCH, null, textAt(place));
     // If no rule matches, Camunda 8 gives the default or null, and never an empty list or a count of 0.
     if (dialect === 'camunda8') return value ?? null;
     if (value !== undefined) return policy.givesList ? [value] : value;

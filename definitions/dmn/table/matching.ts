@@ -7,6 +7,7 @@
  *   input's value or `-` are tested.
  */
 import type { Frame } from '../../feel/compile/evaluation.ts';
+import type { FailedOperation } from '../../feel/failures.ts';
 import type { FeelValue } from '../../feel/runtime.ts';
 import type { Cell, Key } from './cells.ts';
 
@@ -33,14 +34,24 @@ export function createMatcher(rules: readonly (readonly Cell[])[]): Matcher {
   };
 }
 
+/** As with `and`, a cell that is false forgives the failures of the rule's other cells. */
 function matches(cells: readonly Cell[], inputs: readonly FeelValue[], frame: Frame): boolean {
-  for (let at = 0; at < cells.length; at += 1) {
+  const { failures, meter } = frame.run;
+  const before = failures.first;
+  let failure: FailedOperation | null = null;
+  let isMatch = true;
+  for (let at = 0; at < cells.length && (isMatch || failures.areFatal); at += 1) {
     const cell = cells[at];
     if (cell === undefined || cell.test === null) continue;
-    frame.run.meter.spend(cell.units);
-    if (cell.test(frame, inputs[at] ?? null) !== true) return false;
+    meter.spend(cell.units);
+    const isPassed = cell.test(frame, inputs[at] ?? null) === true;
+    const own = failures.takeSince(before);
+    if (!isPassed && own === null) return false;
+    failure ??= own;
+    isMatch &&= isPassed;
   }
-  return true;
+  failures.first ??= failure;
+  return isMatch;
 }
 
 type Index = (inputs: readonly FeelValue[]) => readonly number[];

@@ -22,7 +22,7 @@ import {
 } from '../temporal/arithmetic.ts';
 import type { Code, Frame } from './evaluation.ts';
 import type { Scope } from './scope.ts';
-import { describe, warn } from './warnings.ts';
+import { describe, nullOperand, warn } from './warnings.ts';
 
 /** The budget units for arithmetic on decimals of up to 34 digits, rather than doubles. It takes about 3 µs. */
 const DECIMAL_UNITS = 80;
@@ -61,7 +61,7 @@ export function compileArithmetic(node: Arithmetic, scope: Scope): Code {
     if (typeof first !== 'number' || typeof second !== 'number')
       return compute(node, operation, first, second, frame);
     const result = ofNumbers(first, second);
-    return typeof result === 'number' ? result : settled(node, result, frame);
+    return typeof result === 'number' ? result : settled(node, result, second, frame);
   };
 }
 
@@ -91,19 +91,20 @@ function compute(
 ): FeelValue {
   if (isFeelNumber(left) && isFeelNumber(right)) {
     frame.run.meter.spend(DECIMAL_UNITS);
-    return settled(node, operation.ofNumbers(left, right), frame);
+    return settled(node, operation.ofNumbers(left, right), right, frame);
   }
   const result = operation.ofOthers(left, right, frame);
   if (result === undefined) {
-    const operands = `${describe(left)} and ${describe(right)}`;
-    return warn(frame, node, 'OPERAND', `'${node.operator}' does not take ${operands}`);
+    const message = `'${node.operator}' does not take ${describe(left)} and ${describe(right)}`;
+    return warn(frame, node, 'OPERAND', message, nullOperand(node, left, right));
   }
   return (
     result ?? warn(frame, node, 'NUMBER', 'there is no such date or duration, or the two do not go together')
   );
 }
 
-function settled(node: Arithmetic, result: FeelNumber | null, frame: Frame): FeelValue {
+function settled(node: Arithmetic, result: FeelNumber | null, right: FeelNumber, frame: Frame): FeelValue {
+  if (node.operator === '/' && right === 0) frame.run.noteFailure(node, 'it divides by zero');
   if (result === null) return warn(frame, node, 'NUMBER', 'there is no such number, or it is too large');
   if (typeof result !== 'number') frame.run.meter.spend(DECIMAL_UNITS);
   return result;
@@ -161,6 +162,7 @@ export function compileNegation(node: Negation, scope: Scope): Code {
   return (frame) => {
     const value = operand(frame);
     if (isFeelNumber(value)) return negate(value);
+    if (value === null) return warn(frame, node, 'OPERAND', "'-' does not take null", node.operand);
     if (!isDuration(value)) return warn(frame, node, 'OPERAND', `'-' does not take ${describe(value)}`);
     frame.run.meter.spend(TEMPORAL_UNITS);
     return negateDuration(value);

@@ -21,15 +21,18 @@ import { equalValues } from '../equality.ts';
 import { compareValues, type Order } from '../order.ts';
 import type { FeelValue } from '../runtime.ts';
 import { constantOf } from './constants.ts';
-import type { Code, Frame } from './evaluation.ts';
+import { guarded, type Code, type Frame } from './evaluation.ts';
 import { compileInput } from './names.ts';
 import type { Scope } from './scope.ts';
-import { describe, warn } from './warnings.ts';
+import { describe, nullOperand, warn } from './warnings.ts';
 
 export function compileComparison(node: Comparison, scope: Scope): Code {
   const left = scope.compile(node.left);
   const { operator } = node;
-  if (operator === '=' || operator === '!=') return compileEquality(node, operator, left, node.right, scope);
+  if (operator === '=' || operator === '!=') {
+    const code = compileEquality(node, operator, left, node.right, scope);
+    return node.left.kind === 'null' || node.right.kind === 'null' ? guarded(code) : code;
+  }
   const constant = constantOf(node.right);
   if (typeof constant === 'number') return compareToNumber[operator](left, constant, node);
   return compareAny(operator, left, scope.compile(node.right), node);
@@ -130,7 +133,8 @@ export function ordered(
 ): boolean | null {
   const order = compareValues(left, right, frame.run);
   if (order !== null) return holds[operator](order);
-  return warn(frame, node, 'COMPARE', `${describe(left)} and ${describe(right)} have no order`);
+  const message = `${describe(left)} and ${describe(right)} have no order`;
+  return warn(frame, node, 'COMPARE', message, nullOperand(node, left, right));
 }
 
 /** Compiles `value between low and high`, which includes both bounds. */

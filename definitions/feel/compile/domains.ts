@@ -46,7 +46,7 @@ export function elementsOf(
 ): readonly FeelValue[] | null {
   if (value instanceof FeelRange)
     return stepsOfRange(value, frame, units) ?? notIterable(node, [value.start, value.end], frame);
-  if (value === null) return warn(frame, node, 'OPERAND', 'null cannot be iterated over');
+  if (value === null) return warn(frame, node, 'OPERAND', 'null cannot be iterated over', node);
   const list = isList(value) ? value : [value];
   frame.run.meter.iterate(list.length, units);
   return list;

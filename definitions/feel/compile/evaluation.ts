@@ -6,10 +6,10 @@
  * V3 Nested calls add up their estimated stack use (their height), so that no recursion overflows the stack.
  * V4 Code that evaluates another source text sets `text` and restores it afterwards, so a position always refers to `text`.
  */
-import type { Place } from '../../../base/engine-error.ts';
 import type { Span } from '../ast.ts';
 import type { Meter } from '../budget.ts';
 import { FeelEvaluationError } from '../errors.ts';
+import { Failures, type PlacedText } from '../failures.ts';
 import type { FeelValue, Run, WarningCode } from '../runtime.ts';
 
 /** Gives the value of a variable, or undefined when there is none of that name. */
@@ -21,12 +21,6 @@ export interface Warning extends Span {
   readonly message: string;
 }
 
-/** An expression's source text that can map its offsets to places in its file. */
-export interface PlacedText {
-  /** The place of the character at `index` of the text. */
-  readonly placeAt: (index: number) => Place;
-}
-
 /**
  * The limit on an evaluation's estimated stack use, in the height units of cost.ts. It is about half of the 1 MB stack. The rest
  * is for the caller, and for walking deep values.
@@ -35,7 +29,7 @@ export const MAX_RUNNING_HEIGHT = 4_000;
 /** A call adds this to the height of the function's body, also when a built-in function makes it from a loop. */
 const CALL_HEIGHT = 9;
 
-const nowhere: Span = { from: 0, to: 0 };
+export const nowhere: Span = { from: 0, to: 0 };
 
 function ignore(): void {}
 
@@ -46,12 +40,14 @@ export class Evaluation implements Run {
   place: Span = nowhere;
   /** The source text that `place` refers to, or null if the evaluation has only one text. */
   text: PlacedText | null = null;
+  readonly failures: Failures;
   readonly #onWarning: (warning: Warning, text: PlacedText | null) => void;
   #height = 0;
   #isMuted = false;
 
-  constructor(meter: Meter, onWarning: (warning: Warning, text: PlacedText | null) => void = ignore) {
+  constructor(meter: Meter, onWarning: (warning: Warning, text: PlacedText | null) => void = ignore, failures = new Failures()) {
     this.meter = meter;
+    this.failures = failures;
     this.#onWarning = onWarning;
   }
 
@@ -61,10 +57,17 @@ export class Evaluation implements Run {
     return new Evaluation(run.meter, ({ code, message }) => run.warn(code, message));
   }
 
-  warn(code: WarningCode, message: string): void {
+  /** @param operand the part that is null or missing, if that is the cause */
+  warn(code: WarningCode, message: string, operand: Span | null = null): void {
     if (this.#isMuted) return;
+    this.noteFailure(this.place, message, operand);
     const { from, to } = this.place;
     this.#onWarning({ code, message, from, to }, this.text);
+  }
+
+  /** Notes a failure without a warning. */
+  noteFailure(part: Span, reason: string, operand: Span | null = null, source = this.text): void {
+    if (!this.#isMuted) this.failures.first ??= { part, reason, operand, source };
   }
 
   /** A muted evaluation gives no warnings. */
@@ -134,6 +137,17 @@ export class Frame {
 
 /** A compiled expression. */
 export type Code = (frame: Frame) => FeelValue;
+
+/** Wraps the operand of a test for null or for a type, which forgives its failures. */
+export function guarded(code: Code): Code {
+  return (frame) => {
+    const { failures } = frame.run;
+    const before = failures.first;
+    const value = code(frame);
+    failures.first = before;
+    return value;
+  };
+}
 
 export function evaluateAll(codes: readonly Code[], frame: Frame): FeelValue[] {
   const values: FeelValue[] = [];

@@ -18,7 +18,7 @@ import { unitsPerElement } from './cost.ts';
 import type { Code, Frame } from './evaluation.ts';
 import { compileList } from './names.ts';
 import { ElementScope, type Scope } from './scope.ts';
-import { describe, warn } from './warnings.ts';
+import { absent, describe, warn } from './warnings.ts';
 
 export interface FilterParts {
   readonly source: Code;
@@ -67,11 +67,20 @@ export function filtering(parts: FilterParts): Code {
     frame.slots[slot] = list[0];
     if (list.length === 0) return filterEmptyList(parts, frame);
     frame.run.meter.spend(units);
-    const first = test(frame);
+    const first = testElement(test, frame);
     if (isFeelNumber(first)) return elementAt(list, first, testPlace, frame);
     frame.run.meter.iterate(list.length, units);
     return passing(list, first, parts, frame);
   };
+}
+
+/** An element may lack a field that the condition reads, and then simply does not pass. */
+function testElement(test: Code, frame: Frame): FeelValue {
+  const { failures } = frame.run;
+  const before = failures.first;
+  const value = test(frame);
+  if (failures.first?.operand !== null) failures.first = before;
+  return value;
 }
 
 /** Expressions of these kinds never give a number. */
@@ -94,7 +103,7 @@ export function givesTruth(condition: Expression): boolean {
 
 function listOf(value: FeelValue, place: Span, frame: Frame): readonly FeelValue[] | null {
   if (isList(value)) return value;
-  return value === null ? warn(frame, place, 'OPERAND', 'null cannot be filtered') : [value];
+  return value === null ? warn(frame, place, 'OPERAND', 'null cannot be filtered', place) : [value];
 }
 
 /** Filters an empty list, in which an index finds no element and a condition leaves none. */
@@ -111,7 +120,9 @@ function elementAt(list: readonly FeelValue[], index: FeelValue, place: Span, fr
     const element = index > 0 ? list[index - 1] : list[length + index];
     if (index !== 0 && element !== undefined) return element;
   }
-  return warn(frame, place, 'INDEX', `a list of ${length} has no element of this number`);
+  if (index === 0 || !Number.isInteger(index))
+    frame.run.noteFailure(place, 'the elements of a list have whole numbers, and the first is 1');
+  return absent(frame, place, 'INDEX', `a list of ${length} has no element of this number`);
 }
 
 /** Returns the elements that pass the filter. `first` is the condition's value for the first element, which is already known. */
@@ -124,7 +135,7 @@ function passing(
   const result: FeelValue[] = [];
   for (const [index, element] of list.entries()) {
     frame.slots[slot] = element;
-    const value = index === 0 ? first : test(frame);
+    const value = index === 0 ? first : testElement(test, frame);
     if (value === true) result.push(element);
     else if (value !== false && value !== null) {
       if (refuse !== undefined) return refuse(value, frame);

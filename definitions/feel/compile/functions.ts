@@ -15,7 +15,7 @@ import {
   type FunctionType,
 } from './conformance.ts';
 import { heightOf, unitsOf } from './cost.ts';
-import { Evaluation, Frame, type Code, type Variables } from './evaluation.ts';
+import { Evaluation, Frame, guarded, type Code, type Variables } from './evaluation.ts';
 import { typeOfDefinition, readType } from './read-types.ts';
 import { FunctionScope, type Scope } from './scope.ts';
 import { describe, warn } from './warnings.ts';
@@ -114,7 +114,7 @@ function argument(value: FeelValue, { type, name, place }: Parameter, frame: Fra
 }
 
 export function compileInstanceOf(node: InstanceOf, scope: Scope): Code {
-  const code = scope.compile(node.value);
+  const code = guarded(scope.compile(node.value));
   const type = readType(node.type, scope.program.types);
   if (type === null) return (frame) => warn(frame, node.type, 'NAME', 'there is no type of this name');
   return (frame) => isInstance(code(frame), type, frame.run);

@@ -63,13 +63,24 @@ function compileKnown(node: Invocation, called: FeelFunction, scope: Scope): Cod
   );
   const places = CallArguments.of(node.arguments).placesIn(called.signatures);
   if (places === null) return (frame) => warn(frame, node, 'CALL', noSignature(node));
+  const call = (given: readonly FeelValue[], frame: Frame): FeelValue => {
+    const before = frame.run.failures.first;
+    const result = callArranged(node, called, places, given, frame);
+    if (result === null && before === null) blameNullArgument(node, given, frame);
+    return result;
+  };
   const [first, second] = values;
-  if (places !== 'in order' || first === undefined || values.length > 2) {
-    return (frame) => callArranged(node, called, places, evaluateAll(values, frame), frame);
-  }
+  if (first === undefined || values.length > 2) return (frame) => call(evaluateAll(values, frame), frame);
   return second === undefined
-    ? (frame) => invoke(node, called, [first(frame)], frame)
-    : (frame) => invoke(node, called, [first(frame), second(frame)], frame);
+    ? (frame) => call([first(frame)], frame)
+    : (frame) => call([first(frame), second(frame)], frame);
+}
+
+/** Names the argument for which a built-in function gave null. Some, such as `not`, give no warning of their own. */
+function blameNullArgument(node: Invocation, given: readonly FeelValue[], { run }: Frame): void {
+  const operand = argumentValues(node.arguments).find(({ kind }, index) => given[index] === null && kind !== 'null');
+  if (operand === undefined) return;
+  run.noteFailure(node, run.failures.takeSince(null)?.reason ?? 'the function does not take null', operand);
 }
 
 /** Calls a function with the values of arguments that fit it. @param node where the call stands */

@@ -105,9 +105,14 @@ export function quantify(
   const decisive = quantifier === 'some';
   return (frame) => {
     const found: { result: boolean | null; isRefused: boolean } = { result: !decisive, isRefused: false };
+    const { failures } = frame.run;
+    const before = failures.first;
     const isDone = visitAll(levels, 0, frame, () => {
+      const earlier = failures.takeSince(before);
       const value = test(frame);
+      // As with `and` and `or`, an element that decides the result forgives the failures of those before it.
       if (value === decisive) return false;
+      failures.first = earlier ?? failures.first;
       if (value === !decisive) return true;
       found.result = noCondition(condition, value, frame);
       found.isRefused = isStrict && value !== null;
@@ -119,6 +124,8 @@ export function quantify(
 }
 
 function noCondition(condition: Span, value: FeelValue, frame: Frame): null {
-  if (value === null) return null;
-  return warn(frame, condition, 'CONDITION', `the condition is ${describe(value)}, neither true nor false`);
+  const message = `the condition is ${describe(value)}, neither true nor false`;
+  if (value !== null) return warn(frame, condition, 'CONDITION', message);
+  frame.run.noteFailure(condition, message, condition);
+  return null;
 }

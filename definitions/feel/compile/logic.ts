@@ -8,46 +8,43 @@
  * Source: DMN 1.5, 10.3.2.15, tables 49 and 50.
  */
 import type { Conjunction, Disjunction, If } from '../ast.ts';
+import type { FailedOperation } from '../failures.ts';
 import type { FeelValue } from '../runtime.ts';
-import type { Code, Frame } from './evaluation.ts';
+import type { Code } from './evaluation.ts';
 import type { Scope } from './scope.ts';
 import { describe, warn } from './warnings.ts';
 
 type Junction = Conjunction | Disjunction;
 
+/** One operand with the value `decisive` decides the result: false for `and`, true for `or`. It forgives the others' failures. */
 export function compileJunction(node: Junction, scope: Scope): Code {
   const decisive = node.kind === 'disjunction';
-  const operands = node.operands.map((operand) => scope.compile(operand));
-  const [first, second] = operands;
-  if (operands.length !== 2 || first === undefined || second === undefined)
-    return junction(node, operands, decisive);
+  const operands = node.operands.map((operand) => ({ operand, code: scope.compile(operand) }));
   return (frame) => {
-    const left = first(frame);
-    if (left === decisive) return decisive;
-    const right = second(frame);
-    if (right === decisive) return decisive;
-    if (left !== !decisive) return unknown(node, left, frame);
-    return right === !decisive ? right : unknown(node, right, frame);
-  };
-}
-
-/** Evaluates `and` or `or`. One operand with the value `decisive` decides the result: false for `and`, true for `or`. */
-function junction(node: Junction, operands: readonly Code[], decisive: boolean): Code {
-  return (frame) => {
+    const { run } = frame;
+    const before = run.failures.first;
+    let failure: FailedOperation | null = null;
     let odd: FeelValue | undefined;
-    for (const operand of operands) {
-      const value = operand(frame);
-      if (value === decisive) return decisive;
-      if (value !== !decisive && odd === undefined) odd = value;
+    let isDecided = false;
+    for (const { operand, code } of operands) {
+      const value = code(frame);
+      if (value === null) run.noteFailure(node, takesBooleans(node, value), operand);
+      const own = run.failures.takeSince(before);
+      if (value === decisive && own === null) return decisive;
+      failure ??= own;
+      if (value === decisive) isDecided = true;
+      else if (value !== !decisive && odd === undefined) odd = value;
+      if (isDecided && !run.failures.areFatal) break;
     }
-    return odd === undefined ? !decisive : unknown(node, odd, frame);
+    run.failures.first ??= failure;
+    if (isDecided) return decisive;
+    if (odd === undefined) return !decisive;
+    return odd === null ? null : warn(frame, node, 'CONDITION', takesBooleans(node, odd));
   };
 }
 
-function unknown(node: Junction, value: FeelValue, frame: Frame): null {
-  if (value === null) return null;
-  const word = node.kind === 'conjunction' ? 'and' : 'or';
-  return warn(frame, node, 'CONDITION', `'${word}' takes true and false, not ${describe(value)}`);
+function takesBooleans({ kind }: Junction, value: FeelValue): string {
+  return `'${kind === 'conjunction' ? 'and' : 'or'}' takes true and false, not ${describe(value)}`;
 }
 
 /** Any condition that is not true takes `else`. */
@@ -60,12 +57,9 @@ export function compileIf(node: If, scope: Scope): Code {
     const value = test(frame);
     if (value === true) return consequent(frame);
     if (value !== false) {
-      warn(
-        frame,
-        condition,
-        'CONDITION',
-        `the condition of 'if' is ${describe(value)}, which counts as false`,
-      );
+      const message = `the condition of 'if' is ${describe(value)}`;
+      frame.run.noteFailure(node, message, value === null ? condition : null);
+      warn(frame, condition, 'CONDITION', `${message}, which counts as false`);
     }
     return alternative(frame);
   };

@@ -9,7 +9,7 @@ import { temporalProperty } from '../temporal/properties.ts';
 import { isFeelContext, isList, propertyOf } from '../value-kind.ts';
 import type { Code, Frame } from './evaluation.ts';
 import { borrowerOf, INPUT_NAME, mayBeAbsent, readerOf, type Read, type Scope } from './scope.ts';
-import { describe, warn } from './warnings.ts';
+import { absent, describe, warn } from './warnings.ts';
 
 /** The budget units for each element when a path reads a property from every element of a list. */
 const ELEMENT_UNITS = 3;
@@ -30,7 +30,7 @@ function orElse(read: Read, node: NameReference, otherwise: FeelValue | undefine
   return (frame) => {
     const value = read(frame);
     if (value !== undefined) return deserialised(value, frame.run.meter);
-    return otherwise ?? warn(frame, node, 'NAME', `there is no variable '${node.name}'`);
+    return otherwise ?? warn(frame, node, 'NAME', `there is no variable '${node.name}'`, node);
   };
 }
 
@@ -95,23 +95,35 @@ function isPlainContext(value: FeelValue): value is FeelContext {
 
 function propertyOfAny(value: FeelValue, node: Path, frame: Frame): FeelValue {
   const { name } = node.property;
-  const property = isList(value) ? project(value, name, frame, 1) : propertyOfOne(value, name, frame);
+  const property = isList(value) ? project(value, node, frame, 1) : propertyOfOne(value, name, frame);
   if (property !== undefined) return property;
-  return warn(frame, node.property, 'PROPERTY', `${describe(value)} has no property '${name}'`);
+  noteLackOfFields(value, node, frame);
+  return absent(frame, node.property, 'PROPERTY', noProperty(value, node));
+}
+
+/** Only a context may lack a field. */
+function noteLackOfFields(value: FeelValue, node: Path, { run }: Frame): void {
+  if (!isFeelContext(value)) run.noteFailure(node, noProperty(value, node), value === null ? node.source : null);
+}
+
+function noProperty(value: FeelValue, { property }: Path): string {
+  return `${describe(value)} has no property '${property.name}'`;
 }
 
 /** Lists a property of each element, with null for an element that lacks it. */
 function project(
   list: readonly FeelValue[],
-  name: string,
+  node: Path,
   frame: Frame,
   depth: number,
 ): readonly FeelValue[] {
   frame.run.meter.spend(list.length * ELEMENT_UNITS);
   frame.run.meter.limitList(list.length);
   return list.map((element) => {
-    if (isList(element)) return depth < MAX_LIST_DEPTH ? project(element, name, frame, depth + 1) : null;
-    return propertyOfOne(element, name, frame) ?? null;
+    if (isList(element)) return depth < MAX_LIST_DEPTH ? project(element, node, frame, depth + 1) : null;
+    const property = propertyOfOne(element, node.property.name, frame);
+    if (property === undefined && element !== null) noteLackOfFields(element, node, frame);
+    return property ?? null;
   });
 }
 

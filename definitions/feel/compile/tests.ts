@@ -16,7 +16,7 @@ import { FeelFunction, FeelRange, type FeelValue } from '../runtime.ts';
 import { isList } from '../value-kind.ts';
 import { areEqual, both, ordered } from './comparison.ts';
 import { constantOf } from './constants.ts';
-import type { Code, Frame } from './evaluation.ts';
+import { guarded, type Code, type Frame } from './evaluation.ts';
 import { INPUT_NAME, NameScope, type Scope } from './scope.ts';
 import { warn } from './warnings.ts';
 
@@ -27,7 +27,13 @@ export type Test = (frame: Frame, value: FeelValue) => boolean | null;
 export function compileIn(node: In, scope: Scope): Code {
   const value = scope.compile(node.value);
   const test = compileTests(node.tests, scope);
-  return (frame) => test(frame, value(frame));
+  const code: Code = (frame) => test(frame, value(frame));
+  return node.tests.some(isNullTest) ? guarded(code) : code;
+}
+
+/** Whether a test says what null means, as `null` and `!= null` do. */
+export function isNullTest(node: Expression): boolean {
+  return node.kind === 'null' || childExpressions(node).some(isNullTest);
 }
 
 /** Compiles a list of tests into one that passes if any of them does. Inside them, `?` is the tested value. */
@@ -38,9 +44,13 @@ export function compileTests(nodes: readonly Expression[], scope: Scope): Test {
   return (frame, value) => {
     if (slot !== null) frame.slots[slot] = value;
     let result: boolean | null = false;
+    const { failures } = frame.run;
+    const before = failures.first;
     for (const test of tests) {
+      const earlier = failures.takeSince(before);
       const isPassed = test(frame, value);
       if (isPassed === true) return true;
+      failures.first = earlier ?? failures.first;
       if (isPassed === null) result = null;
     }
     return result;

@@ -7,13 +7,35 @@ import type { Frame } from './evaluation.ts';
 /** The budget units for building and storing the message of one warning. */
 const WARNING_UNITS = 10;
 
-/** Warns why a node's value is null, and returns null. */
-export function warn(frame: Frame, node: Span, code: WarningCode, message: string): null {
+/**
+ * Warns why a node has failed, and returns null as its value.
+ * @param operand the part that is null or missing, if that is the cause
+ */
+export function warn(frame: Frame, node: Span, code: WarningCode, message: string, operand: Span | null = null): null {
   const { run } = frame;
   run.meter.spend(WARNING_UNITS);
   run.place = node;
-  run.warn(code, message);
+  run.warn(code, message, operand);
   return null;
+}
+
+/** Warns that a field or an element is absent, which is no failure, and returns null. */
+export function absent(frame: Frame, node: Span, code: WarningCode, message: string): null {
+  const { failures } = frame.run;
+  const before = failures.first;
+  warn(frame, node, code, message);
+  failures.first = before;
+  return null;
+}
+
+/** Returns the first operand of a node that is null. A range or a `between` stands for its operands. */
+export function nullOperand(
+  node: Span & { readonly left?: Span; readonly right?: Span },
+  left: FeelValue,
+  right: FeelValue,
+): Span | null {
+  if (left === null) return node.left ?? node;
+  return right === null ? (node.right ?? node) : null;
 }
 
 export const kindWords: Readonly<Record<ValueKind, string>> = {

@@ -7,13 +7,12 @@ import {
   type VariableLookup,
   type Warning,
 } from '../../../definitions/feel.ts';
-import { childExpressions, type Expression, type Span } from '../../../definitions/feel/ast.ts';
+import { childExpressions, type Expression } from '../../../definitions/feel/ast.ts';
+import { excerpt } from '../../../definitions/feel/failures.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 
 type Site = Pick<LiveToken, 'scope' | 'elementId'>;
-
-const MAX_NAME_LENGTH = 100;
 
 /** A loop may ask the same condition thousands of times in one turn, and one report is enough. */
 const reported = new WeakMap<Step, Set<string>>();
@@ -46,7 +45,7 @@ function missingNamesIn(condition: CompiledExpression, warnings: readonly Warnin
   const causes = missing.filter(
     ({ from }) => !missing.some(({ to }) => to + 1 === from && condition.text[to] === '.'),
   );
-  return [...new Set(causes.map((cause) => excerpt(condition, cause)))].join(', ');
+  return [...new Set(causes.map((cause) => excerpt(condition.text, cause)))].join(', ');
 }
 
 /** Returns the text of the innermost operand that makes a condition null, such as `sum(paid)` in `total - sum(paid) > 0`. */
@@ -65,7 +64,7 @@ export function nullOperandOf(step: Step, condition: CompiledExpression, find: V
     const operand = operandsOf(node).find((each) => gives(each, null));
     return operand === undefined ? node : causeIn(operand);
   };
-  return excerpt(condition, causeIn(condition.tree));
+  return excerpt(condition.text, causeIn(condition.tree));
 }
 
 /** Lists the parts of an expression that see the same names as the whole. */
@@ -83,8 +82,4 @@ function operandsOf(node: Expression): readonly Expression[] {
     default:
       return parts;
   }
-}
-
-function excerpt({ text }: CompiledExpression, { from, to }: Span): string {
-  return text.slice(from, Math.min(to, from + MAX_NAME_LENGTH)).toWellFormed();
 }

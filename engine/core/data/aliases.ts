@@ -8,7 +8,7 @@ import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { AliasValue } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import { evaluate, kindOf, type Site } from './evaluate.ts';
+import { evaluateSoFar, kindOf, type Site } from './evaluate.ts';
 
 /** Keeps the alias table's index entries (at most 3 bytes a unit) far below PostgreSQL's limit of 2,704 bytes. */
 export const MAX_ALIAS_LENGTH = 512;
@@ -67,7 +67,7 @@ export function evaluateAliases(
 ): readonly AliasValue[] {
   const values: AliasValue[] = [];
   for (const { name, expression } of definitions) {
-    const value = evaluate(step, site, expression);
+    const value = evaluateSoFar(step, site, expression);
     const result =
       isRequired && site.scope.graph.rules.checksResultTypes ? strictKey(value) : aliasText(value);
     if (result.kind === 'invalid') {

@@ -7,6 +7,7 @@
  */
 import { isContext, ownProperty, type Value } from '../../../definitions/data/values/value.ts';
 import type { CompiledExpression } from '../../../definitions/feel.ts';
+import { builtinsOf } from '../../../definitions/feel/dialect.ts';
 import {
   BASE_HEADER,
   HTTP_METHODS,
@@ -19,8 +20,9 @@ import type { ChannelDefinition } from '../../../definitions/model/package-model
 import { isUnder } from '../../../definitions/notations/channels/bind.ts';
 import type { SendEffect } from '../state/effect.ts';
 import { ElementFailure } from '../state/element-failure.ts';
+import type { LiveScope } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
-import { evaluateOver, headerText, headerValue, kindOf } from './evaluate.ts';
+import { evaluateOver, headerText, headerValue, kindOf, siteOf } from './evaluate.ts';
 
 /** Many servers refuse a longer request line. */
 export const MAX_URL_LENGTH = 8_000;
@@ -28,18 +30,22 @@ export const MAX_URL_LENGTH = 8_000;
 export type OutgoingMessage = Pick<SendEffect, 'headers' | 'contentType' | 'body'>;
 type Compute = (part: Computed) => Value;
 
-/** A channel's expressions see the properties of the step's input, and `payload` for all of it. */
-export function computeOver(step: Step, input: Value): Compute {
+/** A channel's expressions see the fields of the step's input, and `payload` for all of it. An absent field is a plain null. */
+export function computeOver(step: Step, scope: LiveScope, input: Value): Compute {
+  const site = siteOf(scope, (step.running ?? scope).elementId);
   const find = (name: string): Value | undefined => {
     const own = isContext(input) ? ownProperty(input, name) : undefined;
-    return own === undefined && name === 'payload' ? input : own;
+    if (own !== undefined) return own;
+    if (name === 'payload') return input;
+    return builtinsOf.standard.has(name) || scope.graph.rules.isOfOtherEngine ? undefined : null;
   };
-  return (part) => (typeof part === 'string' ? part : evaluateOver(step, part, find));
+  return (part) => (typeof part === 'string' ? part : evaluateOver(step, site, part, find));
 }
 
 /** @param given the message that the step would send to a channel without a connector @throws ElementFailure */
 export function connectorRequest(
   step: Step,
+  scope: LiveScope,
   connector: Connector,
   given: OutgoingMessage,
   { variables, unresolved }: Pick<ChannelDefinition, 'variables' | 'unresolved'>,
@@ -47,7 +53,7 @@ export function connectorRequest(
   // A channel with unresolved settings has placeholder values, which must not be stored with the request.
   if (unresolved !== undefined) throw invalid(unresolved);
   const input = given.body;
-  const compute = computeOver(step, input);
+  const compute = computeOver(step, scope, input);
   const named = compute(connector.method);
   const method = HTTP_METHODS.find((each) => typeof named === 'string' && each === named.toUpperCase());
   if (method === undefined) throw invalid(`the method is none of ${HTTP_METHODS.join(', ')}`);

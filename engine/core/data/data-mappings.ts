@@ -15,6 +15,7 @@ import { type LiveToken, isRun } from '../state/live-state.ts';
 import { hasFrames } from '../state/loop-facts.ts';
 import type { Step } from '../state/step.ts';
 import { evaluateCopy } from './copied-values.ts';
+import { stopsAtFailures } from './failed-expressions.ts';
 import { mappedVariables, releasePayload } from './ordered-mappings.ts';
 import { assignPath, define, definePath, forget, savedVariables } from './scope-variables.ts';
 import { recordComputed } from './step-records.ts';
@@ -67,7 +68,7 @@ export function mapOutputs(step: Step, token: LiveToken, { data, loop }: Activit
 
 /**
  * Runs an activity's output mappings, and then `complete`. If either fails, the mapped variables get their earlier values back,
- * because a retry maps the same answer again. The assignments of a task that calls nothing stay, as its finished work.
+ * because a retry maps the same answer again. Without `stopsAtFailures`, the assignments of a task that calls nothing stay.
  * @throws ElementFailure
  */
 export function completeWithOutputs(
@@ -78,7 +79,8 @@ export function completeWithOutputs(
 ): void {
   const { outputs } = node.data;
   const hasAnswer = !('implementation' in node) || node.implementation.kind !== 'data';
-  const restore = hasAnswer && outputs.length > 0 ? savedVariables(token.scope, targetsOf(outputs)) : null;
+  const isUndone = hasAnswer || stopsAtFailures(token.scope.graph.rules);
+  const restore = isUndone && outputs.length > 0 ? savedVariables(token.scope, targetsOf(outputs)) : null;
   try {
     mapOutputs(step, token, node);
     if (!hasAnswer && node.isAudited === true) recordComputed(step, token, node, targetsOf(outputs));

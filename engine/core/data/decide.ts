@@ -5,6 +5,7 @@ import type { Decision, DecisionProblem, DecisionResult } from '../../../definit
 import { inForm, rowsOf } from '../../../definitions/dmn/result-rows.ts';
 import { TurnBudgetError, type ResultForm, type TurnBudget } from '../../../definitions/feel.ts';
 import { Meter } from '../../../definitions/feel/budget.ts';
+import { explainFailure, Failures, type FailedOperation } from '../../../definitions/feel/failures.ts';
 import { toVariableValue } from '../../../definitions/feel/result.ts';
 import type { FeelValue } from '../../../definitions/feel/runtime.ts';
 import type { DecisionCall } from '../../../definitions/model/call-binding.ts';
@@ -15,6 +16,7 @@ import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { recordDecision, type EvaluatedDecision } from './decision-record.ts';
 import { evaluate } from './evaluate.ts';
+import { reportFailure, stopsAtFailures } from './failed-expressions.ts';
 import { lookUp } from './scope-variables.ts';
 import { isTooLarge, MAX_VALUE_SIZE } from './value-size.ts';
 
@@ -61,15 +63,16 @@ export function decide(
     return lookup(name);
   };
   let result: Value | undefined;
+  const { rules } = token.scope.graph;
+  const failures = new Failures(stopsAtFailures(rules));
   try {
-    return (result = decisionResult(
-      step.budget,
-      decision,
-      form,
-      read,
-      steps,
-      token.scope.graph.rules.checksResultTypes,
-    ));
+    const value = decisionResult(step.budget, decision, form, read, steps, rules.checksResultTypes, failures);
+    if (failures.first !== null) {
+      const cause = causeOf(decision, failures.first);
+      if (failures.areFatal) throw new ElementFailure('SUTRA.CORE.DECISION_FAILED', cause);
+      reportFailure(step, token, cause);
+    }
+    return (result = value);
   } finally {
     recordDecision(step, token, node, { decision, deploymentId, lookup, readNames, steps, result });
   }
@@ -86,9 +89,10 @@ export function decisionResult(
   lookup: (name: string) => Value | undefined,
   steps: DecisionStep[],
   checksTypes = false,
+  failures?: Failures,
 ): Value {
   try {
-    const result = decision.evaluate(lookup, budget, steps);
+    const result = decision.evaluate(lookup, budget, steps, failures);
     const [problem, ...more] = errorsOf(result, checksTypes);
     if (problem !== undefined) throw noResult(decision, problem, more.length);
     const meter = new Meter(budget);
@@ -136,6 +140,12 @@ function noResult({ name }: Decision, problem: DecisionProblem, moreCount: numbe
     'SUTRA.CORE.DECISION_FAILED',
     `the decision ${name} has no result: ${code}: ${message}, in ${formatPlace(place)}${more}`,
   );
+}
+
+function causeOf({ name, place }: Decision, failure: FailedOperation): string {
+  const { source, part } = failure;
+  const where = formatPlace(source?.placeAt(part.from) ?? place);
+  return `the decision ${name} has no result: ${explainFailure(failure, source?.text ?? '')}, in ${where}`;
 }
 
 /** Formats a place in a decision file, as in `rules/loan.dmn:12:7 (rule-2)`. */

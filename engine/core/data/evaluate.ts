@@ -9,6 +9,7 @@ import {
   type VariableLookup,
   type Warning,
 } from '../../../definitions/feel.ts';
+import { explainFailure, Failures } from '../../../definitions/feel/failures.ts';
 import { untilOfLoop, type StandardLoop } from '../../../definitions/model/loop-definition.ts';
 import type { HeaderDefinition, SequenceFlow } from '../../../definitions/model/model.ts';
 import { ANSWER } from '../../../definitions/model/original-body.ts';
@@ -18,6 +19,7 @@ import { calledInstanceId } from '../state/called-instance.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
+import { reportFailure, stopsAtFailures } from './failed-expressions.ts';
 import { lookUp, visibleContext } from './scope-variables.ts';
 import { executionOf, isUsersCounter, loopCount } from './task-variables.ts';
 import { isTooLarge, MAX_VALUE_SIZE } from './value-size.ts';
@@ -82,21 +84,20 @@ function variableOnly(site: Site, name: string, names: Context | undefined): Val
  * @param names additional variables that only this expression sees
  * @throws ElementFailure if the evaluation fails or its result is too large
  */
-export function evaluate(
-  step: Step,
-  site: Site,
-  expression: CompiledExpression,
-  names?: Context,
-  onWarning?: (warning: Warning) => void,
-): Value {
-  return evaluateOver(step, expression, lookupAt(step, site, names), onWarning);
+export function evaluate(step: Step, site: Site, expression: CompiledExpression, names?: Context): Value {
+  return evaluateOver(step, site, expression, lookupAt(step, site, names));
+}
+
+/** Evaluates an expression whose data may come later, so that it gives null where `evaluate` would fail. @throws ElementFailure */
+export function evaluateSoFar(step: Step, site: Site, expression: CompiledExpression): Value {
+  return compute(step, expression, lookupAt(step, site, undefined));
 }
 
 function lookupAt(step: Step, site: Site, names: Context | undefined): VariableLookup {
   return (name, isVariable = false) => {
-    const value = isVariable
-      ? variableOnly(site, name, names)
-      : ((names === undefined ? undefined : ownProperty(names, name)) ?? resolve(site, name));
+    const own = names === undefined || isVariable ? undefined : ownProperty(names, name);
+    const value = isVariable ? variableOnly(site, name, names) : (own ?? resolve(site, name));
+    if (value === undefined && own === null) return null;
     const isExecution =
       value === undefined && name === 'execution' && site.scope.graph.rules.hasExecutionNames;
     if (!isExecution) return value;
@@ -108,15 +109,31 @@ function lookupAt(step: Step, site: Site, names: Context | undefined): VariableL
  * Evaluates an expression that sees only the variables that `find` returns.
  * @throws ElementFailure if the evaluation fails or its result is too large
  */
-export function evaluateOver(
+export function evaluateOver(step: Step, site: Site, expression: CompiledExpression, find: VariableLookup): Value {
+  const failures = new Failures(stopsAtFailures(site.scope.graph.rules));
+  const value = compute(step, expression, find, undefined, failures);
+  judge(step, site, expression, failures);
+  return value;
+}
+
+/** @throws ElementFailure if a part of the expression could not be computed, and that is fatal */
+function judge(step: Step, site: Site, { text }: CompiledExpression, { first, areFatal }: Failures): void {
+  if (first === null) return;
+  const cause = `${explainFailure(first, text)} (expression: ${shorten(text)})`;
+  if (areFatal) throw new ElementFailure('SUTRA.CORE.EXPRESSION_FAILED', cause);
+  reportFailure(step, site, cause);
+}
+
+function compute(
   step: Step,
   expression: CompiledExpression,
   find: VariableLookup,
   onWarning?: (warning: Warning) => void,
+  failures?: Failures,
 ): Value {
   let value: Value;
   try {
-    value = expression.evaluate(find, step.budget, onWarning);
+    value = expression.evaluate(find, step.budget, onWarning, failures);
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : 'unknown error';
     throw new ElementFailure(
@@ -182,7 +199,7 @@ export function holds(
 
 /** Evaluates a condition that an event waits for. Missing variables are not reported, because they may be set later. */
 export function holdsYet(step: Step, site: Site, condition: CompiledExpression, ownerId: string): boolean {
-  return asBoolean(evaluate(step, site, condition) ?? false, condition, ownerId);
+  return asBoolean(evaluateSoFar(step, site, condition) ?? false, condition, ownerId);
 }
 
 /** Whether the condition of a loop asks for the run with this number. */
@@ -209,11 +226,17 @@ function evaluateCondition(
 ): Value {
   const warnings: Warning[] = [];
   const find = lookupAt(step, site, names);
-  const value = evaluateOver(step, condition, find, (warning) => {
+  const { rules } = site.scope.graph;
+  const failures = new Failures(rules.stopsAtNullConditions && stopsAtFailures(rules));
+  const onWarning = (warning: Warning): void => {
     if (warnings.length < MAX_WARNINGS) warnings.push(warning);
-  });
-  if (value !== null) return value;
-  if (!site.scope.graph.rules.stopsAtNullConditions) {
+  };
+  const value = compute(step, condition, find, onWarning, failures);
+  if (value !== null) {
+    judge(step, site, condition, failures);
+    return value;
+  }
+  if (!rules.stopsAtNullConditions) {
     reportNullCondition(step, site, condition, find, warnings);
     return null;
   }
@@ -223,7 +246,9 @@ function evaluateCondition(
     ({ code, from, to }) =>
       (code === 'COMPARE' || code === 'OPERAND') && condition.text.slice(from, to) === operand,
   );
-  const reason = mismatch === undefined ? '' : `: ${mismatch.message}`;
+  const failure = failures.areFatal && failures.first?.operand === null ? failures.first : null;
+  const cause = mismatch?.message ?? failure?.reason;
+  const reason = cause === undefined ? '' : `: ${cause}`;
   throw new ElementFailure(
     'SUTRA.CORE.CONDITION_NOT_BOOLEAN',
     `the condition of ${ownerId} is neither true nor false, because ${operand} is null${reason} (expression: ${shorten(condition.text)})`,

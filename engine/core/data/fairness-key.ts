@@ -20,18 +20,18 @@ export function fairnessKeyFrom(value: Value): string | null {
  */
 export function taskFairnessKey(
   step: Step,
-  { elementId }: LiveToken,
+  token: LiveToken,
   channels: ChannelDirectory | undefined,
   { channel, body, headers }: { channel: string; body: Value; headers: Readonly<Record<string, string>> },
 ): string | null {
   const expression = channels?.fairnessKeyOf?.(channel) ?? null;
   if (expression === null) return null;
   const names: Context = { payload: body, header: headers };
-  const value = evaluateOver(step, expression, (name) => ownProperty(names, name));
+  const value = evaluateOver(step, token, expression, (name) => ownProperty(names, name));
   const key = fairnessKeyFrom(value);
   if (key !== null) return key;
   throw new ElementFailure(
     'SUTRA.CORE.FAIRNESS_KEY_INVALID',
-    `the fairness or concurrency key that channel ${channel} gives the task of ${elementId} is ${value === null ? 'null' : `a ${kindOf(value)}`}; it must be a string or a number (expression: ${expression.text})`,
+    `the fairness or concurrency key that channel ${channel} gives the task of ${token.elementId} is ${value === null ? 'null' : `a ${kindOf(value)}`}; it must be a string or a number (expression: ${expression.text})`,
   );
 }

@@ -50,7 +50,7 @@ export function mappedVariables(
   for (const { from, to } of mappings) {
     if (from.kind === 'store' || to.kind === 'store') return null;
     const [name = '', ...path] = to.path;
-    const value = mapped(scope, () => evaluateOver(step, from.expression, find));
+    const value = mapped(scope, () => evaluateOver(step, token, from.expression, find));
     const merged = withPath(scope, find(name), path, value);
     setProperty(seen, name, merged);
     const result = direction === 'output' ? merged : withPath(scope, ownProperty(results, name), path, value);

@@ -38,11 +38,11 @@ export function outgoingMessage(
   if (channel?.cloudEvent !== undefined)
     message = {
       ...message,
-      headers: eventHeaders(step, channel.cloudEvent, given, channel.hasStrictEvents === true),
+      headers: eventHeaders(step, scope, channel.cloudEvent, given, channel.hasStrictEvents === true),
     };
-  if (channel?.connector !== undefined) message = connectorRequest(step, channel.connector, message, channel);
+  if (channel?.connector !== undefined) message = connectorRequest(step, scope, channel.connector, message, channel);
   if (channel?.computedTarget !== undefined) {
-    const target = targetOf(step, channel.computedTarget, given.body);
+    const target = targetOf(step, scope, channel.computedTarget, given.body);
     message = { ...message, headers: { ...message.headers, [TARGET_HEADER]: target } };
   }
   const content = serialiseBody(scope, message, channel, channel?.csv);
@@ -125,8 +125,8 @@ function serialiseBody(
 }
 
 /** Evaluates a channel's computed destination over the body. @throws ElementFailure if it is not a valid destination */
-function targetOf(step: Step, { expression, problemWith }: ComputedTarget, body: Value): string {
-  const value = computeOver(step, body)(expression);
+function targetOf(step: Step, scope: LiveScope, { expression, problemWith }: ComputedTarget, body: Value): string {
+  const value = computeOver(step, scope, body)(expression);
   const text = headerText(value);
   const problem =
     text === null ? `it is ${value === null ? 'null' : `a ${kindOf(value)}`}` : problemWith(text);
@@ -143,11 +143,12 @@ function targetOf(step: Step, { expression, problemWith }: ComputedTarget, body:
  */
 function eventHeaders(
   step: Step,
+  scope: LiveScope,
   { attributes, typedConstants }: CloudEventDefinition,
   { headers, body }: OutgoingMessage,
   isStrict: boolean,
 ): Record<string, string> {
-  const compute = computeOver(step, body);
+  const compute = computeOver(step, scope, body);
   const all = new Map(Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value]));
   const typedNames: string[] = [];
   for (const [name, part] of attributes) {

@@ -19,18 +19,18 @@ import { evaluateOver } from './evaluate.ts';
 /** @throws ElementFailure if the expression fails, or its result is not a valid priority */
 export function taskPriority(
   step: Step,
-  { elementId }: LiveToken,
+  token: LiveToken,
   channels: ChannelDirectory | undefined,
   { channel, body, headers }: { channel: string; body: Value; headers: Readonly<Record<string, string>> },
 ): number {
   const expression = channels?.taskPriorityOf?.(channel) ?? null;
   if (expression === null) return 0;
   const names: Context = { payload: body, header: headers };
-  const value = evaluateOver(step, expression, (name) => ownProperty(names, name));
+  const value = evaluateOver(step, token, expression, (name) => ownProperty(names, name));
   const problem = priorityProblem(value);
   if (typeof value === 'number' && problem === null) return value;
   throw new ElementFailure(
     'SUTRA.CORE.TASK_PRIORITY_INVALID',
-    `the priority that channel ${channel} gives the task of ${elementId} ${problem ?? 'is none'}; it must be a whole number from ${MIN_TASK_PRIORITY} to ${MAX_TASK_PRIORITY} (expression: ${expression.text})`,
+    `the priority that channel ${channel} gives the task of ${token.elementId} ${problem ?? 'is none'}; it must be a whole number from ${MIN_TASK_PRIORITY} to ${MAX_TASK_PRIORITY} (expression: ${expression.text})`,
   );
 }

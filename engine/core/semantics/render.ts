@@ -24,7 +24,7 @@ export function render(
     if (Object.hasOwn(params, name)) return ownProperty(params, name);
     return resolve(token, name) ?? (name === ALL_VARIABLES ? visibleContext(token.scope) : undefined);
   };
-  const result = evaluateOver(step, template, find);
+  const result = evaluateOver(step, token, template, find);
   if (gives === 'text') assign(token.scope, RENDERED_TEXT, result);
   if (gives === 'variables' || node.outputVariable !== null) takeAnswer(step, token, node, result);
   if (send !== null) sendMessage(step, token, send);
