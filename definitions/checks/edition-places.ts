@@ -252,7 +252,9 @@ function computesValues({ nodes, flows, result = [] }: ProcessDefinition): boole
 }
 
 function computesResponse({ isOfModel, result, statuses }: Connector): boolean {
-  const hasVariables = [...statuses.values()].some((rule) => rule.kind === 'error' && rule.variables !== null);
+  const hasVariables = [...statuses.values()].some(
+    (rule) => rule.kind === 'error' && rule.variables !== null,
+  );
   return isOfModel !== true && (result !== null || hasVariables);
 }
 

@@ -76,9 +76,12 @@ export class DecisionRun extends Evaluation {
 
   constructor(meter: Meter, failures?: Failures) {
     const problems = new Problems();
-    super(meter, ({ code, message, from }, text) =>
-      problems.add('warning', code, message, () => text?.placeAt(from) ?? {}),
- failures,    );
+    super(
+      meter,
+      ({ code, message, from }, text) =>
+        problems.add('warning', code, message, () => text?.placeAt(from) ?? {}),
+      failures,
+    );
     this.problems = problems;
   }
 }

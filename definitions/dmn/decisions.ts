@@ -75,7 +75,12 @@ export interface Decision {
    * @param failures also gets a missing input, and a table with one result that has neither a matching rule nor a default
    * @throws FeelEvaluationError, TurnBudgetError
    */
-  readonly evaluate: (lookup: InputLookup, turn: TurnBudget, steps?: DecisionStep[], failures?: Failures) => DecisionResult;
+  readonly evaluate: (
+    lookup: InputLookup,
+    turn: TurnBudget,
+    steps?: DecisionStep[],
+    failures?: Failures,
+  ) => DecisionResult;
 }
 
 export interface DecisionResult {

@@ -56,7 +56,6 @@ export function explainFailure({ part, reason, operand }: FailedOperation, text:
   if (failed === '') return reason;
   const name = operand === null ? null : excerpt(text, operand);
   const cause = name === null || name === failed ? '' : `, because ${name} is null`;
-  const guard =
-    name !== null && PATH.test(name) ? `; if it may be missing, test ${name} != null first` : '';
+  const guard = name !== null && PATH.test(name) ? `; if it may be missing, test ${name} != null first` : '';
   return `${failed} cannot be computed${cause}: ${reason}${guard}`;
 }

@@ -322,7 +322,10 @@ export interface PackageRules {
 }
 
 export type Rules = Readonly<
-  Record<keyof typeof dialectRules | keyof typeof editionRules | keyof PackageRules | 'isOfOtherEngine', boolean>
+  Record<
+    keyof typeof dialectRules | keyof typeof editionRules | keyof PackageRules | 'isOfOtherEngine',
+    boolean
+  >
 >;
 
 /** Processes share their records, of which there are only a few dozen. */

@@ -16,6 +16,7 @@ import { dedupKeyOf, requestIdOf, withKey } from '../codec/dedup.ts';
 import { withEventFacts } from '../codec/event-facts.ts';
 import { MessageReader } from '../codec/thread/message-reader.ts';
 import { runBatch, type BatchOptions } from '../commit/batch.ts';
+import { logFailedExpression } from '../commit/log-warnings.ts';
 import { ClockEstimate } from '../commit/read/clock-estimate.ts';
 import { LargeValues } from '../commit/read/large-values.ts';
 import { RowCache } from '../commit/read/row-cache.ts';
@@ -64,7 +65,6 @@ import {
 } from '../turns/turn.ts';
 import { withCausedStarts, type CausedStartOptions } from './caused-starts.ts';
 import { planCompletion } from './completion-plan.ts';
-import { logFailedExpression } from '../commit/log-warnings.ts';
 import { connectorStimulus, plainAnswerOf } from './connector-answer.ts';
 import { DeadLetters } from './dead-letters.ts';
 import { recordLateCallback } from './dropped-results.ts';
@@ -527,7 +527,11 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     const model = this.#options.deployments.loadedModel(deploymentId);
     const own = model?.channels.get(channel);
     const onFailure = (cause: string): void =>
-      logFailedExpression(this.#options.log, `${deploymentId} ${channel} ${elementId}`, { instanceId, elementId, cause });
+      logFailedExpression(this.#options.log, `${deploymentId} ${channel} ${elementId}`, {
+        instanceId,
+        elementId,
+        cause,
+      });
     const decode = (): Promise<InboundMessage> => this.#decode(route, inbound);
     const stimulus: InstanceTarget['stimulus'] =
       own?.connector === undefined

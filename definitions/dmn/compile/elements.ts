@@ -70,7 +70,12 @@ export function compileInput(
     compute: (environment) => {
       const given = environment.lookup(name);
       if (given === undefined)
-        environment.run.noteFailure(nowhere, `there is no variable for ${subject}`, nowhere, textAt(variable.place));
+        environment.run.noteFailure(
+          nowhere,
+          `there is no variable for ${subject}`,
+          nowhere,
+          textAt(variable.place),
+        );
       const value = readInput(given ?? null, type, environment.run);
       return value instanceof TypeMismatch
         ? reportMismatch(value, subject, variable.place, environment)

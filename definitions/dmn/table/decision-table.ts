@@ -32,7 +32,8 @@ const OWN_HEIGHT = 6;
 /** A table costs this many units, in addition to its inputs and the rules that are tested. */
 const OWN_UNITS = 10;
 
-const NO_MATCH = 'no rule matches, and the table has no default; add a rule for this case, which may give null';
+const NO_MATCH =
+  'no rule matches, and the table has no default; add a rule for this case, which may give null';
 
 interface Input {
   readonly compiled: Compiled;
@@ -72,7 +73,9 @@ export function compileDecisionTable(node: DecisionTable, scope: BoxedScope): Co
     place,
     key: placeKey(place),
     inputs: inputs.map((input, at) => (takesNull[at] === true ? withGuard(input) : input)),
-    match: createMatcher(rules.map((cells) => cells.map((cell, at) => (takesNull[at] === true ? allowingNull(cell) : cell)))),
+    match: createMatcher(
+      rules.map((cells) => cells.map((cell, at) => (takesNull[at] === true ? allowingNull(cell) : cell))),
+    ),
     outputs,
     policy,
   };
@@ -150,7 +153,8 @@ function decide(table: Table, frame: Frame): FeelValue {
 function valueOf({ dialect, policy, outputs, place }: Table, hits: readonly Hit[], frame: Frame): FeelValue {
   if (hits.length === 0) {
     const value = outputs.otherwise?.(frame);
-    if (value === undefined && !policy.collects) frame.run.noteFailure(nowhere, NO_MATCH, null, textAt(place));
+    if (value === undefined && !policy.collects)
+      frame.run.noteFailure(nowhere, NO_MATCH, null, textAt(place));
     // If no rule matches, Camunda 8 gives the default or null, and never an empty list or a count of 0.
     if (dialect === 'camunda8') return value ?? null;
     if (value !== undefined) return policy.givesList ? [value] : value;

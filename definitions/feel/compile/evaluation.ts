@@ -45,7 +45,11 @@ export class Evaluation implements Run {
   #height = 0;
   #isMuted = false;
 
-  constructor(meter: Meter, onWarning: (warning: Warning, text: PlacedText | null) => void = ignore, failures = new Failures()) {
+  constructor(
+    meter: Meter,
+    onWarning: (warning: Warning, text: PlacedText | null) => void = ignore,
+    failures = new Failures(),
+  ) {
     this.meter = meter;
     this.failures = failures;
     this.#onWarning = onWarning;

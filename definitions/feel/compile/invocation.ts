@@ -78,7 +78,9 @@ function compileKnown(node: Invocation, called: FeelFunction, scope: Scope): Cod
 
 /** Names the argument for which a built-in function gave null. Some, such as `not`, give no warning of their own. */
 function blameNullArgument(node: Invocation, given: readonly FeelValue[], { run }: Frame): void {
-  const operand = argumentValues(node.arguments).find(({ kind }, index) => given[index] === null && kind !== 'null');
+  const operand = argumentValues(node.arguments).find(
+    ({ kind }, index) => given[index] === null && kind !== 'null',
+  );
   if (operand === undefined) return;
   run.noteFailure(node, run.failures.takeSince(null)?.reason ?? 'the function does not take null', operand);
 }

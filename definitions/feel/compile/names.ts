@@ -103,7 +103,8 @@ function propertyOfAny(value: FeelValue, node: Path, frame: Frame): FeelValue {
 
 /** Only a context may lack a field. */
 function noteLackOfFields(value: FeelValue, node: Path, { run }: Frame): void {
-  if (!isFeelContext(value)) run.noteFailure(node, noProperty(value, node), value === null ? node.source : null);
+  if (!isFeelContext(value))
+    run.noteFailure(node, noProperty(value, node), value === null ? node.source : null);
 }
 
 function noProperty(value: FeelValue, { property }: Path): string {
@@ -111,12 +112,7 @@ function noProperty(value: FeelValue, { property }: Path): string {
 }
 
 /** Lists a property of each element, with null for an element that lacks it. */
-function project(
-  list: readonly FeelValue[],
-  node: Path,
-  frame: Frame,
-  depth: number,
-): readonly FeelValue[] {
+function project(list: readonly FeelValue[], node: Path, frame: Frame, depth: number): readonly FeelValue[] {
   frame.run.meter.spend(list.length * ELEMENT_UNITS);
   frame.run.meter.limitList(list.length);
   return list.map((element) => {

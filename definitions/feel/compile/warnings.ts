@@ -11,7 +11,13 @@ const WARNING_UNITS = 10;
  * Warns why a node has failed, and returns null as its value.
  * @param operand the part that is null or missing, if that is the cause
  */
-export function warn(frame: Frame, node: Span, code: WarningCode, message: string, operand: Span | null = null): null {
+export function warn(
+  frame: Frame,
+  node: Span,
+  code: WarningCode,
+  message: string,
+  operand: Span | null = null,
+): null {
   const { run } = frame;
   run.meter.spend(WARNING_UNITS);
   run.place = node;

@@ -109,7 +109,12 @@ function lookupAt(step: Step, site: Site, names: Context | undefined): VariableL
  * Evaluates an expression that sees only the variables that `find` returns.
  * @throws ElementFailure if the evaluation fails or its result is too large
  */
-export function evaluateOver(step: Step, site: Site, expression: CompiledExpression, find: VariableLookup): Value {
+export function evaluateOver(
+  step: Step,
+  site: Site,
+  expression: CompiledExpression,
+  find: VariableLookup,
+): Value {
   const failures = new Failures(stopsAtFailures(site.scope.graph.rules));
   const value = compute(step, expression, find, undefined, failures);
   judge(step, site, expression, failures);

@@ -40,7 +40,8 @@ export function outgoingMessage(
       ...message,
       headers: eventHeaders(step, scope, channel.cloudEvent, given, channel.hasStrictEvents === true),
     };
-  if (channel?.connector !== undefined) message = connectorRequest(step, scope, channel.connector, message, channel);
+  if (channel?.connector !== undefined)
+    message = connectorRequest(step, scope, channel.connector, message, channel);
   if (channel?.computedTarget !== undefined) {
     const target = targetOf(step, scope, channel.computedTarget, given.body);
     message = { ...message, headers: { ...message.headers, [TARGET_HEADER]: target } };
@@ -125,7 +126,12 @@ function serialiseBody(
 }
 
 /** Evaluates a channel's computed destination over the body. @throws ElementFailure if it is not a valid destination */
-function targetOf(step: Step, scope: LiveScope, { expression, problemWith }: ComputedTarget, body: Value): string {
+function targetOf(
+  step: Step,
+  scope: LiveScope,
+  { expression, problemWith }: ComputedTarget,
+  body: Value,
+): string {
   const value = computeOver(step, scope, body)(expression);
   const text = headerText(value);
   const problem =

@@ -154,7 +154,13 @@ export interface ReplyEffect {
 /** A warning for the engine's log, which the history does not keep. */
 export interface WarningEffect extends Pick<HistoryEffect, 'elementId' | 'detail'> {
   readonly kind: 'warning';
-  readonly event: 'conditionNull' | 'expressionFailed' | 'wideLoop' | 'ceilingApplied' | 'commandWarning' | 'responseCannotCome';
+  readonly event:
+    | 'conditionNull'
+    | 'expressionFailed'
+    | 'wideLoop'
+    | 'ceilingApplied'
+    | 'commandWarning'
+    | 'responseCannotCome';
 }
 
 /** One entry in the instance's history. */

@@ -189,7 +189,8 @@ test('lint names no change of edition unless it is asked', () => {
 
 const SET = { set: { isLarge: true } };
 const CHOICE = { choose: [{ when: '=order.total > 1', steps: [SET] }], id: 'size' };
-const changesTo6 = (files) => changesIn(files, { toEdition: 6 });
+const FAILURES = /^.*A value that cannot be computed.*\n?/gm;
+const changesTo6 = (files) => changesIn(files, { toEdition: 6 }).replace(FAILURES, '').trim();
 const withKeys = (files, keys) => ({
   ...files,
   'package.yaml': JSON.stringify({ ...JSON.parse(files['package.yaml']), ...keys }),
@@ -223,6 +224,12 @@ test('the move to edition 6 is silent about the keys that a package states, with
     const files = filesOf([CHOICE, { call: 'pay' }], { edition: 5, channels });
     assert.equal(changesTo6(withKeys(files, { 'strict-conditions': value, 'stable-keys': value })), '');
   }
+});
+
+test('the move to edition 6 names a process that computes values, and no other', () => {
+  const failuresIn = (steps) => changesIn(filesOf(steps, { edition: 5 }), { toEdition: 6 }).match(FAILURES);
+  assert.match(failuresIn([CHOICE]).join(), /^main: .* guard each value that may be missing/);
+  assert.equal(failuresIn([SET]), null);
 });
 
 test('the move from edition 4 to 6 has the changes of both editions, and the move to 5 only its own', () => {

@@ -124,7 +124,7 @@ export class Program {
     set: (step, at) => {
       for (const [name, text] of Object.entries(step.set)) {
         const isUpdate = String(text).startsWith(`=${name} `);
-        const value = isUpdate ? evaluate(text, () => at.scope.get(name) ?? null) : this.#value(text, at);
+        const value = isUpdate ? this.#computed(text, () => at.scope.get(name)) : this.#value(text, at);
         this.#write(at, name, value, isUpdate ? 'update' : 'write');
       }
     },
@@ -169,18 +169,26 @@ export class Program {
   // --- variables -----------------------------------------------------------------------------------
 
   #value(text, at) {
-    return evaluate(text, (name) => {
+    return this.#computed(text, (name) => {
       this.#access(at, name, 'read');
-      return at.scope.get(name) ?? null;
+      return at.scope.get(name);
     });
+  }
+
+  /** From edition 6 on, a value that cannot be computed fails the instance, and no handler catches that. */
+  #computed(text, read) {
+    return evaluate(text, read, () => this.#world.isStrict && this.#fail());
+  }
+
+  #fail() {
+    this.end = 'failed';
+    throw new Jump('failed');
   }
 
   /** From edition 6 on, a condition that gives null fails the instance, and no handler catches that. */
   #holds(condition, at) {
     const value = this.#value(condition, at);
-    if (value !== null || !this.#world.isStrict) return value === true;
-    this.end = 'failed';
-    throw new Jump('failed');
+    return value === null && this.#world.isStrict ? this.#fail() : value === true;
   }
 
   #inputOf(step, at) {
@@ -427,10 +435,7 @@ export class Program {
 
   /** An error that nothing catches fails the instance where it stands. */
   #throw(code, at) {
-    if (!at.tries.some(({ step }) => handlerOf(step['on-error'], code) !== undefined)) {
-      this.end = 'failed';
-      throw new Jump('failed');
-    }
+    if (!at.tries.some(({ step }) => handlerOf(step['on-error'], code) !== undefined)) this.#fail();
     throw new Jump('error', code);
   }
 

@@ -73,23 +73,29 @@ export function scopesOf(flow) {
   return scopes;
 }
 
-/** Evaluates the few forms of FEEL that the generator writes. */
-export function evaluate(text, read) {
+/** Evaluates the few forms of FEEL that the generator writes. `read` gives undefined for a missing variable. */
+export function evaluate(text, read, onFailure = () => {}) {
   const source = String(text).replace(/^=/, '');
   if (/^\d+$/.test(source)) return Number(source);
-  if (/^\w+$/.test(source)) return read(source);
   if (source === '[]') return [];
   if (source.startsWith('['))
     return source
       .slice(1, -1)
       .split(', ')
-      .map((item) => evaluate(item, read));
-  if (source.includes(' or ')) return source.split(' or ').some((each) => evaluate(each, read) === true);
+      .map((item) => evaluate(item, read, onFailure));
+  if (source.includes(' or '))
+    return source.split(' or ').some((each) => evaluate(each, read, onFailure) === true);
   const [left, operator, right] = source.split(' ');
-  const value = read(left.replace(/\.ok$/, ''));
+  const given = read(left.replace(/\.ok$/, ''));
+  const value = given ?? null;
+  if (given === undefined) onFailure();
+  if (operator === undefined) return value;
   // A list cannot be compared with a boolean or a number.
   if (Array.isArray(value)) return null;
-  if (left.endsWith('.ok')) return value?.ok === (right === 'true');
+  if (left.endsWith('.ok')) {
+    if (value === null || typeof value !== 'object') onFailure();
+    return value?.ok === (right === 'true');
+  }
   if (operator === '=') return value === Number(right);
   if (typeof value !== 'number') return null;
   return operator === '+' ? value + Number(right) : value > Number(right);

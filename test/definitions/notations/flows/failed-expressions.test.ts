@@ -1,0 +1,225 @@
+/** Under edition 6, a value that cannot be computed stops its step, and a plain null goes on. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { decisionModel, inputData, literal, table } from '../../../support/decisions.ts';
+import { callsOf, instanceOf, PACKAGE } from './flow-package.ts';
+
+const CODE = 'SUTRA.CORE.EXPRESSION_FAILED';
+const VARIABLES = {
+  order: { amount: 90000, note: 'hush', lines: [{ price: 3 }, { sku: 'hush' }], tags: ['hush'] },
+  nothing: null,
+};
+const manifest = (edition, more = '') => ({ 'package.yaml': PACKAGE.replace('5', edition) + more });
+const start = (steps, more = {}, variables = VARIABLES) =>
+  instanceOf({ 'flows/p.yaml': `steps: [${steps}]`, ...manifest(6), ...more }).start({ variables });
+const setting = (text, more) => start(`{ set: { x: '=${text}' } }, { call: pay }`, more);
+const messageOf = (instance) => instance.snapshot.failure?.message;
+const loggedBy = (instance) => instance.ofKind('warning').map(({ detail }) => detail.cause);
+
+for (const [text, cause] of [
+  [
+    'gone.x = false',
+    "gone cannot be computed: there is no variable 'gone'; if it may be missing, test gone != null",
+  ],
+  ['order.note.x', "order.note.x cannot be computed: a string has no property 'x' ("],
+  ['order.tags.x', "a string has no property 'x'"],
+  ['nothing.x', 'because nothing is null'],
+  ['order.address.zip', 'because order.address is null'],
+  [
+    'order.amount - order.discount',
+    "because order.discount is null: '-' does not take a number and null; if",
+  ],
+  ['-order.discount', 'because order.discount is null'],
+  ['[1, order.amount / (order.amount - order.amount)]', 'it divides by zero'],
+  ['if order.express then 1 else 2', 'because order.express is null'],
+  ['(order.discount > 1) = true', 'because order.discount is null'],
+  ['order.express and true', 'because order.express is null'],
+  ['not(order.express)', 'because order.express is null'],
+  ['string(order.reference)', 'because order.reference is null'],
+  ['substring(order.note, order.from)', 'because order.from is null'],
+  ['date and time(order.note)', '"from" of date and time() has no such value'],
+  ['for line in order.lines return line.price * 2', 'because line.price is null'],
+  ['every line in order.lines satisfies line.price > 1', 'because line.price is null'],
+  ['order.lines[sku > 1]', 'a string and a number have no order'],
+  ['order.lines[0]', 'the first is 1'],
+  ['gone != 1 or false', "there is no variable 'gone'"],
+  ['[gone, gone = null, false and gone]', "there is no variable 'gone'"],
+]) {
+  test(`${text} stops its step without showing data, and edition 5 logs the same cause`, () => {
+    const instance = setting(text);
+    const message = messageOf(instance);
+    assert.deepEqual([instance.failureCode, callsOf(instance)], [CODE, []]);
+    assert.ok(message.includes(cause) && message.endsWith(`(expression: ${text})`), message);
+    assert.doesNotMatch(message, /90000|hush/);
+    const older = setting(text, manifest(5));
+    assert.deepEqual([loggedBy(older), callsOf(older)], [[message], ['pay']]);
+  });
+}
+
+for (const [text, value] of [
+  ['order.discount', null],
+  ['{d: order.discount}', { d: null }],
+  ['order.express = true', false],
+  ['gone = null', true],
+  ['null != gone.x.y + 1', false],
+  ['gone instance of number', false],
+  ['gone in (null, 1)', true],
+  ['if gone != null then gone.x else 0', 0],
+  ['gone.x > 1 or order.amount > 1', true],
+  ['order.discount > 1 and false', false],
+  ['order.lines[price > 5][1]', null],
+  ['order.lines[item.price > 1 and count(tags) > 0]', []],
+  ['order.lines.price', [3, null]],
+  ['some line in reverse(order.lines) satisfies line.price > 1', true],
+  ['number("1", null, null)', 1],
+  ['get value(order, "discount")', null],
+  ['max(order.lines[price > 5].price)', null],
+]) {
+  test(`${text} goes on, and is not logged`, () => {
+    const [instance, older] = [setting(text), setting(text, manifest(5))];
+    assert.deepEqual([messageOf(instance), instance.variables.x, loggedBy(older)], [undefined, value, []]);
+  });
+}
+
+test('an operand that decides forgives a failed one before it', () => {
+  assert.equal(setting('gone.x = true and order.amount < 1').variables.x, false);
+});
+
+const WORK = '{ call: work, id: work, output: done }';
+for (const [name, step] of Object.entries({
+  'an input': '{ call: pay, input: { a: =late.a } }',
+  'a header': '{ call: pay, headers: { x-a: =late.a } }',
+  'a body': '{ send: pay, body: =late.a }',
+  'a condition': '{ choose: [{ when: =late.a = 2, steps: [end] }] }',
+  'a collection': "{ for-each: i, in: '=[late.a]', steps: [{ set: { x: =i } }] }",
+  'a timer': `{ wait: { timer: { after: '=if late.a = 1 then "PT1S" else "PT2S"' } } }`,
+  'a deadline': `{ try: [{ call: pay }], on-timeout: { after: '=if late.a = 1 then "PT1S" else "PT2S"', steps: [] } }`,
+  'a reply': '{ reply: =late.a }',
+  'a signal': '{ signal: news, body: =late.a }',
+  'a user task': '{ user-task: Look, priority: =late.a }',
+  'a step with a handler for all errors':
+    '{ try: [{ set: { x: =late.a } }], on-error: { steps: [{ call: more }] } }',
+})) {
+  test(`a missing variable in ${name} stops the step, and the repair repeats no call`, () => {
+    const channels = ['{ name: pay, transport: pull }'];
+    const instance = start(`${WORK}, ${step}, { wait: { timer: P1D } }`, { channels }).answer('work');
+    assert.deepEqual([instance.failureCode, callsOf(instance)], [CODE, ['work']]);
+    instance.set({ late: { a: 1 } }).retry();
+    assert.deepEqual(
+      [instance.status, callsOf(instance)],
+      ['running', step.includes('pay') ? ['work', 'pay'] : ['work']],
+    );
+  });
+}
+
+test('an answer stays when the step cannot judge it, and the repair takes it', () => {
+  const call = '{ call: work, id: work, output: done, throws: [{ code: NO, when: =done.state = refusal }] }';
+  const instance = start(`${call}, { call: pay, input: { id: =done.id } }`).answer('work', { id: 7 });
+  assert.equal(instance.failureCode, CODE);
+  instance.set({ refusal: 'no' }).retry();
+  assert.deepEqual([callsOf(instance), instance.sends[1].body], [['work', 'pay'], { id: 7 }]);
+});
+
+test('the repair of a set counts once', () => {
+  const instance = start('{ set: { n: =n + 1, x: =late } }, { call: pay }', {}, { n: 0 });
+  assert.deepEqual(instance.set({ late: 5 }).retry().variables, { n: 1, late: 5, x: 5 });
+});
+
+test('a result that cannot be computed keeps the instance until its repair', () => {
+  const instance = start(
+    '',
+    { 'flows/p.yaml': `{ inputs: {}, result: { id: =done.charge.id }, steps: [${WORK}] }` },
+    {},
+  ).answer('work');
+  assert.equal(instance.failureCode, CODE);
+  assert.deepEqual(
+    [instance.set({ done: { charge: { id: 1 } } }).retry().status, callsOf(instance)],
+    ['completed', ['work']],
+  );
+});
+
+test('an undo step that lacks a value is sent after its repair', () => {
+  const call =
+    '{ call: work, id: work, output: done, compensate: [{ call: undo, id: undo, input: { id: =done.charge.id } }] }';
+  const instance = start(`${call}, { compensate: all }`).answer('work');
+  assert.equal(instance.failureCode, CODE);
+  instance.set({ done: { charge: { id: 7 } } }, 'undo').retry();
+  assert.deepEqual([callsOf(instance), instance.sends[1].body], [['work', 'undo'], { id: 7 }]);
+});
+
+test('a wait for a condition goes on, and so does a condition under strict-conditions: false', () => {
+  assert.equal(start('{ wait: { condition: =gone.x = true } }').status, 'running');
+  const choice =
+    '{ choose: [{ when: =gone.x > 1, steps: [end] }, { when: =gone.x = 1, steps: [end] }] }, { call: pay }';
+  assert.deepEqual(callsOf(start(choice, manifest(6, 'strict-conditions: false'))), ['pay']);
+});
+
+test('edition 5 logs a step once, however often it runs', () => {
+  const loop = "{ for-each: i, in: '=[1, 2, 3]', steps: [{ set: { x: =gone, y: =lost } }] }";
+  assert.equal(loggedBy(start(loop, manifest(5))).length, 1);
+});
+
+const rulesOf = (rules, hitPolicy = 'FIRST') =>
+  table('Fee', rules, { inputs: ['amount', 'kind'], hitPolicy });
+const decided = (logic, variables, edition = 6) => {
+  const more = { 'rules/fee.dmn': decisionModel(inputData('amount', 'kind') + logic), ...manifest(edition) };
+  return start('{ decide: Fee, output: fee }, { call: pay }', more, variables);
+};
+const CAR = { amount: null, kind: 'car' };
+
+for (const [name, logic, variables, cause] of [
+  ['no matching rule', rulesOf(['- | "van" -> 1']), CAR, /no rule matches.* in rules\/fee.dmn:\d+/],
+  [
+    'a null before a last rule',
+    rulesOf(['> 5 | - -> 1', '- | - -> 2']),
+    CAR,
+    /null and a number have no order/,
+  ],
+  [
+    'a missing input',
+    rulesOf(['- | "van" -> 1', '- | - -> 2']),
+    { amount: 1 },
+    /no variable for the input "kind"/,
+  ],
+  [
+    'an output that fails',
+    rulesOf(['- | - -> amount * 2']),
+    CAR,
+    /amount \* 2 cannot be computed, because amount is/,
+  ],
+  [
+    'a literal expression that fails',
+    literal('Fee', '{a: kind.x}', { inputs: ['kind'] }),
+    CAR,
+    /kind.x cannot be/,
+  ],
+]) {
+  test(`a decision with ${name} stops its step, and edition 5 logs the same cause`, () => {
+    const instance = decided(logic, variables);
+    assert.equal(instance.failureCode, 'SUTRA.CORE.DECISION_FAILED');
+    assert.match(messageOf(instance), cause);
+    const older = decided(logic, variables, 5);
+    assert.deepEqual([loggedBy(older), callsOf(older)], [[messageOf(instance)], ['pay']]);
+  });
+}
+
+for (const [name, logic, variables, fee] of [
+  ['a collecting table without a match', rulesOf(['- | "van" -> 1'], 'COLLECT'), CAR, []],
+  ['a last rule that gives null', rulesOf(['- | "van" -> 1', '- | - -> null']), CAR, null],
+  ['a rule that another cell rules out', rulesOf(['> 5 | "van" -> 1', '- | "car" -> 2'], 'UNIQUE'), CAR, 2],
+  ['a column with a rule for null', rulesOf(['> 5 | - -> 1', 'null | - -> 2'], 'UNIQUE'), { kind: 'car' }, 2],
+]) {
+  test(`${name} goes on`, () => {
+    const instance = decided(logic, variables);
+    assert.deepEqual([messageOf(instance), instance.variables.fee], [undefined, fee]);
+  });
+}
+
+test('a file of another engine goes on, and is not logged', () => {
+  const bpmn = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:zeebe="http://camunda.org/schema/zeebe/1.0" targetNamespace="urn:t">
+    <process id="p" isExecutable="true"><startEvent id="s"/><sequenceFlow id="f" sourceRef="s" targetRef="t"/>
+    <scriptTask id="t"><extensionElements><zeebe:script expression="=gone.x" resultVariable="x"/></extensionElements></scriptTask>
+    </process></definitions>`;
+  const instance = instanceOf({ 'bpmn/p.bpmn': bpmn, ...manifest(6) }).start();
+  assert.deepEqual([instance.status, loggedBy(instance)], ['completed', []]);
+});
