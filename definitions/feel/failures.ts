@@ -1,7 +1,7 @@
 /**
  * Tells a value that could not be computed from a plain null. FEEL gives null for both, so this never changes a result.
  *
- * - An absent field or list element is a plain null. Every other invalid operation is a failure, as is computing with null.
+ * - An absent field or list element is a plain null, and so are its fields. Every other invalid operation is a failure.
  * - A failure is forgiven inside a test for null or for a type, and where another operand decides the result.
  * - A filter leaves out an element for which its condition lacks a value.
  */

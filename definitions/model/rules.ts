@@ -328,6 +328,11 @@ export type Rules = Readonly<
   >
 >;
 
+/** Whether a value that cannot be computed stops its step. The models of other engines rely on the null that it gives. */
+export function stopsAtFailures(rules: Rules): boolean {
+  return rules.stopsAtFailedExpressions && !rules.isOfOtherEngine;
+}
+
 /** Processes share their records, of which there are only a few dozen. */
 const records = new Map<string, Rules>();
 

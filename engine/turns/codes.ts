@@ -60,8 +60,10 @@ export const intakeCodes = {
   'SUTRA.INBOUND.EXPRESSION_FAILED': {
     httpStatus: 422,
     retry: 'after-change',
-    meaning: 'A dedup-key or alias expression failed over this message; nothing was kept.',
-    remedy: 'Correct the expression, or send the fields that it reads.',
+    meaning:
+      'A dedup-key or alias expression failed over this message, or the `response` of a channel over the answer to a call; nothing was kept.',
+    remedy:
+      'Correct the expression, or send the fields that it reads. The call may have had its effect, so retry its delivery, which keeps the key, or resolve it.',
   },
   'SUTRA.INBOUND.CHANNEL_FULL': {
     httpStatus: 429,

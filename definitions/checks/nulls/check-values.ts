@@ -4,6 +4,7 @@ import type { CompiledExpression } from '../../feel.ts';
 import { childExpressions, type Expression } from '../../feel/ast.ts';
 import type { StaticType } from '../../feel/check/static-type.ts';
 import { isActivity, messageTriggersOf, type FlowNode } from '../../model/model.ts';
+import { stopsAtFailures, type Rules } from '../../model/rules.ts';
 import { expressionsIn, readsAndWrites } from '../../model/variables/reads-and-writes.ts';
 import { warning, type LintCheck } from '../lint/lint-check.ts';
 import { requestsOf, type Request } from '../names/requests.ts';
@@ -33,21 +34,23 @@ export const checkNullValues: LintCheck = (model) => {
   const nulls = new VariableNulls(facts);
   return [...model.processes.values()].flatMap((process) =>
     [...process.nodes.values()].flatMap((node) =>
-      [...inputNeedsOf(node, typesOf(process)), ...ownNeedsOf(node), ...thresholdNeedsOf(node)].flatMap(
-        ({ what, expression, path = [], point }) => {
-          const site = { points: [facts.graphOf(process).at(node.id)[point ?? 'begun']], scopeId: node.id };
-          const cause = nulls.causeOfPart(expression, path, process, site);
-          if (cause === null) return [];
-          const { reason, operand } = cause;
-          const where = operand?.ownerId === node.id ? '' : ` in ${quoteText(operand?.ownerId ?? '')}`;
-          const remedy =
-            operand === undefined
-              ? 'give it a default'
-              : `write \`${operand.remedy}\` for \`${operand.text}\`${where}`;
-          const message = `${what} needs a value, but is null if ${reason}; rule that out in the schema, or ${remedy}`;
-          return warning('SUTRA.LINT.VALUE_MAY_BE_NULL', node.place, message);
-        },
-      ),
+      [
+        ...inputNeedsOf(node, typesOf(process)),
+        ...ownNeedsOf(node),
+        ...thresholdNeedsOf(node, process.rules),
+      ].flatMap(({ what, expression, path = [], point }) => {
+        const site = { points: [facts.graphOf(process).at(node.id)[point ?? 'begun']], scopeId: node.id };
+        const cause = nulls.causeOfPart(expression, path, process, site);
+        if (cause === null) return [];
+        const { reason, operand } = cause;
+        const where = operand?.ownerId === node.id ? '' : ` in ${quoteText(operand?.ownerId ?? '')}`;
+        const remedy =
+          operand === undefined
+            ? 'give it a default'
+            : `write \`${operand.remedy}\` for \`${operand.text}\`${where}`;
+        const message = `${what} needs a value, but is null if ${reason}; rule that out in the schema, or ${remedy}`;
+        return warning('SUTRA.LINT.VALUE_MAY_BE_NULL', node.place, message);
+      }),
     ),
   );
 };
@@ -117,11 +120,11 @@ function* requiredPathsOf(
   }
 }
 
-/** In `if amount > 10000 then 2 else 1`, a missing amount counts as a small one, even under `strict-conditions`. */
-function* thresholdNeedsOf(node: FlowNode): Generator<Need> {
+/** In `if amount > 10000 then 2 else 1`, a missing amount stops the step, or else counts as a small one. */
+function* thresholdNeedsOf(node: FlowNode, rules: Rules): Generator<Need> {
   const { expressions, atBegin } = readsAndWrites(node);
   for (const expression of new Set(expressions)) {
-    for (const tree of thresholdsIn(expression.tree, expression.text))
+    for (const tree of thresholdsIn(expression.tree, expression.text, stopsAtFailures(rules)))
       yield {
         what: 'The test of this `if`',
         expression: { ...expression, tree },
@@ -131,16 +134,16 @@ function* thresholdNeedsOf(node: FlowNode): Generator<Need> {
 }
 
 /** The search does not enter operators that can guard a value or bind a name. */
-function thresholdsIn(node: Expression, text: string): readonly Expression[] {
+function thresholdsIn(node: Expression, text: string, isFatal: boolean): readonly Expression[] {
   if (node.kind === 'comparison' || node.kind === 'arithmetic')
-    return childExpressions(node).flatMap((child) => thresholdsIn(child, text));
+    return childExpressions(node).flatMap((child) => thresholdsIn(child, text, isFatal));
   if (node.kind !== 'if' || node.condition.kind !== 'comparison') return [];
   const { condition, consequent } = node;
-  // `if discount > 0 then discount else 0` is a way to give a default.
+  // `if discount > 0 then discount else 0` is a way to give a default, unless the comparison stops the step.
   const isDefault = text
     .slice(consequent.from, consequent.to)
     .includes(text.slice(condition.left.from, condition.left.to));
-  return isDefault ? [] : [condition];
+  return isDefault && !isFatal ? [] : [condition];
 }
 
 function* ownNeedsOf(node: FlowNode): Generator<Need> {

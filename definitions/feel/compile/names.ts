@@ -97,7 +97,8 @@ function propertyOfAny(value: FeelValue, node: Path, frame: Frame): FeelValue {
   const { name } = node.property;
   const property = isList(value) ? project(value, node, frame, 1) : propertyOfOne(value, name, frame);
   if (property !== undefined) return property;
-  noteLackOfFields(value, node, frame);
+  // A field of an absent field is absent too, as in `reply.tool.name = "refund"`.
+  if (value !== null || node.source.kind === 'name') noteLackOfFields(value, node, frame);
   return absent(frame, node.property, 'PROPERTY', noProperty(value, node));
 }
 

@@ -9,13 +9,13 @@ import {
   type LoopDefinition,
   isActivity,
 } from '../../../definitions/model/model.ts';
+import { stopsAtFailures } from '../../../definitions/model/rules.ts';
 import { readStore, writeStore } from '../semantics/store-records.ts';
 import { unlessItFails } from '../state/element-failure.ts';
 import { type LiveToken, isRun } from '../state/live-state.ts';
 import { hasFrames } from '../state/loop-facts.ts';
 import type { Step } from '../state/step.ts';
 import { evaluateCopy } from './copied-values.ts';
-import { stopsAtFailures } from './failed-expressions.ts';
 import { mappedVariables, releasePayload } from './ordered-mappings.ts';
 import { assignPath, define, definePath, forget, savedVariables } from './scope-variables.ts';
 import { recordComputed } from './step-records.ts';

@@ -10,13 +10,14 @@ import { toVariableValue } from '../../../definitions/feel/result.ts';
 import type { FeelValue } from '../../../definitions/feel/runtime.ts';
 import type { DecisionCall } from '../../../definitions/model/call-binding.ts';
 import type { ServiceTask } from '../../../definitions/model/model.ts';
+import { stopsAtFailures } from '../../../definitions/model/rules.ts';
 import { bindingAt, textAt, whichIsMissing } from '../calls/call-binding.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { recordDecision, type EvaluatedDecision } from './decision-record.ts';
 import { evaluate } from './evaluate.ts';
-import { reportFailure, stopsAtFailures } from './failed-expressions.ts';
+import { reportFailure } from './failed-expressions.ts';
 import { lookUp } from './scope-variables.ts';
 import { isTooLarge, MAX_VALUE_SIZE } from './value-size.ts';
 

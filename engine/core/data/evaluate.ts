@@ -13,13 +13,14 @@ import { explainFailure, Failures } from '../../../definitions/feel/failures.ts'
 import { untilOfLoop, type StandardLoop } from '../../../definitions/model/loop-definition.ts';
 import type { HeaderDefinition, SequenceFlow } from '../../../definitions/model/model.ts';
 import { ANSWER } from '../../../definitions/model/original-body.ts';
+import { stopsAtFailures } from '../../../definitions/model/rules.ts';
 import { MAX_NAME_LENGTH } from '../../../definitions/notations/bpmn/q-values.ts';
 import { nullOperandOf, reportNullCondition } from '../conditions/null-conditions.ts';
 import { calledInstanceId } from '../state/called-instance.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
-import { reportFailure, stopsAtFailures } from './failed-expressions.ts';
+import { reportFailure } from './failed-expressions.ts';
 import { lookUp, visibleContext } from './scope-variables.ts';
 import { executionOf, isUsersCounter, loopCount } from './task-variables.ts';
 import { isTooLarge, MAX_VALUE_SIZE } from './value-size.ts';

@@ -212,7 +212,8 @@ export const coreCodes = {
   'SUTRA.CORE.EXPRESSION_FAILED': {
     httpStatus: 422,
     retry: 'after-change',
-    meaning: 'An expression of the model could not be evaluated over the variables of the instance.',
+    meaning:
+      'An expression of the model could not be computed, as when it reads a missing variable or computes with null (docs/reference/feel.md#null).',
     remedy: `The instance is kept at the element. Correct the variables ${WITH_SET} and retry it, or deploy a corrected model.`,
   },
   'SUTRA.CORE.ANSWER_NOT_KEPT': {
@@ -233,7 +234,7 @@ export const coreCodes = {
     httpStatus: 422,
     retry: 'after-change',
     meaning:
-      'A decision gives no result for the variables of the instance or the request: its hit policy is violated, a value is not of its type or not allowed, or the result is a range or a function.',
+      'A decision gives no result for the variables of the instance or the request: its hit policy is violated, a step finds no matching rule or cannot compute a value, a value is not of its type or not allowed, or the result is a range or a function.',
     remedy: `An instance is kept at the element; the message names the place in the decision model. Correct the variables ${WITH_SET} and try again, or deploy a corrected model.`,
   },
   'SUTRA.CORE.VALUE_TOO_LARGE': {

@@ -34,7 +34,7 @@ for (const [name, answer, cause] of [
     assert.match(incident.message, cause);
     assert.doesNotMatch(incident.message, /hush/);
     const [delivery] = (await shop.engine.get(`/sutra/deliveries?instanceId=${id}`)).body.deliveries;
-    await shop.engine.post(`/admin/deliveries/${delivery.id}/retry`, {});
+    await shop.engine.post(`/admin/deliveries/${delivery.id}/requeue`, {});
     const repaired = await shop.settled(id);
     assert.deepEqual([repaired.state, repaired.payment], ['paid', { id: 'P-1', note: null }]);
     assert.deepEqual([repaired.sent, new Set(shop.keysOf(id)).size], [2, 1]);

@@ -24,7 +24,7 @@ for (const [text, cause] of [
   ['order.note.x', "order.note.x cannot be computed: a string has no property 'x' ("],
   ['order.tags.x', "a string has no property 'x'"],
   ['nothing.x', 'because nothing is null'],
-  ['order.address.zip', 'because order.address is null'],
+  ['"A-" + order.address.zip', 'because order.address.zip is null'],
   [
     'order.amount - order.discount',
     "because order.discount is null: '-' does not take a number and null; if",
@@ -60,6 +60,7 @@ for (const [text, value] of [
   ['order.discount', null],
   ['{d: order.discount}', { d: null }],
   ['order.express = true', false],
+  ['order.tool.name = "refund"', false],
   ['gone = null', true],
   ['null != gone.x.y + 1', false],
   ['gone instance of number', false],
@@ -128,7 +129,7 @@ test('the repair of a set counts once', () => {
 test('a result that cannot be computed keeps the instance until its repair', () => {
   const instance = start(
     '',
-    { 'flows/p.yaml': `{ inputs: {}, result: { id: =done.charge.id }, steps: [${WORK}] }` },
+    { 'flows/p.yaml': `{ inputs: {}, result: { id: =done.charge.id + 1 }, steps: [${WORK}] }` },
     {},
   ).answer('work');
   assert.equal(instance.failureCode, CODE);
@@ -140,7 +141,7 @@ test('a result that cannot be computed keeps the instance until its repair', () 
 
 test('an undo step that lacks a value is sent after its repair', () => {
   const call =
-    '{ call: work, id: work, output: done, compensate: [{ call: undo, id: undo, input: { id: =done.charge.id } }] }';
+    '{ call: work, id: work, output: done, compensate: [{ call: undo, id: undo, input: { id: =abs(done.charge.id) } }] }';
   const instance = start(`${call}, { compensate: all }`).answer('work');
   assert.equal(instance.failureCode, CODE);
   instance.set({ done: { charge: { id: 7 } } }, 'undo').retry();
