@@ -12,6 +12,8 @@ export type TimerDefinition = {
   readonly expression: CompiledExpression | null;
   readonly place: Place;
   readonly dialect?: TimerDialect;
+  /** The text of a time that ends in months alone, as `P5M` does. Lint asks whether minutes were meant. */
+  readonly monthsText?: string;
 } & Timed<null>;
 
 /** This is the time that a timer's text or expression gives. */

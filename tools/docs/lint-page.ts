@@ -214,6 +214,21 @@ sutra lint packages/orders packages/billing --format sarif > lint.sarif
 sutra lint bpmn/orders.bpmn --max-warnings 5
 \`\`\`
 
+## Tables, choices and constants
+
+Lint reads a \`choose\`, or an exclusive gateway, as a table with the hit policy FIRST. It takes enumerations and bounds from the schema, form or decision that a value comes from.
+
+| finding | example | if you meant it |
+| --- | --- | --- |
+| \`VALUE_NOT_COVERED\` in a table | No rule has one value of an \`enum\`, or the amounts above \`(1000..10000]\`. | Give the output a default, or the schema a \`maximum\`. |
+| \`VALUE_NOT_COVERED\` in a choice | The cases take most values of an \`enum\` and there is no \`else\`, or \`< 100\` and \`> 100\` leave out 100. | Add \`else: []\`. In BPMN, name the default flow. |
+| \`CASE_NEVER_TAKEN\` | \`amount > 1000\` comes after \`amount > 100\`. | |
+| \`TEST_ALWAYS_PASSES\` | A cell is \`>= 100, < 500\`, or a condition is \`kind != "a" or kind != "b"\`. | Write \`-\` or \`else\`. |
+| \`TEXT_READ_AS_NUMBER\`, \`NUMBER_QUOTED\` | \`account: "4100-20"\` gives 4080, and \`zip: "10115"\` a number. A string is \`="4100-20"\`. | Write \`4100 - 20\`, and a number without quotes. |
+| \`MONTHS_FOR_MINUTES\` | A timer, a deadline or a string has \`P5M\` or another multiple of five months, or a call may take any number of months. | Write \`P0Y5M\`. |
+
+Lint does not ask for a value that an earlier condition tests, for numbers below a first range that begins at 1 or less, or for those above a scale from 0 to 1 or 100.
+
 ## Names without a schema
 
 A schema lets lint be sure of a wrong field. Without one, lint gives advice from the rest of the package:

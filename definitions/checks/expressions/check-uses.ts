@@ -14,13 +14,14 @@ import {
 } from '../../model/expression-use.ts';
 import type { ProcessDefinition } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
-import { newFinding } from '../../new-findings.ts';
+import { isCounted, newFinding } from '../../new-findings.ts';
 import { checkLiteralSettings } from '../omissions/literal-settings.ts';
 import { checkCollected } from '../types/check-at-site.ts';
 import { checkInputs } from '../types/check-inputs.ts';
 import { PackageFacts, type TypedParts } from '../types/package-facts.ts';
 import { VariableTypes } from '../types/variable-types.ts';
 import { CheckedProcess, placedFindings } from './checked-process.ts';
+import { checkUnquoted } from './misread-constants.ts';
 import { PayloadTypes } from './payload-types.ts';
 
 /** The findings are cut off at this number, because nobody corrects thousands at once. */
@@ -70,7 +71,10 @@ export function* checkUses(parts: CheckedParts): Steps<readonly Finding[]> {
     yield;
     const { file, elementId } = use.placeAt(0);
     const owner = owners.get(ownerKey(file, elementId));
-    add(checkUnquoted(use).map((finding) => newFinding(parts, finding)));
+    // A finding that counts only from a later edition must not push out one that counts.
+    for (const finding of checkUnquoted(use))
+      if (isCounted(finding)) add([newFinding(parts, finding)]);
+      else advice.push(finding);
     if (owner !== undefined) add(owner.check(use, elementId ?? ''));
   }
   for (const process of followed) {
@@ -86,16 +90,6 @@ export function* checkUses(parts: CheckedParts): Steps<readonly Finding[]> {
   }
   const counted = findings.length < MAX_FINDINGS ? findings : cutOff(findings.slice(0, MAX_FINDINGS));
   return [...counted, ...advice.slice(0, MAX_FINDINGS), ...(facts.isExhausted ? [tooLarge] : [])];
-}
-
-/** Matches a date such as 2030-01-08, and a code such as 01234. YAML removes the quotes around them before FEEL reads them. */
-const LOOKS_LIKE_TEXT = /^(?:\d{4}([-/])\d\d?\1\d\d?|\d\d?([-/])\d\d?\2\d{4}|0\d+(?:-\d+)*)$/;
-
-function checkUnquoted(use: ModelExpression): readonly Finding[] {
-  const text = use.expression.text.replace(/^\s*=/, '').trim();
-  if (!LOOKS_LIKE_TEXT.test(text)) return [];
-  const message = `${quoteText(text)} is computed as a number; for a string write =${quoteText(text)}, and for a date =date("YYYY-MM-DD")`;
-  return [{ code: 'SUTRA.PACKAGE.TEXT_READ_AS_NUMBER', severity: 'warning', message, place: use.placeAt(0) }];
 }
 
 const tooLarge: Finding = {

@@ -22,6 +22,7 @@ import {
   type ContextType,
   type StaticType,
   type Choice,
+  type NumberLimits,
 } from '../../feel/check/static-type.ts';
 
 export type SchemaObject = Readonly<Record<string, unknown>>;
@@ -170,7 +171,7 @@ class SchemaReader {
         return this.#withChoices('string', schema);
       case 'number':
       case 'integer':
-        return this.#withChoices('number', schema);
+        return this.#withChoices('number', schema, { isInteger: name === 'integer', test: boundsOf(schema) });
       case 'array': {
         const element = Object.hasOwn(schema, 'prefixItems')
           ? anyType
@@ -185,11 +186,22 @@ class SchemaReader {
     }
   }
 
-  #withChoices(kind: 'string' | 'number', schema: SchemaObject): StaticType {
+  #withChoices(kind: 'string' | 'number', schema: SchemaObject, limits?: NumberLimits): StaticType {
     const listed = Object.hasOwn(schema, 'const') ? [schema['const']] : listIn(schema, 'enum');
     const values = listed.filter((value): value is Choice => typeof value === kind);
-    return this.#isFull && values.length > 0 ? { kind, values } : simple(kind);
+    if (!this.#isFull) return simple(kind);
+    return values.length > 0 ? { kind, values } : { kind, ...(limits && { limits }) };
   }
+}
+
+function boundsOf({ minimum, exclusiveMinimum, maximum, exclusiveMaximum }: SchemaObject): string | null {
+  const [low, high] = [
+    [minimum, exclusiveMinimum],
+    [maximum, exclusiveMaximum],
+  ].map((both) => both.find((bound) => typeof bound === 'number'));
+  if (low === undefined) return high === undefined ? null : `${high === maximum ? '<=' : '<'} ${high}`;
+  if (high === undefined) return `${low === minimum ? '>=' : '>'} ${low}`;
+  return `${low === minimum ? '[' : '('}${low}..${high}${high === maximum ? ']' : ')'}`;
 }
 
 export function isObject(value: unknown): value is SchemaObject {

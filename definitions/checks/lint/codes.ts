@@ -7,6 +7,21 @@ export const lintCodes = {
     'Every flow out of a flow node has a condition, and none is the default: when no condition holds the instance fails there.',
     'Set `default` to a flow without a condition, or write conditions of which one always holds.',
   ),
+  'SUTRA.LINT.VALUE_NOT_COVERED': mistake(
+    'Advice: no rule of a table, or no case of a choice, takes a value of an enumeration, a border, or the numbers beyond the last range.',
+    'Add a rule or a case for the value. If it cannot occur, say so in its schema.',
+    { countsFrom: 6 },
+  ),
+  'SUTRA.LINT.CASE_NEVER_TAKEN': mistake(
+    'A case of a choice is never taken, because its condition cannot hold, or because an earlier one always holds too.',
+    'Correct the condition, or put the narrower case first.',
+    { countsFrom: 6 },
+  ),
+  'SUTRA.LINT.TEST_ALWAYS_PASSES': mistake(
+    'A cell of a table or a condition joins its tests with “or”, so that every value passes, as in `>= 100, < 500`.',
+    'Write a cell as `[100..500)` or `not("a", "b")`, and a condition with `and`.',
+    { countsFrom: 6 },
+  ),
   'SUTRA.LINT.NAME_MISSPELT': mistake(
     'A variable, field, alias, group, code or word is one letter away from a related one in the models, schemas or scenarios.',
     'Correct the wrong one. If both are right, use this one in a schema or a scenario.',
@@ -82,6 +97,11 @@ export const lintCodes = {
   'SUTRA.LINT.TIMER_VALUE': mistake(
     'An expression of a timer always gives the same value, which is not the ISO 8601 duration, date or cycle that the timer needs.',
     'Write a duration as PT5M, a date with an offset as 2026-05-01T09:30:00Z, a cycle as R3/PT10S.',
+  ),
+  'SUTRA.LINT.MONTHS_FOR_MINUTES': mistake(
+    'Advice: a duration such as `P5M` is in months, where minutes are more likely.',
+    'Write minutes as `PT5M`. Write months as `P0Y5M`, which gets no advice.',
+    { countsFrom: 6 },
   ),
   'SUTRA.LINT.NOTHING_ARRIVES': mistake(
     'A model takes messages from a channel of the module itself, and nothing in the package sends to it.',
@@ -188,7 +208,7 @@ export const lintCodes = {
   ),
   'SUTRA.LINT.NUMBER_MISREAD': mistake(
     'A cell of a decision table has a separator that FEEL reads otherwise: `> 1,000` means “over 1, or 0”, and `10-20` is -10.',
-    'Write numbers as `1000` or `9.5`, and ranges as `[10..20]`.',
+    'Write numbers as `1000` or `9.5`, ranges as `[10..20]`, and text in double quotes.',
   ),
   'SUTRA.LINT.RULES_LEAVE_GAP': mistake(
     'No rule of a decision table matches the values between two of its ranges, so they give null.',
@@ -216,7 +236,7 @@ export const lintCodes = {
   ),
   'SUTRA.LINT.WORD_UNQUOTED': mistake(
     'A cell of a decision table has a word without quotes. It is read as a variable, which nothing else names.',
-    'Put text in double quotes. Put a variable in parentheses.',
+    'Write the value that the finding shows: text in double quotes, and a boolean as `true` or `false`. Put a variable in parentheses.',
   ),
 } as const satisfies CodeTable;
 

@@ -1,10 +1,19 @@
-/** Reports a timer whose expression is constant and gives no valid time for that kind of timer. */
+/** Reports constant times that are not valid for their kind of timer, or that have months where minutes were meant. */
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { constantOf } from '../../model/constant-values.ts';
-import type { FlowNode, TimerDefinition } from '../../model/model.ts';
+import type { FlowNode, ProcessDefinition, TimerDefinition } from '../../model/model.ts';
 import { timeOfValue, WANTED_TIMES } from '../../model/time/timer-text.ts';
+import { expressionsIn } from '../../model/variables/reads-and-writes.ts';
+import {
+  bareMonthsOf,
+  checkMonths,
+  isLikelyMinutes,
+  monthsForMinutes,
+} from '../expressions/misread-constants.ts';
 import { labelOf, warning, type ProcessCheck } from './lint-check.ts';
+import { flowsOf } from './scope-graph.ts';
+import { mayWait } from './waiting-nodes.ts';
 
 export const checkConstantTimers: ProcessCheck = ({ nodes }) =>
   [...nodes.values()].flatMap((node) => timersOf(node).flatMap((timer) => findingAt(node, timer) ?? []));
@@ -22,4 +31,36 @@ function findingAt(node: FlowNode, timer: TimerDefinition): Finding | null {
   const found = typeof value === 'string' ? quoteText(value) : quoteText(JSON.stringify(value));
   const message = `The timer of ${labelOf(node)} is always ${found}, which is not a ${timer.kind}; write ${WANTED_TIMES[timer.kind]}`;
   return warning('SUTRA.LINT.TIMER_VALUE', timer.place, message);
+}
+
+export const checkMonthsInTimes: ProcessCheck = (process) =>
+  [...process.nodes.values()].flatMap((node) => {
+    const settings = node.kind === 'userTask' ? (node.details?.literals ?? []) : [];
+    const written = [
+      ...timersOf(node).map(({ monthsText = '', place }) => ({ text: monthsText, place })),
+      ...settings.filter(({ setting }) => setting === 'due' || setting === 'followUp'),
+    ];
+    const ofTimes = written.flatMap(({ text, place }) => {
+      const months = bareMonthsOf(text);
+      if (months === null) return [];
+      const limitsCalls = node.kind === 'boundaryEvent' && onlyCalls(process, node.attachedToId);
+      return isLikelyMinutes(months) || limitsCalls ? monthsForMinutes(months, place) : [];
+    });
+    const expressions = [
+      ...[...new Set(expressionsIn(node))].map((expression) => ({ expression, place: node.place })),
+      ...flowsOf(process, node.outgoing).map(({ condition, place }) => ({ expression: condition, place })),
+    ];
+    const ofExpressions = expressions.flatMap(({ expression, place }) =>
+      checkMonths([{ text: expression?.text ?? '', placeAt: () => place }]),
+    );
+    return [...ofTimes, ...ofExpressions];
+  });
+
+/** Tells whether the activity waits for nothing but the direct answers to calls, which never take months. */
+function onlyCalls(process: ProcessDefinition, id: string): boolean {
+  const node = process.nodes.get(id);
+  if (node?.kind === 'subProcess')
+    return node.loop === null && node.children.every((child) => onlyCalls(process, child));
+  if (node?.kind === 'serviceTask') return node.responseSource === null;
+  return node !== undefined && !mayWait(node);
 }

@@ -25,12 +25,12 @@ import { checkOneSidedAliases } from '../omissions/one-sided-aliases.ts';
 import { checkDroppingBuffers } from '../omissions/package-options.ts';
 import { checkUnfinishedElements } from '../omissions/unfinished-elements.ts';
 import { checkZonelessDeadlines } from '../omissions/zoneless-deadlines.ts';
-import { checkGivenValues } from '../tables/check-given-values.ts';
+import { checkIdleCases, checkMissingCases } from '../tables/check-choices.ts';
 import { checkBoundaryHosts } from './boundary-hosts.ts';
 import { checkBudgets } from './budgets.ts';
 import { checkAliases } from './colliding-aliases.ts';
 import { checkConstantDedupKeys } from './constant-dedup-keys.ts';
-import { checkConstantTimers } from './constant-timers.ts';
+import { checkConstantTimers, checkMonthsInTimes } from './constant-timers.ts';
 import { checkDeadEnds } from './dead-ends.ts';
 import { checkDeadJoins } from './dead-joins.ts';
 import { checkErrorCodes } from './error-codes.ts';
@@ -52,6 +52,7 @@ import { checkPackageTables } from '../tables/check-tables.ts';
 
 const processChecks: readonly ProcessCheck[] = [
   checkMissingDefaults,
+  checkIdleCases,
   checkDeadEnds,
   checkDeadJoins,
   checkUnjoinedBranches,
@@ -59,6 +60,7 @@ const processChecks: readonly ProcessCheck[] = [
   checkCompensation,
   checkMergedUndoData,
   checkConstantTimers,
+  checkMonthsInTimes,
   checkZonelessDeadlines,
   checkUnfinishedElements,
   checkTransientVariables,
@@ -104,7 +106,7 @@ export function lintModel(model: PackageModel, context: LintContext): readonly F
     ...checkNullConditions(model, context),
     ...checkNullValues(model, context),
     ...checkPackageTables(model, context),
-    ...checkGivenValues(model, context),
+    ...checkMissingCases(model, context),
     ...checkConstantDedupKeys(model, context),
   ];
   const { samples = [], reported = [] } = context;

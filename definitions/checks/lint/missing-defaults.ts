@@ -1,11 +1,11 @@
 /**
  * Reports flow nodes that fail when no condition of their outgoing flows holds.
  *
- * A node whose conditions cover every case needs no default (exhaustive-conditions.ts). BPMN 2.0.2 §10.6.2, §13.3.1.
+ * A node whose conditions cover every case needs no default (tables/exhaustive-conditions.ts). BPMN 2.0.2 §10.6.2, §13.3.1.
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import type { FlowNode, ProcessDefinition } from '../../model/model.ts';
-import { isExhaustive } from './exhaustive-conditions.ts';
+import { isExhaustive } from '../tables/exhaustive-conditions.ts';
 import { labelOf, warning, type ProcessCheck } from './lint-check.ts';
 import { flowsOf } from './scope-graph.ts';
 
@@ -17,7 +17,7 @@ function findingAt(process: ProcessDefinition, node: FlowNode): Finding | null {
   const flows = flowsOf(process, node.outgoing);
   const conditions = flows.flatMap(({ condition }) => condition ?? []);
   if (flows.length === 0 || conditions.length < flows.length) return null;
-  if (isExhaustive(conditions.map(({ tree }) => tree))) return null;
+  if (isExhaustive(conditions)) return null;
   const takesDefault = 'defaultFlowId' in node;
   const remedy = takesDefault
     ? 'add a default flow'

@@ -24,3 +24,8 @@ const GROUPS = [
 ];
 
 export const SIMILAR_WORDS: ReadonlySet<string> = new Set(GROUPS.flatMap((group) => group.split(' ')));
+
+/** Returns the FEEL literal for a word such as `yes` or `False`, or null for any other word. */
+export function truthOf(word: string): string | null {
+  return /^(?:true|false|yes|no)$/i.test(word) ? String(/^[ty]/i.test(word)) : null;
+}

@@ -11,6 +11,7 @@ import { reachedFrom, type PlacedWrite, type Site } from '../../model/variables/
 import type { VariableTypes } from '../types/variable-types.ts';
 import type { PlacedReads } from './placed-reads.ts';
 import { keysOf, sampledValuesOf, type Sample } from './samples.ts';
+import { truthOf } from './similar-words.ts';
 import type { Suspect } from './suspect.ts';
 import { isLikelyTypo, isOneKeyApart } from './typos.ts';
 
@@ -56,12 +57,15 @@ export function* unsetVariablesOf(
         expression.templateReads === undefined
       )
         yield suspect(
-          expression.tree.kind === 'name'
-            ? `set it first, write =${quoteText(name)} for a string`
-            : 'set it first',
+          expression.tree.kind === 'name' ? `set it first, write ${literalsOf(name)}` : 'set it first',
         );
     }
   }
+}
+
+function literalsOf(word: string): string {
+  const truth = truthOf(word);
+  return `${truth === null ? '' : `=${truth} for a boolean, `}=${quoteText(word)} for a string`;
 }
 
 /**

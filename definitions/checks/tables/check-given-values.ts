@@ -4,33 +4,46 @@ import { getOrAdd } from '../../../base/get-or-add.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { SourceText, TableInput } from '../../dmn/model.ts';
 import { listChoices } from '../../feel/check/choices.ts';
-import { anyType, choicesOf, describe, mayBe, type StaticType } from '../../feel/check/static-type.ts';
+import { choicesOf, describe, mayBe, type StaticType } from '../../feel/check/static-type.ts';
 import type { FlowNode } from '../../model/model.ts';
-import { warning, type LintCheck } from '../lint/lint-check.ts';
+import type { PackageModel } from '../../model/package-model.ts';
+import { warning } from '../lint/lint-check.ts';
 import { PackageFacts } from '../types/package-facts.ts';
 import { VariableTypes } from '../types/variable-types.ts';
 import { withoutStrings } from './check-cells.ts';
 import { givenColumnsOf, type GivenColumn } from './given-columns.ts';
+import { isTestedEarlier, typeOfGiven } from './given-values.ts';
 
 const CODE = 'SUTRA.LINT.RULE_NEVER_MATCHES';
 
-interface Use extends GivenColumn {
+export interface Use extends GivenColumn {
   readonly task: FlowNode;
   readonly type: StaticType;
+  readonly isTestedEarlier: boolean;
 }
 
-export const checkGivenValues: LintCheck = (model) => {
-  if (model.isOriginalFormat === true) return [];
-  const typesOf = VariableTypes.ofPackage(new PackageFacts(model));
+export type Uses = ReadonlyMap<TableInput, readonly Use[]>;
+
+export function usesOfColumns(model: PackageModel): Uses {
   const uses = new Map<TableInput, Use[]>();
+  if (model.isOriginalFormat === true) return uses;
+  const typesOf = VariableTypes.ofPackage(new PackageFacts(model));
   for (const process of model.processes.values()) {
     for (const task of process.nodes.values()) {
       for (const column of givenColumnsOf(task)) {
-        const type = declaredTypeOf(column, task, typesOf(process));
-        getOrAdd(uses, column.input, () => []).push({ ...column, task, type });
+        getOrAdd(uses, column.input, () => []).push({
+          ...column,
+          task,
+          type: typeOfGiven(column, task, typesOf(process)),
+          isTestedEarlier: isTestedEarlier(column, task, typesOf(process)),
+        });
       }
     }
   }
+  return uses;
+}
+
+export function checkGivenValues(model: PackageModel, uses: Uses): readonly Finding[] {
   // Camunda 7 converts a value to the type of its column.
   const converting = new Set<string | undefined>(
     model.decisions.models.flatMap(({ source }) => (source.dialect === 'camunda7' ? source.file : [])),
@@ -39,14 +52,6 @@ export const checkGivenValues: LintCheck = (model) => {
     ...(converting.has(place.file) ? [] : ofColumn.flatMap(wrongKind)),
     ...unknownWord(ofColumn),
   ]);
-};
-
-function declaredTypeOf({ expression, path }: GivenColumn, task: FlowNode, types: VariableTypes): StaticType {
-  const { type, isDeclared } = types.evaluate(expression, types.graph.beginOf(task));
-  return path.reduce(
-    (outer, name) => (outer.kind === 'context' ? (outer.entries.get(name) ?? anyType) : anyType),
-    isDeclared ? type : anyType,
-  );
 }
 
 /** Returns null unless the cell has only constants of one kind. */

@@ -1,8 +1,9 @@
-/** Compares the rules of a decision table, and reports overlaps, rules that never decide, and gaps between ranges. */
+/** Compares the rules of a decision table, and reports overlaps, rules that never decide, and values without a rule. */
 import type { Finding } from '../../../base/engine-error.ts';
 import type { DecisionTable, TableRule } from '../../dmn/model.ts';
 import { warning } from '../lint/lint-check.ts';
 import { constantsIn, isBlank, readConstantTests } from './constant-tests.ts';
+import { missingValues } from './missing-values.ts';
 import { RegionSearch, type Region } from './regions.ts';
 import { intersection } from './spans.ts';
 import { isConstant, type Axis } from './table-space.ts';
@@ -27,11 +28,40 @@ export function* checkRules(table: DecisionTable, axes: readonly Axis[]): Genera
     } else rules.push(index);
   }
   const space = { table, axes, rules };
-  const { hitPolicy, outputs } = table;
+  const { hitPolicy } = table;
   if (hitPolicy === 'UNIQUE' || hitPolicy === 'ANY') yield* overlaps(space);
   if (hitPolicy === 'FIRST') yield* hiddenRules(space);
+  if (needsRule(table)) yield* gaps(space);
+}
+
+function needsRule({ hitPolicy, outputs }: DecisionTable): boolean {
   const givesOneRule = ['UNIQUE', 'ANY', 'FIRST', 'PRIORITY'].includes(hitPolicy);
-  if (givesOneRule && outputs.every(({ defaultValue }) => defaultValue === null)) yield* gaps(space);
+  return givesOneRule && outputs.every(({ defaultValue }) => defaultValue === null);
+}
+
+/** @param axes have the limits of the values that the table is given; @param isJudged chooses the axes that must be covered */
+export function* checkCoverage(
+  table: DecisionTable,
+  axes: readonly Axis[],
+  isJudged: (axis: Axis) => boolean,
+): Generator<Finding> {
+  // A single rule is a filter, which need not cover anything.
+  if (!needsRule(table) || table.rules.length < 2) return;
+  const all = [...table.rules.keys()];
+  const hasGap = gaps({ table, axes, rules: all }).next().done !== true;
+  for (const missing of missingValues(axes, all, isJudged)) {
+    const { axis, value } = missing;
+    const isInNoRule = axis.entries.every(
+      ({ classes }) => intersection(classes, [[value, value + 1]]).length === 0,
+    );
+    // A gap between ranges has its own finding, and would be seen again along a listed axis.
+    if (hasGap && axis.isListed && !isInNoRule) continue;
+    const when = isInNoRule
+      ? describe([axis], { rules: all, point: [value] })
+      : describe(missing.axes, { rules: all, point: missing.point });
+    const message = `no rule matches ${when}, so the table has no result; add a rule or widen one, or rule the value out in the schema`;
+    yield warning('SUTRA.LINT.VALUE_NOT_COVERED', table.place, message);
+  }
 }
 
 /** A last row of dashes under FIRST says on purpose that all other inputs give null. */
@@ -79,8 +109,16 @@ function constantOutputsOf({ outputs }: TableRule): readonly (string | null)[] {
   return outputs.map((cell) => constantsIn(readConstantTests(cell?.text ?? 'null'))[0]?.key ?? null);
 }
 
-function* hiddenRules({ table, axes, rules: all }: Space): Generator<Finding> {
-  const lastTested = table.rules.map((_, rule) =>
+function* hiddenRules({ table, axes, rules }: Space): Generator<Finding> {
+  for (const rule of hiddenAmong(axes, rules)) {
+    const message = `rule ${rule + 1} never decides, because the hit policy is FIRST and earlier rules match all that it matches; move it up, or remove it`;
+    yield warning('SUTRA.LINT.RULE_NEVER_MATCHES', (table.rules[rule] ?? table).place, message);
+  }
+}
+
+/** Returns the rules that match only where an earlier one does. */
+export function hiddenAmong(axes: readonly Axis[], all: readonly number[]): ReadonlySet<number> {
+  const lastTested = Array.from({ length: (all.at(-1) ?? 0) + 1 }, (_, rule) =>
     axes.some(({ entries }) => entries[rule]?.kind === 'computed')
       ? axes.length - 1
       : axes.findLastIndex(({ entries }) => isConstant(entries[rule])),
@@ -96,17 +134,11 @@ function* hiddenRules({ table, axes, rules: all }: Space): Generator<Finding> {
   const search = new RegionSearch(axes, ({ classes }) => classes);
   // `narrow` settles each region, so the first step of the search is all of it.
   search.regions(axes, all, narrow).next();
-  for (const rule of search.hasGivenUp ? [] : hidden) {
-    const message = `rule ${rule + 1} never decides, because the hit policy is FIRST and earlier rules match all that it matches; move it up, or remove it`;
-    yield warning('SUTRA.LINT.RULE_NEVER_MATCHES', (table.rules[rule] ?? table).place, message);
-  }
+  return search.hasGivenUp ? new Set() : hidden;
 }
 
 function* gaps({ table, axes, rules: all }: Space): Generator<Finding> {
-  // A computed cell may match anything, so it leaves no gap.
-  const search = new RegionSearch(axes, (entry, { expected }) =>
-    isConstant(entry) ? intersection(entry.classes, expected) : expected,
-  );
+  const search = RegionSearch.within(axes, ({ expected }) => expected);
   const reported = new Set<string>();
   for (const axis of axes) {
     const others = axes.filter((other) => other !== axis);

@@ -1,52 +1,113 @@
 /** Looks for likely mistakes in the decision tables of a model that compiles. */
 import type { Finding } from '../../../base/engine-error.ts';
 import { logicsOf, objectsIn } from '../../dmn/model-parts.ts';
-import type { DecisionTable, DmnModel } from '../../dmn/model.ts';
-import type { ProcessDefinition } from '../../model/model.ts';
+import type { DecisionTable, DmnModel, TableInput } from '../../dmn/model.ts';
+import { anyType } from '../../feel/check/static-type.ts';
+import { messageTriggersOf, type ProcessDefinition } from '../../model/model.ts';
 import { expressionsOf, readsAndWrites } from '../../model/variables/reads-and-writes.ts';
+import { checkMonths } from '../expressions/misread-constants.ts';
 import type { LintCheck } from '../lint/lint-check.ts';
 import {
   bareWordsOf,
   columnsOf,
+  computedTexts,
   misreadNumbers,
   mistypedCells,
+  openCells,
   unquotedWords,
   withoutStrings,
 } from './check-cells.ts';
-import { checkRules } from './check-rules.ts';
-import { declaredTypesOf } from './declared-types.ts';
+import { checkGivenValues, usesOfColumns, type Uses } from './check-given-values.ts';
+import { checkCoverage, checkRules } from './check-rules.ts';
+import { declaredTypesOf, type DeclaredType } from './declared-types.ts';
+import { limitsOf } from './given-values.ts';
 import { axesOf } from './table-space.ts';
 
 /** One mistake, such as a wrong hit policy, can concern every row. */
 const MAX_FINDINGS_OF_TABLE = 20;
 
-export const checkPackageTables: LintCheck = ({ decisions, processes }) => {
+/** What the rest of the package tells about a model's tables. */
+interface Callers {
+  /** The package's processes are known to have these variables. */
+  readonly variables: ReadonlySet<string>;
+  readonly uses: Uses;
+  /** The model validates messages, and no rule matches a valid one. */
+  readonly isValidator: boolean;
+}
+
+const NO_CALLERS: Callers = { variables: new Set(), uses: new Map(), isValidator: false };
+
+export const checkPackageTables: LintCheck = (model) => {
+  const { decisions, processes } = model;
   if (decisions.models.length === 0) return [];
   const variables = new Set([...processes.values()].flatMap(variablesOf));
-  return decisions.models.flatMap(({ source }) => checkTables(source, variables));
+  const uses = usesOfColumns(model);
+  const validators = new Set([...processes.values()].flatMap(validatorFilesOf));
+  const ofTables = decisions.models.flatMap(({ source }) =>
+    checkTables(source, { variables, uses, isValidator: validators.has(source.file) }),
+  );
+  return [...ofTables, ...checkGivenValues(model, uses)];
 };
 
-/** @param ofCallers the variables that the package's processes are known to have */
-export function checkTables(model: DmnModel, ofCallers: ReadonlySet<string> = new Set()): readonly Finding[] {
+export function checkTables(
+  model: DmnModel,
+  { variables, uses, isValidator } = NO_CALLERS,
+): readonly Finding[] {
   const tables = [...logicsOf(model).values()]
     .map(({ logic }) => logic)
     .filter((logic) => logic.kind === 'decision-table');
   const names = model.dialect !== 'standard' || model.isOpen === true ? namesIn(model, tables) : null;
-  const isVariable = (name: string): boolean => names === null || names.has(name) || ofCallers.has(name);
+  const isVariable = (name: string): boolean => names === null || names.has(name) || variables.has(name);
   const typeOf = declaredTypesOf(model);
+  const kindOf = (input: TableInput): string => {
+    const [kind = 'any', other] = new Set(uses.get(input)?.map(({ type }) => type.kind));
+    return kind !== 'any' && other === undefined ? kind : (typeOf(input).nameOfVariable ?? '');
+  };
   return tables.flatMap((table) => {
-    const findings = columnsOf(table).flatMap((column) => [
+    const columns = columnsOf(table, kindOf);
+    const findings = columns.flatMap((column) => [
       ...misreadNumbers(column),
       ...unquotedWords(column, isVariable),
       ...mistypedCells(column, model.dialect),
     ]);
+    const added = columns.flatMap((column) => [...computedTexts(column), ...checkMonths(column.cells)]);
     // A misread number causes overlaps and gaps, which go with it.
     if (!findings.some(({ code }) => code === 'SUTRA.LINT.NUMBER_MISREAD')) {
-      for (const finding of checkRules(table, axesOf(table, typeOf)))
-        if (findings.push(finding) >= MAX_FINDINGS_OF_TABLE) break;
+      fill(findings, checkRules(table, axesOf(table, typeOf)));
+      fill(added, columns.flatMap(openCells));
+      if (!isValidator && findings.length + added.length < MAX_FINDINGS_OF_TABLE)
+        fill(added, uncoveredValues(table, typeOf, uses));
     }
-    return findings.slice(0, MAX_FINDINGS_OF_TABLE);
+    // The findings that count in every edition come first, so that the limit never cuts one off for the others.
+    return [...findings, ...added].slice(0, MAX_FINDINGS_OF_TABLE);
   });
+}
+
+function fill(findings: Finding[], more: Iterable<Finding>): void {
+  for (const finding of more) if (findings.push(finding) >= MAX_FINDINGS_OF_TABLE) break;
+}
+
+function uncoveredValues(
+  table: DecisionTable,
+  typeOf: (input: TableInput) => DeclaredType,
+  uses: Uses,
+): Iterable<Finding> {
+  const axes = axesOf(table, (input) => {
+    const { name, allowed } = typeOf(input);
+    const given = limitsOf(uses.get(input)?.map(({ type }) => type) ?? [anyType]);
+    // Camunda does not enforce the allowed values of a column, but they tell which ones its author expects.
+    const all = [...allowed, ...given.allowed, input.allowedValues?.text ?? ''];
+    return { name: given.name === 'integer' ? given.name : name, allowed: all };
+  });
+  const narrowed = table.inputs
+    .filter((input) => uses.get(input)?.some(({ isTestedEarlier }) => isTestedEarlier))
+    .map(({ source }) => source.text.trim());
+  return checkCoverage(table, axes, ({ name }) => !narrowed.includes(name));
+}
+
+function validatorFilesOf({ nodes }: ProcessDefinition): readonly (string | undefined)[] {
+  const sources = [...nodes.values()].flatMap(messageTriggersOf).map(({ source }) => source);
+  return sources.flatMap(({ rules }) => rules?.validators ?? []).map(({ place }) => place.file);
 }
 
 function variablesOf(process: ProcessDefinition): readonly string[] {
@@ -61,7 +122,7 @@ function variablesOf(process: ProcessDefinition): readonly string[] {
 
 /** Lists the names that the model declares, or uses anywhere but alone in a cell. */
 function namesIn(model: DmnModel, tables: readonly DecisionTable[]): ReadonlySet<unknown> {
-  const cells = tables.flatMap(columnsOf).flatMap((column) => column.cells);
+  const cells = tables.flatMap((table) => columnsOf(table)).flatMap((column) => column.cells);
   const doubtful = new Set<object>(cells.filter((cell) => bareWordsOf(cell).length > 0));
   const names = new Set<unknown>();
   for (const node of objectsIn(model)) {

@@ -4,6 +4,8 @@ import type { DmnModel, ItemDefinition, TableInput, TypeReference } from '../../
 export interface DeclaredType {
   /** The built-in type in lower case, or the empty string. */
   readonly name: string;
+  /** The type of the variable that the column reads, which a modeler's default for the column may contradict. */
+  readonly nameOfVariable?: string;
   /** Each value passes all of these unary tests. */
   readonly allowed: readonly string[];
 }
@@ -41,6 +43,7 @@ export function declaredTypesOf(model: DmnModel): (input: TableInput) => Declare
     const limits = [...ofColumn, ...ofVariable].flatMap((item) => [item.allowedValues, item.typeConstraint]);
     return {
       name: typeNameOf((ofColumn.at(-1) ?? input).type).toLowerCase(),
+      nameOfVariable: typeNameOf(ofVariable.at(-1)?.type ?? (path.length === 0 ? variables.get(root) : null)),
       // Camunda does not enforce allowed values.
       allowed:
         model.dialect === 'standard'

@@ -1,16 +1,14 @@
 /** Pairs the input columns of a decision table with the values that a task gives them. */
 import type { SourceText, TableInput } from '../../dmn/model.ts';
-import { compileExpression, isFeel, type CompiledExpression } from '../../feel.ts';
+import { compileExpression, isFeel } from '../../feel.ts';
 import type { FlowNode } from '../../model/model.ts';
 import { withoutStrings } from './check-cells.ts';
+import type { GivenValue } from './given-values.ts';
 
-export interface GivenColumn {
+export interface GivenColumn extends GivenValue {
   readonly input: TableInput;
   /** The cells that match every value are left out. */
   readonly cells: readonly SourceText[];
-  readonly expression: CompiledExpression;
-  /** The column reads this part of the expression's value. */
-  readonly path: readonly string[];
 }
 
 /** Lists only the columns that read an input, or a field of one, unchanged. */

@@ -4,8 +4,8 @@
  * Tables of ranges and look-up tables need work in proportion to their size. Others can have exponentially many regions,
  * so a search stops when its budget is spent.
  */
-import type { Spans } from './spans.ts';
-import type { Axis, Entry } from './table-space.ts';
+import { intersection, type Spans } from './spans.ts';
+import { EVERYTHING, isConstant, type Axis, type Entry } from './table-space.ts';
 
 export interface Region {
   /** The indexes of the rules that match on all axes so far, in ascending order. */
@@ -27,6 +27,14 @@ export class RegionSearch {
     const cellCount = axes.reduce((sum, { entries }) => sum + entries.length, 0);
     this.#stepsLeft = Math.min(MAX_STEPS, STEPS_PER_CELL * cellCount);
     this.#classes = new Map(axes.map((axis) => [axis, axis.entries.map((entry) => classesOf(entry, axis))]));
+  }
+
+  /** Searches only these values of each axis. A computed cell may match any of them. */
+  static within(axes: readonly Axis[], valuesOf: (axis: Axis) => Spans): RegionSearch {
+    const values = new Map(axes.map((axis) => [axis, valuesOf(axis)]));
+    return new RegionSearch(axes, (entry, axis) =>
+      intersection(isConstant(entry) ? entry.classes : EVERYTHING, values.get(axis) ?? []),
+    );
   }
 
   get hasGivenUp(): boolean {

@@ -7,7 +7,7 @@
  * claimed that depends on their results.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
-import type { DecisionTable, TableInput, TableRule } from '../../dmn/model.ts';
+import type { DecisionTable, TableInput } from '../../dmn/model.ts';
 import { constantsIn, hasRange, isBlank, readConstantTests, type ConstantTests } from './constant-tests.ts';
 import type { DeclaredType } from './declared-types.ts';
 import { complement, intersection, type Spans } from './spans.ts';
@@ -18,6 +18,8 @@ export interface Axis {
   readonly scale: ValueScale;
   /** The values that the model allows. Null is among them only if a cell names it. */
   readonly expected: Spans;
+  /** The values are true and false, or those of an enumeration. */
+  readonly isListed: boolean;
   /** There is one entry for each rule. */
   readonly entries: readonly Entry[];
 }
@@ -35,21 +37,27 @@ const MAX_ALLOWED_SPANS = 100;
 
 interface Columns {
   readonly name: string;
-  readonly indexes: number[];
   readonly type: DeclaredType;
+  /** Each rule has the tests of its cells in these columns. */
+  readonly cells: readonly (readonly string[])[];
 }
 
 export function axesOf(
   { inputs, rules }: DecisionTable,
   typeOf: (input: TableInput) => DeclaredType,
 ): readonly Axis[] {
-  const byName = new Map<string, Columns>();
+  const byName = new Map<string, { readonly indexes: number[]; readonly type: DeclaredType }>();
   for (const [index, input] of inputs.entries()) {
     const name = input.source.text.trim();
-    getOrAdd(byName, name, () => ({ name, indexes: [], type: typeOf(input) })).indexes.push(index);
+    getOrAdd(byName, name, () => ({ indexes: [], type: typeOf(input) })).indexes.push(index);
   }
   const dependent = dependentInputs([...byName.keys()]);
-  const axes = [...byName.values()].map((columns) => axisOf(columns, rules, dependent.has(columns.name)));
+  const axes = [...byName].map(([name, { indexes, type }]) => {
+    const cells = rules.map((rule) =>
+      indexes.map((index) => rule.inputs[index]?.text.trim() ?? '').filter((text) => !isBlank(text)),
+    );
+    return axisOf({ name, type, cells }, dependent.has(name));
+  });
   const numbers = new Map<string, number>();
   const ownClasses = rules.map((_, rule) => {
     const texts = axes.map(({ entries }) => (entries[rule]?.kind === 'computed' ? entries[rule].text : null));
@@ -86,10 +94,7 @@ function dependentInputs(texts: readonly string[]): ReadonlySet<string> {
   ]);
 }
 
-function axisOf({ name, indexes, type }: Columns, rules: readonly TableRule[], isDependent: boolean): Axis {
-  const cells = rules.map(({ inputs }) =>
-    indexes.map((index) => inputs[index]?.text.trim() ?? '').filter((text) => !isBlank(text)),
-  );
+export function axisOf({ name, type, cells }: Columns, isDependent = false): Axis {
   const limits = type.allowed.filter((text) => !isBlank(text));
   const tests = new Map(
     [...new Set([...limits, ...cells.flat()])].map((text) => [text, readConstantTests(text)]),
@@ -121,5 +126,8 @@ function axisOf({ name, indexes, type }: Columns, rules: readonly TableRule[], i
   });
   const notNull = complement([[scale.nullClass, scale.nullClass + 1]]);
   const namesNull = constants.some((each) => each.kind === 'null');
-  return { name, scale, expected: namesNull ? allowed : intersection(allowed, notNull), entries };
+  const isListed =
+    kind === 'boolean' ||
+    limits.some((text) => tests.get(text)?.isNegated === false && !hasRange(tests.get(text) ?? null));
+  return { name, scale, expected: namesNull ? allowed : intersection(allowed, notNull), isListed, entries };
 }

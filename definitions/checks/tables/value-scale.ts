@@ -17,6 +17,9 @@ const BOOLEANS = ['true', 'false'].map((key): Constant => ({
 export class ValueScale {
   /** Each name completes a sentence such as "amount is …". */
   readonly names: string[] = [];
+  /** Each class of ordered values has the constants at its two ends here, as doubles. */
+  readonly bounds: (readonly [low: number, high: number])[] = [];
+  readonly kind: string;
   /** These classes lie between neighbours such as 9.99 and 10, where the author evidently expects no value. */
   readonly tooFine = new Set<number>();
   readonly nullClass: number;
@@ -25,6 +28,7 @@ export class ValueScale {
   /** @param constants all of one kind; @param isInteger whether the input's type allows only whole numbers */
   constructor(constants: readonly Constant[], isInteger: boolean) {
     const { kind = 'string', position = null } = constants[0] ?? {};
+    this.kind = kind;
     const distinct = [...new Map(constants.map((each) => [each.key, each])).values()];
     if (position !== null) {
       this.#addOrdered(distinct, isInteger || kind === 'date' || kind === 'years-months-duration');
@@ -56,6 +60,11 @@ export class ValueScale {
     this.#spanByKey.set(key, [from, this.names.length]);
   }
 
+  #addBetween(name: string, low: number, high: number): void {
+    this.names.push(name);
+    this.bounds.push([low, high]);
+  }
+
   #addOrdered(constants: readonly Constant[], isWhole: boolean): void {
     const sorted = constants
       .flatMap(({ position, ...rest }) => (position === null ? [] : { position, ...rest }))
@@ -63,17 +72,20 @@ export class ValueScale {
     for (const [index, constant] of sorted.entries()) {
       const { kind, position, text } = constant;
       const lower = sorted[index - 1];
+      const at = position.toNumber();
       if (lower === undefined) {
-        if (kind !== 'time' || !position.isZero()) this.names.push(`below ${text}`);
+        if (kind !== 'time' || !position.isZero()) this.#addBetween(`below ${text}`, -Infinity, at);
       } else if (!isWhole || lower.position.floor().plus(1).lessThan(position)) {
         const places = Math.max(lower.position.decimalPlaces(), position.decimalPlaces());
         const isPrecise = kind !== 'number' || places >= 2;
         if (isPrecise && position.minus(lower.position).equals(`1e-${places}`))
           this.tooFine.add(this.names.length);
-        this.names.push(`between ${lower.text} and ${text}`);
+        this.#addBetween(`between ${lower.text} and ${text}`, lower.position.toNumber(), at);
       }
-      this.#add(constant, !isWhole || position.isInteger());
-      if (index === sorted.length - 1) this.names.push(`above ${text}`);
+      const canOccur = !isWhole || position.isInteger();
+      this.#add(constant, canOccur);
+      if (canOccur) this.bounds.push([at, at]);
+      if (index === sorted.length - 1) this.#addBetween(`above ${text}`, at, Infinity);
     }
   }
 }

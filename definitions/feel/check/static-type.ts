@@ -20,12 +20,19 @@ export type Choice = string | number;
 export type StaticType =
   | { readonly kind: 'any' }
   /** A simple type. Only the literal null has the kind `null`. `values` restricts a string or number to an enumeration. */
-  | { readonly kind: SimpleKind; readonly values?: readonly Choice[] }
+  | { readonly kind: SimpleKind; readonly values?: readonly Choice[]; readonly limits?: NumberLimits }
   /** With `hasItems`, a schema rules out the empty list. */
   | { readonly kind: 'list' | 'range'; readonly element: StaticType; readonly hasItems?: true }
   | ContextType
   | FunctionType
   | UnionType;
+
+/** A schema says this of a number. A value that is computed from it may keep the limits, so they only ever silence a finding. */
+export interface NumberLimits {
+  readonly isInteger: boolean;
+  /** The bounds as a unary test, or null if there are none. */
+  readonly test: string | null;
+}
 
 export interface ContextType {
   readonly kind: 'context';

@@ -218,6 +218,9 @@ export interface WaitFirstStep extends StepBase {
   readonly alternatives: readonly (StepBase & { readonly trigger: Trigger; readonly steps: Steps })[];
 }
 
+/** The default flow of a `choose` with `else: []` has this name. */
+export const EMPTY_ELSE = 'else';
+
 /** BPMN: exclusive gateway and a join. */
 export interface ChooseStep extends StepBase {
   readonly verb: 'choose';

@@ -62,5 +62,5 @@ function readTime(
     const message = `${quoteText(text)} names no time zone and is read in UTC, where Camunda uses the zone of its server; if that was another, add the zone`;
     context.report.warning('SUTRA.BPMN.TIMER_ZONE_ASSUMED', element, message);
   }
-  return { ...time, expression: null, place };
+  return { ...time, expression: null, place, ...(/P\d+M$/.test(text) && { monthsText: text }) };
 }

@@ -8,7 +8,7 @@
  */
 import { canWait } from '../exits.ts';
 import { allIn } from '../flow-parts.ts';
-import type { Steps } from '../flow.ts';
+import { EMPTY_ELSE, type Steps } from '../flow.ts';
 import { isOpen } from '../read/reach.ts';
 import { generated, warnOfEdition } from './context.ts';
 import { catching } from './events.ts';
@@ -21,7 +21,9 @@ export const buildChoose: StepBuilder<'choose'> = (site, step, from) => {
   const cases = step.cases.map(({ when, name, steps, place }) =>
     site.steps(steps, site.scope.branch(way, { condition: when, name, place })),
   );
-  const otherwise = site.scope.branch(way, { isDefault: true });
+  // The name tells lint that nothing is meant to happen for the other values.
+  const label = step.otherwise?.length === 0 ? generated(step.place, EMPTY_ELSE) : null;
+  const otherwise = site.scope.branch(way, { isDefault: true, name: label });
   const outcomes = [...cases, site.steps(step.otherwise ?? [], otherwise)];
   return { open: joined(site, step, 'exclusiveGateway', outcomes), mayEnd: mayEnd(outcomes) };
 };

@@ -167,6 +167,11 @@ export const expression: Kind<Written> = {
         `${value.what} is ${shown(written.text)}, which is no number of FEEL; write it in decimal digits`,
       );
     }
+    // A short number is hardly a code, and one with a leading zero has a finding of its own.
+    if (value.scalarKind === 'text' && /^(?=.{4})[1-9]\d*(?:\.\d+)?$/.test(written.text)) {
+      const message = `${value.what} is computed as a number, although it is in quotes; write ="${written.text}" for a string, or remove the quotes`;
+      value.warn('SUTRA.FLOWS.NUMBER_QUOTED', message);
+    }
     return checkExpression(value, written) ? written : null;
   },
 };

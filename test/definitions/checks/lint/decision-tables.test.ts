@@ -59,7 +59,7 @@ for (const [expected, rows, options] of [
 }
 
 for (const [name, [rows, options]] of Object.entries({
-  'lists of numbers': [numbered(['100,200,300', '01,02', '7,8', '< 0, 500'])],
+  'lists of numbers': [numbered(['100,200,300', '01,02', '7,8', '< 0, >= 500'])],
   'fractions of three digits': [['1|1.000', '2|0.125']],
   'separators in strings and calls': [['1|"> 1,000"', '> max(1,000)|"2030-01-01"']],
   'variables as results': [['1|"x"', '2|a', '3|managerId', '4|team', '5|team + "s"']],
@@ -144,20 +144,20 @@ test('lint finds a gap exactly if the evaluator matches nothing between two rang
     const isFound = ['x', 'y', 'z'].some((b) =>
       NUMBERS.some((fixed) => hasGap((a) => ({ a, b, c: fixed })) || hasGap((c) => ({ a: fixed, b, c }))),
     );
-    assert.equal(claimsOf(rows, 'FIRST', /^no rule matches/).length > 0, isFound);
+    assert.equal(claimsOf(rows, 'FIRST', /^no rule matches.*in the gap/).length > 0, isFound);
   });
   fc.assert(property, { numRuns });
 });
 
 // --- large tables
 
-test('one gap and one overlap are found in a long table', () => {
+test('one gap, one overlap and the missing last band are found in a long table', () => {
   // A file may have 10,000 expressions.
   const rows = Array.from({ length: isFullRun ? 4_999 : 500 }, (_, index) => `[${index}..${index + 1})`);
   const findings = lintFile(fileOf(numbered(rows.with(400, '(400..401]'))));
   assert.deepEqual(
     findings.map(({ message }) => /a is \d+/.exec(message)[0]),
-    ['a is 400', 'a is 401'],
+    [`a is ${rows.length}`, 'a is 400', 'a is 401'],
   );
 });
 
@@ -167,7 +167,7 @@ test('a table with 2^40 regions is given up without a false alarm, and its findi
   const rows = inputs.slice(1).map((_, rule) => row((column) => (column === rule || column === 40) && '< 1'));
   // The last rule wins only where no other column is below 1, which the search reaches last.
   const all = numbered([...rows, row((column) => column === 40 && '< 1')]);
-  assert.deepEqual(lintFile(fileOf(all, { inputs, ...FIRST })), []);
+  assert.deepEqual(lintFile(fileOf(all, { inputs, ...FIRST, otherwise: '0' })), []);
   assert.equal(lintFile(fileOf(all, { inputs })).length, 20);
 });
 

@@ -95,6 +95,9 @@ steps:
       '"d"',
       '"ranges"',
     ),
+    'rules/open.dmn': tableFile(['> 1, < 5|"P5M"']).replaceAll('"d"', '"open"'),
+    'flows/cases.yaml':
+      'inputs: { n: number }\nsteps: [{ choose: [{ when: =n < 9 }, { when: =n < 5 }, { when: =n > 9 }] }]',
     'flows/called.yaml':
       'steps: [{ choose: [{ when: =sum(paid) < due, steps: [{ call: work, compensate: [{ send: work }] }] }] }]',
   };

@@ -2,7 +2,7 @@
 import { attributeOf } from '../../../../data/xml/document.ts';
 import { filled, type Written } from '../../../../data/xml/source-text.ts';
 import type { FlowDraft, NodeDraft } from '../../../bpmn/graph.ts';
-import type { Step, Steps, TryStep } from '../../flow.ts';
+import { EMPTY_ELSE, type Step, type Steps, type TryStep } from '../../flow.ts';
 import {
   along,
   isOpen,
@@ -77,6 +77,7 @@ export function readChoice(paths: PathWalk, node: NodeDraft): ConvertedNode {
   const main = mainOf(source, branches);
   const rest = branches.find(({ flow }) => flow === otherwise);
   const isEmpty = rest === undefined || rest === main || (rest.steps.length === 0 && rest.open !== null);
+  const emptyElse = attributeOf(otherwise.element, 'name') === EMPTY_ELSE ? [] : null;
   const step: Step = {
     ...headOf(source, node),
     verb: 'choose',
@@ -85,7 +86,7 @@ export function readChoice(paths: PathWalk, node: NodeDraft): ConvertedNode {
       const steps = branch === main ? [] : branch.steps;
       return when === null ? [] : [{ when, ...partHead(source, branch.flow), steps }];
     }),
-    otherwise: isEmpty ? null : rest.steps,
+    otherwise: isEmpty ? emptyElse : rest.steps,
   };
   return { ...split(paths, node, step, branches, 'choice'), rest: main?.steps ?? [] };
 }

@@ -1,0 +1,36 @@
+/** Tells from their text whether one of several conditions always holds. */
+import type { CompiledExpression } from '../../feel.ts';
+import { axesOfRows, rowsOf, type Row } from './condition-rows.ts';
+import { RegionSearch, type Region } from './regions.ts';
+import type { Spans } from './spans.ts';
+import { isConstant, type Axis } from './table-space.ts';
+
+/** Forms give booleans as strings, in upper or lower case. */
+const TRUTHS = [
+  ['"true"', '"false"'],
+  ['"yes"', '"no"'],
+];
+
+/** Null values are ignored. Conditions that are too many to compare count as complete. */
+export function isExhaustive(conditions: readonly CompiledExpression[]): boolean {
+  return coversAll(conditions.flatMap(rowsOf), valuesButNull) !== false;
+}
+
+function valuesButNull({ scale: { names, nullClass } }: Axis): Spans {
+  const words = new Set(names.map((name) => name.toLowerCase()));
+  const hasNoOthers = TRUTHS.some((pair) => pair.every((word) => words.has(word)));
+  return [[0, hasNoOthers ? nullClass - 1 : nullClass]];
+}
+
+/** Tells whether a row matches wherever each axis has one of these values. Returns null if that takes too long. */
+export function coversAll(rows: readonly Row[], valuesOf: (axis: Axis) => Spans): boolean | null {
+  // The added row matches everything, so it is alone in a region that the others leave out.
+  const axes = axesOfRows([...rows, []]);
+  if (axes === null) return null;
+  const search = RegionSearch.within(axes, valuesOf);
+  const lastTested = rows.map((_, row) => axes.findLastIndex(({ entries }) => isConstant(entries[row])));
+  const narrow = ({ rules, point }: Region): readonly number[] =>
+    rules.some((row) => (lastTested[row] ?? Infinity) < point.length) ? [] : rules;
+  const isCovered = search.regions(axes, [...rows.keys(), rows.length], narrow).next().done === true;
+  return isCovered && search.hasGivenUp ? null : isCovered;
+}
