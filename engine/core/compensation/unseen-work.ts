@@ -1,15 +1,17 @@
 /** Finds the activities that may have had an effect although the history has no completion that is certainly theirs. */
-import { unnamedCompletions, type HistorySummary } from '../migration/history-summary.ts';
+import { unnamedCompletions, type HistorySummary, type TrailEvent } from '../migration/history-summary.ts';
 import { keyOf, type Element, type ReachedProcesses } from './reached-processes.ts';
 import type { WorkLedger } from './work-ledger.ts';
 
-/** Whether a call in an interrupted activity has reported a result that nothing waited for. An undoable call has an incident then. */
+/** Whether a call in an unfinished activity has reported a result that nothing waited for. An undoable call has an incident then. */
 export function hasDroppedResult(
   processes: ReachedProcesses,
   ledger: WorkLedger,
   activity: Element,
 ): boolean {
-  if (ledger.positionsOf(activity, 'interrupted').length === 0) return false;
+  const countOf = (event: TrailEvent): number => ledger.positionsOf(activity, event).length;
+  // A run that is still open, or that a move has ended, has no entry for its end.
+  if (countOf('interrupted') === 0 && countOf('entered') <= countOf('completed')) return false;
   return [activity, ...processes.inside(activity).values()].some(
     (call) =>
       call.graph.undoableCalls?.has(call.node.id) !== true &&

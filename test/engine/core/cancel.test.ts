@@ -227,6 +227,19 @@ test('so are those of an interrupted block in which a late result was dropped', 
   assert.equal(doubtful(run.mustAdvance(COMPENSATE)), 'refund');
 });
 
+for (const [from, to] of [
+  ['pay', 'ship'],
+  ['charge', 'book'],
+])
+  test(`so are those of a block whose result was dropped after a move from ${from}`, () => {
+    const move = { kind: 'move', moves: [{ from, to, tokenId: null }], variables: {} };
+    const moved = () => started([pay, ship]).mustAdvance(move);
+    assert.equal(doubtful(moved().cancel()), undefined);
+    const run = moved();
+    run.effects.push({ kind: 'history', event: 'resultDropped', elementId: 'charge', detail: {} });
+    assert.equal(doubtful(run.cancel()), 'refund');
+  });
+
 const failing = saga(a, b, ship);
 const UNDOING = {
   'its own flow': [[failing]],
