@@ -76,14 +76,21 @@ export class WorkLedger {
       .reduce((count, { runCount }) => count + runCount, 0);
   }
 
-  /** Tells whether the runs of an element belong to the runs of a block that are still open: all of them, or none. */
-  placeOf(inner: Element, block: Element): 'inside' | 'outside' | 'unknown' {
-    const period = this.#periodsOf(block, true).at(-1);
+  /**
+   * Tells whether the runs of an element belong to the runs of a block that are still open: all of them, or none.
+   * @param before only the element's entries before this position count
+   */
+  placeOf(inner: Element, block: Element, before = Infinity): 'inside' | 'outside' | 'unknown' {
+    const periods = this.#periodsOf(block, true);
+    const period = periods.at(-1);
     if (period?.to !== Infinity) return 'unknown';
-    const positions = (['entered', 'completed'] as const).flatMap((event) => this.positionsOf(inner, event));
+    const positions = (['entered', 'completed'] as const)
+      .flatMap((event) => this.positionsOf(inner, event))
+      .filter((position) => position < before);
     const earlierCount = positions.filter((position) => position < period.from).length;
-    // An import places tokens without a history of the work before them.
-    if (earlierCount === positions.length) return this.#history.beganAtNoEvent ? 'unknown' : 'outside';
+    // An import places tokens without a history of the work before them, which can only be in the block's first period.
+    const mayBeImported = this.#history.beganAtNoEvent && periods.length === 1;
+    if (earlierCount === positions.length) return mayBeImported ? 'unknown' : 'outside';
     const isShared = period.runCount > 1 || this.#otherCallsOf(inner.graph, block).flat().length > 0;
     return earlierCount > 0 || isShared ? 'unknown' : 'inside';
   }

@@ -54,15 +54,18 @@ for (const target of testDatabases()) {
       await stored.drop();
     });
 
+    const deploy = (models, flows = {}, version = 1) =>
+      api.deploy({
+        'package.yaml': `labels: { tenant: ${tenant}, module: shop, version: '${version}' }`,
+        ...Object.fromEntries(models.map((text, index) => [`bpmn/model-${index}.bpmn`, text])),
+        ...flows,
+      });
+
     async function begin(models, flows = {}) {
       // The tasks of the last instance must not be fetched.
       await api.post(`/sutra/instances/${id}/cancel`, {});
       tenant = `tenant-${++count}`;
-      await api.deploy({
-        'package.yaml': `labels: { tenant: ${tenant}, module: shop, version: '1' }`,
-        ...Object.fromEntries(models.map((text, index) => [`bpmn/model-${index}.bpmn`, text])),
-        ...flows,
-      });
+      await deploy(models, flows);
       id = (await client.rest('POST', `process-definition/key/order/tenant-id/${tenant}/start`, {})).id;
     }
 
@@ -142,6 +145,92 @@ for (const target of testDatabases()) {
           );
         assert.deepEqual(await named(), LEFT);
       }
+    });
+
+    describe('after a migration that took the undo step away', () => {
+      const DOUBTED = [[undefined, 'refund']];
+      const ORDER = order(calls('part', 'pay'));
+      const WITHOUT_UNDO = [VIA_BANK[0], seven('bank', 'charge', external('charge'))];
+      const move = async (dryRun) =>
+        (await api.post(`/admin/instances/${id}/move`, { moves: [{ from: 'part', to: 'ship' }], dryRun }))
+          .body;
+
+      async function migrate(models, more = {}, version = 2) {
+        const deploymentId = await deploy(models, {}, version);
+        const { status, body } = await api.post(`/admin/instances/${id}/migrate`, { deploymentId, ...more });
+        assert.equal(status, 200, JSON.stringify(body));
+      }
+
+      async function charge(models = [ORDER, ...VIA_BANK]) {
+        await begin(models);
+        await finish('charge');
+      }
+
+      for (const [name, cancel] of Object.entries(WAYS))
+        it(`doubts it after ${name}`, async () => {
+          await charge();
+          await migrate([ORDER, ...WITHOUT_UNDO]);
+          await cancel();
+          assert.deepEqual(await named(), DOUBTED);
+        });
+
+      it('doubts it in the answer and the dry run of a move', async () => {
+        await charge();
+        await migrate([ORDER, ...WITHOUT_UNDO]);
+        for (const dryRun of [true, false])
+          assert.match(JSON.stringify(await move(dryRun)), /may leave [^"]*: refund"/);
+      });
+
+      it('does not doubt it again in the next run of the activity', async () => {
+        await charge();
+        await migrate([ORDER, ...WITHOUT_UNDO]);
+        await client.rest('POST', `process-instance/${id}/modification`, {
+          instructions: ['cancel', 'startBeforeActivity'].map((type) => ({ type, activityId: 'part' })),
+        });
+        await cancelIn(id, 'part');
+        assert.deepEqual(await named(), DOUBTED);
+      });
+
+      it('doubts that of the unfinished activity itself', async () => {
+        await charge([order(calls('part', 'pay') + undoable('part', 'refund')), BARE]);
+        await migrate([ORDER, BARE]);
+        await cancelIn(id, 'part');
+        assert.deepEqual(await named(), DOUBTED);
+      });
+
+      it('doubts it if the call has gone too, and the activity was renamed twice', async () => {
+        await charge();
+        const models = (name) => [
+          ORDER.replaceAll('"part"', `"${name}"`),
+          seven('pay', 'book', external('book')),
+        ];
+        await migrate(models('piece'), { elements: { part: 'piece' } });
+        await migrate(models('share'), { elements: { piece: 'share' } }, 3);
+        await cancelIn(id, 'share');
+        assert.deepEqual(await named(), DOUBTED);
+      });
+
+      it('doubts it if only a later activity still calls its process', async () => {
+        await charge();
+        const later = order(calls('part', 'pay') + calls('later', 'bank') + chain('part', 'later'));
+        await migrate([later, seven('pay', 'book', external('book')), VIA_BANK[1]]);
+        await cancelIn(id, 'part');
+        assert.deepEqual(await named(), DOUBTED);
+      });
+
+      it('names nothing if the work was beside the activity, or came after the migration', async () => {
+        const withMail = order(calls('part', 'pay') + calls('mail', 'post') + chain('fork', 'mail'));
+        const post = seven('post', 'write', external('write'));
+        await charge([withMail, post, ...VIA_BANK]);
+        await migrate([withMail, post, ...WITHOUT_UNDO]);
+        await cancelIn(id, 'mail');
+        assert.deepEqual(await named(), []);
+        await begin([ORDER, ...VIA_BANK]);
+        await migrate([ORDER, ...WITHOUT_UNDO]);
+        await finish('charge');
+        await cancelIn(id, 'part');
+        assert.deepEqual(await named(), []);
+      });
     });
 
     it('names nothing after a move if a saga keeps the undo steps', async () => {
