@@ -34,6 +34,7 @@ import {
 import { cancelCall } from './cancel-call.ts';
 import { cancel } from './cancel.ts';
 import { withStoredKey } from './keys/echoed-key.ts';
+import { beginSeries } from './keys/places.ts';
 import { resolveCall, takeLateReport } from './late-reports.ts';
 import { meetDeadline } from './meet-deadline.ts';
 import { migrate } from './migration/migrate.ts';
@@ -131,6 +132,7 @@ function apply(
   }
   const applyOnce = (isRepairing: boolean): AdvanceResult => {
     const step = new Step(process, context, snapshot);
+    beginSeries(step, context.lastTurnAtMs);
     step.pacedIds = limits.pacedIds;
     step.sizeError = limits.sizeError;
     step.isRepairing = isRepairing;

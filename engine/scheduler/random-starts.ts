@@ -29,8 +29,8 @@ const MAX_STOP_MS = 2_000;
 const IN_DOUBT =
   'may already have run under other idempotency keys, if this database was restored and a replica of 0.7.0 ran after its backup';
 const NO_OLDER_REPLICA =
-  'Run no replica of 0.7.0 on a restored database: it repeats every such start under other keys, and a round of a cycle that ' +
-  "signals may then take the keys of another. To shut it out, run 'sutra db migrate --raise-format' when you have dealt with these starts";
+  'Run no replica of 0.7.0 on a restored database: it repeats every such start under other keys. ' +
+  "To shut it out, run 'sutra db migrate --raise-format' when you have dealt with these starts";
 
 export const givesRandomIds = ({ format }: Pick<Replica, 'format'>): boolean => format < DERIVING_FORMAT;
 

@@ -59,7 +59,7 @@ export interface InstanceOrigin {
   readonly processId: string;
 }
 
-export type DatedOrigin = InstanceOrigin & Pick<LockedInstance, 'createdAtMs' | 'sortId'>;
+export type DatedOrigin = InstanceOrigin & Pick<LockedInstance, 'createdAtMs' | 'sortId' | 'lastTurnAtMs'>;
 
 type MigratedCallEffect = Extract<Effect, { readonly kind: 'callMigrated' }>;
 

@@ -437,6 +437,7 @@ class ApplyPass implements TurnSteps {
       processId: snapshot.processId,
       createdAtMs: locked.createdAtMs,
       sortId: locked.sortId,
+      lastTurnAtMs: locked.lastTurnAtMs,
     };
     const work = new InstanceWork(origin, snapshot, locked.turn, this.#state.parts.get(instanceId) ?? null);
     this.works.set(instanceId, work);

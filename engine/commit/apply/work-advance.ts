@@ -67,6 +67,7 @@ export type Advanced =
 class TurnContext implements AdvanceContext {
   readonly instanceId: string;
   readonly deploymentId: string;
+  readonly lastTurnAtMs: number | undefined;
   readonly costLimits: CostLimits;
   readonly keepsOldDecisionValues: boolean | undefined;
   readonly hasFormat5: boolean;
@@ -84,6 +85,7 @@ class TurnContext implements AdvanceContext {
     const { origin } = work;
     this.instanceId = origin.id;
     this.deploymentId = origin.deploymentId;
+    this.lastTurnAtMs = origin.lastTurnAtMs;
     this.costLimits = state.costLimits;
     this.hasFormat5 = state.hasFormat5;
     this.hasFormat6 = state.hasFormat6;

@@ -10,13 +10,14 @@
  *    boundary event, at a split whose branches merge without a join, and at a branch that a cycle leaves behind.
  * K4 A scope that began without `stable-keys` gets its place on first use: after a migration, or when it calls a package with the key.
  * K5 Release 0.7.0 does not count throws. A scope that it has stored therefore begins a new series for the throws that can repeat,
- *    so that after a restore no round takes the place of another. The series is named by the scope's last token id at that time.
+ *    so that after a restore no round takes the place of another. The series is named by the time of that release's last
+ *    turn. Nothing in the snapshot would do, because that release can reach the same state in another round after a restore.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { sha256 } from '../../../base/sha256.ts';
 import type { ProcessDefinition, SequenceFlow } from '../../../definitions/model/model.ts';
 import { isRepeatable, overlappingBranchesOf } from '../../../definitions/model/paths.ts';
-import type { LiveScope, LiveToken } from '../state/live-state.ts';
+import type { LiveScope, LiveState, LiveToken } from '../state/live-state.ts';
 import type { Scope, VisitCount } from '../state/snapshot.ts';
 import { PLACE_LENGTH } from './public-key.ts';
 
@@ -25,6 +26,7 @@ type Purpose = 'call' | 'send' | 'canceling' | 'scope' | 'loop' | 'path' | 'undo
 
 /** A scope keeps its series as a count on this path. No token has the path, so 0.7.0 drops the count (K5). */
 const SERIES_PATH = 'series';
+type SeriesUse = 'own' | 'parts';
 
 /** A package's `stable-keys` also holds for the processes that it calls. */
 export function hasStableKeys(from: LiveScope): boolean {
@@ -51,36 +53,50 @@ export function undoPlace(token: LiveToken): { readonly place: string } | null {
 export function signalPlace({ scope, path, elementId }: LiveToken): { readonly place: string } | null {
   if (!hasStableKeys(scope)) return null;
   const { graph } = scope;
-  const series = isRepeatable(graph.process, graph.node(elementId)) ? (seriesOf(scope)?.[2] ?? 0) : 0;
-  // Each round takes a token id, so the series is above the earlier counts, however many of them are missing.
-  const visit = countVisit({ scope, path, elementId: `${elementId} signal` }, series);
-  return { place: hashOf(visit, `signal ${series}`) };
+  const series = isRepeatable(graph.process, graph.node(elementId)) ? (seriesOf(scope, 'own') ?? 0) : 0;
+  return { place: hashOf(countVisit({ scope, path, elementId: `${elementId} signal` }), `signal ${series}`) };
 }
 
-/** Gives a scope that was just loaded a series, if it has none (K5). A scope that begins in this turn has the series 0. */
-export function beginSeries(scope: LiveScope): void {
-  if (!lacksSeries(scope)) return;
-  const lastId = [...scope.tokens].reduce((last, { id }) => Math.max(last, id), 0);
-  scope.visits = [...(scope.visits ?? []), [SERIES_PATH, '', lastId]];
+/**
+ * Gives each scope that was just loaded a series, if it has none (K5). A scope that begins in this turn has the series 0.
+ * @param lastTurnAtMs is undefined only if this release made that turn
+ */
+export function beginSeries(
+  { root, scopes, tokens }: LiveState & { readonly root: LiveScope },
+  lastTurnAtMs: number | undefined,
+): void {
+  // A part may be loaded many turns later, so the root keeps the time for it.
+  const hasParts = (): boolean => [...tokens.values()].some(({ loop }) => loop?.isParted === true);
+  if (lastTurnAtMs !== undefined && seriesOf(root, 'parts') === undefined && hasParts())
+    root.visits = withSeries(root, 'parts', lastTurnAtMs);
+  for (const scope of scopes.values()) {
+    if (!lacksSeries(scope)) continue;
+    const series = scope.partId === null ? lastTurnAtMs : seriesOf(root, 'parts');
+    scope.visits = withSeries(scope, 'own', series ?? 0);
+  }
 }
 
-function seriesOf({ visits }: LiveScope): VisitCount | undefined {
-  return visits?.find(([path]) => path === SERIES_PATH);
+function seriesOf({ visits }: LiveScope, use: SeriesUse): number | undefined {
+  return visits?.find(([path, id]) => path === SERIES_PATH && id === use)?.[2];
+}
+
+function withSeries({ visits }: LiveScope, use: SeriesUse, series: number): readonly VisitCount[] {
+  return [...(visits ?? []), [SERIES_PATH, use, series]];
 }
 
 const throwers = new WeakMap<ProcessDefinition, boolean>();
 
+/** A throw that cannot repeat counts too, because a migration may put it into a cycle. */
 function lacksSeries(scope: LiveScope): boolean {
   const { process } = scope.graph;
-  const repeatsThrows = getOrAdd(throwers, process, () =>
+  const throwsSignals = getOrAdd(throwers, process, () =>
     [...process.nodes.values()].some(
       (node) =>
         (node.kind === 'intermediateThrowEvent' || node.kind === 'endEvent') &&
-        node.results.some(({ kind }) => kind === 'signal') &&
-        isRepeatable(process, node),
+        node.results.some(({ kind }) => kind === 'signal'),
     ),
   );
-  return repeatsThrows && hasStableKeys(scope) && seriesOf(scope) === undefined;
+  return throwsSignals && hasStableKeys(scope) && seriesOf(scope, 'own') === undefined;
 }
 
 /** Returns the scope's place, and gives it one if it has none. */
@@ -126,20 +142,17 @@ export function joinPaths(heir: LiveToken | null, { scope, path }: LiveToken): v
 /** Adds a scope's place and counts to its stored form. A path without a token never comes back, so its counts are dropped. */
 export function withPlaces(stored: Scope, scope: LiveScope): Scope {
   const { place, tokens } = scope;
-  const visits = lacksSeries(scope) ? [...(scope.visits ?? []), [SERIES_PATH, '', 0] as const] : scope.visits;
+  const visits = lacksSeries(scope) ? withSeries(scope, 'own', 0) : scope.visits;
   const placed = place === null ? stored : { place, ...stored };
   if (visits === null) return placed;
   const paths = new Set(['', SERIES_PATH, ...[...tokens].map(({ path }) => path)]);
   return { visits: visits.filter(([path]) => paths.has(path)), ...placed };
 }
 
-function countVisit(
-  { scope, path, elementId }: Pick<LiveToken, 'scope' | 'path' | 'elementId'>,
-  floor = 0,
-): string {
+function countVisit({ scope, path, elementId }: Pick<LiveToken, 'scope' | 'path' | 'elementId'>): string {
   const visits = scope.visits ?? [];
   const earlier = visits.find(([onPath, id]) => onPath === path && id === elementId);
-  const count = Math.max(earlier?.[2] ?? 0, floor) + 1;
+  const count = (earlier?.[2] ?? 0) + 1;
   scope.visits = [...visits.filter((each) => each !== earlier), [path, elementId, count]];
   return JSON.stringify([placeScope(scope), path, elementId, count]);
 }

@@ -52,6 +52,8 @@ function migratedScope(step: Step, pairs: ProcessPairs, deploymentId: string, st
   return {
     ...stored,
     elementId: pairOfId?.nodeId(stored.elementId) ?? stored.elementId,
+    // This turn may have begun a series (K5 in keys/places.ts).
+    ...(scope.visits === null ? {} : { visits: scope.visits }),
     ...(called === undefined || pair === null ? {} : { called: { ...called, deploymentId } }),
     ...(complexGateways === undefined || pair === null
       ? {}

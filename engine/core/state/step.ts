@@ -16,7 +16,7 @@ import { CallsInDoubt } from '../calls/calls-in-doubt.ts';
 import { partsBytesAfter } from '../data/instance-size.ts';
 import { storedContents } from '../data/stored-contents.ts';
 import { hasSensitiveScope, withHiddenValues } from '../hiding/turn-hiding.ts';
-import { beginSeries, hasStableKeys, joinPaths, placeScope } from '../keys/places.ts';
+import { hasStableKeys, joinPaths, placeScope } from '../keys/places.ts';
 import { Agenda } from './agenda.ts';
 import { calledGraph, calledInstanceEffect, isCalledInstance } from './called-instance.ts';
 import { CompensationBook } from './compensation-book.ts';
@@ -153,7 +153,6 @@ export class Step {
     this.scopes = scopes;
     this.waits = waits;
     this.parts = parts;
-    for (const scope of scopes.values()) beginSeries(scope);
     this.callsInDoubt = new CallsInDoubt(tokens, snapshot.callsInDoubt);
     const root = scopes.get(0);
     if (root === undefined) throw new InvariantError('the snapshot has no root scope');

@@ -255,6 +255,8 @@ export interface AdvanceContext {
   readonly nowMs: number;
   /** Returns the end of a timeout that begins in this turn, usually without that round trip. By default it counts from `nowMs`. */
   readonly deadlineAfter?: (timeoutMs: number) => number;
+  /** The time of the instance's last stored turn. It may be absent if this replica made that turn (K5 in keys/places.ts). */
+  readonly lastTurnAtMs?: number | undefined;
   /** These limit the cost of the turn. Without them, the default limits apply. */
   readonly costLimits?: CostLimits;
   /** Whether deployments from before 0.3.0 record decision values in the history too (`sutra.history.old-decision-values`). */

@@ -16,12 +16,15 @@ export interface LockedInstance {
   readonly createdAtMs: number;
   /** Stands for the id in the order of starts, if the id follows from a cause. */
   readonly sortId: string | null;
+  /** A row that this replica has written and cached lacks this. */
+  readonly lastTurnAtMs?: number | undefined;
 }
 
 /** A batch locks hundreds of instances at once, so their snapshots come along only while they are short. */
 const SHORT_SNAPSHOT = 'CASE WHEN octet_length(snapshot) <= 65536 THEN snapshot END AS snapshot';
 
-const START = `date_part('epoch', created_at) * 1000 AS "createdAtMs", sort_id AS "sortId"`;
+const TIMES = `date_part('epoch', created_at) * 1000 AS "createdAtMs", sort_id AS "sortId",
+  floor(date_part('epoch', updated_at) * 1000) AS "lastTurnAtMs"`;
 
 const open = openingPacked<LockedInstance>((row) => row.id, 'snapshot');
 
@@ -29,7 +32,7 @@ const open = openingPacked<LockedInstance>((row) => row.id, 'snapshot');
 export const LOCK_INSTANCES = {
   name: 'lock_instances',
   text: `
-SELECT id, deployment_id AS "deploymentId", tenant, module, ${SHORT_SNAPSHOT}, turn, ${START}
+SELECT id, deployment_id AS "deploymentId", tenant, module, ${SHORT_SNAPSHOT}, turn, ${TIMES}
 FROM instance
 WHERE id = ANY($1::uuid[])
 FOR UPDATE SKIP LOCKED`,
@@ -43,7 +46,7 @@ export const lockInstances = returningRows<LockedInstance, [ids: readonly string
 export const LOCK_INSTANCES_OF_TASKS = {
   name: 'lock_instances_of_tasks',
   text: `
-SELECT id, deployment_id AS "deploymentId", tenant, module, ${SHORT_SNAPSHOT}, turn, ${START}
+SELECT id, deployment_id AS "deploymentId", tenant, module, ${SHORT_SNAPSHOT}, turn, ${TIMES}
 FROM instance
 WHERE id = ANY(ARRAY(SELECT t.instance_id FROM external_task AS t WHERE t.id = ANY($1::uuid[])))
 FOR UPDATE SKIP LOCKED`,

@@ -18,6 +18,9 @@ const packageOf = (module, keys, starts, processes = {}) => ({
     channels: `  - { name: pay, transport: pull }
   - { name: ask, transport: pull }
   - { name: prepare, transport: pull }
+  - { name: round, transport: pull }
+  - { name: aside, transport: pull }
+  - { name: run, transport: pull }
   - { name: notes, transport: local }
   - { name: orders, transport: http, bind: POST /${module}/orders, ack-mode: on-persist }
   - { name: sent, transport: http, bind: POST /${module}/sent, ack-mode: on-persist }`,
@@ -28,8 +31,17 @@ const packageOf = (module, keys, starts, processes = {}) => ({
   ...Object.fromEntries(Object.entries(starts).map(([id, start]) => [`flows/${id}.yaml`, paid(start)])),
 });
 
-const THROWING = `<startEvent id="s"/>${call('ask', 'ask')}
+const throwing = (channel) => `<startEvent id="s"/>${call('ask', channel)}
   <intermediateThrowEvent id="tell"><signalEventDefinition signalRef="news"/></intermediateThrowEvent>`;
+const THROWING = throwing('ask');
+const ROUND = flows('ask -> tell', 'tell -> ask');
+/** The branch beside the cycle takes as many ids as a round. */
+const FORKED = `${throwing('round')}<parallelGateway id="fork"/>${call('aside', 'aside')}<intermediateThrowEvent id="pass"/>
+  ${call('rest', 'aside')}${ROUND}${flows('s -> fork', 'fork -> ask', 'fork -> aside', 'aside -> pass', 'pass -> rest')}`;
+/** Each run is stored as a part. */
+const WIDE = `<startEvent id="o"/><subProcess id="each">
+  <multiInstanceLoopCharacteristics><loopCardinality>2</loopCardinality></multiInstanceLoopCharacteristics>
+  ${throwing('run')}${ROUND}${flows('s -> ask')}</subProcess>${flows('o -> each')}`;
 const PACKAGES = [
   packageOf(
     'm',
@@ -44,6 +56,8 @@ const PACKAGES = [
     },
     {
       cycle: THROWING + flows('s -> ask', 'ask -> tell', 'tell -> ask'),
+      forked: FORKED,
+      wide: WIDE,
       once: THROWING + call('prepare', 'prepare') + flows('s -> prepare', 'prepare -> ask', 'ask -> tell'),
     },
   ),
@@ -63,18 +77,29 @@ const logged = ({ log }, event) =>
     .map((line) => JSON.parse(line.slice(line.indexOf('{'))).notice);
 
 /** Lets a step throw its signal, and returns the key of the payment that this starts. */
-async function nextPayment(engine) {
-  await engine.complete(await engine.fetchTask('ask'), {});
+async function paymentAfter(engine, step) {
+  await engine.complete(step, {});
   const task = await engine.fetchTask('pay');
   await engine.complete(task, {});
   return task.idempotencyKey;
+}
+
+const nextPayment = async (engine, channel = 'ask') => paymentAfter(engine, await engine.fetchTask(channel));
+
+/** Plays a round in both runs of the loop. The keys are in the same order, whichever run goes first. */
+async function paymentsOfRuns(engine, order = [0, 1]) {
+  const steps = await engine.fetchTasks('run', { maxTasks: 2 });
+  steps.sort((one, other) => one.idempotencyKey.localeCompare(other.idempotencyKey));
+  const payments = [];
+  for (const index of order) payments[index] = await paymentAfter(engine, steps[index]);
+  return payments;
 }
 
 for (const target of hasRelease('0.7.0') ? postgresqlOnly() : []) {
   describe('a restore after a replica of 0.7.0 has run', () => {
     const replicas = new MixedReplicas(releases.find(({ version }) => version === '0.7.0'));
     const backups = [];
-    const keys = { rounds: [], once: '' };
+    const keys = { rounds: [], once: '', forked: '', runs: [] };
     let [beside, status] = [];
     const open = async (backup, isHeld = false) => {
       const log = collectingLog();
@@ -92,9 +117,10 @@ for (const target of hasRelease('0.7.0') ? postgresqlOnly() : []) {
       await replicas.create(target);
       const first = await replicas.startOld({ BANK: 'bank' });
       for (const files of PACKAGES) await first.deploy(files);
-      for (const id of ['cycle', 'once']) await first.post(`/sutra/processes/${id}/start`, {});
+      for (const id of ['cycle', 'once', 'forked', 'wide'])
+        await first.post(`/sutra/processes/${id}/start`, {});
       await first.process.kill('SIGTERM');
-      while (backups.length < 4) {
+      while (backups.length < 5) {
         const backup = await target.create();
         replicas.atEnd(() => backup.drop());
         await backup.drop();
@@ -104,6 +130,8 @@ for (const target of hasRelease('0.7.0') ? postgresqlOnly() : []) {
       }
       const old = await replicas.startOld();
       keys.rounds.push(await nextPayment(old));
+      await nextPayment(old, 'round');
+      await paymentsOfRuns(old);
       await replicas.sql(`SELECT sutra_grant(current_user::text, 'message', 'acme/m/sent')`);
       beside = await replicas.startNew();
       await eventually(() => logged(beside, 'replica.random-ids').length > 0);
@@ -120,6 +148,8 @@ for (const target of hasRelease('0.7.0') ? postgresqlOnly() : []) {
         else keys.rounds.push(payment.idempotencyKey);
       }
       keys.rounds.push(await nextPayment(beside));
+      keys.forked = await nextPayment(beside, 'round');
+      keys.runs = await paymentsOfRuns(beside);
     });
     after(() => replicas.stop());
 
@@ -201,6 +231,33 @@ for (const target of hasRelease('0.7.0') ? postgresqlOnly() : []) {
       assert.equal(await nextPayment(engine), keys.once);
       assert.equal((await engine.get('/sutra/timer-starts')).body.warnings, undefined);
       assert.deepEqual(logged(engine, 'random-ids'), []);
+    });
+
+    it('keeps the rounds of the runs of a loop apart, and their keys in any order of the runs', async () => {
+      const runs = await paymentsOfRuns(await open(backups[1]));
+      assert.equal(new Set([...runs, ...keys.runs]).size, 4);
+      assert.deepEqual(await paymentsOfRuns(await open(backups[2]), [1, 0]), runs);
+    });
+
+    it('gives a round the same keys if the first turn after 0.7.0 is a migration', async () => {
+      const engine = await open(backups[2]);
+      const step = await engine.fetchTask('round');
+      const [files] = PACKAGES;
+      const deploymentId = await engine.deploy({
+        ...files,
+        'package.yaml': files['package.yaml'].replace("version: '1'", "version: '2'"),
+      });
+      const migrated = await engine.post(`/admin/instances/${step.instanceId}/migrate`, { deploymentId });
+      assert.equal(migrated.status, 200, JSON.stringify(migrated.body));
+      assert.equal(await paymentAfter(engine, step), await nextPayment(await open(backups[1]), 'round'));
+    });
+
+    it('keeps the rounds apart if 0.7.0 runs on the restored database too', async () => {
+      const old = await replicas.startOld(backups[4].env);
+      await old.complete(await old.fetchTask('aside'), {});
+      await old.process.kill('SIGTERM');
+      // This is the first round, and the other was the second.
+      assert.notEqual(await nextPayment(await open(backups[4]), 'round'), keys.forked);
     });
   });
 }
