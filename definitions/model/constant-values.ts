@@ -17,7 +17,7 @@ export function valueOfNothing(expression: CompiledExpression): Value | undefine
   return callsChanging(expression.tree) ? undefined : valueOver(expression, () => undefined);
 }
 
-function valueOver({ evaluate }: CompiledExpression, lookup: VariableLookup): Value | undefined {
+export function valueOver({ evaluate }: CompiledExpression, lookup: VariableLookup): Value | undefined {
   try {
     return evaluate(lookup, new TurnBudget(0));
   } catch {
@@ -26,7 +26,7 @@ function valueOver({ evaluate }: CompiledExpression, lookup: VariableLookup): Va
   }
 }
 
-function callsChanging(tree: Expression): boolean {
+export function callsChanging(tree: Expression): boolean {
   if (tree.kind === 'name' && changing.has(tree.name)) return true;
   return childExpressions(tree).some(callsChanging);
 }

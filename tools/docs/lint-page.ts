@@ -180,6 +180,24 @@ A model runs without these entries, but hardly ever as its author meant. Lint gi
 Where a caller or a merged result may bring variables of any name, lint reports a decision's input only if the task gives other inputs, or if the process has a field of that name.
 Of these entries, a model that was made for another engine is checked only for decision inputs, codes and time zones.
 
+## Paths
+
+Lint follows tokens and values along the paths of a process. It gives this advice in flows and in BPMN:
+
+| advice | example | not reported |
+| --- | --- | --- |
+| \`PATHS_NOT_JOINED\` | Parallel branches meet at a task, or a reminder leads back to the main path, so a claim is paid twice. | a race, after which every path terminates or throws |
+| \`ALL_FLOWS_TAKEN\` | The arrows "Yes" and "No" leave a user task without conditions. | branches that are joined later |
+| \`RESULT_OVERWRITTEN\` | A second form writes \`approved\` before the first was tested, or two calls have the same \`output\`. | a result that some path reads, unless it is a decision |
+| \`DECISION_IGNORED\` | Nothing reads \`approved\`, or the path of the No has lost its end. | a decision that no call or send follows |
+| \`LOOP_CONDITION_FIXED\` | A loop runs until \`job.isDone\`, and no step in it writes \`job\`. | a constant condition, and a declared variable that comes from outside |
+| \`ITEM_UNUSED\` | A loop over \`order.lines\` never reads \`line\`. | an item whose name begins with \`_\` |
+| \`WRITE_SKIPPED\` | \`payment.id\` is read after a handler, or past a choice, that skips the payment. | a read under a further condition, and declared variables |
+| \`LIST_GROWS\` | Each message is appended to a list, in a loop without a bound. | a list of ids |
+
+A form's _decision_ is a boolean or a choice with a word such as \`approved\`, \`rejected\` or \`verdict\` in its name or options. A JSON Schema's only boolean is one too, if it is required.
+Models that were made for another engine are not checked for items and skipped writes.
+
 ## Output
 
 \`--format text\` is the default. Each finding is a line, \`file:line:column severity code [element] message\`, followed by the

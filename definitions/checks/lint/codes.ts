@@ -50,6 +50,46 @@ export const lintCodes = {
     'Parallel branches meet at an exclusive gateway, which lets each token pass: what follows runs once for each branch.',
     'Join the branches with a parallel gateway.',
   ),
+  'SUTRA.LINT.PATHS_NOT_JOINED': mistake(
+    'Advice: concurrent paths meet at a node that is no join, so the work after it can be done twice.',
+    'Join parallel branches with a gateway. Give the path of an event that does not interrupt an end of its own.',
+    { countsFrom: 6 },
+  ),
+  'SUTRA.LINT.ALL_FLOWS_TAKEN': mistake(
+    'Advice: several sequence flows leave a user task, and those without a condition are all taken, whatever the person decides.',
+    'Put an exclusive gateway with conditions after the task, or a parallel gateway if all paths should run.',
+    { countsFrom: 6 },
+  ),
+  'SUTRA.LINT.RESULT_OVERWRITTEN': mistake(
+    'Advice: the result of a step, or the decision in a form, is overwritten before anything reads it.',
+    'Give each step an `output` of its own, or test the first value before the second is written.',
+    { countsFrom: 6 },
+  ),
+  'SUTRA.LINT.DECISION_IGNORED': mistake(
+    'Advice: the work after an approval is done after a No too.',
+    'Test the decision in a condition, and end the path of the No.',
+    { countsFrom: 6 },
+  ),
+  'SUTRA.LINT.LOOP_CONDITION_FIXED': mistake(
+    'Advice: no step in a loop writes a value that its condition reads, so every round gives the same answer.',
+    'Write the value in each round. If it is set from outside, declare the variable.',
+    { countsFrom: 6 },
+  ),
+  'SUTRA.LINT.ITEM_UNUSED': mistake(
+    'Advice: a loop over a list never reads its item, so every run does the same.',
+    'Use the item. If only the number of runs matters, begin its name with `_`.',
+    { countsFrom: 6 },
+  ),
+  'SUTRA.LINT.WRITE_SKIPPED': mistake(
+    'Advice: a step reads a variable that is not written on the path through a handler, or on one branch of a choice.',
+    'End that path before the read, set the variable on it, or test the variable with `!= null`.',
+    { countsFrom: 6 },
+  ),
+  'SUTRA.LINT.LIST_GROWS': mistake(
+    'Advice: each message adds to a list in a loop without a bound. The whole list is stored again each time.',
+    'Bound the loop, or store the entries elsewhere and keep only their ids.',
+    { countsFrom: 6 },
+  ),
   'SUTRA.LINT.BOUNDARY_NEVER_OCCURS': mistake(
     'A boundary event can never occur, because its activity finishes at once or cannot throw such an event.',
     'Attach the event to the activity that waits or throws, or remove it.',

@@ -25,6 +25,8 @@ import { checkOneSidedAliases } from '../omissions/one-sided-aliases.ts';
 import { checkDroppingBuffers } from '../omissions/package-options.ts';
 import { checkUnfinishedElements } from '../omissions/unfinished-elements.ts';
 import { checkZonelessDeadlines } from '../omissions/zoneless-deadlines.ts';
+import { checkPaths } from '../paths/check-paths.ts';
+import { checkMeetingPaths } from '../paths/meeting-paths.ts';
 import { checkIdleCases, checkMissingCases } from '../tables/check-choices.ts';
 import { checkBoundaryHosts } from './boundary-hosts.ts';
 import { checkBudgets } from './budgets.ts';
@@ -56,6 +58,7 @@ const processChecks: readonly ProcessCheck[] = [
   checkDeadEnds,
   checkDeadJoins,
   checkUnjoinedBranches,
+  checkMeetingPaths,
   checkBoundaryHosts,
   checkCompensation,
   checkMergedUndoData,
@@ -81,6 +84,7 @@ const packageChecks: readonly LintCheck[] = [
   checkIdleKeys,
   checkBudgets,
   checkMergedResults,
+  checkPaths,
   checkErrorCodes,
   checkLaterResponses,
   checkSpendingProbes,

@@ -18,7 +18,7 @@ export const checkUnjoinedBranches: ProcessCheck = (process) =>
   scopesOf(process).flatMap((scope) => (isRace(scope) ? [] : findingsIn(scope)));
 
 /** Tells whether a node inside the scope may trigger an event that interrupts the scope. */
-function isRace({ process, id }: ScopeGraph): boolean {
+export function isRace({ process, id }: ScopeGraph): boolean {
   const scope = process.nodes.get(id);
   const handlerIds = scope?.kind === 'subProcess' ? scope.eventSubProcessIds : process.eventSubProcessIds;
   const starts = handlerIds.flatMap((handlerId) => {
@@ -128,7 +128,8 @@ function repeatedAfter(scope: ScopeGraph, merge: ConditionalGateway): FlowNode |
   return null;
 }
 
-function isDone(node: FlowNode): boolean {
+/** Whether the node works or waits, so that a second token has an effect. */
+export function isDone(node: FlowNode): boolean {
   if (node.kind === 'endEvent' || node.kind === 'intermediateThrowEvent') {
     return node.reply !== null || node.results.some(({ kind }) => kind !== 'link');
   }
@@ -139,10 +140,15 @@ function isDone(node: FlowNode): boolean {
 function endsScope(scope: ScopeGraph, merge: ConditionalGateway): boolean {
   return [...reachableFrom(scope, [merge.id])].some((id) => {
     const node = scope.nodes.get(id);
-    if (node?.kind === 'subProcess') return mayThrow(scope.process, node);
-    const results = node?.kind === 'endEvent' || node?.kind === 'intermediateThrowEvent' ? node.results : [];
-    return results.some(({ kind }) => ending.has(kind));
+    return node?.kind === 'subProcess'
+      ? mayThrow(scope.process, node)
+      : node !== undefined && endsItsScope(node);
   });
+}
+
+export function endsItsScope(node: FlowNode): boolean {
+  const results = node.kind === 'endEvent' || node.kind === 'intermediateThrowEvent' ? node.results : [];
+  return results.some(({ kind }) => ending.has(kind));
 }
 
 const ending: ReadonlySet<string> = new Set(['terminate', 'error', 'cancel', 'escalation']);

@@ -45,6 +45,8 @@ ${flow('s', 'f')}${flow('f', 'a')}${flow('f', 'b')}${flow('a', 'm1')}${flow('b',
 ${flow('w', 'v')}${flow('v', 'u')}${flow('u', 'r')}${flow('r', 'c')}${flow('c', 't')}`,
   secret: `<extensionElements><q:variables><q:variable name="salary" sensitive="true"/></q:variables></extensionElements>
 <scriptTask id="y"><script>={yearly: salary * 12}</script></scriptTask>`,
+  arrows: `<userTask id="u"/><task id="a"/><task id="b"/>${flow('u', 'a')}${flow('u', 'b')}
+<task id="f"/><task id="c"/><task id="d"/>${flow('f', 'c')}${flow('f', 'd')}${flow('c', 'd')}`,
   undo: `<startEvent id="s"/><endEvent id="e"><compensateEventDefinition/></endEvent>${flow('s', 'e')}`,
   unasked: `<startEvent id="s"/><task id="a"/><task id="h" isForCompensation="true"/>${flow('s', 'a')}
 <boundaryEvent id="b" attachedToRef="a"><compensateEventDefinition/></boundaryEvent><association sourceRef="b" targetRef="h"/>`,
@@ -83,6 +85,14 @@ steps:
   - { decide: approver, output: level }
   - try: [{ user-task: Approve, due: '2030-05-01' }, { wait: others, alias: { key: id } }]
     on-error: { name: SOLD_OUT }`,
+    'forms/verdict.json': '{ "type": "object", "properties": { "approved": { "type": "boolean" } } }',
+    'flows/values.yaml': `steps:
+  - { user-task: Approve, form: verdict }
+  - { try: [{ call: work, id: a, input: none, output: r }], on-error: { steps: [{ set: { all: [] } }] } }
+  - { repeat: { while: =r.isOpen }, steps: [{ wait: others }, { id: add, set: { all: '=append(all, r)' } }] }
+  - { call: work, id: b, input: none, output: s }
+  - { call: work, id: c, input: none, output: s }
+  - { for-each: item, in: =s, steps: [{ call: work, id: d, input: none }] }`,
     'flows/whole.yaml':
       'steps: [{ parallel: [[{ flow: part, input: { n: 1 } }], [{ call: work }, { compensate: all }]] }]',
     'flows/part.yaml': `inputs: { n: number }

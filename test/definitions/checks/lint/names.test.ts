@@ -147,7 +147,7 @@ for (const [name, steps, edit = ['order.id', 'order.note']] of [
     ['note != null', 'id != "A"'],
   ],
   ['a timer', `{ wait: { timer: { at: =date and time(order.id) } } }, ${PAY}`],
-  ['a loop', `{ for-each: line, in: =order.lines, steps: [${PAY}] }`, ['lines', 'gifts']],
+  ['a loop', `{ for-each: _line, in: =order.lines, steps: [${PAY}] }`, ['lines', 'gifts']],
   ['the excluded users', `{ user-task: A, candidate-groups: g, excluded-users: '=[order.id]' }, ${PAY}`],
 ])
   mistake(`an optional field in ${name}`, 'VALUE_MAY_BE_NULL', steps, edit, TYPED);

@@ -12,6 +12,7 @@ import './remedies/flows.ts';
 import './remedies/names.ts';
 import './remedies/omissions.ts';
 import './remedies/packages.ts';
+import './remedies/paths.ts';
 import './remedies/tables.ts';
 import './remedies/vendors.ts';
 import { remediedCodes } from './remedies/remedy.ts';

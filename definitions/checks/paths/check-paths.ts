@@ -1,0 +1,41 @@
+/** Runs the checks that follow values along the paths of a process. They share one budget, and say so when it is spent. */
+import type { Finding } from '../../../base/engine-error.ts';
+import { asAdvice } from '../../new-findings.ts';
+import type { LintCheck } from '../lint/lint-check.ts';
+import { PackageFacts } from '../types/package-facts.ts';
+import { VariableTypes } from '../types/variable-types.ts';
+import { checkGrowingLists } from './growing-lists.ts';
+import { checkIdleLoops } from './idle-loops.ts';
+import { checkLostResults } from './lost-results.ts';
+import { ProcessPaths, type PathCheck } from './process-paths.ts';
+import { checkSkippedWrites } from './skipped-writes.ts';
+
+const checks: readonly PathCheck[] = [
+  checkLostResults,
+  checkIdleLoops,
+  checkGrowingLists,
+  checkSkippedWrites,
+];
+
+export const checkPaths: LintCheck = (model) => {
+  // In the original format, a call's mappings read its answer under a name that no variable has.
+  if (model.isOriginalFormat === true) return [];
+  const facts = new PackageFacts(model);
+  const findings: Finding[] = [];
+  for (const types of [...model.processes.values()].map(VariableTypes.ofPackage(facts))) {
+    const paths = new ProcessPaths(types);
+    for (const check of checks) {
+      for (const finding of check(paths)) if (!facts.isExhausted) findings.push(finding);
+    }
+  }
+  return facts.isExhausted ? [...findings, tooLarge] : findings;
+};
+
+const tooLarge: Finding = asAdvice({
+  code: 'SUTRA.PACKAGE.TYPES_NOT_FOLLOWED',
+  severity: 'warning',
+  message:
+    'The processes are too large for lint to follow all their paths, so it may miss a value that is lost or not set.',
+  place: {},
+  countsFrom: 6,
+});

@@ -1,0 +1,285 @@
+/** Values that are lost, fixed or not set along the paths of a process. Each slip stands beside right models that resemble it. */
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { checkPaths } from '../../../../definitions/checks/paths/check-paths.ts';
+import { isFullRun } from '../../../support/full-run.ts';
+import { call } from '../../../support/packages.ts';
+import { modelOf } from '../../notations/flows/flow-package.ts';
+import { A, B, boundary, bpmn, CHOICE, END, link, path, START, when } from '../lint/remedies/bpmn-parts.ts';
+import { ask, FORM, formOf } from './approvals.ts';
+
+const CHANNELS = { channels: ['{ name: in, transport: http }'] };
+const flow = (steps, more = {}) => ({
+  'flows/p.yaml': `inputs: { o: Any }\nsteps: [${steps}]`,
+  ...FORM,
+  ...CHANNELS,
+  ...more,
+});
+const choose = (condition, steps, rest = '') =>
+  `{ choose: [{ when: '=${condition}', steps: [${steps}] }${rest}] }`;
+const use = (value) => `{ call: use, input: { v: '=${value}' } }`;
+const set = (name, value) => `{ set: { ${name}: '=${value}' } }`;
+const GET = '{ call: get, input: none, output: r }';
+const PAY = '{ call: pay, input: none }';
+const MAIL = '{ call: mail, input: none }';
+const WAIT = '{ wait: in, variable: m }';
+const STOP = choose('not(approved)', 'end');
+const [FIRST, SECOND] = [ask('first'), ask('second')];
+
+const output = (id, name) => call(id, id, `<q:output variable="${name}"/>`);
+const reader = (id, value) => call(id, id, `<q:param name="v" expression="${value}"/>`);
+const person = (id) =>
+  `<userTask id="${id}"><extensionElements><q:userTask candidateGroups="leads" form="verdict"/></extensionElements></userTask>`;
+const script = (id, name, value) =>
+  `<scriptTask id="${id}"><extensionElements><q:output variable="${name}"/></extensionElements><script>=${value}</script></scriptTask>`;
+const RECEIVE =
+  '<receiveTask id="w"><extensionElements><q:source channel="in" name="m"/></extensionElements></receiveTask>';
+const again = (condition, to) => [
+  CHOICE.replace('/', ' default="g-end"/'),
+  END,
+  link('g', to, when(condition)),
+  link('g', 'end'),
+];
+
+function check(code, { reported, quiet }) {
+  const codesOf = (files) =>
+    checkPaths(modelOf(files), { operator: null }).map((each) => each.code.split('.').at(-1));
+  describe(code, () => {
+    for (const [name, files] of Object.entries(reported))
+      test(`${code} ${name}`, () => assert.deepEqual(codesOf(files), [code]));
+    for (const [name, files] of Object.entries(quiet))
+      test(`no ${code} ${name}`, () => assert.deepEqual(codesOf(files), []));
+  });
+}
+
+const approvers = (more) => `{ for-each: who, in: =o, one-by-one: true, steps: [${FIRST}]${more} }`;
+const inParallel = (kind) =>
+  bpmn(
+    [
+      START,
+      `<${kind}Gateway id="f"${kind === 'exclusive' ? ' default="f-v"' : ''}/><${kind}Gateway id="j"/>`,
+      person('u') + person('v') + reader('c', 'approved'),
+      link('start', 'f') +
+        link('f', 'u', kind === 'exclusive' ? when('x') : '') +
+        path('u', 'j', 'c') +
+        path('f', 'v', 'j'),
+    ],
+    FORM,
+  );
+check('RESULT_OVERWRITTEN', {
+  reported: {
+    'by a second approval of large amounts': flow(`${FIRST}, ${choose('o > 9', SECOND)}, ${STOP}, ${PAY}`),
+    'by a reused output of a form': flow(`${ask('a', 'r')}, ${ask('b', 'r')}, ${use('r.approved')}`),
+    'by a reused output without a form': flow(
+      `${ask('a', 'r')}, ${choose('o', ask('b', 'r'))}, ${use('r.fine')}`.replaceAll(', form: verdict', ''),
+    ),
+    'by a reused output of a call': flow(`${GET}, { call: other, input: none, output: r }, ${use('r')}`),
+    'by a set': flow(`${FIRST}, ${set('approved', 'true')}, ${STOP}, ${PAY}`),
+    'by the next approver': flow(`${set('approved', 'true')}, ${approvers('')}, ${STOP}, ${PAY}`),
+    'by a parallel approval': inParallel('parallel'),
+  },
+  quiet: {
+    'if the second asks only after a Yes': flow(
+      `${FIRST}, ${choose('approved and o > 9', SECOND)}, ${STOP}, ${PAY}`,
+    ),
+    'if the form hands the decision on': flow(
+      `${FIRST}, ${choose('escalates', SECOND)}, ${STOP}, ${PAY}`,
+      formOf({ approved: { type: 'boolean' }, escalates: { type: 'boolean' } }),
+    ),
+    'if a timeout sets it': flow(
+      `{ try: [${FIRST}], on-timeout: { after: P1D, steps: [${set('approved', 'false')}] } }, ${STOP}, ${PAY}`,
+    ),
+    'if a field is corrected': flow(
+      `${FIRST}, ${SECOND}, ${use('sum')}`,
+      formOf({ sum: { type: 'number' } }),
+    ),
+    'if the values are collected': flow(`${approvers(', collect: { all: approved }')}, ${use('all')}`),
+    'if a result is sometimes fetched again': flow(
+      `${GET}, ${choose('o', '{ call: other, output: r }')}, ${use('r')}`,
+    ),
+    'if an undo step reads it': flow(
+      `{ call: get, output: r, compensate: [${use('r')}] }, { call: b, input: none, output: r }, { call: c, input: { r: =r } }`,
+    ),
+    'between alternatives': inParallel('exclusive'),
+  },
+});
+
+const called = (result) => ({
+  'flows/q.yaml': `inputs: {}\nresult: { ${result} }\nsteps: [${ask('first', 'v')}]`,
+});
+const VERDICT = formOf({ verdict: { type: 'string', enum: ['approve', 'reject'] } });
+check('DECISION_IGNORED', {
+  reported: {
+    'before a payment': flow(`${FIRST}, ${PAY}`),
+    'before a task that gets all variables': bpmn([START, person('u'), A, path('start', 'u', 'a')], FORM),
+    'if only another field is read': flow(
+      `${ask('a', 'r')}, ${use('r.note')}`,
+      formOf({ approved: { type: 'boolean' }, note: { type: 'string' } }),
+    ),
+    'under any name': flow(`${FIRST}, ${PAY}`, formOf({ freigabe: { type: 'boolean' } })),
+    'in the caller': flow(`{ flow: q, output: r }, ${PAY}`, called('fine: =v.approved')),
+    'if the No has lost its end': flow(`${FIRST}, ${choose('verdict = "reject"', MAIL)}, ${PAY}`, VERDICT),
+  },
+  quiet: {
+    'if nothing follows': flow(FIRST),
+    'in a field that is only stored': flow(
+      `${FIRST}, ${PAY}`,
+      formOf({ unit: { type: 'string', enum: ['a', 'b'] } }),
+    ),
+    'if the caller tests it': flow(`{ flow: q, output: r }, ${choose('r.v.approved', PAY)}`, called('v: =v')),
+    'if the No fails': flow(`{ try: [${FIRST}, ${choose('not(approved)', '{ fail: NO }')}] }, ${PAY}`),
+    'if only a Yes pays': flow(`${FIRST}, ${choose('approved', PAY)}, ${MAIL}`),
+    'if a No is put right': flow(`${FIRST}, ${choose('not(approved)', GET)}, ${PAY}`),
+    'if a loop asks again': flow(`{ repeat: { until: =approved }, steps: [${FIRST}] }, ${PAY}`),
+  },
+});
+
+const until = (condition, steps) => `{ repeat: { until: '=${condition}' }, steps: [${steps}] }`;
+const retried = (count) =>
+  bpmn([
+    START + script('n', 'tries', '0') + output('a', 'r') + script('k', count, 'tries + 1'),
+    boundary('t', 'a', '<errorEventDefinition/>') + path('start', 'n', 'a', 'end') + path('t', 'k', 'g'),
+    ...again('3 > tries', 'a'),
+  ]);
+check('LOOP_CONDITION_FIXED', {
+  reported: {
+    'if a poll has another output': flow(`${GET}, ${until('r.isDone', '{ call: poll, output: s }')}`),
+    'if another property is set': flow(`${GET}, ${until('r.isDone', '{ set: { r.count: 1 } }')}`),
+    'in a cycle': bpmn([
+      START,
+      output('a', 'r'),
+      B,
+      path('start', 'a', 'b', 'g'),
+      ...again('not(r.isDone)', 'b'),
+    ]),
+    'in a retry that does not count': retried('other'),
+  },
+  quiet: {
+    'if it is constant': flow(until('false', WAIT)),
+    'if it reads the time': flow(until('now() > o', WAIT)),
+    'if it reads the counter': flow(until('loopCounter > o', PAY)),
+    'if a result is merged': flow(
+      `${set('isDone', 'false')}, ${until('isDone', '{ call: a, merge: true }')}`,
+    ),
+    'if a branch beside it writes': {
+      ...CHANNELS,
+      'flows/p.yaml': `variables: { m: { shared: true } }\nsteps: [{ parallel: [[${WAIT}], [${until('m != null', PAY)}]] }]`,
+    },
+    'in a retry that counts': retried('tries'),
+    'at a fixed choice inside a cycle': bpmn([
+      START + output('a', 'r') + reader('b', '1') + '<exclusiveGateway id="x" default="x-g"/>',
+      path('start', 'a', 'x', 'g') + link('x', 'b', when('isLarge')) + link('b', 'g'),
+      ...again('not(r.isDone)', 'a'),
+    ]),
+  },
+});
+
+const each = (steps, list = 'o') => `{ for-each: line, in: '=${list}', steps: [${steps}] }`;
+check('ITEM_UNUSED', {
+  reported: { 'if the list is sent in its place': flow(each(use('o'))) },
+  quiet: {
+    'if an inner step reads it': flow(each(`{ try: [${use('line.id')}] }`)),
+    'if a condition reads it': flow(each(choose('line > 1', PAY))),
+    'if all variables are sent': flow(each('{ call: a }')),
+    'if the counter is read': flow(each(use('o[loopCounter]'))),
+    'over a range': flow(each(PAY, 'for i in 1..o return i')),
+  },
+});
+
+const tried = (steps, handler, more = '') => `{ try: [${steps}], on-error: { ${more}steps: [${handler}] } }`;
+const waitFirst = (steps) => `{ wait: [{ channel: in, variable: m }, { timer: P1D, steps: [${steps}] }] }`;
+check('WRITE_SKIPPED', {
+  reported: {
+    'in the handler of the call': flow(tried(GET, use('r.id'))),
+    'after a handler': flow(`${tried(GET, MAIL)}, ${choose('o', PAY)}, ${use('r.id')}`),
+    'after a handler in a loop': flow(
+      each(`${tried('{ call: get, input: { v: =line }, output: r }', MAIL)}, ${use('r')}`),
+    ),
+    'after a handler in one branch': flow(`{ parallel: [[${tried(GET, MAIL)}, ${use('r')}], [${PAY}]] }`),
+    'after a reminder that interrupts': flow(
+      `{ try: [${FIRST}], on-timeout: { after: P1D, steps: [${MAIL}] } }, ${STOP}, ${PAY}`,
+    ),
+    'after the timer of a wait': flow(`${waitFirst(MAIL)}, ${use('m.id')}`),
+    'in a set, after a guarded read': flow(
+      `${choose('o', GET)}, ${choose('o = true', use('r'))}, ${set('id', 'r.id')}`,
+    ),
+    'past a choice': flow(`${choose('o', GET)}, ${use('r.id')}`),
+    'in a result': {
+      'flows/p.yaml': `inputs: { o: Any }\nresult: { id: =r.id }\nsteps: [${choose('o', 'end')}, ${GET}]`,
+    },
+    'after a boundary event': bpmn([
+      START + output('a', 'r') + B + reader('c', 'r.id') + boundary('t', 'a', '<errorEventDefinition/>'),
+      path('start', 'a', 'c') + path('t', 'b', 'c'),
+    ]),
+  },
+  quiet: {
+    'if an earlier step of the try has written it': flow(tried(`${GET}, ${PAY}`, use('r.id'))),
+    'if the flow fails after the write': flow(
+      tried(`${GET}, ${choose('o', '{ fail: NO }')}`, use('r.id'), 'code: NO, '),
+    ),
+    'if the handler ends': flow(`${tried(GET, 'end')}, ${use('r.id')}`),
+    'if the timer ends': flow(`${waitFirst('end')}, ${use('m.id')}`),
+    'if a flag guards it': flow(
+      `${set('isOk', 'true')}, ${tried(GET, set('isOk', 'false'))}, ${choose('isOk', use('r.id'))}`,
+    ),
+    'under the same condition': flow(`${choose('o', GET)}, ${choose('o = true', use('r.id'))}`),
+    'under the same condition in the expression': flow(
+      `${choose('o', GET)}, ${use('if o then r.id else 0')}`,
+    ),
+    'if each case writes it': flow(
+      `${choose('o = 1', GET, ', { when: =o = 2, steps: [{ call: b, output: r }] }')}, ${use('r')}`,
+    ),
+    'after a reminder': flow(
+      `{ try: [${GET}], on-timeout: { after: P1D, continue: true, steps: [${MAIL}] } }, ${use('r')}`,
+    ),
+    'if another branch writes it': flow(`{ parallel: [[${GET}], [${tried(PAY, MAIL)}]] }, ${use('r')}`),
+    'if a loop writes it': flow(`${choose('o', 'end')}, ${until('r.isDone', GET)}, ${use('r')}`),
+    'if the first round writes it': flow(until('r.isDone', `${choose('loopCounter = 1', GET)}, ${use('r')}`)),
+    'if a caller may give it': { 'flows/p.yaml': `steps: [${choose('isStale', GET)}, ${use('r')}]` },
+  },
+});
+
+const add = (value) => `{ id: add, set: { all: '=${value}' } }`;
+const chat = (loop, steps = `${WAIT}, ${add('append(all, m)')}`) =>
+  flow(`${set('all', '[]')}, { repeat: { ${loop} }, steps: [${steps}] }`);
+check('LIST_GROWS', {
+  reported: {
+    'until a last message': chat('until: =m.isLast'),
+    'in an inner block': chat('while: =true', `{ try: [${add('concatenate(all, [o])')}] }, ${WAIT}`),
+    'in a cycle': bpmn(
+      [
+        START,
+        RECEIVE,
+        script('k', 'all', 'append(all, m)'),
+        path('start', 'w', 'k', 'g'),
+        ...again('m.hasMore', 'w'),
+      ],
+      CHANNELS,
+    ),
+  },
+  quiet: {
+    'with at-most': chat('until: =m.isLast, at-most: 9'),
+    'with a counter': chat('until: =n > 9', `${WAIT}, ${add('append(all, m)')}, ${set('n', 'n + 1')}`),
+    'if it is cut': chat('while: =true', `${WAIT}, ${add('sublist(append(all, m), -1)')}`),
+    'if it is emptied': chat(
+      'while: =true',
+      `${WAIT}, ${add('append(all, m)')}, { id: empty, set: { all: [] } }`,
+    ),
+    'without messages': chat('until: =r.isLast', `${GET}, ${add('concatenate(all, r.items)')}`),
+  },
+});
+
+const readers = (length) =>
+  Array.from({ length }, (_, index) => `{ id: s${index}, call: a, input: { v: =r } }`).join(', ');
+
+if (isFullRun) {
+  test('a result that a thousand steps read is followed to all of them', () => {
+    assert.deepEqual(checkPaths(modelOf(flow(`${GET}, ${readers(1_200)}`)), { operator: null }), []);
+  });
+
+  test('lint says when a process has too many paths to follow', () => {
+    const steps = `${choose('o', GET)}, ${choose('o = true', readers(1_200))}`;
+    const [{ code, countsFrom }, ...others] = checkPaths(modelOf(flow(steps)), { operator: null });
+    assert.deepEqual([code, countsFrom, others], ['SUTRA.PACKAGE.TYPES_NOT_FOLLOWED', 6, []]);
+  });
+}
