@@ -136,7 +136,7 @@ function apply(
     step.pacedIds = limits.pacedIds;
     step.sizeError = limits.sizeError;
     step.isRepairing = isRepairing;
-    step.callsInDoubt.cause = stimulus.kind;
+    step.callsInDoubt.beginTurn(stimulus.kind);
     const keyed = withStoredKey(step, stimulus);
     const held =
       resolutionRefusal(step, keyed) ?? (snapshot.status === 'failed' ? meetBarrier(step, keyed) : null);

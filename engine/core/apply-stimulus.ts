@@ -211,6 +211,7 @@ export function takeMessage(
   const detail = { channel, messageType, key, ...messageFacts(scope, node, message, wait.trigger) };
   const payload = auditMessage(step, scope, node, message, wait.trigger);
   step.historyIn(scope, 'messageReceived', wait.elementId, detail, payload);
+  if (wait.kind !== 'call') step.callsInDoubt.noteEvent();
   if (wait.kind !== 'call' || node.kind !== 'userTask') {
     messageOccurs(step, wait, message, key);
     return;
@@ -342,10 +343,11 @@ export function receiveCallFailure(step: Step, stimulus: StimulusOf<'callFailed'
   if (wait === undefined) return callGone(step);
   const token = tokenOf(step, wait);
   const node = token.scope.graph.node(wait.elementId);
-  if (!('retry' in node) || node.retry === null || stimulus.keepsKey === true) {
+  const keepsKey = stimulus.isInDoubt === true && wait.digest !== undefined;
+  if (!('retry' in node) || node.retry === null || keepsKey) {
     const handled = stimulus.isTerminal === true ? handledCodeOf(token, code) : undefined;
     if (handled === undefined) return refusal('SUTRA.CORE.CALL_NOT_RETRIED', `${node.id} has no q:retry`);
-    if (stimulus.keepsKey === true) step.leaveInDoubt(wait);
+    if (keepsKey) step.leaveInDoubt(wait);
     if (before.status === 'failed') return whileFailed(step, wait, stimulus, handled);
     attempt(step, token, () => {
       failTerminalRequest(step, token, handled, { code, message, shownMessage });

@@ -56,8 +56,7 @@ export interface GivingUp {
   readonly error: string;
   /** The call's handler may take the failure in place of an incident. */
   readonly mayBeHandled: boolean;
-  /** The call must not be repeated under a new key. */
-  readonly keepsKey: boolean;
+  readonly isInDoubt: boolean;
 }
 
 const OUTCOME_UNKNOWN = 'SUTRA.OUTBOX.OUTCOME_UNKNOWN';
@@ -96,7 +95,7 @@ export function afterFailure(
     code,
     error,
     mayBeHandled,
-    keepsKey,
+    isInDoubt,
   });
   const { error, code } = failure;
   if (isInDoubt && terms?.isOnce === true)

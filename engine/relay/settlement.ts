@@ -111,7 +111,7 @@ export class Settlement {
   /** Raises an incident, unless the call's own retry policy or handler takes over (E3, E4). */
   async #giveUp(
     delivery: Delivery,
-    { code, error, mayBeHandled, keepsKey }: GivingUp,
+    { code, error, mayBeHandled, isInDoubt }: GivingUp,
     ended: Omit<FailedAttempt, 'error'>,
   ): Promise<void> {
     const hidden = await this.#hidden(delivery, error);
@@ -121,7 +121,7 @@ export class Settlement {
         message: redactSecrets(error),
         shownMessage: redactSecrets(hidden),
         ...(mayBeHandled && delivery.retry && { isTerminal: true as const }),
-        ...(keepsKey && { keepsKey }),
+        ...(isInDoubt && { isInDoubt }),
       };
       if (await this.#options.loopback.failFromOutbox(delivery, failure)) return;
     }

@@ -71,8 +71,8 @@ export interface CallFailure {
   readonly message: string;
   /** A delivery with attempts of its own has been given up, so a handler may take the failure as it takes a task's. */
   readonly isTerminal?: true;
-  /** The request may have had its effect, so `q:retry` must not repeat it under a new key. */
-  readonly keepsKey?: true;
+  /** The request may have had its effect. A call that heeds doubt must not be repeated under a new key. */
+  readonly isInDoubt?: true;
 }
 
 export interface TimerSettlement {

@@ -32,8 +32,6 @@ export const checkDoubtHandlers: LintCheck = ({ processes, channels }) =>
     }),
   );
 
-const SENDS_AGAIN = 'can send it again under a new idempotency key';
-
 /** Finds the handler that an engine which heeds doubt would stop. */
 function repetitionOf(
   process: ProcessDefinition,
@@ -44,17 +42,16 @@ function repetitionOf(
     .filter((handler) => catchesDoubt(handler, call, channel) || isTimer(handler, true))
     .find((handler) => callsAgain(process, handler, channel.name));
   if (repeating === undefined) return null;
-  return `${labelOf(repeating)} ${SENDS_AGAIN}; give the channel effect: once to have a person decide`;
+  return `${labelOf(repeating)} can send it again under a new idempotency key; give the channel effect: once to have a person decide`;
 }
 
 function riskOf(process: ProcessDefinition, call: ServiceTask, channel: ChannelDefinition): string | null {
   const isOnce = channel.effect === 'once';
   if (!isOnce && !repeatsInDoubt(channel)) return null;
   const handlers = handlersAround(process, call);
-  // The engine stops a repetition only after the call has ended.
   const beside = handlers.find((each) => isTimer(each, false) && callsAgain(process, each, channel.name));
   if (beside !== undefined)
-    return `${labelOf(beside)} ${SENDS_AGAIN} while the call still waits; let that handler cancel the call, or give other work its own channel`;
+    return `${labelOf(beside)} calls that channel while the call still waits, which raises an incident; let that handler cancel the call, or give other work its own channel`;
   // With `effect: once` the first doubt raises an incident. A saga remembers the doubt, and asks a person when it needs the outcome.
   if (isOnce || undoableCallsOf(process).has(call.id)) return null;
   const taking = handlers.find((handler) => catchesDoubt(handler, call, channel));

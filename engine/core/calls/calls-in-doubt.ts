@@ -3,10 +3,12 @@
  *
  * D1 The engine cannot tell a repetition from other work. So it holds every request on the call's channel, and an
  *    identical request on any other channel.
- * D2 Another item of a loop and another undo handler are other work, unless they make the very same request.
+ * D2 Another item of a parallel loop and another undo handler are other work, unless they make the very same request.
+ *    A loop that takes its items one by one may try one thing in several ways, so its next item is held.
  * D3 The doubt ends when a person retries or moves the step that it holds, or when a saga finds the call failed or undoes it.
  * D4 A model may abandon a healthy request on purpose: one that has lost a race to a result, or that its service has accepted.
  *    That is no doubt, unless a timer or an operator has given up waiting.
+ * D5 A call that still waits joins them if a path beside it could repeat it (overtaken-calls.ts).
  */
 import { sha256 } from '../../../base/sha256.ts';
 import { stringifyWithValues } from '../../../definitions/data/values/value-codec.ts';
@@ -19,10 +21,9 @@ import type { SendEffect } from '../state/effect.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import { NeedsRequests } from '../state/incomplete.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
-import type { CallInDoubt, Failure, WaitOf } from '../state/snapshot.ts';
+import type { CallInDoubt, Failure, Snapshot, Wait, WaitOf } from '../state/snapshot.ts';
 import type { AdvanceContext, Stimulus } from '../state/stimulus.ts';
 import { callTarget } from './call-target.ts';
-import { mayStopCaller, mayStopEarly } from './early-stop.ts';
 
 export const CALL_IN_DOUBT = 'SUTRA.CALL.OUTCOME_UNKNOWN' satisfies CoreCode;
 
@@ -38,39 +39,89 @@ const GIVING_UP: ReadonlySet<Stimulus['kind']> = new Set([
   'cancelCall',
 ]);
 
+/** A message and a timer are events too, unless they belong to a call. */
+const EVENTS: ReadonlySet<Stimulus['kind']> = new Set([
+  'signal',
+  'completeUserTask',
+  'launchActivity',
+  'setVariables',
+  'setCallVariables',
+  'move',
+  'modify',
+]);
+
 export type SentRequest = Pick<SendEffect, 'channel' | 'headers' | 'body'>;
+
+/** Says which healthy requests count as in doubt. */
+interface HealthyRequests {
+  readonly inFlight: boolean;
+  readonly accepted: boolean;
+}
 
 export class CallsInDoubt {
   all: readonly CallInDoubt[];
-  /** The kind of the turn's stimulus. */
-  cause: Stimulus['kind'] = 'start';
+  /** An event has come since the waits below this id began (D5). */
+  overtakenBelow: number;
+  /** The token or scope whose timer fires in this turn. */
+  timerHolder: LiveToken | LiveScope | null = null;
+  #cause: Stimulus['kind'] = 'start';
   #endsRace = false;
   readonly #tokens: ReadonlyMap<number, LiveToken>;
+  readonly #firstNewId: number;
 
-  constructor(tokens: ReadonlyMap<number, LiveToken>, stored: readonly CallInDoubt[] = []) {
+  constructor(tokens: ReadonlyMap<number, LiveToken>, before: Snapshot) {
     this.#tokens = tokens;
-    this.all = stored;
+    this.#firstNewId = before.nextSequence;
+    this.all = before.callsInDoubt ?? [];
+    this.overtakenBelow = before.overtakenBelow ?? 0;
   }
 
-  /** Whether the request of a call that stops waiting heeds doubt, and may have had its effect. @throws NeedsRequests */
-  isInDoubt(context: AdvanceContext, wait: WaitOf<'call'>): boolean {
+  beginTurn(cause: Stimulus['kind']): void {
+    this.#cause = cause;
+    if (EVENTS.has(cause)) this.noteEvent();
+  }
+
+  noteEvent(timerHolder: LiveToken | LiveScope | null = null): void {
+    this.overtakenBelow = this.#firstNewId;
+    this.timerHolder = timerHolder;
+  }
+
+  isOvertaken(wait: Wait): wait is WaitOf<'call'> {
+    return wait.kind === 'call' && wait.digest !== undefined && wait.id < this.overtakenBelow;
+  }
+
+  /**
+   * Whether the call's request heeds doubt, and may have had its effect.
+   * @param counts by default, what holds for a call that stops waiting (D4)
+   * @throws NeedsRequests
+   */
+  isInDoubt(
+    context: AdvanceContext,
+    wait: WaitOf<'call'>,
+    counts: HealthyRequests = { inFlight: !this.#endsRace, accepted: GIVING_UP.has(this.#cause) },
+  ): boolean {
     if (wait.digest === undefined || wait.kept !== undefined || context.requestOf === undefined) return false;
-    if (wait.acceptedWith !== undefined) return GIVING_UP.has(this.cause);
+    if (wait.acceptedWith !== undefined) return counts.accepted;
     const request = context.requestOf(wait.idempotencyKey);
     if (request === undefined) throw new NeedsRequests();
     // A request that is gone was discarded, and only its row knew the outcome.
     if (request === null) return true;
-    return request.keepsKey === true && (request.isInDoubt || !this.#endsRace);
+    if (request.mayHaveArrived !== true) return false;
+    return counts.inFlight || request.hasFailedInDoubt === true || request.isInDoubt;
   }
 
   /** Runs the interruption of the branches or runs that another has outrun (D4). */
   endRace(interrupt: () => void): void {
-    this.#endsRace = this.cause === 'message';
+    this.#endsRace = this.#cause === 'message';
     try {
       interrupt();
     } finally {
       this.#endsRace = false;
     }
+  }
+
+  has(waitId: number): boolean {
+    return this.all.some(({ id }) => id === waitId);
   }
 
   add({ id: tokenId, scope }: LiveToken, wait: WaitOf<'call'>): void {
@@ -84,9 +135,9 @@ export class CallsInDoubt {
 
   /** @throws ElementFailure if the token's request could repeat a call in doubt */
   hold(context: AdvanceContext, token: LiveToken, channel: string, digest: string): void {
-    const runs = new Map(runsAround(token.scope));
+    const runs = runsAround(token.scope);
     const isOtherWork = (call: CallInDoubt): boolean =>
-      call.digest !== digest && call.runs.some(([group, run]) => (runs.get(group) ?? run) !== run);
+      call.digest !== digest && areOtherRuns(runs, call.runs);
     const isAlike = (call: CallInDoubt): boolean =>
       call.digest === digest ||
       [call.channel, currentChannelOf(context, token.scope, call)].includes(channel);
@@ -100,12 +151,24 @@ export class CallsInDoubt {
 
   /** Ends the doubt of which the failure has told a person. */
   confirm(failure: Failure | null): void {
-    if (failure?.code === CALL_IN_DOUBT)
-      this.all = this.all.filter(({ tokenId }) => tokenId !== failure.tokenId);
+    if (failure?.code !== CALL_IN_DOUBT) return;
+    this.all = this.all.filter(({ tokenId }) => tokenId !== failure.tokenId);
+    this.overtakenBelow = 0;
   }
 
   forget(waitId: number): void {
     this.all = this.all.filter(({ id }) => id !== waitId);
+  }
+
+  /** The result does not depend on which parts are loaded, so any wide loop counts as having a call that waits. */
+  addTo(snapshot: Snapshot, root: LiveScope): Snapshot {
+    const { all: callsInDoubt, overtakenBelow } = this;
+    const withCalls = callsInDoubt.length === 0 ? snapshot : { callsInDoubt, ...snapshot };
+    if (overtakenBelow === 0) return withCalls;
+    const mayHaveAny =
+      snapshot.waits.some((wait) => this.isOvertaken(wait)) ||
+      (root.graph.rules.keepsKeysInDoubt && snapshot.tokens.some(({ loop }) => loop?.isParted === true));
+    return mayHaveAny ? { overtakenBelow, ...withCalls } : withCalls;
   }
 }
 
@@ -128,21 +191,24 @@ function currentChannelOf(
   return node !== undefined && 'implementation' in node ? callTarget(node)?.channel : undefined;
 }
 
-/** Lists the undo handler and the items that the scope works on (D2). */
-function runsAround(innermost: LiveScope): CallInDoubt['runs'] {
+/** Lists the undo handler and the items of parallel loops that the scope works on (D2). */
+export function runsAround(innermost: LiveScope): CallInDoubt['runs'] {
   const items: [group: number, run: number][] = [];
   let handlerId = 0;
-  let stopsCallers = false;
   for (let scope = innermost; scope.owner !== null; scope = scope.owner.scope) {
     const { kind, id, index, owner, graph, elementId } = scope;
     if (kind === 'handler' || kind === 'restored') handlerId ||= id;
-    stopsCallers ||= kind === 'called' && mayStopCaller(graph);
-    if (kind !== 'frame' || index === undefined || stopsCallers) continue;
+    if (kind !== 'frame' || index === undefined) continue;
     const node = graph.node(elementId);
     const loop = isActivity(node) ? node.loop : null;
-    if (loop?.kind === 'multiInstance' && !mayStopEarly(graph, node, loop)) items.push([owner.id, index]);
+    if (loop?.kind === 'multiInstance' && !loop.isSequential && loop.maxActiveRuns !== 1)
+      items.push([owner.id, index]);
   }
   return [[0, handlerId], ...items];
+}
+
+export function areOtherRuns(one: CallInDoubt['runs'], other: CallInDoubt['runs']): boolean {
+  return one.some(([group, run]) => other.some(([its, itsRun]) => its === group && itsRun !== run));
 }
 
 function heldText({ elementId }: LiveToken, calls: readonly CallInDoubt[]): string {

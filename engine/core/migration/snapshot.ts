@@ -1,5 +1,7 @@
 /** Rewrites a snapshot for the new model. Tokens, scopes and waits keep their numeric ids, and get the new element ids. */
+import { http, transportKindOf } from '../../../definitions/notations/channels/transports.ts';
 import { withUserTaskFacts } from '../data/user-task-facts.ts';
+import { channelsAt } from '../semantics/send.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { Failure, Part, Scope, Snapshot, Token, Wait } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
@@ -102,8 +104,14 @@ function migratedWait(step: Step, pairs: ProcessPairs, { kept, withdrawnIds }: E
     return index === 0 ? { ...rest, elementId } : { ...rest, elementId, trigger: index };
   }
   const pair = pairs.of(step.scopeOf(wait));
+  if (pair === null) return wait;
+  const elementId = pair.nodeId(wait.elementId);
+  if (wait.kind === 'call' && wait.digest === undefined && pair.to.rules.keepsKeysInDoubt) {
+    const channel = channelsAt(step, step.scopeOf(wait))?.outgoingOf?.(wait.requestChannel);
+    if (transportKindOf(channel) === http) return { ...wait, elementId, digest: '' };
+  }
   // A user task's missing settings are filled in, because the commit updates its row only if it has settings.
-  return pair === null ? wait : { ...withUserTaskFacts(step, wait), elementId: pair.nodeId(wait.elementId) };
+  return { ...withUserTaskFacts(step, wait), elementId };
 }
 
 function migratedFailure(step: Step, pairs: ProcessPairs, failure: Failure): Failure {

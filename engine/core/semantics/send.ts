@@ -5,6 +5,7 @@ import type { SendDefinition } from '../../../definitions/model/model.ts';
 import type { ChannelDefinition } from '../../../definitions/model/package-model.ts';
 import { http, transportKindOf } from '../../../definitions/notations/channels/transports.ts';
 import { digestOf, type SentRequest } from '../calls/calls-in-doubt.ts';
+import { doubtOvertakenCalls } from '../calls/overtaken-calls.ts';
 import { auditSend } from '../data/audit.ts';
 import { evaluateVariables } from '../data/copied-values.ts';
 import { evaluate, evaluateHeaders, kindOf } from '../data/evaluate.ts';
@@ -99,8 +100,13 @@ export function digestForDoubt(step: Step, scope: LiveScope, request: SentReques
   return scope.graph.rules.keepsKeysInDoubt || channel?.effect === 'once' ? digestOf(request, channel) : null;
 }
 
-/** A request that only reads may go, since that is how a model asks for an outcome. @throws ElementFailure */
+/**
+ * A request that only reads may go, since that is how a model asks for an outcome.
+ * @throws ElementFailure, NeedsParts, NeedsRequests
+ */
 export function holdRepetition(step: Step, token: LiveToken, request: SentRequest): void {
+  const digest = step.callsInDoubt.overtakenBelow === 0 ? null : digestForDoubt(step, token.scope, request);
+  if (digest !== null) doubtOvertakenCalls(step, token, request.channel, digest);
   if (step.callsInDoubt.all.length === 0) return;
   const channel = channelsAt(step, token.scope)?.outgoingOf?.(request.channel);
   if (!onlyReads(channel, request))

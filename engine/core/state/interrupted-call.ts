@@ -73,8 +73,10 @@ export interface RequestState {
   readonly busyUntilMs: number | null;
   /** An attempt has ended without telling whether it had an effect. */
   readonly isInDoubt: boolean;
-  /** The request goes over HTTP, and is in flight or in doubt. It must not be repeated under a new key. */
-  readonly keepsKey?: boolean;
+  /** The request is a delivery that does more than read, and is in flight or in doubt. */
+  readonly mayHaveArrived?: boolean;
+  /** An attempt of the delivery has ended in doubt, whether or not its terms heed that. */
+  readonly hasFailedInDoubt?: boolean;
   /** This is null for a task. */
   readonly delivery?: DeliveryStanding | null;
   /** The task or delivery is out of attempts. */

@@ -78,6 +78,7 @@ function serialize(snapshot: Snapshot, scopes: readonly StoredScope[]): string {
     overwrites: snapshot.overwrites,
     interruptedCalls: snapshot.interruptedCalls,
     callsInDoubt: snapshot.callsInDoubt,
+    overtakenBelow: snapshot.overtakenBelow,
     undoDeploymentIds: snapshot.undoDeploymentIds,
     revisions: snapshot.revisions,
     agenda: snapshot.agenda,

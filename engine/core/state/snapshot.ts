@@ -47,6 +47,8 @@ export interface Snapshot {
   readonly interruptedCalls?: readonly InterruptedCall[];
   /** No request may repeat these calls (calls/calls-in-doubt.ts). Only a package of format 8 has any. */
   readonly callsInDoubt?: readonly CallInDoubt[];
+  /** An event has come since the calls below this wait id began (calls/overtaken-calls.ts). This needs format 8 too. */
+  readonly overtakenBelow?: number;
   /** Flows of these other deployments have left steps to undo, so each turn needs their models. */
   readonly undoDeploymentIds?: readonly string[];
   /** These are the revisions of data store records as they were last read (semantics/store-records.ts). */
@@ -351,7 +353,10 @@ export type Wait =
       readonly kept?: KeptOutcome;
       /** The service has taken the request with this HTTP status, and the call waits for a later response. */
       readonly acceptedWith?: number;
-      /** A request over HTTP has this if it heeds doubt, so that its repetition can be recognised (calls/calls-in-doubt.ts). */
+      /**
+       * A request over HTTP has this if it heeds doubt, so that its repetition can be recognised (calls/calls-in-doubt.ts).
+       * It is empty if the call heeds doubt only since a migration.
+       */
       readonly digest?: string;
       /** The local variables of a task that has no scope of its own (local-variables.ts). */
       readonly locals?: Context;
@@ -371,7 +376,7 @@ export type Wait =
   /** An ad hoc sub-process that waits for someone to launch an activity or to complete it. */
   | (WaitBase & { readonly kind: 'ad-hoc' });
 
-/** A call that has ended while its request may have had its effect. */
+/** A call whose request may have had its effect, and without whose outcome the instance has gone on. */
 export interface CallInDoubt {
   /** The id of the call's wait. It is null if the call stands for others too, whose doubt its own outcome must not end. */
   readonly id: number | null;
@@ -383,7 +388,7 @@ export interface CallInDoubt {
   readonly idempotencyKey: string;
   readonly digest: string;
   /**
-   * Says which work the call belongs to. Each loop around it gives a pair of the loop's token id and the item's index.
+   * Says which work the call belongs to. Each parallel loop around it gives a pair of the loop's token id and the item's index.
    * The pair of group 0 has the scope id of the undo handler that made the call, or 0 if none did.
    */
   readonly runs: readonly (readonly [group: number, run: number])[];

@@ -153,7 +153,7 @@ export class Step {
     this.scopes = scopes;
     this.waits = waits;
     this.parts = parts;
-    this.callsInDoubt = new CallsInDoubt(tokens, snapshot.callsInDoubt);
+    this.callsInDoubt = new CallsInDoubt(tokens, snapshot);
     const root = scopes.get(0);
     if (root === undefined) throw new InvariantError('the snapshot has no root scope');
     this.root = root;
@@ -430,8 +430,9 @@ export class Step {
     for (const wait of holder.waits) this.withdrawWait(wait);
   }
 
-  /** Notes that a call ends although its request may have had its effect. Call this before its wait is removed. */
+  /** Notes that the instance goes on although a call's request may have had its effect. The call's wait must still exist. */
   leaveInDoubt(wait: WaitOf<'call'>): void {
+    if (this.callsInDoubt.has(wait.id)) return;
     const token = this.holderOf(wait);
     if ('tokens' in token) throw new InvariantError(`the call ${wait.id} has no token`);
     this.callsInDoubt.add(token, wait);
@@ -518,8 +519,7 @@ export class Step {
       snapshot = { compensations: main.compensations, ...snapshot };
     const { undoDeploymentIds } = this;
     if (undoDeploymentIds && this.endedAs === null) snapshot = { undoDeploymentIds, ...snapshot };
-    const callsInDoubt = this.callsInDoubt.all;
-    if (callsInDoubt.length > 0 && this.endedAs === null) snapshot = { callsInDoubt, ...snapshot };
+    if (this.endedAs === null) snapshot = this.callsInDoubt.addTo(snapshot, this.root);
     const revisions = this.#revisions === null ? this.before.revisions : Object.fromEntries(this.#revisions);
     if (revisions !== undefined && this.endedAs === null) snapshot = { revisions, ...snapshot };
     snapshot = this.compensations.values.addTo(snapshot);

@@ -95,8 +95,8 @@ export type Stimulus =
       readonly shownCode?: string;
       /** The call's request has attempts of its own, and has been given up. A handler that names the failure takes it. */
       readonly isTerminal?: true;
-      /** The request may have had its effect, so `q:retry` must not repeat it under a new key. */
-      readonly keepsKey?: true;
+      /** The request may have had its effect. A call that heeds doubt must not be repeated under a new key. */
+      readonly isInDoubt?: true;
       readonly isKept?: true;
       readonly minDelayMs?: number;
       readonly doubt?: Doubt;

@@ -20,7 +20,8 @@ export interface LockedRequest {
   readonly idempotencyKey: string;
   readonly busyUntilMs: number | null;
   readonly isInDoubt: boolean;
-  readonly keepsKey: boolean;
+  readonly mayHaveArrived: boolean;
+  readonly hasFailedInDoubt: boolean;
   readonly delivery: DeliveryStanding | null;
   readonly isTerminal: boolean;
   readonly failureMessage: string | null;
@@ -45,7 +46,7 @@ WITH deliveries AS (
     o.state <> 'poisoned' AND o.attempts > COALESCE((o.policy ->> 'failedAttempt')::integer, 0) AS has_begun,
     o.policy @> '{"isInDoubt": true}' OR (o.state <> 'poisoned' AND ${HAS_LOST_ATTEMPT})
       OR (${heedsDoubt('o')} AND o.doubt_since IS NOT NULL) AS is_in_doubt,
-    ${heedsDoubt('o')} AND ${isInDoubt('o')} AS keeps_key,
+    ${isInDoubt('o')} AS may_have_arrived, o.doubt_since IS NOT NULL AS has_failed_in_doubt,
     CASE WHEN o.state <> 'poisoned' AND o.attempts > COALESCE(o.failed_attempt, 0) AND o.visible_at > now() THEN 'in-flight'
       WHEN ${isInDoubt('o')} THEN 'in-doubt' ELSE 'not-done' END AS delivery,
     CASE WHEN (o.policy ->> 'failedAttempt')::integer > 0 THEN 'unstated' END AS doubt,
@@ -56,7 +57,7 @@ WITH deliveries AS (
 ),
 tasks AS (
   SELECT t.id, t.idempotency_key, t.visible_at, t.lock_owner IS NOT NULL,
-    t.policy @> '{"isInDoubt": true}' OR t.lost_locks > 0, false, NULL,
+    t.policy @> '{"isInDoubt": true}' OR t.lost_locks > 0, false, false, NULL,
     COALESCE(t.policy ->> 'doubt', CASE WHEN t.failures > 0 AND t.policy ->> 'isUndoable' IS NULL THEN 'unstated' END),
     t.state = 'failed',
     CASE WHEN t.state = 'failed' THEN t.last_error END,
@@ -70,7 +71,8 @@ tasks AS (
 SELECT id, idempotency_key AS "idempotencyKey",
   CASE WHEN has_begun AND visible_at > now() THEN ceil(extract(epoch FROM visible_at) * 1000)::double precision END
     AS "busyUntilMs",
-  is_in_doubt OR (has_begun AND visible_at <= now()) AS "isInDoubt", doubt, keeps_key AS "keepsKey",
+  is_in_doubt OR (has_begun AND visible_at <= now()) AS "isInDoubt", doubt,
+  may_have_arrived AS "mayHaveArrived", has_failed_in_doubt AS "hasFailedInDoubt",
   delivery, is_terminal AS "isTerminal",
   failure_message AS "failureMessage", failure_code AS "failureCode", hidden_spans AS "hiddenSpans"
 FROM (TABLE deliveries UNION ALL TABLE tasks) AS request`,

@@ -131,7 +131,7 @@ async function fireTimer(id) {
 for (const [title, name, expected] of [
   ['a second connector task to the same URL sends nothing', 'same', 'OUTCOME_UNKNOWN 1'],
   ['a connector task to another URL goes', 'other', 'done 2'],
-  ['the next item goes if a gateway only filters the items', 'filters', 'done 2'],
+  ['the next item is held if a gateway only filters the items', 'filters', 'OUTCOME_UNKNOWN 1'],
   ['the next item is held if a gateway reads what a task has written', 'skips', 'OUTCOME_UNKNOWN 1'],
   ['the next item is held if a gateway reads what a worker may write', 'worker', 'OUTCOME_UNKNOWN 1'],
   ['the next item is held if an error event can end the loop', 'error', 'OUTCOME_UNKNOWN 1'],

@@ -14,13 +14,28 @@ const tried = (step, handler = '{ set: { isUnpaid: true } }', code = TERMINAL) =
 const flow = (...steps) => `steps: [${steps.join(', ')}, { end: done }]`;
 const each = (list, step, more = '') =>
   `{ for-each: item, in: '=${list}', one-by-one: true, ${more} steps: [${step}] }`;
+const together = (list, step, more) => each(list, step, more).replace('one-by-one: true,', '');
 const NOTED = '{ set: { note: unknown } }';
 const AGAIN = call('again', '', '2');
 const REFUNDED = `compensate: [${call('refund', '', '"refund"')}]`;
 const inTime = (step, handler, after = 'P1D') =>
   `{ try: [${step}], on-timeout: { after: ${after}, steps: [${handler}] } }`;
+const SLOW = call('first', '', 'item').replace('retry: 1', 'retry: { attempts: 2, delay: PT1H }');
+const FIRST = SLOW.replace('=item', '=1');
+const ERRAND = '{ call: errand }';
+const reminded = (step, handler) => inTime(step, handler).replace('after:', 'continue: true, after:');
+const beside = (steps) => flow(`{ parallel: [[${FIRST}], [${steps}]] }`);
 
 const flows = {
+  reminds: flow(reminded(FIRST, AGAIN)),
+  slow: `steps: [${FIRST}]`,
+  watches: flow(reminded('{ flow: slowEDITION }', AGAIN)),
+  hedges: beside(`{ wait: { timer: P1D } }, ${call('again', '', '1')}`),
+  meets: beside(`{ wait: { timer: P1D } }, ${AGAIN}`),
+  detours: flow(reminded(FIRST, `${ERRAND}, ${AGAIN}`)),
+  follows: beside(`${ERRAND}, ${AGAIN}`),
+  loops: flow(reminded(together('[1, 2]', SLOW), together('[3, 4]', AGAIN, 'id: others,'))),
+  wide: flow(reminded(together('for n in 1..8 return n', SLOW), AGAIN)),
   again: flow(tried(call('first'), AGAIN)),
   later: flow(tried(call('first')), AGAIN, call('third', '', '3')),
   round: flow(`{ repeat: { at-most: 2 }, steps: [${tried(call('first'))}] }`),
@@ -35,6 +50,8 @@ const flows = {
     tried(call('first', '', '"POST"', 'either'), call('ask', '', '"GET"', 'either')),
     call('again', '', '"POST"', 'either'),
   ),
+  queued: flow(together('[1, 2, 3]', tried(call('first', '', 'item'), NOTED), 'at-once: 2,')),
+  single: flow(together('[1, 2, 3]', tried(call('first', '', 'item'), NOTED), 'at-once: 1,')),
   items: flow(each('[1, 2, 3]', tried(call('first', '', 'item'), NOTED))),
   tries: flow(each('[1, 2, 3]', tried(call('first'), NOTED))),
   cards: flow(each('[1, 2, 3]', tried(call('first', '', 'item'), NOTED), 'until: =script = null,')),
@@ -78,9 +95,9 @@ const flows = {
   ),
   alias: flow(tried(call('first'), call('again', '', 'null', 'other'))),
   twice: flow(
-    `{ repeat: { at-most: 2 }, steps: [${each('[1, 2]', tried(call('first', '', 'item'), NOTED))}] }`,
+    `{ repeat: { at-most: 2 }, steps: [${together('[1, 2]', tried(call('first', '', 'item'), NOTED))}] }`,
   ),
-  many: flow(each('for n in 1..120 return n', tried(call('first', '', 'item'), NOTED))),
+  many: flow(together('for n in 1..120 return n', tried(call('first', '', 'item'), NOTED), 'at-once: 2,')),
   branches: flow(tried(call('first')), `{ parallel: [[${AGAIN}], [${call('third', '', '3')}]] }`),
   undone: flow(call('paid', REFUNDED), tried(call('first', '', '1'), '{ compensate: all }')),
   deadline: flow(inTime(call('first'), AGAIN)),
@@ -107,13 +124,14 @@ const channels = {
   once: 'effect: once',
   either: `request: { method: =item, query: { script: =string(script) } }`,
 };
+const WORKERS = '  - { name: work, transport: pull }\n  - { name: errand, transport: pull }';
 
 let shop;
 before(async () => {
   shop = await startShop();
   for (const edition of [5, 6]) {
     const texts = Object.entries(flows).map(([name, text]) => [name, text.replace('EDITION', edition)]);
-    await shop.deploy(edition, channels, Object.fromEntries(texts), '  - { name: work, transport: pull }');
+    await shop.deploy(edition, channels, Object.fromEntries(texts), WORKERS);
   }
 });
 after(() => shop.stop());
@@ -127,6 +145,11 @@ const fireTimer = async (id) => {
   const { id: waitId } = (await shop.engine.instance(id)).waits.find(({ kind }) => kind === 'timer');
   await shop.engine.post(`/sutra/instances/${id}/timers/${waitId}/fire`, {});
 };
+const failedOnce = (id) =>
+  eventually(async () => {
+    const { deliveries } = (await shop.engine.get(`/sutra/deliveries?instanceId=${id}`)).body;
+    return deliveries.find(({ lastError }) => lastError);
+  });
 const held = async (name) => {
   const id = await shop.start(name, ['hold', 200]);
   await eventually(() => shop.keysOf(id)[0]);
@@ -148,16 +171,18 @@ test('a step that could repeat a call in doubt sends nothing, and other work goe
     ['skips6', 'OUTCOME_UNKNOWN 1', 'done 2'],
     ['derives6', 'OUTCOME_UNKNOWN 1', 'done 2'],
     ['throws6', 'OUTCOME_UNKNOWN 1', 'paid 2'],
-    ['declines6', 'done 2', 'done 2'],
-    ['counts6', 'done 2', 'done 2'],
+    ['declines6', 'OUTCOME_UNKNOWN 1', 'done 2'],
+    ['counts6', 'OUTCOME_UNKNOWN 1', 'done 2'],
     ['alias6', 'OUTCOME_UNKNOWN 1', 'done 2'],
     ['twice6', 'OUTCOME_UNKNOWN 2', 'done 4'],
     ['reads6', 'OUTCOME_UNKNOWN 2', 'done 3'],
     ['asks6', 'done 2', 'done 2'],
     ['wallet6', 'OUTCOME_UNKNOWN 1', 'done 2'],
-    ['lines6', 'done 2', 'done 2'],
-    ['items6', 'done 3', 'done 3'],
-    ['polls6', 'done 2', 'done 2'],
+    ['lines6', 'OUTCOME_UNKNOWN 1', 'done 2'],
+    ['items6', 'OUTCOME_UNKNOWN 1', 'done 3'],
+    ['polls6', 'OUTCOME_UNKNOWN 1', 'done 2'],
+    ['queued6', 'done 3', 'done 3'],
+    ['single6', 'OUTCOME_UNKNOWN 1', 'done 3'],
     ['again5', 'done 2', 'done 2'],
   ];
   const found = rows.map(async ([name]) => [
@@ -202,6 +227,74 @@ test('a migration that renames the channel keeps the doubt', async () => {
   assert.equal(body.status, 'running', JSON.stringify(body));
   await fireTimer(id);
   assert.equal(await stateOf(id), 'OUTCOME_UNKNOWN 1');
+});
+
+test('a request of edition 5 holds its repetition once its instance is migrated to edition 6', async () => {
+  const deploy = (name, step, edition) => {
+    const channel = `name: ${name}, transport: http, bind: '${shop.url}'`;
+    const files = flowPackage([channel], { [name]: flow(step) }, name, String(edition));
+    return shop.engine.deploy({ ...files, 'package.yaml': `${files['package.yaml']}\nedition: ${edition}` });
+  };
+  const slow = (name) =>
+    call('first', '', '1', name).replace('retry: 1', 'retry: { attempts: 2, delay: PT1H }');
+  const again = (name) => call('again', '', '2', name);
+  const rows = [
+    ['refused', tried(slow('refused'), again('refused')), [500, 409, 200], 'OUTCOME_UNKNOWN 2'],
+    ['late', inTime(slow('late'), again('late')), [500, 200], 'OUTCOME_UNKNOWN 1'],
+    ['busy', tried(slow('busy'), again('busy')), [503, 503, 200], 'done 3'],
+  ];
+  for (const [name, step, script, expected] of rows) {
+    await deploy(name, step, 5);
+    const id = await shop.start(name, script);
+    await failedOnce(id);
+    const deploymentId = await deploy(name, step, 6);
+    await shop.engine.post(`/admin/instances/${id}/migrate`, { deploymentId });
+    await (name === 'late' ? fireTimer(id) : shop.passTime(id, 'PT1M'));
+    assert.equal(await stateOf(id), expected, name);
+  }
+});
+
+test('a path that an event has started does not repeat a call that still waits', async () => {
+  const rows = [
+    ['reminds6', 'hold', 'held'],
+    ['reminds6', 500, 'held'],
+    ['reminds6', 202, 'held'],
+    ['reminds6', 503, 'sent'],
+    ['reminds5', 500, 'sent'],
+    ['watches6', 'hold', 'held'],
+    ['hedges6', 'hold', 'held'],
+    ['meets6', 500, 'held'],
+    ['meets6', 'hold', 'sent'],
+    ['meets6', 202, 'sent'],
+    ['detours6', 500, 'held'],
+    ['detours6', 'hold', 'sent'],
+    ['follows6', 500, 'sent'],
+    ['loops6', 500, 'held'],
+    ['wide6', 500, 'held'],
+  ];
+  const found = [];
+  for (const [name, first] of rows) {
+    const id = await shop.start(name, first === 500 ? [first] : [first, 200]);
+    if (first === 'hold') await eventually(() => shop.keysOf(id)[0]);
+    else await (first === 202 ? shop.settled(id) : failedOnce(id));
+    if (name !== 'follows6') await fireTimer(id);
+    if (name === 'follows6' || name === 'detours6')
+      await shop.engine.complete(await shop.engine.fetchTask('errand'), {});
+    const { failure } = await shop.engine.instance(id);
+    found.push([name, first, failure?.code === 'SUTRA.CALL.OUTCOME_UNKNOWN' ? 'held' : (failure ?? 'sent')]);
+  }
+  assert.deepEqual(found, rows);
+});
+
+test('only a retry of the one instance lets a request go beside a call in doubt', async () => {
+  const id = await shop.start('reminds6', [500, 200]);
+  await failedOnce(id);
+  await fireTimer(id);
+  await run('instance', 'retry', '--process', 'reminds6');
+  assert.equal((await shop.engine.instance(id)).failure.elementId, 'again');
+  await run('instance', 'retry', id);
+  await eventually(() => shop.keysOf(id)[1]);
+  assert.equal((await shop.engine.instance(id)).status, 'running');
 });
 
 test('a retry or a move of many instances ends no doubt, and a move of one does', async () => {
@@ -284,7 +377,9 @@ test('doubt that arises while another branch has failed outlasts the repair of t
 });
 
 test('a loop stops for a person after 101 calls in doubt', async () => {
-  const { state, sent, incident } = await shop.order('many6', [500]);
-  assert.deepEqual([state, sent], ['OUTCOME_UNKNOWN', 101]);
+  const { id, state, incident } = await shop.order('many6', [500]);
+  assert.equal(state, 'OUTCOME_UNKNOWN');
+  // Two items run at once, so the other may have been sent too.
+  assert.ok([101, 102].includes(shop.keysOf(id).length));
   assert.match(incident.message, /those that the history names/);
 });
