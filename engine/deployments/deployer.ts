@@ -174,7 +174,7 @@ export class Deployer {
     const overCeilings = await this.#checkCeilings(compiled);
     const { model, faults } = registry.withEnvironment(compiled);
     await this.#checkTransports(model);
-    this.#checkFunctions(model);
+    await this.#checkFunctions(model);
     checkAccess(model, access);
     const report = [
       ...missingSecrets(model, access),
@@ -323,12 +323,12 @@ export class Deployer {
     return [...warnings.values()];
   }
 
-  #checkFunctions(model: PackageModel): void {
+  async #checkFunctions(model: PackageModel): Promise<void> {
     const unknown = [...model.processes.values()].flatMap((process) => this.#unknownFunctions(process));
     const [first] = unknown;
     if (first === undefined) return;
     throw new EngineError(first.code, first.message, {
-      attributes: { findings: unknown },
+      attributes: { findings: await named(unknown, model) },
       place: first.place,
     });
   }

@@ -28,7 +28,7 @@ export function* withElementNames(
   const needsNames = (finding: Finding): boolean => {
     const { severity, message, place } = finding;
     // Such an error may say that a file is too large to read.
-    if (severity === 'error' && place.elementId === undefined) return false;
+    if (severity === 'error' && place.line === undefined) return false;
     return isReworded(finding) || TOOL_ID.test(`${place.elementId ?? ''} ${message}`);
   };
   if (!findings.some(needsNames)) return findings;
@@ -58,7 +58,16 @@ function findName(
   const own = byFile.get(file)?.get(id);
   if (own !== undefined) return own;
   const [other, second] = [...byFile.values()].flatMap((names) => names.get(id) ?? []);
-  return other?.isGenerated === true && second === undefined ? other : undefined;
+  return other?.isGenerated === true && second === undefined ? other : ownerOf(id, byFile.get(file));
+}
+
+/** The elements that a step becomes, such as its join, have the step's id with a suffix. */
+function ownerOf(id: string, names: ElementNames | undefined): ElementName | undefined {
+  for (let end = id.lastIndexOf('-'); end > 0; end = id.lastIndexOf('-', end - 1)) {
+    const owner = names?.get(id.slice(0, end));
+    if (owner?.kind === 'step') return { ...owner, isGenerated: false };
+  }
+  return undefined;
 }
 
 function reworded(message: string, find: FindName): string {

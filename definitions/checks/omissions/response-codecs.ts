@@ -1,0 +1,43 @@
+/** Reports an HTTP channel without a codec whose responses are read by their fields. A text has none, so each would be null. */
+import { quoteText } from '../../../base/quote-text.ts';
+import type { CompiledExpression } from '../../feel.ts';
+import { childExpressions, type Expression } from '../../feel/ast.ts';
+import type { ProcessDefinition } from '../../model/model.ts';
+import type { ChannelDefinition } from '../../model/package-model.ts';
+import { expressionsOf } from '../../model/variables/reads-and-writes.ts';
+import { isCalledOverHttp } from '../calls/doubtful-requests.ts';
+import { warning, type LintCheck } from '../lint/lint-check.ts';
+
+export const checkResponseCodecs: LintCheck = (model) =>
+  [...model.channels.values()].flatMap((channel) => {
+    const { name, codec, schemaName, connector, place } = channel;
+    if (codec !== null || schemaName !== null || connector?.isOfModel === true) return [];
+    if (!isCalledOverHttp(channel, model) || !isReadByFields(channel, [...model.processes.values()])) return [];
+    const message = `Fields of the responses on channel ${quoteText(name)} are read, but it has no codec, so a maintenance page, or JSON that is labelled as text, is accepted as a text without fields; give the channel codec: json, or the codec of its service`;
+    return warning('SUTRA.LINT.CODEC_MISSING', place, message);
+  });
+
+function isReadByFields({ name, connector }: ChannelDefinition, processes: readonly ProcessDefinition[]): boolean {
+  const result = connector?.result ?? null;
+  if (result !== null && !isName(result.tree, 'body')) return readsFields([result], 'body');
+  return processes.some((process) =>
+    [...process.nodes.values()].some((node) => {
+      if (!('responseSource' in node) || node.responseSource !== null || node.outputVariable === null) return false;
+      const { implementation } = node;
+      const isOnChannel = implementation.kind === 'channel' && implementation.channel === name;
+      return isOnChannel && readsFields(expressionsOf(process), node.outputVariable);
+    }),
+  );
+}
+
+function readsFields(expressions: readonly CompiledExpression[], variable: string): boolean {
+  const isWhole = (tree: Expression): boolean =>
+    isName(tree, variable) || (tree.kind === 'filter' && isWhole(tree.source));
+  const reads = (tree: Expression): boolean =>
+    (tree.kind === 'path' && isWhole(tree.source)) || childExpressions(tree).some(reads);
+  return expressions.some(({ tree }) => reads(tree));
+}
+
+function isName(tree: Expression, name: string): boolean {
+  return tree.kind === 'name' && tree.name === name;
+}
