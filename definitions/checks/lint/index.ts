@@ -23,6 +23,7 @@ import { checkDecisionInputs } from '../omissions/decision-inputs.ts';
 import { checkLiteralRequests } from '../omissions/literal-requests.ts';
 import { checkOneSidedAliases } from '../omissions/one-sided-aliases.ts';
 import { checkDroppingBuffers } from '../omissions/package-options.ts';
+import { checkResponseCodecs } from '../omissions/response-codecs.ts';
 import { checkUnfinishedElements } from '../omissions/unfinished-elements.ts';
 import { checkZonelessDeadlines } from '../omissions/zoneless-deadlines.ts';
 import { checkPaths } from '../paths/check-paths.ts';
@@ -87,6 +88,7 @@ const packageChecks: readonly LintCheck[] = [
   checkPaths,
   checkErrorCodes,
   checkLaterResponses,
+  checkResponseCodecs,
   checkSpendingProbes,
   checkMissingInputs,
   checkLostUndoSteps,

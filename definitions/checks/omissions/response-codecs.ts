@@ -12,17 +12,22 @@ export const checkResponseCodecs: LintCheck = (model) =>
   [...model.channels.values()].flatMap((channel) => {
     const { name, codec, schemaName, connector, place } = channel;
     if (codec !== null || schemaName !== null || connector?.isOfModel === true) return [];
-    if (!isCalledOverHttp(channel, model) || !isReadByFields(channel, [...model.processes.values()])) return [];
+    if (!isCalledOverHttp(channel, model) || !isReadByFields(channel, [...model.processes.values()]))
+      return [];
     const message = `Fields of the responses on channel ${quoteText(name)} are read, but it has no codec, so a maintenance page, or JSON that is labelled as text, is accepted as a text without fields; give the channel codec: json, or the codec of its service`;
     return warning('SUTRA.LINT.CODEC_MISSING', place, message);
   });
 
-function isReadByFields({ name, connector }: ChannelDefinition, processes: readonly ProcessDefinition[]): boolean {
+function isReadByFields(
+  { name, connector }: ChannelDefinition,
+  processes: readonly ProcessDefinition[],
+): boolean {
   const result = connector?.result ?? null;
   if (result !== null && !isName(result.tree, 'body')) return readsFields([result], 'body');
   return processes.some((process) =>
     [...process.nodes.values()].some((node) => {
-      if (!('responseSource' in node) || node.responseSource !== null || node.outputVariable === null) return false;
+      if (!('responseSource' in node) || node.responseSource !== null || node.outputVariable === null)
+        return false;
       const { implementation } = node;
       const isOnChannel = implementation.kind === 'channel' && implementation.channel === name;
       return isOnChannel && readsFields(expressionsOf(process), node.outputVariable);

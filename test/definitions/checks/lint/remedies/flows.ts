@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { declaredSensitiveNames } from '../../../../../definitions/package/sensitive-names.ts';
+import { decodeBody } from '../../../../../engine/codec/codec.ts';
 import { instanceOf, lint, PACKAGE, STABLE } from '../../../notations/flows/flow-package.ts';
 import { calls, flow, IN, KEY, LATER, receive, remedy, sends, start } from './remedy.ts';
 
@@ -169,6 +170,26 @@ remedy(
   WITHOUT_HANDLER,
   calls(start, 'a'),
 );
+for (const [step, response, mended] of [
+  ['{ call: a }', ", response: { result: '={blocked: body.blocked}' }", 'transport: http, codec: json'],
+  [
+    '{ call: a, output: customer }, { call: b, input: { id: =customer.id } }',
+    '',
+    'codec: json, transport: http',
+  ],
+]) {
+  const channel = `{ name: a, transport: http, bind: 'https://shop.example/a', key-lifetime: PT24H${response} }`;
+  remedy(
+    'give the channel codec: json',
+    flow(step, { channels: [channel] }),
+    ['transport: http', mended],
+    (_, { channels }) => {
+      const read = (type, body) => decodeBody(channels.get('a'), type, Buffer.from(body));
+      assert.deepEqual(read('text/plain', '{"blocked":true}'), { blocked: true });
+      assert.throws(() => read('text/html', '<p>Back soon</p>'), { code: 'SUTRA.CODEC.JSON_INVALID' });
+    },
+  );
+}
 remedy(
   'map the status to accept',
   flow('{ call: a }', {
