@@ -491,6 +491,16 @@ export const behaviours = {
     now: 'A value that cannot be computed raises an incident at its step: a missing variable, a field of a string or of a variable that is null, a wrong operand or argument, or a table with one result and no matching rule. So does a `response` that cannot be computed. Other engines’ files are exempt.',
     before: 'The value is null, and the step goes on. The log says so once.',
   },
+  'sent-offsets': {
+    since: 6,
+    now: 'A date and time in a named zone leaves its instance with its offset, as in RFC 3339. Other engines’ dialects keep their forms.',
+    before: 'It leaves as FEEL writes it, with `@` and the name of its zone. Lint or the log says so.',
+  },
+  'tasks-for-somebody': {
+    since: 6,
+    now: 'A user task whose computed assignee and candidates are all empty raises an incident, unless its model has another engine’s dialect.',
+    before: 'The task is created, and is in nobody’s inbox. The log says so once.',
+  },
   'default-stable-keys': {
     since: 6,
     now: 'An idempotency key follows from the place of its step, unless the package has `stable-keys: false`.',

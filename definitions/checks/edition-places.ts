@@ -10,11 +10,13 @@ import type { ChannelDefinition, PackageModel } from '../model/package-model.ts'
 import { dialectRules, type DialectRule, type Rules } from '../model/rules.ts';
 import { DEFAULT_TERMS, editionTermsOf, type TaskTerms } from '../model/task-contract.ts';
 import { canBeInterrupted, startsParallelPath, undoableCallsOf } from '../model/undoable-calls.ts';
+import { computedPeopleOf } from '../model/user-task.ts';
 import { namesWrittenBy, readsAndWrites } from '../model/variables/reads-and-writes.ts';
 import { ANY_JOB_TYPE } from '../model/vendor-model.ts';
 import { transportKindOf } from '../notations/channels/transports.ts';
 import { isCalledOverHttp, repeatsInDoubt } from './calls/doubtful-requests.ts';
 import { servicesWithCircuit } from './calls/spending-probes.ts';
+import { nodesSendingZones } from './omissions/sent-zones.ts';
 
 /** @param moved the package under the later edition, or the same model if that edition refuses it */
 type FindPlaces = (model: PackageModel, moved: PackageModel) => readonly Place[];
@@ -171,6 +173,16 @@ export const editionPlaces: Readonly<Record<LaterBehaviour, EditionPlaces | null
   'failed-expressions': {
     find: atFallibleExpressions,
     edit: 'guard each value that may be missing, as in: if x = null then null else x.y, and give each table a last rule',
+  },
+  'sent-offsets': {
+    find: ({ processes }) => [...processes.values()].flatMap(nodesSendingZones).map(({ place }) => place),
+    edit: 'send the time as a text, which string() makes',
+  },
+  'tasks-for-somebody': {
+    find: atNodes(
+      (node, { rules }) =>
+        node.kind === 'userTask' && !rules.isOfOtherEngine && computedPeopleOf(node).length > 0,
+    ),
   },
   'default-stable-keys': { find: atProcessesThatSend, edit: 'write stable-keys: false in package.yaml' },
   'default-lost-lock': {

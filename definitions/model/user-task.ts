@@ -4,6 +4,7 @@ import { toText } from '../data/values/number-text.ts';
 import { isFeelNumber } from '../data/values/number.ts';
 import { Temporal, type Context, type Value } from '../data/values/value.ts';
 import type { CompiledExpression } from '../feel.ts';
+import { constantOf } from './constant-values.ts';
 import { timeOfValue, timerKindOf } from './time/timer-text.ts';
 import { firstTimesOf } from './time/timer-times.ts';
 
@@ -203,6 +204,24 @@ export const USER_TASK_SETTINGS: {
 };
 
 export const USER_TASK_SETTING_NAMES = Object.keys(USER_TASK_SETTINGS) as readonly UserTaskSetting[];
+
+export const ASSIGNING_SETTINGS: readonly UserTaskSetting[] = [
+  'assignee',
+  'candidateUsers',
+  'candidateGroups',
+];
+
+/**
+ * Lists the expressions that choose a task's people. It lists none if the model names somebody, or if all are constants, as in
+ * `assignee: =null`, which says that the task is for operators.
+ */
+export function computedPeopleOf({ details }: { readonly details?: UserTaskDetails }): readonly string[] {
+  const sources = (details?.settings ?? []).filter(([setting]) => ASSIGNING_SETTINGS.includes(setting));
+  if (sources.some(([, source]) => typeof source === 'string' && /[^\s,]/.test(source))) return [];
+  return sources.flatMap(([setting, source]) =>
+    typeof source === 'string' || constantOf(source) !== undefined ? [] : `${setting}: ${source.text}`,
+  );
+}
 
 /** A setting that begins with `=` is FEEL. Any other is a literal. */
 export function isSettingExpression(written: string): boolean {

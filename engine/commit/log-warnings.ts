@@ -53,6 +53,10 @@ export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void 
     } else if (event === 'expressionFailed') {
       const step = [origin.deploymentId, detail['processId'], elementId].join(' ');
       logFailedExpression(log, step, { instanceId: origin.id, elementId, ...detail });
+    } else if (event === 'taskForNobody' || event === 'zoneSent') {
+      const [name, warning] = event === 'zoneSent' ? zoneWarning(detail['hasDate'] === true) : FOR_NOBODY;
+      if (isFirst(log, [origin.deploymentId, detail['processId'], elementId, event].join(' ')))
+        log.warn(name, { instanceId: origin.id, elementId, warning, ...detail });
     } else if (event === 'conditionNull') {
       const warning = 'a condition was not true, because an operand was null';
       if (isFirst(log, [origin.deploymentId, detail['processId'], elementId, detail['operand']].join(' ')))
@@ -70,6 +74,21 @@ export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void 
 export function logFailedExpression(log: Log, step: string, fields: Readonly<Record<string, unknown>>): void {
   const warning = 'a value could not be computed, and the step went on with null in its place';
   if (isFirst(log, `${step} ${EXPRESSION_FAILED}`)) log.warn(EXPRESSION_FAILED, { warning, ...fields });
+}
+
+const FOR_NOBODY = [
+  'user-task.for-nobody',
+  'no user sees this task; edition 6 raises an incident instead',
+] as const;
+
+function zoneWarning(hasDate: boolean): readonly [name: string, warning: string] {
+  const remedy = hasDate
+    ? 'edition 6 sends its offset'
+    : 'it has no offset without a date, so add one with date and time(date, time)';
+  return [
+    'time.zone-sent',
+    `a time leaves with the name of its zone, which other programs cannot read; ${remedy}`,
+  ];
 }
 
 function preventionOf(doubt: unknown): string {

@@ -24,6 +24,7 @@ import { checkLiteralRequests } from '../omissions/literal-requests.ts';
 import { checkOneSidedAliases } from '../omissions/one-sided-aliases.ts';
 import { checkDroppingBuffers } from '../omissions/package-options.ts';
 import { checkResponseCodecs } from '../omissions/response-codecs.ts';
+import { checkSentZones } from '../omissions/sent-zones.ts';
 import { checkUnfinishedElements } from '../omissions/unfinished-elements.ts';
 import { checkZonelessDeadlines } from '../omissions/zoneless-deadlines.ts';
 import { checkPaths } from '../paths/check-paths.ts';
@@ -66,6 +67,7 @@ const processChecks: readonly ProcessCheck[] = [
   checkConstantTimers,
   checkMonthsInTimes,
   checkZonelessDeadlines,
+  checkSentZones,
   checkUnfinishedElements,
   checkTransientVariables,
   checkUnusedVariables,

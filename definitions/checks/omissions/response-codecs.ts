@@ -4,7 +4,7 @@ import type { CompiledExpression } from '../../feel.ts';
 import { childExpressions, type Expression } from '../../feel/ast.ts';
 import type { ProcessDefinition } from '../../model/model.ts';
 import type { ChannelDefinition } from '../../model/package-model.ts';
-import { expressionsOf } from '../../model/variables/reads-and-writes.ts';
+import { expressionsOf, readsAndWrites } from '../../model/variables/reads-and-writes.ts';
 import { isCalledOverHttp } from '../calls/doubtful-requests.ts';
 import { warning, type LintCheck } from '../lint/lint-check.ts';
 
@@ -24,15 +24,15 @@ function isReadByFields(
 ): boolean {
   const result = connector?.result ?? null;
   if (result !== null && !isName(result.tree, 'body')) return readsFields([result], 'body');
-  return processes.some((process) =>
-    [...process.nodes.values()].some((node) => {
-      if (!('responseSource' in node) || node.responseSource !== null || node.outputVariable === null)
-        return false;
-      const { implementation } = node;
+  return processes.some((process) => {
+    const writes = [...process.nodes.values()].flatMap((node) => readsAndWrites(node).writes);
+    return writes.some(({ path: [variable], origin }) => {
+      if (variable === undefined || origin.kind !== 'answer') return false;
+      const { implementation, responseSource } = origin.task;
       const isOnChannel = implementation.kind === 'channel' && implementation.channel === name;
-      return isOnChannel && readsFields(expressionsOf(process), node.outputVariable);
-    }),
-  );
+      return isOnChannel && responseSource === null && readsFields(expressionsOf(process), variable);
+    });
+  });
 }
 
 function readsFields(expressions: readonly CompiledExpression[], variable: string): boolean {

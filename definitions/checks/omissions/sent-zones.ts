@@ -31,7 +31,9 @@ function zonedVariables(writes: readonly Write[]): ReadonlySet<string> {
     if (origin.kind !== 'script' && origin.kind !== 'mapping') return [];
     const { tree } = origin.expression;
     if (name !== undefined) return [{ name, tree }];
-    return tree.kind === 'context' ? tree.entries.map(({ key, value }) => ({ name: key.name, tree: value })) : [];
+    return tree.kind === 'context'
+      ? tree.entries.map(({ key, value }) => ({ name: key.name, tree: value }))
+      : [];
   });
   const zoned = new Set<string>();
   // A variable is seldom computed from one that the file sets later, so one pass is enough for advice.

@@ -2,6 +2,7 @@
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { FlowNode } from '../../model/model.ts';
+import { ASSIGNING_SETTINGS } from '../../model/user-task.ts';
 import { labelOf, warning, type ProcessCheck } from '../lint/lint-check.ts';
 
 /** Other engines' models often have a plain task for its listeners, and leave a user task for their application to assign. */
@@ -17,8 +18,6 @@ function kindlessTask(node: FlowNode): readonly Finding[] {
   const message = `${labelOf(node)} has no kind, so an instance passes it at once and nothing is done; make it a service task or a user task, or a manual task if nothing should wait for it`;
   return [warning('SUTRA.LINT.TASK_WITHOUT_KIND', node.place, message)];
 }
-
-const ASSIGNING_SETTINGS = ['assignee', 'candidateUsers', 'candidateGroups'];
 
 function unassignedTask(node: FlowNode): readonly Finding[] {
   if (node.kind !== 'userTask' || node.source !== null || node.listeners !== undefined) return [];

@@ -50,5 +50,10 @@ function withOffset(value: Temporal): Temporal {
   const seconds = fields.offsetSeconds;
   if (seconds % 60 === 0) return temporalOf({ ...fields, zone: { kind: 'offset', seconds } });
   // The offsets of local mean time have seconds. Only UTC keeps such an instant exact.
-  return temporalOf({ ...fields, ...pointOf(fields), zone: { kind: 'offset', seconds: 0 }, offsetSeconds: 0 });
+  return temporalOf({
+    ...fields,
+    ...pointOf(fields),
+    zone: { kind: 'offset', seconds: 0 },
+    offsetSeconds: 0,
+  });
 }

@@ -11,6 +11,7 @@
 import { isFeelNumber } from '../../../definitions/data/values/number.ts';
 import { isContext, Temporal, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import type { CompiledExpression } from '../../../definitions/feel.ts';
+import { withOffsets, ZONED_DATE_TIME, zonesIn } from '../../../definitions/feel/temporal/offsets.ts';
 import { REDACTED_VALUES } from '../../../definitions/model/messaging.ts';
 import type {
   FlowNode,
@@ -343,6 +344,7 @@ class Secrets {
       for (const [key, inner] of Object.entries(value))
         this.collectNamed(inner, names, under ?? (names.has(key) ? key : null));
     } else if (under !== null) {
+      if (zonesIn(value) === ZONED_DATE_TIME) this.collectNamed(withOffsets(value), names, under);
       const text = searchableText(value);
       if (text !== null && text.length >= this.#minCharacters) this.#texts.set(text, under);
     }

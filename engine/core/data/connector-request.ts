@@ -18,11 +18,12 @@ import {
 } from '../../../definitions/model/connector.ts';
 import type { ChannelDefinition } from '../../../definitions/model/package-model.ts';
 import { isUnder } from '../../../definitions/notations/channels/bind.ts';
+import { sentValue } from '../messages/sent-value.ts';
 import type { SendEffect } from '../state/effect.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
-import { evaluateOver, headerText, headerValue, kindOf, siteOf } from './evaluate.ts';
+import { evaluateOver, headerText, headerValue, kindOf, siteOf, type Site } from './evaluate.ts';
 
 /** Many servers refuse a longer request line. */
 export const MAX_URL_LENGTH = 8_000;
@@ -30,9 +31,14 @@ export const MAX_URL_LENGTH = 8_000;
 export type OutgoingMessage = Pick<SendEffect, 'headers' | 'contentType' | 'body'>;
 type Compute = (part: Computed) => Value;
 
+/** Returns the step whose message is being made. */
+export function senderOf(step: Step, scope: LiveScope): Site {
+  return siteOf(scope, (step.running ?? scope).elementId);
+}
+
 /** A channel's expressions see the fields of the step's input, and `payload` for all of it. An absent field is a plain null. */
 export function computeOver(step: Step, scope: LiveScope, input: Value): Compute {
-  const site = siteOf(scope, (step.running ?? scope).elementId);
+  const site = senderOf(step, scope);
   const find = (name: string): Value | undefined => {
     const own = isContext(input) ? ownProperty(input, name) : undefined;
     if (own !== undefined) return own;
@@ -53,7 +59,8 @@ export function connectorRequest(
   // A channel with unresolved settings has placeholder values, which must not be stored with the request.
   if (unresolved !== undefined) throw invalid(unresolved);
   const input = given.body;
-  const compute = computeOver(step, scope, input);
+  const computeValue = computeOver(step, scope, input);
+  const compute: Compute = (part) => sentValue(step, senderOf(step, scope), computeValue(part));
   const named = compute(connector.method);
   const method = HTTP_METHODS.find((each) => typeof named === 'string' && each === named.toUpperCase());
   if (method === undefined) throw invalid(`the method is none of ${HTTP_METHODS.join(', ')}`);

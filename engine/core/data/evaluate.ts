@@ -16,6 +16,7 @@ import { ANSWER } from '../../../definitions/model/original-body.ts';
 import { stopsAtFailures } from '../../../definitions/model/rules.ts';
 import { MAX_NAME_LENGTH } from '../../../definitions/notations/bpmn/q-values.ts';
 import { nullOperandOf, reportNullCondition } from '../conditions/null-conditions.ts';
+import { sentValue } from '../messages/sent-value.ts';
 import { calledInstanceId } from '../state/called-instance.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
@@ -284,7 +285,7 @@ export function evaluateHeaders(
     if (name.toLowerCase().startsWith('sutra-park-')) continue;
     const value = evaluate(step, site, expression);
     if (value === null) continue;
-    entries.push([name, headerValue(name, value)]);
+    entries.push([name, headerValue(name, sentValue(step, site, value))]);
   }
   return Object.fromEntries(entries);
 }
@@ -313,6 +314,6 @@ export function kindOf(value: Value): string {
   return typeof value === 'object' ? 'context' : typeof value;
 }
 
-function shorten(text: string): string {
+export function shorten(text: string): string {
   return text.length <= 120 ? text : `${text.slice(0, 120)}…`;
 }

@@ -9,8 +9,8 @@ import { FormatError } from '../../../definitions/data/formats/format-error.ts';
 import { formatOf, xmlEncodingOf } from '../../../definitions/data/formats/media-format.ts';
 import type { CsvOptions } from '../../../definitions/data/formats/read-csv.ts';
 import { writeBody } from '../../../definitions/data/formats/write-body.ts';
-import { isContext, Temporal, type Value } from '../../../definitions/data/values/value.ts';
-import { fieldsOf, temporalOf } from '../../../definitions/feel/temporal/fields.ts';
+import { isContext, type Value } from '../../../definitions/data/values/value.ts';
+import { withOffsets } from '../../../definitions/feel/temporal/offsets.ts';
 import { verbatim } from '../../../definitions/model/original-body.ts';
 import type {
   ChannelDefinition,
@@ -18,10 +18,11 @@ import type {
   ComputedTarget,
 } from '../../../definitions/model/package-model.ts';
 import { transportKindOf } from '../../../definitions/notations/channels/transports.ts';
+import { sentValue } from '../messages/sent-value.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
-import { computeOver, connectorRequest, type OutgoingMessage } from './connector-request.ts';
+import { computeOver, connectorRequest, senderOf, type OutgoingMessage } from './connector-request.ts';
 import { headerText, headerValue, kindOf } from './evaluate.ts';
 
 type Content = Pick<OutgoingMessage, 'contentType' | 'body'>;
@@ -46,6 +47,9 @@ export function outgoingMessage(
     const target = targetOf(step, scope, channel.computedTarget, given.body);
     message = { ...message, headers: { ...message.headers, [TARGET_HEADER]: target } };
   }
+  // The channel's expressions have seen the zones, so that they can compute with them.
+  const body = sentValue(step, senderOf(step, scope), message.body);
+  if (body !== message.body) message = { ...message, body };
   const content = serialiseBody(scope, message, channel, channel?.csv);
   return content === message ? message : { ...message, ...content };
 }
@@ -132,7 +136,7 @@ function targetOf(
   { expression, problemWith }: ComputedTarget,
   body: Value,
 ): string {
-  const value = computeOver(step, scope, body)(expression);
+  const value = sentValue(step, senderOf(step, scope), computeOver(step, scope, body)(expression));
   const text = headerText(value);
   const problem =
     text === null ? `it is ${value === null ? 'null' : `a ${kindOf(value)}`}` : problemWith(text);
@@ -160,7 +164,7 @@ function eventHeaders(
   for (const [name, part] of attributes) {
     const value = all.get(`ce-${name}`) ?? typedConstants?.get(name) ?? compute(part);
     const isAbsent = value === null || value === '';
-    if (!isAbsent) all.set(`ce-${name}`, headerValue(`ce-${name}`, isStrict ? withOffset(value) : value));
+    if (!isAbsent) all.set(`ce-${name}`, headerValue(`ce-${name}`, isStrict ? withOffsets(value) : value));
     else if (name === 'type' || name === 'source' || name === 'id')
       throw new ElementFailure('SUTRA.CORE.HEADER_VALUE_INVALID', `the ${name} of the CloudEvent is empty`);
     if (isExtension(name) && hasOwnType(value)) typedNames.push(name);
@@ -178,11 +182,4 @@ function eventHeaders(
 /** CloudEvents has booleans and integers of 32 bits. Any other number is sent as text. */
 function hasOwnType(value: Value): boolean {
   return typeof value === 'boolean' || (typeof value === 'number' && (value | 0) === value);
-}
-
-/** RFC 3339 has no names of time zones, so a date and time gets the offset that its zone has then. */
-function withOffset(value: Value): Value {
-  const fields = value instanceof Temporal ? fieldsOf(value) : null;
-  if (fields?.kind !== 'date-time' || fields.zone === null) return value;
-  return temporalOf({ ...fields, zone: { kind: 'offset', seconds: fields.offsetSeconds } });
 }

@@ -2,6 +2,7 @@
 import type { Value } from '../../../definitions/data/values/value.ts';
 import type { UserTask } from '../../../definitions/model/model.ts';
 import {
+  computedPeopleOf,
   isExcluded,
   USER_TASK_SETTINGS,
   type UserTaskFacts,
@@ -10,7 +11,7 @@ import {
 import { ElementFailure } from '../state/element-failure.ts';
 import type { Wait } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import { evaluate, kindOf, type Site } from './evaluate.ts';
+import { evaluate, kindOf, shorten, type Site } from './evaluate.ts';
 
 type StrictType = readonly [wanted: string, accepts: (value: Value) => boolean];
 
@@ -75,6 +76,19 @@ export function userTaskFacts(
     }
   }
   return withAllowedAssignee(facts);
+}
+
+/** A task for nobody is in no inbox, so its instance would look healthy and wait for ever. @throws ElementFailure */
+export function requirePeople(step: Step, { scope }: Site, node: UserTask, task: UserTaskFacts): void {
+  const { rules, process } = scope.graph;
+  if (task.assignee || task.candidateUsers?.length || task.candidateGroups?.length || rules.isOfOtherEngine)
+    return;
+  const expressions = computedPeopleOf(node);
+  if (expressions.length === 0) return;
+  const cause = `the user task ${node.id} is for nobody, because its assignee and candidates are all empty (${expressions.map(shorten).join('; ')})`;
+  if (rules.refusesTasksForNobody) throw new ElementFailure('SUTRA.USER_TASK.FOR_NOBODY', cause);
+  const detail = { processId: process.id, cause };
+  step.effects.push({ kind: 'warning', event: 'taskForNobody', elementId: node.id, detail });
 }
 
 /** Checks an assignee that the model or a listener has chosen. @throws ElementFailure */

@@ -10,6 +10,7 @@ import { getOrAdd } from '../../../base/get-or-add.ts';
 import { knownMemorySize } from '../../../definitions/data/values/memory-size.ts';
 import { isFeelNumber } from '../../../definitions/data/values/number.ts';
 import { isContext, Temporal, type Context, type Value } from '../../../definitions/data/values/value.ts';
+import { withOffsets, ZONED_DATE_TIME, zonesIn } from '../../../definitions/feel/temporal/offsets.ts';
 import { REDACTED_VALUES } from '../../../definitions/model/messaging.ts';
 import { REDACTED, Redactions } from '../messages/redactions.ts';
 import type { NamedValue } from '../state/snapshot.ts';
@@ -115,6 +116,8 @@ export class SensitiveValues {
         else this.#collect(inner, names, under, key);
       }
     } else if (under !== null) {
+      // A time in a zone may have left the instance with its offset.
+      if (zonesIn(value) === ZONED_DATE_TIME) this.#collect(withOffsets(value), names, under, field);
       const text = searchableText(value);
       if (text.length < MIN_CHARACTERS) return;
       const isShortField = field !== null && text.length <= MAX_SHORT_CHARACTERS;

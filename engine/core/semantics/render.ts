@@ -5,6 +5,7 @@ import { ALL_VARIABLES, RENDERED_TEXT } from '../../../definitions/model/variabl
 import { evaluate, evaluateOver, resolve } from '../data/evaluate.ts';
 import { assign, visibleContext } from '../data/scope-variables.ts';
 import { takeAnswer } from '../data/take-answer.ts';
+import { sentValue } from '../messages/sent-value.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { sendReply } from './replies.ts';
@@ -24,7 +25,10 @@ export function render(
     if (Object.hasOwn(params, name)) return ownProperty(params, name);
     return resolve(token, name) ?? (name === ALL_VARIABLES ? visibleContext(token.scope) : undefined);
   };
-  const result = evaluateOver(step, token, template, find);
+  const result = evaluateOver(step, token, template, (name) => {
+    const value = find(name);
+    return value === undefined ? value : sentValue(step, token, value);
+  });
   if (gives === 'text') assign(token.scope, RENDERED_TEXT, result);
   if (gives === 'variables' || node.outputVariable !== null) takeAnswer(step, token, node, result);
   if (send !== null) sendMessage(step, token, send);

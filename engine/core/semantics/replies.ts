@@ -12,6 +12,7 @@ import { verbatim } from '../../../definitions/model/original-body.ts';
 import { evaluateVariables } from '../data/copied-values.ts';
 import { evaluateHeaders } from '../data/evaluate.ts';
 import { replyContent } from '../data/outgoing-message.ts';
+import { sentValue } from '../messages/sent-value.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import { forgetRequests, requestsOf, unite } from '../state/open-requests.ts';
 import type { Step } from '../state/step.ts';
@@ -42,7 +43,7 @@ export function sendReply(
   if (definition === null) return;
   const headers = evaluateHeaders(step, token, definition.headers);
   const value = definition.body === null ? null : evaluateVariables(step, token, definition.body);
-  const given = { contentType: definition.contentType, body: value };
+  const given = { contentType: definition.contentType, body: sentValue(step, token, value) };
   const { contentType, body } = replyContent(
     step,
     token.scope,

@@ -8,10 +8,12 @@
 import { isContext, ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import type { StoreReference } from '../../../definitions/model/data-store.ts';
 import { isActivity, type ProcessDefinition } from '../../../definitions/model/model.ts';
+import { withSentTimes } from '../../../definitions/model/time/sent-times.ts';
 import { aliasText } from '../data/aliases.ts';
 import { evaluate } from '../data/evaluate.ts';
 import { countCopy } from '../data/scope-variables.ts';
 import { equalValues } from '../data/value-equality.ts';
+import { sentValue } from '../messages/sent-value.ts';
 import type { RecordKey } from '../state/effect.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import { NeedsRecord } from '../state/incomplete.ts';
@@ -43,14 +45,16 @@ export function writeStore(step: Step, token: LiveToken, reference: StoreReferen
   } else if (expect !== null) {
     const present = field === null ? record : fieldOf(record, reference, field);
     const what = field === null ? 'the record' : `the field ${field} of the record`;
-    if (!equalValues(present, evaluate(step, token, expect)))
+    const { rules } = token.scope.graph;
+    if (!equalValues(withSentTimes(rules, present), withSentTimes(rules, evaluate(step, token, expect))))
       unexpected(`${what} in the data store ${store} is not what ${token.elementId} expects`);
   }
-  let next = value;
+  // The engine's own table keeps types, so a zone that stays there needs no warning.
+  let next = wanted.table ? sentValue(step, token, value) : withSentTimes(token.scope.graph.rules, value);
   if (field !== null) {
     const context = contextOf(record, reference, field);
     countCopy(token.scope, context);
-    next = { ...context, [field]: value };
+    next = { ...context, [field]: next };
   }
   putRecord(step, wanted, next);
 }

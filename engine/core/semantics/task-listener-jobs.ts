@@ -10,6 +10,7 @@ import type { JobDefinition } from '../../../definitions/model/vendor-model.ts';
 import { codeHeaders } from '../data/code-work.ts';
 import { evaluateHeaders } from '../data/evaluate.ts';
 import { visibleContext } from '../data/scope-variables.ts';
+import { sentValue } from '../messages/sent-value.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { TaskChange, Wait } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
@@ -147,7 +148,7 @@ export function sendLastJob(step: Step, token: LiveToken, listener: ServiceTask,
     idempotencyKey: newIdempotencyKey(step, token, 'canceling'),
     headers: { ...evaluateHeaders(step, token, own), ...job.headers, ...ofCode },
     contentType: 'application/json',
-    body: visibleContext(scope),
+    body: sentValue(step, token, visibleContext(scope)),
     expectsAnswer: false,
     priority: 0,
     registeredName: null,

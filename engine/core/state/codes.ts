@@ -130,6 +130,13 @@ export const coreCodes = {
     meaning: 'The user task waits for the job of one of its listeners.',
     remedy: 'Nothing was changed. Repeat the request when a worker has completed that job.',
   },
+  'SUTRA.USER_TASK.FOR_NOBODY': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning:
+      'The expressions for the assignee and the candidates of a user task all gave null or nothing, so no user would see the task.',
+    remedy: `The instance has failed at the task. Correct the variable ${WITH_SET}, then retry the instance.`,
+  },
   'SUTRA.USER_TASK.SETTING_INVALID': {
     httpStatus: 422,
     retry: 'after-change',

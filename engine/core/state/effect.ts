@@ -157,6 +157,8 @@ export interface WarningEffect extends Pick<HistoryEffect, 'elementId' | 'detail
   readonly event:
     | 'conditionNull'
     | 'expressionFailed'
+    | 'taskForNobody'
+    | 'zoneSent'
     | 'wideLoop'
     | 'ceilingApplied'
     | 'commandWarning'

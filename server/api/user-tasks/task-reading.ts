@@ -1,6 +1,7 @@
 /** Reads a user task for the person who does it: its description, the variables that it sees, and its form. */
 import type { Context } from '../../../definitions/data/values/value.ts';
 import type { Edition } from '../../../definitions/edition.ts';
+import { withSentTimes } from '../../../definitions/model/time/sent-times.ts';
 import type { Form } from '../../../definitions/model/user-task.ts';
 import type { FormData } from '../../../engine/codec/form-components.ts';
 import { scopesIn, sensitiveValuesOf } from '../../../engine/core/hiding/snapshot-values.ts';
@@ -85,7 +86,7 @@ export async function readTask(
     excludedUsers: excludedUsers?.map((user) => values.hide(user)),
     form:
       inlineFormOf(node.details, task) ?? (await findTaskForm({ database, deployments }, task))?.form ?? null,
-    shown,
+    shown: withSentTimes(model.processes.get(processId)?.rules, shown),
     stored,
     scopes: around,
     snapshot,

@@ -2,6 +2,7 @@ import { quoteText } from '../../../../base/quote-text.ts';
 import type { Context } from '../../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../../definitions/model/model.ts';
 /** The `process-definition` routes: list deployed processes and start them. */
+import { withSentTimes } from '../../../../definitions/model/time/sent-times.ts';
 import { SCOPE_SUFFIX } from '../../../../definitions/vendors/zeebe/listener-scope.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
@@ -210,7 +211,7 @@ async function start(services: Services, request: CamundaCall<CamundaFields>): P
     }),
     links: [{ method: 'GET', href: hrefOf(request, `process-instance/${instanceId}`), rel: 'self' }],
     ...(request.body.flag('withVariablesInReturn') === true
-      ? { variables: writeVariables(reading?.variables ?? variables) }
+      ? { variables: writeVariables(withSentTimes(process.rules, reading?.variables ?? variables)) }
       : {}),
   });
 }

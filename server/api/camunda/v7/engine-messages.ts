@@ -15,6 +15,7 @@ import { traceOf } from '../../../../base/http/trace-context.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import type { Context } from '../../../../definitions/data/values/value.ts';
+import { withSentTimes } from '../../../../definitions/model/time/sent-times.ts';
 import { channelOfMessage } from '../../../../definitions/model/vendor-model.ts';
 import {
   requireChannel,
@@ -273,6 +274,7 @@ async function resultView(
   const reading = await readInstanceState(services, instanceId);
   const isEnded = reading === undefined || reading.summary.endedAt !== null;
   const isShown = reading !== undefined && shownIn !== null && isInScope(shownIn.scope, reading.summary);
+  const shown = isShown ? reading.withoutCopies(reading.variables ?? {}) : {};
   const instance =
     kind === 'Execution' || reading === undefined ? null : await liveInstanceView(services, reading.summary);
   return {
@@ -282,8 +284,6 @@ async function resultView(
         ? null
         : { id: instanceId, processInstanceId: instanceId, ended: isEnded, tenantId: tenantIdOf(tenant) },
     processInstance: instance === null ? null : { ...instance, ended: isEnded },
-    ...(shownIn === null
-      ? {}
-      : { variables: writeVariables(isShown ? reading.withoutCopies(reading.variables ?? {}) : {}) }),
+    ...(shownIn === null ? {} : { variables: writeVariables(withSentTimes(reading?.process?.rules, shown)) }),
   };
 }

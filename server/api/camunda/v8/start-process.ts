@@ -6,6 +6,7 @@
  */
 import { EngineError } from '../../../../base/engine-error.ts';
 import type { Context } from '../../../../definitions/data/values/value.ts';
+import { withSentTimes } from '../../../../definitions/model/time/sent-times.ts';
 import type { Requester } from '../../../../engine/intake/process-starts.ts';
 import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
 import { readInstanceStanding } from '../../../../engine/store/camunda/jobs.ts';
@@ -255,7 +256,7 @@ async function resultOf(
   fetchVariables: readonly string[],
 ): Promise<Context> {
   const reading = await readInstanceState(services, instanceId);
-  const variables = reading?.variables ?? null;
+  const variables = withSentTimes(reading?.process?.rules, reading?.variables ?? null);
   if (variables === null) {
     throw new EngineError(
       'SUTRA.COMPAT.NOT_COMPLETED',

@@ -1,14 +1,9 @@
 /** Prepares a value that leaves its instance, and warns if a time leaves in a form that only FEEL can read. */
 import type { Value } from '../../../definitions/data/values/value.ts';
 import { ZONED_TIME, zonesIn } from '../../../definitions/feel/temporal/offsets.ts';
-import { withSentTimes } from '../../../definitions/model/sent-times.ts';
+import { withSentTimes } from '../../../definitions/model/time/sent-times.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
-
-const TIME_OF_DAY =
-  'a time of day leaves with the name of its zone, which other programs cannot read; it has no offset without a date, so add one with date and time(date, time)';
-const DATE_AND_TIME =
-  'a date and time leaves with the name of its zone, which other programs cannot read; edition 6 sends its offset';
 
 export function sentValue(
   step: Step,
@@ -20,7 +15,7 @@ export function sentValue(
   const sent = withSentTimes(rules, value);
   const left = zonesIn(sent);
   if (left !== 0) {
-    const detail = { processId: process.id, warning: left === ZONED_TIME ? TIME_OF_DAY : DATE_AND_TIME };
+    const detail = { processId: process.id, hasDate: left !== ZONED_TIME };
     step.effects.push({ kind: 'warning', event: 'zoneSent', elementId, detail });
   }
   return sent;

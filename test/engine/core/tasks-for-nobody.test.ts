@@ -1,0 +1,60 @@
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { logWarnings } from '../../../engine/commit/log-warnings.ts';
+import { instanceOf } from '../../definitions/notations/flows/flow-package.ts';
+import { collectingLog } from '../../support/engine.ts';
+
+const labelsOf = (edition) => `edition: ${edition}\nlabels: { tenant: t, module: m, version: '1' }`;
+const COMPUTED = 'assignee: =claim.owner, candidate-groups: =claim.groups';
+const started = (edition, settings, claim) =>
+  instanceOf({
+    'package.yaml': labelsOf(edition),
+    'flows/p.yaml': `steps: [{ id: decide, user-task: Decide, ${settings} }]`,
+  }).start({ variables: { claim } });
+const warningsOf = (instance) => instance.effects.filter(({ event }) => event === 'taskForNobody');
+
+describe('a user task for nobody', () => {
+  for (const claim of [{}, { owner: ' ', groups: '' }, { owner: null, groups: [] }, { groups: [null, ''] }]) {
+    it(`raises an incident for ${JSON.stringify(claim)}, which a variable and a retry repair`, () => {
+      const instance = started(6, COMPUTED, claim);
+      assert.deepEqual([instance.failureCode, instance.waits], ['SUTRA.USER_TASK.FOR_NOBODY', []]);
+      assert.match(
+        instance.snapshot.failure.message,
+        /\(assignee: claim\.owner; candidateGroups: claim\.groups\)$/,
+      );
+      instance.set({ claim: { groups: ['adjusters'] } }).retry();
+      assert.deepEqual(instance.allWaits[0].task.candidateGroups, ['adjusters']);
+    });
+  }
+
+  for (const [settings, claim] of [
+    [COMPUTED, { owner: 'ann' }],
+    ['assignee: =claim.owner, candidate-users: bob', {}],
+    ['assignee: =null', {}],
+    ['priority: 1', {}],
+  ]) {
+    it(`is not meant by ${JSON.stringify([settings, claim])}`, () => {
+      for (const instance of [started(6, settings, claim), started(5, settings, claim)])
+        assert.deepEqual([instance.waits, warningsOf(instance)], [['user-task:decide'], []]);
+    });
+  }
+
+  it('is created in an earlier edition, and logged once', () => {
+    const log = collectingLog();
+    for (const id of ['one', 'two']) {
+      const instance = started(5, COMPUTED, {});
+      assert.deepEqual(instance.waits, ['user-task:decide']);
+      logWarnings({ origin: { id, deploymentId: 'd' }, warnings: warningsOf(instance) }, log);
+    }
+    assert.equal(log.lines.length, 1);
+    assert.match(log.lines[0], /^warn user-task\.for-nobody .*claim\.owner/);
+  });
+
+  it('is created in another engine’s dialect', () => {
+    const model = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:camunda="http://camunda.org/schema/1.0/bpmn" targetNamespace="t">
+      <process id="p" isExecutable="true"><userTask id="decide" camunda:assignee="\${owner}"/></process></definitions>`;
+    const instance = instanceOf({ 'package.yaml': labelsOf(6), 'bpmn/p.bpmn': model });
+    instance.start({ variables: { owner: null } });
+    assert.deepEqual([instance.waits, warningsOf(instance)], [['user-task:decide'], []]);
+  });
+});

@@ -1,0 +1,193 @@
+/** The forms in which a time in a zone leaves an instance. */
+import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
+import { after, before, describe, it } from 'node:test';
+import { Temporal } from '../../../definitions/data/values/value.ts';
+import { sensitiveValuesOf } from '../../../engine/core/hiding/snapshot-values.ts';
+import { instanceOf, lint } from '../../definitions/notations/flows/flow-package.ts';
+import { anyDatabase } from '../../support/database.ts';
+import { collectingLog, TestEngine } from '../../support/engine.ts';
+import { eventually } from '../../support/eventually.ts';
+
+const ZONED = '2030-03-05T17:00:00@Europe/Berlin';
+const SENT = '2030-03-05T17:00:00+01:00';
+const SET = `{ set: { due: '=@"${ZONED}"' } }`;
+const labelsOf = (edition) => `edition: ${edition}\nlabels: { tenant: t, module: m${edition}, version: '1' }`;
+const packageOf = (edition, steps, more = {}) => ({
+  'package.yaml': labelsOf(edition),
+  'flows/p.yaml': `steps: [${steps}]`,
+  ...more,
+});
+const warningsOf = (instance) => instance.effects.filter(({ event }) => event === 'zoneSent');
+
+const STORING = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:q="urn:sutra:q:1.0" targetNamespace="t">
+  <process id="p" isExecutable="true">
+    <dataStoreReference id="d" name="d"><extensionElements><q:store key="=1"/></extensionElements></dataStoreReference>
+    <task id="a"><dataOutputAssociation><targetRef>d</targetRef><assignment><from>=@"${ZONED}"</from><to>d</to></assignment></dataOutputAssociation></task>
+  </process>
+</definitions>`;
+
+describe('a time in a zone', () => {
+  for (const [what, given, sent] of [
+    ['in summer', '2030-07-05T17:00:00.25@Europe/Berlin', '2030-07-05T17:00:00.25+02:00'],
+    ['in a skipped hour', '2030-03-31T02:30:00@Europe/Berlin', '2030-03-31T03:30:00+02:00'],
+    ['in a repeated hour', '2030-10-27T02:30:00@Europe/Berlin', '2030-10-27T02:30:00+02:00'],
+    ['whose offset has seconds', '1970-01-01T23:30:00@Africa/Monrovia', '1970-01-02T00:14:30Z'],
+    ['that is written as an offset with seconds', '2030-03-05T17:00:00+01:00:30', '2030-03-05T15:59:30Z'],
+    ['that is left out', '2030-03-05T17:00:00', '2030-03-05T17:00:00'],
+  ]) {
+    it(`${what} leaves as ${sent}`, () => {
+      const instance = instanceOf(
+        packageOf(6, `{ call: a, input: { all: '=[{at: @"${given}"}]' } }`),
+      ).start();
+      assert.equal(JSON.stringify(instance.sends[0].body), `{"all":[{"at":"${sent}"}]}`);
+      assert.deepEqual(warningsOf(instance), []);
+    });
+  }
+
+  it('without a date keeps its zone, with a warning', () => {
+    const instance = instanceOf(
+      packageOf(6, `{ call: a, input: { at: '=@"17:00:00@Europe/Berlin"' } }`),
+    ).start();
+    assert.equal(instance.sends[0].body.at.text, '17:00:00@Europe/Berlin');
+    assert.equal(warningsOf(instance)[0].detail.hasDate, false);
+  });
+
+  it('keeps its zone in variables, in a called flow and in string()', () => {
+    const called =
+      'inputs: { due: date and time }\nsteps: [{ call: a, input: { zone: =due.timezone, text: =string(due) } }]';
+    const files = packageOf(6, `${SET}, { flow: sub, input: { due: =due } }`, { 'flows/sub.yaml': called });
+    const instance = instanceOf(files).start();
+    assert.deepEqual(instance.sends[0].body, { zone: 'Europe/Berlin', text: ZONED });
+    assert.equal(instance.variables.due.text, ZONED);
+  });
+
+  for (const [edition, text] of [
+    [6, SENT],
+    [5, ZONED],
+  ]) {
+    it(`is ${text} in the templates, replies and stores of edition ${edition}`, () => {
+      const steps = `${SET}, { render: note.txt.hbs, output: note }, { reply: { body: '={due: due}', headers: { due: =due } } }`;
+      const instance = instanceOf(packageOf(edition, steps, { 'templates/note.txt.hbs': '{{due}}' })).start();
+      const [{ body, headers }] = instance.ofKind('reply');
+      assert.deepEqual([instance.variables.note, body.due.text, headers.due], [text, text, text]);
+      const stored = instanceOf({ 'package.yaml': labelsOf(edition), 'bpmn/p.bpmn': STORING }).start();
+      assert.deepEqual(stored.ofKind('recordWritten')[0].value, new Temporal('date-time', text));
+    });
+  }
+
+  it('keeps the form of another engine’s dialect', () => {
+    const model = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:camunda="http://camunda.org/schema/1.0/bpmn" targetNamespace="t">
+      <process id="p" isExecutable="true"><serviceTask id="a" camunda:type="external" camunda:topic="a"/></process></definitions>`;
+    const instance = instanceOf({ 'package.yaml': labelsOf(6), 'bpmn/p.bpmn': model });
+    instance.start({ variables: { due: new Temporal('date-time', ZONED) } });
+    assert.deepEqual([instance.sends[0].body.due.text, warningsOf(instance)], [ZONED, []]);
+  });
+
+  it('that is sensitive is recognised with its offset too', () => {
+    const flow = `variables: { due: { sensitive: true } }\nsteps: [${SET}, { call: a }]`;
+    const { snapshot, process } = instanceOf(packageOf(6, '', { 'flows/p.yaml': flow })).start();
+    const values = sensitiveValuesOf(snapshot, () => process);
+    assert.equal(values.redact(`until ${SENT} or ${ZONED}`), 'until [withheld] or [withheld]');
+  });
+
+  it('gets advice in an earlier edition, at the steps that send it', () => {
+    const steps = [
+      SET,
+      `{ id: later, call: a, input: { at: '=due + @"P1D"' } }`,
+      '{ id: all, call: a }',
+      `{ id: made, call: a, input: { at: '=date and time(now(), "Europe/Berlin")' } }`,
+      `{ id: parts, call: a, input: { day: =date(due), left: =due - now(), text: =string(due) } }`,
+    ].join();
+    const advised = (edition) =>
+      lint(packageOf(edition, steps))
+        .filter(({ message }) => message.includes('name of its zone'))
+        .map(({ place, countsFrom }) => `${place.elementId} ${countsFrom}`);
+    assert.deepEqual([advised(5), advised(6)], [['later 6', 'all 6', 'made 6'], []]);
+  });
+});
+
+describe('a time in a zone, in a running engine', () => {
+  const log = collectingLog();
+  const requests = [];
+  const service = createServer((request, response) => {
+    void request.toArray().then((chunks) => {
+      requests.push([decodeURIComponent(request.url), request.headers.due, String(Buffer.concat(chunks))]);
+      response.end('{}');
+    });
+  });
+  let engine;
+  const start = async (id) => (await engine.post(`/sutra/processes/${id}/start`, {})).body.instanceId;
+
+  before(async () => {
+    await once(service.listen(0, '127.0.0.1'), 'listening');
+    const env = { SUTRA_COMPAT_CAMUNDA7: 'true', SUTRA_COMPAT_CAMUNDA8: 'true' };
+    engine = await TestEngine.start({ database: await anyDatabase()[0].open(), env, log });
+    const http = `transport: http, bind: 'http://127.0.0.1:${service.address().port}'`;
+    const send = (channel) => `{ send: { channel: ${channel}, body: '={order: {due: due}}' } }`;
+    await engine.deploy({
+      'package.yaml': labelsOf(6),
+      'channels.yaml': `channels:
+        - { name: remind, transport: pull, task: { input: 'urn:reminder' } }
+        - { name: xml, ${http}, codec: xml }
+        - { name: rest, ${http}, request: { path: '/{due}', query: { summer: '=due + @"P3M"' }, headers: { due: =due } } }`,
+      'schemas/reminder/reminder.json': JSON.stringify({
+        type: 'object',
+        properties: { due: { type: 'string', format: 'date-time' } },
+      }),
+      'flows/task.yaml': `steps: [${SET}, { call: remind }, { user-task: Answer, assignee: ann }]`,
+      'flows/web.yaml': `steps: [${SET}, { call: rest }, ${send('xml')}]`,
+      'flows/short.yaml': `steps: [${SET}]`,
+    });
+    await engine.deploy({
+      'package.yaml': labelsOf(5),
+      'channels.yaml': 'channels: [{ name: old, transport: pull }]',
+      'flows/earlier.yaml': `steps: [${SET}, { call: old }]`,
+    });
+  });
+  after(async () => {
+    service.close().closeAllConnections();
+    await engine.stop();
+  });
+
+  it('fits a date-time of a task’s input, and reaches a worker and a person with its offset', async () => {
+    const id = await start('task');
+    const task = await engine.fetchTask('remind');
+    await engine.complete(task, {});
+    const [userTask] = (await engine.get(`/sutra/user-tasks?instanceId=${id}`)).body.userTasks;
+    const { variables } = (await engine.get(`/sutra/user-tasks/${userTask.id}`)).body;
+    const ofOperator = (await engine.instance(id)).variables;
+    assert.deepEqual([task.body.due, variables.due, ofOperator.due], [SENT, SENT, ZONED]);
+  });
+
+  it('has its offset in a URL, a header and a body, after the channel has computed in its zone', async () => {
+    await start('web');
+    await eventually(() => requests[1]);
+    assert.deepEqual(requests[0], [`/${SENT}?summer=2030-06-05T17:00:00+02:00`, SENT, `{"due":"${SENT}"}`]);
+    assert.ok(requests[1][2].includes(`<due>${SENT}</due>`), requests[1][2]);
+  });
+
+  it('has its offset in the result of a start', async () => {
+    const v8 = await engine.post('/v2/process-instances', {
+      processDefinitionId: 'short',
+      tenantId: 't',
+      awaitCompletion: true,
+    });
+    const v7 = await engine.post('/engine-rest/process-definition/key/short/start', {
+      withVariablesInReturn: true,
+    });
+    assert.deepEqual(
+      [v8.body.variables?.due, v7.body.variables?.due.value],
+      [SENT, SENT],
+      JSON.stringify([v8.body, v7.body]),
+    );
+  });
+
+  it('keeps its zone in an earlier edition, and the log says so once', async () => {
+    await start('earlier');
+    await start('earlier');
+    assert.equal((await engine.fetchTask('old')).body.due, ZONED);
+    assert.equal(log.lines.filter((line) => line.includes('time.zone-sent')).length, 1);
+  });
+});
