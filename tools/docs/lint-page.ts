@@ -188,6 +188,7 @@ Lint follows tokens and values along the paths of a process. It gives this advic
 | --- | --- | --- |
 | \`PATHS_NOT_JOINED\` | Parallel branches meet at a task, or a reminder leads back to the main path, so a claim is paid twice. | a race, after which every path terminates or throws |
 | \`ALL_FLOWS_TAKEN\` | The arrows "Yes" and "No" leave a user task without conditions. | branches that are joined later |
+| \`REMINDER_INTERRUPTS\` | A timeout that is named \`remind\` lacks \`continue: true\`, so it removes the approval. | a path that leads back, or waits again |
 | \`RESULT_OVERWRITTEN\` | A second form writes \`approved\` before the first was tested, or two calls have the same \`output\`. | a result that some path reads, unless it is a decision |
 | \`DECISION_IGNORED\` | Nothing reads \`approved\`, or the path of the No has lost its end. | a decision that no call or send follows |
 | \`LOOP_CONDITION_FIXED\` | A loop runs until \`job.isDone\`, and no step in it writes \`job\`. | a constant condition, and a declared variable that comes from outside |

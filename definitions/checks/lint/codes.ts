@@ -60,6 +60,11 @@ export const lintCodes = {
     'Put an exclusive gateway with conditions after the task, or a parallel gateway if all paths should run.',
     { countsFrom: 6 },
   ),
+  'SUTRA.LINT.REMINDER_INTERRUPTS': mistake(
+    'Advice: a timer is named as a reminder, but it cancels the task or wait of which it reminds.',
+    'Let it run beside the wait. If it is a deadline, give it and its first step other names.',
+    { countsFrom: 6 },
+  ),
   'SUTRA.LINT.RESULT_OVERWRITTEN': mistake(
     'Advice: the result of a step, or the decision in a form, is overwritten before anything reads it.',
     'Give each step an `output` of its own, or test the first value before the second is written.',

@@ -1,5 +1,5 @@
 /** This file tells at which nodes a token can wait, so that the turn ends. */
-import type { FlowNode } from '../../model/model.ts';
+import { messageTriggersOf, type FlowNode } from '../../model/model.ts';
 
 /** Tells whether a token may wait at the node: for an outside party, a time, other tokens or inner elements. */
 export function mayWait(node: FlowNode): boolean {
@@ -32,4 +32,9 @@ export function mayWait(node: FlowNode): boolean {
     case 'eventBasedGateway':
       return true;
   }
+}
+
+/** Tells whether the node waits for a message that is not the answer to its own request. */
+export function takesMessage(node: FlowNode): boolean {
+  return !('implementation' in node) && messageTriggersOf(node).length > 0;
 }

@@ -6,12 +6,14 @@ import { PackageFacts } from '../types/package-facts.ts';
 import { VariableTypes } from '../types/variable-types.ts';
 import { checkGrowingLists } from './growing-lists.ts';
 import { checkIdleLoops } from './idle-loops.ts';
+import { checkInterruptingReminders } from './interrupting-reminders.ts';
 import { checkLostResults } from './lost-results.ts';
 import { ProcessPaths, type PathCheck } from './process-paths.ts';
 import { checkSkippedWrites } from './skipped-writes.ts';
 
 const checks: readonly PathCheck[] = [
   checkLostResults,
+  checkInterruptingReminders,
   checkIdleLoops,
   checkGrowingLists,
   checkSkippedWrites,

@@ -2,12 +2,13 @@
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { Expression } from '../../feel/ast.ts';
-import { isActivity, isEventSubProcess, messageTriggersOf, type FlowNode } from '../../model/model.ts';
+import { isActivity, isEventSubProcess, type FlowNode } from '../../model/model.ts';
 import { nextNodesOf, nodesOf, upstreamOf } from '../../model/paths.ts';
 import { readsIn } from '../../model/variables/accesses.ts';
 import type { PlacedWrite } from '../../model/variables/write-graph.ts';
 import { labelOf, warning } from '../lint/lint-check.ts';
 import { flowsOf } from '../lint/scope-graph.ts';
+import { takesMessage } from '../lint/waiting-nodes.ts';
 import { callOf, pathOf } from '../nulls/guards.ts';
 import { roundOf } from './loops.ts';
 import type { ProcessPaths } from './process-paths.ts';
@@ -69,10 +70,6 @@ function repeatedWith(paths: ProcessPaths, node: FlowNode): readonly ReadonlySet
   return [isLoop || isHandler ? [node] : [], isSidePath ? upstream : [], round].map((nodes) =>
     paths.withInner(nodes),
   );
-}
-
-function takesMessage(node: FlowNode): boolean {
-  return !('implementation' in node) && messageTriggersOf(node).length > 0;
 }
 
 /** A condition on the list or on a counter is taken for a bound, and so is a step that replaces the list. */

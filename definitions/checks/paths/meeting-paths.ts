@@ -5,6 +5,7 @@
  * Boundary events on the way are not followed, because branches often share the handling of their failures.
  */
 import type { Finding } from '../../../base/engine-error.ts';
+import { exitOf } from '../../model/exits.ts';
 import type { FlowNode, ProcessDefinition, SequenceFlow } from '../../model/model.ts';
 import { nodesOf, successorsOf } from '../../model/paths.ts';
 import { overlap, readsIn } from '../../model/variables/accesses.ts';
@@ -15,6 +16,9 @@ import { checkUnjoinedBranches, endsItsScope, isDone, isRace } from '../lint/unj
 
 /** A scope with more forks times nodes gets no findings. This many take about half a second. */
 const MAX_WORK = 1_000_000;
+/** These bound two searches that are quadratic. No model that people draw comes near them. */
+const MAX_MEETINGS = 100;
+const MAX_READS = 200;
 
 interface Fork {
   /** A token splits here. A boundary event that does not interrupt splits the token of its activity. */
@@ -38,7 +42,7 @@ function findingsIn(scope: ScopeGraph): readonly Finding[] {
     .map((node) => ({ node, branches: branchesAt(scope.process, node) }))
     .filter(({ branches }) => branches.length > 1);
   if (forks.length * scope.nodes.size > MAX_WORK) return [];
-  const findings = new Map<FlowNode, Finding>();
+  const findings = new Map<FlowNode, Finding | null>();
   let concurrency: Concurrency | null | undefined;
   const areConcurrent = (one: string, other: string): boolean =>
     (concurrency ??= Concurrency.of(scope))?.areConcurrent(one, other) ?? true;
@@ -47,13 +51,14 @@ function findingsIn(scope: ScopeGraph): readonly Finding[] {
     if (isUndecided(scope.process, fork, branches)) findings.set(fork.node, allTaken(fork.node));
     else if (!isRace(scope)) {
       for (const node of scope.nodes.values()) {
-        if (isJoin(node) || findings.has(node) || !meetAt(node, fork, branches, areConcurrent)) continue;
-        const repeated = repeatedFrom(scope, node);
-        if (repeated !== undefined) findings.set(node, met(scope.process, fork, node, repeated));
+        if (isJoin(node) || findings.has(node) || findings.size >= MAX_MEETINGS) continue;
+        if (!meetAt(node, fork, branches, areConcurrent)) continue;
+        const repeated = repeatedFrom(scope, fork, node);
+        findings.set(node, repeated === undefined ? null : met(scope.process, fork, node, repeated));
       }
     }
   }
-  return [...findings.values()];
+  return [...findings.values()].filter((finding) => finding !== null);
 }
 
 function branchesAt(process: ProcessDefinition, node: FlowNode): Fork['branches'] {
@@ -77,7 +82,10 @@ function hostOf({ nodes }: ProcessDefinition, node: FlowNode): FlowNode | undefi
 /** Conditions on the same value are taken to exclude each other. */
 function areIndependent(flows: readonly SequenceFlow[]): boolean {
   const reads = flows.flatMap((flow) => readsIn(flow.condition).map(({ path }) => ({ flow, path })));
-  return !reads.some((one) => reads.some(({ flow, path }) => flow !== one.flow && overlap(path, one.path)));
+  return (
+    reads.length <= MAX_READS &&
+    !reads.some((one) => reads.some(({ flow, path }) => flow !== one.flow && overlap(path, one.path)))
+  );
 }
 
 function isJoin({ kind, incoming }: FlowNode): boolean {
@@ -115,15 +123,16 @@ function followBranches(process: ProcessDefinition, fork: Fork): Branches {
 }
 
 function meetAt(
-  { id, incoming }: FlowNode,
+  at: FlowNode,
   { node }: Fork,
   branches: Branches,
   areConcurrent: (flowId: string, otherId: string) => boolean,
 ): boolean {
+  const { id, incoming } = at;
   // The activity still has its token when the path of its boundary event comes back to it.
   if (node.kind === 'boundaryEvent' && id === node.attachedToId)
     return incoming.some((flowId) => branches.get(flowId) === 1);
-  const entered = incoming.filter((flowId) => branches.has(flowId));
+  const entered = isShared(at, branches) ? incoming.filter((flowId) => branches.has(flowId)) : [];
   return entered.some(
     (one) =>
       branches.get(one) !== 'several' &&
@@ -132,11 +141,14 @@ function meetAt(
 }
 
 /** Returns the first work from the node on. In an intended race there is none, because every path ends the slower branch. */
-function repeatedFrom(scope: ScopeGraph, { id }: FlowNode): FlowNode | undefined {
+function repeatedFrom(scope: ScopeGraph, { node: fork }: Fork, { id }: FlowNode): FlowNode | undefined {
   const { process } = scope;
   const isLast = (node: FlowNode): boolean => successorsOf(process, node).length === 0;
   const ends = nodesOf(process, [...reachableFrom(scope, [id])]).filter(isLast);
-  if (ends.length > 0 && ends.every(endsItsScope)) return undefined;
+  // Models often terminate only to stop their reminders, and every `end` of a flow terminates.
+  const endsRace = (node: FlowNode): boolean => endsItsScope(node) && exitOf(node) === undefined;
+  const isReminder = fork.kind === 'boundaryEvent' && fork.triggers.some(({ kind }) => kind === 'timer');
+  if (!isReminder && ends.length > 0 && ends.every(endsRace)) return undefined;
   const beforeJoins = reachableFrom(scope, [id], (each) => nodesOf(process, [each]).some(isJoin));
   return nodesOf(process, [...beforeJoins]).find(isDone);
 }

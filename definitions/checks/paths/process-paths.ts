@@ -8,6 +8,9 @@ import { readsAndWrites } from '../../model/variables/reads-and-writes.ts';
 import type { PlacedWrite, Point, WriteGraph } from '../../model/variables/write-graph.ts';
 import type { VariableTypes } from '../types/variable-types.ts';
 
+/** A point of a walk costs about twice as much as one of the search for types. */
+const POINT_WORK = 2;
+
 /** A path names a variable and properties inside it. */
 export type Path = readonly string[];
 
@@ -57,7 +60,7 @@ export class ProcessPaths {
   walk(starts: Iterable<Point>, stepFrom: (point: Point) => readonly Point[]): ReadonlySet<Point> {
     const reached = new Set(this.isExhausted ? [] : starts);
     for (const point of reached) for (const other of stepFrom(point)) reached.add(other);
-    this.types.facts.spend(reached.size);
+    this.types.facts.spend(POINT_WORK * reached.size);
     return reached;
   }
 

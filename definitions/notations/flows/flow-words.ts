@@ -17,6 +17,7 @@ const WORDS: readonly (readonly [RegExp, string])[] = [
     /^q:audit has no meaning on \w+Gateway;.*/,
     'audit has no meaning on a step that only branches; put it on the steps inside',
   ],
+  [/write cancelActivity="false", and end its path after the reminder/, 'add continue: true'],
   [/should undo, in the same scope/, 'should undo, in the same block'],
   [/attach it to another activity or remove it/, 'move it to another try or remove it'],
   [/as another boundary event of/, 'as another handler of'],

@@ -87,7 +87,7 @@ steps:
     on-error: { name: SOLD_OUT }`,
     'forms/verdict.json': '{ "type": "object", "properties": { "approved": { "type": "boolean" } } }',
     'flows/values.yaml': `steps:
-  - { user-task: Approve, form: verdict }
+  - { try: [{ user-task: Approve, form: verdict }], id: ask, on-timeout: { id: remind, after: P1D } }
   - { try: [{ call: work, id: a, input: none, output: r }], on-error: { steps: [{ set: { all: [] } }] } }
   - { repeat: { while: =r.isOpen }, steps: [{ wait: others }, { id: add, set: { all: '=append(all, r)' } }] }
   - { call: work, id: b, input: none, output: s }

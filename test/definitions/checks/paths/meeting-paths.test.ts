@@ -54,6 +54,7 @@ const rows = {
   'after a task with two flows': ['s -> a, a -> b, a -> c, b -> d, c -> d', 'd'],
   'after an inclusive split': ['s -> o, o -> a if q, o -> b if r, a -> x, b -> x, x -> c', 'x'],
   'after a reminder': ['s -> a -> c, remind -> b -> c', 'c'],
+  'after a reminder, before a terminating end': ['s -> a -> c -> kill, remind -> b -> c', 'c'],
   'where a reminder leads back to its task': ['s -> a -> c, remind -> b -> a', 'a'],
   'where a reminder leads to an earlier step': ['s -> d -> a -> c, remind -> d', 'a'],
   'at a user task with two flows': ['s -> u, u -> a, u -> b, a -> c, b -> c', 'u'],

@@ -134,6 +134,22 @@ check('DECISION_IGNORED', {
   },
 });
 
+const reminded = (wait, steps = '{ call: remind, input: none }') =>
+  `{ try: [${wait}], on-timeout: { after: P1D, steps: [${steps}] } }`;
+const TASK = '{ user-task: Sign }';
+check('REMINDER_INTERRUPTS', {
+  reported: {
+    'on a user task': flow(reminded(TASK)),
+    'on a wait, before the main path': flow(`${reminded(WAIT)}, ${PAY}`),
+  },
+  quiet: {
+    'at a deadline': flow(`${reminded(TASK, MAIL)}, ${PAY}`),
+    'if the loop asks again': flow(`{ repeat: { at-most: 3 }, steps: [${reminded(`${TASK}, break`)}] }`),
+    'if it waits again': flow(reminded(WAIT, '{ call: remind }, { id: again, wait: in }')),
+    'as the last word to a sender': flow(`${reminded(WAIT, '{ call: remind }, end')}, ${PAY}`),
+  },
+});
+
 const until = (condition, steps) => `{ repeat: { until: '=${condition}' }, steps: [${steps}] }`;
 const retried = (count) =>
   bpmn([

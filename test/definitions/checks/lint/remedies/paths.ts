@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { callsOf, PACKAGE } from '../../../notations/flows/flow-package.ts';
 import { APPROVAL, ask, FORM } from '../../paths/approvals.ts';
-import { A, add, B, bpmn, C, completes, END, HOUR, link, path, START, when } from './bpmn-parts.ts';
+import { A, add, B, boundary, bpmn, C, completes, END, HOUR, link, path, START, when } from './bpmn-parts.ts';
 import { calls, flow, KEY, LATER, receive, remedy, sends, start } from './remedy.ts';
 
 const NEWEST = { 'package.yaml': PACKAGE.replace('5', '6') };
@@ -55,6 +55,25 @@ remedy(
 );
 remedy('let the event interrupt', reminded, [' cancelActivity="false"', ''], (p) =>
   assert.equal(start(p).fire('t').answer('b').answer('c').status, 'completed'),
+);
+
+remedy(
+  'so nobody can answer afterwards; add continue: true',
+  flow(
+    '{ try: [{ id: ask, user-task: Sign, assignee: ann }], on-timeout: { id: t, after: P1D, steps: [{ call: remind }] } }, { call: pay }',
+    NEWEST,
+  ),
+  ['after:', 'continue: true, after:'],
+  calls((p) => start(p).fire('t').answer('call-remind'), 'remind'),
+);
+remedy(
+  'write cancelActivity="false"',
+  bpmn(
+    [START, APPROVAL, A, B, boundary('remind', 'ask', HOUR), path('start', 'ask', 'a'), path('remind', 'b')],
+    NEWEST,
+  ),
+  ['attachedToRef', 'cancelActivity="false" attachedToRef'],
+  calls((p) => start(p).fire('remind').answer('b').complete('ask'), 'b a'),
 );
 
 const ARROWS = link('ask', 'a') + link('ask', 'b');
