@@ -1,7 +1,9 @@
 import { shellWord } from '../../base/quote-text.ts';
 /** Lets an operator reach the variables that a step sees, which in a called flow or a loop are not those of the instance. */
 import type { Context } from '../../definitions/data/values/value.ts';
+import { stopsAtFailures } from '../../definitions/model/rules.ts';
 import { namesReadIn } from '../../definitions/model/variables/reads-and-writes.ts';
+import { expressionsIn } from '../../definitions/model/variables/variable-reads.ts';
 import { isStuck, undoScopeOf } from './compensation/undo-steps.ts';
 import { lookUp } from './data/scope-variables.ts';
 import { equalValues } from './data/value-equality.ts';
@@ -28,12 +30,24 @@ export function tokensAt(step: Step, elementId: string): readonly LiveToken[] {
   return stuck.length > 0 ? stuck : tokens.filter(({ loop }) => loop === null || loop.active === 0);
 }
 
+/** Returns the scope in which a step reads these variables. A call that could not compute its results reads the called flow's. */
+export function scopeSeenBy(token: LiveToken, names: readonly string[]): LiveScope {
+  const { scope, state, phase, elementId, childScopes } = token;
+  const [called] = childScopes ?? [];
+  if (called?.kind !== 'called' || state !== 'failed' || phase !== 'completing') return scope;
+  const node = scope.graph.node(elementId);
+  if (node.kind !== 'callActivity' || !stopsAtFailures(called.graph.rules)) return scope;
+  const read = expressionsIn([node.results, called.graph.process.result]).flatMap((each) => each.names);
+  return names.every((name) => read.includes(name)) ? called : scope;
+}
+
 /** One value must not replace several different ones, such as the items of a loop's runs. */
-export function seeTheSame([first, ...others]: readonly LiveToken[], names: readonly string[]): boolean {
+export function seeTheSame(tokens: readonly LiveToken[], names: readonly string[]): boolean {
+  const [first, ...others] = tokens.map((token) => scopeSeenBy(token, names));
   return others.every(
-    ({ scope }) =>
-      scope.graph === first?.scope.graph &&
-      names.every((name) => equalValues(lookUp(scope, name) ?? null, lookUp(first.scope, name) ?? null)),
+    (scope) =>
+      scope.graph === first?.graph &&
+      names.every((name) => equalValues(lookUp(scope, name) ?? null, lookUp(first, name) ?? null)),
   );
 }
 
@@ -42,17 +56,24 @@ export function warnOfUnseen(step: Step, variables: Context): void {
   const { status, instanceId, processId } = step.before;
   if (status === 'failed') step.requireParts();
   // Undo steps have warnings of their own (undo-corrections.ts).
-  const inner = [...step.tokens.values()].filter(
-    (token) => token.scope !== step.root && undoScopeOf(token) === null,
-  );
+  const tokens = [...step.tokens.values()].filter((token) => undoScopeOf(token) === null);
   for (const [name, value] of Object.entries(variables)) {
-    const token = inner.find((each) => lookUp(each.scope, name) !== value && isStuck(step, each));
+    const token = tokens.find((each) => {
+      const seen = scopeSeenBy(each, [name]);
+      return seen !== step.root && lookUp(seen, name) !== value && isStuck(step, each);
+    });
     if (token === undefined) continue;
-    const { scope, elementId } = token;
-    if (lookUp(scope, name) === undefined && !namesReadIn(scope.graph.process).has(name)) continue;
+    const { elementId } = token;
+    const scope = scopeSeenBy(token, [name]);
+    if (
+      scope === token.scope &&
+      lookUp(scope, name) === undefined &&
+      !namesReadIn(scope.graph.process).has(name)
+    )
+      continue;
     warnCaller(
       step,
-      `${name} is set in ${processId} itself, but the failed step ${elementId} of ${scope.graph.process.id} sees another ${name}; set that one with ${setCommandFor(name, elementId, instanceId)}`,
+      `${name} is set in ${processId} itself, but the failed step ${elementId} of ${token.scope.graph.process.id} sees another ${name}; set that one with ${setCommandFor(name, elementId, instanceId)}`,
     );
   }
 }

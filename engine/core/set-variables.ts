@@ -20,7 +20,7 @@ import { correctKeptMessages } from './data/kept-message.ts';
 import { assignAll, lookUp } from './data/scope-variables.ts';
 import { lostTypes, lostTypeWarnings, withNamedTypes, withTypesOf } from './keep-types.ts';
 import { setLocals, setNearest } from './local-variables.ts';
-import { seeTheSame, tokensAt, warnCaller, warnOfUnseen } from './seen-from.ts';
+import { scopeSeenBy, seeTheSame, tokensAt, warnCaller, warnOfUnseen } from './seen-from.ts';
 import type { AdvanceResult } from './state/effect.ts';
 import { ElementFailure } from './state/element-failure.ts';
 import type { LiveScope, LiveToken } from './state/live-state.ts';
@@ -47,12 +47,14 @@ function setAtToken(step: Step, command: Command): AdvanceResult | null {
     step.requireParts();
     return refusal('SUTRA.CORE.WAIT_GONE', `instance ${step.before.instanceId} has no token ${tokenId ?? 0}`);
   }
-  const scope = token?.scope ?? step.scopes.get(callId);
+  const seen =
+    token !== null && reach === undefined ? scopeSeenBy(token, Object.keys(command.variables)) : null;
+  const scope = seen ?? token?.scope ?? step.scopes.get(callId);
   if (scope === undefined) return calledInstanceGone(step, callId);
   const variables = typedVariables(scope, command);
   if (variables instanceof ElementFailure) return refusal(variables.code, variables.message);
   if (command.keepsTypes !== true) warnOfLostTypes(step, scope, variables);
-  recordNames(step, scope, token, variables);
+  recordNames(step, scope, scope === token?.scope ? token : null, variables);
   if (token === null || reach === undefined) assignAll(scope, variables);
   else if (reach === 'nearest') setNearest(step, token, variables);
   else if (!setLocals(step, token, variables))
@@ -75,8 +77,9 @@ function setAtElement(step: Step, command: Command, elementId: string): AdvanceR
   }
   const refused = setAtToken(step, { ...command, tokenId: first.id });
   if (refused !== null || others.length === 0) return refused;
-  const variables = Object.fromEntries(names.map((name) => [name, lookUp(first.scope, name) ?? null]));
-  for (const { scope } of others) {
+  const seen = scopeSeenBy(first, names);
+  const variables = Object.fromEntries(names.map((name) => [name, lookUp(seen, name) ?? null]));
+  for (const scope of others.map((token) => scopeSeenBy(token, names))) {
     assignAll(scope, variables);
     correctKeptMessages(step, scope, variables);
   }

@@ -6,7 +6,6 @@ import { unwindOthers } from '../depth-first/unwinding.ts';
 import { rethrowBpmnError, throwBpmnError } from '../semantics/bpmn-error.ts';
 import { triggerBoundaryEvent } from '../semantics/interrupt.ts';
 import { endRun } from '../semantics/loops.ts';
-import { sendReply } from '../semantics/replies.ts';
 import { computedCode, throwResults, undo } from '../semantics/throw-results.ts';
 import { endToken, terminateScope } from '../semantics/token-flow.ts';
 import { ElementFailure } from '../state/element-failure.ts';
@@ -19,10 +18,7 @@ import type { Behaviour } from './behaviour.ts';
 export const endEvent: Behaviour<EndEvent> = {
   enter: (step, token, node) => undo(step, token, node.results),
 
-  complete(step, token, node) {
-    sendReply(step, token, node);
-    throwResults(step, token, node.results);
-  },
+  complete: throwResults,
 
   leave(step, token, node) {
     for (const result of node.results) {

@@ -1,5 +1,4 @@
 import type { IntermediateThrowEvent } from '../../../definitions/model/model.ts';
-import { sendReply } from '../semantics/replies.ts';
 import { throwResults, undo } from '../semantics/throw-results.ts';
 import type { Behaviour } from './behaviour.ts';
 import { defaultLeave } from './leave.ts';
@@ -8,10 +7,7 @@ import { defaultLeave } from './leave.ts';
 export const intermediateThrowEvent: Behaviour<IntermediateThrowEvent> = {
   enter: (step, token, node) => undo(step, token, node.results),
 
-  complete(step, token, node) {
-    sendReply(step, token, node);
-    throwResults(step, token, node.results);
-  },
+  complete: throwResults,
 
   leave(step, token, node) {
     const link = node.results.find((result) => result.kind === 'link');

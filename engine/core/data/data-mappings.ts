@@ -132,8 +132,19 @@ function runMappings(
   write: (path: readonly string[], value: Value) => void,
 ): void {
   const mapped = mappedVariables(step, token, mappings, direction);
-  if (mapped === null) for (const mapping of mappings) runMapping(step, token, mapping, write);
-  else for (const [name, value] of Object.entries(mapped)) write([name], value);
+  if (mapped !== null) {
+    for (const [name, value] of Object.entries(mapped)) write([name], value);
+    return;
+  }
+  // A retry runs all mappings again, so one such as `n + 1` must not stay when a later one fails.
+  const isUndone = mappings.length > 1 && stopsAtFailures(token.scope.graph.rules);
+  const restore = isUndone ? savedVariables(token.scope, targetsOf(mappings)) : null;
+  try {
+    for (const mapping of mappings) runMapping(step, token, mapping, write);
+  } catch (error) {
+    restore?.();
+    throw error;
+  }
 }
 
 function isOneOf(names: readonly string[], [name]: readonly string[]): boolean {

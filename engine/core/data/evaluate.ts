@@ -14,6 +14,7 @@ import { untilOfLoop, type StandardLoop } from '../../../definitions/model/loop-
 import type { HeaderDefinition, SequenceFlow } from '../../../definitions/model/model.ts';
 import { ANSWER } from '../../../definitions/model/original-body.ts';
 import { stopsAtFailures } from '../../../definitions/model/rules.ts';
+import { expressionsIn } from '../../../definitions/model/variables/variable-reads.ts';
 import { MAX_NAME_LENGTH } from '../../../definitions/notations/bpmn/q-values.ts';
 import { nullOperandOf, reportNullCondition } from '../conditions/null-conditions.ts';
 import { sentValue } from '../messages/sent-value.ts';
@@ -93,6 +94,12 @@ export function evaluate(step: Step, site: Site, expression: CompiledExpression,
 /** Evaluates an expression whose data may come later, so that it gives null where `evaluate` would fail. @throws ElementFailure */
 export function evaluateSoFar(step: Step, site: Site, expression: CompiledExpression): Value {
   return compute(step, expression, lookupAt(step, site, undefined));
+}
+
+/** Fails a step before its first effect if a later part of it cannot be computed, so that a retry repeats no effect. @throws ElementFailure */
+export function tryAhead(step: Step, site: Site, parts: unknown): void {
+  if (!stopsAtFailures(site.scope.graph.rules)) return;
+  for (const expression of expressionsIn(parts)) evaluate(step, site, expression);
 }
 
 function lookupAt(step: Step, site: Site, names: Context | undefined): VariableLookup {

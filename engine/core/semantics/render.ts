@@ -2,7 +2,7 @@
 import { ownProperty, type Value } from '../../../definitions/data/values/value.ts';
 import type { Rendering, ServiceTask } from '../../../definitions/model/model.ts';
 import { ALL_VARIABLES, RENDERED_TEXT } from '../../../definitions/model/variables/template-names.ts';
-import { evaluate, evaluateOver, resolve } from '../data/evaluate.ts';
+import { evaluate, evaluateOver, resolve, tryAhead } from '../data/evaluate.ts';
 import { assign, visibleContext } from '../data/scope-variables.ts';
 import { takeAnswer } from '../data/take-answer.ts';
 import { sentValue } from '../messages/sent-value.ts';
@@ -31,6 +31,7 @@ export function render(
   });
   if (gives === 'text') assign(token.scope, RENDERED_TEXT, result);
   if (gives === 'variables' || node.outputVariable !== null) takeAnswer(step, token, node, result);
+  if (send !== null && isReply) tryAhead(step, token, node.reply);
   if (send !== null) sendMessage(step, token, send);
   if (isReply) sendReply(step, token, node);
 }

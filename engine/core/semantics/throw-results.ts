@@ -1,16 +1,17 @@
 /** Carries out the results of throw events, in the three phases of their token. */
-import type { ThrowDefinition } from '../../../definitions/model/model.ts';
+import type { EndEvent, IntermediateThrowEvent, ThrowDefinition } from '../../../definitions/model/model.ts';
 import type { CodeOptions } from '../../../definitions/model/vendor-model.ts';
 import { throwCompensation } from '../compensation/compensation.ts';
 import { keepStoppedSteps } from '../compensation/nested-compensation.ts';
 import { auditComputed } from '../data/audit.ts';
-import { evaluateName } from '../data/evaluate.ts';
+import { evaluateName, tryAhead } from '../data/evaluate.ts';
 import { unwind } from '../depth-first/unwinding.ts';
 import { isGone, type LiveToken } from '../state/live-state.ts';
 import type { BpmnError } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { throwEscalation } from './bpmn-error.ts';
 import { removeTokensOf } from './interrupt.ts';
+import { sendReply } from './replies.ts';
 import { sendMessage } from './send.ts';
 import { throwSignal } from './signals.ts';
 
@@ -38,8 +39,11 @@ function endOthers(step: Step, token: LiveToken): void {
   step.withdrawWaits(scope);
 }
 
-/** Throws an event's messages, signals and escalations in document order. It stops if one of them interrupts the token itself. */
-export function throwResults(step: Step, token: LiveToken, results: readonly ThrowDefinition[]): void {
+/** Sends an event's reply, and throws its messages, signals and escalations in document order. It stops if one of them interrupts the token itself. */
+export function throwResults(step: Step, token: LiveToken, node: EndEvent | IntermediateThrowEvent): void {
+  const { reply, results } = node;
+  if (reply !== null || results.length > 1) tryAhead(step, token, results);
+  sendReply(step, token, node);
   for (const result of results) {
     if (isGone(token) || token.ending !== null) return;
     if (result.kind === 'message') {

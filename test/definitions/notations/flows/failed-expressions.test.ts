@@ -121,6 +121,36 @@ test('an answer stays when the step cannot judge it, and the repair takes it', (
   assert.deepEqual([callsOf(instance), instance.sends[1].body], [['work', 'pay'], { id: 7 }]);
 });
 
+test('the repair of a step that reads a called flow does not run that flow again', () => {
+  const steps = '{ flow: inner, output: { id: =done.id, sum: =done.id + 1 } }, { call: pay }';
+  const instance = start(steps, { 'flows/inner.yaml': `steps: [${WORK}]` }).answer('work');
+  assert.equal(instance.failureCode, CODE);
+  assert.deepEqual(callsOf(instance.set({ done: 'own' }).retry()), ['work']);
+  assert.match(instance.ofKind('warning')[0].detail.message, /--seen-from flow-inner done=/);
+  instance.set({ done: { id: 1 } }, 'flow-inner').retry();
+  assert.deepEqual([messageOf(instance), callsOf(instance)], [undefined, ['work', 'pay']]);
+  assert.deepEqual([instance.variables.sum, instance.variables.done], [2, 'own']);
+});
+
+const bpmnOf = (
+  inside,
+) => `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:q="urn:sutra:q:1.0" targetNamespace="urn:t">
+  <process id="p" isExecutable="true"><startEvent id="s"/><sequenceFlow id="f" sourceRef="s" targetRef="t"/>${inside}</process></definitions>`;
+
+test('an event that replies and sends does neither until it can do both', () => {
+  const bpmn = bpmnOf(
+    `<intermediateThrowEvent id="t"><extensionElements><q:reply body="1"/><q:send channel="pay" body="late"/></extensionElements><messageEventDefinition/></intermediateThrowEvent>`,
+  );
+  const instance = instanceOf({
+    'bpmn/p.bpmn': bpmn,
+    channels: ['{ name: pay, transport: pull }'],
+    ...manifest(6),
+  }).start();
+  assert.deepEqual([instance.failureCode, instance.ofKind('reply')], [CODE, []]);
+  instance.set({ late: 1 }).retry();
+  assert.deepEqual([instance.ofKind('reply').length, callsOf(instance)], [1, ['pay']]);
+});
+
 test('the repair of a set counts once', () => {
   const instance = start('{ set: { n: =n + 1, x: =late } }, { call: pay }', {}, { n: 0 });
   assert.deepEqual(instance.set({ late: 5 }).retry().variables, { n: 1, late: 5, x: 5 });

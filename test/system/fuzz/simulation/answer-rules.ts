@@ -55,7 +55,7 @@ function checkJudging(
   );
   const hasStopped = view.history.some(
     ({ event, elementId, detail }) =>
-      event === 'failed' && elementId === judgeId && /CONDITION|INPUT/.test(detail.code),
+      event === 'failed' && elementId === judgeId && /CONDITION|INPUT|EXPRESSION/.test(detail.code),
   );
   demand(stoppedCount > 0 || !hasStopped, 'rule 1: good answer stopped', `${judgeId} has failed`);
 }

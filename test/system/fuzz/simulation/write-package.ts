@@ -63,11 +63,18 @@ export function packageOf(
     ...(needsKeys && plan.isStrict && { 'strict-conditions': true }),
     ...(plan.notation === 'camunda7' && { 'unbound-tasks': 'external-task' }),
   };
+  // Such a condition is false without a risk, so only the rule for failed expressions stops it.
+  const rewrite = (key: string, value) =>
+    key === 'when' && isOfEdition6(plan) && !plan.movesFrom5 && /[13579]\.risk\) > 80$/.test(value)
+      ? `=(${value.slice(1)}) = true`
+      : value;
   const models = processes.map(({ id, steps: own, ...form }) =>
     plan.notation === 'flow'
       ? [
           `flows/${id}.yaml`,
-          stringify(withSecrets(plan, id, flowFile(id, own, form)), { aliasDuplicateObjects: false }),
+          stringify(withSecrets(plan, id, flowFile(id, own, form)), rewrite, {
+            aliasDuplicateObjects: false,
+          }),
         ]
       : [`bpmn/${id}.bpmn`, bpmnFile(plan.notation, id, own)],
   );
