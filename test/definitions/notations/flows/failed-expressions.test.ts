@@ -125,8 +125,9 @@ test('the repair of a step that reads a called flow does not run that flow again
   const steps = '{ flow: inner, output: { id: =done.id, sum: =done.id + 1 } }, { call: pay }';
   const instance = start(steps, { 'flows/inner.yaml': `steps: [${WORK}]` }).answer('work');
   assert.equal(instance.failureCode, CODE);
-  assert.deepEqual(callsOf(instance.set({ done: 'own' }).retry()), ['work']);
+  instance.set({ done: 'own' });
   assert.match(instance.ofKind('warning')[0].detail.message, /--seen-from flow-inner done=/);
+  assert.deepEqual(callsOf(instance.retry()), ['work']);
   instance.set({ done: { id: 1 } }, 'flow-inner').retry();
   assert.deepEqual([messageOf(instance), callsOf(instance)], [undefined, ['work', 'pay']]);
   assert.deepEqual([instance.variables.sum, instance.variables.done], [2, 'own']);

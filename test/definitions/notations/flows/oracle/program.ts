@@ -336,7 +336,9 @@ export class Program {
     }
     inside.beside.push(...handlers);
     if (handlers.some(({ isOver }) => !isOver)) at.beside.push(this.#paths.adopt(inside.beside));
-    this.#output(step, at, this.#inputOf({ input: step.signature.result }, inside));
+    // A result that nobody takes is not computed, so it cannot fail.
+    if (step.output !== undefined)
+      this.#output(step, at, this.#inputOf({ input: step.signature.result }, inside));
     this.#forgetInside(flow);
   }
 
