@@ -216,6 +216,17 @@ export function holdsYet(step: Step, site: Site, condition: CompiledExpression, 
   return asBoolean(evaluateSoFar(step, site, condition) ?? false, condition, ownerId);
 }
 
+/** Whether a condition is true and would not stop its step. It reports nothing. @throws ElementFailure if it costs too much */
+export function isTrue(step: Step, site: Site, condition: CompiledExpression, names?: Context): boolean {
+  const failures = failuresOfCondition(site);
+  const value = compute(step, condition, lookupAt(step, site, names), undefined, failures);
+  return value === true && (failures.first === null || !failures.areFatal);
+}
+
+function failuresOfCondition({ scope: { graph } }: Site): Failures {
+  return new Failures(graph.rules.stopsAtNullConditions && stopsAtFailures(graph.rules));
+}
+
 /** Whether the condition of a loop asks for the run with this number. */
 export function wantsRun(step: Step, token: LiveToken, loop: StandardLoop, loopCounter: number): boolean {
   if (loop.condition === null) return true;
@@ -240,8 +251,7 @@ function evaluateCondition(
 ): Value {
   const warnings: Warning[] = [];
   const find = lookupAt(step, site, names);
-  const { rules } = site.scope.graph;
-  const failures = new Failures(rules.stopsAtNullConditions && stopsAtFailures(rules));
+  const failures = failuresOfCondition(site);
   const onWarning = (warning: Warning): void => {
     if (warnings.length < MAX_WARNINGS) warnings.push(warning);
   };
@@ -250,7 +260,7 @@ function evaluateCondition(
     judge(step, site, condition, failures);
     return value;
   }
-  if (!rules.stopsAtNullConditions) {
+  if (!site.scope.graph.rules.stopsAtNullConditions) {
     reportNullCondition(step, site, condition, find, warnings);
     return null;
   }

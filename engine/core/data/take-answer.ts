@@ -4,7 +4,7 @@ import { assignOnArrival } from '../depth-first/inline-work.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
-import { evaluate, holds } from './evaluate.ts';
+import { holds, isTrue } from './evaluate.ts';
 import { scopeFor } from './scope-variables.ts';
 
 /** Writes a call's answer to its output variable. Without one, each property of a context becomes a variable. */
@@ -54,7 +54,7 @@ export function isErrorAnswer(step: Step, token: LiveToken, node: ServiceTask): 
   if (token.message?.lost !== undefined) return token.message.lost.isError;
   return node.throws.some(({ when }) => {
     try {
-      return evaluate(step, token, when, droppedAnswer(token, node)) === true;
+      return isTrue(step, token, when, droppedAnswer(token, node));
     } catch (error) {
       if (error instanceof ElementFailure) return false;
       throw error;
