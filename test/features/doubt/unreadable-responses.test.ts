@@ -27,7 +27,7 @@ for (const [name, answer, cause] of [
   ],
   ['an empty body', [200, ''], /a 200 without a body: body.id cannot be computed, because body is null/],
   ['the page of a mapped status', page(402), /variables of status 402 .* body.why cannot be computed/],
-]) {
+] as const) {
   test(`a field of ${name} raises an incident that no handler takes, and a retry keeps the key`, async () => {
     const { id, state, sent, incident } = await shop.order('pay6', [answer, 200]);
     assert.deepEqual([state, sent], ['EXPRESSION_FAILED', 1]);

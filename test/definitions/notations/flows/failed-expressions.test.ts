@@ -44,7 +44,7 @@ for (const [text, cause] of [
   ['order.lines[0]', 'the first is 1'],
   ['gone != 1 or false', "there is no variable 'gone'"],
   ['[gone, gone = null, false and gone]', "there is no variable 'gone'"],
-]) {
+] as const) {
   test(`${text} stops its step without showing data, and edition 5 logs the same cause`, () => {
     const instance = setting(text);
     const message = messageOf(instance);
@@ -75,7 +75,7 @@ for (const [text, value] of [
   ['number("1", null, null)', 1],
   ['get value(order, "discount")', null],
   ['max(order.lines[price > 5].price)', null],
-]) {
+] as const) {
   test(`${text} goes on, and is not logged`, () => {
     const [instance, older] = [setting(text), setting(text, manifest(5))];
     assert.deepEqual([messageOf(instance), instance.variables.x, loggedBy(older)], [undefined, value, []]);
@@ -225,7 +225,7 @@ for (const [name, logic, variables, cause] of [
     CAR,
     /kind.x cannot be/,
   ],
-]) {
+] as const) {
   test(`a decision with ${name} stops its step, and edition 5 logs the same cause`, () => {
     const instance = decided(logic, variables);
     assert.equal(instance.failureCode, 'SUTRA.CORE.DECISION_FAILED');
@@ -240,7 +240,7 @@ for (const [name, logic, variables, fee] of [
   ['a last rule that gives null', rulesOf(['- | "van" -> 1', '- | - -> null']), CAR, null],
   ['a rule that another cell rules out', rulesOf(['> 5 | "van" -> 1', '- | "car" -> 2'], 'UNIQUE'), CAR, 2],
   ['a column with a rule for null', rulesOf(['> 5 | - -> 1', 'null | - -> 2'], 'UNIQUE'), { kind: 'car' }, 2],
-]) {
+] as const) {
   test(`${name} goes on`, () => {
     const instance = decided(logic, variables);
     assert.deepEqual([messageOf(instance), instance.variables.fee], [undefined, fee]);
