@@ -23,6 +23,7 @@ export const NEW_CODES: Readonly<Record<string, 4 | 5>> = {
 
 /** Each warning with one of these codes is advice under every edition. `asAdvice` marks a single finding. */
 export const ADVICE_CODES: readonly string[] = [
+  'SUTRA.CHANNELS.CODEC_MISSING',
   'SUTRA.CHANNELS.EFFECT_DROPPED',
   // `keptMeaning` reports this code.
   'SUTRA.DIALECT.EARLIER_EDITION',
@@ -30,7 +31,6 @@ export const ADVICE_CODES: readonly string[] = [
   'SUTRA.LINT.ALIAS_NEVER_MATCHES',
   'SUTRA.LINT.BUFFER_DROPS_MESSAGES',
   'SUTRA.LINT.CODE_MISSING',
-  'SUTRA.LINT.CODEC_MISSING',
   'SUTRA.LINT.DECISION_INPUT_MISSING',
   'SUTRA.LINT.DEDUP_KEY_CONSTANT',
   'SUTRA.LINT.DOUBT_REACHES_HANDLER',

@@ -51,6 +51,7 @@ import { declaredIn, withSensitiveNames } from './sensitive-names.ts';
 import { withStores } from './store-uses.ts';
 
 export type { TaskCeilings } from '../notations/channels/read-channels.ts';
+import { checkResponseCodecs } from '../checks/omissions/response-codecs.ts';
 import { taskOptionAdvice } from '../checks/task-option-advice.ts';
 import { SHARED_FORMS_MODULE } from '../model/user-task.ts';
 import { applyOriginalMeaning } from './compile/original-meaning.ts';
@@ -177,7 +178,11 @@ function* compileUnder(
     schemas: schemas.schemas,
     files: allFiles,
   };
-  return { model: Object.freeze(model), findings: [...findings, ...taskOptionAdvice(model)] };
+  return { model: Object.freeze(model), findings: [...findings, ...adviceOn(model)] };
+}
+
+function adviceOn(model: PackageModel): readonly Finding[] {
+  return [...taskOptionAdvice(model), ...checkResponseCodecs(model)];
 }
 
 function sharedOptionsOf({

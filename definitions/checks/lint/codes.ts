@@ -211,11 +211,6 @@ export const lintCodes = {
     'Name an incoming channel with `response` or `q:source`, or map the status to `accept`.',
     { countsFrom: 6 },
   ),
-  'SUTRA.LINT.CODEC_MISSING': mistake(
-    'Advice: fields of an HTTP response are read, and its channel has no codec. A response that is labelled as text or HTML then has no fields.',
-    'Give the channel `codec: json`, or the codec of its service.',
-    { countsFrom: 6 },
-  ),
   'SUTRA.LINT.ZONE_MISSING': mistake(
     'Advice: a deadline has no time zone. A user task or a cron expression then uses UTC, and a timer’s date fails its instance.',
     'Add the zone or the offset, as in 2026-05-01T17:00:00@Europe/Berlin.',

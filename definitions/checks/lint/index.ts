@@ -23,7 +23,6 @@ import { checkDecisionInputs } from '../omissions/decision-inputs.ts';
 import { checkLiteralRequests } from '../omissions/literal-requests.ts';
 import { checkOneSidedAliases } from '../omissions/one-sided-aliases.ts';
 import { checkDroppingBuffers } from '../omissions/package-options.ts';
-import { checkResponseCodecs } from '../omissions/response-codecs.ts';
 import { checkSentZones } from '../omissions/sent-zones.ts';
 import { checkUnfinishedElements } from '../omissions/unfinished-elements.ts';
 import { checkZonelessDeadlines } from '../omissions/zoneless-deadlines.ts';
@@ -90,7 +89,6 @@ const packageChecks: readonly LintCheck[] = [
   checkPaths,
   checkErrorCodes,
   checkLaterResponses,
-  checkResponseCodecs,
   checkSpendingProbes,
   checkMissingInputs,
   checkLostUndoSteps,

@@ -1,21 +1,22 @@
 /** Reports an HTTP channel without a codec whose responses are read by their fields. A text has none, so each would be null. */
+import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { CompiledExpression } from '../../feel.ts';
 import { childExpressions, type Expression } from '../../feel/ast.ts';
 import type { ProcessDefinition } from '../../model/model.ts';
-import type { ChannelDefinition } from '../../model/package-model.ts';
+import type { ChannelDefinition, PackageModel } from '../../model/package-model.ts';
 import { expressionsOf, readsAndWrites } from '../../model/variables/reads-and-writes.ts';
 import { isCalledOverHttp } from '../calls/doubtful-requests.ts';
-import { warning, type LintCheck } from '../lint/lint-check.ts';
 
-export const checkResponseCodecs: LintCheck = (model) =>
+/** A deployment gives this advice too, because the log names the step only once, and only after the harm is done. */
+export const checkResponseCodecs = (model: PackageModel): readonly Finding[] =>
   [...model.channels.values()].flatMap((channel) => {
     const { name, codec, schemaName, connector, place } = channel;
     if (codec !== null || schemaName !== null || connector?.isOfModel === true) return [];
     if (!isCalledOverHttp(channel, model) || !isReadByFields(channel, [...model.processes.values()]))
       return [];
-    const message = `Fields of the responses on channel ${quoteText(name)} are read, but it has no codec, so a maintenance page, or JSON that is labelled as text, is accepted as a text without fields; give the channel codec: json, or the codec of its service`;
-    return warning('SUTRA.LINT.CODEC_MISSING', place, message);
+    const message = `Fields of the responses on channel ${quoteText(name)} are read, but it has no codec, so a maintenance page, or JSON that is labelled as text, is accepted as a text without fields; give the channel codec: json, or the codec of its service.`;
+    return { code: 'SUTRA.CHANNELS.CODEC_MISSING', severity: 'warning', message, place };
   });
 
 function isReadByFields(

@@ -88,4 +88,9 @@ export const channelsCodes = {
     'Advice: the default `effect: once` does not apply to a channel, because its own `lost-lock` excludes that effect.',
     'Remove `lost-lock`. If the work may be repeated, give the channel `effect: idempotent` or `effect: unknown`.',
   ),
+  'SUTRA.CHANNELS.CODEC_MISSING': mistake(
+    'Advice: fields of an HTTP response are read, and its channel has no codec. A response that is labelled as text or HTML then has no fields.',
+    'Give the channel codec: json, or the codec of its service.',
+    { countsFrom: 6 },
+  ),
 } as const satisfies CodeTable;

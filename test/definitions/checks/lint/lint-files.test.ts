@@ -63,7 +63,7 @@ const channels = `  - { name: orders, transport: http, bind: 'POST /channels/ord
   - { name: xml, transport: http, bind: 'POST /channels/xml', codec: xml, schema: meta }
   - { name: near, transport: local }
   - { name: slips, transport: pull }
-  - { name: slow, transport: http, bind: 'https://bank.invalid', response: { result: =body.id, statuses: { 202: wait } } }
+  - { name: slow, transport: http, bind: 'https://bank.invalid', response: { statuses: { 202: wait } } }
   - { name: work, transport: pull, task: { lock-duration: PT30S } }`;
 
 function files(
