@@ -242,6 +242,7 @@ Lint reads a \`choose\`, or an exclusive gateway, as a table with the hit policy
 | \`VALUE_NOT_COVERED\` in a table | No rule has one value of an \`enum\`, or the amounts above \`(1000..10000]\`. | Give the output a default, or the schema a \`maximum\`. |
 | \`VALUE_NOT_COVERED\` in a choice | The cases take most values of an \`enum\` and there is no \`else\`, or \`< 100\` and \`> 100\` leave out 100. | Add \`else: []\`. In BPMN, name the default flow. |
 | \`CASE_NEVER_TAKEN\` | \`amount > 1000\` comes after \`amount > 100\`. | |
+| \`END_MISSING\` | A gateway has only its default flow, or a handler undoes the work and goes on to \`end: shipped\`. | Remove the gateway, or the end's name. |
 | \`TEST_ALWAYS_PASSES\` | A cell is \`>= 100, < 500\`, or a condition is \`kind != "a" or kind != "b"\`. | Write \`-\` or \`else\`. |
 | \`TEXT_READ_AS_NUMBER\`, \`NUMBER_QUOTED\` | \`account: "4100-20"\` gives 4080, and \`zip: "10115"\` a number. A string is \`="4100-20"\`. | Write \`4100 - 20\`, and a number without quotes. |
 | \`MONTHS_FOR_MINUTES\` | A timer, a deadline or a string has \`P5M\` or another multiple of five months, or a call may take any number of months. | Write \`P0Y5M\`. |
@@ -279,6 +280,19 @@ The rules were developed on the same models with other misspellings, so expect l
 - An optional field is compared with \`=\`, which is also the right way to test one.
 
 Lint also misses a variable that only some branches set, and a sum in a loop that has no initial value. The generated slips leave decision tables, forms and channels alone.
+
+\`npm run slips -- --structure\` changes the structure of the same models. Such a slip counts if the package is refused, or if a scenario does other work or reaches a wrong end.
+Of the 22 that count, 15 get a finding in a model (68%), and none of the others raises an incident.
+
+| slip | found | what is missed |
+| --- | --: | --- |
+| a dropped join | 1 of 1 | |
+| a dropped end | 9 of 10 | A timeout in a loop goes on to the next round. |
+| a dropped \`continue\` | 4 of 6 | A cron expression cancels the work, as a deadline may. |
+| a reused output | 1 of 3 | Each value is read before it is overwritten, and neither has a schema. |
+| two swapped conditions | 0 of 2 | Both cases can still be taken. |
+
+Swapping the order of two cases changes no scenario, because no example has conditions that overlap.
 
 ## Twenty typical mistakes
 

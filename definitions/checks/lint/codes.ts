@@ -38,6 +38,11 @@ export const lintCodes = {
     'A path stops at a flow node that is not an end event, although other paths have one; or a boundary event leads nowhere.',
     'Lead a sequence flow from it to what comes next, or to an end event.',
   ),
+  'SUTRA.LINT.END_MISSING': mistake(
+    'Advice: an outcome has no end of its own. A gateway has only its default flow, or undone work ends where a success does.',
+    'Give each outcome a path to an end of its own.',
+    { countsFrom: 6 },
+  ),
   'SUTRA.LINT.LOOP_ENDLESS': mistake(
     'A loop has no exit, and nothing in it waits. An instance that enters it fails at the limit on steps.',
     'Lead a flow out of the loop, or let it wait for a timer or a message.',

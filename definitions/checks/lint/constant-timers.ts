@@ -1,10 +1,11 @@
-/** Reports constant times that are not valid for their kind of timer, or that have months where minutes were meant. */
+/** Reports constant times that are not valid for their timer, have months for minutes, or cannot repeat as they say. */
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { constantOf } from '../../model/constant-values.ts';
 import type { FlowNode, ProcessDefinition, TimerDefinition } from '../../model/model.ts';
 import { timeOfValue, WANTED_TIMES } from '../../model/time/timer-text.ts';
 import { expressionsIn } from '../../model/variables/reads-and-writes.ts';
+import { asAdvice } from '../../new-findings.ts';
 import {
   bareMonthsOf,
   checkMonths,
@@ -32,6 +33,23 @@ function findingAt(node: FlowNode, timer: TimerDefinition): Finding | null {
   const message = `The timer of ${labelOf(node)} is always ${found}, which is not a ${timer.kind}; write ${WANTED_TIMES[timer.kind]}`;
   return warning('SUTRA.LINT.TIMER_VALUE', timer.place, message);
 }
+
+/** The reader of flows reports the same. A cycle with a start or a cron expression may well be awaited only once. */
+export const checkInterruptingCycles: ProcessCheck = ({ nodes, place }) =>
+  (/\.ya?ml$/i.test(place.file ?? '') ? [] : [...nodes.values()]).flatMap((node) => {
+    if (node.kind !== 'boundaryEvent' || !node.isInterrupting) return [];
+    return timersOf(node).flatMap((timer) => {
+      const cycle = timer.kind === 'cycle' ? timer.cycle : null;
+      if (cycle === null || !('intervalMs' in cycle) || cycle.repetitions === 1) return [];
+      return asAdvice({
+        code: 'SUTRA.FLOWS.KEY_MISLEADING',
+        severity: 'warning',
+        message: `${labelOf(node)} occurs only once, because it cancels its activity; to repeat it, write cancelActivity="false".`,
+        place: timer.place,
+        countsFrom: 6,
+      });
+    });
+  });
 
 export const checkMonthsInTimes: ProcessCheck = (process) =>
   [...process.nodes.values()].flatMap((node) => {

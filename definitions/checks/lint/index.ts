@@ -28,12 +28,13 @@ import { checkUnfinishedElements } from '../omissions/unfinished-elements.ts';
 import { checkZonelessDeadlines } from '../omissions/zoneless-deadlines.ts';
 import { checkPaths } from '../paths/check-paths.ts';
 import { checkMeetingPaths } from '../paths/meeting-paths.ts';
+import { checkMissingEnds } from '../paths/missing-ends.ts';
 import { checkIdleCases, checkMissingCases } from '../tables/check-choices.ts';
 import { checkBoundaryHosts } from './boundary-hosts.ts';
 import { checkBudgets } from './budgets.ts';
 import { checkAliases } from './colliding-aliases.ts';
 import { checkConstantDedupKeys } from './constant-dedup-keys.ts';
-import { checkConstantTimers, checkMonthsInTimes } from './constant-timers.ts';
+import { checkConstantTimers, checkInterruptingCycles, checkMonthsInTimes } from './constant-timers.ts';
 import { checkDeadEnds } from './dead-ends.ts';
 import { checkDeadJoins } from './dead-joins.ts';
 import { checkErrorCodes } from './error-codes.ts';
@@ -57,6 +58,7 @@ const processChecks: readonly ProcessCheck[] = [
   checkMissingDefaults,
   checkIdleCases,
   checkDeadEnds,
+  checkMissingEnds,
   checkDeadJoins,
   checkUnjoinedBranches,
   checkMeetingPaths,
@@ -65,6 +67,7 @@ const processChecks: readonly ProcessCheck[] = [
   checkMergedUndoData,
   checkConstantTimers,
   checkMonthsInTimes,
+  checkInterruptingCycles,
   checkZonelessDeadlines,
   checkSentZones,
   checkUnfinishedElements,

@@ -106,6 +106,8 @@ steps:
       '"ranges"',
     ),
     'rules/open.dmn': tableFile(['> 1, < 5|"P5M"']).replaceAll('"d"', '"open"'),
+    'flows/undone.yaml':
+      'steps: [{ try: [{ call: work }], on-error: { steps: [{ compensate: all }] } }, { end: shipped }]',
     'flows/cases.yaml':
       'inputs: { n: number }\nsteps: [{ choose: [{ when: =n < 9 }, { when: =n < 5 }, { when: =n > 9 }] }]',
     'flows/called.yaml':

@@ -231,3 +231,35 @@ for (const [expected, steps] of [
   test(`lint says ${expected ?? 'nothing'} of ${steps}`, () =>
     assertFindings(expected ? [expected] : [], steps));
 }
+
+test('a cycle that cancels its activity gets the same code in BPMN as in a flow, until it no longer cancels', () => {
+  const steps = `{ try: [${work(1)}], on-timeout: { every: R3/PT1H, steps: [${work(2)}] } }`;
+  const files = packageOf(steps, {}, 6);
+  const flow = files.find(({ path }) => path === 'flows/p.yaml');
+  const codesOf = (text) =>
+    lintFiles([...files.filter((file) => file !== flow), ...filesOf({ 'bpmn/p.bpmn': text })]).map(
+      ({ code }) => code,
+    );
+  const { text } = flowToBpmn(flow, 6);
+  assert.deepEqual(codesOf(text), ['SUTRA.FLOWS.KEY_MISLEADING']);
+  assert.deepEqual(
+    codesOf(text),
+    lintFiles(files).map(({ code }) => code),
+  );
+  assert.deepEqual(codesOf(text.replace('R3/', 'R1/')), []);
+  const mended = text
+    .replace(/ cancelActivity="true"/, '')
+    .replace('attachedToRef', 'cancelActivity="false" $&');
+  assert.ok(!codesOf(mended).includes('SUTRA.FLOWS.KEY_MISLEADING'));
+});
+
+test('a gateway that has lost all flows but its default is reported, and one that only merges is not', () => {
+  const codesOf = (attribute) => {
+    const text = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" targetNamespace="urn:t">
+<process id="p" isExecutable="true"><startEvent id="s"/><exclusiveGateway id="g" ${attribute}/><endEvent id="e"/>
+<sequenceFlow id="a" sourceRef="s" targetRef="g"/><sequenceFlow id="b" sourceRef="g" targetRef="e"/></process></definitions>`;
+    return lintFile(filesOf({ 'p.bpmn': text })[0]).map(({ code }) => code);
+  };
+  assert.deepEqual(codesOf('default="b"'), ['SUTRA.LINT.END_MISSING']);
+  assert.deepEqual(codesOf(''), []);
+});

@@ -1,8 +1,9 @@
-/** Makes every slip of a package, one at a time. A slip keeps all lines of its file where they were. */
+/** Makes every slip of a package, one at a time. A slip in a word keeps all lines of its file where they were. */
 import { createHash } from 'node:crypto';
 import type { PackageFile, PackageModel } from '../../../../definitions/model/package-model.ts';
 import { readsAndWrites } from '../../../../definitions/model/variables/reads-and-writes.ts';
 import { spotsOfBpmn, spotsOfFlow, type Range, type Spots } from './spots.ts';
+import { changesOfBpmn, changesOfFlow, reusedOutputs } from './structure.ts';
 import { isModel, type Subject } from './subjects.ts';
 
 interface Edit extends Range {
@@ -16,6 +17,7 @@ interface Edit extends Range {
 export interface Slip extends Edit {
   readonly file: string;
   readonly line: number;
+  readonly isOfStructure: boolean;
   readonly files: readonly PackageFile[];
   /** Tells whether a line of the file belongs to the step that has the slip, and not to a step inside it. */
   isInStep(line: number): boolean;
@@ -31,10 +33,20 @@ export function slipsOf({ files, notation }: Subject, model: PackageModel, seed:
       lineAt(text.slice(0, to).trimEnd().length),
     ]);
     const stepAt = (line: number) => steps.findLast(([first, last]) => first <= line && line <= last);
-    return [...editsOf(text, spots, schemasOf(model, path), seed)].map((edit) => {
-      const breaks = text.slice(edit.from, edit.to).replaceAll(/[^\n]/g, '');
-      const slipped = text.slice(0, edit.from) + edit.written + breaks + text.slice(edit.to);
-      const changed = [{ path, content: Buffer.from(slipped) }, edit.schema];
+    const changes = [
+      ...(notation === 'flows' ? changesOfFlow : changesOfBpmn)(text),
+      ...reusedOutputs(text, spots),
+    ];
+    const all = [
+      ...[...editsOf(text, spots, schemasOf(model, path), seed)].map((edit) => ({
+        ...edit,
+        edits: [edit],
+        isOfStructure: false,
+      })),
+      ...changes.map((change) => ({ ...change.edits[0], ...change, written: '', isOfStructure: true })),
+    ];
+    return all.map(({ edits, ...edit }) => {
+      const changed = [{ path, content: Buffer.from(edited(text, edits)) }, edit.schema];
       const line = lineAt(edit.from);
       return {
         ...edit,
@@ -45,6 +57,15 @@ export function slipsOf({ files, notation }: Subject, model: PackageModel, seed:
       };
     });
   });
+}
+
+function edited(text: string, edits: readonly Pick<Edit, 'from' | 'to' | 'written'>[]): string {
+  return edits
+    .toSorted((one, other) => other.from - one.from)
+    .reduce((each, { from, to, written }) => {
+      const breaks = written.includes('\n') ? '' : each.slice(from, to).replaceAll(/[^\n]/g, '');
+      return each.slice(0, from) + written + breaks + each.slice(to);
+    }, text);
 }
 
 /** The schema of each variable. The fields of a schema under the empty name become variables themselves. */

@@ -40,6 +40,7 @@ export class Oracle {
   readonly #database: EmbeddedDatabase;
   readonly #rightRuns = new Map();
   readonly #rightElements: ReadonlySet<string>;
+  readonly #namedEnds: ReadonlySet<string>;
   readonly #scenarios: readonly Scenario[];
 
   constructor(subject: Subject, model: PackageModel, database: EmbeddedDatabase) {
@@ -47,6 +48,10 @@ export class Oracle {
     this.#model = model;
     this.#database = database;
     this.#rightElements = new Set(elementsOf(model));
+    const nodes = [...model.processes.values()].flatMap((process) => [...process.nodes.values()]);
+    this.#namedEnds = new Set(
+      nodes.filter(({ kind, name }) => kind === 'endEvent' && name !== null).map(({ id }) => id),
+    );
     this.#scenarios = [...subject.addedScenarios, ...subject.files.filter(isScenarioFile)].flatMap((file) => {
       const { scenarios, findings } = readScenario(file, model);
       assert.deepEqual(findings, []);
@@ -55,19 +60,22 @@ export class Oracle {
     assert.notEqual(this.#scenarios.length, 0, `${subject.name} has no scenario`);
   }
 
-  async effectOf({ files }: Pick<Slip, 'files'>): Promise<Effect> {
+  async effectOf({ files, isOfStructure }: Pick<Slip, 'files' | 'isOfStructure'>): Promise<Effect> {
     const { model } = compilePackage(files);
     if (model === null) return { kind: 'refused', incidents: [] };
     const changes = elementsOf(model).filter((element) => !this.#rightElements.has(element));
     // Most expressions compile to the same without their `=`.
     if (changes.length === 0) return { kind: 'none', incidents: [] };
-    return getOrAdd(effects, this.#subject.name + changes.join(), () => this.#compare(files, model, changes));
+    return getOrAdd(effects, this.#subject.name + changes.join(), () =>
+      this.#compare(files, model, changes, isOfStructure),
+    );
   }
 
   async #compare(
     files: readonly PackageFile[],
     model: PackageModel,
     changes: readonly string[],
+    isOfStructure: boolean,
   ): Promise<Effect> {
     // Short scenarios that are known to pass a changed element run first, which saves time.
     const ids = changes.map((element) => JSON.parse(element).id);
@@ -78,8 +86,9 @@ export class Oracle {
     };
     for (const scenario of this.#scenarios.toSorted((one, other) => costOf(one) - costOf(other))) {
       const right = await this.#rightRun(scenario);
-      const { behaviour, incidents } = await this.#run(scenario, files, model);
-      if (behaviour === right.behaviour) continue;
+      const { behaviour, work, path, incidents } = await this.#run(scenario, files, model);
+      const hasWrongEnd = path.some((id) => this.#namedEnds.has(id) && !right.path.includes(id));
+      if (isOfStructure ? work === right.work && !hasWrongEnd : behaviour === right.behaviour) continue;
       return { kind: 'changed', incidents: incidents.filter((each) => !right.incidents.includes(each)) };
     }
     return { kind: 'none', incidents: [] };
@@ -110,21 +119,35 @@ export class Oracle {
     const mismatches = [...problems, ...judge(scenario.expect, found)];
     // A flow derives ids from its text, so steps are compared by their positions.
     const ids = [...model.processes.values()].flatMap(({ nodes }) => [...nodes.keys()]);
-    const behaviour = JSON.stringify([
-      mismatches.map(({ code }) => code),
-      found.instances.map(({ status, failure, path }) => [
-        status,
-        failure?.code,
-        path.map((id) => ids.indexOf(id)),
-      ]),
+    const traffic = [
       found.sent.map(({ channel, body }) => [channel, Buffer.from(body).toString()]),
       found.reply && [found.reply.status, Buffer.from(found.reply.body).toString()],
       await database.run(USER_TASKS, []),
-    ]);
+    ];
+    const described = (more: unknown, stepsOf: (path: readonly string[]) => unknown) => {
+      const instances = found.instances.map(({ status, failure, path }) => [
+        status,
+        failure?.code,
+        stepsOf(path),
+      ]);
+      return JSON.stringify([more, instances, traffic])
+        .replaceAll(model.deploymentId, '')
+        .replaceAll(UUID, '');
+    };
+    const kinds = new Map(
+      [...model.processes.values()].flatMap(({ nodes }) => [...nodes].map(([id, { kind }]) => [id, kind])),
+    );
     return {
       mismatches,
       path: found.instances.flatMap(({ path }) => path),
-      behaviour: behaviour.replaceAll(model.deploymentId, '').replaceAll(UUID, ''),
+      behaviour: described(
+        mismatches.map(({ code }) => code),
+        (path) => path.map((id) => ids.indexOf(id)),
+      ),
+      // A path always differs if it lacks a dropped element, so a change of structure must show in the work or in a wrong end.
+      work: described(null, (path) =>
+        path.map((id) => kinds.get(id)).filter((kind) => /Task$|^callActivity/.test(kind)),
+      ),
       incidents: found.instances.flatMap(({ failure }) => failure?.message ?? []),
     };
   }

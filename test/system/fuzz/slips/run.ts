@@ -1,7 +1,8 @@
 /**
  * Makes every slip, and reports by kind how many lint finds. The exit code is 1 if it finds fewer than nine of ten.
+ * With `--structure` it makes slips in the structure in place of those in words, and an incident counts too.
  *
- *   npm run slips -- [--seed 2] [--only 'saga: dropped'] [--hide-scenarios]
+ *   npm run slips -- [--seed 2] [--only 'saga: dropped'] [--structure] [--hide-scenarios]
  */
 import { parseArgs } from 'node:util';
 import { openScratchDatabase } from '../../../../engine/store/embedded/scratch-database.ts';
@@ -12,6 +13,7 @@ const { values } = parseArgs({
   options: {
     seed: { type: 'string', default: '1' },
     only: { type: 'string', default: '' },
+    structure: { type: 'boolean', default: false },
     'hide-scenarios': { type: 'boolean', default: false },
   },
 });
@@ -21,7 +23,8 @@ const options = {
   database,
   seed: Number(values.seed),
   hidesScenarios: values['hide-scenarios'],
-  isChosen: (mistake: string) => mistake.includes(values.only),
+  isChosen: (mistake: string, { isOfStructure }) =>
+    mistake.includes(values.only) && isOfStructure === values.structure,
 };
 const results: Result[] = [];
 for (const subject of await readSubjects()) {
@@ -56,9 +59,11 @@ console.table({
   'in BPMN': countsOf(results.filter(({ subject }) => subject.notation === 'bpmn')),
   all: countsOf(results),
 });
-const foundCount = harmful.length - rest.length;
+const foundCount = harmful.filter(
+  (result) => isFound(result) || (values.structure && result.outcome === 'incident'),
+).length;
 const share = foundCount / harmful.length;
 console.log(
-  `Lint finds ${foundCount} of the ${harmful.length} slips that change a scenario: ${(100 * share).toFixed(1)}%.`,
+  `${values.structure ? 'Lint or an incident' : 'Lint'} finds ${foundCount} of the ${harmful.length} slips that change a scenario: ${(100 * share).toFixed(1)}%.`,
 );
 process.exitCode = share >= 0.9 ? 0 : 1;

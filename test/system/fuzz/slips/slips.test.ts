@@ -3,15 +3,24 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { compilePackage } from '../../../../definitions/package/package.ts';
 import { openScratchDatabase } from '../../../../engine/store/embedded/scratch-database.ts';
+import { isFullRun } from '../../../support/full-run.ts';
 import { hashOf } from './make-slips.ts';
 import { Oracle } from './oracle.ts';
 import { readSubjects } from './subjects.ts';
 import { differencesOf, isFound, mistakeOf, trySlips } from './trial.ts';
 
-const isChosen = (mistake) => hashOf(mistake) % 40 === 0;
+const isChosen = (mistake, { isOfStructure }) => !isOfStructure && hashOf(mistake) % 40 === 0;
 
 /** Lint does not find these mistakes of the sample. */
 const MISSED = [];
+
+/** Neither lint nor an incident shows these slips in the structure. Each leaves a model that could be meant as it is. */
+const MISSED_IN_STRUCTURE = [
+  'agent: swapped conditions reply.tool.name = "find-order"',
+  'agent: dropped end abandoned',
+  'agent: reused output result as reply',
+  'nightly-batch: dropped continue continue',
+];
 
 describe('slips in the examples', () => {
   let database;
@@ -46,5 +55,22 @@ describe('slips in the examples', () => {
     assert.deepEqual([...new Set(missed.map(({ subject, slip }) => mistakeOf(subject, slip)))], MISSED);
     assert.deepEqual(differencesOf(results), []);
     assert.ok(results.filter(isFound).length >= 15);
+  });
+
+  it('a slip in the structure gets a finding or an incident, unless it is listed', async () => {
+    const isTried = (mistake) => isFullRun || /^(?:payment|saga): dropped/.test(mistake);
+    const options = {
+      database,
+      seed: 1,
+      isChosen: (mistake, slip) => slip.isOfStructure && isTried(mistake),
+    };
+    const results = [];
+    for (const subject of subjects) results.push(...(await trySlips(subject, options)));
+    const missed = results.filter(({ outcome }) => outcome === 'missed');
+    assert.deepEqual(
+      [...new Set(missed.map(({ subject, slip }) => mistakeOf(subject, slip)))],
+      MISSED_IN_STRUCTURE.filter(isTried),
+    );
+    assert.ok(results.filter(isFound).length >= (isFullRun ? 15 : 2));
   });
 });

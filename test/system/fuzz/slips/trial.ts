@@ -29,7 +29,7 @@ export interface TrialOptions {
   readonly seed: number;
   /** Lint then sees the package as if its author had written no scenario. */
   readonly hidesScenarios?: boolean;
-  isChosen(mistake: string): boolean;
+  isChosen(mistake: string, slip: Slip): boolean;
 }
 
 export async function trySlips(subject: Subject, options: TrialOptions): Promise<Result[]> {
@@ -37,7 +37,7 @@ export async function trySlips(subject: Subject, options: TrialOptions): Promise
     lintFiles(files.filter((file) => !options.hidesScenarios || !isScenarioFile(file)));
   const { model } = compilePackage(subject.files);
   const slips = slipsOf(subject, model, options.seed).filter((slip) =>
-    options.isChosen(mistakeOf(subject, slip)),
+    options.isChosen(mistakeOf(subject, slip), slip),
   );
   if (slips.length === 0) return [];
   const oracle = new Oracle(subject, model, options.database);
@@ -59,6 +59,12 @@ export async function trySlips(subject: Subject, options: TrialOptions): Promise
 function outcomeOf(slip: Slip, findings: readonly Finding[], incidents: readonly string[]) {
   const atStep = findings.filter(({ place }) => place.file === slip.file && slip.isInStep(place.line));
   if (atStep.length > 0) return { outcome: 'at its step', findings: atStep };
+  if (slip.isOfStructure) {
+    // Such a slip has no name to quote, and often no step is left at its place.
+    const inModels = findings.filter(({ place }) => isModel({ path: place.file ?? '' }));
+    if (inModels.length > 0) return { outcome: 'at a use', findings: inModels };
+    return { outcome: incidents.length > 0 ? 'incident' : 'missed', findings: [] };
+  }
   const name = slip.written || slip.meant;
   const quotes = (message: string) =>
     message.split(/["'`]/).some((part) => part === name || part === slip.meant);

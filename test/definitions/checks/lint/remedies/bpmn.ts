@@ -115,7 +115,7 @@ const looping = bpmn([
   BACK,
 ]);
 remedy('join loops and alternatives with an exclusive gateway', looping, [JOIN, MERGE], completes('a a b'));
-remedy('or remove the flow', looping, [BACK, ''], completes('a b'));
+remedy('or remove the flow', looping, [BACK, ''], completes('a b'), { accepted: 'SUTRA.LINT.END_MISSING' });
 const stray = bpmn([START, A, B, path('start', 'a')]);
 remedy('connect or remove it', stray, add(path('a', 'b')), completes('a b'));
 remedy('connect or remove it', stray, [B, ''], completes('a'));

@@ -100,6 +100,18 @@ remedy(
   takes(10, 'use'),
 );
 
+remedy(
+  'give this path an end of its own',
+  flow(
+    '{ try: [{ call: book, compensate: [{ call: undo }] }, { call: ship }], on-error: { steps: [{ compensate: all }] } }, { end: shipped }',
+  ),
+  ['{ compensate: all }', '$&, { end: cancelled }'],
+  (_, { processes }) => {
+    const { nodes, flows } = processes.get('p');
+    assert.equal(nodes.get(flows.get(nodes.get('end-shipped').incoming[0]).sourceId).kind, 'subProcess');
+  },
+);
+
 // --- warnings of the compiler
 
 const RIGHT = tableFile(['1|2']);

@@ -1,0 +1,39 @@
+/** Reports the traces that a forgotten end leaves: a choice with one way, and undone work that ends as if it had succeeded. */
+import type { Finding } from '../../../base/engine-error.ts';
+import type { FlowNode, ProcessDefinition } from '../../model/model.ts';
+import { labelOf, warning, type ProcessCheck } from '../lint/lint-check.ts';
+
+export const checkMissingEnds: ProcessCheck = (process) =>
+  [...process.nodes.values()].flatMap((node) => onlyDefault(node) ?? sharedEnd(process, node) ?? []);
+
+/** A gateway that only merges has no default. */
+function onlyDefault(node: FlowNode): Finding | null {
+  if (node.kind !== 'exclusiveGateway' || node.defaultFlowId === null || node.outgoing.length > 1)
+    return null;
+  const message = `${labelOf(node)} has only its default flow, so it decides nothing; add the flow for the other case, or remove the gateway`;
+  return warning('SUTRA.LINT.END_MISSING', node.place, message);
+}
+
+/** Steps after the merge may be meant for both outcomes, so only a named end right after it counts. */
+function sharedEnd(process: ProcessDefinition, node: FlowNode): Finding | null {
+  const undoesAll =
+    node.kind === 'intermediateThrowEvent' &&
+    node.results.some((result) => result.kind === 'compensation' && result.activityId === null);
+  const merge = undoesAll ? neighbourOf(process, node.outgoing, 'targetId') : undefined;
+  const end = merge?.kind === 'exclusiveGateway' ? neighbourOf(process, merge.outgoing, 'targetId') : merge;
+  if (merge === undefined || end?.kind !== 'endEvent' || end.name === null || end.results.length > 0)
+    return null;
+  const handler = neighbourOf(process, node.incoming, 'sourceId');
+  if (handler?.kind !== 'boundaryEvent') return null;
+  const sharesPath = merge.incoming.some((id) => process.flows.get(id)?.sourceId === handler.attachedToId);
+  const message = `After ${labelOf(node)} has undone the work, the instance ends at ${labelOf(end)} as it does after a success; give this path an end of its own`;
+  return sharesPath ? warning('SUTRA.LINT.END_MISSING', node.place, message) : null;
+}
+
+function neighbourOf(
+  { nodes, flows }: ProcessDefinition,
+  [flowId = '', other]: readonly string[],
+  end: 'sourceId' | 'targetId',
+): FlowNode | undefined {
+  return other === undefined ? nodes.get(flows.get(flowId)?.[end] ?? '') : undefined;
+}
