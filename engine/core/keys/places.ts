@@ -15,7 +15,7 @@
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { sha256 } from '../../../base/sha256.ts';
-import type { ProcessDefinition, SequenceFlow } from '../../../definitions/model/model.ts';
+import type { FlowNode, ProcessDefinition, SequenceFlow } from '../../../definitions/model/model.ts';
 import { isRepeatable, overlappingBranchesOf } from '../../../definitions/model/paths.ts';
 import type { LiveScope, LiveState, LiveToken } from '../state/live-state.ts';
 import type { Scope, VisitCount } from '../state/snapshot.ts';
@@ -26,6 +26,7 @@ type Purpose = 'call' | 'send' | 'canceling' | 'scope' | 'loop' | 'path' | 'undo
 
 /** A scope keeps its series as a count on this path. No token has the path, so 0.7.0 drops the count (K5). */
 const SERIES_PATH = 'series';
+/** A part may be loaded many turns later, so the scope of its loop keeps a series for it. */
 type SeriesUse = 'own' | 'parts';
 
 /** A package's `stable-keys` also holds for the processes that it calls. */
@@ -61,18 +62,13 @@ export function signalPlace({ scope, path, elementId }: LiveToken): { readonly p
  * Gives each scope that was just loaded a series, if it has none (K5). A scope that begins in this turn has the series 0.
  * @param lastTurnAtMs is undefined only if this release made that turn
  */
-export function beginSeries(
-  { root, scopes, tokens }: LiveState & { readonly root: LiveScope },
-  lastTurnAtMs: number | undefined,
-): void {
-  // A part may be loaded many turns later, so the root keeps the time for it.
-  const hasParts = (): boolean => [...tokens.values()].some(({ loop }) => loop?.isParted === true);
-  if (lastTurnAtMs !== undefined && seriesOf(root, 'parts') === undefined && hasParts())
-    root.visits = withSeries(root, 'parts', lastTurnAtMs);
+export function beginSeries({ scopes, parts }: LiveState, lastTurnAtMs: number | undefined): void {
+  // A scope comes after those around it.
   for (const scope of scopes.values()) {
-    if (!lacksSeries(scope)) continue;
-    const series = scope.partId === null ? lastTurnAtMs : seriesOf(root, 'parts');
-    scope.visits = withSeries(scope, 'own', series ?? 0);
+    const uses = missingSeries(scope);
+    if (uses.length === 0) continue;
+    const around = scope.partId === null ? undefined : parts.get(scope.partId)?.owner.scope;
+    scope.visits = withSeries(scope, uses, (around ? seriesOf(around, 'parts') : lastTurnAtMs) ?? 0);
   }
 }
 
@@ -80,23 +76,35 @@ function seriesOf({ visits }: LiveScope, use: SeriesUse): number | undefined {
   return visits?.find(([path, id]) => path === SERIES_PATH && id === use)?.[2];
 }
 
-function withSeries({ visits }: LiveScope, use: SeriesUse, series: number): readonly VisitCount[] {
-  return [...(visits ?? []), [SERIES_PATH, use, series]];
+function withSeries(
+  { visits }: LiveScope,
+  uses: readonly SeriesUse[],
+  series: number,
+): readonly VisitCount[] {
+  return [...(visits ?? []), ...uses.map((use): VisitCount => [SERIES_PATH, use, series])];
 }
 
-const throwers = new WeakMap<ProcessDefinition, boolean>();
+const throwers = new WeakMap<ProcessDefinition, { readonly throws: boolean; readonly calls: boolean }>();
 
 /** A throw that cannot repeat counts too, because a migration may put it into a cycle. */
-function lacksSeries(scope: LiveScope): boolean {
+function missingSeries(scope: LiveScope): readonly SeriesUse[] {
   const { process } = scope.graph;
-  const throwsSignals = getOrAdd(throwers, process, () =>
-    [...process.nodes.values()].some(
-      (node) =>
-        (node.kind === 'intermediateThrowEvent' || node.kind === 'endEvent') &&
-        node.results.some(({ kind }) => kind === 'signal'),
-    ),
-  );
-  return throwsSignals && hasStableKeys(scope) && seriesOf(scope, 'own') === undefined;
+  const { throws, calls } = getOrAdd(throwers, process, () => {
+    const nodes = [...process.nodes.values()];
+    return { throws: nodes.some(throwsSignal), calls: nodes.some(({ kind }) => kind === 'callActivity') };
+  });
+  if (!throws && !calls) return [];
+  const isStable = hasStableKeys(scope);
+  const uses: SeriesUse[] = throws && isStable ? ['own'] : [];
+  // Only a part that may have undo steps can call another package, which may have stable keys (semantics/parts.ts).
+  for (const { loop } of scope.tokens)
+    if (loop?.isParted === true && (isStable || (calls && loop.hasUndoInParts))) uses.push('parts');
+  return [...new Set(uses)].filter((use) => seriesOf(scope, use) === undefined);
+}
+
+function throwsSignal(node: FlowNode): boolean {
+  const isThrow = node.kind === 'intermediateThrowEvent' || node.kind === 'endEvent';
+  return isThrow && node.results.some(({ kind }) => kind === 'signal');
 }
 
 /** Returns the scope's place, and gives it one if it has none. */
@@ -142,7 +150,8 @@ export function joinPaths(heir: LiveToken | null, { scope, path }: LiveToken): v
 /** Adds a scope's place and counts to its stored form. A path without a token never comes back, so its counts are dropped. */
 export function withPlaces(stored: Scope, scope: LiveScope): Scope {
   const { place, tokens } = scope;
-  const visits = lacksSeries(scope) ? withSeries(scope, 'own', 0) : scope.visits;
+  const missing = missingSeries(scope);
+  const visits = missing.length > 0 ? withSeries(scope, missing, 0) : scope.visits;
   const placed = place === null ? stored : { place, ...stored };
   if (visits === null) return placed;
   const paths = new Set(['', SERIES_PATH, ...[...tokens].map(({ path }) => path)]);

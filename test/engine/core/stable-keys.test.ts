@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
+import { advance } from '../../../engine/core/advance.ts';
 import { publicKeyOf } from '../../../engine/core/keys/public-key.ts';
 import { modelOf, PACKAGE } from '../../definitions/notations/flows/flow-package.ts';
 import { isFullRun } from '../../support/full-run.ts';
@@ -9,7 +10,7 @@ import { call, flows, packageFiles } from '../../support/packages.ts';
 import { withTinySizes } from '../../support/tiny-storage.ts';
 import { Random } from '../../system/fuzz/random.ts';
 import { blockModel } from './block-models.ts';
-import { DEPLOYMENT_ID, directory, Instance } from './instance.ts';
+import { DEPLOYMENT_ID, directory, inbound, Instance } from './instance.ts';
 import { labelledFlows } from './labelled-flows.ts';
 import { between, migrated, migration, NEXT_ID } from './migration.ts';
 import { blocks } from './random-blocks.ts';
@@ -25,8 +26,10 @@ function processesOf(files, isStable = true) {
 }
 
 const flowOf = (steps, isStable) => processesOf({ 'flows/p.yaml': `steps: ${steps}` }, isStable)[0];
-const bpmnOf = (inside) =>
-  processesOf({ 'bpmn/p.bpmn': packageFiles({ channels: '', processes: { p: inside } })['bpmn/p.bpmn'] })[0];
+const bpmnOf = (inside, definitions = '') =>
+  processesOf({
+    'bpmn/p.bpmn': packageFiles({ channels: '', definitions, processes: { p: inside } })['bpmn/p.bpmn'],
+  })[0];
 const keysOf = (sends) => sends.map(({ idempotencyKey }) => publicKeyOf(idempotencyKey));
 const callsOf = (instance) => instance.allWaits.filter(({ kind }) => kind === 'call');
 const signalsOf = (effects) => effects.filter(({ kind }) => kind === 'signalThrown');
@@ -277,5 +280,27 @@ test('the handler of escalations from parallel branches keeps its key for each o
       return keysByEffect(instance);
     };
     assert.deepEqual(paid('a', 'b'), paid('b', 'a'));
+  }
+});
+
+test('a loop that this release has stored takes no series from the time, and has none without a throw', () => {
+  const loopOf = (last) =>
+    bpmnOf(
+      `<startEvent id="o"/><subProcess id="each">
+      <multiInstanceLoopCharacteristics><loopCardinality>2</loopCardinality></multiInstanceLoopCharacteristics>
+      <startEvent id="s"/>${call('ask', 'work')}${last}${flows('s -> ask', 'ask -> last')}</subProcess>${flows('o -> each')}`,
+      '<signal id="news" name="news"/>',
+    );
+  const throwing = loopOf('<endEvent id="last"><signalEventDefinition signalRef="news"/></endEvent>');
+  const plain = loopOf('<endEvent id="last"/>');
+  for (const process of [throwing, plain]) {
+    const { snapshot } = new Instance(process).start();
+    assert.equal(snapshot.parts.length, 2);
+    const context = { instanceId: snapshot.instanceId, deploymentId: DEPLOYMENT_ID, nowMs: 0 };
+    const key = snapshot.parts[0].waits[0].idempotencyKey;
+    const result = { kind: 'message', channel: 'work', key, aliases: [], message: inbound({}) };
+    const after = (lastTurnAtMs) => advance(process, snapshot, result, { ...context, lastTurnAtMs }).snapshot;
+    assert.deepEqual(after(7), after(undefined));
+    assert.equal(JSON.stringify(after(7)).includes('series'), process === throwing);
   }
 });
