@@ -6,6 +6,7 @@ import { InvariantError } from '../../base/invariant-error.ts';
 import type { Context } from '../../definitions/data/values/value.ts';
 import type { FlowNode } from '../../definitions/model/model.ts';
 import { CALL_IN_DOUBT } from './calls/calls-in-doubt.ts';
+import { confirmDoubt } from './calls/overtaken-calls.ts';
 import { resumeCompensations } from './compensation/compensation.ts';
 import { overtakesTimeout } from './compensation/interrupted-calls.ts';
 import { raiseUndoIncidents } from './compensation/interrupted-undo.ts';
@@ -479,7 +480,7 @@ export function retry(step: Step, { leavesDoubt }: StimulusOf<'retry'>): Advance
     const text = `instance ${before.instanceId} is suspended, because the task of ${suspended.elementId} is out of attempts; retry or resolve that task first`;
     return refusal('SUTRA.CORE.SUSPENDED', text);
   }
-  step.callsInDoubt.confirm(before.failure);
+  confirmDoubt(step);
   step.failures.length = 0;
   const failed = [...step.tokens.values()].filter(({ state }) => state === 'failed');
   // A stuck join or a failed conditional event has no failed token. A retry only evaluates it again.

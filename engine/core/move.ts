@@ -10,6 +10,7 @@
 import { isActivity, type FlowNode } from '../../definitions/model/model.ts';
 import { endedRefusal, isEnded, refusal, run } from './apply-stimulus.ts';
 import { keepOtherFailures } from './barrier.ts';
+import { confirmDoubt } from './calls/overtaken-calls.ts';
 import { DroppedUndoSteps } from './compensation/dropped-undo-steps.ts';
 import { keepRepeatedActivity, keepUnfinished } from './compensation/nested-compensation.ts';
 import { correctUndoSteps } from './compensation/undo-corrections.ts';
@@ -76,7 +77,7 @@ export function moveTokens(
   }
   const failed = step.tokens.get(before.failure?.tokenId ?? -1);
   const movesFailed = failed !== undefined && planned.some(({ token }) => isInside(failed, token));
-  if (movesFailed && leavesDoubt !== true) step.callsInDoubt.confirm(before.failure);
+  if (movesFailed && leavesDoubt !== true) confirmDoubt(step);
   const dropped = new DroppedUndoSteps(step);
   for (const { token } of planned) if ((token.childScopes?.size ?? 0) > 0) dropped.add(token);
   for (const plan of planned) moveOne(step, plan);

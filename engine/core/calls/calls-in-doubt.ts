@@ -21,7 +21,7 @@ import type { SendEffect } from '../state/effect.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import { NeedsRequests } from '../state/incomplete.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
-import type { CallInDoubt, Failure, Snapshot, Wait, WaitOf } from '../state/snapshot.ts';
+import type { CallInDoubt, Failure, Snapshot, Token, Wait, WaitOf } from '../state/snapshot.ts';
 import type { AdvanceContext, Stimulus } from '../state/stimulus.ts';
 import { callTarget } from './call-target.ts';
 
@@ -87,7 +87,13 @@ export class CallsInDoubt {
   }
 
   isOvertaken(wait: Wait): wait is WaitOf<'call'> {
-    return wait.kind === 'call' && wait.digest !== undefined && wait.id < this.overtakenBelow;
+    if (wait.kind !== 'call' || wait.digest === undefined) return false;
+    return (wait.confirmedAt ?? wait.id) < this.overtakenBelow;
+  }
+
+  /** The answer does not depend on which parts are loaded. */
+  mayHaveOvertakenParts({ id, loop }: Token | LiveToken): boolean {
+    return loop?.isParted === true && loop.heedsDoubt === true && id < this.overtakenBelow;
   }
 
   /**
@@ -107,7 +113,7 @@ export class CallsInDoubt {
     // A request that is gone was discarded, and only its row knew the outcome.
     if (request === null) return true;
     if (request.mayHaveArrived !== true) return false;
-    return counts.inFlight || request.hasFailedInDoubt === true || request.isInDoubt;
+    return counts.inFlight || request.hasFailedInDoubt === true || request.delivery === 'in-doubt';
   }
 
   /** Runs the interruption of the branches or runs that another has outrun (D4). */
@@ -149,25 +155,25 @@ export class CallsInDoubt {
     throw new ElementFailure(CALL_IN_DOUBT, heldText(token, repeated));
   }
 
-  /** Ends the doubt of which the failure has told a person. */
-  confirm(failure: Failure | null): void {
-    if (failure?.code !== CALL_IN_DOUBT) return;
-    this.all = this.all.filter(({ tokenId }) => tokenId !== failure.tokenId);
-    this.overtakenBelow = 0;
+  /** Removes and returns the calls of which the failure has told a person. */
+  confirm(failure: Failure | null): readonly CallInDoubt[] {
+    if (failure?.code !== CALL_IN_DOUBT) return [];
+    const named = this.all.filter(({ tokenId }) => tokenId === failure.tokenId);
+    this.all = this.all.filter((call) => !named.includes(call));
+    return named;
   }
 
   forget(waitId: number): void {
     this.all = this.all.filter(({ id }) => id !== waitId);
   }
 
-  /** The result does not depend on which parts are loaded, so any wide loop counts as having a call that waits. */
-  addTo(snapshot: Snapshot, root: LiveScope): Snapshot {
+  addTo(snapshot: Snapshot): Snapshot {
     const { all: callsInDoubt, overtakenBelow } = this;
     const withCalls = callsInDoubt.length === 0 ? snapshot : { callsInDoubt, ...snapshot };
     if (overtakenBelow === 0) return withCalls;
     const mayHaveAny =
       snapshot.waits.some((wait) => this.isOvertaken(wait)) ||
-      (root.graph.rules.keepsKeysInDoubt && snapshot.tokens.some(({ loop }) => loop?.isParted === true));
+      snapshot.tokens.some((token) => this.mayHaveOvertakenParts(token));
     return mayHaveAny ? { overtakenBelow, ...withCalls } : withCalls;
   }
 }

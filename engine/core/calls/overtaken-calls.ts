@@ -6,54 +6,127 @@
  * O2 It counts if an attempt has failed in doubt. A healthy request counts only in the turn of a timer, and only if that
  *    timer watches it or the new request is the same.
  * O3 The items of a loop that run side by side are different work.
+ * O4 A loop looks into the parts of a loop beside it only for its first request on a channel. Otherwise each of its turns
+ *    would load them all.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
+import { isActivity } from '../../../definitions/model/model.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { areOtherRuns, runsAround } from './calls-in-doubt.ts';
 
 interface Overview {
-  readonly byPart: ReadonlyMap<number | null, readonly WaitOf<'call'>[]>;
-  readonly partedLoopIds: readonly number[];
+  /** The calls that this turn has yet to judge, by `groupsOf`. */
+  readonly groups: ReadonlyMap<string, Set<WaitOf<'call'>>>;
+  /** The parts of these loops may have overtaken calls. */
+  readonly loops: readonly LiveToken[];
+  readonly doubtedIds: Set<number>;
+  hasAllParts: boolean;
 }
 
 /** One turn may send thousands of requests. */
 const overviews = new WeakMap<Step, Overview>();
 
-/** Puts the calls in doubt that the token's request could repeat. @throws NeedsParts, NeedsRequests */
-export function doubtOvertakenCalls(step: Step, token: LiveToken, channel: string, digest: string): void {
+/**
+ * Puts the calls in doubt that the token's request could repeat.
+ * @param digestOf gives the request's digest, and is called only if there is a call to compare it with
+ * @throws NeedsParts, NeedsRequests
+ */
+export function doubtOvertakenCalls(
+  step: Step,
+  token: LiveToken,
+  channel: string,
+  digestOf: () => string,
+): void {
   const { callsInDoubt, context } = step;
-  const runs = runsAround(token.scope);
-  for (const { id } of overtakenCalls(step, token.scope.partId)) {
-    const wait = step.waits.get(id);
-    if (wait?.kind !== 'call' || (wait.requestChannel !== channel && wait.digest !== digest)) continue;
-    const caller = step.holderOf(wait);
-    if ('tokens' in caller || areOtherRuns(runs, runsAround(caller.scope))) continue;
-    const { timerHolder } = callsInDoubt;
-    const isLate = timerHolder !== null && (wait.digest === digest || isInside(caller, timerHolder));
-    const counts = { inFlight: isLate, accepted: isLate };
-    if (callsInDoubt.isInDoubt(context, wait, counts)) step.leaveInDoubt(wait);
+  const overview = getOrAdd(overviews, step, () => overviewOf(step));
+  const holderIds = [null, token.scope.partId, ...otherLoopIds(step, overview, token, channel)];
+  if (overview.groups.size === 0) return;
+  const [runs, digest, { timerHolder }] = [runsAround(token.scope), digestOf(), callsInDoubt];
+  for (const group of groupsOf(holderIds, channel, digest).flatMap(
+    (name) => overview.groups.get(name) ?? [],
+  )) {
+    for (const wait of group) {
+      const caller = step.waits.has(wait.id) ? step.tokens.get(wait.tokenId ?? -1) : undefined;
+      if (caller === undefined || areOtherRuns(runs, runsAround(caller.scope))) continue;
+      group.delete(wait);
+      const isLate = timerHolder !== null && (wait.digest === digest || isInside(caller, timerHolder));
+      const counts = { inFlight: isLate, accepted: isLate };
+      if (overview.doubtedIds.has(wait.id) || !callsInDoubt.isInDoubt(context, wait, counts)) continue;
+      overview.doubtedIds.add(wait.id);
+      step.leaveInDoubt(wait);
+    }
   }
 }
 
-/** A run that is stored as a part sees other loops' parts only if it has begun since the event, so that wide loops stay cheap. */
-function overtakenCalls(step: Step, partId: number | null): readonly WaitOf<'call'>[] {
-  const { byPart, partedLoopIds } = getOrAdd(overviews, step, () => overviewOf(step));
-  const ownLoopId = partId === null ? null : step.parts.get(partId)?.owner.id;
-  const isNew = partId === null || partId >= step.callsInDoubt.overtakenBelow;
-  if (!isNew || partedLoopIds.every((id) => id === ownLoopId))
-    return [...new Set([null, partId])].flatMap((id) => byPart.get(id) ?? []);
-  step.requireParts();
-  return [...byPart.values()].flat();
+/** Ends the doubt that the instance's failure has named. A call that still waits counts again after the next event. */
+export function confirmDoubt(step: Step): void {
+  const ended = step.callsInDoubt.confirm(step.before.failure);
+  if (ended.length === 0) return;
+  for (const wait of step.waits.values()) {
+    if (!step.callsInDoubt.isOvertaken(wait)) continue;
+    if (ended.some(({ id, channel }) => (id === null ? channel === wait.requestChannel : id === wait.id)))
+      step.replaceWait({ ...wait, confirmedAt: step.allocate() });
+  }
+}
+
+/** Notes a call that heeds doubt in the loop whose part has it, for the turns that lack this part. */
+export function noteHeedingCall(step: Step, scope: LiveScope): void {
+  const loop = partedLoopOf(step, scope)?.loop;
+  if (loop) loop.heedsDoubt = true;
+}
+
+/** Returns the loops whose parts the request must look into (O4). @throws NeedsParts */
+function otherLoopIds(
+  step: Step,
+  overview: Overview,
+  { scope }: LiveToken,
+  channel: string,
+): readonly number[] {
+  const own = partedLoopOf(step, scope) ?? itemLoopOf(scope);
+  const others = overview.loops.filter((loop) => loop !== own);
+  if (others.length === 0) return [];
+  if (own?.loop?.checkedChannels.includes(channel) === true) {
+    if (!overview.hasAllParts && !others.some((loop) => isInside(loop, own))) return [];
+  } else if (own?.loop) own.loop.checkedChannels = [...own.loop.checkedChannels, channel];
+  if (!overview.hasAllParts) step.requireParts();
+  overview.hasAllParts = true;
+  return others.map(({ id }) => id);
 }
 
 function overviewOf(step: Step): Overview {
-  const byPart = new Map<number | null, WaitOf<'call'>[]>();
-  for (const wait of step.waits.values())
-    if (step.callsInDoubt.isOvertaken(wait)) getOrAdd(byPart, step.scopeOf(wait).partId, () => []).push(wait);
-  const partedLoopIds = step.before.tokens.filter(({ loop }) => loop?.isParted === true).map(({ id }) => id);
-  return { byPart, partedLoopIds };
+  const { callsInDoubt, tokens, waits } = step;
+  const groups = new Map<string, Set<WaitOf<'call'>>>();
+  for (const wait of waits.values()) {
+    if (!callsInDoubt.isOvertaken(wait)) continue;
+    const scope = step.scopeOf(wait);
+    const holderIds = [scope.partId, partedLoopOf(step, scope)?.id ?? null];
+    for (const name of groupsOf(holderIds, wait.requestChannel, wait.digest ?? ''))
+      getOrAdd(groups, name, () => new Set()).add(wait);
+  }
+  const loops = [...tokens.values()].filter((token) => callsInDoubt.mayHaveOvertakenParts(token));
+  return { groups, loops, doubtedIds: new Set(), hasAllParts: false };
+}
+
+/** Names the calls with this channel or digest. A holder is a part, a loop with parts, or null for the snapshot. */
+function groupsOf(holderIds: readonly (number | null)[], channel: string, digest: string): readonly string[] {
+  return [...new Set(holderIds.map(String))].flatMap((id) => [
+    `${id} channel ${channel}`,
+    `${id} digest ${digest}`,
+  ]);
+}
+
+function partedLoopOf({ parts }: Step, { partId }: LiveScope): LiveToken | undefined {
+  return partId === null ? undefined : parts.get(partId)?.owner;
+}
+
+/** Returns the token of the innermost loop over items around the scope. */
+function itemLoopOf({ owner }: LiveScope): LiveToken | undefined {
+  if (owner === null) return undefined;
+  const node = owner.scope.graph.node(owner.elementId);
+  const isLoop = owner.loop !== null && isActivity(node) && node.loop?.kind === 'multiInstance';
+  return isLoop ? owner : itemLoopOf(owner.scope);
 }
 
 function isInside(token: LiveToken, holder: LiveToken | LiveScope): boolean {

@@ -13,6 +13,7 @@
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { endedRefusal, isEnded, refusal, run } from '../apply-stimulus.ts';
+import { noteHeedingCall } from '../calls/overtaken-calls.ts';
 import { setCommandIn } from '../seen-from.ts';
 import { terminalWaitOf } from '../semantics/call.ts';
 import { waitForTrigger } from '../semantics/event-waits.ts';
@@ -78,6 +79,9 @@ export function migrate(
   );
   const next = new Step(root.to.process, contextIn(step.context, deploymentId), snapshot);
   mergeUnfitParts(next);
+  next.callsInDoubt.noteEvent();
+  for (const wait of next.waits.values())
+    if (next.callsInDoubt.isOvertaken(wait)) noteHeedingCall(next, next.scopeOf(wait));
   emitMigration(step, next, pairs);
   checkVariables(step, next, reasons, isStrict);
   const warnings = [

@@ -1,9 +1,10 @@
 /** Rewrites a snapshot for the new model. Tokens, scopes and waits keep their numeric ids, and get the new element ids. */
+import { READING_METHODS } from '../../../definitions/model/connector.ts';
 import { http, transportKindOf } from '../../../definitions/notations/channels/transports.ts';
 import { withUserTaskFacts } from '../data/user-task-facts.ts';
 import { channelsAt } from '../semantics/send.ts';
 import type { LiveScope } from '../state/live-state.ts';
-import type { Failure, Part, Scope, Snapshot, Token, Wait } from '../state/snapshot.ts';
+import type { Failure, Part, Scope, Snapshot, Token, Wait, WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { migratedGroups, migratedRecords, migratedCall } from './compensations.ts';
 import type { EventPlan } from './events.ts';
@@ -22,7 +23,7 @@ export function migratedSnapshot(
   const contents = ({ scopes, tokens, waits, compensations }: Contents): Contents => ({
     scopes: scopes.map((scope) => migratedScope(step, pairs, deploymentId, scope)),
     tokens: tokens.map((token) => migratedToken(step, pairs, token)),
-    waits: waits.map((wait) => migratedWait(step, pairs, events, wait)),
+    waits: waits.map((wait) => migratedWait(step, pairs, deploymentId, events, wait)),
     ...(compensations && { compensations: migratedRecords(step, pairs, compensations) }),
   });
   const parts = before.parts?.map((part): Part => ({ ...part, ...contents(part) }));
@@ -94,7 +95,13 @@ function migratedToken(step: Step, pairs: ProcessPairs, stored: Token): Token {
   };
 }
 
-function migratedWait(step: Step, pairs: ProcessPairs, { kept, withdrawnIds }: EventPlan, wait: Wait): Wait {
+function migratedWait(
+  step: Step,
+  pairs: ProcessPairs,
+  deploymentId: string,
+  { kept, withdrawnIds }: EventPlan,
+  wait: Wait,
+): Wait {
   if (withdrawnIds.has(wait.id)) return wait;
   const event = kept.get(wait.id);
   if (event !== undefined) {
@@ -106,12 +113,23 @@ function migratedWait(step: Step, pairs: ProcessPairs, { kept, withdrawnIds }: E
   const pair = pairs.of(step.scopeOf(wait));
   if (pair === null) return wait;
   const elementId = pair.nodeId(wait.elementId);
-  if (wait.kind === 'call' && wait.digest === undefined && pair.to.rules.keepsKeysInDoubt) {
-    const channel = channelsAt(step, step.scopeOf(wait))?.outgoingOf?.(wait.requestChannel);
-    if (transportKindOf(channel) === http) return { ...wait, elementId, digest: '' };
-  }
+  if (wait.kind === 'call' && beginsToHeedDoubt(step, pair, deploymentId, wait))
+    return { ...wait, elementId, digest: '' };
   // A user task's missing settings are filled in, because the commit updates its row only if it has settings.
   return { ...withUserTaskFacts(step, wait), elementId };
+}
+
+function beginsToHeedDoubt(
+  step: Step,
+  { to }: ProcessPair,
+  deploymentId: string,
+  wait: WaitOf<'call'>,
+): boolean {
+  const old = channelsAt(step, step.scopeOf(wait))?.outgoingOf?.(wait.requestChannel);
+  if (wait.digest !== undefined || transportKindOf(old) !== http) return false;
+  if (step.context.calls?.channelsOf(deploymentId)?.outgoingOf?.(wait.requestChannel)?.effect === 'once')
+    return true;
+  return to.rules.keepsKeysInDoubt && !READING_METHODS.some((method) => method === old?.connector?.method);
 }
 
 function migratedFailure(step: Step, pairs: ProcessPairs, failure: Failure): Failure {

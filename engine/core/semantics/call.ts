@@ -8,6 +8,7 @@ import { setProperty, type Context } from '../../../definitions/data/values/valu
 import type { ServiceTask } from '../../../definitions/model/model.ts';
 import { originalBody, REQUEST_NAMES } from '../../../definitions/model/original-body.ts';
 import { callTarget, type CallTarget } from '../calls/call-target.ts';
+import { noteHeedingCall } from '../calls/overtaken-calls.ts';
 import { callersUpToHandler } from '../compensation/called-flows.ts';
 import { keepInterruptedCall, requestOf as requestStateOf } from '../compensation/interrupted-calls.ts';
 import { evaluateAliases, registerAliases } from '../data/aliases.ts';
@@ -79,6 +80,7 @@ export function startCall(
     attempt: next?.attempt ?? 1,
     ...(digest !== null && { digest }),
   });
+  if (digest !== null) noteHeedingCall(step, token.scope);
   holdForInlineWork(step, token);
   if (deadlineMs !== null) armTimeout(step, token, node, deadlineMs);
   const effect: SendEffect = {

@@ -130,6 +130,8 @@ function newLoop(total: number | null): LiveLoop {
     isParted: false,
     hasUndoInParts: false,
     sharedInputs: [],
+    heedsDoubt: false,
+    checkedChannels: [],
     place: null,
   };
 }

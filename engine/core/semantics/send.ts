@@ -105,12 +105,14 @@ export function digestForDoubt(step: Step, scope: LiveScope, request: SentReques
  * @throws ElementFailure, NeedsParts, NeedsRequests
  */
 export function holdRepetition(step: Step, token: LiveToken, request: SentRequest): void {
-  const digest = step.callsInDoubt.overtakenBelow === 0 ? null : digestForDoubt(step, token.scope, request);
-  if (digest !== null) doubtOvertakenCalls(step, token, request.channel, digest);
-  if (step.callsInDoubt.all.length === 0) return;
+  const { callsInDoubt, context } = step;
+  if (callsInDoubt.overtakenBelow === 0 && callsInDoubt.all.length === 0) return;
   const channel = channelsAt(step, token.scope)?.outgoingOf?.(request.channel);
-  if (!onlyReads(channel, request))
-    step.callsInDoubt.hold(step.context, token, request.channel, digestOf(request, channel));
+  if (onlyReads(channel, request)) return;
+  if (callsInDoubt.overtakenBelow > 0 && transportKindOf(channel) === http)
+    doubtOvertakenCalls(step, token, request.channel, () => digestOf(request, channel));
+  if (callsInDoubt.all.length > 0)
+    callsInDoubt.hold(context, token, request.channel, digestOf(request, channel));
 }
 
 function onlyReads(channel: ChannelDefinition | undefined, { headers }: SentRequest): boolean {

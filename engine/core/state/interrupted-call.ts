@@ -75,7 +75,7 @@ export interface RequestState {
   readonly isInDoubt: boolean;
   /** The request is a delivery that does more than read, and is in flight or in doubt. */
   readonly mayHaveArrived?: boolean;
-  /** An attempt of the delivery has ended in doubt, whether or not its terms heed that. */
+  /** An attempt of the delivery has ended in doubt, whether or not its terms heed that. For the latest one, see `delivery` too. */
   readonly hasFailedInDoubt?: boolean;
   /** This is null for a task. */
   readonly delivery?: DeliveryStanding | null;

@@ -133,6 +133,8 @@ export interface LiveLoop {
   isParted: boolean;
   hasUndoInParts: boolean;
   sharedInputs: readonly Value[];
+  heedsDoubt: boolean;
+  checkedChannels: readonly string[];
   place: string | null;
 }
 
@@ -463,6 +465,8 @@ function liveLoop(loop: LoopState): LiveLoop {
     isParted: isParted === true,
     hasUndoInParts: loop.hasUndoInParts === true,
     sharedInputs: loop.sharedInputs ?? [],
+    heedsDoubt: loop.heedsDoubt === true,
+    checkedChannels: loop.checkedChannels ?? [],
     place: loop.place ?? null,
   };
 }
@@ -537,6 +541,8 @@ function storedLoop(loop: LiveLoop, keepsWholeList: boolean): LoopState {
     ...(isParted ? { isParted: true } : {}),
     ...(loop.hasUndoInParts ? { hasUndoInParts: true } : {}),
     ...(loop.sharedInputs.length > 0 && { sharedInputs: loop.sharedInputs }),
+    ...(loop.heedsDoubt && { heedsDoubt: true }),
+    ...(loop.checkedChannels.length > 0 && { checkedChannels: loop.checkedChannels }),
     ...(loop.place !== null && { place: loop.place }),
   };
 }

@@ -233,6 +233,10 @@ export interface LoopState {
   readonly hasUndoInParts?: true;
   /** The called processes in the parts refer to these large values (calls/shared-inputs.ts). This needs format 7. */
   readonly sharedInputs?: readonly Value[];
+  /** A part has made a call that heeds doubt (calls/overtaken-calls.ts). This and the next field need format 8. */
+  readonly heedsDoubt?: true;
+  /** A request of the loop on each of these channels has been compared with the calls in the parts of other loops. */
+  readonly checkedChannels?: readonly string[];
   /** With stable keys, the places of the runs follow from this one. */
   readonly place?: string;
 }
@@ -358,6 +362,8 @@ export type Wait =
        * It is empty if the call heeds doubt only since a migration.
        */
       readonly digest?: string;
+      /** At this sequence number, a person let the requests beside the call go (calls/overtaken-calls.ts). */
+      readonly confirmedAt?: number;
       /** The local variables of a task that has no scope of its own (local-variables.ts). */
       readonly locals?: Context;
     })

@@ -519,7 +519,7 @@ export class Step {
       snapshot = { compensations: main.compensations, ...snapshot };
     const { undoDeploymentIds } = this;
     if (undoDeploymentIds && this.endedAs === null) snapshot = { undoDeploymentIds, ...snapshot };
-    if (this.endedAs === null) snapshot = this.callsInDoubt.addTo(snapshot, this.root);
+    if (this.endedAs === null) snapshot = this.callsInDoubt.addTo(snapshot);
     const revisions = this.#revisions === null ? this.before.revisions : Object.fromEntries(this.#revisions);
     if (revisions !== undefined && this.endedAs === null) snapshot = { revisions, ...snapshot };
     snapshot = this.compensations.values.addTo(snapshot);

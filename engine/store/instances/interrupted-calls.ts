@@ -46,7 +46,8 @@ WITH deliveries AS (
     o.state <> 'poisoned' AND o.attempts > COALESCE((o.policy ->> 'failedAttempt')::integer, 0) AS has_begun,
     o.policy @> '{"isInDoubt": true}' OR (o.state <> 'poisoned' AND ${HAS_LOST_ATTEMPT})
       OR (${heedsDoubt('o')} AND o.doubt_since IS NOT NULL) AS is_in_doubt,
-    ${isInDoubt('o')} AS may_have_arrived, o.doubt_since IS NOT NULL AS has_failed_in_doubt,
+    ${isInDoubt('o')} AS may_have_arrived,
+    o.doubt_since IS NOT NULL OR o.attempts > o.judged_attempt + 1 AS has_failed_in_doubt,
     CASE WHEN o.state <> 'poisoned' AND o.attempts > COALESCE(o.failed_attempt, 0) AND o.visible_at > now() THEN 'in-flight'
       WHEN ${isInDoubt('o')} THEN 'in-doubt' ELSE 'not-done' END AS delivery,
     CASE WHEN (o.policy ->> 'failedAttempt')::integer > 0 THEN 'unstated' END AS doubt,

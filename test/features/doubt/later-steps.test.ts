@@ -338,6 +338,26 @@ test('a request that loses a race is in doubt only if an attempt of it has faile
   }
 });
 
+test('so is one whose attempt 0.7.0 has made, and not one that is in flight after a 503', async () => {
+  const forget = {
+    name: 'test_forget_doubt',
+    text: 'UPDATE outbox SET claimed_at = NULL, judged_attempt = 0, doubt_since = NULL WHERE instance_id = $1::uuid',
+  };
+  const found = [];
+  for (const script of [
+    [500, 200],
+    [503, 'hold', 200],
+  ]) {
+    const id = await shop.start('race6', script);
+    await failedOnce(id);
+    await (script[0] === 500 ? shop.database.run(forget, [id]) : shop.passTime(id, 'PT1M'));
+    await eventually(() => shop.keysOf(id)[script.length - 2]);
+    await shop.engine.complete(await shop.engine.fetchTask('work'), {});
+    found.push(await stateOf(id));
+  }
+  assert.deepEqual(found, ['OUTCOME_UNKNOWN 1', 'done 3']);
+});
+
 test('a deadline leaves a request in doubt that its service has accepted', async () => {
   const { id, state } = await shop.order('deadline6', [202, 200]);
   assert.equal(state, 'waits');

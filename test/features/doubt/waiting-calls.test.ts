@@ -1,0 +1,164 @@
+/** What a path may send beside calls that still wait, and what that costs in wide loops. These tests run on the core. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { CallTargets } from '../../../engine/commit/apply/call-targets.ts';
+import { advance } from '../../../engine/core/advance.ts';
+import { DEPLOYMENT_ID, inbound, Instance, INSTANCE_ID, START_MS } from '../../engine/core/instance.ts';
+import { migrated, NEXT_ID } from '../../engine/core/migration.ts';
+import { modelOf } from '../../engine/core/package-migration.ts';
+import { flows, packageFiles, call as task } from '../../support/packages.ts';
+
+const HELD = 'SUTRA.CALL.OUTCOME_UNKNOWN';
+const HEALTHY = { busyUntilMs: null, isInDoubt: false, mayHaveArrived: true };
+const FAILED = { ...HEALTHY, hasFailedInDoubt: true };
+const call = (id, channel = 'pay', of = '0') =>
+  `{ call: ${channel}, id: ${id}, timeout: P9D, input: { ${id}: =${of} } }`;
+const ERRAND = call('errand', 'work');
+const TIMER = '{ wait: { timer: P1D }, id: late }';
+const beside = (...branches) => `{ parallel: [${branches.map((steps) => `[${steps}]`).join(', ')}] }`;
+const each = (id, count, steps, more = '') =>
+  `{ for-each: item, id: ${id}, in: '=for n in 1..${count} return n', ${more} steps: [${steps}] }`;
+
+const packageOf = (steps, edition, pay = '') =>
+  modelOf({
+    'package.yaml': `labels: { tenant: t, module: m, version: '1' }\nedition: ${edition}`,
+    'channels.yaml': `channels:
+  - { name: pay, transport: http, bind: 'https://bank.example/pay', ${pay} }
+  - { name: ship, transport: http, bind: 'https://bank.example/ship' }
+  - { name: work, transport: pull }`,
+    ...(typeof steps === 'string' ? { 'flows/p.yaml': `steps: [${steps}]` } : steps),
+  });
+
+/** Each version is an edition, and the further keys of the channel `pay`. */
+function started(steps, request = FAILED, versions = [[6]]) {
+  const models = versions.map((version) => packageOf(steps, ...version));
+  const calls = new CallTargets(
+    new Map(models.map((model, at) => [[DEPLOYMENT_ID, NEXT_ID][at], model])),
+    [],
+    100,
+  );
+  let readCount = 0;
+  const requestOf = () => {
+    readCount += 1;
+    return request;
+  };
+  const options = { calls, channels: calls.channelsOf(DEPLOYMENT_ID), hasFormat5: true, requestOf };
+  const instance = new Instance(models[0].processes.get('p'), options).start();
+  return Object.assign(instance, { options, readCount: () => readCount });
+}
+
+const fired = (instance) =>
+  instance.mustAdvance({
+    kind: 'timer',
+    waitId: instance.allWaits.find(({ purpose }) => purpose === 'event').id,
+  });
+const errandOf = (instance) => instance.allWaits.find(({ channel }) => channel === 'work');
+const resultFor = ({ idempotencyKey: key }) => ({
+  kind: 'message',
+  channel: 'work',
+  key,
+  aliases: [],
+  message: inbound({}),
+});
+const afterErrand = (instance) => instance.mustAdvance(resultFor(errandOf(instance)));
+const retried = (instance) => instance.mustAdvance({ kind: 'retry' });
+
+/** Whether the result of the oldest errand needs more parts than its own. */
+function needsAllParts(instance) {
+  const { process, snapshot, options } = instance;
+  const errand = errandOf(instance);
+  const parts = snapshot.parts.filter(({ waits }) => waits.some(({ id }) => id === errand.id));
+  const context = { instanceId: INSTANCE_ID, deploymentId: DEPLOYMENT_ID, nowMs: START_MS, ...options };
+  return advance(process, { ...snapshot, parts }, resultFor(errand), context).needsParts === true;
+}
+
+test('a retry ends only the doubt that its failure has named', () => {
+  const again = `${TIMER}, ${call('again')}, ${call('more')}, ${call('resend', 'ship')}`;
+  const instance = fired(started(beside(call('first'), call('send', 'ship'), again)));
+  assert.equal(instance.snapshot.failure.elementId, 'again');
+  retried(instance).answer('again').answer('more');
+  assert.deepEqual([instance.failureCode, instance.snapshot.failure?.elementId], [HELD, 'resend']);
+  assert.equal(retried(instance).status, 'running');
+});
+
+test('an event sub-process does not repeat a call that still waits', () => {
+  const timer = '<timerEventDefinition><timeDuration>P1D</timeDuration></timerEventDefinition>';
+  const signalled = (instance) => instance.mustAdvance({ kind: 'signal', name: 'news', payload: null });
+  for (const [event, occur, request, expected] of [
+    [timer, fired, HEALTHY, HELD],
+    ['<signalEventDefinition signalRef="news"/>', signalled, FAILED, HELD],
+    ['<signalEventDefinition signalRef="news"/>', signalled, HEALTHY, null],
+  ]) {
+    const p = `<startEvent id="s"/>${task('first', 'pay')}${flows('s -> first')}<subProcess id="on" triggeredByEvent="true">
+      <startEvent id="e" isInterrupting="false">${String(event)}</startEvent>${task('again', 'pay')}${flows('e -> again')}</subProcess>`;
+    const files = packageFiles({
+      channels: '',
+      definitions: '<signal id="news" name="news"/>',
+      processes: { p },
+    });
+    assert.equal(occur(started({ 'bpmn/p.bpmn': files['bpmn/p.bpmn'] }, request)).failureCode, expected);
+  }
+});
+
+test('a move past the held step lets the next request on that channel go', () => {
+  const instance = fired(started(beside(call('first'), `${TIMER}, ${call('again')}, ${call('more')}`)));
+  instance.mustAdvance({
+    kind: 'move',
+    moves: [{ from: 'again', to: 'more', tokenId: null }],
+    variables: {},
+  });
+  assert.equal(instance.status, 'running');
+});
+
+test('the stricter version of a migration holds the path of an earlier event', () => {
+  const steps = beside(call('first'), `${TIMER}, ${ERRAND}, ${call('again')}`);
+  for (const [versions, expected] of [
+    [[[5], [6]], HELD],
+    [[[6], [5]], HELD],
+    [[[5], [5, 'effect: once']], HELD],
+    [[[5], [5, 'key-lifetime: PT1H']], null],
+    [
+      [
+        [5, 'request: { method: GET }'],
+        [6, 'request: { method: POST }'],
+      ],
+      null,
+    ],
+  ]) {
+    const instance = afterErrand(migrated(fired(started(steps, FAILED, versions))));
+    assert.equal(instance.failureCode, expected, JSON.stringify(versions));
+  }
+});
+
+test('the calls of a wide loop hold a later step, also under effect: once and after a migration', () => {
+  const steps = beside(each('old', 3, call('first', 'pay', 'item')), `${TIMER}, ${ERRAND}, ${call('again')}`);
+  assert.equal(afterErrand(fired(started(steps, FAILED, [[5, 'effect: once']]))).failureCode, HELD);
+  assert.equal(afterErrand(migrated(fired(started(steps, FAILED, [[5], [6]])))).failureCode, HELD);
+});
+
+test('a turn judges each waiting call once, however many requests it makes', () => {
+  const [old, later] = [
+    each('old', 120, call('first', 'pay', 'item')),
+    each('new', 20, call('again', 'pay', 'item')),
+  ];
+  const steps = beside(old, `${TIMER}, ${later}`);
+  const good = fired(started(steps, HEALTHY));
+  assert.equal(good.status, 'running');
+  // The test's instance repeats a turn, to compare its results.
+  assert.ok(good.readCount() <= 120 * 6, String(good.readCount()));
+  const bad = fired(started(steps));
+  assert.equal(bad.history('leftInDoubt').length, 120);
+  assert.equal(retried(bad).status, 'running');
+});
+
+test('the runs of a loop do not each load the parts of another', () => {
+  const old = each('old', 3, call('first', 'pay', 'item'));
+  const later = (more) => each('new', 3, `${ERRAND}, ${call('again', 'pay', 'item')}`, more);
+  assert.equal(needsAllParts(fired(started(`${TIMER}, ${beside(old, later())}`, HEALTHY))), false);
+  for (const more of ['', 'one-by-one: true,']) {
+    const steps = beside(old, `${TIMER}, ${later(more)}`);
+    assert.equal(afterErrand(fired(started(steps))).failureCode, HELD);
+    const instance = afterErrand(fired(started(steps, HEALTHY))).answer('again');
+    assert.equal(needsAllParts(instance), false, more);
+  }
+});
