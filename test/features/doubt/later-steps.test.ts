@@ -15,7 +15,7 @@ const flow = (...steps) => `steps: [${steps.join(', ')}, { end: done }]`;
 const each = (list, step, more = '') =>
   `{ for-each: item, in: '=${list}', one-by-one: true, ${more} steps: [${step}] }`;
 const together = (list, step, more) => each(list, step, more).replace('one-by-one: true,', '');
-const NOTED = '{ set: { note: unknown } }';
+const NOTED = '{ set: { isNoted: true } }';
 const AGAIN = call('again', '', '2');
 const REFUNDED = `compensate: [${call('refund', '', '"refund"')}]`;
 const inTime = (step, handler, after = 'P1D') =>
