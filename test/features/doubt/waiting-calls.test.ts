@@ -84,13 +84,14 @@ test('a retry ends only the doubt that its failure has named', () => {
 test('an event sub-process does not repeat a call that still waits', () => {
   const timer = '<timerEventDefinition><timeDuration>P1D</timeDuration></timerEventDefinition>';
   const signalled = (instance) => instance.mustAdvance({ kind: 'signal', name: 'news', payload: null });
-  for (const [event, occur, request, expected] of [
-    [timer, fired, HEALTHY, HELD],
-    ['<signalEventDefinition signalRef="news"/>', signalled, FAILED, HELD],
-    ['<signalEventDefinition signalRef="news"/>', signalled, HEALTHY, null],
+  for (const { occur, request, expected } of [
+    { occur: fired, request: HEALTHY, expected: HELD },
+    { occur: signalled, request: FAILED, expected: HELD },
+    { occur: signalled, request: HEALTHY, expected: null },
   ]) {
+    const event = occur === fired ? timer : '<signalEventDefinition signalRef="news"/>';
     const p = `<startEvent id="s"/>${task('first', 'pay')}${flows('s -> first')}<subProcess id="on" triggeredByEvent="true">
-      <startEvent id="e" isInterrupting="false">${String(event)}</startEvent>${task('again', 'pay')}${flows('e -> again')}</subProcess>`;
+      <startEvent id="e" isInterrupting="false">${event}</startEvent>${task('again', 'pay')}${flows('e -> again')}</subProcess>`;
     const files = packageFiles({
       channels: '',
       definitions: '<signal id="news" name="news"/>',
