@@ -144,6 +144,7 @@ export function compileBetween(node: Between, scope: Scope): Code {
   const high = scope.compile(node.high);
   return (frame) => {
     const between = value(frame);
+    if (between === null) frame.run.noteFailure(node, 'null has no order', node.value);
     const isAbove = ordered('>=', between, low(frame), node, frame);
     const isBelow = ordered('<=', between, high(frame), node, frame);
     return both(isAbove, isBelow);

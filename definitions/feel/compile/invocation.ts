@@ -10,7 +10,7 @@
 import { argumentValues, type Arguments, type Expression, type Invocation, type Span } from '../ast.ts';
 import { FeelFunction, type FeelValue, type Signature } from '../runtime.ts';
 import { arranged, CallArguments, type Arrangement } from './arguments.ts';
-import { evaluateAll, type Code, type Frame } from './evaluation.ts';
+import { evaluateAll, guarded, type Code, type Frame } from './evaluation.ts';
 import { compileBorrowed } from './names.ts';
 import { readerOf, type Scope } from './scope.ts';
 import { describe, warn } from './warnings.ts';
@@ -27,6 +27,9 @@ const borrowers: ReadonlySet<string> = new Set([
   'any',
   'list contains',
 ]);
+
+/** These functions of Camunda test their first argument for null. */
+const nullTests: ReadonlySet<string> = new Set(['get or else', 'is defined']);
 
 export function compileInvocation(node: Invocation, scope: Scope): Code {
   const { callee } = node;
@@ -58,15 +61,17 @@ function compileKnown(node: Invocation, called: FeelFunction, scope: Scope): Cod
     return (frame) => read(frame) !== undefined;
   }
   const isBorrower = callee.kind === 'name' && borrowers.has(callee.name);
-  const values = argumentValues(node.arguments).map((value) =>
-    isBorrower && value.kind === 'name' ? compileBorrowed(value, scope) : scope.compile(value),
-  );
+  const isNullTest = callee.kind === 'name' && nullTests.has(callee.name);
+  const values = argumentValues(node.arguments).map((value) => {
+    if (isNullTest && value === firstArgument) return guarded(scope.compile(value));
+    return isBorrower && value.kind === 'name' ? compileBorrowed(value, scope) : scope.compile(value);
+  });
   const places = CallArguments.of(node.arguments).placesIn(called.signatures);
   if (places === null) return (frame) => warn(frame, node, 'CALL', noSignature(node));
   const call = (given: readonly FeelValue[], frame: Frame): FeelValue => {
     const before = frame.run.failures.first;
     const result = callArranged(node, called, places, given, frame);
-    if (result === null && before === null) blameNullArgument(node, given, frame);
+    if (result === null && before === null && !isNullTest) blameNullArgument(node, given, frame);
     return result;
   };
   const [first, second] = values;

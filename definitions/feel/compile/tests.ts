@@ -27,7 +27,12 @@ export type Test = (frame: Frame, value: FeelValue) => boolean | null;
 export function compileIn(node: In, scope: Scope): Code {
   const value = scope.compile(node.value);
   const test = compileTests(node.tests, scope);
-  const code: Code = (frame) => test(frame, value(frame));
+  const hasOnlyRanges = node.tests.every(({ kind }) => kind === 'range');
+  const code: Code = (frame) => {
+    const tested = value(frame);
+    if (tested === null && hasOnlyRanges) frame.run.noteFailure(node, 'null has no order', node.value);
+    return test(frame, tested);
+  };
   return node.tests.some(isNullTest) ? guarded(code) : code;
 }
 

@@ -29,6 +29,8 @@ for (const [text, cause] of [
     'order.amount - order.discount',
     "because order.discount is null: '-' does not take a number and null; if",
   ],
+  ['order.discount between 1 and 5', 'because order.discount is null'],
+  ['order.discount in [1..5]', 'because order.discount is null'],
   ['-order.discount', 'because order.discount is null'],
   ['[1, order.amount / (order.amount - order.amount)]', 'it divides by zero'],
   ['if order.express then 1 else 2', 'because order.express is null'],
@@ -244,6 +246,14 @@ for (const [name, logic, variables, fee] of [
   test(`${name} goes on`, () => {
     const instance = decided(logic, variables);
     assert.deepEqual([messageOf(instance), instance.variables.fee], [undefined, fee]);
+  });
+}
+
+for (const text of ['get or else(amount, 0)', 'if is defined(amount) then amount else 0']) {
+  test(`${text} guards a decision that was made for Camunda`, () => {
+    const zeebe = '<definitions xmlns:zeebe="http://camunda.org/schema/zeebe/1.0" ';
+    const more = { 'rules/fee.dmn': decisionModel(literal('Fee', text)).replace('<definitions ', zeebe) };
+    assert.equal(start('{ decide: Fee, output: fee }', more).variables.fee, 0);
   });
 }
 
