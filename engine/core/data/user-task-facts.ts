@@ -81,11 +81,16 @@ export function userTaskFacts(
 /** A task for nobody is in no inbox, so its instance would look healthy and wait for ever. @throws ElementFailure */
 export function requirePeople(step: Step, { scope }: Site, node: UserTask, task: UserTaskFacts): void {
   const { rules, process } = scope.graph;
-  if (task.assignee || task.candidateUsers?.length || task.candidateGroups?.length || rules.isOfOtherEngine)
-    return;
+  const { assignee, candidateUsers = [], candidateGroups } = task;
+  const hasCandidate = candidateUsers.some((user) => !isExcluded(task, user));
+  if (assignee || hasCandidate || candidateGroups?.length || rules.isOfOtherEngine) return;
   const expressions = computedPeopleOf(node);
   if (expressions.length === 0) return;
-  const cause = `the user task ${node.id} is for nobody, because its assignee and candidates are all empty (${expressions.map(shorten).join('; ')})`;
+  const reason =
+    candidateUsers.length > 0
+      ? 'its candidates are all excluded'
+      : 'its assignee and candidates are all empty';
+  const cause = `the user task ${node.id} is for nobody, because ${reason} (${expressions.map(shorten).join('; ')})`;
   if (rules.refusesTasksForNobody) throw new ElementFailure('SUTRA.USER_TASK.FOR_NOBODY', cause);
   const detail = { processId: process.id, cause };
   step.effects.push({ kind: 'warning', event: 'taskForNobody', elementId: node.id, detail });

@@ -6,6 +6,7 @@ import { collectingLog } from '../../support/engine.ts';
 
 const labelsOf = (edition) => `edition: ${edition}\nlabels: { tenant: t, module: m, version: '1' }`;
 const COMPUTED = 'assignee: =claim.owner, candidate-groups: =claim.groups';
+const FOUR_EYES = 'candidate-users: =claim.managers, excluded-users: =claim.author';
 const started = (edition, settings, claim) =>
   instanceOf({
     'package.yaml': labelsOf(edition),
@@ -27,8 +28,14 @@ describe('a user task for nobody', () => {
     });
   }
 
+  it('raises an incident if its only candidate is excluded', () => {
+    const { snapshot } = started(6, FOUR_EYES, { managers: ['ann'], author: 'ann' });
+    assert.match(snapshot.failure.message, /its candidates are all excluded/);
+  });
+
   for (const [settings, claim] of [
     [COMPUTED, { owner: 'ann' }],
+    [FOUR_EYES, { managers: ['ann', 'bob'], author: 'ann' }],
     ['assignee: =claim.owner, candidate-users: bob', {}],
     ['assignee: =null', {}],
     ['priority: 1', {}],
