@@ -3,9 +3,14 @@ import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { CompiledExpression } from '../../feel.ts';
 import { childExpressions, type Expression } from '../../feel/ast.ts';
-import type { ProcessDefinition } from '../../model/model.ts';
+import type { ProcessDefinition, ServiceTask } from '../../model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../../model/package-model.ts';
-import { expressionsOf, readsAndWrites } from '../../model/variables/reads-and-writes.ts';
+import {
+  expressionsOf,
+  namesReadIn,
+  readsAndWrites,
+  type Write,
+} from '../../model/variables/reads-and-writes.ts';
 import { isCalledOverHttp } from '../calls/doubtful-requests.ts';
 
 /** A deployment gives this advice too, because the log names the step only once, and only after the harm is done. */
@@ -28,12 +33,26 @@ function isReadByFields(
   return processes.some((process) => {
     const writes = [...process.nodes.values()].flatMap((node) => readsAndWrites(node).writes);
     return writes.some(({ path: [variable], origin }) => {
-      if (variable === undefined || origin.kind !== 'answer') return false;
+      if (origin.kind !== 'answer') return false;
       const { implementation, responseSource } = origin.task;
       const isOnChannel = implementation.kind === 'channel' && implementation.channel === name;
-      return isOnChannel && responseSource === null && readsFields(expressionsOf(process), variable);
+      if (!isOnChannel || responseSource !== null) return false;
+      if (variable !== undefined) return readsFields(expressionsOf(process), variable);
+      return readsMergedField(process, origin.task, writes);
     });
   });
+}
+
+/** A response without an output variable is merged. A name counts as its field if no step or input names it, and the request does not read it. */
+function readsMergedField(process: ProcessDefinition, task: ServiceTask, writes: readonly Write[]): boolean {
+  const known = new Set([
+    'header',
+    'event',
+    ...(process.inputs?.keys() ?? []),
+    ...writes.flatMap(({ path }) => path.slice(0, 1)),
+    ...readsAndWrites(task).atBegin.flatMap(({ names }) => names),
+  ]);
+  return [...namesReadIn(process)].some((name) => !known.has(name));
 }
 
 function readsFields(expressions: readonly CompiledExpression[], variable: string): boolean {

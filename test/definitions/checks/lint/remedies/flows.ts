@@ -177,6 +177,7 @@ for (const [step, response, mended] of [
     '',
     'codec: json, transport: http',
   ],
+  ['{ call: a, merge: true }, { call: b, input: { id: =customerId } }', '', "transport: http, codec: 'json'"],
 ]) {
   const channel = `{ name: a, transport: http, bind: 'https://shop.example/a', key-lifetime: PT24H${response} }`;
   remedy(
