@@ -1,18 +1,49 @@
 /** Finds the steps that send a date and time whose zone the model spells out. Only the log knows of a zone that comes from data. */
+import type { Finding } from '../../../base/engine-error.ts';
+import { quoteText } from '../../../base/quote-text.ts';
 import { keptMeaning } from '../../edition.ts';
 import { argumentValues, childExpressions, type Expression } from '../../feel/ast.ts';
 import { sendsOf } from '../../model/channel-uses.ts';
 import type { FlowNode, ProcessDefinition } from '../../model/model.ts';
-import { expressionsIn, readsAndWrites, type Write } from '../../model/variables/reads-and-writes.ts';
-import type { ProcessCheck } from '../lint/lint-check.ts';
+import {
+  expressionsIn,
+  expressionsOf,
+  readsAndWrites,
+  type Write,
+} from '../../model/variables/reads-and-writes.ts';
+import { warning, type ProcessCheck } from '../lint/lint-check.ts';
+import { registeredAliasesOf } from '../lint/registered-aliases.ts';
 
 const EFFECT =
   'this step sends a date and time with the name of its zone, as in 17:00:00@Europe/Berlin, which other programs cannot read, and not with its offset';
 
 export const checkSentZones: ProcessCheck = (process) =>
   process.rules.sendsOffsets
-    ? []
+    ? keysWithZones(process)
     : nodesSendingZones(process).map(({ place }) => ({ ...keptMeaning(EFFECT, 6), place }));
+
+/** A key that `string()` makes has the name of the zone, while the time that comes back has the offset with which it left. */
+function keysWithZones(process: ProcessDefinition): readonly Finding[] {
+  const aliases = registeredAliasesOf(process).map(({ alias }) => alias);
+  if (aliases.length === 0 || nodesSendingZones(process).length === 0) return [];
+  const zoned = zonedVariables([...process.nodes.values()].flatMap((node) => readsAndWrites(node).writes));
+  const spellsZone = (tree: Expression): boolean =>
+    (isCallOf(tree, 'string') && childExpressions(tree).some((part) => isZoned(part, zoned))) ||
+    childExpressions(tree).some(spellsZone);
+  const keys = new Set(aliases.map(({ expression }) => expression));
+  // Such a text elsewhere may be what the other side returns.
+  if (expressionsOf(process).some((each) => !keys.has(each) && spellsZone(each.tree))) return [];
+  return aliases
+    .filter(({ expression }) => spellsZone(expression.tree))
+    .map(({ name, place }) => {
+      const message = `the key ${quoteText(name)} has a time with the name of its zone, but that time is sent with its offset, so a message that returns it does not match; send the key itself, as the text that string() makes`;
+      return { ...warning('SUTRA.LINT.ALIAS_NEVER_MATCHES', place, message), countsFrom: 6 };
+    });
+}
+
+function isCallOf(tree: Expression, name: string): boolean {
+  return tree.kind === 'invocation' && tree.callee.kind === 'name' && tree.callee.name === name;
+}
 
 export function nodesSendingZones({ nodes, rules }: ProcessDefinition): readonly FlowNode[] {
   if (rules.isOfOtherEngine) return [];
@@ -59,8 +90,7 @@ function isZoned(tree: Expression, variables: ReadonlySet<string>): boolean {
       if (tree.operator === '-') return check(tree.left) && /^-?P/.test(literalIn(tree.right));
       return tree.operator === '+' && (check(tree.left) || check(tree.right));
     case 'invocation':
-      if (tree.callee.kind !== 'name' || tree.callee.name !== 'date and time') return false;
-      return /@|^[A-Z][a-z]+\//.test(literalIn(tree));
+      return isCallOf(tree, 'date and time') && /@|^[A-Z][a-z]+\//.test(literalIn(tree));
     default:
       return false;
   }

@@ -6,6 +6,7 @@ import type { Decision } from '../../../definitions/dmn/decisions.ts';
 import { hasBehaviour } from '../../../definitions/edition.ts';
 import { TurnBudget, type CostLimits } from '../../../definitions/feel.ts';
 import type { ResultForm } from '../../../definitions/feel/camunda/names.ts';
+import { withOffsets } from '../../../definitions/feel/temporal/offsets.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { decisionResult } from '../../../engine/core/data/decide.ts';
 import { ElementFailure } from '../../../engine/core/state/element-failure.ts';
@@ -35,7 +36,9 @@ export async function evaluateDecision(
   const steps: DecisionStep[] = [];
   try {
     const value = decisionResult(budget, decision, form, (name) => ownProperty(variables, name), steps);
-    return { value, steps, failure: null };
+    const isOwn = decision.sources.every(({ dialect }) => dialect === 'standard');
+    const sent = isOwn && hasBehaviour(owner, 'sent-offsets') ? withOffsets(value) : value;
+    return { value: sent, steps, failure: null };
   } catch (error) {
     if (error instanceof ElementFailure) return { value: null, steps, failure: error };
     throw error;

@@ -7,6 +7,7 @@ import { Temporal } from '../../../definitions/data/values/value.ts';
 import { sensitiveValuesOf } from '../../../engine/core/hiding/snapshot-values.ts';
 import { instanceOf, lint } from '../../definitions/notations/flows/flow-package.ts';
 import { anyDatabase } from '../../support/database.ts';
+import { decisionModel, literal } from '../../support/decisions.ts';
 import { collectingLog, TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
 
@@ -92,6 +93,17 @@ describe('a time in a zone', () => {
     assert.equal(values.redact(`until ${SENT} or ${ZONED}`), 'until [withheld] or [withheld]');
   });
 
+  it('gets advice as a correlation key, unless the key itself is sent', () => {
+    const wait =
+      '{ wait: { channel: back, alias: { due: { expression: =string(due), message: =payload.due } } } }';
+    const channels = ['{ name: back, transport: local }'];
+    const advised = (sent) =>
+      lint(packageOf(6, `${SET}, { call: a, input: { due: ${sent} } }, ${wait}`, { channels })).some(
+        ({ message }) => message.includes('send the key itself'),
+      );
+    assert.deepEqual([advised('=due'), advised('=string(due)')], [true, false]);
+  });
+
   it('gets advice in an earlier edition, at the steps that send it', () => {
     const steps = [
       SET,
@@ -130,6 +142,7 @@ describe('a time in a zone, in a running engine', () => {
       'package.yaml': labelsOf(6),
       'channels.yaml': `channels:
         - { name: remind, transport: pull, task: { input: 'urn:reminder' } }
+        - { name: csv, ${http}, codec: csv }
         - { name: xml, ${http}, codec: xml }
         - { name: rest, ${http}, request: { path: '/{due}', query: { summer: '=due + @"P3M"' }, headers: { due: =due } } }`,
       'schemas/reminder/reminder.json': JSON.stringify({
@@ -138,6 +151,9 @@ describe('a time in a zone, in a running engine', () => {
       }),
       'flows/task.yaml': `steps: [${SET}, { call: remind }, { user-task: Answer, assignee: ann }]`,
       'flows/web.yaml': `steps: [${SET}, { call: rest }, ${send('xml')}]`,
+      'flows/forms.yaml': `steps: [${SET}, { send: { channel: csv, body: '=[{due: due}]' } },
+        { send: { channel: xml, body: '={due: due}', content-type: application/x-www-form-urlencoded } }]`,
+      'rules/due.dmn': decisionModel(literal('Due', `@"${ZONED}"`)),
       'flows/short.yaml': `steps: [${SET}]`,
     });
     await engine.deploy({
@@ -168,6 +184,14 @@ describe('a time in a zone, in a running engine', () => {
     assert.ok(requests[1][2].includes(`<due>${SENT}</due>`), requests[1][2]);
   });
 
+  it('has its offset in CSV and in a form', async () => {
+    requests.length = 0;
+    await start('forms');
+    await eventually(() => requests[1]);
+    const bodies = requests.map(([, , body]) => decodeURIComponent(body));
+    assert.deepEqual(bodies.toSorted(), [`due\r\n${SENT}\r\n`, `due=${SENT}`]);
+  });
+
   it('has its offset in the result of a start', async () => {
     const v8 = await engine.post('/v2/process-instances', {
       processDefinitionId: 'short',
@@ -181,6 +205,19 @@ describe('a time in a zone, in a running engine', () => {
       [v8.body.variables?.due, v7.body.variables?.due.value],
       [SENT, SENT],
       JSON.stringify([v8.body, v7.body]),
+    );
+  });
+
+  it('has its offset in the result of a decision', async () => {
+    const own = await engine.post('/sutra/decisions/Due/evaluate', { variables: {} });
+    const v8 = await engine.post('/v2/decision-definitions/evaluation', {
+      decisionDefinitionId: 'due',
+      tenantId: 't',
+    });
+    assert.deepEqual(
+      [own.body.value, v8.body.output],
+      [SENT, `"${SENT}"`],
+      JSON.stringify([own.body, v8.body]),
     );
   });
 

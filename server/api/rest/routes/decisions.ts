@@ -2,8 +2,6 @@
 import { EngineError } from '../../../../base/engine-error.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import { MAX_NAME_LENGTH } from '../../../../channels/pull/task-limits.ts';
-import { hasBehaviour } from '../../../../definitions/edition.ts';
-import { withOffsets } from '../../../../definitions/feel/temporal/offsets.ts';
 import { isInScope } from '../../../../engine/ports/scope.ts';
 import { readHistory, readInstance } from '../../../../engine/store/queries/instances.ts';
 import { decodeCursor, encodeCursor } from '../../../../engine/store/queries/list.ts';
@@ -121,7 +119,6 @@ export const evaluateRoute = defineRoute({
     const { value, failure } = await evaluateDecision(services, { owner: model, decision }, body.variables);
     if (failure !== null) throw new EngineError(failure.code, failure.message);
     const { deploymentId, identity } = model;
-    const sent = hasBehaviour(model, 'sent-offsets') ? withOffsets(value) : value;
-    return jsonAnswer(200, { decision: decision.name, deploymentId, version: identity.version, value: sent });
+    return jsonAnswer(200, { decision: decision.name, deploymentId, version: identity.version, value });
   },
 });
