@@ -11,6 +11,7 @@ import { warning } from '../lint/lint-check.ts';
 import { PackageFacts } from '../types/package-facts.ts';
 import { VariableTypes } from '../types/variable-types.ts';
 import { withoutStrings } from './check-cells.ts';
+import { typeNameOf } from './declared-types.ts';
 import { givenColumnsOf, type GivenColumn } from './given-columns.ts';
 import { isTestedEarlier, typeOfGiven } from './given-values.ts';
 
@@ -66,7 +67,10 @@ function wrongKind({ input, cells, task, type }: Use): readonly Finding[] {
   const [kind = null, ...others] = new Set(cells.map(kindOfCell));
   // A list of one element can stand for that element.
   if (kind === null || others.length > 0 || mayBe(type, kind, 'list')) return [];
-  const message = `The table compares ${quoteText(input.source.text.trim())} with a ${kind}, but is given ${describe(type)}; give it a ${kind}`;
+  // If the column declares the type that it is given, the cells are wrong.
+  const isGivenRight = type.kind !== 'string' && typeNameOf(input.type).toLowerCase() === type.kind;
+  const remedy = isGivenRight ? 'correct the cells of that column' : `give it a ${kind}`;
+  const message = `The table compares ${quoteText(input.source.text.trim())} with a ${kind}, but is given ${describe(type)}; ${remedy}`;
   return [warning(CODE, task.place, message)];
 }
 

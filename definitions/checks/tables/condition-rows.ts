@@ -57,6 +57,12 @@ function rowsWhere(translated: Expression, isTrue: boolean, source: string): rea
   if (node.kind === 'boolean') return node.value === isTrue ? [[]] : [];
   const [denied] = argumentsOfCall(node, 'not');
   if (denied !== undefined) return rowsWhere(denied, !isTrue, source);
+  if (node.kind === 'comparison' && node.right.kind === 'boolean' && isTest(node.left)) {
+    const isEqual = (node.operator === '=') === isTrue;
+    // `(a > 1) != true` also holds for null, for which the last row stands.
+    const ofNull = isEqual ? [] : [[truthCell(node, isTrue, source)]];
+    return [...rowsWhere(node.left, node.right.value === isEqual, source), ...ofNull];
+  }
   if (node.kind === 'conjunction' || node.kind === 'disjunction') {
     const parts = node.operands.map((operand) => rowsWhere(operand, isTrue, source));
     if ((node.kind === 'disjunction') === isTrue) return parts.flat();
@@ -66,11 +72,17 @@ function rowsWhere(translated: Expression, isTrue: boolean, source: string): rea
   return [[constantCell(node, isTrue, source) ?? truthCell(node, isTrue, source)]];
 }
 
+function isTest(node: Expression): boolean {
+  const kinds = ['comparison', 'between', 'in', 'conjunction', 'disjunction'];
+  return kinds.includes(node.kind) || argumentsOfCall(node, 'not').length > 0;
+}
+
+/** A comparison with null is a test of true and false, because the axis of a constant need not be covered at null. */
 function constantCell(node: Expression, isTrue: boolean, source: string): Cell | null {
   for (const [operand, text] of testsIn(node, ({ from, to }) => source.slice(from, to))) {
     const tests = readConstantTests(text);
     const [kind, other] = new Set(constantsIn(tests).map((constant) => constant.kind));
-    if (tests === null || kind === undefined || other !== undefined) continue;
+    if (tests === null || kind === undefined || kind === 'null' || other !== undefined) continue;
     const positive = text.replace(/^!= /, '');
     return cellOf(operand, kind, isTrue === tests.isNegated ? `not(${positive})` : positive, source);
   }

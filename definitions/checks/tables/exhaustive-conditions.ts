@@ -10,15 +10,20 @@ const TRUTHS = [
   ['"true"', '"false"'],
   ['"yes"', '"no"'],
 ];
+const TRUTH = /"(?:true|false|yes|no)"/gi;
 
-/** Null values are ignored. Conditions that are too many to compare count as complete. */
+/** A value is taken not to be null, unless a condition asks whether it is. Conditions that are too many to compare count as complete. */
 export function isExhaustive(conditions: readonly CompiledExpression[]): boolean {
-  return coversAll(conditions.flatMap(rowsOf), valuesButNull) !== false;
+  const rows = conditions
+    .flatMap(rowsOf)
+    .map((row) =>
+      row.map((cell) => ({ ...cell, test: cell.test.replace(TRUTH, (word) => word.toLowerCase()) })),
+    );
+  return coversAll(rows, valuesButNull) !== false;
 }
 
 function valuesButNull({ scale: { names, nullClass } }: Axis): Spans {
-  const words = new Set(names.map((name) => name.toLowerCase()));
-  const hasNoOthers = TRUTHS.some((pair) => pair.every((word) => words.has(word)));
+  const hasNoOthers = TRUTHS.some((pair) => pair.every((word) => names.includes(word)));
   return [[0, hasNoOthers ? nullClass - 1 : nullClass]];
 }
 
