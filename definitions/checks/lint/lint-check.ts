@@ -3,6 +3,7 @@ import type { Finding, Place } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { FlowNode, ProcessDefinition } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
+import { asAdvice } from '../../new-findings.ts';
 import type { Sample } from '../names/samples.ts';
 import type { LintCode } from './codes.ts';
 
@@ -37,6 +38,12 @@ export type ProcessCheck = (process: ProcessDefinition) => readonly Finding[];
 /** @param message one sentence that says what to do, without its full stop */
 export function warning(code: LintCode, place: Place, message: string): Finding {
   return { code, severity: 'warning', message: `${message}.`, place };
+}
+
+/** Says that a check has spent its budget, so that its silence is not taken for approval. */
+export function gaveUp(place: Place, message: string): Finding {
+  const code = 'SUTRA.PACKAGE.TYPES_NOT_FOLLOWED';
+  return asAdvice({ code, severity: 'warning', message: `${message}.`, place, countsFrom: 6 });
 }
 
 /** Names a node for a message, as in `receiveTask "await-payment"`. */

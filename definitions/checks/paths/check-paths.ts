@@ -1,7 +1,6 @@
 /** Runs the checks that follow values along the paths of a process. They share one budget, and say so when it is spent. */
 import type { Finding } from '../../../base/engine-error.ts';
-import { asAdvice } from '../../new-findings.ts';
-import type { LintCheck } from '../lint/lint-check.ts';
+import { gaveUp, type LintCheck } from '../lint/lint-check.ts';
 import { PackageFacts } from '../types/package-facts.ts';
 import { VariableTypes } from '../types/variable-types.ts';
 import { checkGrowingLists } from './growing-lists.ts';
@@ -33,11 +32,7 @@ export const checkPaths: LintCheck = (model) => {
   return facts.isExhausted ? [...findings, tooLarge] : findings;
 };
 
-const tooLarge: Finding = asAdvice({
-  code: 'SUTRA.PACKAGE.TYPES_NOT_FOLLOWED',
-  severity: 'warning',
-  message:
-    'The processes are too large for lint to follow all their paths, so it may miss a value that is lost or not set.',
-  place: {},
-  countsFrom: 6,
-});
+const tooLarge = gaveUp(
+  {},
+  'The processes are too large for lint to follow all their paths, so it may miss a value that is lost or not set',
+);

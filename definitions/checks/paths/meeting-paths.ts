@@ -10,11 +10,11 @@ import type { FlowNode, ProcessDefinition, SequenceFlow } from '../../model/mode
 import { nodesOf, successorsOf } from '../../model/paths.ts';
 import { overlap, readsIn } from '../../model/variables/accesses.ts';
 import { Concurrency } from '../lint/concurrency.ts';
-import { labelOf, warning, type ProcessCheck } from '../lint/lint-check.ts';
+import { gaveUp, labelOf, warning, type ProcessCheck } from '../lint/lint-check.ts';
 import { flowsOf, reachableFrom, scopesOf, type ScopeGraph } from '../lint/scope-graph.ts';
 import { checkUnjoinedBranches, endsItsScope, isDone, isRace } from '../lint/unjoined-branches.ts';
 
-/** A scope with more forks times nodes gets no findings. This many take about half a second. */
+/** A scope with more forks times nodes is not searched. This many take about half a second. */
 const MAX_WORK = 1_000_000;
 /** These bound two searches that are quadratic. No model that people draw comes near them. */
 const MAX_MEETINGS = 100;
@@ -41,7 +41,7 @@ function findingsIn(scope: ScopeGraph): readonly Finding[] {
   const forks = [...scope.nodes.values()]
     .map((node) => ({ node, branches: branchesAt(scope.process, node) }))
     .filter(({ branches }) => branches.length > 1);
-  if (forks.length * scope.nodes.size > MAX_WORK) return [];
+  if (forks.length * scope.nodes.size > MAX_WORK) return [tooLarge(scope)];
   const findings = new Map<FlowNode, Finding | null>();
   let concurrency: Concurrency | null | undefined;
   const areConcurrent = (one: string, other: string): boolean =>
@@ -51,14 +51,21 @@ function findingsIn(scope: ScopeGraph): readonly Finding[] {
     if (isUndecided(scope.process, fork, branches)) findings.set(fork.node, allTaken(fork.node));
     else if (!isRace(scope)) {
       for (const node of scope.nodes.values()) {
-        if (isJoin(node) || findings.has(node) || findings.size >= MAX_MEETINGS) continue;
-        if (!meetAt(node, fork, branches, areConcurrent)) continue;
+        if (isJoin(node) || findings.has(node) || !meetAt(node, fork, branches, areConcurrent)) continue;
+        if (findings.size >= MAX_MEETINGS)
+          return [...findings.values(), tooLarge(scope)].filter((finding) => finding !== null);
         const repeated = repeatedFrom(scope, fork, node);
         findings.set(node, repeated === undefined ? null : met(scope.process, fork, node, repeated));
       }
     }
   }
   return [...findings.values()].filter((finding) => finding !== null);
+}
+
+function tooLarge({ process }: ScopeGraph): Finding {
+  const message =
+    'The process has too many branches for lint to follow, so it may miss paths that meet without a join';
+  return gaveUp(process.place, message);
 }
 
 function branchesAt(process: ProcessDefinition, node: FlowNode): Fork['branches'] {

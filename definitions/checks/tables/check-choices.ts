@@ -4,7 +4,7 @@ import { quoteText } from '../../../base/quote-text.ts';
 import { compileExpression, isFeel, type CompiledExpression } from '../../feel.ts';
 import type { FlowNode, ProcessDefinition, SequenceFlow } from '../../model/model.ts';
 import { namesWrittenBy } from '../../model/variables/reads-and-writes.ts';
-import { warning, type LintCheck, type ProcessCheck } from '../lint/lint-check.ts';
+import { gaveUp, warning, type LintCheck, type ProcessCheck } from '../lint/lint-check.ts';
 import { flowsOf } from '../lint/scope-graph.ts';
 import { PackageFacts } from '../types/package-facts.ts';
 import { VariableTypes } from '../types/variable-types.ts';
@@ -45,16 +45,17 @@ function choicesIn(process: ProcessDefinition): readonly Choice[] {
 
 export const checkIdleCases: ProcessCheck = (process) => choicesIn(process).flatMap(idleCasesOf);
 
-function idleCasesOf({ cases }: Choice): readonly Finding[] {
+function idleCasesOf({ gateway, cases }: Choice): readonly Finding[] {
   // A constant switches a case on or off, which is done on purpose.
   const tested = cases.filter(({ condition }) => condition.names.length > 0);
   const owners = tested.flatMap((each) => each.rows.map(() => each));
   const axes = axesOfRows(tested.flatMap(({ rows }) => rows));
-  if (axes === null) return [];
+  if (axes === null) return [tooManyCases(gateway)];
   const possible = [...owners.keys()].filter((row) =>
     axes.every(({ entries }) => entries[row]?.classes.length),
   );
   const hidden = hiddenAmong(axes, possible);
+  if (hidden === null) return [tooManyCases(gateway)];
   const canHold = new Set(possible.map((row) => owners[row]));
   const canWin = new Set(possible.filter((row) => !hidden.has(row)).map((row) => owners[row]));
   return tested.flatMap((each) => {
@@ -73,6 +74,12 @@ function idleCasesOf({ cases }: Choice): readonly Finding[] {
       : 'This case is never taken, because no value passes all parts of its condition; correct a part, or join them with `or`';
     return warning('SUTRA.LINT.CASE_NEVER_TAKEN', flow.place, message);
   });
+}
+
+function tooManyCases({ place }: FlowNode): Finding {
+  const message =
+    'This choice has too many conditions for lint to compare, so it may miss a case that is never taken';
+  return gaveUp(place, message);
 }
 
 /** A test of true and false is left out, because `done or not(done)` asks whether there is a value. */
@@ -115,7 +122,9 @@ function missingCasesOf(choice: Choice, typesOf: () => VariableTypes): readonly 
 
 /** Of the values that no case takes, returns those that seem to be forgotten. */
 function suspectValuesOf(choice: Choice, axis: Axis, process: ProcessDefinition): readonly number[] {
-  const missing = [...missingValues([axis], [...axis.entries.keys()], () => true)].map(({ value }) => value);
+  const missing = [...missingValues([axis], [...axis.entries.keys()], () => true)].flatMap(
+    (each) => each?.value ?? [],
+  );
   const isUnhandled = isIdle(choice, process);
   const mustCover = isUnhandled && setsOneVariable(choice, process);
   if (axis.isListed) {

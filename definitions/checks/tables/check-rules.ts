@@ -1,7 +1,7 @@
 /** Compares the rules of a decision table, and reports overlaps, rules that never decide, and values without a rule. */
 import type { Finding } from '../../../base/engine-error.ts';
 import type { DecisionTable, TableRule } from '../../dmn/model.ts';
-import { warning } from '../lint/lint-check.ts';
+import { gaveUp, warning } from '../lint/lint-check.ts';
 import { constantsIn, isBlank, readConstantTests } from './constant-tests.ts';
 import { missingValues } from './missing-values.ts';
 import { RegionSearch, type Region } from './regions.ts';
@@ -50,6 +50,10 @@ export function* checkCoverage(
   const all = [...table.rules.keys()];
   const hasGap = gaps({ table, axes, rules: all }).next().done !== true;
   for (const missing of missingValues(axes, all, isJudged)) {
+    if (missing === null) {
+      yield tooManyRegions(table);
+      return;
+    }
     const { axis, value } = missing;
     const isInNoRule = axis.entries.every(
       ({ classes }) => intersection(classes, [[value, value + 1]]).length === 0,
@@ -62,6 +66,12 @@ export function* checkCoverage(
     const message = `no rule matches ${when}, so the table has no result; add a rule or widen one, or rule the value out in the schema`;
     yield warning('SUTRA.LINT.VALUE_NOT_COVERED', table.place, message);
   }
+}
+
+function tooManyRegions({ place }: DecisionTable): Finding {
+  const message =
+    'the rules cut the inputs into too many regions for lint to compare them all, so it may miss an overlap, a gap or a rule that never decides; split the table';
+  return gaveUp(place, message);
 }
 
 /** A last row of dashes under FIRST says on purpose that all other inputs give null. */
@@ -102,6 +112,7 @@ function* overlaps({ table, axes, rules: all }: Space): Generator<Finding> {
       yield warning('SUTRA.LINT.RULES_OVERLAP', (table.rules[other] ?? table).place, message);
     }
   }
+  if (search.hasGivenUp) yield tooManyRegions(table);
 }
 
 /** Returns a key for each output that is a constant, and null for any other. */
@@ -110,14 +121,16 @@ function constantOutputsOf({ outputs }: TableRule): readonly (string | null)[] {
 }
 
 function* hiddenRules({ table, axes, rules }: Space): Generator<Finding> {
-  for (const rule of hiddenAmong(axes, rules)) {
+  const hidden = hiddenAmong(axes, rules);
+  if (hidden === null) yield tooManyRegions(table);
+  for (const rule of hidden ?? []) {
     const message = `rule ${rule + 1} never decides, because the hit policy is FIRST and earlier rules match all that it matches; move it up, or remove it`;
     yield warning('SUTRA.LINT.RULE_NEVER_MATCHES', (table.rules[rule] ?? table).place, message);
   }
 }
 
-/** Returns the rules that match only where an earlier one does. */
-export function hiddenAmong(axes: readonly Axis[], all: readonly number[]): ReadonlySet<number> {
+/** Returns the rules that match only where an earlier one does, or null if the search gives up. */
+export function hiddenAmong(axes: readonly Axis[], all: readonly number[]): ReadonlySet<number> | null {
   const lastTested = Array.from({ length: (all.at(-1) ?? 0) + 1 }, (_, rule) =>
     axes.some(({ entries }) => entries[rule]?.kind === 'computed')
       ? axes.length - 1
@@ -134,7 +147,7 @@ export function hiddenAmong(axes: readonly Axis[], all: readonly number[]): Read
   const search = new RegionSearch(axes, ({ classes }) => classes);
   // `narrow` settles each region, so the first step of the search is all of it.
   search.regions(axes, all, narrow).next();
-  return search.hasGivenUp ? new Set() : hidden;
+  return search.hasGivenUp ? null : hidden;
 }
 
 function* gaps({ table, axes, rules: all }: Space): Generator<Finding> {
@@ -155,8 +168,9 @@ function* gaps({ table, axes, rules: all }: Space): Generator<Finding> {
         yield warning('SUTRA.LINT.RULES_LEAVE_GAP', (table.rules[above] ?? table).place, message);
       }
     }
-    if (search.hasGivenUp) return;
+    if (search.hasGivenUp) break;
   }
+  if (search.hasGivenUp) yield tooManyRegions(table);
 }
 
 /** Yields a point of each gap that has ranges on both sides, with the rule below and the rule above it. */

@@ -79,12 +79,21 @@ export function checkTables(
         fill(added, uncoveredValues(table, typeOf, uses));
     }
     // The findings that count in every edition come first, so that the limit never cuts one off for the others.
-    return [...findings, ...added].slice(0, MAX_FINDINGS_OF_TABLE);
+    const all = [...findings, ...added];
+    const shown = [...all.filter((each) => !isGivingUp(each)), ...all.filter(isGivingUp).slice(0, 1)];
+    return shown.slice(0, MAX_FINDINGS_OF_TABLE);
   });
 }
 
+function isGivingUp({ code }: Finding): boolean {
+  return code === 'SUTRA.PACKAGE.TYPES_NOT_FOLLOWED';
+}
+
 function fill(findings: Finding[], more: Iterable<Finding>): void {
-  for (const finding of more) if (findings.push(finding) >= MAX_FINDINGS_OF_TABLE) break;
+  for (const finding of more) {
+    findings.push(finding);
+    if (findings.filter((each) => !isGivingUp(each)).length >= MAX_FINDINGS_OF_TABLE) break;
+  }
 }
 
 function uncoveredValues(

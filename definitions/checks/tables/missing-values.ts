@@ -11,18 +11,21 @@ export interface Missing {
   readonly axes: readonly Axis[];
 }
 
-/** Yields each missing value once, with one place where it is missing. `isJudged` chooses the axes to look along. */
+/** Yields each missing value once, with one place where it is missing. `isJudged` chooses the axes to look along. It ends with null if it gives up. */
 export function* missingValues(
   axes: readonly Axis[],
   all: readonly number[],
   isJudged: (axis: Axis) => boolean,
-): Generator<Missing> {
+): Generator<Missing | null> {
   const search = RegionSearch.within(axes, likelyValuesOf);
   // A hole can be seen along several axes. It is reported along a range if it has one.
   const judged = axes
     .filter(isJudged)
     .toSorted((one, other) => Number(one.isListed) - Number(other.isListed));
   const reported = new Map(judged.map((axis) => [axis, new Set<number>()]));
+  const holes: Missing[] = [];
+  const isInHole = (axis: Axis, value: number): boolean =>
+    axis.isListed && holes.some((hole) => hole.point[hole.axes.indexOf(axis)] === value);
   for (const axis of judged) {
     const others = axes.filter((other) => other !== axis);
     const order = [...others, axis];
@@ -31,12 +34,16 @@ export function* missingValues(
       for (const value of leftOut(axis, rules, likely)) {
         const point = [...place, value];
         if (order.some((each, index) => reported.get(each)?.has(point[index] ?? 0))) continue;
+        if (isInHole(axis, value)) continue;
         reported.get(axis)?.add(value);
-        yield { axis, value, axes: order, point };
+        const missing = { axis, value, axes: order, point };
+        if (!axis.isListed) holes.push(missing);
+        yield missing;
       }
     }
-    if (search.hasGivenUp) return;
+    if (search.hasGivenUp) break;
   }
+  if (search.hasGivenUp) yield null;
 }
 
 function leftOut(

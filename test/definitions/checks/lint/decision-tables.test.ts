@@ -161,13 +161,19 @@ test('one gap, one overlap and the missing last band are found in a long table',
   );
 });
 
-test('a table with 2^40 regions is given up without a false alarm, and its findings are limited', () => {
+test('a table with 2^40 regions is given up with a note and no false alarm, and its findings are limited', () => {
   const inputs = Array.from({ length: 41 }, (_, index) => `a${index}:number`);
   const row = (cellAt) => inputs.map((_, column) => cellAt(column) || '-').join('|');
   const rows = inputs.slice(1).map((_, rule) => row((column) => (column === rule || column === 40) && '< 1'));
   // The last rule wins only where no other column is below 1, which the search reaches last.
   const all = numbered([...rows, row((column) => column === 40 && '< 1')]);
-  assert.deepEqual(lintFile(fileOf(all, { inputs, ...FIRST, otherwise: '0' })), []);
+  assert.deepEqual(
+    lintFile(fileOf(all, { inputs, ...FIRST, otherwise: '0' })).map(({ code, countsFrom }) => [
+      code,
+      countsFrom,
+    ]),
+    [['SUTRA.PACKAGE.TYPES_NOT_FOLLOWED', 6]],
+  );
   assert.equal(lintFile(fileOf(all, { inputs })).length, 20);
 });
 

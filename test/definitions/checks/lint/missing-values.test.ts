@@ -77,6 +77,7 @@ for (const [expected, conditions, rest, stepOf] of [
   [/never taken, because no value/, ['c.kind = "car" and c.kind = "home"']],
   [/every value of c\.kind/, ['c.kind != "car" or c.kind != "home"']],
   [/every value of c\.amount/, ['c.amount >= 100 or c.amount < 500']],
+  [null, ['c.amount > 5', 'c.amount <= 5', '(c.amount > 5) != true']],
   [null, KINDS, ELSE],
   [null, KINDS, ', { else: [] }'],
   [null, [...KINDS, 'c.kind = "travel"']],
@@ -104,6 +105,18 @@ test('the options of a form are an enumeration', () => {
   assertFindings([/when verdict is "refuse"/], steps, { 'forms/f.form': form });
 });
 
+for (const [isComplete, ...texts] of [
+  [true, 'x > 5', '(x > 5) = false'],
+  [true, 'a or b', '(a or b) != true'],
+  [true, 'not(a)', 'not(a) = false'],
+  [true, 's = "yes"', 's != "Yes"'],
+  [true, 'x != null', 'x = null'],
+  [false, 'x != null', 'y > 5'],
+]) {
+  test(`${texts.join(' and ')} ${isComplete ? 'need no' : 'need a'} default`, () =>
+    assert.equal(isExhaustive(texts.map((text) => compileExpression(text))), isComplete));
+}
+
 const GUARD = `{ choose: [{ when: '=c.kind = "travel"', steps: [{ end: sent-on }] }] }`;
 
 test('a value that an earlier choice has taken is not missed', () =>
@@ -130,13 +143,14 @@ test('lint calls a case idle, or conditions complete, exactly if the evaluator d
     joined,
     joined.map((text) => `not(${text})`),
   );
-  const values = [null, 0.5, 1, 1.5, 2, 2.5, 3, 3.5];
+  // A text passes no comparison with a number, while null passes `!=`.
+  const values = [null, 'text', 0.5, 1, 1.5, 2, 2.5, 3, 3.5];
   const points = values.flatMap((a) => values.map((b) => ({ a, b })));
   const property = fc.property(fc.array(condition, { minLength: 2, maxLength: 4 }), (texts) => {
     const compiled = texts.map((text) => compileExpression(text));
     const winnerAt = (point) =>
       compiled.findIndex(({ evaluate }) => evaluate((name) => point[name], new TurnBudget(0)) === true);
-    const numbers = points.filter(({ a, b }) => a !== null && b !== null);
+    const numbers = points.filter(({ a, b }) => typeof a === 'number' && typeof b === 'number');
     assert.equal(isExhaustive(compiled), !numbers.map(winnerAt).includes(-1));
     const flow = `steps:\n- choose:\n${texts.map((text) => `  - when: =${text}\n`).join('')}`;
     const findings = lintFile(filesOf({ 'p.yaml': flow })[0]);
@@ -193,6 +207,23 @@ for (const [expected, names, rows, options] of [
 
 test('a table needs no rule for a value that an earlier choice has taken', () =>
   assertTable([], ['kind'], ['"car"', '"home"'], {}, `${GUARD}, `));
+
+test('a band that one kind lacks is reported once', () =>
+  assertTable(
+    [/kind is "home" and amount is 50/],
+    ['kind', 'amount'],
+    ['"car"|< 100', '"car"|>= 100', '"home"|< 50', '"travel"|-'],
+  ));
+
+test('text in a column of booleans is blamed on the cells', () => {
+  const table = tableFile(['"yes"|1', '"no"|2'], { inputs: ['isNew:boolean'], dialect: 'standard' });
+  const files = packageOf(
+    '{ decide: d, input: { isNew: =c.isNew }, output: r }',
+    { 'rules/d.dmn': table },
+    6,
+  );
+  assert.match(lintFiles(files)[0].message, /given a boolean; correct the cells/);
+});
 
 test('lint explains a list of negations, and a code in a column of strings', () => {
   const messagesOf = (rows) =>

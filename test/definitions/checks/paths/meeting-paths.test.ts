@@ -86,6 +86,12 @@ for (const [name, [flows, ...expected]] of Object.entries(rows)) {
   });
 }
 
+test('lint says when a process has too many branches to follow', () => {
+  const forks = Array.from({ length: 750 }, (_, n) => `f_${n} -> e_${n}, f_${n} -> f_${n + 1}`);
+  const [{ code, countsFrom }, ...others] = checkMeetingPaths(processOf(`s -> f_0, ${forks.join(', ')}`));
+  assert.deepEqual([code, countsFrom, others], ['SUTRA.PACKAGE.TYPES_NOT_FOLLOWED', 6, []]);
+});
+
 test('some run of a generated process comes twice to each node that is reported', () => {
   let foundCount = 0;
   fc.assert(
