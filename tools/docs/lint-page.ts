@@ -151,7 +151,8 @@ joins that never fire and waits that nothing can answer. Each finding has a plac
 - **A folder** is checked as a package: all its files, including scenarios, and the references between them.
 - **A file** is checked alone: a \`.bpmn\` or \`.dmn\` file, a flow, \`channels.yaml\` or \`package.yaml\`. Lint then skips the checks
   that need other files: references to channels, schemas, decisions, imported decision models and called processes, and the
-  package's labels in a bind. It assumes the defaults of \`unbound-tasks\` and \`listeners\`.
+  package's labels in a bind. Of the advice on [paths](#paths), it gives only \`PATHS_NOT_JOINED\` and \`ALL_FLOWS_TAKEN\`, and it finds no
+  value that a choice leaves out. It assumes the defaults of \`unbound-tasks\` and \`listeners\`.
 - **Several paths** are checked in order, and their findings are listed together.
 
 With \`--config <file>\`, lint also checks packages against the ceilings in that engine configuration. It cannot know which
@@ -190,13 +191,14 @@ Lint follows tokens and values along the paths of a process. It gives this advic
 | \`ALL_FLOWS_TAKEN\` | The arrows "Yes" and "No" leave a user task without conditions. | branches that are joined later |
 | \`REMINDER_INTERRUPTS\` | A timeout that is named \`remind\` lacks \`continue: true\`, so it removes the approval. | a path that leads back, or waits again |
 | \`RESULT_OVERWRITTEN\` | A second form writes \`approved\` before the first was tested, or two calls have the same \`output\`. | a result that some path reads, unless it is a decision |
-| \`DECISION_IGNORED\` | Nothing reads \`approved\`, or the path of the No has lost its end. | a decision that no call or send follows |
-| \`LOOP_CONDITION_FIXED\` | A loop runs until \`job.isDone\`, and no step in it writes \`job\`. | a constant condition, and a declared variable that comes from outside |
+| \`DECISION_IGNORED\` | Nothing reads \`approved\`, the path of the No has lost its end, or a Yes leads to \`end: rejected\`. | a decision that no call or send follows |
+| \`LOOP_CONDITION_FIXED\` | A loop runs until \`job.isDone\`, or breaks then, and no step in it writes \`job\`. | a constant condition, and a declared variable that comes from outside |
 | \`ITEM_UNUSED\` | A loop over \`order.lines\` never reads \`line\`. | an item whose name begins with \`_\` |
 | \`WRITE_SKIPPED\` | \`payment.id\` is read after a handler, or past a choice, that skips the payment. | a read under a further condition, and declared variables |
 | \`LIST_GROWS\` | Each message is appended to a list, in a loop without a bound. | a list of ids |
 
-A form's _decision_ is a boolean or a choice with a word such as \`approved\`, \`rejected\` or \`verdict\` in its name or options. A JSON Schema's only boolean is one too, if it is required.
+A form's _decision_ is a boolean or a choice with a word such as \`approved\`, \`rejected\` or \`verdict\` in its name or options, in English or German. A question of yes or no is one too, if the form demands nothing else but remarks.
+If a process or a table is too large to search, lint says so with \`TYPES_NOT_FOLLOWED\`.
 Models that were made for another engine are not checked for items and skipped writes.
 
 ## Output

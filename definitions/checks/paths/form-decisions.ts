@@ -1,5 +1,6 @@
-import type { ProcessDefinition, UserTask } from '../../model/model.ts';
 /** Finds the fields of a write that hold a person's decision. Other fields of a form may well be corrected later, or only be stored. */
+import { isContext } from '../../data/values/value.ts';
+import type { ProcessDefinition, UserTask } from '../../model/model.ts';
 import { overlap } from '../../model/variables/accesses.ts';
 import type { PlacedWrite } from '../../model/variables/write-graph.ts';
 import { pathOf } from '../nulls/guards.ts';
@@ -7,9 +8,14 @@ import { fieldsOfTask, formOf, requiredNamesOf } from '../types/form-types.ts';
 import type { PackageFacts } from '../types/package-facts.ts';
 import type { Path } from './process-paths.ts';
 
-const YES = /(?:approved?|approval|accept(?:ed)?|granted|^ok)$/i;
-const NO = /(?:reject(?:ed)?|declined?|deny|denied)$/i;
-const VERDICT = /(?:decision|verdict)$/i;
+const YES =
+  /(?:approved?|approval|accept(?:ed)?|granted|^ok|genehmig(?:t|en|ung)|frei(?:gegeben|geben|gabe))$/i;
+export const NO = /(?:reject(?:ed)?|declined?|refused?|deny|denied|abgelehnt|ablehnen)$/i;
+const VERDICT = /(?:decision|verdict|entscheidung)$/i;
+/** `needsApproval` and `notApproved` do not say that something is approved. */
+const OTHER_SENSE = /^(?:needs?|requires?|not|nicht)[A-Z_]|(?:[Dd]is|[Uu]n)approv/;
+/** Such a field only explains the others. */
+const REMARK = /comment|note|reason|remark|kommentar|bemerkung|grund|gruendung/i;
 
 export interface Decision {
   readonly path: Path;
@@ -43,23 +49,34 @@ export function decisionsOf(
 
 function decisionsInForm(task: UserTask, { parts }: PackageFacts): readonly Decision[] {
   const required = requiredNamesOf(task, parts.forms);
-  const hasSchema = formOf(task, parts.forms)?.jsonSchema !== null;
+  const schema = formOf(task, parts.forms)?.jsonSchema;
   const { fields } = fieldsOfTask(task, parts);
-  const booleanCount = fields.filter(({ value }) => value.type.kind === 'boolean').length;
-  return fields.flatMap(({ path, value: { type } }): readonly Decision[] => {
+  const questions = fields.filter(({ path }) => !REMARK.test(path.at(-1) ?? ''));
+  const demanded = questions.filter(({ path: [name = ''] }) => required.includes(name));
+  const [main, second] = demanded.length > 0 ? demanded : questions;
+  return fields.flatMap((field): readonly Decision[] => {
+    const {
+      path,
+      value: { type },
+    } = field;
     const name = path.at(-1) ?? '';
-    const isNamed = [YES, NO, VERDICT].some((words) => words.test(name));
+    const isNamed = [YES, NO, VERDICT].some((words) => words.test(name)) && !OTHER_SENSE.test(name);
+    const isOnlyQuestion = field === main && second === undefined;
     if (type.kind === 'string' && type.values !== undefined) {
       const words = type.values.map(String);
-      const no = words.find((each) => NO.test(each) || (isNamed && /^no$/i.test(each)));
-      const yes = words.find((each) => YES.test(each) || (isNamed && /^yes$/i.test(each)));
+      const no = words.find((each) => NO.test(each) || (isNamed && /^(?:no|nein)$/i.test(each)));
+      const yes = words.find((each) => YES.test(each) || (isNamed && /^(?:yes|ja)$/i.test(each)));
       if (yes !== undefined && no !== undefined && !NO.test(name))
         return [{ path, isApproval: true, answers: [yes, no] }];
-      return isNamed ? [{ path, isApproval: true }] : [];
+      if (isNamed || (isOnlyQuestion && no !== undefined)) return [{ path, isApproval: true }];
+      const isYesOrNo = words.some((each) => /^(?:no|nein)$/i.test(each));
+      return isOnlyQuestion && isYesOrNo ? [{ path, isApproval: false }] : [];
     }
-    // A required checkbox of form-js can only be ticked.
-    if (type.kind !== 'boolean' || (required.includes(name) && !hasSchema)) return [];
+    // A required checkbox of form-js can only be ticked, like a property with `const`.
+    const property = isContext(schema?.['properties']) ? schema['properties'][name] : undefined;
+    const isFixed = schema === null ? required.includes(name) : isContext(property) && 'const' in property;
+    if (type.kind !== 'boolean' || isFixed) return [];
     if (isNamed) return [{ path, isApproval: true, answers: [!NO.test(name), NO.test(name)] }];
-    return required.includes(name) && booleanCount === 1 ? [{ path, isApproval: false }] : [];
+    return isOnlyQuestion ? [{ path, isApproval: false }] : [];
   });
 }

@@ -13,7 +13,8 @@ import { callOf, pathOf } from '../nulls/guards.ts';
 import { roundOf } from './loops.ts';
 import type { ProcessPaths } from './process-paths.ts';
 
-const ADDING = ['append', 'concatenate', 'insert before', 'union'];
+const ADDING = ['append', 'concatenate', 'flatten', 'insert before', 'union'];
+const KEEPING = ['distinct values', 'flatten', 'reverse', 'sort'];
 /** A list of ids stays small, and is the remedy. */
 const ID = /(?:^id|_id|Id|ID)$/;
 
@@ -39,7 +40,10 @@ function grows({ origin, path }: PlacedWrite): boolean {
   const { tree, text } = origin.expression;
   const adds = (node: Expression): boolean => {
     if (node.kind === 'if') return !text.includes('count(') && [node.consequent, node.alternative].some(adds);
-    const [name, ...args] = callOf(node);
+    const [name, ...given] = callOf(node);
+    const [first] = given;
+    if (KEEPING.includes(name) && first?.kind === 'invocation') return adds(first);
+    const args = name === 'flatten' && first?.kind === 'list' ? first.items : given;
     const others = args.filter((each) => pathOf(each, text).join('.') !== path.join('.'));
     const added = others.flatMap((each) => (each.kind === 'list' ? each.items : [each]));
     return (

@@ -1,20 +1,27 @@
 /** Reports loops whose rounds cannot differ: nothing in them changes the condition, or reads the item. */
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
+import { compileExpression, isFeel, type CompiledExpression } from '../../feel.ts';
+import type { Expression } from '../../feel/ast.ts';
 import { callsChanging } from '../../model/constant-values.ts';
 import { isActivity, type FlowNode } from '../../model/model.ts';
 import { allAccessesOf, overlap, readsIn } from '../../model/variables/accesses.ts';
 import { readsAndWrites } from '../../model/variables/reads-and-writes.ts';
-import { reachedFrom, type Point } from '../../model/variables/write-graph.ts';
+import { reachedFrom, type PlacedWrite, type Point } from '../../model/variables/write-graph.ts';
 import { labelOf, warning } from '../lint/lint-check.ts';
+import { callOf } from '../nulls/guards.ts';
 import { conditionalLoopsOf, type Loop } from './loops.ts';
-import type { ProcessPaths } from './process-paths.ts';
+import { isResult, type ProcessPaths } from './process-paths.ts';
 
 export function* checkIdleLoops(paths: ProcessPaths): Generator<Finding> {
   for (const loop of conditionalLoopsOf(paths)) {
-    const names = fixedValuesOf(paths, loop);
+    const whole = fixedValuesOf(paths, loop);
+    const ofPart = (part: CompiledExpression): readonly string[] =>
+      fixedValuesOf(paths, { ...loop, conditions: [part] });
+    const names = whole.length > 0 ? whole : changingPartsOf(paths, loop).flatMap(ofPart);
     if (names.length === 0) continue;
-    const message = `The loop of ${labelOf(loop.node)} depends on ${names.map((name) => quoteText(name)).join(' and ')}, which no step in it writes, so its condition never changes; write that value in each round, for example as the output of the step that gets it`;
+    const fixed = whole.length > 0 ? 'its condition' : 'that part of its condition';
+    const message = `The loop of ${labelOf(loop.node)} depends on ${names.map((name) => quoteText(name)).join(' and ')}, which no step in it writes, so ${fixed} never changes; write that value in each round, for example as the output of the step that gets it`;
     yield warning('SUTRA.LINT.LOOP_CONDITION_FIXED', loop.node.place, message);
   }
   for (const node of paths.process.nodes.values()) {
@@ -23,6 +30,30 @@ export function* checkIdleLoops(paths: ProcessPaths): Generator<Finding> {
     const message = `${labelOf(node)} never reads its item ${quoteText(item)}, so every run does the same; use the item, or begin its name with _ if only the number of runs matters`;
     yield warning('SUTRA.LINT.ITEM_UNUSED', node.place, message);
   }
+}
+
+/** In `job.isDone or tries > 9`, a counter is meant to change, and so is the only result that is tested. Other parts may be settings. */
+function changingPartsOf({ graph }: ProcessPaths, { conditions }: Loop): readonly CompiledExpression[] {
+  const parts = conditions
+    .filter(({ dialect }) => dialect === 'standard')
+    .flatMap(({ tree, text }) => operandsOf(tree).map(({ from, to }) => text.slice(from, to)))
+    .flatMap((text) => (isFeel(text) ? compileExpression(text) : []));
+  const writesOf = ({ names }: CompiledExpression): readonly PlacedWrite[] =>
+    names.flatMap((name) => graph.writesByName.get(name) ?? []).flatMap(({ write }) => write ?? []);
+  const beginsCount = ({ origin }: PlacedWrite): boolean =>
+    'expression' in origin && ['0', '1'].includes(origin.expression?.text ?? '');
+  const ofResults = parts.filter((part) => writesOf(part).some(isResult));
+  return parts.filter(
+    (part) => writesOf(part).some(beginsCount) || (ofResults.length === 1 && ofResults[0] === part),
+  );
+}
+
+/** A flow's `until` becomes `(…) != true`. */
+function operandsOf(node: Expression): readonly Expression[] {
+  if (node.kind === 'comparison' && node.right.kind === 'boolean') return operandsOf(node.left);
+  const [name, denied] = callOf(node);
+  if (name === 'not' && denied !== undefined) return operandsOf(denied);
+  return 'operands' in node ? node.operands : [];
 }
 
 /** Lists the values that the conditions read, if none of them can change. A constant condition reads none, and is meant. */

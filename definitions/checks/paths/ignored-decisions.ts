@@ -1,14 +1,14 @@
-/** Reports a decision that stops nothing: it is never read, or a No does all the work that a Yes does. */
+/** Reports a decision that is never read, one whose No does all the work of a Yes, and one whose Yes ends as a refusal. */
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { Value } from '../../data/values/value.ts';
 import { sendsOf } from '../../model/channel-uses.ts';
 import { valueOver } from '../../model/constant-values.ts';
-import type { FlowNode, SequenceFlow } from '../../model/model.ts';
+import type { FlowNode, ProcessDefinition, SequenceFlow } from '../../model/model.ts';
 import type { Point } from '../../model/variables/write-graph.ts';
 import { labelOf, warning } from '../lint/lint-check.ts';
 import { flowsOf } from '../lint/scope-graph.ts';
-import type { Decision } from './form-decisions.ts';
+import { NO, type Decision } from './form-decisions.ts';
 import type { Path, ProcessPaths } from './process-paths.ts';
 
 /** `course` has the points of the ordinary course at which the variable still holds the decision. */
@@ -27,25 +27,37 @@ export function checkHeeded(
   }
   const [read, another] = course.filter((point) => paths.isReadAt(point, decision.path));
   const choice = read && paths.nodesByExit.get(read);
-  if (choice?.kind !== 'exclusiveGateway' || another !== undefined) return null;
-  const work = workOfBoth(paths, choice, decision);
+  if (choice === undefined || another !== undefined) return null;
+  const [yes, no] = (decision.answers ?? []).map((answer) => {
+    const flows = flowsTaken(paths.process, choice, decision.path, answer);
+    const entries = flows?.map(({ targetId }) => paths.graph.at(targetId).entry);
+    return entries && new Set(paths.nodesAt(paths.inThisRun(entries)));
+  });
+  if (yes === undefined || no === undefined || no.has(choice)) return null;
+  const refusal = refusalIn(yes);
+  if (refusal !== undefined && !no.has(refusal) && refusalIn(no) === undefined) {
+    const message = `${text} is turned round: a Yes leads to ${labelOf(refusal)}, and a No does not; swap the conditions`;
+    return warning('SUTRA.LINT.DECISION_IGNORED', choice.place, message);
+  }
+  const work = workOfBoth(paths, yes, no);
   if (work === undefined) return null;
-  const message = `${text} stops nothing: after a No the path goes on to ${labelOf(work)}, as it does after a Yes; end the path of the No`;
+  const remedy = choice.kind === 'exclusiveGateway' ? 'end the path of the No' : 'give each flow a condition';
+  const message = `${text} stops nothing: after a No the path goes on to ${labelOf(work)}, as it does after a Yes; ${remedy}`;
   return warning('SUTRA.LINT.DECISION_IGNORED', choice.place, message);
+}
+
+/** Returns an end among the nodes, if all their ends are named as refusals. */
+function refusalIn(nodes: ReadonlySet<FlowNode>): FlowNode | undefined {
+  const ends = [...nodes].filter(({ kind }) => kind === 'endEvent');
+  return ends.every(({ name, id }) => NO.test(name ?? id)) ? ends[0] : undefined;
 }
 
 /** Returns the first work after a Yes, if a No does all of that work too, and neither changes a value nor asks again on its way. */
 function workOfBoth(
-  paths: ProcessPaths,
-  choice: FlowNode,
-  { path, answers }: Decision,
+  { graph }: ProcessPaths,
+  yes: ReadonlySet<FlowNode>,
+  no: ReadonlySet<FlowNode>,
 ): FlowNode | undefined {
-  const { graph, process } = paths;
-  const [yes, no] = (answers ?? []).map((answer) => {
-    const flow = flowTaken(flowsOf(process, choice.outgoing), path, answer);
-    return flow && new Set(paths.nodesAt(paths.inThisRun([graph.at(flow.targetId).entry])));
-  });
-  if (yes === undefined || no === undefined || no.has(choice)) return undefined;
   const changesCourse = ({ id, outgoing }: FlowNode): boolean =>
     outgoing.length > 1 ||
     graph.at(id).writes.some((write) => write.path.length > 0 || write.origin.kind !== 'answer');
@@ -54,20 +66,27 @@ function workOfBoth(
   return work.every((node) => no.has(node)) ? work[0] : undefined;
 }
 
-/** Returns undefined if the flow depends on more than the answer. */
-function flowTaken(
-  flows: readonly SequenceFlow[],
+/** Returns undefined if the flows depend on more than the answer. */
+function flowsTaken(
+  process: ProcessDefinition,
+  choice: FlowNode,
   [name, ...inner]: Path,
   answer: Value,
-): SequenceFlow | undefined {
+): readonly SequenceFlow[] | undefined {
   const value = inner.reduceRight<Value>((held, key) => ({ [key]: held }), answer);
-  for (const flow of flows) {
-    if (flow.condition === null) continue;
-    if (flow.condition.names.some((each) => each !== name)) return undefined;
-    const holds = valueOver(flow.condition, () => value);
-    if (holds !== false) return holds === true ? flow : undefined;
+  const defaultId = 'defaultFlowId' in choice ? choice.defaultFlowId : null;
+  const flows = flowsOf(process, choice.outgoing);
+  const taken: SequenceFlow[] = [];
+  for (const flow of flows.filter(({ id }) => id !== defaultId)) {
+    const { condition } = flow;
+    if (condition?.names.some((each) => each !== name)) return undefined;
+    const holds = condition === null || valueOver(condition, () => value);
+    if (typeof holds !== 'boolean') return undefined;
+    if (holds && choice.kind === 'exclusiveGateway') return [flow];
+    if (holds) taken.push(flow);
   }
-  return flows.find(({ condition }) => condition === null);
+  const chosen = taken.length > 0 ? taken : flows.filter(({ id }) => id === defaultId);
+  return chosen.length > 0 ? chosen : undefined;
 }
 
 /** Whether the node has an effect outside its instance. */

@@ -6,7 +6,7 @@ import { labelOf, warning } from '../lint/lint-check.ts';
 import { takesMessage } from '../lint/waiting-nodes.ts';
 import type { ProcessPaths } from './process-paths.ts';
 
-const REMINDER = /remind|nudge/i;
+const REMINDER = /remind|nudge|erinner/i;
 
 export function* checkInterruptingReminders(paths: ProcessPaths): Generator<Finding> {
   const { process, graph } = paths;

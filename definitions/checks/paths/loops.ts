@@ -1,6 +1,7 @@
 /** Lists the loops of a process in one form, whether an activity repeats or sequence flows lead back. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { CompiledExpression } from '../../feel.ts';
+import { exitOf } from '../../model/exits.ts';
 import { isActivity, type FlowNode } from '../../model/model.ts';
 import { nextNodesOf, nodesOf, successorsOf, upstreamOf } from '../../model/paths.ts';
 import { flowsOf } from '../lint/scope-graph.ts';
@@ -17,8 +18,11 @@ export interface Loop {
 export function* conditionalLoopsOf(paths: ProcessPaths): Generator<Loop> {
   const { process } = paths;
   for (const node of process.nodes.values()) {
-    if (isActivity(node) && node.loop?.kind === 'standard' && node.loop.condition !== null)
-      yield { node, body: paths.withInner([node]), conditions: [node.loop.condition] };
+    if (isActivity(node) && node.loop?.kind === 'standard') {
+      const { condition } = node.loop;
+      const conditions = condition?.names.length ? [condition] : conditionsOfBreaks(paths, node);
+      if (conditions.length > 0) yield { node, body: paths.withInner([node]), conditions };
+    }
     const flows = flowsOf(process, node.outgoing);
     const conditions = flows.flatMap(({ condition }) => condition ?? []);
     if (conditions.length === 0) continue;
@@ -35,6 +39,17 @@ export function* conditionalLoopsOf(paths: ProcessPaths): Generator<Loop> {
     if (closed.length > 0 && closed.length < rounds.length)
       yield { node, body: paths.withInner(closed.flatMap((round) => [...round])), conditions };
   }
+}
+
+/** Returns the conditions on the way to the loop's `break` steps, unless an event decides too. */
+function conditionsOfBreaks({ process }: ProcessPaths, loop: FlowNode): readonly CompiledExpression[] {
+  const steps = nodesOf(process, loop.kind === 'subProcess' ? loop.children : []);
+  const breaks = steps.filter((step) => exitOf(step)?.scope === 'loop');
+  const before = nodesOf(process, [...new Set(breaks.flatMap(({ id }) => [...upstreamOf(process, id)]))]);
+  if (before.some(({ kind }) => kind === 'boundaryEvent' || kind === 'eventBasedGateway')) return [];
+  return before.flatMap(({ outgoing }) =>
+    flowsOf(process, outgoing).flatMap(({ condition }) => condition ?? []),
+  );
 }
 
 /** Returns the node and those on the paths from `firstIds` back to it. The set is empty if no path leads back. */

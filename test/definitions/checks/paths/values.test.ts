@@ -116,12 +116,42 @@ check('DECISION_IGNORED', {
       `${ask('a', 'r')}, ${use('r.note')}`,
       formOf({ approved: { type: 'boolean' }, note: { type: 'string' } }),
     ),
-    'under any name': flow(`${FIRST}, ${PAY}`, formOf({ freigabe: { type: 'boolean' } })),
+    'under any name': flow(`${FIRST}, ${PAY}`, formOf({ klopt: { type: 'boolean' } })),
+    'in an optional box beside a remark': flow(
+      `${FIRST}, ${PAY}`,
+      formOf({ fine: { type: 'boolean' }, comment: { type: 'string' } }, []),
+    ),
+    'in a choice that can refuse': flow(`${FIRST}, ${PAY}`, formOf({ action: { enum: ['pay', 'refuse'] } })),
+    'in a choice of yes or no': flow(`${FIRST}, ${PAY}`, formOf({ answer: { enum: ['yes', 'no'] } })),
+    'if a German No has lost its end': flow(
+      `${FIRST}, ${choose('not(genehmigt)', MAIL)}, ${PAY}`,
+      formOf({ genehmigt: { type: 'boolean' } }),
+    ),
+    'if a Yes is rejected': flow(`${FIRST}, ${choose('approved', '{ end: rejected }')}, ${PAY}`),
+    'if only the arrow of the No has a condition': bpmn(
+      [START, person('u'), A, B, path('start', 'u', 'a'), link('u', 'b', when('not(approved)'))],
+      FORM,
+    ),
     'in the caller': flow(`{ flow: q, output: r }, ${PAY}`, called('fine: =v.approved')),
     'if the No has lost its end': flow(`${FIRST}, ${choose('verdict = "reject"', MAIL)}, ${PAY}`, VERDICT),
   },
   quiet: {
     'if nothing follows': flow(FIRST),
+    'in one of several required fields': flow(
+      `${FIRST}, ${PAY}`,
+      formOf({ street: { type: 'string' }, isBusiness: { type: 'boolean' } }),
+    ),
+    'in a box that must be ticked': flow(
+      `${FIRST}, ${PAY}`,
+      formOf({ termsAccepted: { type: 'boolean', const: true } }),
+    ),
+    'in a field that asks for an approval': flow(
+      `${FIRST}, ${choose('needsApproval', '{ user-task: Sign }')}, ${PAY}`,
+      formOf({ needsApproval: { type: 'boolean' } }),
+    ),
+    'if a later test may reject a Yes': flow(
+      `${FIRST}, ${choose('not(approved)', 'end')}, ${choose('o', '{ end: rejected }')}, ${PAY}`,
+    ),
     'in a field that is only stored': flow(
       `${FIRST}, ${PAY}`,
       formOf({ unit: { type: 'string', enum: ['a', 'b'] } }),
@@ -140,6 +170,7 @@ const TASK = '{ user-task: Sign }';
 check('REMINDER_INTERRUPTS', {
   reported: {
     'on a user task': flow(reminded(TASK)),
+    'in German': flow(reminded(TASK, '{ call: erinnerung }')),
     'on a wait, before the main path': flow(`${reminded(WAIT)}, ${PAY}`),
   },
   quiet: {
@@ -169,6 +200,9 @@ check('LOOP_CONDITION_FIXED', {
       ...again('not(r.isDone)', 'b'),
     ]),
     'in a retry that does not count': retried('other'),
+    'before a break': flow(`${GET}, ${until('false', `${PAY}, ${choose('r.isDone', 'break')}`)}`),
+    'in a counter beside a result': flow(`${set('n', '0')}, ${until('r.isDone or n > 3', GET)}`),
+    'in a result beside a counter': flow(`${GET}, ${until('r.isDone or loopCounter > 3', PAY)}`),
   },
   quiet: {
     'if it is constant': flow(until('false', WAIT)),
@@ -182,6 +216,11 @@ check('LOOP_CONDITION_FIXED', {
       'flows/p.yaml': `variables: { m: { shared: true } }\nsteps: [{ parallel: [[${WAIT}], [${until('m != null', PAY)}]] }]`,
     },
     'in a retry that counts': retried('tries'),
+    'before a break that can come': flow(until('false', `${GET}, ${choose('r.isDone', 'break')}`)),
+    'in an input beside a result': flow(until('r.isDone or o', GET)),
+    'in a fetched setting beside a result': flow(
+      `{ call: settings, output: s }, ${until('r.isDone or s.isQuick', GET)}`,
+    ),
     'at a fixed choice inside a cycle': bpmn([
       START + output('a', 'r') + reader('b', '1') + '<exclusiveGateway id="x" default="x-g"/>',
       path('start', 'a', 'x', 'g') + link('x', 'b', when('isLarge')) + link('b', 'g'),
@@ -261,6 +300,8 @@ const chat = (loop, steps = `${WAIT}, ${add('append(all, m)')}`) =>
 check('LIST_GROWS', {
   reported: {
     'until a last message': chat('until: =m.isLast'),
+    'by flatten': chat('while: =true', `${WAIT}, ${add('flatten([all, m])')}`),
+    'without duplicates': chat('while: =true', `${WAIT}, ${add('distinct values(append(all, m))')}`),
     'in an inner block': chat('while: =true', `{ try: [${add('concatenate(all, [o])')}] }, ${WAIT}`),
     'in a cycle': bpmn(
       [
