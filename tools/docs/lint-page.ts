@@ -195,6 +195,8 @@ Lint follows tokens and values along the paths of a process. It gives this advic
 | \`LOOP_CONDITION_FIXED\` | A loop runs until \`job.isDone\`, or breaks then, and no step in it writes \`job\`. | a constant condition, and a declared variable that comes from outside |
 | \`ITEM_UNUSED\` | A loop over \`order.lines\` never reads \`line\`. | an item whose name begins with \`_\` |
 | \`WRITE_SKIPPED\` | \`payment.id\` is read after a handler, or past a choice, that skips the payment. | a read under a further condition, and declared variables |
+| \`MESSAGE_ADDED_AGAIN\` | A loop adds each payment to a total, and a timeout begins the next round with the old payment. | a value that is only read or sent again |
+| \`CASES_SWAPPED\` | The case \`method = "card"\` calls \`charge-invoice\`, and the case \`"invoice"\` calls \`charge-card\`. | steps that are not named after the values |
 | \`LIST_GROWS\` | Each message is appended to a list, in a loop without a bound. | a list of ids |
 
 A form's _decision_ is a boolean or a choice with a word such as \`approved\`, \`rejected\` or \`verdict\` in its name or options, in English or German. A question of yes or no is one too, if the form demands nothing else but remarks.
@@ -244,7 +246,7 @@ Lint reads a \`choose\`, or an exclusive gateway, as a table with the hit policy
 | \`VALUE_NOT_COVERED\` in a table | No rule has one value of an \`enum\`, or the amounts above \`(1000..10000]\`. | Give the output a default, or the schema a \`maximum\`. |
 | \`VALUE_NOT_COVERED\` in a choice | The cases take most values of an \`enum\` and there is no \`else\`, or \`< 100\` and \`> 100\` leave out 100. | Add \`else: []\`. In BPMN, name the default flow. |
 | \`CASE_NEVER_TAKEN\` | \`amount > 1000\` comes after \`amount > 100\`. | |
-| \`END_MISSING\` | A gateway has only its default flow, or a handler undoes the work and goes on to \`end: shipped\`. | Remove the gateway, or the end's name. |
+| \`END_MISSING\` | A gateway has only its default flow, a handler undoes the work and goes on to \`end: shipped\`, or a daily alert lacks \`continue: true\`. | Remove the gateway, or give that path its own end. |
 | \`TEST_ALWAYS_PASSES\` | A cell is \`>= 100, < 500\`, or a condition is \`kind != "a" or kind != "b"\`. | Write \`-\` or \`else\`. |
 | \`TEXT_READ_AS_NUMBER\`, \`NUMBER_QUOTED\` | \`account: "4100-20"\` gives 4080, and \`zip: "10115"\` a number. A string is \`="4100-20"\`. | Write \`4100 - 20\`, and a number without quotes. |
 | \`MONTHS_FOR_MINUTES\` | A timer, a deadline or a string has \`P5M\` or another multiple of five months, or a call may take any number of months. | Write \`P0Y5M\`. |

@@ -39,7 +39,7 @@ export const lintCodes = {
     'Lead a sequence flow from it to what comes next, or to an end event.',
   ),
   'SUTRA.LINT.END_MISSING': mistake(
-    'Advice: an outcome has no end of its own. A gateway has only its default flow, or undone work ends where a success does.',
+    'Advice: an outcome has no end of its own. A gateway has only its default flow, or undone or cancelled work goes on as a success does.',
     'Give each outcome a path to an end of its own.',
     { countsFrom: 6 },
   ),
@@ -93,6 +93,16 @@ export const lintCodes = {
   'SUTRA.LINT.WRITE_SKIPPED': mistake(
     'Advice: a step reads a variable that is not written on the path through a handler, or on one branch of a choice.',
     'End that path before the read, set the variable on it, or test the variable with `!= null`.',
+    { countsFrom: 6 },
+  ),
+  'SUTRA.LINT.MESSAGE_ADDED_AGAIN': mistake(
+    'Advice: a loop adds up messages, and adds the last one again if a timer comes in place of the next.',
+    'End the loop after the timer, or set the variable of the message there.',
+    { countsFrom: 6 },
+  ),
+  'SUTRA.LINT.CASES_SWAPPED': mistake(
+    'Advice: two cases of a choice each have the steps that are named after the value of the other.',
+    'Exchange the conditions. If they are right, name a step after its own case.',
     { countsFrom: 6 },
   ),
   'SUTRA.LINT.LIST_GROWS': mistake(

@@ -9,6 +9,8 @@ import { checkInterruptingReminders } from './interrupting-reminders.ts';
 import { checkLostResults } from './lost-results.ts';
 import { ProcessPaths, type PathCheck } from './process-paths.ts';
 import { checkSkippedWrites } from './skipped-writes.ts';
+import { checkStaleMessages } from './stale-messages.ts';
+import { checkSwappedCases } from './swapped-cases.ts';
 
 const checks: readonly PathCheck[] = [
   checkLostResults,
@@ -16,6 +18,8 @@ const checks: readonly PathCheck[] = [
   checkIdleLoops,
   checkGrowingLists,
   checkSkippedWrites,
+  checkStaleMessages,
+  checkSwappedCases,
 ];
 
 export const checkPaths: LintCheck = (model) => {

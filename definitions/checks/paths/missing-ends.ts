@@ -1,10 +1,13 @@
-/** Reports the traces that a forgotten end leaves: a choice with one way, and undone work that ends as if it had succeeded. */
+/** Reports the traces that a forgotten end leaves: a choice with one way, and undone or cancelled work that goes on as if it had succeeded. */
 import type { Finding } from '../../../base/engine-error.ts';
+import { sendsOf } from '../../model/channel-uses.ts';
 import type { FlowNode, ProcessDefinition } from '../../model/model.ts';
 import { labelOf, warning, type ProcessCheck } from '../lint/lint-check.ts';
 
 export const checkMissingEnds: ProcessCheck = (process) =>
-  [...process.nodes.values()].flatMap((node) => onlyDefault(node) ?? sharedEnd(process, node) ?? []);
+  [...process.nodes.values()].flatMap(
+    (node) => onlyDefault(node) ?? sharedEnd(process, node) ?? cancellingAlert(process, node) ?? [],
+  );
 
 /** A gateway that only merges has no default. */
 function onlyDefault(node: FlowNode): Finding | null {
@@ -25,9 +28,31 @@ function sharedEnd(process: ProcessDefinition, node: FlowNode): Finding | null {
     return null;
   const handler = neighbourOf(process, node.incoming, 'sourceId');
   if (handler?.kind !== 'boundaryEvent') return null;
-  const sharesPath = merge.incoming.some((id) => process.flows.get(id)?.sourceId === handler.attachedToId);
+  const sharesPath = followsActivity(process, merge, handler.attachedToId);
   const message = `After ${labelOf(node)} has undone the work, the instance ends at ${labelOf(end)} as it does after a success; give this path an end of its own`;
   return sharesPath ? warning('SUTRA.LINT.END_MISSING', node.place, message) : null;
+}
+
+/** A cron expression may be a deadline. If its path only sends a message and rejoins, it is more likely a repeated alert. */
+function cancellingAlert(process: ProcessDefinition, node: FlowNode): Finding | null {
+  if (node.kind !== 'boundaryEvent' || !node.isInterrupting) return null;
+  const isCron = node.triggers.some(
+    (trigger) =>
+      trigger.kind === 'timer' &&
+      trigger.timer.kind === 'cycle' &&
+      trigger.timer.cycle !== null &&
+      !('intervalMs' in trigger.timer.cycle),
+  );
+  const alert = isCron ? neighbourOf(process, node.outgoing, 'targetId') : undefined;
+  if (alert === undefined || sendsOf(alert).length === 0) return null;
+  const merge = neighbourOf(process, alert.outgoing, 'targetId');
+  if (merge === undefined || !followsActivity(process, merge, node.attachedToId)) return null;
+  const message = `${labelOf(node)} occurs only once, because it cancels its activity, and the process then goes on as it does after a success; to repeat it, write cancelActivity="false", and end its path after the reminder, or else give this path an end of its own`;
+  return warning('SUTRA.LINT.END_MISSING', node.place, message);
+}
+
+function followsActivity({ flows }: ProcessDefinition, { incoming }: FlowNode, activityId: string): boolean {
+  return incoming.some((id) => flows.get(id)?.sourceId === activityId);
 }
 
 function neighbourOf(

@@ -106,6 +106,10 @@ steps:
       '"ranges"',
     ),
     'rules/open.dmn': tableFile(['> 1, < 5|"P5M"']).replaceAll('"d"', '"open"'),
+    'flows/stale.yaml': `inputs: { m: number, sum: number }
+steps: [{ repeat: { at-most: 9 }, steps: [{ set: { sum: =sum + m } }, { wait: [{ channel: others, variable: m }, { timer: P1D }] }] }]`,
+    'flows/swapped.yaml': `inputs: { by: string }
+steps: [{ choose: [{ when: =by = "a", steps: [{ call: work, id: b }] }, { when: =by = "b", steps: [{ call: work, id: a }] }] }]`,
     'flows/undone.yaml':
       'steps: [{ try: [{ call: work }], on-error: { steps: [{ compensate: all }] } }, { end: shipped }]',
     'flows/cases.yaml':

@@ -340,3 +340,39 @@ if (isFullRun) {
     assert.deepEqual([code, countsFrom, others], ['SUTRA.PACKAGE.TYPES_NOT_FOLLOWED', 6, []]);
   });
 }
+
+const NEXT = '{ id: more, wait: [{ id: got, channel: in, variable: m }, { timer: P1D, steps: [LATE] }] }';
+const collecting = (step, late = '') =>
+  flow(
+    `${WAIT}, ${set('sum', '0')}, { repeat: { at-most: 9 }, steps: [${step}, ${NEXT.replace('LATE', late)}] }`,
+  );
+const ADD = set('sum', 'sum + m.amount');
+
+check('MESSAGE_ADDED_AGAIN', {
+  reported: {
+    'after a timer without steps': collecting(ADD),
+    'after a reminder': collecting(ADD, `${MAIL}, next`),
+  },
+  quiet: {
+    'if the timer ends the loop': collecting(ADD, 'break'),
+    'if the timer replaces the message': collecting(ADD, set('m', '{amount: 0}')),
+    'if the last message is only sent again': collecting(use('m.amount')),
+    'if a condition decides whether to add': collecting(choose('m.amount > 0', ADD)),
+  },
+});
+
+const paying = (first, second) =>
+  flow(choose('o.by = "giftCard"', first, `, { when: '=o.by = "invoice"', steps: [${second}] }`));
+const [CARD, INVOICE] = [
+  '{ call: pay, id: take-gift-card, input: none }',
+  '{ call: pay, name: Send invoice, input: none }',
+];
+
+check('CASES_SWAPPED', {
+  reported: { 'if each case has the step of the other': paying(INVOICE, CARD) },
+  quiet: {
+    'if each case has its own step': paying(CARD, INVOICE),
+    'if only one case names the other value': paying(INVOICE, MAIL),
+    'if a case names its own value too': paying(`${INVOICE}, ${CARD.replace('take', 'void')}`, CARD),
+  },
+});

@@ -15,12 +15,7 @@ const isChosen = (mistake, { isOfStructure }) => !isOfStructure && hashOf(mistak
 const MISSED = [];
 
 /** Neither lint nor an incident shows these slips in the structure. Each leaves a model that could be meant as it is. */
-const MISSED_IN_STRUCTURE = [
-  'agent: swapped conditions reply.tool.name = "find-order"',
-  'agent: dropped end abandoned',
-  'agent: reused output result as reply',
-  'nightly-batch: dropped continue continue',
-];
+const MISSED_IN_STRUCTURE = ['agent: reused output result as reply'];
 
 describe('slips in the examples', () => {
   let database;
@@ -71,6 +66,6 @@ describe('slips in the examples', () => {
       [...new Set(missed.map(({ subject, slip }) => mistakeOf(subject, slip)))],
       MISSED_IN_STRUCTURE.filter(isTried),
     );
-    assert.ok(results.filter(isFound).length >= (isFullRun ? 15 : 2));
+    assert.ok(results.filter(isFound).length >= (isFullRun ? 20 : 2));
   });
 });

@@ -204,3 +204,43 @@ remedy(
   ['=r.id', '=if r != null then r.id else 0'],
   sends(fails, { id: 0 }),
 );
+
+// --- cases and timers
+
+const swapped = {
+  ...NEWEST,
+  'flows/p.yaml': `inputs: { by: string }
+steps: [{ choose: [{ when: =by = "one", steps: [{ call: two }] }, { when: =by = "two", steps: [{ call: one }] }] }]`,
+};
+const byOne = (p) => start(p, { by: 'one' });
+remedy('exchange the two conditions', swapped, [/"one"(.*)"two"/, '"two"$1"one"'], calls(byOne, 'one'));
+remedy('after its own case', swapped, ['call: two', 'call: two, name: Replace one'], calls(byOne, 'two'));
+
+const summing = flow(
+  `{ start: in, variable: o, alias: { id: =o.id } }, { set: { sum: 0, m: 1 } }, { repeat: { at-most: 2 }, steps: [{ set: { sum: =sum + m } },
+    { wait: [{ channel: later, variable: m${KEY} }, { timer: P1D, id: t, steps: [] }] }] }, { call: a, input: { sum: =sum } }`,
+  { ...LATER, ...NEWEST },
+);
+remedy(
+  'end the loop on that path',
+  summing,
+  ['steps: []', 'steps: [break]'],
+  sends((p) => receive(p).fire('t'), { sum: 1 }),
+);
+remedy(
+  'set the variable there',
+  summing,
+  ['steps: []', 'steps: [{ set: { m: 0 } }]'],
+  sends((p) => receive(p).fire('t').fire('t'), { sum: 1 }),
+);
+
+const alerting = flow(
+  `{ try: [{ call: a }], on-timeout: { id: t, every: 0 6 * * * UTC, steps: [{ send: b }] } }, { call: b }`,
+  NEWEST,
+);
+remedy('to repeat it, add continue: true', alerting, ['every:', 'continue: true, every:'], (p) =>
+  assert.equal(start(p).fire('t').answer('call-a').answer('call-b').status, 'completed'),
+);
+remedy('or else give this path an end', alerting, ['{ send: b }', '$&, { end: late }'], (p) =>
+  assert.equal(start(p).fire('t').status, 'completed'),
+);
