@@ -24,7 +24,7 @@ import { keepActivity } from './compensation/compensation-records.ts';
 import { interruptedCallsOf } from './compensation/compensation.ts';
 import { announceChanges } from './conditions/condition-changes.ts';
 import { ConditionWatch } from './conditions/conditions.ts';
-import { completeWithOutputs, setOutputs, takeInputs } from './data/data-mappings.ts';
+import { beginWithInputs, completeWithOutputs, setOutputs } from './data/data-mappings.ts';
 import { keptMessage } from './data/kept-message.ts';
 import { savePayload } from './data/ordered-mappings.ts';
 import { recordedItem } from './data/step-records.ts';
@@ -166,14 +166,15 @@ function enter(step: Step, token: LiveToken, node: FlowNode, behaviour: Behaviou
     if (isWatched) afterEventEntered(step, token, node);
     return entered;
   }
-  const isOwnRun = isRun(token);
-  const opensFrames = hasFrames(node) && !isOwnRun;
-  if (!opensFrames) takeInputs(step, token, node);
-  if (isWatched) beforeWork(step, token, node);
-  if (hasMovedOn(token)) return 'waits';
-  const entered = opensFrames ? beginRuns(step, token, node) : behaviour.enter(step, token, node);
-  if (entered === 'waits' && !isWatched) armAtActivity(step, token, node);
-  return entered;
+  const opensFrames = hasFrames(node) && !isRun(token);
+  const begin = (): Entered => {
+    if (isWatched) beforeWork(step, token, node);
+    if (hasMovedOn(token)) return 'waits';
+    const entered = opensFrames ? beginRuns(step, token, node) : behaviour.enter(step, token, node);
+    if (entered === 'waits' && !isWatched) armAtActivity(step, token, node);
+    return entered;
+  };
+  return opensFrames ? begin() : beginWithInputs(step, token, node, begin);
 }
 
 /** Arms an activity's boundary events. If they can read its inputs, that is left to the run which maps them. */

@@ -49,6 +49,30 @@ export function takeInputs(step: Step, token: LiveToken, { data, loop }: Activit
 }
 
 /**
+ * Runs an activity's input mappings, and then `begin`. If that fails, the outer variables that they have written get their
+ * earlier values back under `stopsAtFailures`, because a retry maps them again.
+ * @throws ElementFailure
+ */
+export function beginWithInputs<Result>(
+  step: Step,
+  token: LiveToken,
+  node: Activity,
+  begin: () => Result,
+): Result {
+  const { inputs, locals } = node.data;
+  const isUndone = inputs.length > 0 && stopsAtFailures(token.scope.graph.rules);
+  const outer = isUndone ? targetsOf(inputs).filter((name) => !locals.includes(name)) : [];
+  const restore = outer.length > 0 ? savedVariables(token.scope, outer) : null;
+  try {
+    takeInputs(step, token, node);
+    return begin();
+  } catch (error) {
+    restore?.();
+    throw error;
+  }
+}
+
+/**
  * Runs an activity's output mappings. They write to the outer scopes, even if a local variable has the target's name.
  * @throws ElementFailure
  */

@@ -159,6 +159,15 @@ test('the repair of a set counts once', () => {
   assert.deepEqual(instance.set({ late: 5 }).retry().variables, { n: 1, late: 5, x: 5 });
 });
 
+test('the repair of a call runs its input mapping once', () => {
+  const bpmn = bpmnOf(
+    `<serviceTask id="t" implementation="channel:pay"><extensionElements><q:param name="a" expression="late"/></extensionElements>
+      <dataInputAssociation><assignment><from>=n + 1</from><to>n</to></assignment></dataInputAssociation></serviceTask>`,
+  );
+  const instance = instanceOf({ 'bpmn/p.bpmn': bpmn, ...manifest(6) }).start({ variables: { n: 0 } });
+  assert.deepEqual(instance.set({ late: 5 }).retry().variables, { n: 1, late: 5 });
+});
+
 test('a result that cannot be computed keeps the instance until its repair', () => {
   const instance = start(
     '',
