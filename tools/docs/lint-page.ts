@@ -286,17 +286,8 @@ The rules were developed on the same models with other misspellings, so expect l
 Lint also misses a variable that only some branches set, and a sum in a loop that has no initial value. The generated slips leave decision tables, forms and channels alone.
 
 \`npm run slips -- --structure\` changes the structure of the same models. Such a slip counts if the package is refused, or if a scenario does other work or reaches a wrong end.
-Of the 22 that count, 15 get a finding in a model (68%), and none of the others raises an incident.
-
-| slip | found | what is missed |
-| --- | --: | --- |
-| a dropped join | 1 of 1 | |
-| a dropped end | 9 of 10 | A timeout in a loop goes on to the next round. |
-| a dropped \`continue\` | 4 of 6 | A cron expression cancels the work, as a deadline may. |
-| a reused output | 1 of 3 | Each value is read before it is overwritten, and neither has a schema. |
-| two swapped conditions | 0 of 2 | Both cases can still be taken. |
-
-Swapping the order of two cases changes no scenario, because no example has conditions that overlap.
+Of the 22 that count, 20 get a finding (91%). The sample is small, and several rules were written for slips in it, so expect less in other models.
+The two others reuse an output whose values are each read before they are overwritten. Swapped conditions are found only if the steps are named after the values.
 
 ## Twenty typical mistakes
 

@@ -33,7 +33,7 @@ function sharedEnd(process: ProcessDefinition, node: FlowNode): Finding | null {
   return sharesPath ? warning('SUTRA.LINT.END_MISSING', node.place, message) : null;
 }
 
-/** A cron expression may be a deadline. If its path only sends a message and rejoins, it is more likely a repeated alert. */
+/** A cron expression may be a deadline. If its path only sends a message and names no outcome, it is more likely a repeated alert. */
 function cancellingAlert(process: ProcessDefinition, node: FlowNode): Finding | null {
   if (node.kind !== 'boundaryEvent' || !node.isInterrupting) return null;
   const isCron = node.triggers.some(
@@ -45,9 +45,10 @@ function cancellingAlert(process: ProcessDefinition, node: FlowNode): Finding | 
   );
   const alert = isCron ? neighbourOf(process, node.outgoing, 'targetId') : undefined;
   if (alert === undefined || sendsOf(alert).length === 0) return null;
-  const merge = neighbourOf(process, alert.outgoing, 'targetId');
-  if (merge === undefined || !followsActivity(process, merge, node.attachedToId)) return null;
-  const message = `${labelOf(node)} occurs only once, because it cancels its activity, and the process then goes on as it does after a success; to repeat it, write cancelActivity="false", and end its path after the reminder, or else give this path an end of its own`;
+  const next = neighbourOf(process, alert.outgoing, 'targetId');
+  const isPlainEnd = next?.kind === 'endEvent' && next.name === null && next.results.length === 0;
+  if (next === undefined || !(isPlainEnd || followsActivity(process, next, node.attachedToId))) return null;
+  const message = `${labelOf(node)} occurs only once, because it cancels its activity, and nothing tells that outcome from a success; to repeat it, write cancelActivity="false", and end its path after the reminder, or else give this path an end with a name of its own`;
   return warning('SUTRA.LINT.END_MISSING', node.place, message);
 }
 
