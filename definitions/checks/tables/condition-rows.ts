@@ -96,6 +96,8 @@ function testsIn(
 ): readonly (readonly [Expression, string])[] {
   switch (node.kind) {
     case 'comparison':
+      // Equality with a range does not ask whether the value is in it.
+      if (node.left.kind === 'range' || node.right.kind === 'range') return [];
       return [
         [node.left, `${node.operator} ${textOf(node.right)}`],
         [node.right, `${MIRRORED[node.operator]} ${textOf(node.left)}`],

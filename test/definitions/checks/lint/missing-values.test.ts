@@ -111,6 +111,7 @@ for (const [isComplete, ...texts] of [
   [true, 'not(a)', 'not(a) = false'],
   [true, 's = "yes"', 's != "Yes"'],
   [true, 'x != null', 'x = null'],
+  [true, 'x = [1..2]', 'x != [1..2]'],
   [false, 'x != null', 'y > 5'],
 ]) {
   test(`${texts.join(' and ')} ${isComplete ? 'need no' : 'need a'} default`, () =>
