@@ -6,8 +6,8 @@
  * O2 It counts if an attempt has failed in doubt. A healthy request counts only in the turn of a timer, and only if that
  *    timer watches it or the new request is the same.
  * O3 The items of a loop that run side by side are different work.
- * O4 A loop looks into the parts of a loop beside it only for its first request on a channel. Otherwise each of its turns
- *    would load them all.
+ * O4 If the loops are wide, one looks into the parts of another only for its first request on a channel. Otherwise each of
+ *    its turns would load them all.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { isActivity } from '../../../definitions/model/model.ts';
@@ -21,9 +21,13 @@ interface Overview {
   readonly groups: ReadonlyMap<string, Set<WaitOf<'call'>>>;
   /** The parts of these loops may have overtaken calls. */
   readonly loops: readonly LiveToken[];
+  readonly isWide: boolean;
   readonly doubtedIds: Set<number>;
   hasAllParts: boolean;
 }
+
+/** Loops with more runs than this in all are wide (O4). */
+const MAX_RELOADED_RUNS = 100;
 
 /** One turn may send thousands of requests. */
 const overviews = new WeakMap<Step, Overview>();
@@ -88,7 +92,7 @@ function otherLoopIds(
   const others = overview.loops.filter((loop) => loop !== own);
   if (others.length === 0) return [];
   if (own?.loop?.checkedChannels.includes(channel) === true) {
-    if (!overview.hasAllParts && !others.some((loop) => isInside(loop, own))) return [];
+    if (overview.isWide && !overview.hasAllParts && !others.some((loop) => isInside(loop, own))) return [];
   } else if (own?.loop) own.loop.checkedChannels = [...own.loop.checkedChannels, channel];
   if (!overview.hasAllParts) step.requireParts();
   overview.hasAllParts = true;
@@ -106,7 +110,9 @@ function overviewOf(step: Step): Overview {
       getOrAdd(groups, name, () => new Set()).add(wait);
   }
   const loops = [...tokens.values()].filter((token) => callsInDoubt.mayHaveOvertakenParts(token));
-  return { groups, loops, doubtedIds: new Set(), hasAllParts: false };
+  let runCount = 0;
+  for (const { loop } of tokens.values()) if (loop?.isParted === true) runCount += loop.total ?? 0;
+  return { groups, loops, isWide: runCount > MAX_RELOADED_RUNS, doubtedIds: new Set(), hasAllParts: false };
 }
 
 /** Names the calls with this channel or digest. A holder is a part, a loop with parts, or null for the snapshot. */

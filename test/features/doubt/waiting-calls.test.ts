@@ -152,8 +152,25 @@ test('a turn judges each waiting call once, however many requests it makes', () 
   assert.equal(retried(bad).status, 'running');
 });
 
-test('the runs of a loop do not each load the parts of another', () => {
-  const old = each('old', 3, call('first', 'pay', 'item'));
+test('each request of a small loop is compared with the calls of a loop beside it', () => {
+  const request = { ...HEALTHY };
+  const later = each('new', 3, `${TIMER}, ${call('again', 'pay', 'item')}`, 'one-by-one: true,');
+  const instance = fired(started(beside(each('old', 3, call('first', 'pay', 'item')), later), request));
+  assert.equal(instance.answer('again').status, 'running');
+  Object.assign(request, FAILED);
+  assert.equal(fired(instance).failureCode, HELD);
+});
+
+test('one retry lets all further items of a small loop go', () => {
+  const later = each('new', 3, `${ERRAND}, ${call('again', 'pay', 'item')}`, 'one-by-one: true,');
+  const steps = beside(each('old', 3, call('first', 'pay', 'item')), `${TIMER}, ${later}`);
+  const instance = afterErrand(fired(started(steps)));
+  assert.equal(instance.failureCode, HELD);
+  assert.equal(afterErrand(retried(instance).answer('again')).status, 'running');
+});
+
+test('the runs of a loop do not each load the parts of a wide one', () => {
+  const old = each('old', 101, call('first', 'pay', 'item'));
   const later = (more) => each('new', 3, `${ERRAND}, ${call('again', 'pay', 'item')}`, more);
   assert.equal(needsAllParts(fired(started(`${TIMER}, ${beside(old, later())}`, HEALTHY))), false);
   for (const more of ['', 'one-by-one: true,']) {
