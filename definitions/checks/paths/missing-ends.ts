@@ -9,10 +9,11 @@ export const checkMissingEnds: ProcessCheck = (process) =>
     (node) => onlyDefault(node) ?? sharedEnd(process, node) ?? cancellingAlert(process, node) ?? [],
   );
 
-/** A gateway that only merges has no default. */
+/** Some tools give a default to a gateway that only merges. Such a gateway asks no question, so it has no name. */
 function onlyDefault(node: FlowNode): Finding | null {
   if (node.kind !== 'exclusiveGateway' || node.defaultFlowId === null || node.outgoing.length > 1)
     return null;
+  if (node.incoming.length > 1 && node.name === null) return null;
   const message = `${labelOf(node)} has only its default flow, so it decides nothing; add the flow for the other case, or remove the gateway`;
   return warning('SUTRA.LINT.END_MISSING', node.place, message);
 }

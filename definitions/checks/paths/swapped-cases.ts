@@ -14,14 +14,20 @@ interface Case {
   /** The condition holds if its operand is this string. */
   readonly value: string;
   readonly valueWords: string;
-  readonly stepWords: string;
+  readonly stepNames: readonly string[];
 }
+
+/** Crossed names are right if the value says where something comes from, or if the step turns to the other side. */
+const ORIGIN = / (?:\w+ed by|from|sender|source|failed|current|previous|last|old) /;
+const TURN = / (?:convert|translate|switch|toggle|set|mark|notify|inform|forward|reverse|hedge) /;
 
 export function* checkSwappedCases(paths: ProcessPaths): Generator<Finding> {
   for (const gateway of paths.process.nodes.values()) {
     if (gateway.kind !== 'exclusiveGateway') continue;
     const cases = flowsOf(paths.process, gateway.outgoing).flatMap((flow) => caseOf(paths, flow) ?? []);
-    const misnamed = cases.filter((each) => !isNamedAfter(each, each));
+    const misnamed = cases
+      .filter((each) => !isNamedAfter(each, each))
+      .map((each) => ({ ...each, stepNames: each.stepNames.filter((name) => !TURN.test(name)) }));
     paths.types.facts.spend(misnamed.length ** 2);
     for (const [index, one] of paths.isExhausted ? [] : misnamed.entries()) {
       const other = misnamed
@@ -38,15 +44,15 @@ export function* checkSwappedCases(paths: ProcessPaths): Generator<Finding> {
 function caseOf(paths: ProcessPaths, flow: SequenceFlow): Case | null {
   const [cell, another] = flow.condition === null ? [] : rowsOf(flow.condition).flat();
   const value = /^(?:= )?"([^"\\]+)"$/.exec(cell?.test ?? '')?.[1];
-  if (value === undefined || another !== undefined) return null;
+  if (value === undefined || another !== undefined || ORIGIN.test(wordsOf(cell?.name ?? ''))) return null;
   const { process } = paths;
   // The case's own steps end where another path joins.
   const isOwn = ({ incoming }: FlowNode): boolean => incoming.length === 1;
   const steps = new Set(nodesOf(process, [flow.targetId]).filter(isOwn));
   for (const step of steps)
     for (const next of nodesOf(process, successorsOf(process, step)).filter(isOwn)) steps.add(next);
-  const stepWords = [...paths.withInner(steps)].flatMap(namesOf).map(wordsOf).join('|');
-  return { flow, value, valueWords: wordsOf(value), stepWords };
+  const stepNames = [...paths.withInner(steps)].map((step) => namesOf(step).map(wordsOf).join('|'));
+  return { flow, value, valueWords: wordsOf(value), stepNames };
 }
 
 function namesOf(node: FlowNode): readonly string[] {
@@ -60,8 +66,8 @@ function namesOf(node: FlowNode): readonly string[] {
   ];
 }
 
-function isNamedAfter({ stepWords }: Case, { valueWords }: Case): boolean {
-  return valueWords.trim() !== '' && stepWords.includes(valueWords);
+function isNamedAfter({ stepNames }: Case, { valueWords }: Case): boolean {
+  return valueWords.trim() !== '' && stepNames.some((name) => name.includes(valueWords));
 }
 
 /** `findOrder`, `find-order` and `Find order` all give ` find order `. */

@@ -286,12 +286,16 @@ test('a cycle that cancels its activity gets the same code in BPMN as in a flow,
 });
 
 test('a gateway that has lost all flows but its default is reported, and one that only merges is not', () => {
-  const codesOf = (attribute) => {
+  const codesOf = (attribute, more = '') => {
     const text = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" targetNamespace="urn:t">
-<process id="p" isExecutable="true"><startEvent id="s"/><exclusiveGateway id="g" ${attribute}/><endEvent id="e"/>
+<process id="p" isExecutable="true"><startEvent id="s"/><exclusiveGateway id="g" ${attribute}/>${more}<endEvent id="e"/>
 <sequenceFlow id="a" sourceRef="s" targetRef="g"/><sequenceFlow id="b" sourceRef="g" targetRef="e"/></process></definitions>`;
     return lintFile(filesOf({ 'p.bpmn': text })[0]).map(({ code }) => code);
   };
   assert.deepEqual(codesOf('default="b"'), ['SUTRA.LINT.END_MISSING']);
   assert.deepEqual(codesOf(''), []);
+  const second = `<startEvent id="t"><timerEventDefinition><timeCycle>R/P1D</timeCycle></timerEventDefinition></startEvent>
+<sequenceFlow id="c" sourceRef="t" targetRef="g"/>`;
+  assert.ok(!codesOf('default="b"', second).includes('SUTRA.LINT.END_MISSING'));
+  assert.ok(codesOf('default="b" name="Paid?"', second).includes('SUTRA.LINT.END_MISSING'));
 });

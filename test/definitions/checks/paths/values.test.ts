@@ -342,9 +342,9 @@ if (isFullRun) {
 }
 
 const NEXT = '{ id: more, wait: [{ id: got, channel: in, variable: m }, { timer: P1D, steps: [LATE] }] }';
-const collecting = (step, late = '') =>
+const collecting = (step, late = '', bound = 'at-most: 9') =>
   flow(
-    `${WAIT}, ${set('sum', '0')}, { repeat: { at-most: 9 }, steps: [${step}, ${NEXT.replace('LATE', late)}] }`,
+    `${WAIT}, { set: { sum: 0, isLate: false } }, { repeat: { ${bound} }, steps: [${step}, ${NEXT.replace('LATE', late)}] }`,
   );
 const ADD = set('sum', 'sum + m.amount');
 
@@ -352,17 +352,27 @@ check('MESSAGE_ADDED_AGAIN', {
   reported: {
     'after a timer without steps': collecting(ADD),
     'after a reminder': collecting(ADD, `${MAIL}, next`),
+    'after the timeout of a try': flow(
+      `${WAIT}, ${set('sum', '0')}, { repeat: { until: =sum > 9 }, steps: [${ADD},
+        { try: [{ id: got, wait: in, variable: m }], on-timeout: { after: P1D, steps: [${MAIL}] } }] }`,
+    ),
   },
   quiet: {
     'if the timer ends the loop': collecting(ADD, 'break'),
     'if the timer replaces the message': collecting(ADD, set('m', '{amount: 0}')),
     'if the last message is only sent again': collecting(use('m.amount')),
+    'if the message is cleared once it is added': collecting(`${ADD}, ${set('m', '{amount: 0}')}`),
+    'if only the highest bid is kept': collecting(set('sum', 'max(sum, m.amount)')),
+    'if the expression decides whether to add': collecting(
+      set('sum', 'if o.isNew then sum + m.amount else sum'),
+    ),
+    'if the timer makes the loop end': collecting(ADD, set('isLate', 'true'), 'until: =isLate = true'),
     'if a condition decides whether to add': collecting(choose('m.amount > 0', ADD)),
   },
 });
 
-const paying = (first, second) =>
-  flow(choose('o.by = "giftCard"', first, `, { when: '=o.by = "invoice"', steps: [${second}] }`));
+const paying = (first, second, by = 'o.by') =>
+  flow(choose(`${by} = "giftCard"`, first, `, { when: '=${by} = "invoice"', steps: [${second}] }`));
 const [CARD, INVOICE] = [
   '{ call: pay, id: take-gift-card, input: none }',
   '{ call: pay, name: Send invoice, input: none }',
@@ -373,6 +383,12 @@ check('CASES_SWAPPED', {
   quiet: {
     'if each case has its own step': paying(CARD, INVOICE),
     'if only one case names the other value': paying(INVOICE, MAIL),
+    'if the value says what has failed': paying(INVOICE, CARD, 'o.failedMethod'),
+    'if the value says who has acted': paying(INVOICE, CARD, 'o.refusedBy'),
+    'if the steps change to the other value': paying(
+      INVOICE.replace('Send', 'Switch to'),
+      CARD.replace('take', 'set'),
+    ),
     'if a case names its own value too': paying(`${INVOICE}, ${CARD.replace('take', 'void')}`, CARD),
   },
 });
