@@ -1,7 +1,8 @@
 import type { Value } from '../../../definitions/data/values/value.ts';
 import type { ComplexGateway } from '../../../definitions/model/model.ts';
 import { holds } from '../data/evaluate.ts';
-import { addJoining, markWaitingForReset, takeJoining, type LiveToken } from '../state/live-state.ts';
+import { takeJoining } from '../semantics/joins.ts';
+import { addJoining, markWaitingForReset, type LiveToken } from '../state/live-state.ts';
 import type { Behaviour } from './behaviour.ts';
 
 /**

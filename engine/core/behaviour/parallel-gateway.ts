@@ -1,7 +1,7 @@
 import type { ParallelGateway } from '../../../definitions/model/model.ts';
-import { joinByCount } from '../semantics/joins.ts';
+import { joinByCount, takeJoining } from '../semantics/joins.ts';
 import { takeFlows } from '../semantics/token-flow.ts';
-import { addJoining, takeJoining } from '../state/live-state.ts';
+import { addJoining } from '../state/live-state.ts';
 import type { Behaviour } from './behaviour.ts';
 
 /**

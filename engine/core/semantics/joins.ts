@@ -6,13 +6,7 @@
  */
 import { upstreamOf } from '../../../definitions/model/paths.ts';
 import type { NodeFacts } from '../state/graph.ts';
-import {
-  isWithin,
-  keepsReturnedFlow,
-  takeJoining,
-  type LiveScope,
-  type LiveToken,
-} from '../state/live-state.ts';
+import { isWithin, keepsReturnedFlow, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 import { endScope, isAdHoc } from './token-flow.ts';
 
@@ -158,4 +152,22 @@ export function joinByCount(step: Step, token: LiveToken): 'done' | 'joins' {
 
 function tokensAt({ joining }: LiveScope, joinId: string): readonly LiveToken[] {
   return [...(joining?.get(joinId)?.values() ?? [])].flat();
+}
+
+/** Removes and returns the tokens that a join consumes when it fires: the oldest of each incoming flow that has any. */
+export function takeJoining(
+  scope: LiveScope,
+  joinId: string,
+  from: (flowId: string) => boolean = () => true,
+): readonly LiveToken[] {
+  const byFlow = scope.joining?.get(joinId) ?? new Map<string, LiveToken[]>();
+  const taken: LiveToken[] = [];
+  for (const [flowId, waiting] of byFlow) {
+    if (!from(flowId)) continue;
+    const oldest = waiting.shift();
+    if (oldest !== undefined) taken.push(oldest);
+    if (waiting.length === 0) byFlow.delete(flowId);
+  }
+  if (byFlow.size === 0) scope.joining?.delete(joinId);
+  return taken;
 }

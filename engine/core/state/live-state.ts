@@ -310,24 +310,6 @@ export function markWaitingForReset(scope: LiveScope, gatewayId: string, flowIds
   (scope.complexGateways ??= new Map<string, ReadonlySet<string>>()).set(gatewayId, flowIds);
 }
 
-/** Removes and returns the tokens that a join consumes when it fires: the oldest of each incoming flow that has any. */
-export function takeJoining(
-  scope: LiveScope,
-  joinId: string,
-  from: (flowId: string) => boolean = () => true,
-): readonly LiveToken[] {
-  const byFlow = scope.joining?.get(joinId) ?? new Map<string, LiveToken[]>();
-  const taken: LiveToken[] = [];
-  for (const [flowId, waiting] of byFlow) {
-    if (!from(flowId)) continue;
-    const oldest = waiting.shift();
-    if (oldest !== undefined) taken.push(oldest);
-    if (waiting.length === 0) byFlow.delete(flowId);
-  }
-  if (byFlow.size === 0) scope.joining?.delete(joinId);
-  return taken;
-}
-
 // --- from the snapshot ---------------------------------------------------------------------------
 
 /** Builds the mutable state from a snapshot and its loaded parts. The callback finds the process that runs in a called scope. */
