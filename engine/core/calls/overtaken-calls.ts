@@ -3,7 +3,7 @@
  *
  * O1 Branches that begin together are different work. Only an event, such as a timer, can make a path react to a call
  *    that does not end. So a call counts once an event has come while it waits.
- * O2 It counts if an attempt has failed in doubt. A healthy request counts only in the turn of a timer, and only if that
+ * O2 It counts if an attempt has failed in doubt. A healthy request counts only on a path after a timer, and only if that
  *    timer watches it or the new request is the same.
  * O3 The items of a loop that run side by side are different work.
  * O4 If the loops are wide, one looks into the parts of another only for its first request on a channel. Otherwise each of
@@ -11,10 +11,11 @@
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { isActivity } from '../../../definitions/model/model.ts';
-import type { LiveScope, LiveToken } from '../state/live-state.ts';
+import { isInside, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { areOtherRuns, runsAround } from './calls-in-doubt.ts';
+import { followsTimer, followsTimerAround } from './late-paths.ts';
 
 interface Overview {
   /** The calls that this turn has yet to judge, by `groupsOf`. */
@@ -47,7 +48,7 @@ export function doubtOvertakenCalls(
   const overview = getOrAdd(overviews, step, () => overviewOf(step));
   const holderIds = [null, token.scope.partId, ...otherLoopIds(step, overview, token, channel)];
   if (overview.groups.size === 0) return;
-  const [runs, digest, { timerHolder }] = [runsAround(token.scope), digestOf(), callsInDoubt];
+  const [runs, digest] = [runsAround(token.scope), digestOf()];
   for (const group of groupsOf(holderIds, channel, digest).flatMap(
     (name) => overview.groups.get(name) ?? [],
   )) {
@@ -55,7 +56,7 @@ export function doubtOvertakenCalls(
       const caller = step.waits.has(wait.id) ? step.tokens.get(wait.tokenId ?? -1) : undefined;
       if (caller === undefined || areOtherRuns(runs, runsAround(caller.scope))) continue;
       group.delete(wait);
-      const isLate = timerHolder !== null && (wait.digest === digest || isInside(caller, timerHolder));
+      const isLate = wait.digest === digest ? followsTimer(token) : followsTimerAround(token, caller);
       const counts = { inFlight: isLate, accepted: isLate };
       if (overview.doubtedIds.has(wait.id) || !callsInDoubt.isInDoubt(context, wait, counts)) continue;
       overview.doubtedIds.add(wait.id);
@@ -73,6 +74,11 @@ export function confirmDoubt(step: Step): void {
     if (ended.some(({ id, channel }) => (id === null ? channel === wait.requestChannel : id === wait.id)))
       step.replaceWait({ ...wait, confirmedAt: step.allocate() });
   }
+}
+
+/** Call this when runs leave their parts in the middle of a turn. */
+export function forgetOverview(step: Step): void {
+  overviews.delete(step);
 }
 
 /** Notes a call that heeds doubt in the loop whose part has it, for the turns that lack this part. */
@@ -133,9 +139,4 @@ function itemLoopOf({ owner }: LiveScope): LiveToken | undefined {
   const node = owner.scope.graph.node(owner.elementId);
   const isLoop = owner.loop !== null && isActivity(node) && node.loop?.kind === 'multiInstance';
   return isLoop ? owner : itemLoopOf(owner.scope);
-}
-
-function isInside(token: LiveToken, holder: LiveToken | LiveScope): boolean {
-  const { scope } = token;
-  return token === holder || scope === holder || (scope.owner !== null && isInside(scope.owner, holder));
 }

@@ -9,6 +9,7 @@
  */
 import { memorySize } from '../../../definitions/data/values/memory-size.ts';
 import type { CallActivity } from '../../../definitions/model/model.ts';
+import { forgetOverview } from '../calls/overtaken-calls.ts';
 import { shareInputs } from '../calls/shared-inputs.ts';
 import { graphOf, type NodeFacts } from '../state/graph.ts';
 import type { LiveLoop, LiveScope, LiveToken } from '../state/live-state.ts';
@@ -147,4 +148,5 @@ function mergeParts(step: Step, owner: LiveToken): void {
   for (const id of ids) step.parts.delete(id);
   for (const scope of step.scopes.values())
     if (scope.partId !== null && ids.has(scope.partId)) scope.partId = null;
+  forgetOverview(step);
 }

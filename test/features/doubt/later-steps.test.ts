@@ -33,6 +33,7 @@ const flows = {
   hedges: beside(`{ wait: { timer: P1D } }, ${call('again', '', '1')}`),
   meets: beside(`{ wait: { timer: P1D } }, ${AGAIN}`),
   detours: flow(reminded(FIRST, `${ERRAND}, ${AGAIN}`)),
+  inside: flow(reminded(`{ parallel: [[${FIRST}], [${ERRAND}, ${AGAIN}]] }`, NOTED)),
   follows: beside(`${ERRAND}, ${AGAIN}`),
   loops: flow(reminded(together('[1, 2]', SLOW), together('[3, 4]', AGAIN, 'id: others,'))),
   wide: flow(reminded(together('for n in 1..8 return n', SLOW), AGAIN)),
@@ -267,7 +268,10 @@ test('a path that an event has started does not repeat a call that still waits',
     ['meets6', 'hold', 'sent'],
     ['meets6', 202, 'sent'],
     ['detours6', 500, 'held'],
-    ['detours6', 'hold', 'sent'],
+    ['detours6', 'hold', 'held'],
+    ['detours6', 202, 'held'],
+    ['detours6', 503, 'sent'],
+    ['inside6', 'hold', 'sent'],
     ['follows6', 500, 'sent'],
     ['loops6', 500, 'held'],
     ['wide6', 500, 'held'],
@@ -278,7 +282,7 @@ test('a path that an event has started does not repeat a call that still waits',
     if (first === 'hold') await eventually(() => shop.keysOf(id)[0]);
     else await (first === 202 ? shop.settled(id) : failedOnce(id));
     if (name !== 'follows6') await fireTimer(id);
-    if (name === 'follows6' || name === 'detours6')
+    if (/^(?:follows|detours|inside)/.test(name))
       await shop.engine.complete(await shop.engine.fetchTask('errand'), {});
     const { failure } = await shop.engine.instance(id);
     found.push([name, first, failure?.code === 'SUTRA.CALL.OUTCOME_UNKNOWN' ? 'held' : (failure ?? 'sent')]);
