@@ -117,9 +117,11 @@ const inGraph: readonly Mistake[] = [
     </bpmn:sequenceFlow>`,
       ),
       inModel('<bpmn:parallelGateway id="join" />', '▮<bpmn:parallelGateway id="join" />'),
+      inModel('<bpmn:scriptTask id="rate"', '▮<bpmn:scriptTask id="rate"'),
     ],
-    codes: ['SUTRA.LINT.JOIN_NEVER_FIRES'],
-    remedy: 'Join with the same kind of gateway that splits: here, an exclusive one.',
+    codes: ['SUTRA.LINT.JOIN_NEVER_FIRES', 'SUTRA.LINT.WRITE_SKIPPED'],
+    remedy:
+      'Split and join with the same kind of gateway. The rating needs the score, so here both must be parallel.',
   },
   {
     title: 'Parallel branches that meet at an exclusive gateway',

@@ -10,7 +10,7 @@ import { eventually } from '../../support/eventually.ts';
 const STABLE = /:[cs][0-9a-z]{16}$/;
 
 function packageOf(module, keys, bankUrl) {
-  const call = (id, more = {}) => ({ call: module, id, input: { step: id }, ...more });
+  const call = (id, more = {}) => ({ call: module, id, input: { step: `="${id}"` }, ...more });
   const undone = (id) => call(id, { compensate: [call(`undo-${id}`)] });
   const branches = [
     [undone('open'), call('after-open')],
