@@ -62,6 +62,8 @@ export class CallsInDoubt {
   all: readonly CallInDoubt[];
   /** An event has come since the waits below this id began (D5). */
   overtakenBelow: number;
+  /** The token or scope whose timer fires in this turn. */
+  timerHolder: LiveToken | LiveScope | null = null;
   #cause: Stimulus['kind'] = 'start';
   #endsRace = false;
   readonly #tokens: ReadonlyMap<number, LiveToken>;
@@ -79,8 +81,9 @@ export class CallsInDoubt {
     if (EVENTS.has(cause)) this.noteEvent();
   }
 
-  noteEvent(): void {
+  noteEvent(timerHolder: LiveToken | LiveScope | null = null): void {
     this.overtakenBelow = this.#firstNewId;
+    this.timerHolder = timerHolder;
   }
 
   isOvertaken(wait: Wait): wait is WaitOf<'call'> {

@@ -1,8 +1,9 @@
 /** Tells whether a token is on a path that a timer has begun, and so may react to a call that is only slow. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
+import { enclosingIdsOf } from '../../../definitions/model/compensation.ts';
 import type { FlowNode } from '../../../definitions/model/model.ts';
-import { nodesOf, upstreamOf } from '../../../definitions/model/paths.ts';
-import { isWithin, type LiveToken } from '../state/live-state.ts';
+import { upstreamOf } from '../../../definitions/model/paths.ts';
+import { isWithin, type LiveScope, type LiveToken } from '../state/live-state.ts';
 
 const timersByNode = new WeakMap<FlowNode, readonly FlowNode[]>();
 
@@ -15,6 +16,7 @@ export function followsTimerAround(token: LiveToken, caller: LiveToken): boolean
   const hosts = withOwners(caller);
   const watches = (timer: FlowNode, own: LiveToken): boolean => {
     const { scope } = own;
+    if (timer.parentId !== scope.graph.node(own.elementId).parentId) return false;
     if (timer.kind === 'boundaryEvent')
       return hosts.some(
         (host) => host !== own && host.scope === scope && host.elementId === timer.attachedToId,
@@ -25,15 +27,28 @@ export function followsTimerAround(token: LiveToken, caller: LiveToken): boolean
   return withOwners(token).some((own) => timersBefore(own).some((timer) => watches(timer, own)));
 }
 
+/** Whether the caller waits in the token or scope that a timer is on. */
+export function holds(timerHolder: LiveToken | LiveScope | null, caller: LiveToken): boolean {
+  return withOwners(caller).some((each) => each === timerHolder || each.scope === timerHolder);
+}
+
+/** Tokens at the same place follow the same timers. */
+export function placeOf(token: LiveToken): string {
+  return JSON.stringify(withOwners(token).map(({ elementId }) => elementId));
+}
+
 function withOwners(token: LiveToken): readonly LiveToken[] {
   return [token, ...(token.scope.owner === null ? [] : withOwners(token.scope.owner))];
 }
 
+/** Includes the timers inside the sub-processes that the token has passed. */
 function timersBefore({ scope: { graph }, elementId }: LiveToken): readonly FlowNode[] {
   const { process } = graph;
-  return getOrAdd(timersByNode, graph.node(elementId), () =>
-    nodesOf(process, [...upstreamOf(process, elementId, { passesBoundaries: true })]).filter(
-      (node) => 'triggers' in node && node.triggers.some(({ kind }) => kind === 'timer'),
-    ),
-  );
+  return getOrAdd(timersByNode, graph.node(elementId), () => {
+    const upstream = upstreamOf(process, elementId, { passesBoundaries: true });
+    const isPassed = (id: string): boolean => id !== elementId && upstream.has(id);
+    return [...process.nodes.values()]
+      .filter((node) => 'triggers' in node && node.triggers.some(({ kind }) => kind === 'timer'))
+      .filter(({ id }) => upstream.has(id) || enclosingIdsOf(process, id).some(isPassed));
+  });
 }

@@ -3,8 +3,8 @@
  *
  * O1 Branches that begin together are different work. Only an event, such as a timer, can make a path react to a call
  *    that does not end. So a call counts once an event has come while it waits.
- * O2 It counts if an attempt has failed in doubt. A healthy request counts only on a path after a timer, and only if that
- *    timer watches it or the new request is the same.
+ * O2 It counts if an attempt has failed in doubt. A healthy request counts only in a timer's turn or on a path after a
+ *    timer, and only if that timer watches it or the new request is the same.
  * O3 The items of a loop that run side by side are different work.
  * O4 If the loops are wide, one looks into the parts of another only for its first request on a channel. Otherwise each of
  *    its turns would load them all.
@@ -15,11 +15,13 @@ import { isInside, type LiveScope, type LiveToken } from '../state/live-state.ts
 import type { WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { areOtherRuns, runsAround } from './calls-in-doubt.ts';
-import { followsTimer, followsTimerAround } from './late-paths.ts';
+import { followsTimer, followsTimerAround, holds, placeOf } from './late-paths.ts';
 
 interface Overview {
-  /** The calls that this turn has yet to judge, by `groupsOf`. */
-  readonly groups: ReadonlyMap<string, Set<WaitOf<'call'>>>;
+  /** The overtaken calls, by `groupsOf`. */
+  readonly groups: ReadonlyMap<string, ReadonlySet<WaitOf<'call'>>>;
+  /** What this turn has yet to judge of a group, for each place that sends. A call can be late for one place only. */
+  readonly unjudged: Map<string, Set<WaitOf<'call'>>>;
   /** The parts of these loops may have overtaken calls. */
   readonly loops: readonly LiveToken[];
   readonly isWide: boolean;
@@ -48,15 +50,17 @@ export function doubtOvertakenCalls(
   const overview = getOrAdd(overviews, step, () => overviewOf(step));
   const holderIds = [null, token.scope.partId, ...otherLoopIds(step, overview, token, channel)];
   if (overview.groups.size === 0) return;
-  const [runs, digest] = [runsAround(token.scope), digestOf()];
-  for (const group of groupsOf(holderIds, channel, digest).flatMap(
-    (name) => overview.groups.get(name) ?? [],
-  )) {
+  const [runs, digest, place] = [runsAround(token.scope), digestOf(), placeOf(token)];
+  for (const name of groupsOf(holderIds, channel, digest)) {
+    const group = getOrAdd(overview.unjudged, `${place} ${name}`, () => new Set(overview.groups.get(name)));
     for (const wait of group) {
       const caller = step.waits.has(wait.id) ? step.tokens.get(wait.tokenId ?? -1) : undefined;
       if (caller === undefined || areOtherRuns(runs, runsAround(caller.scope))) continue;
       group.delete(wait);
-      const isLate = wait.digest === digest ? followsTimer(token) : followsTimerAround(token, caller);
+      const isLate =
+        wait.digest === digest
+          ? callsInDoubt.timerHolder !== null || followsTimer(token)
+          : holds(callsInDoubt.timerHolder, caller) || followsTimerAround(token, caller);
       const counts = { inFlight: isLate, accepted: isLate };
       if (overview.doubtedIds.has(wait.id) || !callsInDoubt.isInDoubt(context, wait, counts)) continue;
       overview.doubtedIds.add(wait.id);
@@ -118,7 +122,8 @@ function overviewOf(step: Step): Overview {
   const loops = [...tokens.values()].filter((token) => callsInDoubt.mayHaveOvertakenParts(token));
   let runCount = 0;
   for (const { loop } of tokens.values()) if (loop?.isParted === true) runCount += loop.total ?? 0;
-  return { groups, loops, isWide: runCount > MAX_RELOADED_RUNS, doubtedIds: new Set(), hasAllParts: false };
+  const isWide = runCount > MAX_RELOADED_RUNS;
+  return { groups, unjudged: new Map(), loops, isWide, doubtedIds: new Set(), hasAllParts: false };
 }
 
 /** Names the calls with this channel or digest. A holder is a part, a loop with parts, or null for the snapshot. */

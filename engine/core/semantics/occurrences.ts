@@ -59,7 +59,7 @@ export function messageOccurs(
 /** Triggers a timer event that is due. The timeouts and retries of calls are handled elsewhere. BPMN 2.0.2 §13.5.1, §10.5.5. */
 export function timerOccurs(step: Step, wait: WaitOf<'timer'>): void {
   const holder = step.holderOf(wait);
-  step.callsInDoubt.noteEvent();
+  step.callsInDoubt.noteEvent(holder);
   const node = nodeOf(holder, wait);
   // A timer's row is deleted when it fires, so a cycle continues as a new wait with a new id.
   step.satisfyWait(wait);

@@ -180,3 +180,33 @@ test('the runs of a loop do not each load the parts of a wide one', () => {
     assert.equal(needsAllParts(instance), false, more);
   }
 });
+
+const SLOW = call('first');
+const SAME = SLOW.replace('id: first', 'id: again');
+const reminded = (steps, handler) =>
+  `{ try: [${steps}], on-timeout: { after: P1D, continue: true, steps: [${handler}] } }`;
+
+test('a path that a timer wakes through a variable does not repeat a slow call', () => {
+  const woken = `{ wait: { condition: =isLate } }, ${call('again')}`;
+  const steps = `{ set: { isLate: false } }, ${reminded(beside(SLOW, woken), '{ set: { isLate: true } }')}`;
+  assert.equal(fired(started(steps, HEALTHY)).failureCode, HELD);
+});
+
+test('a timer inside a finished block holds the same request, and no other', () => {
+  const pause = each('pause', 1, TIMER);
+  assert.equal(fired(started(beside(SLOW, `${pause}, ${SAME}`), HEALTHY)).failureCode, HELD);
+  for (const [last, expected] of [
+    [SAME, HELD],
+    [call('again'), null],
+  ]) {
+    const instance = fired(started(beside(SLOW, `${pause}, ${ERRAND}, ${last}`), HEALTHY));
+    assert.equal(afterErrand(instance).failureCode, expected);
+  }
+});
+
+test("a timer's path is held although another path has sent in the same turn", () => {
+  const told = (id) => `{ wait: { signal: news }, id: before-${id} }, ${call(id)}`;
+  const instance = fired(started(beside(told('other'), reminded(SLOW, told('again'))), HEALTHY));
+  instance.mustAdvance({ kind: 'signal', name: 'news', payload: null });
+  assert.deepEqual([instance.failureCode, instance.snapshot.failure?.elementId], [HELD, 'again']);
+});
