@@ -13,6 +13,14 @@ export function checkAnswers(ledger: Ledger, view: View): void {
       'rule 1: refused result',
       `a variable has ${mark}`,
     );
+  for (const { channel, body } of ledger.effects.values()) {
+    const due = body?.due?.text ?? body?.due;
+    demand(
+      due === undefined || due === '2030-03-05T17:00:00+01:00',
+      'time without offset',
+      `${channel} got ${due}`,
+    );
+  }
   for (const [id, placed] of ledger.steps) {
     if (placed.step.kind !== 'call') continue;
     const effects = [...ledger.effects.values()].filter(({ channel }) => channel === id);

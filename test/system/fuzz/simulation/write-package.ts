@@ -63,11 +63,7 @@ export function packageOf(
     ...(needsKeys && plan.isStrict && { 'strict-conditions': true }),
     ...(plan.notation === 'camunda7' && { 'unbound-tasks': 'external-task' }),
   };
-  // Such a condition is false without a risk, so only the rule for failed expressions stops it.
-  const rewrite = (key: string, value) =>
-    key === 'when' && isOfEdition6(plan) && !plan.movesFrom5 && /[13579]\.risk\) > 80$/.test(value)
-      ? `=(${value.slice(1)}) = true`
-      : value;
+  const rewrite = isOfEdition6(plan) && !plan.movesFrom5 ? withValuesOfEdition6 : null;
   const models = processes.map(({ id, steps: own, ...form }) =>
     plan.notation === 'flow'
       ? [
@@ -158,6 +154,16 @@ function flowFile(id: string, steps: readonly PlanStep[], { hasInputs, hasParcel
 
 function flowSteps(steps: readonly PlanStep[]): object[] {
   return steps.flatMap((step) => FLOW_STEPS[step.kind](step, step.blocks.map(flowSteps)));
+}
+
+/** Gives a flow the values that only edition 6 stops at, converts or checks. */
+function withValuesOfEdition6(key: string, value) {
+  // Such a condition is false without a risk, so only the rule for failed expressions stops it.
+  if (key === 'when' && /[13579]\.risk\) > 80$/.test(value)) return `=(${value.slice(1)}) = true`;
+  if (key === 'input' && value.step !== undefined)
+    return { ...value, due: '=@"2030-03-05T17:00:00@Europe/Berlin"' };
+  if (value?.['user-task'] === undefined) return value;
+  return { ...value, 'candidate-groups': '=if pause = null then "clerks" else "leads"' };
 }
 
 const call = (id: string) => ({ call: id, id, input: { step: `="${id}"` } });
