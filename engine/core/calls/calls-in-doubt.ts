@@ -62,8 +62,7 @@ export class CallsInDoubt {
   all: readonly CallInDoubt[];
   /** An event has come since the waits below this id began (D5). */
   overtakenBelow: number;
-  /** The token or scope whose timer fires in this turn. */
-  timerHolder: LiveToken | LiveScope | null = null;
+  #timerBelow: number;
   #cause: Stimulus['kind'] = 'start';
   #endsRace = false;
   readonly #tokens: ReadonlyMap<number, LiveToken>;
@@ -74,6 +73,7 @@ export class CallsInDoubt {
     this.#firstNewId = before.nextSequence;
     this.all = before.callsInDoubt ?? [];
     this.overtakenBelow = before.overtakenBelow ?? 0;
+    this.#timerBelow = before.timerBelow ?? 0;
   }
 
   beginTurn(cause: Stimulus['kind']): void {
@@ -81,9 +81,17 @@ export class CallsInDoubt {
     if (EVENTS.has(cause)) this.noteEvent();
   }
 
-  noteEvent(timerHolder: LiveToken | LiveScope | null = null): void {
+  noteEvent(): void {
     this.overtakenBelow = this.#firstNewId;
-    this.timerHolder = timerHolder;
+  }
+
+  noteTimer(): void {
+    this.noteEvent();
+    this.#timerBelow = this.#firstNewId;
+  }
+
+  hasSeenTimer({ id, confirmedAt }: WaitOf<'call'>): boolean {
+    return (confirmedAt ?? id) < this.#timerBelow;
   }
 
   isOvertaken(wait: Wait): wait is WaitOf<'call'> {
@@ -174,7 +182,8 @@ export class CallsInDoubt {
     const mayHaveAny =
       snapshot.waits.some((wait) => this.isOvertaken(wait)) ||
       snapshot.tokens.some((token) => this.mayHaveOvertakenParts(token));
-    return mayHaveAny ? { overtakenBelow, ...withCalls } : withCalls;
+    if (!mayHaveAny) return withCalls;
+    return { overtakenBelow, ...(this.#timerBelow > 0 && { timerBelow: this.#timerBelow }), ...withCalls };
   }
 }
 

@@ -3,25 +3,22 @@
  *
  * O1 Branches that begin together are different work. Only an event, such as a timer, can make a path react to a call
  *    that does not end. So a call counts once an event has come while it waits.
- * O2 It counts if an attempt has failed in doubt. A healthy request counts only in a timer's turn or on a path after a
- *    timer, and only if that timer watches it or the new request is the same.
+ * O2 It counts if an attempt has failed in doubt. A healthy request counts only once a timer has fired, and only if that
+ *    timer watches it or the new request is the same.
  * O3 The items of a loop that run side by side are different work.
  * O4 If the loops are wide, one looks into the parts of another only for its first request on a channel. Otherwise each of
  *    its turns would load them all.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { isActivity } from '../../../definitions/model/model.ts';
-import { isInside, type LiveScope, type LiveToken } from '../state/live-state.ts';
+import { isInside, isWithin, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { areOtherRuns, runsAround } from './calls-in-doubt.ts';
-import { followsTimer, followsTimerAround, holds, placeOf } from './late-paths.ts';
 
 interface Overview {
-  /** The overtaken calls, by `groupsOf`. */
-  readonly groups: ReadonlyMap<string, ReadonlySet<WaitOf<'call'>>>;
-  /** What this turn has yet to judge of a group, for each place that sends. A call can be late for one place only. */
-  readonly unjudged: Map<string, Set<WaitOf<'call'>>>;
+  /** The calls that this turn has yet to judge, by `groupsOf`. */
+  readonly groups: ReadonlyMap<string, Set<WaitOf<'call'>>>;
   /** The parts of these loops may have overtaken calls. */
   readonly loops: readonly LiveToken[];
   readonly isWide: boolean;
@@ -50,23 +47,34 @@ export function doubtOvertakenCalls(
   const overview = getOrAdd(overviews, step, () => overviewOf(step));
   const holderIds = [null, token.scope.partId, ...otherLoopIds(step, overview, token, channel)];
   if (overview.groups.size === 0) return;
-  const [runs, digest, place] = [runsAround(token.scope), digestOf(), placeOf(token)];
+  const [runs, digest] = [runsAround(token.scope), digestOf()];
   for (const name of groupsOf(holderIds, channel, digest)) {
-    const group = getOrAdd(overview.unjudged, `${place} ${name}`, () => new Set(overview.groups.get(name)));
+    const group = overview.groups.get(name) ?? new Set();
     for (const wait of group) {
       const caller = step.waits.has(wait.id) ? step.tokens.get(wait.tokenId ?? -1) : undefined;
       if (caller === undefined || areOtherRuns(runs, runsAround(caller.scope))) continue;
       group.delete(wait);
-      const isLate =
-        wait.digest === digest
-          ? callsInDoubt.timerHolder !== null || followsTimer(token)
-          : holds(callsInDoubt.timerHolder, caller) || followsTimerAround(token, caller);
+      const isLate = wait.isLate === true || (wait.digest === digest && callsInDoubt.hasSeenTimer(wait));
       const counts = { inFlight: isLate, accepted: isLate };
       if (overview.doubtedIds.has(wait.id) || !callsInDoubt.isInDoubt(context, wait, counts)) continue;
       overview.doubtedIds.add(wait.id);
       step.leaveInDoubt(wait);
     }
   }
+}
+
+/** Marks the calls that wait in the token or scope whose timer fires (O2). @throws NeedsParts */
+export function noteTimer(step: Step, holder: LiveToken | LiveScope): void {
+  const { callsInDoubt, tokens, waits } = step;
+  callsInDoubt.noteTimer();
+  const isWatched = (token: LiveToken | undefined): boolean =>
+    token !== undefined && ('tokens' in holder ? isWithin(token.scope, holder) : isInside(token, holder));
+  for (const token of tokens.values())
+    if (callsInDoubt.mayHaveOvertakenParts(token) && isWatched(token)) step.requireParts();
+  for (const wait of waits.values())
+    if (callsInDoubt.isOvertaken(wait) && wait.isLate !== true && isWatched(tokens.get(wait.tokenId ?? -1)))
+      step.replaceWait({ ...wait, isLate: true });
+  forgetOverview(step);
 }
 
 /** Ends the doubt that the instance's failure has named. A call that still waits counts again after the next event. */
@@ -76,11 +84,11 @@ export function confirmDoubt(step: Step): void {
   for (const wait of step.waits.values()) {
     if (!step.callsInDoubt.isOvertaken(wait)) continue;
     if (ended.some(({ id, channel }) => (id === null ? channel === wait.requestChannel : id === wait.id)))
-      step.replaceWait({ ...wait, confirmedAt: step.allocate() });
+      step.replaceWait({ ...wait, confirmedAt: step.allocate(), isLate: false });
   }
 }
 
-/** Call this when runs leave their parts in the middle of a turn. */
+/** Call this when waits change, or runs leave their parts, in the middle of a turn. */
 export function forgetOverview(step: Step): void {
   overviews.delete(step);
 }
@@ -123,7 +131,7 @@ function overviewOf(step: Step): Overview {
   let runCount = 0;
   for (const { loop } of tokens.values()) if (loop?.isParted === true) runCount += loop.total ?? 0;
   const isWide = runCount > MAX_RELOADED_RUNS;
-  return { groups, unjudged: new Map(), loops, isWide, doubtedIds: new Set(), hasAllParts: false };
+  return { groups, loops, isWide, doubtedIds: new Set(), hasAllParts: false };
 }
 
 /** Names the calls with this channel or digest. A holder is a part, a loop with parts, or null for the snapshot. */

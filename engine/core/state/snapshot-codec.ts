@@ -79,6 +79,7 @@ function serialize(snapshot: Snapshot, scopes: readonly StoredScope[]): string {
     interruptedCalls: snapshot.interruptedCalls,
     callsInDoubt: snapshot.callsInDoubt,
     overtakenBelow: snapshot.overtakenBelow,
+    timerBelow: snapshot.timerBelow,
     undoDeploymentIds: snapshot.undoDeploymentIds,
     revisions: snapshot.revisions,
     agenda: snapshot.agenda,

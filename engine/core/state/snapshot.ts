@@ -49,6 +49,8 @@ export interface Snapshot {
   readonly callsInDoubt?: readonly CallInDoubt[];
   /** An event has come since the calls below this wait id began (calls/overtaken-calls.ts). This needs format 8 too. */
   readonly overtakenBelow?: number;
+  /** A timer has fired since the calls below this wait id began. */
+  readonly timerBelow?: number;
   /** Flows of these other deployments have left steps to undo, so each turn needs their models. */
   readonly undoDeploymentIds?: readonly string[];
   /** These are the revisions of data store records as they were last read (semantics/store-records.ts). */
@@ -364,6 +366,8 @@ export type Wait =
       readonly digest?: string;
       /** At this sequence number, a person let the requests beside the call go (calls/overtaken-calls.ts). */
       readonly confirmedAt?: number;
+      /** A timer around the call has fired, and no person has let requests go since. */
+      readonly isLate?: boolean;
       /** The local variables of a task that has no scope of its own (local-variables.ts). */
       readonly locals?: Context;
     })

@@ -204,9 +204,18 @@ test('a timer inside a finished block holds the same request, and no other', () 
   }
 });
 
-test("a timer's path is held although another path has sent in the same turn", () => {
+test("every path is held once a timer around a slow call has fired", () => {
   const told = (id) => `{ wait: { signal: news }, id: before-${id} }, ${call(id)}`;
   const instance = fired(started(beside(told('other'), reminded(SLOW, told('again'))), HEALTHY));
   instance.mustAdvance({ kind: 'signal', name: 'news', payload: null });
-  assert.deepEqual([instance.failureCode, instance.snapshot.failure?.elementId], [HELD, 'again']);
+  const held = instance.snapshot.tokens.filter(({ state }) => state === 'failed');
+  assert.equal(instance.failureCode, HELD);
+  assert.deepEqual(held.map(({ elementId }) => elementId).toSorted(), ['again', 'other']);
+});
+
+test('a path that a timer has woken through a variable is held also after another step', () => {
+  const woken = `{ wait: { condition: =isLate } }, ${ERRAND}, ${call('again')}`;
+  const late = reminded(SLOW, '{ set: { isLate: true } }');
+  const instance = fired(started(`{ set: { isLate: false } }, ${beside(late, woken)}`, HEALTHY));
+  assert.equal(afterErrand(instance).failureCode, HELD);
 });
