@@ -15,10 +15,13 @@ import { isInside, isWithin, type LiveScope, type LiveToken } from '../state/liv
 import type { WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { areOtherRuns, runsAround } from './calls-in-doubt.ts';
+import { followsTimer, followsTimerAround, placeOf } from './late-paths.ts';
 
 interface Overview {
-  /** The calls that this turn has yet to judge, by `groupsOf`. */
-  readonly groups: ReadonlyMap<string, Set<WaitOf<'call'>>>;
+  /** The overtaken calls, by `groupsOf`. */
+  readonly groups: ReadonlyMap<string, ReadonlySet<WaitOf<'call'>>>;
+  /** What this turn has yet to judge of a group, for each place that sends. A call can be late for one place only. */
+  readonly unjudged: Map<string, Set<WaitOf<'call'>>>;
   /** The parts of these loops may have overtaken calls. */
   readonly loops: readonly LiveToken[];
   readonly isWide: boolean;
@@ -47,14 +50,18 @@ export function doubtOvertakenCalls(
   const overview = getOrAdd(overviews, step, () => overviewOf(step));
   const holderIds = [null, token.scope.partId, ...otherLoopIds(step, overview, token, channel)];
   if (overview.groups.size === 0) return;
-  const [runs, digest] = [runsAround(token.scope), digestOf()];
+  const [runs, digest, place] = [runsAround(token.scope), digestOf(), placeOf(token)];
   for (const name of groupsOf(holderIds, channel, digest)) {
-    const group = overview.groups.get(name) ?? new Set();
+    const group = getOrAdd(overview.unjudged, `${place} ${name}`, () => new Set(overview.groups.get(name)));
     for (const wait of group) {
       const caller = step.waits.has(wait.id) ? step.tokens.get(wait.tokenId ?? -1) : undefined;
       if (caller === undefined || areOtherRuns(runs, runsAround(caller.scope))) continue;
       group.delete(wait);
-      const isLate = wait.isLate === true || (wait.digest === digest && callsInDoubt.hasSeenTimer(wait));
+      const isLate =
+        wait.isLate === true ||
+        (wait.digest === digest
+          ? callsInDoubt.hasSeenTimer(wait) || followsTimer(token)
+          : followsTimerAround(token, caller));
       const counts = { inFlight: isLate, accepted: isLate };
       if (overview.doubtedIds.has(wait.id) || !callsInDoubt.isInDoubt(context, wait, counts)) continue;
       overview.doubtedIds.add(wait.id);
@@ -131,7 +138,7 @@ function overviewOf(step: Step): Overview {
   let runCount = 0;
   for (const { loop } of tokens.values()) if (loop?.isParted === true) runCount += loop.total ?? 0;
   const isWide = runCount > MAX_RELOADED_RUNS;
-  return { groups, loops, isWide, doubtedIds: new Set(), hasAllParts: false };
+  return { groups, unjudged: new Map(), loops, isWide, doubtedIds: new Set(), hasAllParts: false };
 }
 
 /** Names the calls with this channel or digest. A holder is a part, a loop with parts, or null for the snapshot. */

@@ -204,7 +204,7 @@ test('a timer inside a finished block holds the same request, and no other', () 
   }
 });
 
-test("every path is held once a timer around a slow call has fired", () => {
+test('every path is held once a timer around a slow call has fired', () => {
   const told = (id) => `{ wait: { signal: news }, id: before-${id} }, ${call(id)}`;
   const instance = fired(started(beside(told('other'), reminded(SLOW, told('again'))), HEALTHY));
   instance.mustAdvance({ kind: 'signal', name: 'news', payload: null });
@@ -218,4 +218,11 @@ test('a path that a timer has woken through a variable is held also after anothe
   const late = reminded(SLOW, '{ set: { isLate: true } }');
   const instance = fired(started(`{ set: { isLate: false } }, ${beside(late, woken)}`, HEALTHY));
   assert.equal(afterErrand(instance).failureCode, HELD);
+});
+
+test("a timer's path does not repeat a call that has begun after the timer", () => {
+  const steps = reminded(`${ERRAND}, ${SLOW}`, `{ wait: { signal: news } }, ${call('again')}`);
+  const instance = afterErrand(fired(started(steps, HEALTHY)));
+  instance.mustAdvance({ kind: 'signal', name: 'news', payload: null });
+  assert.equal(instance.failureCode, HELD);
 });
