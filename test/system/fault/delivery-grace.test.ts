@@ -6,7 +6,7 @@ import { it } from 'node:test';
 import { postgresqlOnly } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
-import { sql } from '../../support/own-servers.ts';
+import { backdateHeartbeat } from './heartbeat.ts';
 
 const files = (url) => ({
   'package.yaml': 'labels: { tenant: test, module: main, version: 1.0.0 }',
@@ -20,9 +20,8 @@ services: { bank: { max-concurrent: 1 } }`,
   'flows/down.yaml': 'steps: [{ call: down, retry: { attempts: 2, delay: PT5M } }]',
 });
 
-/** Ends the time of each request in flight during a gap in the heartbeats, as a long outage would. */
-const OUTAGE = `
-UPDATE outage_grace SET seen_at = now() - interval '4 seconds';
+/** Ends the time of each request in flight, as a long outage would. */
+const END_CLAIMS = `
 UPDATE outbox
 SET visible_at = now() - interval '1 second',
   policy = policy || jsonb_strip_nulls(jsonb_build_object(
@@ -58,7 +57,7 @@ for (const target of postgresqlOnly()) {
     const attempts = async () => (await deliveries()).map((each) => each.attempts).sort((a, b) => a - b);
 
     for (let count = 1; count <= 3; count += 1) {
-      await sql(store.url, OUTAGE);
+      await backdateHeartbeat(store.url, END_CLAIMS);
       const isHidden = ({ visibleAt }) => Date.parse(visibleAt) > Date.now() + 360_000;
       await eventually(async () => (await deliveries()).filter(isHidden).length === 2);
       const { services } = (await engine.get('/sutra/services')).body;
@@ -69,7 +68,7 @@ for (const target of postgresqlOnly()) {
     requests[0].response.writeHead(200, { 'content-type': 'application/json' }).end('{}');
     await eventually(async () => (await stateOf(first)) === 'completed' && requests.length === 3);
 
-    await sql(store.url, OUTAGE);
+    await backdateHeartbeat(store.url, END_CLAIMS);
     await start('down');
     await eventually(() => requests.length === 4);
     assert.equal(requests[3].key, requests[1].key);

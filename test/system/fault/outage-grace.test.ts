@@ -10,6 +10,7 @@ import { eventually } from '../../support/eventually.ts';
 import { pause } from '../../support/fault-load.ts';
 import { KEPT_LOCK, KEPT_LOCK_MS } from '../../support/locks.ts';
 import { sql } from '../../support/own-servers.ts';
+import { backdateHeartbeat } from './heartbeat.ts';
 import { WORKER_KINDS } from './worker-kinds.ts';
 
 const OUTAGE_MS = KEPT_LOCK_MS + 1_000;
@@ -82,9 +83,6 @@ async function startReplicas(t, target, envs, files = FILES) {
   };
   return { engines, workers, proxy, outage, url: database.url };
 }
-
-/** Makes the next statement find a gap, without the wait for a real one. */
-const backdateHeartbeat = (url) => sql(url, `UPDATE outage_grace SET seen_at = now() - interval '4 seconds'`);
 
 for (const target of postgresqlOnly()) {
   describe('the outage grace', { concurrency: 3, timeout: 240_000 }, () => {
