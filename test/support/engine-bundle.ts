@@ -36,16 +36,19 @@ export async function bundleEngine(rootDir: string, modules: readonly string[]):
     write: false,
     metafile: true,
   });
-  const entry = Object.values(metafile.outputs).map(({ entryPoint, exports }, index) => {
-    const inBundle = exports.map((name) => `${name} as m${index}_${name}`);
-    const passedOn = exports.map((name) => `m${index}_${name} as ${name}`);
+  // The bundle has one export, because V8 searches the list of a module's exports for each name that it compiles.
+  const entry = ['export const modules = [];'];
+  for (const [index, { entryPoint, exports }] of Object.values(metafile.outputs).entries()) {
     const bundle = pathFrom(dirname(entryPoint), BUNDLE);
     writeFileSync(
       join(rootDir, compiled(entryPoint)),
-      `export { ${passedOn.join(', ')} } from '${bundle}';\n`,
+      `import { modules as $ } from '${bundle}';\nexport const { ${exports.join(', ')} } = $[${index}];\n`,
     );
-    return `export { ${inBundle.join(', ')} } from './${entryPoint}';`;
-  });
+    entry.push(
+      `import * as m${index} from './${entryPoint}';`,
+      `modules.push({ ${exports.map((name) => `${name}: m${index}.${name}`).join(', ')} });`,
+    );
+  }
   await build({
     ...options,
     stdin: { contents: entry.join('\n'), resolveDir: rootDir },
