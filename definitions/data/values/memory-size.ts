@@ -20,6 +20,16 @@ const TESTED_FROM_LENGTH = 24;
 /** Values are immutable, so a large one is measured once. */
 const measured = new WeakMap<object, number>();
 const REMEMBERED_FROM_BYTES = 8_192;
+/** These measured values hold a `Temporal`. The count grows whenever a measurement meets a `Temporal` or one of them. */
+const withTemporals = new WeakSet<object>();
+let temporalCount = 0;
+
+/** Whether a finished value holds a date, time or duration. Measuring finds that out, so a large value needs no walk for it. */
+export function holdsTemporal(value: unknown): boolean {
+  const before = temporalCount;
+  memorySize(value);
+  return temporalCount > before;
+}
 
 /** Returns the `memorySize` of a large value that was measured before, or else 0. It does not walk the value. */
 export function knownMemorySize(value: unknown): number {
@@ -33,8 +43,11 @@ export function memorySize(value: unknown): number {
     return MEMORY_SIZES.string + value.length * (isWide ? 2 : 1);
   }
   if (typeof value !== 'object' || value === null) return MEMORY_SIZES.scalar;
+  const before = temporalCount;
+  if (value instanceof Temporal) temporalCount += 1;
   if (value instanceof Decimal || value instanceof Temporal) return MEMORY_SIZES.decimal;
   const known = measured.get(value);
+  if (known !== undefined && withTemporals.has(value)) temporalCount += 1;
   if (known !== undefined) return known;
   let size: number = MEMORY_SIZES.collection;
   if (Array.isArray(value)) {
@@ -47,6 +60,8 @@ export function memorySize(value: unknown): number {
       size += MEMORY_SIZES.key + key.length + memorySize(entries[key]);
     }
   }
-  if (size >= REMEMBERED_FROM_BYTES) measured.set(value, size);
+  if (size < REMEMBERED_FROM_BYTES) return size;
+  measured.set(value, size);
+  if (temporalCount > before) withTemporals.add(value);
   return size;
 }
