@@ -17,7 +17,7 @@ import { hasFrames } from '../state/loop-facts.ts';
 import type { Step } from '../state/step.ts';
 import { evaluateCopy } from './copied-values.ts';
 import { mappedVariables, releasePayload } from './ordered-mappings.ts';
-import { assignPath, define, definePath, forget, savedVariables } from './scope-variables.ts';
+import { assignPath, define, definePath, forget, restoringOnFailure } from './scope-variables.ts';
 import { recordComputed } from './step-records.ts';
 
 /**
@@ -62,14 +62,10 @@ export function beginWithInputs<Result>(
   const { inputs, locals } = node.data;
   const isUndone = inputs.length > 0 && stopsAtFailures(token.scope.graph.rules);
   const outer = isUndone ? targetsOf(inputs).filter((name) => !locals.includes(name)) : [];
-  const restore = outer.length > 0 ? savedVariables(token.scope, outer) : null;
-  try {
+  return restoringOnFailure(token.scope, outer, () => {
     takeInputs(step, token, node);
     return begin();
-  } catch (error) {
-    restore?.();
-    throw error;
-  }
+  });
 }
 
 /**
@@ -104,15 +100,11 @@ export function completeWithOutputs(
   const { outputs } = node.data;
   const hasAnswer = !('implementation' in node) || node.implementation.kind !== 'data';
   const isUndone = hasAnswer || stopsAtFailures(token.scope.graph.rules);
-  const restore = isUndone && outputs.length > 0 ? savedVariables(token.scope, targetsOf(outputs)) : null;
-  try {
+  restoringOnFailure(token.scope, isUndone ? targetsOf(outputs) : [], () => {
     mapOutputs(step, token, node);
     if (!hasAnswer && node.isAudited === true) recordComputed(step, token, node, targetsOf(outputs));
     complete();
-  } catch (error) {
-    restore?.();
-    throw error;
-  }
+  });
 }
 
 function targetsOf(mappings: readonly DataMapping[]): readonly string[] {
@@ -162,13 +154,9 @@ function runMappings(
   }
   // A retry runs all mappings again, so one such as `n + 1` must not stay when a later one fails.
   const isUndone = mappings.length > 1 && stopsAtFailures(token.scope.graph.rules);
-  const restore = isUndone ? savedVariables(token.scope, targetsOf(mappings)) : null;
-  try {
+  restoringOnFailure(token.scope, isUndone ? targetsOf(mappings) : [], () => {
     for (const mapping of mappings) runMapping(step, token, mapping, write);
-  } catch (error) {
-    restore?.();
-    throw error;
-  }
+  });
 }
 
 function isOneOf(names: readonly string[], [name]: readonly string[]): boolean {

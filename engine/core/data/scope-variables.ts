@@ -132,18 +132,26 @@ export function forget(scope: LiveScope, names: readonly string[]): void {
   scope.areVariablesOwned = true;
 }
 
-/** Returns a function that gives these variables their present values again, in the scope and in those around it. */
-export function savedVariables(from: LiveScope, names: readonly string[]): () => void {
+/** Runs `work`. If it throws, these variables get their present values again, in the scope and in those around it. */
+export function restoringOnFailure<Result>(
+  from: LiveScope,
+  names: readonly string[],
+  work: () => Result,
+): Result {
+  if (names.length === 0) return work();
   const saved: [LiveScope, string, Value | undefined][] = [];
   for (let scope: LiveScope | null = from; scope !== null; scope = outerScope(scope))
     for (const name of names) saved.push([scope, name, ownProperty(scope.variables, name)]);
-  return () => {
+  try {
+    return work();
+  } catch (error) {
     for (const [scope, name, value] of saved) {
       if (ownProperty(scope.variables, name) === value) continue;
       if (value === undefined) forget(scope, [name]);
       else define(scope, name, value);
     }
-  };
+    throw error;
+  }
 }
 
 /** Assigns each property of `values` to the variable of the same name. */
