@@ -16,23 +16,26 @@ export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void 
   for (const { event, elementId, detail } of warnings ?? []) {
     // The answer to the command has this warning.
     if (event === 'undoUnchanged' || event === 'migrationWarning' || event === 'commandWarning') continue;
+    const where = { instanceId: origin.id, elementId };
+    const step = [origin.deploymentId, detail['processId'], elementId].join(' ');
+    const isNew = (cause: unknown): boolean => isFirst(log, [step, cause].join(' '));
     if (event === 'cancelled' || event === 'cancelling' || event === 'undoLeft') {
       // The Camunda API answers a cancellation without a body.
       for (const warning of cancellationWarnings(event, detail))
         log.warn('instance.undo-steps-left', { instanceId: origin.id, warning });
     } else if (event === 'outcomeUnknown') {
       const warning = 'the call was interrupted, and no report says whether it had its effect';
-      log.warn('call.outcome-unknown', { instanceId: origin.id, elementId, warning, ...detail });
+      log.warn('call.outcome-unknown', { ...where, warning, ...detail });
     } else if (event === 'undoSkipped') {
       const warning = `the call may have had its effect, but its undo steps are skipped; look its idempotencyKey up at the target, and undo the work by hand if it was done. ${preventionOf(detail['doubt'])}`;
-      log.warn('call.undo-skipped', { instanceId: origin.id, elementId, warning, ...detail });
+      log.warn('call.undo-skipped', { ...where, warning, ...detail });
     } else if (event === 'numberKeptAsText') {
       const warning =
         'a number is too long or not finite, so it stays text and comparisons with it give null; edition 4 refuses such a message';
-      log.warn('message.number-kept-as-text', { instanceId: origin.id, elementId, warning, ...detail });
+      log.warn('message.number-kept-as-text', { ...where, warning, ...detail });
     } else if (event === 'variableMissing') {
       const warning = 'the migrated instance lacks a variable that this element will read';
-      log.warn('migration.variable-missing', { instanceId: origin.id, elementId, warning, ...detail });
+      log.warn('migration.variable-missing', { ...where, warning, ...detail });
     } else if (event === 'wideLoop') {
       const { fitsWithNewerFormat, ...facts } = detail;
       const remedy =
@@ -40,32 +43,25 @@ export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void 
           ? ', or run sutra db migrate --raise-format for later loops, after which earlier releases cannot start'
           : '';
       const warning = `each turn of this instance reads all open runs of the loop, which is slow; limit them, in a flow with at-once: 100${remedy}`;
-      if (isFirst(log, [origin.deploymentId, facts['processId'], elementId, event].join(' ')))
-        log.warn('loop.too-wide', { instanceId: origin.id, elementId, warning, ...facts });
+      if (isNew(event)) log.warn('loop.too-wide', { ...where, warning, ...facts });
     } else if (event === 'ceilingApplied') {
       if (isFirst(log, [origin.deploymentId, detail['message']].join(' ')))
-        log.warn('ceiling.exceeded', { instanceId: origin.id, elementId, ...detail });
+        log.warn('ceiling.exceeded', { ...where, ...detail });
     } else if (event === 'responseCannotCome') {
       const status = String(detail['status']);
       const warning = `the call waits for a later response after this ${status}, and names no channel for one; to complete it instead, give its channel response: { statuses: { ${status}: accept } }`;
-      if (isFirst(log, [origin.deploymentId, detail['processId'], elementId, status].join(' ')))
-        log.warn('call.response-cannot-come', { instanceId: origin.id, elementId, warning, ...detail });
+      if (isNew(status)) log.warn('call.response-cannot-come', { ...where, warning, ...detail });
     } else if (event === 'expressionFailed') {
-      const step = [origin.deploymentId, detail['processId'], elementId].join(' ');
-      logFailedExpression(log, step, { instanceId: origin.id, elementId, ...detail });
+      logFailedExpression(log, step, { ...where, ...detail });
     } else if (event === 'taskForNobody' || event === 'zoneSent') {
       const [name, warning] = event === 'zoneSent' ? zoneWarning(detail['hasDate'] === true) : FOR_NOBODY;
-      if (isFirst(log, [origin.deploymentId, detail['processId'], elementId, event].join(' ')))
-        log.warn(name, { instanceId: origin.id, elementId, warning, ...detail });
+      if (isNew(event)) log.warn(name, { ...where, warning, ...detail });
     } else if (event === 'conditionNull') {
       const warning = 'a condition was not true, because an operand was null';
-      if (isFirst(log, [origin.deploymentId, detail['processId'], elementId, detail['operand']].join(' ')))
-        log.warn(CONDITION_NULL, { instanceId: origin.id, elementId, warning, ...detail });
-    } else if (
-      isFirst(log, [origin.deploymentId, detail['processId'], elementId, detail['names']].join(' '))
-    ) {
+      if (isNew(detail['operand'])) log.warn(CONDITION_NULL, { ...where, warning, ...detail });
+    } else if (isNew(detail['names'])) {
       const warning = 'a condition was not true, because it reads a variable or field that does not exist';
-      log.warn(NAME_MISSING, { instanceId: origin.id, elementId, warning, ...detail });
+      log.warn(NAME_MISSING, { ...where, warning, ...detail });
     }
   }
 }
