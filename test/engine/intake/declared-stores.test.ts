@@ -5,7 +5,7 @@ import { after, before, describe, it } from 'node:test';
 import { compilePackage } from '../../../definitions/package/package.ts';
 import { postgresqlOnly, testDatabases } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
-import { checkedWrite, declared, storePackage } from './store-package.ts';
+import { checkedWrite, declared, stampPackage, storePackage } from './store-package.ts';
 
 const CONFLICT = 'SUTRA.CORE.RECORD_UNEXPECTED';
 const upload = (files) => ({ files: Object.entries(files).map(([path, text]) => ({ path, text })) });
@@ -153,6 +153,16 @@ for (const target of postgresqlOnly()) {
       assert.equal(answer.status, 201, JSON.stringify(answer.body));
       return on.instance(answer.body.instanceId);
     };
+
+    for (const [edition, due] of [
+      [5, '2030-03-05T17:00:00@Europe/Berlin'],
+      [6, '2030-03-05T17:00:00+01:00'],
+    ])
+      it(`gets a time in a zone as ${due} in edition ${edition}`, async () => {
+        await engine.deploy(stampPackage(edition));
+        await engine.post(`/sutra/processes/stamp${edition}/start`, {});
+        assert.deepEqual(JSON.parse((await row('stamp')).store_value), { due });
+      });
 
     it('is searched by an erasure, which can then remove the record', async () => {
       await set({ 'c-4711': 1 });

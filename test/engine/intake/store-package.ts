@@ -56,6 +56,20 @@ export function storePackage(files = {}, { version = 'v1', middle = '<task id="m
   });
 }
 
+/** The process `stamp<edition>` writes a time in a zone to the record `stamp`. */
+export function stampPackage(edition) {
+  const stamp = write('save', 'record', '{due: @"2030-03-05T17:00:00@Europe/Berlin"}');
+  return packageFiles({
+    channels: '  []',
+    definitions: '<dataStore id="ds" name="accounts"/>',
+    processes: { [`stamp${edition}`]: reference('record', `key='="stamp"'`) + stamp },
+    files: {
+      ...declared(),
+      'package.yaml': `edition: ${edition}\nlabels: { tenant: test, module: stamp${edition}, version: v1 }`,
+    },
+  });
+}
+
 /** Starts `checked`, does something while it waits, and gives the failure's code or the status. */
 export async function checkedWrite(engine, variables, meanwhile = async () => {}) {
   const { instanceId } = (await engine.post('/sutra/processes/checked/start?tenant=test', { variables }))

@@ -1,7 +1,10 @@
 /** The forms in which a time in a zone leaves an instance. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { createServer } from 'node:http';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { Temporal } from '../../../definitions/data/values/value.ts';
 import { sensitiveValuesOf } from '../../../engine/core/hiding/snapshot-values.ts';
@@ -46,6 +49,16 @@ describe('a time in a zone', () => {
       assert.deepEqual(warningsOf(instance), []);
     });
   }
+
+  it('is found in a large body, also in a part that an earlier step has sent', () => {
+    const lines = (at) => `(for i in 1..200 return {n: i, at: if i = 200 then ${at} else null})`;
+    const set = `{ set: { plain: '=${lines('null')}', zoned: '=${lines(`@"${ZONED}"`)}' } }`;
+    const calls = `{ call: a, id: first }, { call: a, input: { all: '=[plain, zoned]' } }`;
+    const [first, second] = instanceOf(packageOf(6, `${set}, ${calls}`))
+      .start()
+      .answer('first').sends;
+    assert.deepEqual([first.body.zoned[199].at.text, second.body.all[1][199].at.text], [SENT, SENT]);
+  });
 
   it('without a date keeps its zone, with a warning', () => {
     const instance = instanceOf(
@@ -129,12 +142,17 @@ describe('a time in a zone, in a running engine', () => {
       response.end('{}');
     });
   });
-  let engine;
+  let engine, spool;
   const start = async (id) => (await engine.post(`/sutra/processes/${id}/start`, {})).body.instanceId;
 
   before(async () => {
     await once(service.listen(0, '127.0.0.1'), 'listening');
-    const env = { SUTRA_COMPAT_CAMUNDA7: 'true', SUTRA_COMPAT_CAMUNDA8: 'true' };
+    spool = mkdtempSync(join(tmpdir(), 'sutra-times-'));
+    const env = {
+      SUTRA_COMPAT_CAMUNDA7: 'true',
+      SUTRA_COMPAT_CAMUNDA8: 'true',
+      SUTRA_OUTBOUND_ALLOW: `127.0.0.1,file://${spool}`,
+    };
     engine = await TestEngine.start({ database: await anyDatabase()[0].open(), env, log });
     const http = `transport: http, bind: 'http://127.0.0.1:${service.address().port}'`;
     const send = (channel) => `{ send: { channel: ${channel}, body: '={order: {due: due}}' } }`;
@@ -165,6 +183,7 @@ describe('a time in a zone, in a running engine', () => {
   after(async () => {
     service.close().closeAllConnections();
     await engine.stop();
+    rmSync(spool, { recursive: true });
   });
 
   it('fits a date-time of a task’s input, and reaches a worker and a person with its offset', async () => {
@@ -208,6 +227,27 @@ describe('a time in a zone, in a running engine', () => {
     );
   });
 
+  for (const [edition, text] of [
+    [6, SENT],
+    [5, ZONED],
+  ]) {
+    it(`is ${text} at a broker and in the result of a Camunda 7 message, in edition ${edition}`, async () => {
+      const folder = mkdtempSync(join(spool, 'out-'));
+      await engine.deploy({
+        'package.yaml': labelsOf(edition).replace('module: m', 'module: files'),
+        'channels.yaml': `channels:
+          - { name: begin${edition}, transport: http, ack-mode: on-persist }
+          - { name: out, transport: file, direction: outbound, bind: 'file://${folder}' }`,
+        'flows/files.yaml': `steps: [{ start: begin${edition} }, ${SET}, { send: out, body: '={due: due}' }]`,
+      });
+      const message = { messageName: `begin${edition}`, resultEnabled: true, variablesInResultEnabled: true };
+      const { body } = await engine.post('/engine-rest/message', message);
+      assert.equal(body[0]?.variables.due.value, text, JSON.stringify(body));
+      const name = await eventually(() => readdirSync(folder).find((each) => !each.startsWith('.')));
+      assert.equal(readFileSync(join(folder, name), 'utf8'), `{"due":"${text}"}`);
+    });
+  }
+
   it('has its offset in the result of a decision', async () => {
     const own = await engine.post('/sutra/decisions/Due/evaluate', { variables: {} });
     const v8 = await engine.post('/v2/decision-definitions/evaluation', {
@@ -225,6 +265,6 @@ describe('a time in a zone, in a running engine', () => {
     await start('earlier');
     await start('earlier');
     assert.equal((await engine.fetchTask('old')).body.due, ZONED);
-    assert.equal(log.lines.filter((line) => line.includes('time.zone-sent')).length, 1);
+    assert.equal(log.lines.filter((line) => /time.zone-sent.*"processId":"earlier"/.test(line)).length, 1);
   });
 });
