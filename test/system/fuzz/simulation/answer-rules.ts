@@ -22,6 +22,7 @@ export function checkAnswers(ledger: Ledger, view: View): void {
     );
   }
   for (const [id, placed] of ledger.steps) {
+    if (placed.step.kind === 'user') checkPeople(ledger, view, placed);
     if (placed.step.kind !== 'call') continue;
     const effects = [...ledger.effects.values()].filter(({ channel }) => channel === id);
     const { hasTimeout, check, attempts, options } = placed.step;
@@ -37,6 +38,13 @@ export function checkAnswers(ledger: Ledger, view: View): void {
         `the flow went on as if ${id} had no effect`,
       );
   }
+}
+
+/** A task for nobody is not offered before the first repair. No other task is stopped. */
+function checkPeople({ repairs }: Ledger, view: View, { step: { id, isForNobody } }: PlacedStep): void {
+  const isOffered = view.waits.some(({ kind, elementId }) => kind === 'user-task' && elementId === id);
+  if (isForNobody) demand(!isOffered || repairs.has('repair'), 'rule 6: task for nobody', `${id} waits`);
+  else demand(count(view, ['failed'], id) === 0, 'rule 6: good task stopped', `${id} has failed`);
 }
 
 function runCountOf({ around }: PlacedStep): number {

@@ -13,6 +13,7 @@ import {
   SHARED_INPUT,
   SITUATION_EVENTS,
   SITUATION_PLANS,
+  TASK_FOR_NOBODY,
 } from './situations.ts';
 
 const SEED = Number(process.env['SUTRA_TEST_SEED'] ?? 1);
@@ -66,6 +67,7 @@ for (const [name, { plan, stories }] of Object.entries({
   'however an attempt ends after a block': BLOCKED_INSTANCE,
   'whenever a call to an HTTP service is stopped': REMOTE_CALL,
   'whenever a loop that gives a large input to a flow is stopped': SHARED_INPUT,
+  'however the incident of a task for nobody ends': TASK_FOR_NOBODY,
 }))
   test(`the rules hold ${name}`, async () => {
     const finding = await new Simulation(coreStage).replayAll(plan, stories);

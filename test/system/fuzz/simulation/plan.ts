@@ -63,6 +63,8 @@ export interface PlanStep {
   readonly hasShortKeys?: boolean;
   /** A called flow gets a large input, and the undo steps of its calls read it. */
   readonly hasParcel?: boolean;
+  /** A user task of a flow has no candidates until an operator sets a variable. */
+  readonly isForNobody?: boolean;
   /** A loop has this many runs. Default: 2. */
   readonly runs?: number;
   readonly isSequential?: boolean;
@@ -171,12 +173,14 @@ export function newestPlan(random: Random): Plan {
 /** Most plans of edition 5 get edition 6, from the start or by their migration. The files of other engines stay on 5. */
 export function withEdition6(plan: Plan, random: Random): Plan {
   if (plan.edition !== 5 || plan.notation.startsWith('camunda') || !random.chance(2 / 3)) return plan;
-  return {
-    ...plan,
-    edition: 6,
-    isStrict: true,
-    ...(plan.isWide && random.chance(0.4) && { movesFrom5: true }),
-  };
+  const moved = { ...plan, edition: 6, isStrict: true };
+  if (plan.isWide && random.chance(0.4)) return { ...moved, movesFrom5: true };
+  const withEmptyTasks = (step: PlanStep): PlanStep => ({
+    ...step,
+    blocks: step.blocks.map((block) => block.map(withEmptyTasks)),
+    ...(step.kind === 'user' && random.chance(0.5) && { isForNobody: true }),
+  });
+  return plan.notation === 'flow' ? { ...moved, steps: plan.steps.map(withEmptyTasks) } : moved;
 }
 
 function widerCall(random: Random, step: PlanStep, isProgram: boolean): Partial<PlanStep> {

@@ -66,6 +66,23 @@ export const REMOTE_CALL = {
   ),
 };
 
+const emptyTask = step('child3', [[step('user2', [], { isForNobody: true })]]);
+
+export const TASK_FOR_NOBODY = {
+  plan: {
+    ...planWith({}),
+    steps: [
+      step('guard6', [[step('call1', [], { undoes: true }), emptyTask], []], {
+        event: 'timer',
+        undoes: true,
+      }),
+    ],
+  },
+  stories: ['repair; finish user2', 'redo user2', 'migrate; repair', 'pass 330', 'cancel-undoing'].map(
+    (events) => `work; ${events}`.split('; '),
+  ),
+};
+
 const parcelCall = (id: string) => step(id, [], { undoes: true, passesResult: true, hasParcel: true });
 const parcelFlow = step('child3', [[parcelCall('call1'), parcelCall('call2')]], {
   hasInputs: true,

@@ -163,7 +163,7 @@ function withValuesOfEdition6(key: string, value) {
   if (key === 'input' && value.step !== undefined)
     return { ...value, due: '=@"2030-03-05T17:00:00@Europe/Berlin"' };
   if (value?.['user-task'] === undefined) return value;
-  return { ...value, 'candidate-groups': '=if pause = null then "clerks" else "leads"' };
+  return { 'candidate-groups': '=if pause = null then "clerks" else "leads"', ...value };
 }
 
 const call = (id: string) => ({ call: id, id, input: { step: `="${id}"` } });
@@ -221,7 +221,11 @@ function callSteps(step: PlanStep): object[] {
 const FLOW_STEPS = {
   call: callSteps,
   signal: ({ id }) => ({ wait: { signal: id }, id, variable: id }),
-  user: ({ id }) => ({ 'user-task': id, id }),
+  user: ({ id, isForNobody }) => ({
+    'user-task': id,
+    id,
+    ...(isForNobody && { 'candidate-groups': '=if pause = null then [] else ["leads"]' }),
+  }),
   sleep: ({ id }) => ({ wait: { timer: DURATIONS.sleep }, id }),
   broken: ({ id }) => ({ wait: { timer: { after: '=pause' } }, id }),
   throw: ({ id }) => ({ fail: ERROR_CODE, id }),
