@@ -50,12 +50,20 @@ export function excerpt(text: string, { from, to }: Span): string {
   return text.slice(from, Math.min(to, from + MAX_EXCERPT_LENGTH)).toWellFormed();
 }
 
-/** Names the part of `text` that failed, its operand and the reason. It suggests a guard for a variable or field. */
-export function explainFailure({ part, reason, operand }: FailedOperation, text: string): string {
+/** Names the part of `text` that failed, its operand and the reason. */
+export function explainFailure(failure: FailedOperation, text: string): string {
+  const { part, reason, operand } = failure;
   const failed = excerpt(text, part);
   if (failed === '') return reason;
-  const name = operand === null ? null : excerpt(text, operand);
-  const cause = name === null || name === failed ? '' : `, because ${name} is null`;
-  const guard = name !== null && PATH.test(name) ? `; if it may be missing, test ${name} != null first` : '';
-  return `${failed} cannot be computed${cause}: ${reason}${guard}`;
+  if (operand === null) return `${failed} cannot be computed: ${reason}`;
+  const cause = explainNull(failure, text);
+  return excerpt(text, operand) === failed ? cause : `${failed} cannot be computed, because ${cause}`;
+}
+
+/** Names the null at which a failure began, and the reason. It suggests a guard for a variable or field. */
+export function explainNull({ part, reason, operand }: FailedOperation, text: string): string {
+  const name = excerpt(text, operand ?? part);
+  const guard =
+    operand !== null && PATH.test(name) ? `; if it may be missing, test ${name} != null first` : '';
+  return `${name} is null: ${reason}${guard}`;
 }

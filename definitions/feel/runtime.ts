@@ -78,8 +78,12 @@ export interface Signature {
 export interface Run {
   /** Holds the turn's time and the evaluation's remaining budget. */
   readonly meter: Meter;
-  /** Reports why a value is null. The evaluation adds the source position. */
-  warn(code: WarningCode, message: string): void;
+  /**
+   * Reports why a value is null. The evaluation adds the source position.
+   * @param message is printed by `sutra explain` and lint, and must keep its words
+   * @param reason is the wording for an incident. Default: the message
+   */
+  warn(code: WarningCode, message: string, reason?: string): void;
 }
 
 /** The codes of FEEL warnings. They must not change, because authors and tools rely on them. */

@@ -55,6 +55,7 @@ export function compileFilter(node: BoxedFilter, scope: BoxedScope): Compiled {
   const inner = scope.filtering(elementScope, new Map([...properties, ['item', element]]));
   const condition = inner.compile(node.condition);
   const code = filtering({
+    place: start,
     source: source.code,
     sourcePlace: start,
     test: condition.code,

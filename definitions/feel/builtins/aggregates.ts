@@ -10,7 +10,7 @@ import { compareValues } from '../order.ts';
 import type { FeelValue, Run } from '../runtime.ts';
 import { payForNumber, payForSorting } from './cost.ts';
 import { variadic, type Builtin } from './define.ts';
-import { described, noNumber, refuse } from './parameter.ts';
+import { described, noNumber, refuse, refuseItem } from './parameter.ts';
 
 type Items = readonly FeelValue[];
 type Numbers = readonly FeelNumber[];
@@ -30,10 +30,10 @@ function extreme(name: string, sign: -1 | 1): Builtin {
     for (const item of items) {
       const order = compareValues(item, best, run);
       if (order === null) {
-        return refuse(
-          run,
-          `the items of ${name}() must have an order, unlike ${described(item)} and ${described(best)}`,
-        );
+        const rule = `the items of ${name}() must have an order`;
+        const pair = `${described(item)} and ${described(best)}`;
+        const reason = item === null ? 'one is null' : `${pair} cannot be compared`;
+        return refuse(run, `${rule}, unlike ${pair}`, `${rule}, but ${reason}`);
       }
       if (order === sign) best = item;
     }
@@ -58,9 +58,7 @@ function numbersOf(name: string, items: Items, run: Run): Numbers | null {
   run.meter.spend(items.length * ITEM_UNITS);
   const numbers: FeelNumber[] = [];
   for (const item of items) {
-    if (!isFeelNumber(item)) {
-      return refuse(run, `the items of ${name}() must be numbers, unlike ${described(item)}`);
-    }
+    if (!isFeelNumber(item)) return refuseItem(run, `the items of ${name}() must be numbers`, item);
     payForNumber(run.meter, item);
     numbers.push(item);
   }
@@ -148,7 +146,7 @@ function truthOf(name: string, decisive: boolean): Builtin {
     const undecided = items.find((item) => typeof item !== 'boolean');
     if (undecided === undefined) return !decisive;
     if (undecided === null) return null;
-    return refuse(run, `the items of ${name}() must be booleans, unlike ${described(undecided)}`);
+    return refuseItem(run, `the items of ${name}() must be booleans`, undecided);
   });
 }
 

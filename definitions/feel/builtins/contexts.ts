@@ -17,6 +17,7 @@ import {
   list,
   readArgument,
   refuse,
+  refuseItem,
   text,
   wrong,
   type Parameter,
@@ -75,9 +76,7 @@ function contextOf(entries: readonly FeelValue[], run: Run): FeelValue {
   payForProperties(run.meter, entries.length);
   const properties = new Map<string, FeelValue>();
   for (const entry of entries) {
-    if (!isFeelContext(entry)) {
-      return refuse(run, `"entries" of context() must be contexts, unlike ${described(entry)}`);
-    }
+    if (!isFeelContext(entry)) return refuseItem(run, '"entries" of context() must be contexts', entry);
     const [key, value] = [propertyOf(entry, 'key'), propertyOf(entry, 'value')];
     if (typeof key !== 'string' || value === undefined) {
       return refuse(run, '"entries" of context() must have a string "key" and a "value"');
@@ -124,9 +123,7 @@ function putInto(context: FeelContext, path: readonly string[], value: FeelValue
 function contextMerge(contexts: readonly FeelValue[], run: Run): FeelValue {
   const properties = new Map<string, FeelValue>();
   for (const each of contexts) {
-    if (!isFeelContext(each)) {
-      return refuse(run, `"contexts" of context merge() must be contexts, unlike ${described(each)}`);
-    }
+    if (!isFeelContext(each)) return refuseItem(run, '"contexts" of context merge() must be contexts', each);
     const keys = Object.keys(each);
     payForProperties(run.meter, keys.length + 1);
     for (const key of keys) properties.set(key, propertyOf(each, key) ?? null);

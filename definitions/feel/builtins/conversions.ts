@@ -37,6 +37,19 @@ const MAKE_UNITS = 60;
 /** Splitting and rejoining a string costs this many times as much as copying its characters. */
 const COPY_COST = 4;
 
+const examples: Readonly<Record<string, string>> = {
+  date: '2030-01-31',
+  time: '17:00:00',
+  'date and time': '2030-01-31T17:00:00+01:00',
+  duration: 'P1DT2H',
+  number: '1234.5',
+  range: '[1..5]',
+};
+
+function notValid(name: string): string {
+  return `the argument is not a valid ${name}, such as "${examples[name] ?? ''}"`;
+}
+
 /** Converts the argument of `date()`, `time()` or a similar function. It warns and returns null if that is impossible. */
 function converted(
   name: string,
@@ -46,11 +59,14 @@ function converted(
 ): FeelValue {
   if (typeof value === 'string') payForTemporalText(value, run);
   else run.meter.spend(MAKE_UNITS);
-  return convert(value) ?? refuse(run, `"from" of ${name}() has no such value`);
+  return convert(value) ?? refuse(run, `"from" of ${name}() has no such value`, notValid(name));
 }
 
 function resultOrWarning(name: string, result: Temporal | null, run: Run): FeelValue {
-  return result ?? refuse(run, `the arguments of ${name}() have no such value`);
+  return (
+    result ??
+    refuse(run, `the arguments of ${name}() have no such value`, `the arguments make no valid ${name}`)
+  );
 }
 
 function numberFrom(from: string, grouping: string | null, decimal: string | null, run: Run): FeelValue {
@@ -66,7 +82,7 @@ function numberFrom(from: string, grouping: string | null, decimal: string | nul
   run.meter.spendCharacters(from.length * COPY_COST);
   const ungrouped = grouping === null ? from : from.replaceAll(grouping, '');
   const plain = decimal === null ? ungrouped : ungrouped.replaceAll(decimal, '.');
-  return fromText(plain) ?? refuse(run, '"from" of number() spells no number');
+  return fromText(plain) ?? refuse(run, '"from" of number() spells no number', notValid('number'));
 }
 
 const [, standardDateTime] = overloaded('date and time', [
@@ -122,7 +138,10 @@ export const conversions: readonly Builtin[] = [
   ],
   unary('duration', from, (value, run) => {
     payForTemporalText(value, run);
-    return temporals.durationFrom(value) ?? refuse(run, '"from" of duration() spells no duration');
+    return (
+      temporals.durationFrom(value) ??
+      refuse(run, '"from" of duration() spells no duration', notValid('duration'))
+    );
   }),
   binary('years and months duration', ['from', date], ['to', date], (start, end, run) => {
     payForTemporalText(start.text, run);
@@ -131,7 +150,8 @@ export const conversions: readonly Builtin[] = [
   unary(
     'range',
     from,
-    (value, run) => rangeFromText(value, run) ?? refuse(run, '"from" of range() spells no range'),
+    (value, run) =>
+      rangeFromText(value, run) ?? refuse(run, '"from" of range() spells no range', notValid('range')),
   ),
   unary('not', ['negand', nullable(truth)], (value) => (value === null ? null : !value)),
   binary('is', ['value1', any], ['value2', any], (left, right, run) => sameValues(left, right, run)),

@@ -24,6 +24,12 @@ export function isBuiltinSignature(signature: Signature): signature is BuiltinSi
   return 'parameters' in signature;
 }
 
+/** Whether the parameter at this index accepts null. */
+export function takesNull(signature: Signature, index: number): boolean {
+  const parameter = isBuiltinSignature(signature) ? signature.parameters[index] : undefined;
+  return parameter !== undefined && parameter[1].read(null) !== wrong;
+}
+
 /** Builds a signature from its parameters. Optional parameters must come last. */
 export function signatureOf(...parameters: readonly Parameter<unknown>[]): BuiltinSignature {
   return {

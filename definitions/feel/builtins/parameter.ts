@@ -142,9 +142,8 @@ export function readArgument<T>(
   run: Run,
 ): T | typeof wrong {
   const read = kind.read(value);
-  if (read === wrong) {
-    run.warn('ARGUMENT', `"${name}" of ${functionName}() must be ${kind.what}, and is ${described(value)}`);
-  }
+  if (read === wrong)
+    refuse(run, `"${name}" of ${functionName}() must be ${kind.what}, and is ${described(value)}`);
   return read;
 }
 
@@ -169,10 +168,15 @@ export function described(value: FeelValue | undefined): string {
   return value === undefined ? 'not given' : descriptions[kindOf(value)];
 }
 
-/** Warns that an argument is invalid, and returns null as the function's result. */
-export function refuse(run: Run, message: string): null {
-  run.warn('ARGUMENT', message);
+/** Warns that an argument is invalid, and returns null as the function's result. A leading name in quotes is a parameter's. */
+export function refuse(run: Run, message: string, reason = message): null {
+  run.warn('ARGUMENT', message, reason.replace(/^"/, 'the argument "'));
   return null;
+}
+
+/** Refuses a list for one item that breaks a rule, such as "the items of sum() must be numbers". */
+export function refuseItem(run: Run, rule: string, item: FeelValue): null {
+  return refuse(run, `${rule}, unlike ${described(item)}`, `${rule}, but one is ${described(item)}`);
 }
 
 /** Warns that the result is not a number that FEEL can hold, and returns null. */

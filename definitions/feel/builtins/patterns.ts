@@ -42,7 +42,8 @@ export function patternOf(
   const payer = new WatchedPayer(run.meter);
   try {
     const found = patternsOf(run).get(pattern, flags ?? '', payer);
-    return found ?? refuse(run, `${functionName}() was given a pattern or flags that are none`);
+    const given = `${functionName}() was given a pattern or flags that are`;
+    return found ?? refuse(run, `${given} none`, `${given} not valid`);
   } catch (error) {
     // A bad pattern and an exhausted budget throw the same class of error. Only the bad pattern becomes a warning.
     if (payer.hasThrown || !(error instanceof FeelEvaluationError)) throw error;

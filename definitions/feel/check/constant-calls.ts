@@ -1,8 +1,7 @@
 /** Finds calls whose literal arguments are invalid, such as `date("2026-02-30")`, `duration("5 days")` or a bad pattern. */
 import type { Expression } from '../ast.ts';
 import { Meter, TurnBudget } from '../budget.ts';
-import { isBuiltinSignature } from '../builtins/define.ts';
-import { wrong } from '../builtins/parameter.ts';
+import { takesNull } from '../builtins/define.ts';
 import { arranged, type Arrangement } from '../compile/arguments.ts';
 import { constantOf } from '../compile/constants.ts';
 import { FeelEvaluationError } from '../errors.ts';
@@ -46,15 +45,10 @@ export function resultOfConstants(
   const known = values.filter((value) => value !== undefined);
   if (known.length < values.length || known.some((value) => isList(value))) return null;
   const args = arranged(places, known);
+  // A call with a refused null is not reported, because null has every type.
   return args.some((value, index) => value === null && !takesNull(signature, index))
     ? null
     : resultOfCall(fn, args);
-}
-
-/** Whether the parameter accepts null. A call with a refused null is not reported, because null has every type. */
-function takesNull(signature: Signature, index: number): boolean {
-  const parameter = isBuiltinSignature(signature) ? signature.parameters[index] : undefined;
-  return parameter !== undefined && parameter[1].read(null) !== wrong;
 }
 
 function resultOfCall(fn: FeelFunction, args: readonly (FeelValue | undefined)[]): ConstantResult | null {

@@ -20,9 +20,10 @@ import {
   negateDuration,
   subtractTemporals,
 } from '../temporal/arithmetic.ts';
+import { kindOf } from '../value-kind.ts';
 import type { Code, Frame } from './evaluation.ts';
 import type { Scope } from './scope.ts';
-import { describe, nullOperand, warn } from './warnings.ts';
+import { describe, nullOperand, ONE_ZONE, warn } from './warnings.ts';
 
 /** The budget units for arithmetic on decimals of up to 34 digits, rather than doubles. It takes about 3 µs. */
 const DECIMAL_UNITS = 80;
@@ -94,13 +95,20 @@ function compute(
     return settled(node, operation.ofNumbers(left, right), right, frame);
   }
   const result = operation.ofOthers(left, right, frame);
-  if (result === undefined) {
-    const message = `'${node.operator}' does not take ${describe(left)} and ${describe(right)}`;
-    return warn(frame, node, 'OPERAND', message, nullOperand(node, left, right));
-  }
-  return (
-    result ?? warn(frame, node, 'NUMBER', 'there is no such date or duration, or the two do not go together')
-  );
+  if (result !== undefined && result !== null) return result;
+  const message = `'${node.operator}' does not take ${describe(left)} and ${describe(right)}`;
+  if (result === undefined) return warn(frame, node, 'OPERAND', message, nullOperand(node, left, right));
+  frame.run.noteFailure(node, temporalReason(node, left, right) ?? `${message}, or the result is too large`);
+  return warn(frame, node, 'NUMBER', 'there is no such date or duration, or the two do not go together');
+}
+
+function temporalReason({ operator }: Arithmetic, left: FeelValue, right: FeelValue): string | null {
+  if (operator === '/') return 'it divides by zero, or the result is too large';
+  const kinds = [left, right].map(kindOf);
+  const arePoints = kinds.every((kind) => kind === 'date' || kind === 'date-time');
+  return operator === '-' && (arePoints || kinds.every((kind) => kind === 'time'))
+    ? `${ONE_ZONE}; a date counts as UTC`
+    : null;
 }
 
 function settled(node: Arithmetic, result: FeelNumber | null, right: FeelNumber, frame: Frame): FeelValue {

@@ -24,7 +24,7 @@ import { constantOf } from './constants.ts';
 import { guarded, type Code, type Frame } from './evaluation.ts';
 import { compileInput } from './names.ts';
 import type { Scope } from './scope.ts';
-import { describe, nullOperand, warn } from './warnings.ts';
+import { describe, nullOperand, ONE_ZONE, warn } from './warnings.ts';
 
 export function compileComparison(node: Comparison, scope: Scope): Code {
   const left = scope.compile(node.left);
@@ -89,8 +89,12 @@ function equality(
 /** Returns null if the values, or their elements, are of different types (C1). */
 export function areEqual(left: FeelValue, right: FeelValue, frame: Frame): boolean | null {
   const isEqual = equalValues(left, right, frame.run);
-  const isZoned = left instanceof Temporal && right instanceof Temporal && left.kind === right.kind;
-  return isEqual === null && isZoned ? false : isEqual;
+  return isEqual === null && areSameTemporalKind(left, right) ? false : isEqual;
+}
+
+/** Only their zones can keep two such values from being compared (C2). */
+function areSameTemporalKind(left: FeelValue, right: FeelValue): boolean {
+  return left instanceof Temporal && right instanceof Temporal && left.kind === right.kind;
 }
 
 const compareToNumber = {
@@ -133,6 +137,7 @@ export function ordered(
 ): boolean | null {
   const order = compareValues(left, right, frame.run);
   if (order !== null) return holds[operator](order);
+  if (areSameTemporalKind(left, right)) frame.run.noteFailure(node, ONE_ZONE);
   const message = `${describe(left)} and ${describe(right)} have no order`;
   return warn(frame, node, 'COMPARE', message, nullOperand(node, left, right));
 }
@@ -142,11 +147,12 @@ export function compileBetween(node: Between, scope: Scope): Code {
   const value = scope.compile(node.value);
   const low = scope.compile(node.low);
   const high = scope.compile(node.high);
+  const lower = { from: node.from, to: node.to, left: node.value, right: node.low };
+  const upper = { ...lower, right: node.high };
   return (frame) => {
     const between = value(frame);
-    if (between === null) frame.run.noteFailure(node, 'null has no order', node.value);
-    const isAbove = ordered('>=', between, low(frame), node, frame);
-    const isBelow = ordered('<=', between, high(frame), node, frame);
+    const isAbove = ordered('>=', between, low(frame), lower, frame);
+    const isBelow = ordered('<=', between, high(frame), upper, frame);
     return both(isAbove, isBelow);
   };
 }

@@ -15,7 +15,7 @@ import { isList } from '../value-kind.ts';
 import type { Frame } from './evaluation.ts';
 import { compileList } from './names.ts';
 import type { Scope } from './scope.ts';
-import { describe, warn } from './warnings.ts';
+import { describe, nullOperand, warn } from './warnings.ts';
 
 /** The budget units for creating each date when iterating over a range of dates. */
 const DATE_UNITS = 40;
@@ -28,9 +28,10 @@ export function compileDomain(node: Expression | IterationRange, scope: Scope, u
   if (node.kind === 'iteration-range') {
     const start = scope.compile(node.start);
     const end = scope.compile(node.end);
+    const ends = { from: node.from, to: node.to, left: node.start, right: node.end };
     return (frame) => {
       const [first, last] = [start(frame), end(frame)];
-      return steps(first, last, frame, units) ?? notIterable(node, [first, last], frame);
+      return steps(first, last, frame, units) ?? notIterable(ends, [first, last], frame);
     };
   }
   const code = compileList(node, scope);
@@ -54,12 +55,8 @@ export function elementsOf(
 
 function notIterable(node: Span, [first = null, last = null]: readonly FeelValue[], frame: Frame): null {
   const ends = `from ${describe(first)} to ${describe(last)}`;
-  return warn(
-    frame,
-    node,
-    'OPERAND',
-    `there are no steps ${ends}: only whole numbers and dates have them, in a range upwards`,
-  );
+  const message = `there are no steps ${ends}: only whole numbers and dates have them, in a range upwards`;
+  return warn(frame, node, 'OPERAND', message, nullOperand(node, first, last));
 }
 
 /** Lists the integers or dates in a range. Returns null if it descends, is unbounded, or has ends of another type. */

@@ -62,9 +62,9 @@ export class Evaluation implements Run {
   }
 
   /** @param operand the part that is null or missing, if that is the cause */
-  warn(code: WarningCode, message: string, operand: Span | null = null): void {
+  warn(code: WarningCode, message: string, reason = message, operand: Span | null = null): void {
     if (this.#isMuted) return;
-    this.noteFailure(this.place, message, operand);
+    this.noteFailure(this.place, reason, operand);
     const { from, to } = this.place;
     this.#onWarning({ code, message, from, to }, this.text);
   }

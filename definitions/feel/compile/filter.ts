@@ -21,6 +21,8 @@ import { ElementScope, type Scope } from './scope.ts';
 import { absent, describe, warn } from './warnings.ts';
 
 export interface FilterParts {
+  /** The position of the whole filter, for failures. */
+  readonly place: Span;
   readonly source: Code;
   /** The position of the filtered expression, for warnings. */
   readonly sourcePlace: Span;
@@ -40,19 +42,20 @@ export interface FilterParts {
 export function compileFilter(node: Filter, scope: Scope): Code {
   const { source, condition } = node;
   const code = compileList(source, scope);
+  const places = { place: node, testPlace: condition };
   const constant = constantOf(condition);
   if (isFeelNumber(constant)) {
     return (frame) => {
       const list = listOf(code(frame), source, frame);
-      return list === null ? null : elementAt(list, constant, condition, frame);
+      return list === null ? null : elementAt(list, constant, places, frame);
     };
   }
   const inner = new ElementScope(scope);
   return filtering({
+    ...places,
     source: code,
     sourcePlace: source,
     test: inner.compile(condition),
-    testPlace: condition,
     slot: inner.slot,
     units: unitsPerElement([condition]),
     isTruth: givesTruth(condition),
@@ -60,7 +63,7 @@ export function compileFilter(node: Filter, scope: Scope): Code {
 }
 
 export function filtering(parts: FilterParts): Code {
-  const { source, sourcePlace, test, testPlace, slot, units } = parts;
+  const { source, sourcePlace, test, slot, units } = parts;
   return (frame) => {
     const list = listOf(source(frame), sourcePlace, frame);
     if (list === null) return null;
@@ -68,7 +71,7 @@ export function filtering(parts: FilterParts): Code {
     if (list.length === 0) return filterEmptyList(parts, frame);
     frame.run.meter.spend(units);
     const first = testElement(test, frame);
-    if (isFeelNumber(first)) return elementAt(list, first, testPlace, frame);
+    if (isFeelNumber(first)) return elementAt(list, first, parts, frame);
     frame.run.meter.iterate(list.length, units);
     return passing(list, first, parts, frame);
   };
@@ -107,29 +110,38 @@ function listOf(value: FeelValue, place: Span, frame: Frame): readonly FeelValue
 }
 
 /** Filters an empty list, in which an index finds no element and a condition leaves none. */
-function filterEmptyList({ test, testPlace, units, isTruth }: FilterParts, frame: Frame): FeelValue {
+function filterEmptyList(parts: FilterParts, frame: Frame): FeelValue {
+  const { test, units, isTruth } = parts;
   if (isTruth) return [];
   frame.run.meter.spend(units);
   const value = frame.run.evaluateMuted(test, frame);
-  return isFeelNumber(value) ? elementAt([], value, testPlace, frame) : [];
+  return isFeelNumber(value) ? elementAt([], value, parts, frame) : [];
 }
 
-function elementAt(list: readonly FeelValue[], index: FeelValue, place: Span, frame: Frame): FeelValue {
+function elementAt(
+  list: readonly FeelValue[],
+  index: FeelValue,
+  { place, testPlace }: Pick<FilterParts, 'place' | 'testPlace'>,
+  frame: Frame,
+): FeelValue {
   const { length } = list;
   if (typeof index === 'number' && Number.isInteger(index)) {
     const element = index > 0 ? list[index - 1] : list[length + index];
     if (index !== 0 && element !== undefined) return element;
   }
   if (index === 0 || !Number.isInteger(index))
-    frame.run.noteFailure(place, 'the elements of a list have whole numbers, and the first is 1');
-  return absent(frame, place, 'INDEX', `a list of ${length} has no element of this number`);
+    frame.run.noteFailure(
+      place,
+      'an index must be a whole number; the first item is [1], and the last is [-1]',
+    );
+  return absent(frame, testPlace, 'INDEX', `a list of ${length} has no element of this number`);
 }
 
 /** Returns the elements that pass the filter. `first` is the condition's value for the first element, which is already known. */
 function passing(
   list: readonly FeelValue[],
   first: FeelValue,
-  { test, testPlace, slot, refuse }: FilterParts,
+  { place, test, testPlace, slot, refuse }: FilterParts,
   frame: Frame,
 ): readonly FeelValue[] | null {
   const result: FeelValue[] = [];
@@ -139,6 +151,7 @@ function passing(
     if (value === true) result.push(element);
     else if (value !== false && value !== null) {
       if (refuse !== undefined) return refuse(value, frame);
+      frame.run.noteFailure(place, `brackets take an index or a condition, not ${describe(value)}`);
       warn(frame, testPlace, 'CONDITION', `the condition is ${describe(value)}, neither true nor false`);
     }
   }

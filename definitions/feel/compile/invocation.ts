@@ -8,6 +8,7 @@
  * Source: DMN 1.5, 10.3.2.15, table 63.
  */
 import { argumentValues, type Arguments, type Expression, type Invocation, type Span } from '../ast.ts';
+import { takesNull } from '../builtins/define.ts';
 import { FeelFunction, type FeelValue, type Signature } from '../runtime.ts';
 import { arranged, CallArguments, type Arrangement } from './arguments.ts';
 import { evaluateAll, guarded, type Code, type Frame } from './evaluation.ts';
@@ -71,7 +72,7 @@ function compileKnown(node: Invocation, called: FeelFunction, scope: Scope): Cod
   const call = (given: readonly FeelValue[], frame: Frame): FeelValue => {
     const before = frame.run.failures.first;
     const result = callArranged(node, called, places, given, frame);
-    if (result === null && before === null && !isNullTest) blameNullArgument(node, given, frame);
+    if (result === null && before === null && !isNullTest) blameNullArgument(node, called, given, frame);
     return result;
   };
   const [first, second] = values;
@@ -82,9 +83,18 @@ function compileKnown(node: Invocation, called: FeelFunction, scope: Scope): Cod
 }
 
 /** Names the argument for which a built-in function gave null. Some, such as `not`, give no warning of their own. */
-function blameNullArgument(node: Invocation, given: readonly FeelValue[], { run }: Frame): void {
+function blameNullArgument(
+  node: Invocation,
+  called: FeelFunction,
+  given: readonly FeelValue[],
+  { run }: Frame,
+): void {
+  // A function that has given its own reason did not fail for a null that it accepts.
+  const accepting =
+    run.failures.first !== null && node.arguments.kind === 'positional' ? called.signatures : [];
   const operand = argumentValues(node.arguments).find(
-    ({ kind }, index) => given[index] === null && kind !== 'null',
+    ({ kind }, index) =>
+      given[index] === null && kind !== 'null' && !accepting.some((each) => takesNull(each, index)),
   );
   if (operand === undefined) return;
   run.noteFailure(node, run.failures.takeSince(null)?.reason ?? 'the function does not take null', operand);

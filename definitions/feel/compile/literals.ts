@@ -77,6 +77,8 @@ export function compileRange(node: RangeLiteral, scope: Scope): Code {
     const last = end === null ? null : end(frame);
     if (!isBound(first, start) || !isBound(last, end) || !goTogether(first, last)) {
       const ends = [...(start === null ? [] : [describe(first)]), ...(end === null ? [] : [describe(last)])];
+      const operand = (first === null ? node.start : null) ?? (last === null ? node.end : null);
+      frame.run.noteFailure(node, `${ends.join(' and ')} cannot limit a range`, operand);
       return warn(frame, node, 'OPERAND', `a range does not go to ${ends.join(' and ')}`);
     }
     return new FeelRange(first, isStartIncluded, last, isEndIncluded);

@@ -31,7 +31,16 @@ export function compileIn(node: In, scope: Scope): Code {
   const code: Code = (frame) => {
     const tested = value(frame);
     if (tested === null && hasOnlyRanges) frame.run.noteFailure(node, 'null has no order', node.value);
-    return test(frame, tested);
+    const { failures } = frame.run;
+    const result = test(frame, tested);
+    // A test such as `[1..5]` does not name the value that it failed on.
+    if (
+      result === null &&
+      failures.first?.operand === null &&
+      node.tests.some((each) => each === failures.first?.part)
+    )
+      failures.first = { ...failures.first, part: node };
+    return result;
   };
   return node.tests.some(isNullTest) ? guarded(code) : code;
 }

@@ -21,7 +21,7 @@ export function warn(
   const { run } = frame;
   run.meter.spend(WARNING_UNITS);
   run.place = node;
-  run.warn(code, message, operand);
+  run.warn(code, message, message, operand);
   return null;
 }
 
@@ -34,7 +34,7 @@ export function absent(frame: Frame, node: Span, code: WarningCode, message: str
   return null;
 }
 
-/** Returns the first operand of a node that is null. A range or a `between` stands for its operands. */
+/** Returns the first operand of a node that is null. A node without `left` or `right` stands for its operands. */
 export function nullOperand(
   node: Span & { readonly left?: Span; readonly right?: Span },
   left: FeelValue,
@@ -43,6 +43,8 @@ export function nullOperand(
   if (left === null) return node.left ?? node;
   return right === null ? (node.right ?? node) : null;
 }
+
+export const ONE_ZONE = 'one of the two has a time zone, and the other has none';
 
 export const kindWords: Readonly<Record<ValueKind, string>> = {
   null: 'null',

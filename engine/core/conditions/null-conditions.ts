@@ -8,7 +8,7 @@ import {
   type Warning,
 } from '../../../definitions/feel.ts';
 import { childExpressions, type Expression } from '../../../definitions/feel/ast.ts';
-import { excerpt } from '../../../definitions/feel/failures.ts';
+import { excerpt, explainNull, type FailedOperation } from '../../../definitions/feel/failures.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
 
@@ -48,8 +48,26 @@ function missingNamesIn(condition: CompiledExpression, warnings: readonly Warnin
   return [...new Set(causes.map((cause) => excerpt(condition.text, cause)))].join(', ');
 }
 
+/** Says which operand made a condition null. An operator also gives null for values of the wrong types, as in `"12" > 10`. */
+export function nullCauseOf(
+  step: Step,
+  condition: CompiledExpression,
+  find: VariableLookup,
+  warnings: readonly Warning[],
+  failure: FailedOperation | null,
+): string {
+  if (failure?.operand) return explainNull(failure, condition.text);
+  const operand = nullOperandOf(step, condition, find);
+  const mismatch = warnings.find(
+    ({ code, from, to }) =>
+      (code === 'COMPARE' || code === 'OPERAND') && condition.text.slice(from, to) === operand,
+  );
+  const reason = failure?.reason ?? mismatch?.message;
+  return reason === undefined ? `${operand} is null` : `${operand} is null: ${reason}`;
+}
+
 /** Returns the text of the innermost operand that makes a condition null, such as `sum(paid)` in `total - sum(paid) > 0`. */
-export function nullOperandOf(step: Step, condition: CompiledExpression, find: VariableLookup): string {
+function nullOperandOf(step: Step, condition: CompiledExpression, find: VariableLookup): string {
   const budget = getOrAdd(searchBudgets, step, () => new TurnBudget(step.budget, step.budget.limits));
   const gives = (node: Expression, value: true | null): boolean => {
     try {

@@ -16,7 +16,7 @@ import { ANSWER } from '../../../definitions/model/original-body.ts';
 import { stopsAtFailures } from '../../../definitions/model/rules.ts';
 import { expressionsIn } from '../../../definitions/model/variables/variable-reads.ts';
 import { MAX_NAME_LENGTH } from '../../../definitions/notations/bpmn/q-values.ts';
-import { nullOperandOf, reportNullCondition } from '../conditions/null-conditions.ts';
+import { nullCauseOf, reportNullCondition } from '../conditions/null-conditions.ts';
 import { sentValue } from '../messages/sent-value.ts';
 import { calledInstanceId } from '../state/called-instance.ts';
 import { ElementFailure } from '../state/element-failure.ts';
@@ -264,18 +264,10 @@ function evaluateCondition(
     reportNullCondition(step, site, condition, find, warnings);
     return null;
   }
-  const operand = nullOperandOf(step, condition, find);
-  // An operator also gives null for values of the wrong types, as in `"12" > 10`.
-  const mismatch = warnings.find(
-    ({ code, from, to }) =>
-      (code === 'COMPARE' || code === 'OPERAND') && condition.text.slice(from, to) === operand,
-  );
-  const failure = failures.areFatal && failures.first?.operand === null ? failures.first : null;
-  const cause = mismatch?.message ?? failure?.reason;
-  const reason = cause === undefined ? '' : `: ${cause}`;
+  const cause = nullCauseOf(step, condition, find, warnings, failures.areFatal ? failures.first : null);
   throw new ElementFailure(
     'SUTRA.CORE.CONDITION_NOT_BOOLEAN',
-    `the condition of ${ownerId} is neither true nor false, because ${operand} is null${reason} (expression: ${shorten(condition.text)})`,
+    `the condition of ${ownerId} is neither true nor false, because ${cause} (expression: ${shorten(condition.text)})`,
   );
 }
 

@@ -8,6 +8,7 @@ const CODE = 'SUTRA.CORE.EXPRESSION_FAILED';
 const VARIABLES = {
   order: { amount: 90000, note: 'hush', lines: [{ price: 3 }, { sku: 'hush' }], tags: ['hush'] },
   nothing: null,
+  local: '2030-01-31T17:00:00',
 };
 const manifest = (edition, more = '') => ({ 'package.yaml': PACKAGE.replace('5', edition) + more });
 const start = (steps, more = {}, variables = VARIABLES) =>
@@ -17,10 +18,7 @@ const messageOf = (instance) => instance.snapshot.failure?.message;
 const loggedBy = (instance) => instance.ofKind('warning').map(({ detail }) => detail.cause);
 
 for (const [text, cause] of [
-  [
-    'gone.x = false',
-    "gone cannot be computed: there is no variable 'gone'; if it may be missing, test gone != null",
-  ],
+  ['gone.x = false', "gone is null: there is no variable 'gone'; if it may be missing, test gone != null"],
   ['order.note.x', "order.note.x cannot be computed: a string has no property 'x' ("],
   ['order.tags.x', "a string has no property 'x'"],
   ['nothing.x', 'because nothing is null'],
@@ -39,11 +37,28 @@ for (const [text, cause] of [
   ['not(order.express)', 'because order.express is null'],
   ['string(order.reference)', 'because order.reference is null'],
   ['substring(order.note, order.from)', 'because order.from is null'],
-  ['date and time(order.note)', '"from" of date and time() has no such value'],
+  ['date and time(order.note)', 'not a valid date and time, such as "2030-01-31T17:00:00+01:00"'],
+  [
+    'number(order.note, order.grouping, null)',
+    'null) cannot be computed: the argument is not a valid number',
+  ],
+  ['upper case(order.amount)', 'the argument "string" of upper case() must be a string'],
+  ['sum(order.lines.price)', 'the items of sum() must be numbers, but one is null'],
+  ['max(order.lines.price)', 'the items of max() must have an order, but one is null'],
+  ['date and time(local) < now()', 'one of the two has a time zone, and the other has none'],
+  ['now() - date and time(local)', 'one of the two has a time zone, and the other has none'],
+  ['order.note in [1..5]', 'order.note in [1..5] cannot be computed: a string and a number'],
+  ['order.amount in [1..order.limit]', 'because order.limit is null'],
+  ['order.amount between 1 and order.limit', 'because order.limit is null'],
+  ['for i in 1..order.limit return i', 'because order.limit is null'],
+  ['order.lines[order.note]', 'order.lines[order.note] cannot be computed: brackets take an index'],
   ['for line in order.lines return line.price * 2', 'because line.price is null'],
   ['every line in order.lines satisfies line.price > 1', 'because line.price is null'],
   ['order.lines[sku > 1]', 'a string and a number have no order'],
-  ['order.lines[0]', 'the first is 1'],
+  [
+    'order.lines[0]',
+    'order.lines[0] cannot be computed: an index must be a whole number; the first item is [1]',
+  ],
   ['gone != 1 or false', "there is no variable 'gone'"],
   ['[gone, gone = null, false and gone]', "there is no variable 'gone'"],
 ] as const) {
@@ -81,6 +96,37 @@ for (const [text, value] of [
   test(`${text} goes on, and is not logged`, () => {
     const [instance, older] = [setting(text), setting(text, manifest(5))];
     assert.deepEqual([messageOf(instance), instance.variables.x, loggedBy(older)], [undefined, value, []]);
+  });
+}
+
+for (const [condition, earlier, added] of [
+  [
+    'gone.n > 1',
+    'gone is null',
+    ": there is no variable 'gone'; if it may be missing, test gone != null first",
+  ],
+  [
+    'order.limit > 1',
+    'order.limit is null',
+    ': null and a number have no order; if it may be missing, test order.limit != null first',
+  ],
+  [
+    'order.lines[0].price > 1',
+    'order.lines[0] is null',
+    ': an index must be a whole number; the first item is [1], and the last is [-1]',
+  ],
+  ['order.note in [1..5]', 'order.note in [1..5] is null', ': a string and a number have no order'],
+  ['order.express', 'order.express is null', ''],
+]) {
+  test(`the condition ${condition} names its reason, and keeps its words in edition 5`, () => {
+    const causeIn = (more) => {
+      const message = messageOf(start(`{ choose: [{ when: '=${condition}', steps: [end] }] }`, more));
+      return /neither true nor false, because (.*) \(expression/.exec(message)[1];
+    };
+    assert.deepEqual(
+      [causeIn(), causeIn(manifest(5, '\nstrict-conditions: true'))],
+      [earlier + added, earlier],
+    );
   });
 }
 
