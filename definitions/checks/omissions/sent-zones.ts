@@ -13,6 +13,7 @@ import {
 } from '../../model/variables/reads-and-writes.ts';
 import { warning, type ProcessCheck } from '../lint/lint-check.ts';
 import { registeredAliasesOf } from '../lint/registered-aliases.ts';
+import { callOf } from '../nulls/guards.ts';
 
 const EFFECT =
   'this step sends a date and time with the name of its zone, as in 17:00:00@Europe/Berlin, which other programs cannot read, and not with its offset';
@@ -28,7 +29,7 @@ function keysWithZones(process: ProcessDefinition): readonly Finding[] {
   if (aliases.length === 0 || nodesSendingZones(process).length === 0) return [];
   const zoned = zonedVariables([...process.nodes.values()].flatMap((node) => readsAndWrites(node).writes));
   const spellsZone = (tree: Expression): boolean =>
-    (isCallOf(tree, 'string') && childExpressions(tree).some((part) => isZoned(part, zoned))) ||
+    (callOf(tree)[0] === 'string' && childExpressions(tree).some((part) => isZoned(part, zoned))) ||
     childExpressions(tree).some(spellsZone);
   const keys = new Set(aliases.map(({ expression }) => expression));
   // Such a text elsewhere may be what the other side returns.
@@ -39,10 +40,6 @@ function keysWithZones(process: ProcessDefinition): readonly Finding[] {
       const message = `the key ${quoteText(name)} has a time with the name of its zone, but that time is sent with its offset, so a message that returns it does not match; send the key itself, as the text that string() makes`;
       return { ...warning('SUTRA.LINT.ALIAS_NEVER_MATCHES', place, message), countsFrom: 6 };
     });
-}
-
-function isCallOf(tree: Expression, name: string): boolean {
-  return tree.kind === 'invocation' && tree.callee.kind === 'name' && tree.callee.name === name;
 }
 
 export function nodesSendingZones({ nodes, rules }: ProcessDefinition): readonly FlowNode[] {
@@ -90,7 +87,7 @@ function isZoned(tree: Expression, variables: ReadonlySet<string>): boolean {
       if (tree.operator === '-') return check(tree.left) && /^-?P/.test(literalIn(tree.right));
       return tree.operator === '+' && (check(tree.left) || check(tree.right));
     case 'invocation':
-      return isCallOf(tree, 'date and time') && /@|^[A-Z][a-z]+\//.test(literalIn(tree));
+      return callOf(tree)[0] === 'date and time' && /@|^[A-Z][a-z]+\//.test(literalIn(tree));
     default:
       return false;
   }

@@ -5,6 +5,7 @@ import { constantOf } from '../../model/constant-values.ts';
 import type { FlowNode, TimerDefinition, UserTask } from '../../model/model.ts';
 import { assumesUtc } from '../../model/time/timer-text.ts';
 import { labelOf, warning, type ProcessCheck } from '../lint/lint-check.ts';
+import { callOf } from '../nulls/guards.ts';
 
 const CODE = 'SUTRA.LINT.ZONE_MISSING';
 const REMEDY = 'write a time with its zone or offset, such as 17:00:00@Europe/Berlin or 17:00:00Z';
@@ -65,18 +66,17 @@ function lacksZone(tree: Expression): boolean {
       return endsWithoutZone(tree.text);
     case 'invocation': {
       const last = tree.arguments.kind === 'positional' ? tree.arguments.values.at(-1) : undefined;
-      return isCallOf(tree, 'date and time', 'date', 'time') && last !== undefined && lacksZone(last);
+      return (
+        ['date and time', 'date', 'time'].includes(callOf(tree)[0]) && last !== undefined && lacksZone(last)
+      );
     }
     case 'arithmetic': {
       const { operator, left, right } = tree;
-      const addsDuration = isCallOf(right, 'duration') || (right.kind === 'at' && right.text.startsWith('P'));
+      const addsDuration =
+        callOf(right)[0] === 'duration' || (right.kind === 'at' && right.text.startsWith('P'));
       return addsDuration ? lacksZone(left) : operator === '+' && lacksZone(right);
     }
     default:
       return false;
   }
-}
-
-function isCallOf(tree: Expression, ...names: readonly string[]): boolean {
-  return tree.kind === 'invocation' && tree.callee.kind === 'name' && names.includes(tree.callee.name);
 }

@@ -9,6 +9,7 @@ import type { PlacedWrite, Point } from '../../model/variables/write-graph.ts';
 import { labelOf, warning } from '../lint/lint-check.ts';
 import { endsItsScope } from '../lint/unjoined-branches.ts';
 import { takesMessage } from '../lint/waiting-nodes.ts';
+import { callOf } from '../nulls/guards.ts';
 import type { ProcessPaths } from './process-paths.ts';
 
 /** With others, such as `max` or `union`, a second time changes nothing. */
@@ -77,8 +78,7 @@ function addsUp(write: PlacedWrite | null, name: string): boolean {
   if (expression === null) return false;
   const { names, tree } = expression;
   const target = write?.path[0] ?? name;
-  const called = tree.kind === 'invocation' && tree.callee.kind === 'name' ? tree.callee.name : '';
-  const grows = tree.kind === 'arithmetic' || GROWING.test(called);
+  const grows = tree.kind === 'arithmetic' || GROWING.test(callOf(tree)[0]);
   return grows && target !== name && names.includes(target) && names.includes(name);
 }
 

@@ -7,7 +7,8 @@
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { CompiledExpression } from '../../feel.ts';
-import { argumentValues, type ComparisonOperator, type Expression } from '../../feel/ast.ts';
+import type { ComparisonOperator, Expression } from '../../feel/ast.ts';
+import { callOf } from '../nulls/guards.ts';
 import { constantsIn, readConstantTests } from './constant-tests.ts';
 import type { DeclaredType } from './declared-types.ts';
 import { axisOf, type Axis } from './table-space.ts';
@@ -55,8 +56,8 @@ export function axesOfRows(rows: readonly Row[], type = NO_TYPE): readonly Axis[
 function rowsWhere(translated: Expression, isTrue: boolean, source: string): readonly Row[] {
   const node = asWritten(translated);
   if (node.kind === 'boolean') return node.value === isTrue ? [[]] : [];
-  const [denied] = argumentsOfCall(node, 'not');
-  if (denied !== undefined) return rowsWhere(denied, !isTrue, source);
+  const [called, denied] = callOf(node);
+  if (called === 'not' && denied !== undefined) return rowsWhere(denied, !isTrue, source);
   if (node.kind === 'comparison' && node.right.kind === 'boolean' && isTest(node.left)) {
     const isEqual = (node.operator === '=') === isTrue;
     // `(a > 1) != true` also holds for null, for which the last row stands.
@@ -74,7 +75,7 @@ function rowsWhere(translated: Expression, isTrue: boolean, source: string): rea
 
 function isTest(node: Expression): boolean {
   const kinds = ['comparison', 'between', 'in', 'conjunction', 'disjunction'];
-  return kinds.includes(node.kind) || argumentsOfCall(node, 'not').length > 0;
+  return kinds.includes(node.kind) || callOf(node)[0] === 'not';
 }
 
 /** A comparison with null is a test of true and false, because the axis of a constant need not be covered at null. */
@@ -129,17 +130,12 @@ function cellOf(operand: Expression, kind: string, test: string, source: string)
 
 /** Removes the type conversions that the translation of JUEL has put around a condition. */
 function asWritten(node: Expression): Expression {
-  const [converted] = argumentsOfCall(node, 'juelBoolean');
-  if (converted !== undefined) return asWritten(converted);
+  const [called, left, sign, right] = callOf(node);
+  if (called === 'juelBoolean' && left !== undefined) return asWritten(left);
   if (node.kind === 'comparison')
     return { ...node, left: asWritten(node.left), right: asWritten(node.right) };
-  const [left, sign, right] = argumentsOfCall(node, 'juelCompare');
+  if (called !== 'juelCompare') return node;
   const operator = Object.values(MIRRORED).find((each) => sign?.kind === 'string' && each === sign.value);
   if (left === undefined || right === undefined || operator === undefined) return node;
   return { kind: 'comparison', operator, left, right, from: node.from, to: node.to };
-}
-
-function argumentsOfCall(node: Expression, name: string): readonly Expression[] {
-  const isCall = node.kind === 'invocation' && node.callee.kind === 'name' && node.callee.name === name;
-  return isCall ? argumentValues(node.arguments) : [];
 }
