@@ -190,7 +190,7 @@ export const definitionsCodes = {
     'Correct the caller, or the inputs and the result of the process.',
   ),
   'SUTRA.PACKAGE.TYPES_NOT_FOLLOWED': mistake(
-    'A warning that never affects the exit code: following all types, paths or rules would take too long, so some checks were cut short.',
+    'Advice: following all types, paths or rules would take too long, so some checks were cut short.',
     'Split the largest process into processes that call each other.',
   ),
   'SUTRA.PACKAGE.MODEL_MISSING': mistake(

@@ -22,7 +22,7 @@ interface LostStep {
 const MAX_LISTED = 5;
 
 export const checkLostUndoSteps: LintCheck = (model) => {
-  const facts = new PackageFacts(model);
+  const facts = PackageFacts.forCheck(model);
   return [...model.processes.values()].flatMap((caller) => {
     const interruptionsOf = interruptionsIn(caller);
     return [...caller.nodes.values()].flatMap((call) => {

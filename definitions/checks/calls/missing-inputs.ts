@@ -15,7 +15,7 @@ import { VariableTypes } from '../types/variable-types.ts';
 const ENGINE_NAMES = /^(?:header|event|loopCounter|numberOf\w*Instances)$/;
 
 export const checkMissingInputs: LintCheck = (model) => {
-  const facts = new PackageFacts(model);
+  const facts = PackageFacts.forCheck(model, 'an input that a flow lacks');
   const typesOf = VariableTypes.ofPackage(facts);
   return [...model.processes.values()]
     .filter(({ inputs, place }) => inputs === undefined && /\.ya?ml$/i.test(place.file ?? ''))

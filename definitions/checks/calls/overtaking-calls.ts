@@ -9,11 +9,13 @@ import { isActivity, type FlowNode, type ProcessDefinition } from '../../model/m
 import type { PackageModel } from '../../model/package-model.ts';
 import { nextNodesOf, nodesOf } from '../../model/paths.ts';
 import { calledIdsOf } from '../lint/called-processes.ts';
-import { warning } from '../lint/lint-check.ts';
-import { flowsOf, reachableFrom, scopesOf, type ScopeGraph } from '../lint/scope-graph.ts';
+import { gaveUp, warning } from '../lint/lint-check.ts';
+import { flowsOf, placeOf, reachableFrom, scopesOf, type ScopeGraph } from '../lint/scope-graph.ts';
 
 /** The search of a scope passes at most this many nodes. The number is a guess at half a second. */
 const MAX_WORK = 1_000_000;
+const TOO_LARGE =
+  'There are too many branches here for lint to tell whether calls can overtake each other; add stable-keys: true to package.yaml';
 const WAITING: ReadonlySet<FlowNode['kind']> = new Set(['userTask', 'receiveTask', 'intermediateCatchEvent']);
 
 /** Describes a node, with all that is inside it, or a group of nodes. */
@@ -28,14 +30,16 @@ const NO_TRAFFIC: Traffic = { sends: false, waits: false, sendsAfterWait: false 
 /** Reports only the first place, because one key mends the whole package. */
 export function checkOvertakingCalls(model: PackageModel): readonly Finding[] {
   const search = new TrafficSearch(model);
+  const unsearched: Finding[] = [];
   for (const scope of [...model.processes.values()].flatMap(scopesOf)) {
     const node = search.findOvertaking(scope);
-    if (node === undefined) continue;
+    if (node === null) unsearched.push(gaveUp(placeOf(scope), TOO_LARGE));
+    if (node === undefined || node === null) continue;
     const message =
       'Calls can overtake each other here, so after a restore of the database one may get the idempotency key of another; add stable-keys: true to package.yaml';
     return [warning('SUTRA.LINT.KEYS_NOT_STABLE', node.place, message)];
   }
-  return [];
+  return unsearched;
 }
 
 class TrafficSearch {
@@ -46,7 +50,8 @@ class TrafficSearch {
     this.#model = model;
   }
 
-  findOvertaking(scope: ScopeGraph): FlowNode | undefined {
+  /** Returns null if the search gives up. */
+  findOvertaking(scope: ScopeGraph): FlowNode | null | undefined {
     let work = 0;
     for (const node of scope.nodes.values()) {
       if (this.#runsOvertake(scope.process, node)) return node;
@@ -54,7 +59,7 @@ class TrafficSearch {
       work += firstIds.length * scope.nodes.size;
       if (work <= MAX_WORK && this.#branchesOvertake(scope, node, firstIds)) return node;
     }
-    return undefined;
+    return work > MAX_WORK ? null : undefined;
   }
 
   #runsOvertake(process: ProcessDefinition, node: FlowNode): boolean {

@@ -12,10 +12,31 @@
  */
 import type { FlowNode } from '../../model/model.ts';
 import { linkTargetsOf } from '../../model/paths.ts';
-import { boundariesOf, flowsOf, type ScopeGraph } from './scope-graph.ts';
+import { gaveUp, type ProcessCheck } from './lint-check.ts';
+import { boundariesOf, flowsOf, placeOf, scopesOf, type ScopeGraph } from './scope-graph.ts';
 
 /** Memory and time grow with the square of the number of places. This many take about half a second. */
-export const MAX_PLACES = 1_200;
+const MAX_PLACES = 1_200;
+
+/** Speaks for all checks that get no `Concurrency`. They have no question about a scope that has only one token and undoes nothing. */
+export const checkScopeSizes: ProcessCheck = (process) =>
+  scopesOf(process).flatMap((scope) => {
+    if (placeCountOf(scope) <= MAX_PLACES || ![...scope.nodes.values()].some(dependsOnPairs)) return [];
+    const message =
+      'There are too many steps here for lint to tell which run at the same time, so it may miss a join that never fires, or work that is not undone';
+    return gaveUp(placeOf(scope), message);
+  });
+
+function dependsOnPairs(node: FlowNode): boolean {
+  if (node.kind === 'exclusiveGateway' || node.kind === 'eventBasedGateway') return false;
+  if (node.kind === 'parallelGateway' || node.outgoing.length > 1) return true;
+  if (node.kind === 'boundaryEvent') return !node.isInterrupting;
+  return 'results' in node && node.results.some(({ kind }) => kind === 'compensation');
+}
+
+function placeCountOf({ nodes }: ScopeGraph): number {
+  return [...nodes.values()].reduce((count, { outgoing }) => count + 1 + outgoing.length, 0);
+}
 
 interface Move {
   readonly inputs: readonly number[];
@@ -39,13 +60,10 @@ export class Concurrency {
 
   /**
    * @param passing parallel gateways that let each token pass by itself, as if they joined nothing
-   * @returns null when the scope is too large
+   * @returns null when the scope is too large, which `checkScopeSizes` reports
    */
   static of(scope: ScopeGraph, passing: ReadonlySet<string> = new Set()): Concurrency | null {
-    const placeCount = [...scope.nodes.values()].reduce(
-      (count, { outgoing }) => count + 1 + outgoing.length,
-      0,
-    );
+    const placeCount = placeCountOf(scope);
     return placeCount > MAX_PLACES ? null : new Concurrency(scope, placeCount, passing);
   }
 

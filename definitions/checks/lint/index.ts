@@ -30,9 +30,11 @@ import { checkPaths } from '../paths/check-paths.ts';
 import { checkMeetingPaths } from '../paths/meeting-paths.ts';
 import { checkMissingEnds } from '../paths/missing-ends.ts';
 import { checkIdleCases, checkMissingCases } from '../tables/check-choices.ts';
+import { PackageFacts } from '../types/package-facts.ts';
 import { checkBoundaryHosts } from './boundary-hosts.ts';
 import { checkBudgets } from './budgets.ts';
 import { checkAliases } from './colliding-aliases.ts';
+import { checkScopeSizes } from './concurrency.ts';
 import { checkConstantDedupKeys } from './constant-dedup-keys.ts';
 import { checkConstantTimers, checkInterruptingCycles, checkMonthsInTimes } from './constant-timers.ts';
 import { checkDeadEnds } from './dead-ends.ts';
@@ -40,7 +42,7 @@ import { checkDeadJoins } from './dead-joins.ts';
 import { checkErrorCodes } from './error-codes.ts';
 import { checkIdleAttributes, checkIdleKeys } from './idle-attributes.ts';
 import { checkCalledCompensation, checkCompensation } from './idle-compensation.ts';
-import type { LintCheck, LintContext, ProcessCheck } from './lint-check.ts';
+import { gaveUp, type LintCheck, type LintContext, type ProcessCheck } from './lint-check.ts';
 import { checkMergedResults } from './merged-results.ts';
 import { checkMessageWaits } from './message-waits.ts';
 import { checkMissingDefaults } from './missing-defaults.ts';
@@ -59,6 +61,7 @@ const processChecks: readonly ProcessCheck[] = [
   checkIdleCases,
   checkDeadEnds,
   checkMissingEnds,
+  checkScopeSizes,
   checkDeadJoins,
   checkUnjoinedBranches,
   checkMeetingPaths,
@@ -119,5 +122,12 @@ export function lintModel(model: PackageModel, context: LintContext): readonly F
     ...checkConstantDedupKeys(model, context),
   ];
   const { samples = [], reported = [] } = context;
-  return [...findings, ...checkNames(model, samples, [...reported, ...findings]).map(inFlowWords)];
+  const ofNames = checkNames(model, samples, [...reported, ...findings]).map(inFlowWords);
+  return [...findings, ...ofNames, ...spentBudgetsOf(model)];
+}
+
+function spentBudgetsOf(model: PackageModel): readonly Finding[] {
+  const missed = [...PackageFacts.forCheck(model).missed].join(', or ');
+  const message = `The processes are too large for lint to follow all their paths, so it may miss ${missed}`;
+  return missed === '' ? [] : [gaveUp({}, message)];
 }

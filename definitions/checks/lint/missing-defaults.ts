@@ -6,7 +6,7 @@
 import type { Finding } from '../../../base/engine-error.ts';
 import type { FlowNode, ProcessDefinition } from '../../model/model.ts';
 import { isExhaustive } from '../tables/exhaustive-conditions.ts';
-import { labelOf, warning, type ProcessCheck } from './lint-check.ts';
+import { gaveUp, labelOf, warning, type ProcessCheck } from './lint-check.ts';
 import { flowsOf } from './scope-graph.ts';
 
 export const checkMissingDefaults: ProcessCheck = (process) =>
@@ -17,7 +17,12 @@ function findingAt(process: ProcessDefinition, node: FlowNode): Finding | null {
   const flows = flowsOf(process, node.outgoing);
   const conditions = flows.flatMap(({ condition }) => condition ?? []);
   if (flows.length === 0 || conditions.length < flows.length) return null;
-  if (isExhaustive(conditions)) return null;
+  const isComplete = isExhaustive(conditions);
+  if (isComplete === true) return null;
+  if (isComplete === null) {
+    const message = `${labelOf(node)} has too many conditions for lint to tell whether one always holds; add a default flow`;
+    return gaveUp(node.place, message);
+  }
   const takesDefault = 'defaultFlowId' in node;
   const remedy = takesDefault
     ? 'add a default flow'

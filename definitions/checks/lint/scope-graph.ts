@@ -4,6 +4,7 @@
  * No flow leaves a scope, so each scope can be analysed alone. A boundary event follows its activity, and a catching link event
  * follows the events that throw to it. Compensation activities and event sub-processes are left out, because they have no flows.
  */
+import type { Place } from '../../../base/engine-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { isActivity, type FlowNode, type ProcessDefinition, type SequenceFlow } from '../../model/model.ts';
 import { linkTargetsOf } from '../../model/paths.ts';
@@ -70,6 +71,10 @@ function triggeredStartsOf(process: ProcessDefinition): readonly (readonly strin
     const targetIds = flowsOf(process, node.outgoing).map(({ targetId }) => targetId);
     return node.isParallel ? [targetIds] : targetIds.map((targetId) => [targetId]);
   });
+}
+
+export function placeOf({ process, id }: ScopeGraph): Place {
+  return (process.nodes.get(id) ?? process).place;
 }
 
 export function flowsOf({ flows }: ProcessDefinition, ids: readonly string[]): readonly SequenceFlow[] {

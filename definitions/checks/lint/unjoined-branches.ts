@@ -8,10 +8,18 @@
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import type { ConditionalGateway, FlowNode, ProcessDefinition, SubProcess } from '../../model/model.ts';
-import { labelOf, warning, type ProcessCheck } from './lint-check.ts';
-import { flowsOf, reachableFrom, scopesOf, successorsOf, thatReach, type ScopeGraph } from './scope-graph.ts';
+import { gaveUp, labelOf, warning, type ProcessCheck } from './lint-check.ts';
+import {
+  flowsOf,
+  placeOf,
+  reachableFrom,
+  scopesOf,
+  successorsOf,
+  thatReach,
+  type ScopeGraph,
+} from './scope-graph.ts';
 
-/** A scope whose search needs more steps gets no findings. The number is a guess at half a second. */
+/** A scope whose search needs more steps is not searched. The number is a guess at half a second. */
 const MAX_WORK = 20_000_000;
 
 export const checkUnjoinedBranches: ProcessCheck = (process) =>
@@ -54,7 +62,11 @@ function findingsIn(scope: ScopeGraph): readonly Finding[] {
     node.kind === 'exclusiveGateway' && node.incoming.length > 1 ? [node] : [],
   );
   const branchCount = splits.reduce((count, { targets }) => count + targets.length, 0);
-  if (branchCount * merges.length * nodes.length > MAX_WORK) return [];
+  if (branchCount * merges.length * nodes.length > MAX_WORK) {
+    const message =
+      'There are too many branches here for lint to follow, so it may miss some that an exclusive gateway joins';
+    return [gaveUp(placeOf(scope), message)];
+  }
   return merges.flatMap((merge) => {
     const repeated = repeatedAfter(scope, merge);
     if (repeated === null || endsScope(scope, merge)) return [];

@@ -50,7 +50,7 @@ export function checkNames(
 }
 
 function* suspectsOf(model: PackageModel, samples: readonly Sample[]): Generator<Suspect> {
-  const facts = new PackageFacts(model);
+  const facts = PackageFacts.forCheck(model, 'a misspelt name');
   const processes = [...model.processes.values()].map(VariableTypes.ofPackage(facts));
   const spellings = new Spellings();
   confirmSamples(spellings, samples);

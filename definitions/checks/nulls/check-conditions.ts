@@ -22,7 +22,7 @@ interface PlacedCondition {
 
 export const checkNullConditions: LintCheck = (model) => {
   if (model.isOriginalFormat === true) return [];
-  const facts = new PackageFacts(model);
+  const facts = PackageFacts.forCheck(model);
   const nulls = new VariableNulls(facts);
   const findings = [...model.processes.values()].flatMap((process) =>
     [...process.nodes.values()].flatMap((node) =>

@@ -29,7 +29,7 @@ const MAX_DEPTH = 3;
 
 export const checkNullValues: LintCheck = (model) => {
   if (model.isOriginalFormat === true) return [];
-  const facts = new PackageFacts(model);
+  const facts = PackageFacts.forCheck(model, 'a value that can be null');
   const typesOf = VariableTypes.ofPackage(facts);
   const nulls = new VariableNulls(facts);
   return [...model.processes.values()].flatMap((process) =>

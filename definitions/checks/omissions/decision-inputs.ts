@@ -18,7 +18,7 @@ interface Names {
 
 export const checkDecisionInputs: LintCheck = (model) => {
   if (model.isOriginalFormat === true) return [];
-  const typesOf = VariableTypes.ofPackage(new PackageFacts(model));
+  const typesOf = VariableTypes.ofPackage(PackageFacts.forCheck(model, 'an input that a decision lacks'));
   return [...model.processes.values()].flatMap((process) => {
     const tasks = [...process.nodes.values()].flatMap((node) =>
       node.kind === 'businessRuleTask' && hasKnownDecision(node) ? [node] : [],

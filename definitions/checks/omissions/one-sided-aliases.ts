@@ -33,7 +33,7 @@ interface WaitKey extends MessageTrigger {
 
 export const checkOneSidedAliases: LintCheck = (model, context) => {
   const keys = [...model.processes.values()].flatMap(waitKeysOf);
-  const typesOf = VariableTypes.ofPackage(new PackageFacts(model));
+  const typesOf = VariableTypes.ofPackage(PackageFacts.forCheck(model, 'a key that never matches'));
   const readable = keys.filter(({ alias, source }) => isComputedFromMessage(alias, source.variable));
   const valueless = new Set(
     keys.filter((key) => readsOnlyMessage(key, typesOf(key.process))).map(({ alias }) => alias),

@@ -1,6 +1,6 @@
-/** Runs the checks that follow values along the paths of a process. They share one budget, and say so when it is spent. */
+/** Runs the checks that follow values along the paths of a process. They share one budget. */
 import type { Finding } from '../../../base/engine-error.ts';
-import { gaveUp, type LintCheck } from '../lint/lint-check.ts';
+import type { LintCheck } from '../lint/lint-check.ts';
 import { PackageFacts } from '../types/package-facts.ts';
 import { VariableTypes } from '../types/variable-types.ts';
 import { checkGrowingLists } from './growing-lists.ts';
@@ -25,7 +25,7 @@ const checks: readonly PathCheck[] = [
 export const checkPaths: LintCheck = (model) => {
   // In the original format, a call's mappings read its answer under a name that no variable has.
   if (model.isOriginalFormat === true) return [];
-  const facts = new PackageFacts(model);
+  const facts = PackageFacts.forCheck(model, 'a value that is lost or not set');
   const findings: Finding[] = [];
   for (const types of [...model.processes.values()].map(VariableTypes.ofPackage(facts))) {
     const paths = new ProcessPaths(types);
@@ -33,10 +33,5 @@ export const checkPaths: LintCheck = (model) => {
       for (const finding of check(paths)) if (!facts.isExhausted) findings.push(finding);
     }
   }
-  return facts.isExhausted ? [...findings, tooLarge] : findings;
+  return findings;
 };
-
-const tooLarge = gaveUp(
-  {},
-  'The processes are too large for lint to follow all their paths, so it may miss a value that is lost or not set',
-);

@@ -5,20 +5,20 @@
  * Boundary events on the way are not followed, because branches often share the handling of their failures.
  */
 import type { Finding } from '../../../base/engine-error.ts';
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import { exitOf } from '../../model/exits.ts';
 import type { FlowNode, ProcessDefinition, SequenceFlow } from '../../model/model.ts';
 import { nodesOf, successorsOf } from '../../model/paths.ts';
-import { overlap, readsIn } from '../../model/variables/accesses.ts';
+import { readsIn } from '../../model/variables/accesses.ts';
 import { Concurrency } from '../lint/concurrency.ts';
-import { gaveUp, labelOf, warning, type ProcessCheck } from '../lint/lint-check.ts';
-import { flowsOf, reachableFrom, scopesOf, type ScopeGraph } from '../lint/scope-graph.ts';
+import { GAVE_UP, gaveUp, labelOf, warning, type ProcessCheck } from '../lint/lint-check.ts';
+import { flowsOf, placeOf, reachableFrom, scopesOf, type ScopeGraph } from '../lint/scope-graph.ts';
 import { checkUnjoinedBranches, endsItsScope, isDone, isRace } from '../lint/unjoined-branches.ts';
 
 /** A scope with more forks times nodes is not searched. This many take about half a second. */
 const MAX_WORK = 1_000_000;
-/** These bound two searches that are quadratic. No model that people draw comes near them. */
+/** This bounds a search that is quadratic. No model that people draw comes near it. */
 const MAX_MEETINGS = 100;
-const MAX_READS = 200;
 
 interface Fork {
   /** A token splits here. A boundary event that does not interrupt splits the token of its activity. */
@@ -34,7 +34,7 @@ export const checkMeetingPaths: ProcessCheck = (process) => {
   const findings = scopesOf(process).flatMap(findingsIn);
   if (findings.length === 0) return [];
   const reported = new Set(checkUnjoinedBranches(process).map(({ place }) => place));
-  return findings.filter(({ place }) => !reported.has(place));
+  return findings.filter(({ code, place }) => code === GAVE_UP || !reported.has(place));
 };
 
 function findingsIn(scope: ScopeGraph): readonly Finding[] {
@@ -62,10 +62,10 @@ function findingsIn(scope: ScopeGraph): readonly Finding[] {
   return [...findings.values()].filter((finding) => finding !== null);
 }
 
-function tooLarge({ process }: ScopeGraph): Finding {
+function tooLarge(scope: ScopeGraph): Finding {
   const message =
-    'The process has too many branches for lint to follow, so it may miss paths that meet without a join';
-  return gaveUp(process.place, message);
+    'There are too many branches here for lint to follow, so it may miss paths that meet without a join';
+  return gaveUp(placeOf(scope), message);
 }
 
 function branchesAt(process: ProcessDefinition, node: FlowNode): Fork['branches'] {
@@ -89,9 +89,13 @@ function hostOf({ nodes }: ProcessDefinition, node: FlowNode): FlowNode | undefi
 /** Conditions on the same value are taken to exclude each other. */
 function areIndependent(flows: readonly SequenceFlow[]): boolean {
   const reads = flows.flatMap((flow) => readsIn(flow.condition).map(({ path }) => ({ flow, path })));
-  return (
-    reads.length <= MAX_READS &&
-    !reads.some((one) => reads.some(({ flow, path }) => flow !== one.flow && overlap(path, one.path)))
+  const readers = new Map<string, Set<SequenceFlow>>();
+  for (const { flow, path } of reads) getOrAdd(readers, path.join('.'), () => new Set()).add(flow);
+  return reads.every(({ flow, path }) =>
+    path.every((_, index) => {
+      const found = readers.get(path.slice(0, index + 1).join('.'));
+      return found === undefined || (found.size === 1 && found.has(flow));
+    }),
   );
 }
 

@@ -208,7 +208,7 @@ class Search {
       if (!this.#unwritten.has(graph.at(targetId).entry)) return false;
       if (condition !== null || conditions.length < 2) return true;
       // Several cases without a step for the rest are taken to cover all values.
-      return process.nodes.get(targetId)?.incoming.length === 1 && !isExhaustive(conditions);
+      return process.nodes.get(targetId)?.incoming.length === 1 && isExhaustive(conditions) === false;
     });
     return (
       skips &&

@@ -60,11 +60,10 @@ function idleCasesOf({ gateway, cases }: Choice): readonly Finding[] {
   const canWin = new Set(possible.filter((row) => !hidden.has(row)).map((row) => owners[row]));
   return tested.flatMap((each) => {
     const { flow, rows } = each;
-    if (
-      rows.length > 1 &&
-      isAboutOneOperand(rows) &&
-      coversAll(rows, ({ scale }) => [[0, scale.nullClass]])
-    ) {
+    const alwaysHolds =
+      rows.length > 1 && isAboutOneOperand(rows) && coversAll(rows, ({ scale }) => [[0, scale.nullClass]]);
+    if (alwaysHolds === null) return tooManyCases(flow);
+    if (alwaysHolds) {
       const message = `This condition holds for every value of ${rows[0]?.[0]?.name ?? ''}; join its parts with \`and\` in place of \`or\``;
       return warning('SUTRA.LINT.TEST_ALWAYS_PASSES', flow.place, message);
     }
@@ -76,7 +75,7 @@ function idleCasesOf({ gateway, cases }: Choice): readonly Finding[] {
   });
 }
 
-function tooManyCases({ place }: FlowNode): Finding {
+function tooManyCases({ place }: FlowNode | SequenceFlow): Finding {
   const message =
     'This choice has too many conditions for lint to compare, so it may miss a case that is never taken';
   return gaveUp(place, message);
@@ -89,7 +88,7 @@ function isAboutOneOperand(rows: readonly Row[]): boolean {
 }
 
 export const checkMissingCases: LintCheck = (model) => {
-  const typesOf = VariableTypes.ofPackage(new PackageFacts(model));
+  const typesOf = VariableTypes.ofPackage(PackageFacts.forCheck(model, 'a value that no case takes'));
   return [...model.processes.values()].flatMap((process) =>
     choicesIn(process).flatMap((choice) => missingCasesOf(choice, () => typesOf(process))),
   );
@@ -109,7 +108,11 @@ function missingCasesOf(choice: Choice, typesOf: () => VariableTypes): readonly 
   // A value that is compared only with whole numbers may be a count.
   const mayBeWhole = limits.name === '' && rows.flat().every(({ test }) => !/\d\.\d/.test(test));
   const [axis] = axesOfRows(rows, mayBeWhole ? { ...limits, name: 'integer' } : limits) ?? [];
-  if (axis === undefined) return [];
+  if (axis === undefined || axis.isTooLarge) {
+    const message =
+      'This choice has too many values for lint to compare, so it may miss one that no case takes';
+    return [gaveUp(gateway.place, message)];
+  }
   const missing = suspectValuesOf(choice, axis, types.graph.process).map((value) => axis.scale.names[value]);
   if (missing.length === 0) return [];
   const values = missing.slice(0, MAX_LISTED).join(' or ') + (missing.length > MAX_LISTED ? ' and more' : '');

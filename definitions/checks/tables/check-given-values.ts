@@ -28,7 +28,9 @@ export type Uses = ReadonlyMap<TableInput, readonly Use[]>;
 export function usesOfColumns(model: PackageModel): Uses {
   const uses = new Map<TableInput, Use[]>();
   if (model.isOriginalFormat === true) return uses;
-  const typesOf = VariableTypes.ofPackage(new PackageFacts(model));
+  const typesOf = VariableTypes.ofPackage(
+    PackageFacts.forCheck(model, 'a value that a table lacks or is never given'),
+  );
   for (const process of model.processes.values()) {
     for (const task of process.nodes.values()) {
       for (const column of givenColumnsOf(task)) {

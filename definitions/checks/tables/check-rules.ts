@@ -27,6 +27,7 @@ export function* checkRules(table: DecisionTable, axes: readonly Axis[]): Genera
       yield warning('SUTRA.LINT.RULE_NEVER_MATCHES', rule.place, message);
     } else rules.push(index);
   }
+  if (axes.some(({ isTooLarge }) => isTooLarge)) yield tooManyRegions(table);
   const space = { table, axes, rules };
   const { hitPolicy } = table;
   if (hitPolicy === 'UNIQUE' || hitPolicy === 'ANY') yield* overlaps(space);

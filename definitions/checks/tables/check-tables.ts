@@ -6,7 +6,7 @@ import { anyType } from '../../feel/check/static-type.ts';
 import { messageTriggersOf, type ProcessDefinition } from '../../model/model.ts';
 import { expressionsOf, readsAndWrites } from '../../model/variables/reads-and-writes.ts';
 import { checkMonths } from '../expressions/misread-constants.ts';
-import type { LintCheck } from '../lint/lint-check.ts';
+import { GAVE_UP, type LintCheck } from '../lint/lint-check.ts';
 import {
   bareWordsOf,
   columnsOf,
@@ -86,7 +86,7 @@ export function checkTables(
 }
 
 function isGivingUp({ code }: Finding): boolean {
-  return code === 'SUTRA.PACKAGE.TYPES_NOT_FOLLOWED';
+  return code === GAVE_UP;
 }
 
 function fill(findings: Finding[], more: Iterable<Finding>): void {

@@ -12,14 +12,14 @@ const TRUTHS = [
 ];
 const TRUTH = /"(?:true|false|yes|no)"/gi;
 
-/** A value is taken not to be null, unless a condition asks whether it is. Conditions that are too many to compare count as complete. */
-export function isExhaustive(conditions: readonly CompiledExpression[]): boolean {
+/** A value is taken not to be null, unless a condition asks whether it is. Returns null if they are too many to compare. */
+export function isExhaustive(conditions: readonly CompiledExpression[]): boolean | null {
   const rows = conditions
     .flatMap(rowsOf)
     .map((row) =>
       row.map((cell) => ({ ...cell, test: cell.test.replace(TRUTH, (word) => word.toLowerCase()) })),
     );
-  return coversAll(rows, valuesButNull) !== false;
+  return coversAll(rows, valuesButNull);
 }
 
 function valuesButNull({ scale: { names, nullClass } }: Axis): Spans {

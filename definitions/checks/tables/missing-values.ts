@@ -43,7 +43,7 @@ export function* missingValues(
     }
     if (search.hasGivenUp) break;
   }
-  if (search.hasGivenUp) yield null;
+  if (search.hasGivenUp || judged.some(({ isTooLarge }) => isTooLarge)) yield null;
 }
 
 function leftOut(

@@ -20,6 +20,8 @@ export interface Axis {
   readonly expected: Spans;
   /** The values are true and false, or those of an enumeration. */
   readonly isListed: boolean;
+  /** The column allows too many separate values, so all its entries count as computed. */
+  readonly isTooLarge: boolean;
   /** There is one entry for each rule. */
   readonly entries: readonly Entry[];
 }
@@ -114,7 +116,8 @@ export function axisOf({ name, type, cells }: Columns, isDependent = false): Axi
       : null;
   };
   const listed = classesOf(limits);
-  const isKnown = !isDependent && listed !== null && listed.length <= MAX_ALLOWED_SPANS;
+  const isTooLarge = listed !== null && listed.length > MAX_ALLOWED_SPANS;
+  const isKnown = !isDependent && listed !== null && !isTooLarge;
   // The engine lets null pass whatever is allowed.
   const allowed = isKnown ? complement(complement(listed, scale.nullClass)) : EVERYTHING;
   const entries = cells.map((texts): Entry => {
@@ -129,5 +132,6 @@ export function axisOf({ name, type, cells }: Columns, isDependent = false): Axi
   const isListed =
     kind === 'boolean' ||
     limits.some((text) => tests.get(text)?.isNegated === false && !hasRange(tests.get(text) ?? null));
-  return { name, scale, expected: namesNull ? allowed : intersection(allowed, notNull), isListed, entries };
+  const expected = namesNull ? allowed : intersection(allowed, notNull);
+  return { name, scale, expected, isListed, isTooLarge, entries };
 }

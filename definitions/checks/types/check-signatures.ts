@@ -12,6 +12,7 @@ import {
 import { offersAllVariables } from '../../model/variables/reads-and-writes.ts';
 import { mayBeNull, nameProblems, type InputDeclaration } from '../../model/variables/signature.ts';
 import { calledIdsOf } from '../lint/called-processes.ts';
+import { gaveUp } from '../lint/lint-check.ts';
 import { Comparison } from './check-inputs.ts';
 import { PackageFacts, type TypedParts } from './package-facts.ts';
 import { VariableTypes } from './variable-types.ts';
@@ -21,7 +22,8 @@ export function* checkSignatures(
   parts: TypedParts,
   folders: TypedParts['schemas'],
 ): Steps<readonly Finding[]> {
-  const typesOf = VariableTypes.ofPackage(new PackageFacts(parts));
+  const facts = new PackageFacts(parts);
+  const typesOf = VariableTypes.ofPackage(facts);
   const findings: Finding[] = [];
   for (const process of parts.processes.values()) {
     for (const input of process.inputs?.values() ?? []) findings.push(...checkSchema(input, folders));
@@ -36,7 +38,9 @@ export function* checkSignatures(
       }
     }
   }
-  return findings;
+  const message =
+    'The processes are too large for lint to follow all their types, so it may miss an input of the wrong type';
+  return facts.isExhausted ? [...findings, gaveUp({}, message)] : findings;
 }
 
 function mismatches(

@@ -17,15 +17,31 @@ const MAX_WORK = 4_000_000;
 /** Nothing is known of a value that is computed through more expressions, which keeps the stack and the types shallow. */
 export const MAX_DEPTH = 40;
 
+const shared = new WeakMap<TypedParts, PackageFacts>();
+
 export class PackageFacts {
   readonly parts: TypedParts;
   readonly payloads: PayloadTypes;
   readonly shared: SharedValues;
   /** This many look-ups are running inside each other. */
   depth = 0;
+  /** Each entry says what a check may have missed, because it has spent its budget. */
+  readonly missed = new Set<string>();
+  #sought: string | undefined;
   #work = 0;
   readonly #graphs = new Map<ProcessDefinition, WriteGraph>();
   readonly #calls = new Map<ProcessDefinition | undefined, (readonly [ProcessDefinition, CallActivity])[]>();
+
+  /**
+   * Returns the facts that lint's checks share, with a new budget, so that one check never silences the next.
+   * @param sought completes "lint may miss". A check that reports a spent budget itself leaves it out.
+   */
+  static forCheck(parts: TypedParts, sought?: string): PackageFacts {
+    const facts = getOrAdd(shared, parts, () => new PackageFacts(parts));
+    facts.#work = 0;
+    facts.#sought = sought;
+    return facts;
+  }
 
   constructor(parts: TypedParts) {
     this.parts = parts;
@@ -45,6 +61,7 @@ export class PackageFacts {
 
   spend(units: number): void {
     this.#work += units;
+    if (this.isExhausted && this.#sought !== undefined) this.missed.add(this.#sought);
   }
 
   graphOf(process: ProcessDefinition): WriteGraph {
