@@ -57,7 +57,7 @@ export const lintCodes = {
   ),
   'SUTRA.LINT.PATHS_NOT_JOINED': mistake(
     'Advice: concurrent paths meet at a node that is no join, so the work after it can be done twice.',
-    'Join parallel branches with a gateway. Give the path of an event that does not interrupt an end of its own.',
+    'Join parallel branches with a gateway, or let the winner of a race terminate a sub-process around them. Give the path of an event that does not interrupt an end of its own.',
     { countsFrom: 6 },
   ),
   'SUTRA.LINT.ALL_FLOWS_TAKEN': mistake(
@@ -91,7 +91,7 @@ export const lintCodes = {
     { countsFrom: 6 },
   ),
   'SUTRA.LINT.WRITE_SKIPPED': mistake(
-    'Advice: a step reads a variable that is not written on the path through a handler, or on one branch of a choice.',
+    'Advice: a step reads a variable that is not written on the path through a handler, or on one branch of a choice or a race.',
     'End that path before the read, set the variable on it, or test the variable with `!= null`.',
     { countsFrom: 6 },
   ),
@@ -229,6 +229,11 @@ export const lintCodes = {
   'SUTRA.LINT.ZONE_MISSING': mistake(
     'Advice: a deadline has no time zone. A user task or a cron expression then uses UTC, and a timer’s date fails its instance.',
     'Add the zone or the offset, as in 2026-05-01T17:00:00@Europe/Berlin.',
+  ),
+  'SUTRA.LINT.STORE_KEY_HAS_ZONE': mistake(
+    'Advice: one key of a data store has a time with the name of its zone, and another is made from data, in which that time has its offset.',
+    'Send or store the key itself, and use that text as the other key.',
+    { countsFrom: 6 },
   ),
   'SUTRA.LINT.TRANSIENT_LOST': mistake(
     'An expression reads a transient variable after a wait, which has dropped its value.',

@@ -31,7 +31,8 @@ function dependsOnPairs(node: FlowNode): boolean {
   if (node.kind === 'exclusiveGateway' || node.kind === 'eventBasedGateway') return false;
   if (node.kind === 'parallelGateway' || node.outgoing.length > 1) return true;
   if (node.kind === 'boundaryEvent') return !node.isInterrupting;
-  return 'results' in node && node.results.some(({ kind }) => kind === 'compensation');
+  const results = node.kind === 'endEvent' || node.kind === 'intermediateThrowEvent' ? node.results : [];
+  return results.some(({ kind }) => kind === 'compensation');
 }
 
 function placeCountOf({ nodes }: ScopeGraph): number {

@@ -23,7 +23,7 @@ import { checkDecisionInputs } from '../omissions/decision-inputs.ts';
 import { checkLiteralRequests } from '../omissions/literal-requests.ts';
 import { checkOneSidedAliases } from '../omissions/one-sided-aliases.ts';
 import { checkDroppingBuffers } from '../omissions/package-options.ts';
-import { checkSentZones } from '../omissions/sent-zones.ts';
+import { checkSentZones, checkZonedStoreKeys } from '../omissions/sent-zones.ts';
 import { checkUnfinishedElements } from '../omissions/unfinished-elements.ts';
 import { checkZonelessDeadlines } from '../omissions/zoneless-deadlines.ts';
 import { checkPaths } from '../paths/check-paths.ts';
@@ -120,6 +120,7 @@ export function lintModel(model: PackageModel, context: LintContext): readonly F
     ...checkPackageTables(model, context),
     ...checkMissingCases(model, context),
     ...checkConstantDedupKeys(model, context),
+    ...checkZonedStoreKeys(model, context),
   ];
   const { samples = [], reported = [] } = context;
   const ofNames = checkNames(model, samples, [...reported, ...findings]).map(inFlowWords);

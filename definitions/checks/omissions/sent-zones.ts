@@ -2,8 +2,10 @@
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { keptMeaning } from '../../edition.ts';
+import type { CompiledExpression } from '../../feel.ts';
 import { argumentValues, childExpressions, type Expression } from '../../feel/ast.ts';
 import { sendsOf } from '../../model/channel-uses.ts';
+import { constantOf } from '../../model/constant-values.ts';
 import type { FlowNode, ProcessDefinition } from '../../model/model.ts';
 import {
   expressionsIn,
@@ -11,9 +13,11 @@ import {
   readsAndWrites,
   type Write,
 } from '../../model/variables/reads-and-writes.ts';
-import { warning, type ProcessCheck } from '../lint/lint-check.ts';
+import { calledIdsOf } from '../lint/called-processes.ts';
+import { warning, type LintCheck, type ProcessCheck } from '../lint/lint-check.ts';
 import { registeredAliasesOf } from '../lint/registered-aliases.ts';
 import { callOf } from '../nulls/guards.ts';
+import { mappingsOf } from '../types/shared-values.ts';
 
 const EFFECT =
   'this step sends a date and time with the name of its zone, as in 17:00:00@Europe/Berlin, which other programs cannot read, and not with its offset';
@@ -23,23 +27,75 @@ export const checkSentZones: ProcessCheck = (process) =>
     ? keysWithZones(process)
     : nodesSendingZones(process).map(({ place }) => ({ ...keptMeaning(EFFECT, 6), place }));
 
-/** A key that `string()` makes has the name of the zone, while the time that comes back has the offset with which it left. */
+const SEND_KEY = 'send the key itself, as the text that string() makes';
+
 function keysWithZones(process: ProcessDefinition): readonly Finding[] {
   const aliases = registeredAliasesOf(process).map(({ alias }) => alias);
   if (aliases.length === 0 || nodesSendingZones(process).length === 0) return [];
+  const spelt = keysSpellingZones(
+    process,
+    aliases.map(({ expression }) => expression),
+  );
+  return aliases
+    .filter(({ expression }) => spelt.includes(expression))
+    .map(({ name, place }) => {
+      const message = `the key ${quoteText(name)} has a time with the name of its zone, but that time is sent with its offset, so a message that returns it does not match; ${SEND_KEY}`;
+      return { ...warning('SUTRA.LINT.ALIAS_NEVER_MATCHES', place, message), countsFrom: 6 };
+    });
+}
+
+/** The keys of a store agree if all spell the zone. A called process may have got the time with its zone. */
+export const checkZonedStoreKeys: LintCheck = (model) => {
+  const processes = [...model.processes.values()];
+  const nodes = processes.flatMap((process) => [...process.nodes.values()]);
+  const calledIds = new Set(nodes.flatMap((node) => (node.kind === 'callActivity' ? calledIdsOf(node) : [])));
+  const uses = processes.flatMap((process) => {
+    const mappings = [...process.nodes.values()].flatMap(mappingsOf);
+    const references = [
+      ...new Set(
+        mappings.flatMap(({ from, to }) =>
+          [from, to].flatMap((end) => (end.kind === 'store' ? end.store : [])),
+        ),
+      ),
+    ];
+    if (references.length === 0) return [];
+    const spelt = keysSpellingZones(
+      process,
+      references.map(({ key }) => key),
+    );
+    return references.map((reference) => ({
+      ...reference,
+      process,
+      spellsZone: spelt.includes(reference.key),
+    }));
+  });
+  const plain = uses.filter(
+    ({ key, process, spellsZone }) =>
+      !spellsZone && !calledIds.has(process.id) && constantOf(key) === undefined,
+  );
+  return uses.flatMap(({ store, place, process, spellsZone }) => {
+    const other =
+      spellsZone && process.rules.sendsOffsets ? plain.find((each) => each.store === store) : undefined;
+    if (other === undefined) return [];
+    const message = `This key has a time with the name of its zone, but that time is sent and stored with its offset, so the key ${quoteText(other.key.text)} finds another record if it is made from that; ${SEND_KEY}`;
+    return warning('SUTRA.LINT.STORE_KEY_HAS_ZONE', place, message);
+  });
+};
+
+/** A key that `string()` makes has the name of the zone, while the time that comes back has the offset with which it left. */
+function keysSpellingZones(
+  process: ProcessDefinition,
+  keys: readonly CompiledExpression[],
+): readonly CompiledExpression[] {
   const zoned = zonedVariables([...process.nodes.values()].flatMap((node) => readsAndWrites(node).writes));
   const spellsZone = (tree: Expression): boolean =>
     (callOf(tree)[0] === 'string' && childExpressions(tree).some((part) => isZoned(part, zoned))) ||
     childExpressions(tree).some(spellsZone);
-  const keys = new Set(aliases.map(({ expression }) => expression));
   // Such a text elsewhere may be what the other side returns.
-  if (expressionsOf(process).some((each) => !keys.has(each) && spellsZone(each.tree))) return [];
-  return aliases
-    .filter(({ expression }) => spellsZone(expression.tree))
-    .map(({ name, place }) => {
-      const message = `the key ${quoteText(name)} has a time with the name of its zone, but that time is sent with its offset, so a message that returns it does not match; send the key itself, as the text that string() makes`;
-      return { ...warning('SUTRA.LINT.ALIAS_NEVER_MATCHES', place, message), countsFrom: 6 };
-    });
+  const isSpeltElsewhere = expressionsOf(process).some(
+    (each) => spellsZone(each.tree) && !keys.includes(each),
+  );
+  return isSpeltElsewhere ? [] : keys.filter(({ tree }) => spellsZone(tree));
 }
 
 export function nodesSendingZones({ nodes, rules }: ProcessDefinition): readonly FlowNode[] {

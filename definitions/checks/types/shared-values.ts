@@ -1,7 +1,7 @@
 /** Finds the expressions by which the processes of a package give values to signals and to data stores. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { CompiledExpression } from '../../feel.ts';
-import { isActivity, type FlowNode, type ProcessDefinition } from '../../model/model.ts';
+import { isActivity, type DataMapping, type FlowNode, type ProcessDefinition } from '../../model/model.ts';
 
 export interface SharedValue {
   readonly process: ProcessDefinition;
@@ -10,6 +10,11 @@ export interface SharedValue {
   readonly expression: CompiledExpression | null;
   /** The value goes into this field of a record. If the field is null, the value is the whole record or payload. */
   readonly field: string | null;
+}
+
+export function mappingsOf(node: FlowNode): readonly DataMapping[] {
+  if (isActivity(node)) return [...node.data.inputs, ...node.data.outputs];
+  return 'outputs' in node ? node.outputs : [];
 }
 
 export class SharedValues {
@@ -35,8 +40,7 @@ export class SharedValues {
   }
 
   #addRecords(process: ProcessDefinition, node: FlowNode): void {
-    const ofEvent = 'outputs' in node ? node.outputs : [];
-    for (const { from, to } of isActivity(node) ? [...node.data.inputs, ...node.data.outputs] : ofEvent) {
+    for (const { from, to } of mappingsOf(node)) {
       if (to.kind !== 'store') continue;
       const expression = from.kind === 'expression' ? from.expression : null;
       getOrAdd(this.byStore, to.store.store, () => []).push({

@@ -8,6 +8,7 @@ import { packageFiles } from '../../../support/packages.ts';
 import { filesOf } from '../../package/scenarios/scenario-package.ts';
 import { APPROVER } from './approver-table.ts';
 import { tableFile } from './table-file.ts';
+import { zonedStore } from './zoned-store.ts';
 
 const operator = {
   defaultLockDurationMs: 30_000,
@@ -124,7 +125,9 @@ steps: [{ choose: [{ when: =by = "a", steps: [{ call: work, id: b }] }, { when: 
 /** Only edition 6 has these findings. */
 const NEWEST = filesOf({
   'package.yaml': "edition: 6\nlabels: { tenant: acme, module: pay, version: '1' }",
-  'channels.yaml': "channels: [{ name: pay, transport: http, bind: 'https://bank.invalid' }]",
+  'channels.yaml':
+    "channels: [{ name: pay, transport: http, bind: 'https://bank.invalid' }, { name: a, transport: pull }, { name: b, transport: pull }]",
+  ...zonedStore(),
   'flows/late.yaml': 'steps: [{ try: [{ call: pay, timeout: PT1M }], on-error: { steps: [{ end: late }] } }]',
 });
 

@@ -1,10 +1,12 @@
 /** An entry that is left out gets the same advice in a flow and in its BPMN, and the right forms beside it get none. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
+import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import { flowToBpmn } from '../../../../definitions/package/compile/convert.ts';
-import { lint, PACKAGE } from '../../notations/flows/flow-package.ts';
+import { instanceOf, lint, PACKAGE } from '../../notations/flows/flow-package.ts';
 import { file } from '../../notations/flows/program-steps.ts';
 import { APPROVER } from './approver-table.ts';
+import { zonedStore } from './zoned-store.ts';
 
 const START = '{ start: in, variable: order }';
 
@@ -133,6 +135,26 @@ describe('a correlation key', () => {
     ['{ start: in }', wait('payload.id'), null],
     ['{ call: a, input: { id: paid.id } }', wait('paid.id'), null],
   ]);
+});
+
+describe('a store key with a time in a zone', () => {
+  const inEdition = (edition, key) => ({ ...zonedStore(key), 'package.yaml': PACKAGE.replace('5', edition) });
+  const advisedIn = (files) => lint(files).filter(({ code }) => code.endsWith('STORE_KEY_HAS_ZONE')).length;
+
+  for (const [edition, key, isFound] of [
+    [6, '=answer.due', false],
+    [6, '=string(due)', true],
+    [5, '=answer.due', true],
+  ]) {
+    it(`${isFound ? 'is found' : 'gets advice, because it is not found'} by ${key} in edition ${edition}`, () => {
+      const instance = instanceOf(inEdition(edition, key)).start();
+      instance.answer('a', JSON.parse(toPlainJson(instance.sends[0].body)));
+      assert.deepEqual(
+        [instance.sends[1].body.slot, advisedIn(inEdition(edition, key))],
+        isFound ? [7, 0] : [null, 1],
+      );
+    });
+  }
 });
 
 describe('a setting without its =', () => {

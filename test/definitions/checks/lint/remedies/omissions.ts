@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { PACKAGE } from '../../../notations/flows/flow-package.ts';
 import { APPROVER } from '../approver-table.ts';
+import { zonedStore } from '../zoned-store.ts';
 import { A, boundary, bpmn, completes, END, path, START } from './bpmn-parts.ts';
 import { flow, IN, KEY, LATER, receive, remedy, sends, start } from './remedy.ts';
 
@@ -42,6 +43,13 @@ for (const due of ['2030-05-01T17:00:00', '=date and time(date("2030-05-01"), ti
     (p) => assert.equal(waitOf(start(p)).task.due, Date.parse('2030-05-01T15:00:00Z')),
   );
 }
+
+remedy(
+  'finds another record if it is made from that; send the key itself',
+  { ...zonedStore(), 'package.yaml': PACKAGE.replace('5', '6') },
+  ['expression="due"', 'expression="string(due)"'],
+  sends((p) => start(p).answer('a', { due: p.sends[0].body.due }), { slot: 7 }),
+);
 
 const kindless = bpmn([START, '<task id="t"/>', A, END, path('start', 't', 'a', 'end')]);
 remedy('or a manual task', kindless, ['<task', '<manualTask'], completes('a'));
