@@ -187,20 +187,20 @@ Lint follows tokens and values along the paths of a process. It gives this advic
 
 | advice | example | not reported |
 | --- | --- | --- |
-| \`PATHS_NOT_JOINED\` | Parallel branches meet at a task, or a reminder leads back to the main path, so a claim is paid twice. | a race, after which every path terminates or throws |
+| \`PATHS_NOT_JOINED\` | Parallel branches meet at a task, or a reminder leads back to the main path, so a claim is paid twice. | a race that terminates or throws before it waits again, or that meets at a gateway and pays nothing |
 | \`ALL_FLOWS_TAKEN\` | The arrows "Yes" and "No" leave a user task without conditions. | branches that are joined later |
 | \`REMINDER_INTERRUPTS\` | A timeout that is named \`remind\` lacks \`continue: true\`, so it removes the approval. | a path that leads back, or waits again |
 | \`RESULT_OVERWRITTEN\` | A second form writes \`approved\` before the first was tested, or two calls have the same \`output\`. | a result that some path reads, unless it is a decision |
-| \`DECISION_IGNORED\` | Nothing reads \`approved\`, the path of the No has lost its end, or a Yes leads to \`end: rejected\`. | a decision that no call or send follows |
+| \`DECISION_IGNORED\` | Nothing reads \`approved\` at all, or before a step that is named as a payment; the path of the No has lost its end; or a Yes leads to \`end: rejected\`. | a decision that no call or send follows |
 | \`LOOP_CONDITION_FIXED\` | A loop runs until \`job.isDone\`, or breaks then, and no step in it writes \`job\`. | a constant condition, and a declared variable that comes from outside |
 | \`ITEM_UNUSED\` | A loop over \`order.lines\` never reads \`line\`. | an item whose name begins with \`_\` |
-| \`WRITE_SKIPPED\` | \`payment.id\` is read after a handler, or past a choice, that skips the payment. | a read under a further condition, and declared variables |
+| \`WRITE_SKIPPED\` | \`payment.id\` is read after a handler, a choice or a \`parallel\` with \`any\` that skips the payment. | a read under a further condition, and declared variables |
 | \`MESSAGE_ADDED_AGAIN\` | A loop adds each payment to a total, and a timeout begins the next round with the old payment. | a value that is only read, compared or sent again |
 | \`CASES_SWAPPED\` | The case \`method = "card"\` calls \`charge-invoice\`, and the case \`"invoice"\` calls \`charge-card\`. | steps that are not named after the values, or that convert, switch or notify |
 | \`LIST_GROWS\` | Each message is appended to a list, in a loop without a bound. | a list of ids |
 
 A form's _decision_ is a boolean or a choice with a word such as \`approved\`, \`rejected\` or \`verdict\` in its name or options, in English or German. A question of yes or no is one too, if the form demands nothing else but remarks.
-If a process or a table is too large to search, lint says so with \`TYPES_NOT_FOLLOWED\`.
+If a process, a choice or a table is too large to search, lint says with \`TYPES_NOT_FOLLOWED\` what it may miss.
 Models that were made for another engine are not checked for items and skipped writes.
 
 ## Output
@@ -249,7 +249,7 @@ Lint reads a \`choose\`, or an exclusive gateway, as a table with the hit policy
 | \`END_MISSING\` | A gateway has only its default flow, a handler undoes the work and goes on to \`end: shipped\`, or a daily alert lacks \`continue: true\`. | Remove the gateway, or give that path its own end. |
 | \`TEST_ALWAYS_PASSES\` | A cell is \`>= 100, < 500\`, or a condition is \`kind != "a" or kind != "b"\`. | Write \`-\` or \`else\`. |
 | \`TEXT_READ_AS_NUMBER\`, \`NUMBER_QUOTED\` | \`account: "4100-20"\` gives 4080, and \`zip: "10115"\` a number. A string is \`="4100-20"\`. | Write \`4100 - 20\`, and a number without quotes. |
-| \`MONTHS_FOR_MINUTES\` | A timer, a deadline or a string has \`P5M\` or another multiple of five months, or a call may take any number of months. | Write \`P0Y5M\`. |
+| \`MONTHS_FOR_MINUTES\` | A timer, a deadline or a string has \`P5M\` or another multiple of five months, or a call may take any number of months. \`P1M\` counts on a wait beside a step that polls, or inside a shorter timeout. | Write \`P0Y5M\`. |
 
 Lint does not ask for a value that an earlier condition tests, for numbers below a first range that begins at 1 or less, or for those above a scale from 0 to 1 or 100.
 

@@ -1,8 +1,15 @@
 /** Reports constant times that are not valid for their timer, have months for minutes, or cannot repeat as they say. */
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
+import { enclosingIdsOf } from '../../model/compensation.ts';
 import { constantOf } from '../../model/constant-values.ts';
-import type { FlowNode, ProcessDefinition, TimerDefinition } from '../../model/model.ts';
+import {
+  isActivity,
+  type FlowNode,
+  type ProcessDefinition,
+  type TimerDefinition,
+} from '../../model/model.ts';
+import { nodesOf } from '../../model/paths.ts';
 import { timeOfValue, WANTED_TIMES } from '../../model/time/timer-text.ts';
 import { expressionsIn } from '../../model/variables/reads-and-writes.ts';
 import { asAdvice } from '../../new-findings.ts';
@@ -61,8 +68,7 @@ export const checkMonthsInTimes: ProcessCheck = (process) =>
     const ofTimes = written.flatMap(({ text, place }) => {
       const months = bareMonthsOf(text);
       if (months === null) return [];
-      const limitsCalls = node.kind === 'boundaryEvent' && onlyCalls(process, node.attachedToId);
-      return isLikelyMinutes(months) || limitsCalls ? monthsForMinutes(months, place) : [];
+      return isLikelyMinutes(months) || isShortWait(process, node) ? monthsForMinutes(months, place) : [];
     });
     const expressions = [
       ...[...new Set(expressionsIn(node))].map((expression) => ({ expression, place: node.place })),
@@ -73,6 +79,29 @@ export const checkMonthsInTimes: ProcessCheck = (process) =>
     );
     return [...ofTimes, ...ofExpressions];
   });
+
+const SHORTEST_MONTH_MS = 28 * 86_400_000;
+const POLLS = /\bpoll|back.?off|minute|(?:get|check|fetch|query)\W?\w*\W?status/i;
+
+/** A wait of one month is as common as one of a minute, so only its surroundings can tell that months are wrong. */
+function isShortWait(process: ProcessDefinition, node: FlowNode): boolean {
+  if (node.kind === 'boundaryEvent') return onlyCalls(process, node.attachedToId);
+  if (node.kind !== 'intermediateCatchEvent' || /month|monat/i.test(`${node.id} ${node.name ?? ''}`))
+    return false;
+  const deadlines = nodesOf(process, enclosingIdsOf(process, node.id))
+    .flatMap((scope) => nodesOf(process, isActivity(scope) ? scope.boundaryEventIds : []))
+    .flatMap((event) => (event.kind === 'boundaryEvent' && event.isInterrupting ? timersOf(event) : []));
+  const comesFirst = (timer: TimerDefinition): boolean =>
+    timer.kind === 'duration' && !timer.months && (timer.durationMs ?? Infinity) < SHORTEST_MONTH_MS;
+  const nearIds = flowsOf(process, [...node.incoming, ...node.outgoing]).flatMap((flow) => [
+    flow.sourceId,
+    flow.targetId,
+  ]);
+  return (
+    deadlines.some(comesFirst) ||
+    nodesOf(process, nearIds).some(({ id, name }) => POLLS.test(`${id} ${name ?? ''}`))
+  );
+}
 
 /** Tells whether the activity waits for nothing but the direct answers to calls, which never take months. */
 function onlyCalls(process: ProcessDefinition, id: string): boolean {

@@ -1,4 +1,4 @@
-/** Reports a decision that is never read, one whose No does all the work of a Yes, and one whose Yes ends as a refusal. */
+/** Reports a decision that is never read, or read only after a payment, one whose No does all the work of a Yes, and one whose Yes ends as a refusal. */
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { Value } from '../../data/values/value.ts';
@@ -9,14 +9,22 @@ import type { Point } from '../../model/variables/write-graph.ts';
 import { labelOf, warning } from '../lint/lint-check.ts';
 import { flowsOf } from '../lint/scope-graph.ts';
 import { NO, type Decision } from './form-decisions.ts';
+import { isPayment } from './payments.ts';
 import type { Path, ProcessPaths } from './process-paths.ts';
 
-/** `course` has the points of the ordinary course at which the variable still holds the decision. */
+interface Life {
+  /** The variable still holds the decision at these points of the ordinary course. */
+  readonly course: readonly Point[];
+  /** A token is certain to come to these points before anything uses the decision. */
+  readonly untested: readonly Point[];
+  readonly isRead: boolean;
+}
+
 export function checkHeeded(
   paths: ProcessPaths,
   writer: FlowNode,
   decision: Decision,
-  { course, isRead }: { readonly course: readonly Point[]; readonly isRead: boolean },
+  { course, untested, isRead }: Life,
 ): Finding | null {
   const text = `The decision ${quoteText(decision.path.join('.'))} of ${labelOf(writer)}`;
   if (!isRead) {
@@ -24,6 +32,13 @@ export function checkHeeded(
     if (work === undefined) return null;
     const message = `${text} is never read, so ${labelOf(work)} runs after a No too; test it in a condition first, or pass it on by name`;
     return warning('SUTRA.LINT.DECISION_IGNORED', writer.place, message);
+  }
+  const payment = untested
+    .flatMap((point) => paths.nodesByExit.get(point) ?? [])
+    .find((node) => node !== writer && actsOutside(node) && isPayment(node));
+  if (payment !== undefined) {
+    const message = `${text} is read only after ${labelOf(payment)}, which therefore runs after a No too; move the test before that step, or pass the decision to it by name`;
+    return warning('SUTRA.LINT.DECISION_IGNORED', payment.place, message);
   }
   const [read, another] = course.filter((point) => paths.isReadAt(point, decision.path));
   const choice = read && paths.nodesByExit.get(read);

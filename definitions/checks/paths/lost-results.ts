@@ -52,7 +52,11 @@ class Result {
     if (overwriter !== undefined) return this.#overwritten(overwriter);
     if (decision === undefined) return null;
     const course = this.#lifeFrom(this.#point, (point) => paths.after(point));
-    return checkHeeded(paths, this.#write.node, decision, { course, isRead });
+    const untested = this.#lifeFrom(this.#point, (point) => {
+      const splits = (paths.nodesByExit.get(point)?.outgoing.length ?? 0) > 1;
+      return !decision.isApproval || splits || this.#isUsedAt(point) ? [] : paths.after(point);
+    });
+    return checkHeeded(paths, this.#write.node, decision, { course, untested, isRead });
   }
 
   /** Without a form, anything that a person submits may be a decision. */

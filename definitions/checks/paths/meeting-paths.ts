@@ -14,6 +14,8 @@ import { Concurrency } from '../lint/concurrency.ts';
 import { GAVE_UP, gaveUp, labelOf, warning, type ProcessCheck } from '../lint/lint-check.ts';
 import { flowsOf, placeOf, reachableFrom, scopesOf, type ScopeGraph } from '../lint/scope-graph.ts';
 import { checkUnjoinedBranches, endsItsScope, isDone, isRace } from '../lint/unjoined-branches.ts';
+import { mayWait } from '../lint/waiting-nodes.ts';
+import { isPayment } from './payments.ts';
 
 /** A scope with more forks times nodes is not searched. This many take about half a second. */
 const MAX_WORK = 1_000_000;
@@ -54,7 +56,7 @@ function findingsIn(scope: ScopeGraph): readonly Finding[] {
         if (isJoin(node) || findings.has(node) || !meetAt(node, fork, branches, areConcurrent)) continue;
         if (findings.size >= MAX_MEETINGS)
           return [...findings.values(), tooLarge(scope)].filter((finding) => finding !== null);
-        const repeated = repeatedFrom(scope, fork, node);
+        const repeated = repeatedFrom(scope, fork, node, branches);
         findings.set(node, repeated === undefined ? null : met(scope.process, fork, node, repeated));
       }
     }
@@ -152,16 +154,30 @@ function meetAt(
 }
 
 /** Returns the first work from the node on. In an intended race there is none, because every path ends the slower branch. */
-function repeatedFrom(scope: ScopeGraph, { node: fork }: Fork, { id }: FlowNode): FlowNode | undefined {
+function repeatedFrom(
+  scope: ScopeGraph,
+  { node: fork }: Fork,
+  at: FlowNode,
+  branches: Branches,
+): FlowNode | undefined {
   const { process } = scope;
   const isLast = (node: FlowNode): boolean => successorsOf(process, node).length === 0;
-  const ends = nodesOf(process, [...reachableFrom(scope, [id])]).filter(isLast);
+  const later = nodesOf(process, [...reachableFrom(scope, [at.id])]);
+  const ends = later.filter(isLast);
   // Models often terminate only to stop their reminders, and every `end` of a flow terminates.
   const endsRace = (node: FlowNode): boolean => endsItsScope(node) && exitOf(node) === undefined;
   const isReminder = fork.kind === 'boundaryEvent' && fork.triggers.some(({ kind }) => kind === 'timer');
-  if (!isReminder && ends.length > 0 && ends.every(endsRace)) return undefined;
-  const beforeJoins = reachableFrom(scope, [id], (each) => nodesOf(process, [each]).some(isJoin));
-  return nodesOf(process, [...beforeJoins]).find(isDone);
+  const beforeJoins = reachableFrom(scope, [at.id], (each) => nodesOf(process, [each]).some(isJoin));
+  const work = nodesOf(process, [...beforeJoins]).filter(isDone);
+  if (isReminder || ends.length === 0 || !ends.every(endsRace)) return work[0];
+  // While the winner waits, the slower branch can still follow it.
+  if (!later.some(mayWait)) return undefined;
+  // A gateway shows that a race is meant, and branches that have a join meet elsewhere only to fail.
+  return at.kind.endsWith('Gateway') || areJoined(process, branches) ? work.find(isPayment) : work[0];
+}
+
+function areJoined({ nodes }: ProcessDefinition, branches: Branches): boolean {
+  return [...nodes.values()].some((each) => isJoin(each) && isShared(each, branches));
 }
 
 function met(
@@ -188,7 +204,7 @@ function isUndecided(process: ProcessDefinition, { node, branches }: Fork, follo
   const plain = branches.flat().filter(({ condition }) => condition === null);
   const hasLabels = branches.flat().every(({ name }) => (name ?? '') !== '');
   if (!hasLabels && (plain.length < 2 || process.isForeign === true)) return false;
-  return ![...process.nodes.values()].some((each) => isJoin(each) && isShared(each, followed));
+  return !areJoined(process, followed);
 }
 
 function allTaken(task: FlowNode): Finding {

@@ -1,5 +1,5 @@
 /**
- * Reports a read of a variable that a handler, or one branch of a choice, reaches without a write.
+ * Reports a read of a variable that a handler, or one branch of a choice or a race, reaches without a write.
  *
  * Conditions are often correlated, so the path from there to the read must be certain: it passes another split only if all
  * branches lead on to the read. No write may precede that handler or choice, or run beside it.
@@ -9,6 +9,7 @@ import { getOrAdd } from '../../../base/get-or-add.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { CompiledExpression } from '../../feel.ts';
 import { childExpressions, type Expression } from '../../feel/ast.ts';
+import { exitOf } from '../../model/exits.ts';
 import { isActivity, type BoundaryEvent, type CatchDefinition, type FlowNode } from '../../model/model.ts';
 import { nodesOf } from '../../model/paths.ts';
 import { readsWhileWaiting } from '../../model/variables/accesses.ts';
@@ -123,12 +124,15 @@ class Search {
     });
   }
 
-  /** Returns the boundary event or the choice that skips the write. */
+  /** Returns the boundary event, the choice or the sub-process of the race that skips the write. */
   cause(): FlowNode | undefined {
     const nodes = this.#paths.nodesAt(this.#unwritten);
     return (
       nodes.find((node) => node.kind === 'boundaryEvent' && this.#isSkippedByEvent(node)) ??
-      [...this.#splits].find((node) => this.#isSkippedByChoice(node))
+      [...this.#splits].find((node) => this.#isSkippedByChoice(node)) ??
+      this.#paths.process.nodes.get(
+        [...this.#splits].find((node) => this.#isSkippedByRace(node))?.parentId ?? '',
+      )
     );
   }
 
@@ -191,6 +195,33 @@ class Search {
     );
   }
 
+  /** Whether a branch without the write can terminate its sub-process, as the winner of a `parallel` with `any` does. */
+  #isSkippedByRace(split: FlowNode): boolean {
+    const paths = this.#paths;
+    if (split.kind !== 'parallelGateway' || !this.#found.some(({ write }) => this.#names(write)))
+      return false;
+    const entries = this.#entriesAfter(split);
+    const unjoined = paths.walk(entries, (point) => {
+      const node = paths.nodesByEntry.get(point);
+      return !this.#unwritten.has(point) || (node !== undefined && mayNeverEnd(node))
+        ? []
+        : paths.after(point);
+    });
+    const wins = (node: FlowNode): boolean =>
+      node.kind === 'endEvent' &&
+      node.parentId === split.parentId &&
+      node.results.some(({ kind }) => kind === 'terminate') &&
+      exitOf(node) === undefined &&
+      this.#unwritten.has(paths.graph.at(node.id).entry);
+    if (!paths.nodesAt(unjoined).some(wins)) return false;
+    const waits = lastWaitsOf(
+      paths,
+      split.parentId,
+      paths.withInner(nodesOf(paths.process, [split.parentId])),
+    );
+    return waits.length > 0 && this.#isUnsetAt(waits) && this.#precedesWrites(entries);
+  }
+
   #isSkippedByChoice(choice: FlowNode): boolean {
     const { process, graph } = this.#paths;
     if (
@@ -219,6 +250,13 @@ class Search {
   }
 }
 
+/** A join waits for other branches, and a loop beside a wait often only reminds until that ends. */
+function mayNeverEnd(node: FlowNode): boolean {
+  return isActivity(node)
+    ? node.loop?.kind === 'standard'
+    : node.kind.endsWith('Gateway') && node.incoming.length > 1 && mayWait(node);
+}
+
 /** Returns the points at which the event is expected: where the model throws it, or else at the last waits of its activity. */
 function interruptionsOf(
   paths: ProcessPaths,
@@ -228,10 +266,19 @@ function interruptionsOf(
   const { graph } = paths;
   const throwers = [...inside].filter((node) => triggers.some((trigger) => throws(node, trigger)));
   if (throwers.length > 0) return throwers.map(({ id }) => graph.at(id).ran);
+  return lastWaitsOf(paths, attachedToId, inside);
+}
+
+function lastWaitsOf(
+  paths: ProcessPaths,
+  activityId: string,
+  inside: ReadonlySet<FlowNode>,
+): readonly Point[] {
+  const { graph } = paths;
   const isWait = (node: FlowNode): boolean =>
     mayWait(node) && node.kind !== 'subProcess' && !node.kind.endsWith('Gateway');
   const waits = new Set([...inside].filter(isWait).map(({ id }) => graph.at(id).begun));
-  const { begun, worked } = graph.at(attachedToId);
+  const { begun, worked } = graph.at(activityId);
   const last = paths.walk([worked], (point) =>
     waits.has(point) || point === begun ? [] : paths.before(point),
   );

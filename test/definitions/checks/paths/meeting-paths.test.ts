@@ -13,6 +13,7 @@ import {
   inclusive,
   parallel,
   start,
+  task,
   terminate,
   userTask,
 } from '../../../support/model-builder.ts';
@@ -29,6 +30,7 @@ const kinds = {
   x: exclusive,
   e: end,
   u: userTask,
+  t: task,
   kill: terminate,
   fail: (id) => errorEnd(id, 'E'),
   remind: (id) => boundary(id, 'a', timerMs(1), 'non-interrupting'),
@@ -44,6 +46,7 @@ function processOf(text) {
 }
 
 const FORK = 's -> f, f -> a, f -> b';
+const FAILING = 'a -> x_a, b -> x_b, x_a -> j default, x_b -> j default';
 const rows = {
   'at a task': [`${FORK}, a -> c, b -> c`, 'c'],
   'only where they meet first': [`${FORK}, a -> c, b -> c, c -> x, x -> d if q, x -> g default, d -> g`, 'c'],
@@ -51,6 +54,14 @@ const rows = {
   'where one may end before': [`${FORK}, a -> x, x -> e if q, x -> c default, b -> c`, 'c'],
   'where a later path may fail': [`${FORK}, a -> c, b -> c, c -> x, x -> fail if q, x -> e default`, 'c'],
   'where the join lacks one branch': [`${FORK}, f -> d, a -> j, b -> j, j -> c, d -> c`, 'c'],
+  'at a task before a terminating end': [`${FORK}, a -> c, b -> c, c -> kill`, 'c'],
+  'at a task before a wait and a terminating end': [`${FORK}, a -> t, b -> t, t -> u -> kill`, 't'],
+  'in a race that pays': [`${FORK}, a -> x, b -> x, x -> pay -> kill`, 'x'],
+  'where either branch may refund': [
+    `${FORK}, ${FAILING}, x_a -> refund if q, x_b -> refund if q, refund -> fail`,
+    'refund',
+  ],
+  'after conditions on two fields': ['s -> o, o -> a if q.a, o -> b if q.b, a -> c, b -> c', 'c'],
   'after a task with two flows': ['s -> a, a -> b, a -> c, b -> d, c -> d', 'd'],
   'after an inclusive split': ['s -> o, o -> a if q, o -> b if r, a -> x, b -> x, x -> c', 'x'],
   'after a reminder': ['s -> a -> c, remind -> b -> c', 'c'],
@@ -61,9 +72,14 @@ const rows = {
   'not twice at an exclusive gateway': [`${FORK}, a -> x, b -> x, x -> c`],
   'not at a join': [`${FORK}, a -> j, b -> j, j -> c`],
   'not at an end': [`${FORK}, a -> e, b -> e`],
-  'not in a race': [`${FORK}, a -> c, b -> c, c -> kill`],
+  'not in a race': [`${FORK}, a -> x, b -> x, x -> c -> kill`],
+  'not in a race that ends at once': [`${FORK}, a -> t, b -> t, t -> kill`],
+  'not where either branch may fail': [`${FORK}, ${FAILING}, x_a -> c if q, x_b -> c if q, c -> fail`],
   'not at a shared handler': [`${FORK}, a -> j, b -> j, late_a -> c, late_b -> c`],
   'not after conditions on one value': ['s -> o, o -> a if q > 1, o -> b if q <= 1, a -> c, b -> c'],
+  'not after conditions on a value and its field': [
+    's -> o, o -> a if q.a, o -> b if q = null, a -> c, b -> c',
+  ],
   'not after conditions on a task': ['s -> d, d -> a if q, d -> b if r, a -> c, b -> c'],
   'not in a loop around a join': [
     's -> d -> f, f -> a -> j, f -> b -> j, j -> x, x -> d if q, x -> c default',

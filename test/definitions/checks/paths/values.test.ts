@@ -1,6 +1,7 @@
 /** Values that are lost, fixed or not set along the paths of a process. Each slip stands beside right models that resemble it. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { lintModel } from '../../../../definitions/checks/lint/index.ts';
 import { checkPaths } from '../../../../definitions/checks/paths/check-paths.ts';
 import { isFullRun } from '../../../support/full-run.ts';
 import { call } from '../../../support/packages.ts';
@@ -132,6 +133,10 @@ check('DECISION_IGNORED', {
       [START, person('u'), A, B, path('start', 'u', 'a'), link('u', 'b', when('not(approved)'))],
       FORM,
     ),
+    'if it is tested after the payment': flow(`${FIRST}, ${MAIL}, ${PAY}, ${choose('approved', GET)}`),
+    'if it is tested after a step that is named as a payment': flow(
+      `${FIRST}, { call: bank, name: Send the payout }, ${STOP}`,
+    ),
     'in the caller': flow(`{ flow: q, output: r }, ${PAY}`, called('fine: =v.approved')),
     'if the No has lost its end': flow(`${FIRST}, ${choose('verdict = "reject"', MAIL)}, ${PAY}`, VERDICT),
   },
@@ -158,6 +163,12 @@ check('DECISION_IGNORED', {
     ),
     'if the caller tests it': flow(`{ flow: q, output: r }, ${choose('r.v.approved', PAY)}`, called('v: =v')),
     'if the No fails': flow(`{ try: [${FIRST}, ${choose('not(approved)', '{ fail: NO }')}] }, ${PAY}`),
+    'if other work comes before the test': flow(`${FIRST}, ${MAIL}, ${STOP}, ${PAY}`),
+    'if a fee comes before the test': flow(`${FIRST}, { call: charge-fee }, ${STOP}, ${PAY}`),
+    'if the payment gets the decision': flow(`${FIRST}, { call: pay, input: { v: =approved } }, ${STOP}`),
+    'if the payment is for those who were not asked': flow(
+      `${set('approved', 'false')}, ${choose('o', FIRST)}, ${choose('not(o)', PAY)}, ${STOP}, ${MAIL}`,
+    ),
     'if only a Yes pays': flow(`${FIRST}, ${choose('approved', PAY)}, ${MAIL}`),
     'if a No is put right': flow(`${FIRST}, ${choose('not(approved)', GET)}, ${PAY}`),
     'if a loop asks again': flow(`{ repeat: { until: =approved }, steps: [${FIRST}] }, ${PAY}`),
@@ -243,8 +254,14 @@ check('ITEM_UNUSED', {
 
 const tried = (steps, handler, more = '') => `{ try: [${steps}], on-error: { ${more}steps: [${handler}] } }`;
 const waitFirst = (steps) => `{ wait: [{ channel: in, variable: m }, { timer: P1D, steps: [${steps}] }] }`;
+const race = (one, other) => `{ parallel: { any: [[${one}], [${other}]] } }`;
+const DAY = '{ wait: { timer: P1D } }';
 check('WRITE_SKIPPED', {
   reported: {
+    'after a race with a timer': flow(`${race(GET, DAY)}, ${use('r.id')}`),
+    'after a race with another output': flow(
+      `${race('{ call: b, output: s }', `${MAIL}, ${GET}`)}, ${use('r')}`,
+    ),
     'in the handler of the call': flow(tried(GET, use('r.id'))),
     'after a handler': flow(`${tried(GET, MAIL)}, ${choose('o', PAY)}, ${use('r.id')}`),
     'after a handler in a loop': flow(
@@ -272,6 +289,14 @@ check('WRITE_SKIPPED', {
     'if the flow fails after the write': flow(
       tried(`${GET}, ${choose('o', '{ fail: NO }')}`, use('r.id'), 'code: NO, '),
     ),
+    'if each branch of a race writes it': flow(`${race(GET, '{ call: b, output: r }')}, ${use('r')}`),
+    'if it is written before the race': flow(`${set('r', '0')}, ${race(GET, DAY)}, ${use('r')}`),
+    'if it is written before the wait that races': flow(`${race(`${GET}, ${WAIT}`, DAY)}, ${use('r')}`),
+    'if the other branch of a race fails': flow(`${race(GET, `${DAY}, { fail: LATE }`)}, ${use('r')}`),
+    'if the other branch of a race only reminds': flow(
+      `${race(GET, until('false', `${DAY}, ${MAIL}`))}, ${use('r')}`,
+    ),
+    'if the winner of a race is tested': flow(`${race(GET, DAY)}, ${choose('r != null', use('r.id'))}`),
     'if the handler ends': flow(`${tried(GET, 'end')}, ${use('r.id')}`),
     'if the timer ends': flow(`${waitFirst('end')}, ${use('m.id')}`),
     'if a flag guards it': flow(
@@ -336,8 +361,9 @@ if (isFullRun) {
 
   test('lint says when a process has too many paths to follow', () => {
     const steps = `${choose('o', GET)}, ${choose('o = true', readers(1_200))}`;
-    const [{ code, countsFrom }, ...others] = checkPaths(modelOf(flow(steps)), { operator: null });
-    assert.deepEqual([code, countsFrom, others], ['SUTRA.PACKAGE.TYPES_NOT_FOLLOWED', 6, []]);
+    const { message, countsFrom } = lintModel(modelOf(flow(steps)), { operator: null }).at(-1);
+    assert.match(message, /may miss a value that is lost or not set/);
+    assert.equal(countsFrom, 6);
   });
 }
 

@@ -42,6 +42,18 @@ remedy(
   completes('a b c', (p) => start(p, { x: 1, y: true })),
 );
 
+const KILL = '<endEvent id="won"><terminateEventDefinition/></endEvent>';
+const RACE = START + '<parallelGateway id="g"/>' + A + B + path('start', 'g', 'a') + link('g', 'b');
+remedy(
+  'let the winner of a race terminate a sub-process',
+  bpmn([RACE, C, KILL, MEETING, link('c', 'won')], NEWEST),
+  bpmn([
+    `<startEvent id="s"/><subProcess id="race">${RACE}${KILL}${link('a', 'won')}${link('b', 'won')}</subProcess>`,
+    C + END + path('s', 'race', 'c', 'end'),
+  ]),
+  (p) => assert.equal(start(p).answer('a').answer('c').status, 'completed'),
+);
+
 const LATE = `<boundaryEvent id="t" attachedToRef="a" cancelActivity="false">${HOUR}</boundaryEvent>`;
 const reminded = bpmn(
   [START, A, B, C, END, LATE, path('start', 'a', 'c', 'end'), path('t', 'b', 'c')],
@@ -134,6 +146,12 @@ remedy(
   unread,
   ['none', '{ approved: =approved }'],
   sends((p) => start(p).complete('first', { approved: false }), { approved: false }),
+);
+remedy(
+  'move the test before that step',
+  flow(`${ask('first')}, ${PAY}, ${stopAt('approved')}`, FORM),
+  [`${PAY}, ${stopAt('approved')}`, `${stopAt('approved')}, ${PAY}`],
+  paysNothing(() => null),
 );
 remedy(
   'end the path of the No',

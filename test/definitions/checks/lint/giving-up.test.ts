@@ -1,0 +1,78 @@
+/** A check that spends its budget says so at that place, and fails no package of an earlier edition. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { checkOvertakingCalls } from '../../../../definitions/checks/calls/overtaking-calls.ts';
+import { checkScopeSizes } from '../../../../definitions/checks/lint/concurrency.ts';
+import { checkMissingDefaults } from '../../../../definitions/checks/lint/missing-defaults.ts';
+import { checkUnjoinedBranches } from '../../../../definitions/checks/lint/unjoined-branches.ts';
+import { isFullRun } from '../../../support/full-run.ts';
+import { exclusive, parallel, start, task } from '../../../support/model-builder.ts';
+import { processModel } from '../../../support/process-model.ts';
+import { lint } from '../../notations/flows/flow-package.ts';
+import { packageOf } from './lint-outline.ts';
+
+const times = (length, make) => Array.from({ length }, (_, index) => make(index));
+const kinds = { s: start, f: parallel, x: exclusive, t: task };
+
+function processOf(flows) {
+  const ids = new Set(flows.flatMap((each) => each.replace(/ if .*/, '').split(' -> ')));
+  return processModel(
+    'p',
+    [...ids].map((id) => kinds[id[0]](id)),
+    flows,
+  );
+}
+
+function assertGivesUp(findings, words) {
+  const notes = findings.filter(({ message }) => words.test(message));
+  assert.deepEqual(
+    notes.map(({ code, isAdvice, countsFrom }) => [code, isAdvice, countsFrom]),
+    [['SUTRA.PACKAGE.TYPES_NOT_FOLLOWED', true, 6]],
+  );
+  return notes[0];
+}
+
+const LINE = ['s -> t0', ...times(600, (n) => `t${n} -> t${n + 1}`)];
+
+test('lint says when a scope is too large to find its dead joins', () =>
+  assertGivesUp(checkScopeSizes(processOf([...LINE, 't600 -> f', 'x -> f'])), /a join that never fires/));
+
+test('lint has nothing to miss in a long sequence', () =>
+  assert.deepEqual(checkScopeSizes(processOf(LINE)), []));
+
+test('lint says when there are too many branches to find those that are not joined', () => {
+  const flows = times(150, (n) => [`f${n} -> t${n} -> x${n}`, `f${n} -> x${n} -> f${n + 1}`]).flat();
+  assertGivesUp(checkUnjoinedBranches(processOf(['s -> f0', ...flows])), /an exclusive gateway joins/);
+});
+
+test('lint says when there are too many branches to find calls that overtake each other', () => {
+  const process = processOf(['s -> f', ...times(1_001, (n) => `f -> t${n}`)]);
+  assertGivesUp(checkOvertakingCalls(packageOf([process], [])), /add stable-keys/);
+});
+
+test('lint says when a gateway has too many conditions to tell whether it needs a default', () => {
+  const process = processOf(['s -> x', ...times(230, (n) => `x -> t${n} if v${n} > 1`)]);
+  assertGivesUp(checkMissingDefaults(process), /"x" has too many conditions/);
+});
+
+const choosing = (type, before = '') => ({
+  channels: ["{ name: in, transport: http, codec: 'urn:m' }"],
+  'schemas/m/default.json': JSON.stringify({ properties: { n: type }, required: ['n'] }),
+  'flows/p.yaml': `steps: [{ start: in, variable: m }, ${before}
+    { id: pick, choose: [{ when: =m.n = 0, steps: [{ call: a }] }, { when: =m.n = 2, steps: [{ call: b }] }] }]`,
+});
+
+test('lint says at a choice that it has too many values to find the missing ones', () => {
+  const { place } = assertGivesUp(lint(choosing({ enum: times(101, (n) => 2 * n) })), /no case takes/);
+  assert.equal(place.elementId, 'pick');
+});
+
+if (isFullRun) {
+  test('lint names what it may miss once a check has spent its budget', () => {
+    const choices = times(900, (n) => `{ id: c${n}, choose: [{ when: =m.n = 0 }, { when: =m.n = 4 }] },`);
+    assertGivesUp(
+      lint(choosing({ enum: [0, 2, 4] }, choices.join(''))),
+      /all their paths, so it may miss .*a value that no case takes/,
+    );
+  });
+}
