@@ -11,6 +11,7 @@ import { memorySize } from '../../../definitions/data/values/memory-size.ts';
 import type { CallActivity } from '../../../definitions/model/model.ts';
 import { forgetOverview } from '../calls/overtaken-calls.ts';
 import { shareInputs } from '../calls/shared-inputs.ts';
+import { ownContext } from '../data/scope-variables.ts';
 import { graphOf, type NodeFacts } from '../state/graph.ts';
 import type { LiveLoop, LiveScope, LiveToken } from '../state/live-state.ts';
 import { activeLimitOf, activityAt, collectsOutput } from '../state/loop-facts.ts';
@@ -66,9 +67,10 @@ function warnIfWide(step: Step, owner: LiveToken, fitsWithNewerFormat: boolean):
  * @throws NeedsParts
  */
 export function mergeUnfitCall(step: Step, called: LiveScope): void {
-  const { partId, deploymentId, graph, variables } = called;
+  const { partId, deploymentId, graph } = called;
   const part = partId === null ? undefined : step.parts.get(partId);
   if (part === undefined) return;
+  const variables = ownContext(called);
   const isSmall =
     memorySize(variables) <= storageSizes.maxGivenBytes || shareWithLoop(step, part.owner, called);
   if (isSmall && admitToParts(step, part.owner, deploymentId, graph)) return;
