@@ -9,6 +9,7 @@
  * D4 A model may abandon a healthy request on purpose: one that has lost a race to a result, or that its service has accepted.
  *    That is no doubt, unless a timer or an operator has given up waiting.
  * D5 A call that still waits joins them if a path beside it could repeat it (overtaken-calls.ts).
+ * D6 A migration adds the calls that have ended under rules which kept no doubt (migration/earlier-doubts.ts).
  */
 import { sha256 } from '../../../base/sha256.ts';
 import { stringifyWithValues } from '../../../definitions/data/values/value-codec.ts';
@@ -21,15 +22,15 @@ import type { SendEffect } from '../state/effect.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import { NeedsRequests } from '../state/incomplete.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
-import type { CallInDoubt, Failure, Snapshot, Token, Wait, WaitOf } from '../state/snapshot.ts';
+import type { CallAttempt, CallInDoubt, Failure, Snapshot, Token, Wait, WaitOf } from '../state/snapshot.ts';
 import type { AdvanceContext, Stimulus } from '../state/stimulus.ts';
-import { callTarget } from './call-target.ts';
+import { channelOf } from './call-target.ts';
 
 export const CALL_IN_DOUBT = 'SUTRA.CALL.OUTCOME_UNKNOWN' satisfies CoreCode;
 
 /** Beyond this many calls, one more stands for all others on its channel, so that a wide loop cannot swell the snapshot. */
 const MAX_CALLS = 100;
-const MAX_NAMED_KEYS = 5;
+export const MAX_NAMED_KEYS = 5;
 
 const GIVING_UP: ReadonlySet<Stimulus['kind']> = new Set([
   'timer',
@@ -100,8 +101,8 @@ export class CallsInDoubt {
   }
 
   /** The answer does not depend on which parts are loaded. */
-  mayHaveOvertakenParts({ id, loop }: Token | LiveToken): boolean {
-    return loop?.isParted === true && loop.heedsDoubt === true && id < this.overtakenBelow;
+  mayHaveOvertakenParts({ loop }: Token | LiveToken): boolean {
+    return loop?.isParted === true && (loop.heedingCalls?.fromId ?? Infinity) < this.overtakenBelow;
   }
 
   /**
@@ -138,6 +139,11 @@ export class CallsInDoubt {
     return this.all.some(({ id }) => id === waitId);
   }
 
+  /** Only a migration lets a call go on to its next attempt while an earlier one is in doubt (D6). */
+  hasEarlierAttempts({ elementId }: LiveToken, { attempt }: CallAttempt): boolean {
+    return attempt > 1 && this.all.some((call) => call.id === 0 && call.elementId === elementId);
+  }
+
   add({ id: tokenId, scope }: LiveToken, wait: WaitOf<'call'>): void {
     const { id, elementId, idempotencyKey, requestChannel: channel, digest = '' } = wait;
     const isFull = this.all.length >= MAX_CALLS;
@@ -148,13 +154,19 @@ export class CallsInDoubt {
   }
 
   /** @throws ElementFailure if the token's request could repeat a call in doubt */
-  hold(context: AdvanceContext, token: LiveToken, channel: string, digest: string): void {
-    const runs = runsAround(token.scope);
+  hold(
+    context: AdvanceContext,
+    token: LiveToken,
+    request: SentRequest,
+    channel: ChannelDefinition | undefined,
+  ): void {
+    const [runs, digest] = [runsAround(token.scope), digestOf(request, channel)];
+    const digests = [digest, unknownDigestOf(channel)];
     const isOtherWork = (call: CallInDoubt): boolean =>
       call.digest !== digest && areOtherRuns(runs, call.runs);
     const isAlike = (call: CallInDoubt): boolean =>
-      call.digest === digest ||
-      [call.channel, currentChannelOf(context, token.scope, call)].includes(channel);
+      digests.includes(call.digest) ||
+      [call.channel, currentChannelOf(context, token.scope, call)].includes(request.channel);
     const repeated = this.all.filter((call) => isAlike(call) && !isOtherWork(call));
     if (repeated.length === 0) return;
     // A person sees only the first failure, so a call stays with the first token that it holds.
@@ -195,15 +207,19 @@ export function digestOf({ headers, body }: SentRequest, channel: ChannelDefinit
   return sha256(`${target} ${content}`).toString('hex', 0, 4);
 }
 
+/** Stands for the digest of a request from before a migration, which may equal any request to the same `bind`. */
+export function unknownDigestOf(channel: ChannelDefinition | undefined): string {
+  return `?${sha256(channel?.bind ?? '').toString('hex', 0, 4)}`;
+}
+
 /** Returns the channel that the call's step has in the scope's package, where a migration may have renamed it. */
 function currentChannelOf(
   { calls }: AdvanceContext,
   { graph, deploymentId }: LiveScope,
   { processId, elementId }: CallInDoubt,
-): string | undefined {
+): string | null {
   const process = processId === graph.process.id ? graph.process : calls?.get(deploymentId, processId);
-  const node = process?.nodes.get(elementId);
-  return node !== undefined && 'implementation' in node ? callTarget(node)?.channel : undefined;
+  return channelOf(process?.nodes.get(elementId));
 }
 
 /** Lists the undo handler and the items of parallel loops that the scope works on (D2). */
@@ -229,7 +245,9 @@ export function areOtherRuns(one: CallInDoubt['runs'], other: CallInDoubt['runs'
 function heldText({ elementId }: LiveToken, calls: readonly CallInDoubt[]): string {
   const named = calls
     .slice(0, MAX_NAMED_KEYS)
-    .map((call) => `${call.elementId} with the key ${publicKeyOf(call.idempotencyKey)}`);
+    .map(({ elementId: id, idempotencyKey: key }) =>
+      key === '' ? id : `${id} with the key ${publicKeyOf(key)}`,
+    );
   const hasMore = calls.length > MAX_NAMED_KEYS || calls.some(({ id }) => id === null);
   const list = `${named.join(', ')}${hasMore ? ', and those that the history names' : ''}`;
   return `${elementId} has sent nothing, because it could repeat a call that may have had its effect: ${list}. Look that up at the service. If it had no effect, or ${elementId} does other work, retry this instance. Otherwise move it past ${elementId}`;

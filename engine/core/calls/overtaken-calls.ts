@@ -2,19 +2,19 @@
  * Finds the calls that still wait, and that a path beside them could repeat.
  *
  * O1 Branches that begin together are different work. Only an event, such as a timer, can make a path react to a call
- *    that does not end. So a call counts once an event has come while it waits.
- * O2 It counts if an attempt has failed in doubt. A healthy request counts only once a timer has fired, and only if that
+ *    that does not end. So a call counts once an event has come while it waits. It is then called overtaken.
+ * O2 It is in doubt if an attempt has failed in doubt. A healthy request is so only once a timer has fired, and only if that
  *    timer watches it or the new request is the same.
  * O3 The items of a loop that run side by side are different work.
- * O4 If the loops are wide, one looks into the parts of another only for its first request on a channel. Otherwise each of
- *    its turns would load them all.
+ * O4 A parallel loop stores each run as a separate part, which most turns do not load. A request loads them only while they
+ *    may have an overtaken call on its channel or to its host.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
-import { isActivity } from '../../../definitions/model/model.ts';
+import type { ChannelDefinition } from '../../../definitions/model/package-model.ts';
 import { isInside, isWithin, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import { areOtherRuns, runsAround } from './calls-in-doubt.ts';
+import { areOtherRuns, digestOf, runsAround, unknownDigestOf, type SentRequest } from './calls-in-doubt.ts';
 import { followsTimer, followsTimerAround, placeOf } from './late-paths.ts';
 
 interface Overview {
@@ -24,34 +24,33 @@ interface Overview {
   readonly unjudged: Map<string, Set<WaitOf<'call'>>>;
   /** The parts of these loops may have overtaken calls. */
   readonly loops: readonly LiveToken[];
-  readonly isWide: boolean;
+  /** The ids of the loops whose loaded parts have some. */
+  readonly overtakenLoopIds: ReadonlySet<number | null>;
   readonly doubtedIds: Set<number>;
   hasAllParts: boolean;
 }
 
-/** Loops with more runs than this in all are wide (O4). */
-const MAX_RELOADED_RUNS = 100;
-
 /** One turn may send thousands of requests. */
 const overviews = new WeakMap<Step, Overview>();
 
-/**
- * Puts the calls in doubt that the token's request could repeat.
- * @param digestOf gives the request's digest, and is called only if there is a call to compare it with
- * @throws NeedsParts, NeedsRequests
- */
+/** Puts the calls in doubt that the token's request could repeat. @throws NeedsParts, NeedsRequests */
 export function doubtOvertakenCalls(
   step: Step,
   token: LiveToken,
-  channel: string,
-  digestOf: () => string,
+  request: SentRequest,
+  channel: ChannelDefinition | undefined,
 ): void {
   const { callsInDoubt, context } = step;
   const overview = getOrAdd(overviews, step, () => overviewOf(step));
-  const holderIds = [null, token.scope.partId, ...otherLoopIds(step, overview, token, channel)];
+  const holderIds = [
+    null,
+    token.scope.partId,
+    ...otherLoopIds(step, overview, token, request.channel, hostOf(channel)),
+  ];
   if (overview.groups.size === 0) return;
-  const [runs, digest, place] = [runsAround(token.scope), digestOf(), placeOf(token)];
-  for (const name of groupsOf(holderIds, channel, digest)) {
+  const [runs, place] = [runsAround(token.scope), placeOf(token)];
+  const digests = [digestOf(request, channel), unknownDigestOf(channel)];
+  for (const name of groupsOf(holderIds, request.channel, digests)) {
     const group = getOrAdd(overview.unjudged, `${place} ${name}`, () => new Set(overview.groups.get(name)));
     for (const wait of group) {
       const caller = step.waits.has(wait.id) ? step.tokens.get(wait.tokenId ?? -1) : undefined;
@@ -59,7 +58,7 @@ export function doubtOvertakenCalls(
       group.delete(wait);
       const isLate =
         wait.isLate === true ||
-        (wait.digest === digest
+        (digests.includes(wait.digest ?? '')
           ? callsInDoubt.hasSeenTimer(wait) || followsTimer(token)
           : followsTimerAround(token, caller));
       const counts = { inFlight: isLate, accepted: isLate };
@@ -100,63 +99,79 @@ export function forgetOverview(step: Step): void {
   overviews.delete(step);
 }
 
-/** Notes a call that heeds doubt in the loop whose part has it, for the turns that lack this part. */
-export function noteHeedingCall(step: Step, scope: LiveScope): void {
-  const loop = partedLoopOf(step, scope)?.loop;
-  if (loop) loop.heedsDoubt = true;
+/** Notes a call that heeds doubt in the loop whose part has it (O4). */
+export function noteHeedingCall(
+  step: Step,
+  wait: WaitOf<'call'>,
+  channel: ChannelDefinition | undefined,
+): void {
+  const loop = partedLoopOf(step, step.scopeOf(wait))?.loop;
+  if (!loop) return;
+  const { fromId = wait.id, channels = [], hosts = [] } = loop.heedingCalls ?? {};
+  loop.heedingCalls = {
+    fromId: Math.min(fromId, wait.id),
+    channels: [...new Set([...channels, wait.requestChannel])],
+    hosts: [...new Set([...hosts, hostOf(channel)])],
+  };
 }
 
-/** Returns the loops whose parts the request must look into (O4). @throws NeedsParts */
+/** Returns null if the channel's requests may go to any host. */
+function hostOf(channel: ChannelDefinition | undefined): string | null {
+  return channel?.connector?.isAnyHost === true ? null : (URL.parse(channel?.bind ?? '')?.host ?? null);
+}
+
+/** Returns the other loops whose calls the request could repeat, and loads their parts (O4). @throws NeedsParts */
 function otherLoopIds(
   step: Step,
   overview: Overview,
   { scope }: LiveToken,
   channel: string,
+  host: string | null,
 ): readonly number[] {
-  const own = partedLoopOf(step, scope) ?? itemLoopOf(scope);
-  const others = overview.loops.filter((loop) => loop !== own);
+  const own = partedLoopOf(step, scope);
+  const others = overview.loops.filter((token) => {
+    const { channels = [], hosts = [] } = token.loop?.heedingCalls ?? {};
+    const mayShareHost = host === null || hosts.includes(host) || hosts.includes(null);
+    return token !== own && (mayShareHost || channels.includes(channel));
+  });
   if (others.length === 0) return [];
-  if (own?.loop?.checkedChannels.includes(channel) === true) {
-    if (overview.isWide && !overview.hasAllParts && !others.some((loop) => isInside(loop, own))) return [];
-  } else if (own?.loop) own.loop.checkedChannels = [...own.loop.checkedChannels, channel];
   if (!overview.hasAllParts) step.requireParts();
   overview.hasAllParts = true;
+  // Until the next event, later turns need not load a loop whose overtaken calls have all ended.
+  for (const { id, loop } of others)
+    if (loop?.heedingCalls && !overview.overtakenLoopIds.has(id))
+      loop.heedingCalls = { ...loop.heedingCalls, fromId: step.callsInDoubt.overtakenBelow };
   return others.map(({ id }) => id);
 }
 
 function overviewOf(step: Step): Overview {
   const { callsInDoubt, tokens, waits } = step;
   const groups = new Map<string, Set<WaitOf<'call'>>>();
+  const overtakenLoopIds = new Set<number | null>();
   for (const wait of waits.values()) {
     if (!callsInDoubt.isOvertaken(wait)) continue;
     const scope = step.scopeOf(wait);
-    const holderIds = [scope.partId, partedLoopOf(step, scope)?.id ?? null];
-    for (const name of groupsOf(holderIds, wait.requestChannel, wait.digest ?? ''))
+    const loopId = partedLoopOf(step, scope)?.id ?? null;
+    overtakenLoopIds.add(loopId);
+    for (const name of groupsOf([scope.partId, loopId], wait.requestChannel, [wait.digest ?? '']))
       getOrAdd(groups, name, () => new Set()).add(wait);
   }
   const loops = [...tokens.values()].filter((token) => callsInDoubt.mayHaveOvertakenParts(token));
-  let runCount = 0;
-  for (const { loop } of tokens.values()) if (loop?.isParted === true) runCount += loop.total ?? 0;
-  const isWide = runCount > MAX_RELOADED_RUNS;
-  return { groups, unjudged: new Map(), loops, isWide, doubtedIds: new Set(), hasAllParts: false };
+  return { groups, unjudged: new Map(), loops, overtakenLoopIds, doubtedIds: new Set(), hasAllParts: false };
 }
 
-/** Names the calls with this channel or digest. A holder is a part, a loop with parts, or null for the snapshot. */
-function groupsOf(holderIds: readonly (number | null)[], channel: string, digest: string): readonly string[] {
+/** Names the calls with this channel or these digests. A holder is a part, a loop with parts, or null for the snapshot. */
+function groupsOf(
+  holderIds: readonly (number | null)[],
+  channel: string,
+  digests: readonly string[],
+): readonly string[] {
   return [...new Set(holderIds.map(String))].flatMap((id) => [
     `${id} channel ${channel}`,
-    `${id} digest ${digest}`,
+    ...digests.map((digest) => `${id} digest ${digest}`),
   ]);
 }
 
 function partedLoopOf({ parts }: Step, { partId }: LiveScope): LiveToken | undefined {
   return partId === null ? undefined : parts.get(partId)?.owner;
-}
-
-/** Returns the token of the innermost loop over items around the scope. */
-function itemLoopOf({ owner }: LiveScope): LiveToken | undefined {
-  if (owner === null) return undefined;
-  const node = owner.scope.graph.node(owner.elementId);
-  const isLoop = owner.loop !== null && isActivity(node) && node.loop?.kind === 'multiInstance';
-  return isLoop ? owner : itemLoopOf(owner.scope);
 }

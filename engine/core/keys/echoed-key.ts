@@ -1,9 +1,9 @@
 /** Finds the call whose stable key a callback echoes. The rest of the core knows only stored keys. */
-import { attemptOf, keyOfAttempt } from '../semantics/call-attempts.ts';
+import { attemptOf } from '../semantics/call-attempts.ts';
 import type { Wait } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import type { Stimulus } from '../state/stimulus.ts';
-import { kindOfStableKey, publicKeyOf } from './public-key.ts';
+import { keyOfAttempt, kindOfStableKey, publicKeyOf } from './public-key.ts';
 
 /**
  * Replaces a message's public key by the stored one, if the instance still knows that call.

@@ -38,3 +38,15 @@ export function kindOfStableKey(key: string): 'call' | 'send' | null {
 export function isKeyOfCall(key: string): boolean {
   return key.includes('call-') || kindOfStableKey(key) === 'call';
 }
+
+const ATTEMPT_OF_KEY = /\.([1-9]\d*)$/;
+
+/** Returns the idempotency key of the given attempt, from the key of any attempt of the same call. */
+export function keyOfAttempt(key: string, attempt: number): string {
+  const first = key.replace(ATTEMPT_OF_KEY, '');
+  return attempt === 1 ? first : `${first}.${attempt}`;
+}
+
+export function attemptOfKey(key: string): number {
+  return Number(ATTEMPT_OF_KEY.exec(key)?.[1] ?? 1);
+}

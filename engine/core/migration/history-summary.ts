@@ -3,6 +3,7 @@
  * position counts the entries from 1, and 0 means never.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
+import { noteCallEntry, type CallsOfElement } from './unanswered-calls.ts';
 
 export interface HistoryEntry {
   readonly event: string;
@@ -47,6 +48,7 @@ export interface HistorySummary {
   /** The ids that migrations have given to elements with a token. */
   readonly renamed: Map<string, string>;
   hasMigrationWarning: boolean;
+  readonly calls: Map<string, CallsOfElement>;
 }
 
 const WORK_EVENTS: ReadonlySet<string> = new Set(['completed', 'failed', 'errorThrown', 'messageReceived']);
@@ -93,6 +95,7 @@ export function emptySummary(): HistorySummary {
     migratedFrom: new Map(),
     renamed: new Map(),
     hasMigrationWarning: false,
+    calls: new Map(),
   };
 }
 
@@ -106,6 +109,7 @@ export function addEntries(summary: HistorySummary, entries: readonly HistoryEnt
       for (const name of String(detail['names']).split(', ')) summary.lastSet.set(name, position);
     if (event === 'moved' || detail['command'] === 'modify') summary.lastMoved = position;
     if (event === 'migrated') summary.lastWorkedBeforeMigration = Math.max(0, ...summary.lastWorked.values());
+    if (elementId !== null) noteCallEntry(summary.calls, { calledProcessId, elementId }, event, detail);
     if (elementId === null || !WORK_EVENTS.has(event)) continue;
     summary.lastWorked.set(elementId, position);
     if (event !== 'completed') continue;

@@ -18,6 +18,7 @@ import { setCommandIn } from '../seen-from.ts';
 import { terminalWaitOf } from '../semantics/call.ts';
 import { waitForTrigger } from '../semantics/event-waits.ts';
 import { mergeUnfitParts } from '../semantics/parts.ts';
+import { channelsAt } from '../semantics/send.ts';
 import { calledInstanceEffect, isCalledInstance } from '../state/called-instance.ts';
 import type { AdvanceResult } from '../state/effect.ts';
 import { ElementFailure } from '../state/element-failure.ts';
@@ -26,6 +27,7 @@ import type { Wait, WaitOf } from '../state/snapshot.ts';
 import { Step } from '../state/step.ts';
 import type { AdvanceContext, Stimulus } from '../state/stimulus.ts';
 import { checkCompensations } from './compensations.ts';
+import { carryEarlierDoubts } from './earlier-doubts.ts';
 import { planEvents, type AddedTrigger, type EventPlan } from './events.ts';
 import { lostUndoSteps } from './lost-undo-steps.ts';
 import { newlyMissingVariables } from './missing-variables.ts';
@@ -81,7 +83,8 @@ export function migrate(
   mergeUnfitParts(next);
   next.callsInDoubt.noteEvent();
   for (const wait of next.waits.values())
-    if (next.callsInDoubt.isOvertaken(wait)) noteHeedingCall(next, next.scopeOf(wait));
+    if (next.callsInDoubt.isOvertaken(wait))
+      noteHeedingCall(next, wait, channelsAt(step, step.scopeOf(wait))?.outgoingOf?.(wait.requestChannel));
   emitMigration(step, next, pairs);
   checkVariables(step, next, reasons, isStrict);
   const warnings = [
@@ -90,6 +93,7 @@ export function migrate(
     ...lostUndoSteps(step, next, pairs),
     ...newlyUnfitFields(step, next),
     ...outdatedRequests(step, next),
+    ...carryEarlierDoubts(step, next, pairs),
   ];
   for (const { elementId, message, isCounted } of warnings)
     if (isStrict && isCounted) reasons.add(elementId, null, message);

@@ -6,6 +6,7 @@ import {
   type Point,
   type WriteGraph,
 } from '../../../definitions/model/variables/write-graph.ts';
+import { channelOf } from '../calls/call-target.ts';
 import type { ReachedProcesses } from '../compensation/reached-processes.ts';
 import { handlerOf, undoStepIds } from '../compensation/undo-steps.ts';
 import type { Graph } from '../state/graph.ts';
@@ -136,10 +137,4 @@ function renamedCall({ from, to }: ProcessPair, node: FlowNode): FlowNode | unde
   return [...to.process.nodes.values()].find(
     (other) => !from.process.nodes.has(other.id) && channelOf(other) === channel,
   );
-}
-
-function channelOf(node: FlowNode): string | null {
-  return 'implementation' in node && node.implementation.kind === 'channel'
-    ? node.implementation.channel
-    : null;
 }

@@ -1,12 +1,11 @@
 /** Rewrites a snapshot for the new model. Tokens, scopes and waits keep their numeric ids, and get the new element ids. */
-import { READING_METHODS } from '../../../definitions/model/connector.ts';
-import { http, transportKindOf } from '../../../definitions/notations/channels/transports.ts';
+import { unknownDigestOf } from '../calls/calls-in-doubt.ts';
 import { withUserTaskFacts } from '../data/user-task-facts.ts';
-import { channelsAt } from '../semantics/send.ts';
 import type { LiveScope } from '../state/live-state.ts';
-import type { Failure, Part, Scope, Snapshot, Token, Wait, WaitOf } from '../state/snapshot.ts';
+import type { Failure, Part, Scope, Snapshot, Token, Wait } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { migratedGroups, migratedRecords, migratedCall } from './compensations.ts';
+import { willHeedDoubt } from './earlier-doubts.ts';
 import type { EventPlan } from './events.ts';
 import type { ProcessPair, ProcessPairs } from './processes.ts';
 
@@ -113,23 +112,13 @@ function migratedWait(
   const pair = pairs.of(step.scopeOf(wait));
   if (pair === null) return wait;
   const elementId = pair.nodeId(wait.elementId);
-  if (wait.kind === 'call' && beginsToHeedDoubt(step, pair, deploymentId, wait))
-    return { ...wait, elementId, digest: '' };
+  if (wait.kind === 'call' && wait.digest === undefined) {
+    const channel = step.context.channels?.outgoingOf?.(wait.requestChannel);
+    if (willHeedDoubt(step, deploymentId, pair, wait.elementId, channel))
+      return { ...wait, elementId, digest: unknownDigestOf(channel) };
+  }
   // A user task's missing settings are filled in, because the commit updates its row only if it has settings.
   return { ...withUserTaskFacts(step, wait), elementId };
-}
-
-function beginsToHeedDoubt(
-  step: Step,
-  { to }: ProcessPair,
-  deploymentId: string,
-  wait: WaitOf<'call'>,
-): boolean {
-  const old = channelsAt(step, step.scopeOf(wait))?.outgoingOf?.(wait.requestChannel);
-  if (wait.digest !== undefined || transportKindOf(old) !== http) return false;
-  if (step.context.calls?.channelsOf(deploymentId)?.outgoingOf?.(wait.requestChannel)?.effect === 'once')
-    return true;
-  return to.rules.keepsKeysInDoubt && !READING_METHODS.some((method) => method === old?.connector?.method);
 }
 
 function migratedFailure(step: Step, pairs: ProcessPairs, failure: Failure): Failure {

@@ -15,7 +15,7 @@ import { quoteText } from '../../../base/quote-text.ts';
 import type { ServiceTask } from '../../../definitions/model/model.ts';
 import { CALL_IN_DOUBT } from '../calls/calls-in-doubt.ts';
 import { keepFailedAttempt, keepInterruptedCall } from '../compensation/interrupted-calls.ts';
-import { publicKeyOf } from '../keys/public-key.ts';
+import { attemptOfKey, keyOfAttempt, publicKeyOf } from '../keys/public-key.ts';
 import type { CoreCode } from '../state/codes.ts';
 import type { Doubt } from '../state/interrupted-call.ts';
 import type { LiveToken } from '../state/live-state.ts';
@@ -38,17 +38,9 @@ export interface AttemptFailure extends Pick<BpmnError, 'shownMessage' | 'shownC
   readonly doubt?: Doubt | undefined;
 }
 
-const ATTEMPT_OF_KEY = /\.([1-9]\d*)$/;
-
-/** Returns the idempotency key of the given attempt, from the key of any attempt of the same call. */
-export function keyOfAttempt(key: string, attempt: number): string {
-  const first = key.replace(ATTEMPT_OF_KEY, '');
-  return attempt === 1 ? first : `${first}.${attempt}`;
-}
-
 /** Whether `key` belongs to a failed attempt of a call whose later attempt is running or scheduled. */
 export function isOfDeadAttempt(step: Step, key: string): boolean {
-  const attempt = Number(ATTEMPT_OF_KEY.exec(key)?.[1] ?? 1);
+  const attempt = attemptOfKey(key);
   for (const wait of step.waits.values()) {
     const live = attemptOf(wait);
     if (live !== null && attempt < live.attempt && keyOfAttempt(live.key, attempt) === key) return true;

@@ -29,7 +29,7 @@ import { shownText } from '../hiding/hidden-spans.ts';
 import type { SendEffect } from '../state/effect.ts';
 import { NOT_BEGUN } from '../state/interrupted-call.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
-import type { BpmnError, CallAttempt } from '../state/snapshot.ts';
+import type { BpmnError, CallAttempt, WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { errorCatcher, throwBpmnError } from './bpmn-error.ts';
 import { catchesExactly, failAttempt, type AttemptFailure } from './call-attempts.ts';
@@ -61,14 +61,15 @@ export function startCall(
 ): void {
   const request = requestOf(step, token, node, target, more);
   const { channel, headers, contentType, body, priority, retries, fairnessKey } = request;
-  if (next === null) holdRepetition(step, token, request);
+  if (next === null || step.callsInDoubt.hasEarlierAttempts(token, next))
+    holdRepetition(step, token, request);
   const digest = digestForDoubt(step, token.scope, request);
   const aliases = evaluateAliases(step, token, node.aliases);
   registerAliases(step, token.scope, node.id, node.aliases, aliases);
   const idempotencyKey = next?.key ?? newIdempotencyKey(step, token, 'call');
   const deadlineMs = deadlineOf(step, node);
   const waitId = step.allocate();
-  step.addWait(token, {
+  const wait: WaitOf<'call'> = {
     kind: 'call',
     id: waitId,
     tokenId: token.id,
@@ -79,8 +80,9 @@ export function startCall(
     aliases,
     attempt: next?.attempt ?? 1,
     ...(digest !== null && { digest }),
-  });
-  if (digest !== null) noteHeedingCall(step, token.scope);
+  };
+  step.addWait(token, wait);
+  if (digest !== null) noteHeedingCall(step, wait, channelsAt(step, token.scope)?.outgoingOf?.(channel));
   holdForInlineWork(step, token);
   if (deadlineMs !== null) armTimeout(step, token, node, deadlineMs);
   const effect: SendEffect = {

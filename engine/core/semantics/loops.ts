@@ -130,8 +130,7 @@ function newLoop(total: number | null): LiveLoop {
     isParted: false,
     hasUndoInParts: false,
     sharedInputs: [],
-    heedsDoubt: false,
-    checkedChannels: [],
+    heedingCalls: null,
     place: null,
   };
 }

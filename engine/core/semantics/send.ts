@@ -110,9 +110,8 @@ export function holdRepetition(step: Step, token: LiveToken, request: SentReques
   const channel = channelsAt(step, token.scope)?.outgoingOf?.(request.channel);
   if (onlyReads(channel, request)) return;
   if (callsInDoubt.overtakenBelow > 0 && transportKindOf(channel) === http)
-    doubtOvertakenCalls(step, token, request.channel, () => digestOf(request, channel));
-  if (callsInDoubt.all.length > 0)
-    callsInDoubt.hold(context, token, request.channel, digestOf(request, channel));
+    doubtOvertakenCalls(step, token, request, channel);
+  if (callsInDoubt.all.length > 0) callsInDoubt.hold(context, token, request, channel);
 }
 
 function onlyReads(channel: ChannelDefinition | undefined, { headers }: SentRequest): boolean {

@@ -133,8 +133,7 @@ export interface LiveLoop {
   isParted: boolean;
   hasUndoInParts: boolean;
   sharedInputs: readonly Value[];
-  heedsDoubt: boolean;
-  checkedChannels: readonly string[];
+  heedingCalls: NonNullable<LoopState['heedingCalls']> | null;
   place: string | null;
 }
 
@@ -447,8 +446,7 @@ function liveLoop(loop: LoopState): LiveLoop {
     isParted: isParted === true,
     hasUndoInParts: loop.hasUndoInParts === true,
     sharedInputs: loop.sharedInputs ?? [],
-    heedsDoubt: loop.heedsDoubt === true,
-    checkedChannels: loop.checkedChannels ?? [],
+    heedingCalls: loop.heedingCalls ?? null,
     place: loop.place ?? null,
   };
 }
@@ -523,8 +521,7 @@ function storedLoop(loop: LiveLoop, keepsWholeList: boolean): LoopState {
     ...(isParted ? { isParted: true } : {}),
     ...(loop.hasUndoInParts ? { hasUndoInParts: true } : {}),
     ...(loop.sharedInputs.length > 0 && { sharedInputs: loop.sharedInputs }),
-    ...(loop.heedsDoubt && { heedsDoubt: true }),
-    ...(loop.checkedChannels.length > 0 && { checkedChannels: loop.checkedChannels }),
+    ...(loop.heedingCalls !== null && { heedingCalls: loop.heedingCalls }),
     ...(loop.place !== null && { place: loop.place }),
   };
 }

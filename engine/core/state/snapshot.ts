@@ -235,10 +235,8 @@ export interface LoopState {
   readonly hasUndoInParts?: true;
   /** The called processes in the parts refer to these large values (calls/shared-inputs.ts). This needs format 7. */
   readonly sharedInputs?: readonly Value[];
-  /** A part has made a call that heeds doubt (calls/overtaken-calls.ts). This and the next field need format 8. */
-  readonly heedsDoubt?: true;
-  /** A request of the loop on each of these channels has been compared with the calls in the parts of other loops. */
-  readonly checkedChannels?: readonly string[];
+  /** Sums up the calls in the parts that heed doubt, for the turns that lack them (calls/overtaken-calls.ts). This needs format 8. */
+  readonly heedingCalls?: HeedingCalls;
   /** With stable keys, the places of the runs follow from this one. */
   readonly place?: string;
 }
@@ -361,7 +359,7 @@ export type Wait =
       readonly acceptedWith?: number;
       /**
        * A request over HTTP has this if it heeds doubt, so that its repetition can be recognised (calls/calls-in-doubt.ts).
-       * It is empty if the call heeds doubt only since a migration.
+       * It tells only the `bind` if the call heeds doubt since a migration.
        */
       readonly digest?: string;
       /** At this sequence number, a person let the requests beside the call go (calls/overtaken-calls.ts). */
@@ -387,8 +385,16 @@ export type Wait =
   | (WaitBase & { readonly kind: 'ad-hoc' });
 
 /** A call whose request may have had its effect, and without whose outcome the instance has gone on. */
+export interface HeedingCalls {
+  /** None of the calls has a smaller wait id, unless a person has let the requests beside it go since. */
+  readonly fromId: number;
+  readonly channels: readonly string[];
+  /** The hosts of those channels. Null stands for any host. */
+  readonly hosts: readonly (string | null)[];
+}
+
 export interface CallInDoubt {
-  /** The id of the call's wait. It is null if the call stands for others too, whose doubt its own outcome must not end. */
+  /** The id of the call's wait. It is 0 if a migration has found the call in the history, and null if the call stands for others too. */
   readonly id: number | null;
   /** The token that has made the call, or the one that it holds. */
   readonly tokenId: number;

@@ -5,8 +5,7 @@ import {
   type LockedTask,
 } from '../../../channels/pull/dispatch/claim-plan.ts';
 import { checkField, countViolation } from '../../../channels/pull/task-limits.ts';
-import { publicKeyOf } from '../../../engine/core/keys/public-key.ts';
-import { keyOfAttempt } from '../../../engine/core/semantics/call-attempts.ts';
+import { keyOfAttempt, publicKeyOf } from '../../../engine/core/keys/public-key.ts';
 import type { HeldTask } from '../../../engine/store/workers/held-task.ts';
 import type { Registration } from '../../../engine/store/workers/workers.ts';
 import { taskRefusal } from '../../../engine/tasks/refusals.ts';

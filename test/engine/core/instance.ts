@@ -77,6 +77,7 @@ export interface InstanceOptions {
   readonly hasFormat6?: boolean;
   readonly hasFormat7?: boolean;
   readonly requestOf?: AdvanceContext['requestOf'];
+  readonly history?: AdvanceContext['history'];
   readonly costLimits?: AdvanceContext['costLimits'];
 }
 
@@ -217,11 +218,13 @@ export class Instance {
       hasFormat7: this.#options.hasFormat7 ?? false,
       costLimits: this.#options.costLimits,
       requestOf: this.#options.requestOf,
-      history: () =>
-        addEntries(
-          emptySummary(),
-          this.effects.filter(({ kind }) => kind === 'history'),
-        ),
+      history:
+        this.#options.history ??
+        (() =>
+          addEntries(
+            emptySummary(),
+            this.effects.filter(({ kind }) => kind === 'history'),
+          )),
       calls,
       ...(takenAliases === undefined ? {} : { takenAliases }),
       ...(channels === undefined ? {} : { channels }),

@@ -25,12 +25,14 @@ const packageOf = (steps, edition, pay = '') =>
     'channels.yaml': `channels:
   - { name: pay, transport: http, bind: 'https://bank.example/pay', ${pay} }
   - { name: ship, transport: http, bind: 'https://bank.example/ship' }
+  - { name: twin, transport: http, bind: 'https://bank.example/pay' }
+  - { name: mail, transport: http, bind: 'https://post.example/mail' }
   - { name: work, transport: pull }`,
     ...(typeof steps === 'string' ? { 'flows/p.yaml': `steps: [${steps}]` } : steps),
   });
 
 /** Each version is an edition, and the further keys of the channel `pay`. */
-function started(steps, request = FAILED, versions = [[6]]) {
+function started(steps, request = FAILED, versions = [[6]], more = {}) {
   const models = versions.map((version) => packageOf(steps, ...version));
   const calls = new CallTargets(
     new Map(models.map((model, at) => [[DEPLOYMENT_ID, NEXT_ID][at], model])),
@@ -42,7 +44,7 @@ function started(steps, request = FAILED, versions = [[6]]) {
     readCount += 1;
     return request;
   };
-  const options = { calls, channels: calls.channelsOf(DEPLOYMENT_ID), hasFormat5: true, requestOf };
+  const options = { calls, channels: calls.channelsOf(DEPLOYMENT_ID), hasFormat5: true, requestOf, ...more };
   const instance = new Instance(models[0].processes.get('p'), options).start();
   return Object.assign(instance, { options, readCount: () => readCount });
 }
@@ -152,13 +154,26 @@ test('a turn judges each waiting call once, however many requests it makes', () 
   assert.equal(retried(bad).status, 'running');
 });
 
-test('each request of a small loop is compared with the calls of a loop beside it', () => {
-  const request = { ...HEALTHY };
-  const later = each('new', 3, `${TIMER}, ${call('again', 'pay', 'item')}`, 'one-by-one: true,');
-  const instance = fired(started(beside(each('old', 3, call('first', 'pay', 'item')), later), request));
-  assert.equal(instance.answer('again').status, 'running');
-  Object.assign(request, FAILED);
-  assert.equal(fired(instance).failureCode, HELD);
+test('each request of a loop is compared with the calls of a loop beside it, however wide', () => {
+  for (const count of [3, 101]) {
+    const request = { ...HEALTHY };
+    const later = each('new', 3, `${ERRAND}, ${call('again', 'pay', 'item')}`, 'one-by-one: true,');
+    const steps = beside(each('old', count, call('first', 'pay', 'item')), `${TIMER}, ${later}`);
+    const instance = afterErrand(fired(started(steps, request))).answer('again');
+    assert.equal(instance.status, 'running');
+    Object.assign(request, FAILED);
+    assert.equal(afterErrand(instance).failureCode, HELD, String(count));
+  }
+});
+
+test('a later item does not make the request that a wide loop has in flight, on any channel', () => {
+  for (const channel of ['pay', 'twin']) {
+    const again = call('first', channel, '103 - item').replace('id: first', 'id: again');
+    const later = each('new', 3, `${ERRAND}, ${again}`, 'one-by-one: true,');
+    const steps = beside(each('old', 101, call('first', 'pay', 'item')), `${TIMER}, ${later}`);
+    const instance = afterErrand(fired(started(steps, HEALTHY))).answer('again');
+    assert.equal(afterErrand(instance).failureCode, HELD, channel);
+  }
 });
 
 test('one retry lets all further items of a small loop go', () => {
@@ -169,16 +184,28 @@ test('one retry lets all further items of a small loop go', () => {
   assert.equal(afterErrand(retried(instance).answer('again')).status, 'running');
 });
 
-test('the runs of a loop do not each load the parts of a wide one', () => {
-  const old = each('old', 101, call('first', 'pay', 'item'));
-  const later = (more) => each('new', 3, `${ERRAND}, ${call('again', 'pay', 'item')}`, more);
-  assert.equal(needsAllParts(fired(started(`${TIMER}, ${beside(old, later())}`, HEALTHY))), false);
+test('a run loads the parts of another loop only while it could repeat one of their calls', () => {
+  const old = each('old', 3, call('first', 'pay', 'item'), 'at-once: 2,');
   for (const more of ['', 'one-by-one: true,']) {
-    const steps = beside(old, `${TIMER}, ${later(more)}`);
-    assert.equal(afterErrand(fired(started(steps))).failureCode, HELD);
-    const instance = afterErrand(fired(started(steps, HEALTHY))).answer('again');
-    assert.equal(needsAllParts(instance), false, more);
+    const later = (channel) => each('new', 3, `${ERRAND}, ${call('again', channel, 'item')}`, more);
+    const needsParts = (steps) => needsAllParts(fired(started(steps, HEALTHY)));
+    assert.equal(needsParts(`${TIMER}, ${beside(old, later('pay'))}`), false);
+    assert.equal(needsParts(beside(old, `${TIMER}, ${later('mail')}`)), false);
+    const instance = fired(started(beside(old, `${TIMER}, ${later('pay')}`), HEALTHY));
+    assert.equal(needsAllParts(instance), true);
+    afterErrand(instance.answer('first').answer('first')).answer('again');
+    assert.equal(needsAllParts(instance), false);
   }
+});
+
+test('a loop whose earlier calls have ended is looked at again after the next event', () => {
+  const request = { ...HEALTHY };
+  const later = each('new', 2, `${TIMER}, ${call('again', 'pay', 'item')}`, 'one-by-one: true,');
+  const old = each('old', 3, call('first', 'pay', 'item'), 'at-once: 2,');
+  const instance = started(beside(old, later.replace(TIMER, `${TIMER}, ${ERRAND}`)), request);
+  afterErrand(fired(instance).answer('first').answer('first')).answer('again');
+  Object.assign(request, FAILED);
+  assert.equal(afterErrand(fired(instance)).failureCode, HELD);
 });
 
 const SLOW = call('first');
@@ -225,4 +252,27 @@ test("a timer's path does not repeat a call that has begun after the timer", () 
   const instance = afterErrand(fired(started(steps, HEALTHY)));
   instance.mustAdvance({ kind: 'signal', name: 'news', payload: null });
   assert.equal(instance.failureCode, HELD);
+});
+
+test('after a migration, a timer holds any request that may equal a slow call', () => {
+  for (const [channel, expected] of [
+    ['pay', HELD],
+    ['twin', HELD],
+    ['ship', null],
+  ]) {
+    const steps = beside(SLOW, `${TIMER}, ${call('again', channel)}`);
+    assert.equal(fired(migrated(started(steps, HEALTHY, [[5], [6]]))).failureCode, expected, channel);
+  }
+});
+
+test('a history that cannot be read leaves every call in doubt after a migration', () => {
+  for (const [versions, expected] of [
+    [[[5], [6]], HELD],
+    [[[6], [6]], null],
+  ]) {
+    const instance = started(`${SLOW}, ${TIMER}, ${call('again')}`, HEALTHY, versions, {
+      history: () => null,
+    });
+    assert.equal(fired(migrated(instance.answer('first'))).failureCode, expected);
+  }
 });

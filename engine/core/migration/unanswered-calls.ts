@@ -1,0 +1,43 @@
+/** Finds in a history the calls that got no response. An entry of an error or of a response by alias names no key. */
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import { isKeyOfCall, keyOfAttempt } from '../keys/public-key.ts';
+
+export interface CallsOfElement {
+  readonly calledProcessId: string | null;
+  readonly elementId: string;
+  /** The channel of the latest call. */
+  channel: string;
+  /** The keys that no response has named, by the key of their call's first attempt. */
+  readonly attempts: Map<string, string[]>;
+  /** This many responses have named none of the keys. */
+  unnamedCount: number;
+  /** The code of each error that has ended a call. */
+  readonly errorCodes: string[];
+  lastEvent: string;
+}
+
+export function noteCallEntry(
+  calls: Map<string, CallsOfElement>,
+  { calledProcessId, elementId }: Pick<CallsOfElement, 'calledProcessId' | 'elementId'>,
+  event: string,
+  detail: Readonly<Record<string, unknown>>,
+): void {
+  const place = `${calledProcessId ?? ''} ${elementId}`;
+  const key = String(detail['idempotencyKey'] ?? detail['key']);
+  const isCall = event === 'sent' && isKeyOfCall(key);
+  if (isCall && !calls.has(place)) {
+    const counts = { unnamedCount: 0, errorCodes: [], lastEvent: event };
+    calls.set(place, { calledProcessId, elementId, channel: '', attempts: new Map(), ...counts });
+  }
+  const own = calls.get(place);
+  if (own === undefined) return;
+  if (isCall) {
+    own.channel = String(detail['channel']);
+    getOrAdd(own.attempts, keyOfAttempt(key, 1), () => []).push(key);
+  }
+  if (event === 'messageReceived' && !own.attempts.delete(keyOfAttempt(key, 1))) own.unnamedCount += 1;
+  // A model may also throw an error at a response that has been counted already.
+  if (event === 'errorThrown' && own.lastEvent !== 'messageReceived')
+    own.errorCodes.push(String(detail['code']));
+  own.lastEvent = event;
+}
