@@ -15,6 +15,11 @@ while read -r version commit; do
   rm -rf "$build" "$build.new"
   mkdir -p "$build.new"
   git archive "$commit" | tar -x -C "$build.new"
+  # An empty embedded database takes ten seconds to make. The build keeps today's if its name has the same version of PGlite.
+  if cmp -s {.,"$build.new"}/tools/pack-databases.js && compgen -G 'dist/embedded-database-*.tar.gz' >/dev/null; then
+    mkdir "$build.new/dist"
+    cp dist/embedded-database-*.tar.gz "$build.new/dist"
+  fi
   (cd "$build.new" && npm ci --no-audit --no-fund --ignore-scripts=false </dev/null)
   mv "$build.new" "$build"
 done <<<"$releases"
