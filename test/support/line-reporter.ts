@@ -25,8 +25,7 @@ export type TestLine =
     }
   /** The tests of a file begin. `cpuMs` is as for `finished`. */
   | { readonly kind: 'file'; readonly file: string; readonly cpuMs: number }
-  /** An error that nothing caught, or a rejection that nothing handled. */
-  | { readonly kind: 'uncaught'; readonly error: string }
+  | { readonly kind: 'diagnostic'; readonly message: string }
   /**
    * The root ended in an orderly way; without it the process left before its tests did. With the processor's time
    * that the process had, its threads included, and what it started and has seen end, where the system tells.
@@ -51,10 +50,6 @@ async function* report(source: AsyncIterable<TestEvent>): AsyncGenerator<string>
 /** Not through the events: they wait while tests hold the thread, and the time would go to a later file. */
 export function reportFile(file: string): void {
   write({ kind: 'file', file, cpuMs: usedMs() });
-}
-
-export function reportUncaught(error: unknown): void {
-  write({ kind: 'uncaught', error: inspect(error, { depth: 6 }) });
 }
 
 function write(line: TestLine): void {
@@ -82,6 +77,8 @@ function toLine(event: TestEvent): TestLine | null {
         error: failure === null ? null : inspect(failure.cause, { depth: 6 }),
       };
     }
+    case 'test:diagnostic':
+      return { kind: 'diagnostic', message: event.data.message };
     case 'test:plan':
       return event.data.nesting === 0 ? { kind: 'finished', cpuMs: usedMs() } : null;
     default:

@@ -9,9 +9,8 @@ import fc from 'fast-check';
 import { chooseRuns } from './enough-runs.ts';
 import './fewer-property-runs.ts';
 import { readList } from './file-lists.ts';
-import { FILE_MARK, reportFile, reportUncaught } from './line-reporter.ts';
+import { FILE_MARK, reportFile } from './line-reporter.ts';
 import { moduleOf } from './program.ts';
-import { hooksEnabledBy } from './promise-tracking.ts';
 
 // The same inputs on every run, so that a failure is caused by a change and not by chance.
 fc.configureGlobal({ seed: Number(process.env['SUTRA_TEST_SEED'] ?? 1) });
@@ -21,19 +20,12 @@ let allLoaded = (): void => {};
 /** No test begins before: to load a file holds the thread, on a busy machine for longer than a test's timers wait. */
 const loaded = new Promise<void>((resolve) => (allLoaded = resolve));
 
-function markFile(file: string): void {
+for (const file of process.argv.slice(2)) {
   void test(`${FILE_MARK}${file}`, async () => {
     await loaded;
     chooseRuns(withAllInputs.has(file));
     reportFile(file);
   });
-}
-
-process.on('uncaughtExceptionMonitor', reportUncaught).on('unhandledRejection', reportUncaught);
-
-const tracking = [];
-for (const file of process.argv.slice(2)) {
-  tracking.push(...hooksEnabledBy(() => markFile(file)));
   chooseRuns(withAllInputs.has(file));
   await import(moduleOf(pathToFileURL(resolve(file))).href).catch((error: unknown) => {
     void test('loads', () => {
@@ -41,5 +33,4 @@ for (const file of process.argv.slice(2)) {
     });
   });
 }
-for (const hook of tracking) hook.disable();
 allLoaded();

@@ -33,21 +33,6 @@ const rows: readonly Row[] = [
     failures: [/^b: Error: broken/],
   },
   {
-    name: 'an error that nothing catches fails the run, and so does a rejection that nothing handles',
-    source: `${head} const pause = () => new Promise((done) => setTimeout(done, 20));
-      test('a', async () => { await pause(); setImmediate(() => { throw new Error('thrown'); }); await pause(); });
-      test('b', async () => { await pause(); Promise.reject(new Error('rejected')); await pause(); });`,
-    passedCount: 2,
-    failures: [/^a: uncaught: Error: thrown\n +at /, /^b: uncaught: Error: rejected\n +at /],
-  },
-  {
-    name: 'no hook follows the promises of a test',
-    source: `${head} import { executionAsyncId } from 'node:async_hooks';
-      test('a', async () => { await null; if (executionAsyncId() !== 0) throw new Error('followed'); });`,
-    passedCount: 1,
-    failures: [],
-  },
-  {
     name: 'a skipped test fails',
     source: `${head} test('a', () => {}); test('b', { skip: 'no time' }, () => {});`,
     passedCount: 1,

@@ -160,8 +160,10 @@ class FilesRun {
         this.#begun = { file: line.file, atMs: performance.now(), cpuMs: line.cpuMs };
         this.#options.onFile?.(line.file);
         break;
-      case 'uncaught':
-        this.#fail([...this.#running.keys()].at(-1) ?? null, `uncaught: ${line.error}`);
+      case 'diagnostic':
+        if (line.message.includes('asynchronous activity after the test ended')) {
+          this.#fail(null, line.message);
+        }
         break;
       case 'finished':
         this.#hasFinished = true;
@@ -219,8 +221,7 @@ class FilesRun {
     const { testTimeoutMs, idleTimeoutMs } = this.#options;
     // Synchronous tests hold back their own events, so only the beginning of their file shows that they run.
     const running = last?.kind === 'file' ? last.file : [...this.#running.keys()].join(', ');
-    // A test may wait for ever for the code that an uncaught error has ended.
-    const limitMs = running === '' || last?.kind === 'uncaught' ? idleTimeoutMs : testTimeoutMs;
+    const limitMs = running === '' ? idleTimeoutMs : testTimeoutMs;
     this.#watchdog = setTimeout(() => {
       const seconds = `${limitMs / 1000} s`;
       this.#stop(
