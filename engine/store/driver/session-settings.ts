@@ -30,8 +30,8 @@ export const plannerSettings: Readonly<Record<string, string>> = {
   // few small tables without a suitable index are still scanned. The planner may also read an unsuitable index from end to end,
   // which the statements themselves must prevent (test/engine/store/aged).
   enable_seqscan: 'off',
-  // The planner sees a huge cost in each remaining scan, and would share those of a UNION among processes that take longer to start
-  // than the scans take.
+  // That makes each remaining scan look very costly. The planner would then start worker processes for a UNION of small tables,
+  // which takes longer than the scans.
   enable_parallel_append: 'off',
   // A custom plan looks cheaper for one or two rows, so PostgreSQL would plan each execution again, which takes longer than
   // running it. All hot statements are written to work well with a generic plan.
