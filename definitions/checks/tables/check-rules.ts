@@ -27,7 +27,11 @@ export function* checkRules(table: DecisionTable, axes: readonly Axis[]): Genera
       yield warning('SUTRA.LINT.RULE_NEVER_MATCHES', rule.place, message);
     } else rules.push(index);
   }
-  if (axes.some(({ isTooLarge }) => isTooLarge)) yield tooManyRegions(table);
+  const large = axes.find(({ isTooLarge }) => isTooLarge);
+  if (large !== undefined) {
+    const message = `${large.name} allows too many separate values for lint to compare, so it may miss an overlap, a gap or a rule that never decides`;
+    yield gaveUp(table.place, message);
+  }
   const space = { table, axes, rules };
   const { hitPolicy } = table;
   if (hitPolicy === 'UNIQUE' || hitPolicy === 'ANY') yield* overlaps(space);

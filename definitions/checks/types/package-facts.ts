@@ -17,7 +17,8 @@ const MAX_WORK = 4_000_000;
 /** Nothing is known of a value that is computed through more expressions, which keeps the stack and the types shallow. */
 export const MAX_DEPTH = 40;
 
-const shared = new WeakMap<TypedParts, PackageFacts>();
+/** The checks of one lint share the facts that cost no budget. */
+const ofLints = new WeakMap<TypedParts, PackageFacts>();
 
 export class PackageFacts {
   readonly parts: TypedParts;
@@ -25,28 +26,39 @@ export class PackageFacts {
   readonly shared: SharedValues;
   /** This many look-ups are running inside each other. */
   depth = 0;
-  /** Each entry says what a check may have missed, because it has spent its budget. */
-  readonly missed = new Set<string>();
-  #sought: string | undefined;
   #work = 0;
+  #onExhausted: (() => void) | undefined;
+  readonly #missed = new Set<string>();
   readonly #graphs = new Map<ProcessDefinition, WriteGraph>();
   readonly #calls = new Map<ProcessDefinition | undefined, (readonly [ProcessDefinition, CallActivity])[]>();
 
   /**
-   * Returns the facts that lint's checks share, with a new budget, so that one check never silences the next.
+   * Returns facts with a budget of their own, so that one check never silences another.
    * @param sought completes "lint may miss". A check that reports a spent budget itself leaves it out.
    */
   static forCheck(parts: TypedParts, sought?: string): PackageFacts {
-    const facts = getOrAdd(shared, parts, () => new PackageFacts(parts));
-    facts.#work = 0;
-    facts.#sought = sought;
+    const common = getOrAdd(ofLints, parts, () => new PackageFacts(parts));
+    const facts = new PackageFacts(parts, common);
+    if (sought !== undefined) facts.#onExhausted = () => common.#missed.add(sought);
     return facts;
   }
 
-  constructor(parts: TypedParts) {
+  /** Forgets what the checks have shared, and returns what those with a spent budget have sought. */
+  static endLint(parts: TypedParts): readonly string[] {
+    const common = ofLints.get(parts);
+    ofLints.delete(parts);
+    return common === undefined ? [] : [...common.#missed];
+  }
+
+  constructor(parts: TypedParts, common?: PackageFacts) {
     this.parts = parts;
-    this.payloads = new PayloadTypes(parts, 'full');
-    this.shared = new SharedValues(parts.processes.values());
+    this.payloads = common?.payloads ?? new PayloadTypes(parts, 'full');
+    this.shared = common?.shared ?? new SharedValues(parts.processes.values());
+    if (common !== undefined) {
+      this.#graphs = common.#graphs;
+      this.#calls = common.#calls;
+      return;
+    }
     for (const process of parts.processes.values()) {
       for (const node of process.nodes.values()) {
         if (node.kind === 'callActivity')
@@ -61,7 +73,7 @@ export class PackageFacts {
 
   spend(units: number): void {
     this.#work += units;
-    if (this.isExhausted && this.#sought !== undefined) this.missed.add(this.#sought);
+    if (this.isExhausted) this.#onExhausted?.();
   }
 
   graphOf(process: ProcessDefinition): WriteGraph {

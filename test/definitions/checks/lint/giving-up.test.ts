@@ -3,13 +3,20 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { checkOvertakingCalls } from '../../../../definitions/checks/calls/overtaking-calls.ts';
 import { checkScopeSizes } from '../../../../definitions/checks/lint/concurrency.ts';
+import { lintModel } from '../../../../definitions/checks/lint/index.ts';
 import { checkMissingDefaults } from '../../../../definitions/checks/lint/missing-defaults.ts';
 import { checkUnjoinedBranches } from '../../../../definitions/checks/lint/unjoined-branches.ts';
+import { checkIdleCases } from '../../../../definitions/checks/tables/check-choices.ts';
+import { PackageFacts } from '../../../../definitions/checks/types/package-facts.ts';
+import { compilePackage } from '../../../../definitions/package/package.ts';
+import { lintFile } from '../../../../definitions/package/report/file.ts';
 import { isFullRun } from '../../../support/full-run.ts';
 import { exclusive, parallel, start, task } from '../../../support/model-builder.ts';
 import { processModel } from '../../../support/process-model.ts';
-import { lint } from '../../notations/flows/flow-package.ts';
+import { filesOf, lint, modelOf } from '../../notations/flows/flow-package.ts';
+import { file } from '../../notations/flows/program-steps.ts';
 import { packageOf } from './lint-outline.ts';
+import { tableFile } from './table-file.ts';
 
 const times = (length, make) => Array.from({ length }, (_, index) => make(index));
 const kinds = { s: start, f: parallel, x: exclusive, t: task };
@@ -67,7 +74,43 @@ test('lint says at a choice that it has too many values to find the missing ones
   assert.equal(place.elementId, 'pick');
 });
 
+test('lint says at a condition that it has too many parts to tell whether it always holds', () => {
+  const parts = times(20, (n) => `(${times(30, (m) => `v > ${30 * n + m}`).join(' or ')})`).join(' or ');
+  // The cells of the second case enlarge the budget of the search that compares the cases.
+  const other = times(40, (n) => `w${n}`).join(' and ');
+  const process = processOf(['s -> x', `x -> t0 if ${parts}`, `x -> t1 if ${other}`]);
+  const { place } = assertGivesUp(checkIdleCases(process), /too many conditions/);
+  assert.equal(place, process.flows.get(process.nodes.get('t0').incoming[0]).place);
+});
+
+test('lint says of a table that a column allows too many values to find its gaps', () => {
+  const notesOf = (count) => {
+    const inputs = [`a:number:${times(count, (n) => 2 * n).join(',')}`];
+    return lintFile(file(tableFile(['0|1', '2|2'], { inputs, dialect: 'standard' }), 'd.dmn'));
+  };
+  assertGivesUp(notesOf(101), /^a allows too many/);
+  assert.ok(notesOf(100).every(({ code }) => code !== 'SUTRA.PACKAGE.TYPES_NOT_FOLLOWED'));
+});
+
+test('a spent budget silences no other check, whenever that reads, and no later lint reports it', () => {
+  const model = modelOf({ 'flows/p.yaml': 'steps: [{ call: a }]' });
+  const [first, second] = ['this', 'that'].map((sought) => PackageFacts.forCheck(model, sought));
+  first.spend(Infinity);
+  assert.equal(second.isExhausted, false);
+  assertGivesUp(lintModel(model, { operator: null }), /it may miss this\.$/);
+  assert.deepEqual(lintModel(model, { operator: null }), []);
+});
+
 if (isFullRun) {
+  test('lint says when it cannot follow the types of all inputs', () => {
+    const calls = times(1_500, (n) => `{ id: c${n}, flow: q, input: { n: =m.n } }`);
+    const files = {
+      ...choosing({ type: 'number' }, `${calls.join()},`),
+      'flows/q.yaml': 'inputs: { n: number }\nsteps: [{ call: a }]',
+    };
+    assertGivesUp(compilePackage(filesOf(files)).findings, /an input of the wrong type/);
+  });
+
   test('lint names what it may miss once a check has spent its budget', () => {
     const choices = times(900, (n) => `{ id: c${n}, choose: [{ when: =m.n = 0 }, { when: =m.n = 4 }] },`);
     assertGivesUp(

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { isLikelyTypo } from '../../../../definitions/checks/names/typos.ts';
 import { flowToBpmn } from '../../../../definitions/package/compile/convert.ts';
 import { lintFiles } from '../../../../definitions/package/report/lint.ts';
-import { filesOf } from '../../notations/flows/flow-package.ts';
+import { filesOf, lint as lintTexts } from '../../notations/flows/flow-package.ts';
 
 function findingsInBoth(steps, more = {}) {
   const flow = `steps: [{ start: in, variable: order, id: start }, ${steps}]`;
@@ -186,4 +186,13 @@ test('real words that are one letter apart are no typos', () => {
     'sales-de sales-dk',
   ])
     assert.equal(isLikelyTypo(...pair.split(' ')), false, pair);
+});
+
+test('a finding that does not count yet hides no misspelt name, which a strict lint counts', () => {
+  const steps = '[{ for-each: lnie, in: =o.lines, steps: [{ call: a, input: { id: =line.id } }] }]';
+  const counted = lintTexts({ 'flows/p.yaml': `steps: ${steps}` }).filter(({ countsFrom }) => !countsFrom);
+  assert.deepEqual(
+    counted.map(({ code }) => code),
+    ['SUTRA.LINT.NAME_MISSPELT', 'SUTRA.FEEL.NAME_UNKNOWN'],
+  );
 });
