@@ -32,12 +32,11 @@ const SEND_KEY = 'send the key itself, as the text that string() makes';
 function keysWithZones(process: ProcessDefinition): readonly Finding[] {
   const aliases = registeredAliasesOf(process).map(({ alias }) => alias);
   if (aliases.length === 0 || nodesSendingZones(process).length === 0) return [];
-  const spelt = keysSpellingZones(
-    process,
-    aliases.map(({ expression }) => expression),
-  );
+  const spellsZone = zoneSpellingIn(process);
+  const keys = aliases.map(({ expression }) => expression);
+  if (isSpeltElsewhere(process, keys, spellsZone)) return [];
   return aliases
-    .filter(({ expression }) => spelt.includes(expression))
+    .filter(({ expression }) => spellsZone(expression.tree))
     .map(({ name, place }) => {
       const message = `the key ${quoteText(name)} has a time with the name of its zone, but that time is sent with its offset, so a message that returns it does not match; ${SEND_KEY}`;
       return { ...warning('SUTRA.LINT.ALIAS_NEVER_MATCHES', place, message), countsFrom: 6 };
@@ -59,43 +58,57 @@ export const checkZonedStoreKeys: LintCheck = (model) => {
       ),
     ];
     if (references.length === 0) return [];
-    const spelt = keysSpellingZones(
-      process,
-      references.map(({ key }) => key),
-    );
+    const spellsZone = zoneSpellingIn(process);
+    const keys = references.map(({ key }) => key);
+    const isExposed = process.rules.sendsOffsets && !isSpeltElsewhere(process, keys, spellsZone);
     return references.map((reference) => ({
       ...reference,
       process,
-      spellsZone: spelt.includes(reference.key),
+      spellsZone: spellsZone(reference.key.tree),
+      isExposed,
     }));
   });
   const plain = uses.filter(
     ({ key, process, spellsZone }) =>
       !spellsZone && !calledIds.has(process.id) && constantOf(key) === undefined,
   );
-  return uses.flatMap(({ store, place, process, spellsZone }) => {
-    const other =
-      spellsZone && process.rules.sendsOffsets ? plain.find((each) => each.store === store) : undefined;
+  return uses.flatMap(({ store, key, place, spellsZone, isExposed }) => {
+    if (!spellsZone || !isExposed) return [];
+    const other = plain.find((each) => each.store === store && mayBeginAlike(key.tree, each.key.tree));
     if (other === undefined) return [];
     const message = `This key has a time with the name of its zone, but that time is sent and stored with its offset, so the key ${quoteText(other.key.text)} finds another record if it is made from that; ${SEND_KEY}`;
     return warning('SUTRA.LINT.STORE_KEY_HAS_ZONE', place, message);
   });
 };
 
+/** Keys such as `"slot-" + …` and `"customer-" + …` never mean the same record. */
+function mayBeginAlike(one: Expression, other: Expression): boolean {
+  return prefixOf(one).startsWith(prefixOf(other)) || prefixOf(other).startsWith(prefixOf(one));
+}
+
+function prefixOf(tree: Expression): string {
+  if (tree.kind === 'arithmetic' && tree.operator === '+') return prefixOf(tree.left);
+  return tree.kind === 'string' ? tree.value : '';
+}
+
+type SpellsZone = (tree: Expression) => boolean;
+
 /** A key that `string()` makes has the name of the zone, while the time that comes back has the offset with which it left. */
-function keysSpellingZones(
-  process: ProcessDefinition,
-  keys: readonly CompiledExpression[],
-): readonly CompiledExpression[] {
+function zoneSpellingIn(process: ProcessDefinition): SpellsZone {
   const zoned = zonedVariables([...process.nodes.values()].flatMap((node) => readsAndWrites(node).writes));
-  const spellsZone = (tree: Expression): boolean =>
+  const spellsZone: SpellsZone = (tree) =>
     (callOf(tree)[0] === 'string' && childExpressions(tree).some((part) => isZoned(part, zoned))) ||
     childExpressions(tree).some(spellsZone);
-  // Such a text elsewhere may be what the other side returns.
-  const isSpeltElsewhere = expressionsOf(process).some(
-    (each) => spellsZone(each.tree) && !keys.includes(each),
-  );
-  return isSpeltElsewhere ? [] : keys.filter(({ tree }) => spellsZone(tree));
+  return spellsZone;
+}
+
+/** Such a text outside the keys may be what the other side returns. */
+function isSpeltElsewhere(
+  process: ProcessDefinition,
+  keys: readonly CompiledExpression[],
+  spellsZone: SpellsZone,
+): boolean {
+  return expressionsOf(process).some((each) => spellsZone(each.tree) && !keys.includes(each));
 }
 
 export function nodesSendingZones({ nodes, rules }: ProcessDefinition): readonly FlowNode[] {

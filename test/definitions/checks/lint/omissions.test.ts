@@ -155,6 +155,24 @@ describe('a store key with a time in a zone', () => {
       );
     });
   }
+
+  const edited = (files, change) => ({ ...files, 'bpmn/p.bpmn': change(files['bpmn/p.bpmn']) });
+
+  it('gets advice only if the other key can begin with the same text', () => {
+    const prefixed = (start) =>
+      edited(inEdition(6, `=&quot;${start}&quot; + answer.due`), (text) =>
+        text.replace('=string(due)', '=&quot;slot-&quot; + string(due)'),
+      );
+    assert.deepEqual(['slot-', 's', 'customer-'].map(prefixed).map(advisedIn), [1, 1, 0]);
+  });
+
+  it('agrees with such a key of another process, which also sends it', () => {
+    const files = inEdition(6, '=string(due)');
+    const other = files['bpmn/p.bpmn']
+      .replace('id="p"', 'id="q"')
+      .replace('expression="due"', 'expression="string(due)"');
+    assert.deepEqual(lint({ ...files, 'bpmn/q.bpmn': other }), []);
+  });
 });
 
 describe('a setting without its =', () => {
