@@ -20,7 +20,7 @@ import {
   monthsForMinutes,
 } from '../expressions/misread-constants.ts';
 import { labelOf, warning, type ProcessCheck } from './lint-check.ts';
-import { flowsOf } from './scope-graph.ts';
+import { flowsOf, reachableFrom, scopesOf, thatReach } from './scope-graph.ts';
 import { mayWait } from './waiting-nodes.ts';
 
 export const checkConstantTimers: ProcessCheck = ({ nodes }) =>
@@ -81,25 +81,39 @@ export const checkMonthsInTimes: ProcessCheck = (process) =>
   });
 
 const SHORTEST_MONTH_MS = 28 * 86_400_000;
-const POLLS = /\bpoll|back.?off|minute|(?:get|check|fetch|query)\W?\w*\W?status/i;
+const SHORT_PAUSE = /\bpoll|back.?off|minute/i;
+const POLLS = /\bpoll|(?:get|check|fetch|query)\W?\w*\W?status/i;
 
 /** A wait of one month is as common as one of a minute, so only its surroundings can tell that months are wrong. */
 function isShortWait(process: ProcessDefinition, node: FlowNode): boolean {
   if (node.kind === 'boundaryEvent') return onlyCalls(process, node.attachedToId);
-  if (node.kind !== 'intermediateCatchEvent' || /month|monat/i.test(`${node.id} ${node.name ?? ''}`))
-    return false;
+  if (node.kind !== 'intermediateCatchEvent' || /month|monat/i.test(wordsOf(node))) return false;
   const deadlines = nodesOf(process, enclosingIdsOf(process, node.id))
     .flatMap((scope) => nodesOf(process, isActivity(scope) ? scope.boundaryEventIds : []))
     .flatMap((event) => (event.kind === 'boundaryEvent' && event.isInterrupting ? timersOf(event) : []));
   const comesFirst = (timer: TimerDefinition): boolean =>
     timer.kind === 'duration' && !timer.months && (timer.durationMs ?? Infinity) < SHORTEST_MONTH_MS;
-  const nearIds = flowsOf(process, [...node.incoming, ...node.outgoing]).flatMap((flow) => [
-    flow.sourceId,
-    flow.targetId,
-  ]);
-  return (
-    deadlines.some(comesFirst) ||
-    nodesOf(process, nearIds).some(({ id, name }) => POLLS.test(`${id} ${name ?? ''}`))
+  if (deadlines.some(comesFirst) || SHORT_PAUSE.test(wordsOf(node))) return true;
+  // A loop that also charges or reports may well run once a month.
+  const work = roundOf(process, node).filter((each) => isActivity(each) && each.kind !== 'scriptTask');
+  return work.length > 0 && work.every((each) => POLLS.test(wordsOf(each)));
+}
+
+function wordsOf({ id, name }: FlowNode): string {
+  return `${id} ${name ?? ''}`;
+}
+
+/** Returns the nodes that repeat together with this one, in a looping sub-process or in a cycle of flows. */
+function roundOf(process: ProcessDefinition, node: FlowNode): readonly FlowNode[] {
+  const parent = process.nodes.get(node.parentId);
+  if (parent?.kind === 'subProcess' && parent.loop?.kind === 'standard')
+    return nodesOf(process, parent.children);
+  const scope = scopesOf(process).find(({ id }) => id === node.parentId);
+  if (scope === undefined) return [];
+  const earlier = thatReach(scope, [node.id]);
+  return nodesOf(
+    process,
+    [...reachableFrom(scope, [node.id])].filter((id) => earlier.has(id)),
   );
 }
 

@@ -5,7 +5,7 @@ const PAYS = [
   /^(?:pay|charge|refund|reimburse|disburse)\b/,
   /^(?:(?:make|send|issue|execute) (?:the )?)?(?:payment|payout|refund|transfer)s?$/,
   /^transfer (?:the )?(?:money|funds|amount)\b/,
-  /(?:zahlen|(?:ü|ue)berweisen|erstatten)$/,
+  /(?:\b(?:be|aus|zur(?:ü|ue)ck)?zahlen|(?:ü|ue)berweisen|(?<!(?:bericht|anzeige|meldung) )erstatten)$/,
 ];
 /** A fee is due whatever was decided, and the other words name a step that only prepares or reports a payment. */
 const OTHER_SENSE =

@@ -8,7 +8,10 @@ import { bpmnToFlows, flowToBpmn } from '../../../../definitions/package/compile
 import { lintFile } from '../../../../definitions/package/report/file.ts';
 import { lintFiles } from '../../../../definitions/package/report/lint.ts';
 import { isFullRun } from '../../../support/full-run.ts';
+import { call } from '../../../support/packages.ts';
+import { lint } from '../../notations/flows/flow-package.ts';
 import { filesOf } from '../../package/scenarios/scenario-package.ts';
+import { bpmn, END, path, START } from './remedies/bpmn-parts.ts';
 import { tableFile } from './table-file.ts';
 
 const properties = {
@@ -242,6 +245,8 @@ test('lint explains a list of negations, and a code in a column of strings', () 
 const set = (value) => `{ call: work, input: { v: ${value} } }`;
 const timeout = (step, after) =>
   `{ try: [${step}], on-timeout: { after: ${after}, steps: [{ end: late }] } }`;
+const polling = (more) =>
+  `{ repeat: { until: =s.isDone }, steps: [{ wait: { timer: P1M } }, { call: work, id: get-status, output: s }, ${more}] }`;
 
 for (const [expected, steps] of [
   [/write ="4100-20"/, set('"4100-20"')],
@@ -256,10 +261,14 @@ for (const [expected, steps] of [
   [/write PT10M for minutes/, '{ user-task: Call back, assignee: ada, due: P10M }'],
   [/write PT2M for minutes/, timeout(work(1), 'P2M')],
   [/write PT1M for minutes/, timeout('{ wait: { timer: P1M } }', 'PT1H')],
-  [/write PT1M for minutes/, '{ wait: { timer: P1M } }, { call: work, id: get-job-status }'],
+  [/write PT1M for minutes/, polling('')],
+  [/write PT1M for minutes/, polling('{ choose: [{ when: =s.isLost, steps: [end] }] }')],
+  [null, polling('{ call: work, id: charge }')],
+  [null, '{ wait: { timer: P1M } }, { call: work, id: check-trial-status }'],
+  [null, '{ wait: { timer: P1M } }, { call: work, id: send-satisfaction-poll }'],
   [/write PT2M for minutes/, '{ id: back-off, wait: { timer: P2M } }'],
   [null, timeout('{ wait: { timer: P1M } }', 'P90D')],
-  [null, '{ name: Wait a month, wait: { timer: P1M } }, { call: work, id: poll }'],
+  [null, polling('').replace('wait:', 'name: Wait a month, wait:')],
   [null, '{ wait: { timer: P1M } }, { call: work, id: renew }'],
   [null, set(`'=[1/3, 3600/60, 24-1, 4100 - 20, 0.05, 10.05, date(2030, 01, 08)]'`)],
   [null, '{ wait: { timer: P3M } }, { wait: { timer: P0Y5M } }, { wait: { timer: P2Y6M } }'],
@@ -270,10 +279,25 @@ for (const [expected, steps] of [
     assertFindings(expected ? [expected] : [], steps));
 }
 
+test('P1M is reported in a drawn loop that only polls, although gateways stand between the steps', () => {
+  const files = bpmn([
+    START + END + '<exclusiveGateway id="again"/><exclusiveGateway id="done" default="done-end"/>',
+    call('poll', 'poll', '<q:output variable="s"/>'),
+    '<intermediateCatchEvent id="pause"><timerEventDefinition><timeDuration>P1M</timeDuration></timerEventDefinition></intermediateCatchEvent>',
+    '<sequenceFlow id="no" sourceRef="done" targetRef="pause"><conditionExpression>=s.isBusy</conditionExpression></sequenceFlow>',
+    '<sequenceFlow id="done-end" sourceRef="done" targetRef="end"/>',
+    path('start', 'again', 'poll', 'done') + path('pause', 'again'),
+  ]);
+  assert.deepEqual(
+    lint(files).map(({ code }) => code),
+    ['SUTRA.LINT.MONTHS_FOR_MINUTES'],
+  );
+});
+
 test('a cycle that cancels its activity gets the same code in BPMN as in a flow, until it no longer cancels', () => {
   const steps = `{ try: [${work(1)}], on-timeout: { every: R3/PT1H, steps: [${work(2)}] } }`;
   const files = packageOf(steps, {}, 6);
-  const flow = files.find(({ path }) => path === 'flows/p.yaml');
+  const flow = files.find((file) => file.path === 'flows/p.yaml');
   const codesOf = (text) =>
     lintFiles([...files.filter((file) => file !== flow), ...filesOf({ 'bpmn/p.bpmn': text })]).map(
       ({ code }) => code,

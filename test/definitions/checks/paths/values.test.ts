@@ -137,6 +137,9 @@ check('DECISION_IGNORED', {
     'if it is tested after a step that is named as a payment': flow(
       `${FIRST}, { call: bank, name: Send the payout }, ${STOP}`,
     ),
+    'if it is tested after a payment in German': flow(
+      `${FIRST}, { call: a, name: Betrag auszahlen }, ${STOP}`,
+    ),
     'in the caller': flow(`{ flow: q, output: r }, ${PAY}`, called('fine: =v.approved')),
     'if the No has lost its end': flow(`${FIRST}, ${choose('verdict = "reject"', MAIL)}, ${PAY}`, VERDICT),
   },
@@ -164,6 +167,9 @@ check('DECISION_IGNORED', {
     'if the caller tests it': flow(`{ flow: q, output: r }, ${choose('r.v.approved', PAY)}`, called('v: =v')),
     'if the No fails': flow(`{ try: [${FIRST}, ${choose('not(approved)', '{ fail: NO }')}] }, ${PAY}`),
     'if other work comes before the test': flow(`${FIRST}, ${MAIL}, ${STOP}, ${PAY}`),
+    'if a German name only sounds like a payment': flow(
+      `${FIRST}, { call: a, name: Aktuelle Kennzahlen }, { call: b, name: Bericht erstatten }, ${STOP}, ${PAY}`,
+    ),
     'if a fee comes before the test': flow(`${FIRST}, { call: charge-fee }, ${STOP}, ${PAY}`),
     'if the payment gets the decision': flow(`${FIRST}, { call: pay, input: { v: =approved } }, ${STOP}`),
     'if the payment is for those who were not asked': flow(
