@@ -3,7 +3,7 @@
  *
  * - An absent field or list element is a plain null, and so are its fields. Every other invalid operation is a failure.
  * - A failure is forgiven inside a test for null or for a type, and where another operand decides the result.
- * - A filter leaves out an element for which its condition lacks a value.
+ * - A filter leaves out an element that lacks a field which its condition reads (compile/filter-names.ts).
  */
 import type { Place } from '../../base/engine-error.ts';
 import type { Span } from './ast.ts';

@@ -11,14 +11,19 @@
  */
 import { isFeelNumber } from '../../data/values/number.ts';
 import type { Expression, Filter, Span } from '../ast.ts';
+import type { FailedOperation } from '../failures.ts';
 import type { FeelValue } from '../runtime.ts';
 import { isList } from '../value-kind.ts';
 import { constantOf } from './constants.ts';
 import { unitsPerElement } from './cost.ts';
 import type { Code, Frame } from './evaluation.ts';
+import { FilterNames, isOuter, type FilterName } from './filter-names.ts';
 import { compileList } from './names.ts';
 import { ElementScope, type Scope } from './scope.ts';
 import { absent, describe, warn } from './warnings.ts';
+
+/** Each filter lists the names in all filters inside it. Deeper ones list none, so that compiling stays linear. */
+const MAX_NAMED_DEPTH = 4;
 
 export interface FilterParts {
   /** The position of the whole filter, for failures. */
@@ -35,6 +40,10 @@ export interface FilterParts {
   readonly units: number;
   /** Whether the test is known to be a condition, and so never a numeric index. */
   readonly isTruth: boolean;
+  /** Whether the test is known to be no condition, so that it forgives no failure. */
+  readonly isIndex?: boolean;
+  /** Default: every null in the test may come from the element. */
+  readonly names?: FilterNames;
   /** Gives the filter's value when a condition is no boolean. Default: the element is left out, with a warning. */
   readonly refuse?: (condition: FeelValue, frame: Frame) => null;
 }
@@ -51,14 +60,20 @@ export function compileFilter(node: Filter, scope: Scope): Code {
     };
   }
   const inner = new ElementScope(scope);
+  const { program } = scope;
+  program.filterDepth += 1;
+  const test = inner.compile(condition);
+  program.filterDepth -= 1;
   return filtering({
     ...places,
     source: code,
     sourcePlace: source,
-    test: inner.compile(condition),
+    test,
     slot: inner.slot,
     units: unitsPerElement([condition]),
     isTruth: givesTruth(condition),
+    isIndex: condition.kind === 'arithmetic' || condition.kind === 'negation',
+    ...(program.filterDepth < MAX_NAMED_DEPTH && { names: new FilterNames(condition, scope) }),
   });
 }
 
@@ -70,20 +85,19 @@ export function filtering(parts: FilterParts): Code {
     frame.slots[slot] = list[0];
     if (list.length === 0) return filterEmptyList(parts, frame);
     frame.run.meter.spend(units);
-    const first = testElement(test, frame);
+    const before = frame.run.failures.first;
+    const first = test(frame);
     if (isFeelNumber(first)) return elementAt(list, first, parts, frame);
     frame.run.meter.iterate(list.length, units);
-    return passing(list, first, parts, frame);
+    const result = passing(list, first, before, parts, frame);
+    if (first === null && !parts.isTruth && parts.names?.areAllOuter(list, frame) === true)
+      frame.run.noteFailure(parts.place, takesNo(null), parts.testPlace);
+    return result;
   };
 }
 
-/** An element may lack a field that the condition reads, and then simply does not pass. */
-function testElement(test: Code, frame: Frame): FeelValue {
-  const { failures } = frame.run;
-  const before = failures.first;
-  const value = test(frame);
-  if (failures.first?.operand !== null) failures.first = before;
-  return value;
+function takesNo(value: FeelValue): string {
+  return `brackets take an index or a condition, not ${describe(value)}`;
 }
 
 /** Expressions of these kinds never give a number. */
@@ -137,24 +151,43 @@ function elementAt(
   return absent(frame, testPlace, 'INDEX', `a list of ${length} has no element of this number`);
 }
 
-/** Returns the elements that pass the filter. `first` is the condition's value for the first element, which is already known. */
+/**
+ * Returns the elements that pass the filter. An element may lack a field that the condition reads, and then simply does not pass.
+ * @param first the condition's value for the first element, which is already known
+ * @param before the evaluation's failure before that element was tested
+ */
 function passing(
   list: readonly FeelValue[],
   first: FeelValue,
-  { place, test, testPlace, slot, refuse }: FilterParts,
+  before: FailedOperation | null,
+  { place, test, testPlace, slot, isIndex, names, refuse }: FilterParts,
   frame: Frame,
 ): readonly FeelValue[] | null {
+  const { failures } = frame.run;
   const result: FeelValue[] = [];
+  let failure: FailedOperation | null = null;
+  let suspect: readonly [FilterName, FailedOperation] | null = null;
   for (const [index, element] of list.entries()) {
     frame.slots[slot] = element;
-    const value = index === 0 ? first : testElement(test, frame);
+    const value = index === 0 ? first : test(frame);
+    const own = failures.takeSince(before);
+    if (own !== null) {
+      const isLacking = names?.lacksValue(own, element, frame) ?? own.operand !== null;
+      if (!isLacking || isIndex === true) failure ??= own;
+      const name = names?.outerNameOf(own, frame);
+      if (name !== undefined) suspect ??= [name, own];
+    }
     if (value === true) result.push(element);
     else if (value !== false && value !== null) {
       if (refuse !== undefined) return refuse(value, frame);
-      frame.run.noteFailure(place, `brackets take an index or a condition, not ${describe(value)}`);
+      frame.run.noteFailure(place, takesNo(value));
       warn(frame, testPlace, 'CONDITION', `the condition is ${describe(value)}, neither true nor false`);
+      const refusal = failures.takeSince(before);
+      failure ??= refusal;
     }
   }
+  if (suspect !== null && isOuter(suspect[0], list, frame)) failure ??= suspect[1];
+  failures.first ??= failure;
   frame.run.meter.makeElements(result.length);
   return result;
 }

@@ -48,10 +48,10 @@ function visit(node: Expression, around: Around, found: FreeName[], isCalled = f
       visit(node.condition, visitIterations(node.iterations, around, found), found);
       break;
     case 'context': {
-      let inner = around;
+      const declared = new Set(around.declared);
       for (const { key, value } of node.entries) {
-        visit(value, inner, found);
-        inner = declaring(inner, [key.name]);
+        visit(value, { ...around, declared }, found);
+        declared.add(key.name);
       }
       break;
     }

@@ -69,10 +69,11 @@ function compileKnown(node: Invocation, called: FeelFunction, scope: Scope): Cod
   });
   const places = CallArguments.of(node.arguments).placesIn(called.signatures);
   if (places === null) return (frame) => warn(frame, node, 'CALL', noSignature(node));
+  const accepts = (index: number): boolean => acceptsNull(called, places, index);
   const call = (given: readonly FeelValue[], frame: Frame): FeelValue => {
     const before = frame.run.failures.first;
     const result = callArranged(node, called, places, given, frame);
-    if (result === null && before === null && !isNullTest) blameNullArgument(node, called, given, frame);
+    if (result === null && before === null && !isNullTest) blameNullArgument(node, accepts, given, frame);
     return result;
   };
   const [first, second] = values;
@@ -82,19 +83,24 @@ function compileKnown(node: Invocation, called: FeelFunction, scope: Scope): Cod
     : (frame) => call([first(frame), second(frame)], frame);
 }
 
+/** Whether the parameter that gets the argument at this index accepts null. */
+function acceptsNull({ signatures }: FeelFunction, places: Arrangement, index: number): boolean {
+  return places === 'in order' || places.byNames === undefined
+    ? signatures.some((each) => takesNull(each, index))
+    : takesNull(places.byNames, places.ofParameters.indexOf(index));
+}
+
 /** Names the argument for which a built-in function gave null. Some, such as `not`, give no warning of their own. */
 function blameNullArgument(
   node: Invocation,
-  called: FeelFunction,
+  accepts: (index: number) => boolean,
   given: readonly FeelValue[],
   { run }: Frame,
 ): void {
   // A function that has given its own reason did not fail for a null that it accepts.
-  const accepting =
-    run.failures.first !== null && node.arguments.kind === 'positional' ? called.signatures : [];
+  const hasReason = run.failures.first !== null;
   const operand = argumentValues(node.arguments).find(
-    ({ kind }, index) =>
-      given[index] === null && kind !== 'null' && !accepting.some((each) => takesNull(each, index)),
+    ({ kind }, index) => given[index] === null && kind !== 'null' && !(hasReason && accepts(index)),
   );
   if (operand === undefined) return;
   run.noteFailure(node, run.failures.takeSince(null)?.reason ?? 'the function does not take null', operand);

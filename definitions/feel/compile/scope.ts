@@ -40,6 +40,8 @@ export class ProgramScope {
   readonly builtins: ReadonlyMap<string, FeelFunction>;
   readonly types: TypeLookup;
   readonly compile: (node: Expression, scope: Scope) => Code;
+  /** This many filters enclose the expression that is being compiled. */
+  filterDepth = 0;
   readonly #indexes = new Map<string, number>();
   readonly #called = new Map<string, Span>();
 
