@@ -150,7 +150,7 @@ export class HttpSink implements NetworkSink {
     onReceived?: OnReceived,
   ): Promise<DeliveryResult> {
     const { status, headers } = response;
-    const { rule, marks } = meaningOf(status, endpoint, delivery);
+    const { rule, marks, isInDoubt } = meaningOf(status, endpoint, delivery);
     if (delivery.expectsAnswer && (rule === 'accept' || rule === 'error')) {
       const { maxPayloadBytes } = this.#options;
       const body = await readBounded(response, maxPayloadBytes, onReceived);
@@ -167,6 +167,7 @@ export class HttpSink implements NetworkSink {
         contentType: headers.get('content-type'),
         headers: answerHeaders(headers),
         body,
+        ...(isInDoubt && { isInDoubt }),
       };
     }
     if (rule !== 'accept' && rule !== 'wait') {

@@ -25,6 +25,7 @@ import {
 import {
   blockInstance,
   hasKeptOutcomes,
+  doubtRefusal,
   meetBarrier,
   renewCall,
   resolutionRefusal,
@@ -139,7 +140,9 @@ function apply(
     step.callsInDoubt.beginTurn(stimulus.kind);
     const keyed = withStoredKey(step, stimulus);
     const held =
-      resolutionRefusal(step, keyed) ?? (snapshot.status === 'failed' ? meetBarrier(step, keyed) : null);
+      resolutionRefusal(step, keyed) ??
+      doubtRefusal(step, keyed) ??
+      (snapshot.status === 'failed' ? meetBarrier(step, keyed) : null);
     return held ?? takeLateReport(step, keyed) ?? meetDeadline(step, keyed) ?? applyTo(step, keyed);
   };
   const result = applyOnce(false);

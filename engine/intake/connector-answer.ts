@@ -10,6 +10,7 @@ import type { PackageModel } from '../../definitions/model/package-model.ts';
 import type { DecodedChannel } from '../codec/codec.ts';
 import { withKey } from '../codec/dedup.ts';
 import { publicKeyOf } from '../core/keys/public-key.ts';
+import { textOfStatus } from '../core/migration/unanswered-calls.ts';
 import type { InboundMessage } from '../core/state/inbound-message.ts';
 import type { Delivery, RemoteResponse } from '../ports/transport.ts';
 import type { InstanceTarget } from '../turns/turn.ts';
@@ -36,7 +37,8 @@ export async function connectorStimulus(
   decode: (settings?: DecodedChannel) => Promise<InboundMessage>,
   { budget, model, onFailure }: Evaluating,
 ): Promise<Extract<InstanceTarget['stimulus'], { kind: 'message' | 'callError' }>> {
-  const { status, headers } = answer;
+  const { status, headers, isInDoubt } = answer;
+  const doubt = isInDoubt && { isInDoubt };
   const rule = statusRuleOf(connector, status);
   const isSuccess = (status < 300 || connector.isOfModel === true) && rule.kind === 'accept';
   const body =
@@ -64,13 +66,13 @@ export async function connectorStimulus(
       rule.variables === null ? {} : evaluate(rule.variables, `variables of status ${status}`);
     if (!isContext(variables))
       throw failed(`The variables of status ${status} of channel ${channel} are no context.`);
-    const message = `the service answered ${status}`;
-    return { kind: 'callError', key, code: rule.code, message, shownMessage: message, variables };
+    const message = textOfStatus(status);
+    return { kind: 'callError', key, code: rule.code, message, shownMessage: message, variables, ...doubt };
   }
   // An empty context writes no variable, where null would overwrite `payload`.
   const payload = connector.result === null ? (body ?? {}) : evaluate(connector.result, 'result');
   const message = withKey({ payload, headers, event: {}, messageType: null }, publicKeyOf(key));
-  return { kind: 'message', channel, key, aliases: [], message };
+  return { kind: 'message', channel, key, aliases: [], message, ...doubt };
 }
 
 /** Reads the response on a channel without a connector. An empty body is the result `{}`, unless a schema must judge it. */

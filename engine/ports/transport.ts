@@ -112,6 +112,8 @@ export interface RemoteResponse {
   readonly contentType: string | null;
   readonly headers: Readonly<Record<string, string>>;
   readonly body: Uint8Array;
+  /** An attempt may have had its effect, and the status does not tell. A call that heeds doubt since a migration refuses it. */
+  readonly isInDoubt?: true;
 }
 
 export type DeliveryResult =

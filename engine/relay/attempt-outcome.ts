@@ -59,7 +59,7 @@ export interface GivingUp {
   readonly isInDoubt: boolean;
 }
 
-const OUTCOME_UNKNOWN = 'SUTRA.OUTBOX.OUTCOME_UNKNOWN';
+export const OUTCOME_UNKNOWN = 'SUTRA.OUTBOX.OUTCOME_UNKNOWN';
 const LOST = 'its outcome was lost, as when a replica is killed';
 
 /** Returns the result of a claim that must send no request, or null if it may send one. */

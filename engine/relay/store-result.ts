@@ -12,13 +12,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { backoffDelayMs } from '../../base/backoff.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import { withPublicKey } from '../core/keys/public-key.ts';
-import type { Delivery, DeliveryResult, RemoteResponse } from '../ports/transport.ts';
+import type { Delivery, DeliveryFailure, DeliveryResult, RemoteResponse } from '../ports/transport.ts';
 import { errorLabel, refusalKind } from '../scheduler/refusal.ts';
 import { raiseNotUndone } from '../store/instances/call-incidents.ts';
 import { findInboxRows } from '../store/instances/inbox.ts';
 import { noteDroppedResult } from '../store/instances/interrupted-calls.ts';
 import { prolongDelivery } from '../store/outbox/delivery.ts';
-import { engineFailure } from './attempt-outcome.ts';
+import { engineFailure, OUTCOME_UNKNOWN } from './attempt-outcome.ts';
 import type { DeliveryPassOptions } from './delivery-pass.ts';
 
 /** The pause between tries grows, because a busy instance is free within milliseconds and a database is not. It is a guess. */
@@ -130,16 +130,18 @@ async function enterAnswer(
     if (kind === 'outage' || kind === 'pressed') return errorLabel(error);
     const failure =
       kind === 'refused' && error instanceof EngineError
-        ? engineFailure(refusalText(error, answer), error.code)
+        ? failureOfRefusal(error, answer)
         : engineFailure(`taking the answer in failed: ${errorLabel(error)}`);
     await settlement.failed(delivery, { ...failure, mayHaveArrived: true });
     return null;
   }
 }
 
-/** A blocked instance takes no answer, so only the incident can tell a person what the service did. */
-function refusalText({ code, message }: EngineError, { status }: RemoteResponse): string {
-  return code === 'SUTRA.CORE.BLOCKED' ? `the service answered ${String(status)}, but ${message}` : message;
+/** If the instance is blocked or the call stays in doubt, only the incident can tell a person what the service did. */
+function failureOfRefusal({ code, message }: EngineError, { status }: RemoteResponse): DeliveryFailure {
+  const withStatus = `the service answered ${String(status)}, but ${message}`;
+  if (code === 'SUTRA.CALL.OUTCOME_UNKNOWN') return engineFailure(withStatus, OUTCOME_UNKNOWN);
+  return engineFailure(code === 'SUTRA.CORE.BLOCKED' ? withStatus : message, code);
 }
 
 /** The row has also gone if the instance got the same answer in another way, and then nothing was dropped. */

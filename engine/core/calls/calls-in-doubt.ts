@@ -140,8 +140,8 @@ export class CallsInDoubt {
   }
 
   /** Only a migration lets a call go on to its next attempt while an earlier one is in doubt (D6). */
-  hasEarlierAttempts({ elementId }: LiveToken, { attempt }: CallAttempt): boolean {
-    return attempt > 1 && this.all.some((call) => call.id === 0 && call.elementId === elementId);
+  mayHaveEarlierAttempts({ attempt }: CallAttempt): boolean {
+    return attempt > 1 && this.all.some(({ id }) => id === 0);
   }
 
   add({ id: tokenId, scope }: LiveToken, wait: WaitOf<'call'>): void {

@@ -2,7 +2,7 @@
  * Puts into doubt the ended calls of an instance whose new model heeds doubt, and whose old one did not. Nothing has recorded
  * how their requests fared, so each call counts unless the history shows its response.
  */
-import { READING_METHODS } from '../../../definitions/model/connector.ts';
+import { READING_METHODS, type Connector } from '../../../definitions/model/connector.ts';
 import type { ChannelDefinition } from '../../../definitions/model/package-model.ts';
 import { http, transportKindOf } from '../../../definitions/notations/channels/transports.ts';
 import { channelOf } from '../calls/call-target.ts';
@@ -12,6 +12,9 @@ import type { Step } from '../state/step.ts';
 import type { ProcessPair, ProcessPairs } from './processes.ts';
 import { historyOf } from './read-history.ts';
 import type { MigrationWarning } from './reasons.ts';
+import type { CallsOfElement } from './unanswered-calls.ts';
+
+type Statuses = Connector['statuses'];
 
 interface EndedCalls {
   readonly processId: string;
@@ -19,6 +22,8 @@ interface EndedCalls {
   readonly channel: string;
   /** An empty key stands for unknown calls. */
   readonly keys: readonly string[];
+  /** Says why their outcome is unknown. */
+  readonly cause: (elementId: string) => string;
 }
 
 /** Whether the new model heeds the doubt about a request that the element has sent on this channel of the old one. */
@@ -32,47 +37,68 @@ export function willHeedDoubt(
   if (old === undefined || transportKindOf(old) !== http) return false;
   const name = channelOf(pair.node(elementId)) ?? old.name;
   if (context.calls?.channelsOf(deploymentId)?.outgoingOf?.(name)?.effect === 'once') return true;
-  return pair.to.rules.keepsKeysInDoubt && !READING_METHODS.some((each) => each === old.connector?.method);
+  return pair.to.rules.keepsKeysInDoubt && !onlyReads(old);
+}
+
+function hasHeededDoubt({ from }: ProcessPair, old: ChannelDefinition): boolean {
+  return old.effect === 'once' || (from.rules.keepsKeysInDoubt && !onlyReads(old));
+}
+
+function onlyReads({ connector }: ChannelDefinition): boolean {
+  return READING_METHODS.some((each) => each === connector?.method);
 }
 
 /** Adds those calls to `next`, and returns a warning for each element that has any. @throws NeedsHistory */
 export function carryEarlierDoubts(step: Step, next: Step, pairs: ProcessPairs): readonly MigrationWarning[] {
   const root = pairs.of(step.root);
-  if (root === null || root.from.rules.keepsKeysInDoubt) return [];
-  const oldChannel = (name: string): ChannelDefinition | undefined =>
-    step.context.channels?.outgoingOf?.(name);
+  if (root === null) return [];
+  const { channels } = step.context;
   const pairOf = (processId: string): ProcessPair =>
     pairs.ofEnded({ deploymentId: step.before.deploymentId, processId }) ?? root;
-  const beginsToHeed = ({ processId, elementId, channel }: EndedCalls): boolean =>
-    oldChannel(channel)?.effect !== 'once' &&
-    willHeedDoubt(step, pairs.deploymentId, pairOf(processId), elementId, oldChannel(channel));
+  const beginsToHeed = ({ processId, elementId, channel }: EndedCalls): boolean => {
+    const [pair, old] = [pairOf(processId), channels?.outgoingOf?.(channel)];
+    return willHeedDoubt(step, pairs.deploymentId, pair, elementId, old) && !hasHeededDoubt(pair, old);
+  };
   const possible = callsOfModel(pairs).filter(beginsToHeed);
   if (possible.length === 0) return [];
   const history = historyOf(step);
   // An undo step is other work than the call that it undoes, but the history does not tell which calls were undo steps.
   const runs: CallInDoubt['runs'] = history?.firstCompensated === 0 ? [[0, 0]] : [];
-  const ended = history === null ? possible : unansweredCalls(step, possible).filter(beginsToHeed);
-  return ended.map(({ processId, elementId: oldId, channel, keys }) => {
-    const [elementId, digest] = [pairOf(processId).nodeId(oldId), unknownDigestOf(oldChannel(channel))];
+  const ended = history === null ? possible : unansweredCalls(step, possible);
+  const held = ended.filter(beginsToHeed).map(({ processId, elementId: oldId, channel, keys, cause }) => {
+    const elementId = pairOf(processId).nodeId(oldId);
+    const digest = unknownDigestOf(channels?.outgoingOf?.(channel));
     const call = { id: 0, tokenId: 0, processId, elementId, channel, digest, runs };
     // One key more than a failure names makes it refer to the history.
     const named = keys.slice(-MAX_NAMED_KEYS - 1).map((idempotencyKey) => ({ ...call, idempotencyKey }));
     next.callsInDoubt.all = [...next.callsInDoubt.all, ...named];
-    const cause =
-      history === null
-        ? `the history is too long or incomplete to show how the calls of ${elementId} have ended`
-        : `a call of ${elementId} has ended without a response, and may have had its effect`;
-    const message = `${cause}; the next request on channel ${channel} will wait until a person has looked that up at the service`;
+    const message = `${cause(elementId)}; the next request on channel ${channel} will wait until a person has looked that up at the service`;
     return { processId, elementId, message, isCounted: true };
   });
+  const wasMigrated = (history?.lastWorkedBeforeMigration ?? 0) > 0;
+  return wasMigrated && !root.from.rules.keepsKeysInDoubt ? [...held, ...ofGoneChannels(step, ended)] : held;
+}
+
+/** An earlier migration may have removed a call's step and its channel, so that nothing tells which request would repeat it. */
+function ofGoneChannels({ context }: Step, ended: readonly EndedCalls[]): readonly MigrationWarning[] {
+  return ended
+    .filter(({ channel }) => !channel.startsWith('registered:') && context.channels?.has(channel) === false)
+    .map(({ processId, elementId, channel, cause }) => {
+      const message = `${cause(elementId)}; this version has no channel ${channel}, so no request will wait for that; look it up at the service`;
+      return { processId, elementId, message, isCounted: true };
+    });
 }
 
 /** A call that only the new model has may have moved there from a process that is gone. */
 function callsOfModel(pairs: ProcessPairs): readonly EndedCalls[] {
+  const cause = (id: string): string =>
+    `the history is too long or incomplete to show how the calls of ${id} have ended`;
   return pairs.all.flatMap(({ from: { process }, to }) =>
     [...new Map([...to.process.nodes, ...process.nodes]).values()].flatMap((node) => {
       const channel = channelOf(node);
-      return channel === null ? [] : { processId: process.id, elementId: node.id, channel, keys: [''] };
+      return channel === null
+        ? []
+        : { processId: process.id, elementId: node.id, channel, keys: [''], cause };
     }),
   );
 }
@@ -82,21 +108,30 @@ function unansweredCalls(step: Step, ofModel: readonly EndedCalls[]): readonly E
   const { context, before, waits } = step;
   const waiting = new Set([...waits.values()].map((wait) => wait.kind === 'call' && wait.idempotencyKey));
   return [...(historyOf(step)?.calls.values() ?? [])].flatMap((calls) => {
-    const { elementId, attempts, unnamedCount, errorCodes } = calls;
+    const { elementId, attempts, unnamedCount, hasResponse, errors } = calls;
     const processId = calls.calledProcessId ?? before.processId;
     // An earlier migration may have renamed the channel.
     const now = ofModel.find((each) => each.processId === processId && each.elementId === elementId);
     const channel = now?.channel ?? calls.channel;
+    const statuses: Statuses = context.channels?.outgoingOf?.(channel)?.connector?.statuses ?? new Map();
     const keys = [...attempts.values()].flat().filter((key) => !waiting.has(key));
-    const refusals = errorCodes.filter((code) => isConclusive(context.channels?.outgoingOf?.(channel), code));
-    return keys.length > unnamedCount + refusals.length ? { processId, elementId, channel, keys } : [];
+    const refusals = errors.filter((error) => isConclusive(statuses, error));
+    if (keys.length > unnamedCount + refusals.length) {
+      const cause = (id: string): string =>
+        `a call of ${id} has ended without a response, and may have had its effect`;
+      return { processId, elementId, channel, keys, cause };
+    }
+    if (!hasResponse || !['3xx', '4xx', '5xx'].some((each) => statuses.get(each)?.kind === 'accept'))
+      return [];
+    const cause = (id: string): string =>
+      `the channel of ${id} accepts a whole class of failures, so its response does not show whether the call has had its effect`;
+    return { processId, elementId, channel, keys: [''], cause };
   });
 }
 
 /** Only a status that the author has mapped by its number ends a doubt. */
-function isConclusive(channel: ChannelDefinition | undefined, code: string): boolean {
-  const causes = [...(channel?.connector?.statuses ?? [])].filter(
-    ([, rule]) => rule.kind === 'error' && rule.code === code,
-  );
-  return causes.length > 0 && causes.every(([status]) => !status.endsWith('xx'));
+function isConclusive(statuses: Statuses, { code, status }: CallsOfElement['errors'][number]): boolean {
+  if (status !== null) return (statuses.get(status)?.kind ?? 'retry') !== 'retry';
+  const causes = [...statuses].filter(([, rule]) => rule.kind === 'error' && rule.code === code);
+  return causes.length > 0 && causes.every(([each]) => !each.endsWith('xx'));
 }

@@ -16,10 +16,13 @@ export function outdatedRequests(before: Step, after: Step): readonly MigrationW
     const processId = after.scopeOf(wait).graph.process.id;
     const place = JSON.stringify([processId, elementId]);
     if (warnings.has(place)) continue;
-    if (formOf(before, old) === formOf(after, wait)) warnings.set(place, null);
+    const [oldChannel, channel] = [channelOf(before, old), channelOf(after, wait)];
+    if (channel?.effect === 'once' && oldChannel?.effect !== 'once' && wait.acceptedWith === undefined) {
+      const message = `the pending request of ${elementId} on channel ${requestChannel} was stored without effect: once, so it is still sent again after an attempt in doubt`;
+      warnings.set(place, { processId, elementId, message, isCounted: false });
+    } else if (formOf(before, old) === formOf(after, wait)) warnings.set(place, null);
     else if (requestOf(before, idempotencyKey) !== null) {
-      const [noun, command] =
-        channelOf(after, wait) === undefined ? ['task', 'task'] : ['request', 'delivery'];
+      const [noun, command] = channel === undefined ? ['task', 'task'] : ['request', 'delivery'];
       const message = `the pending ${noun} of ${elementId} on channel ${requestChannel} keeps its old form, which the new version has changed; if it fails, sutra ${command} retry --new-input computes it again`;
       warnings.set(place, { processId, elementId, message, isCounted: false });
     }

@@ -11,9 +11,17 @@ export interface CallsOfElement {
   readonly attempts: Map<string, string[]>;
   /** This many responses have named none of the keys. */
   unnamedCount: number;
-  /** The code of each error that has ended a call. */
-  readonly errorCodes: string[];
+  hasResponse: boolean;
+  /** Each error that has ended a call. The status is null if the history withholds the error's message. */
+  readonly errors: { readonly code: string; readonly status: string | null }[];
   lastEvent: string;
+}
+
+const STATUS_OF_TEXT = /^the service answered (\d{3})$/;
+
+/** Returns the message of the error that a channel maps a status to. A migration reads the status from it. */
+export function textOfStatus(status: number): string {
+  return `the service answered ${status}`;
 }
 
 export function noteCallEntry(
@@ -26,7 +34,7 @@ export function noteCallEntry(
   const key = String(detail['idempotencyKey'] ?? detail['key']);
   const isCall = event === 'sent' && isKeyOfCall(key);
   if (isCall && !calls.has(place)) {
-    const counts = { unnamedCount: 0, errorCodes: [], lastEvent: event };
+    const counts = { unnamedCount: 0, hasResponse: false, errors: [], lastEvent: event };
     calls.set(place, { calledProcessId, elementId, channel: '', attempts: new Map(), ...counts });
   }
   const own = calls.get(place);
@@ -35,9 +43,12 @@ export function noteCallEntry(
     own.channel = String(detail['channel']);
     getOrAdd(own.attempts, keyOfAttempt(key, 1), () => []).push(key);
   }
+  own.hasResponse ||= event === 'messageReceived';
   if (event === 'messageReceived' && !own.attempts.delete(keyOfAttempt(key, 1))) own.unnamedCount += 1;
   // A model may also throw an error at a response that has been counted already.
-  if (event === 'errorThrown' && own.lastEvent !== 'messageReceived')
-    own.errorCodes.push(String(detail['code']));
+  if (event === 'errorThrown' && own.lastEvent !== 'messageReceived') {
+    const status = STATUS_OF_TEXT.exec(String(detail['message']))?.[1] ?? null;
+    own.errors.push({ code: String(detail['code']), status });
+  }
   own.lastEvent = event;
 }

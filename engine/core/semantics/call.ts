@@ -61,8 +61,7 @@ export function startCall(
 ): void {
   const request = requestOf(step, token, node, target, more);
   const { channel, headers, contentType, body, priority, retries, fairnessKey } = request;
-  if (next === null || step.callsInDoubt.hasEarlierAttempts(token, next))
-    holdRepetition(step, token, request);
+  if (next === null || step.callsInDoubt.mayHaveEarlierAttempts(next)) holdRepetition(step, token, request);
   const digest = digestForDoubt(step, token.scope, request);
   const aliases = evaluateAliases(step, token, node.aliases);
   registerAliases(step, token.scope, node.id, node.aliases, aliases);

@@ -384,7 +384,6 @@ export type Wait =
   /** An ad hoc sub-process that waits for someone to launch an activity or to complete it. */
   | (WaitBase & { readonly kind: 'ad-hoc' });
 
-/** A call whose request may have had its effect, and without whose outcome the instance has gone on. */
 export interface HeedingCalls {
   /** None of the calls has a smaller wait id, unless a person has let the requests beside it go since. */
   readonly fromId: number;
@@ -393,6 +392,7 @@ export interface HeedingCalls {
   readonly hosts: readonly (string | null)[];
 }
 
+/** A call whose request may have had its effect, and without whose outcome the instance has gone on. */
 export interface CallInDoubt {
   /** The id of the call's wait. It is 0 if a migration has found the call in the history, and null if the call stands for others too. */
   readonly id: number | null;

@@ -61,6 +61,8 @@ export type Stimulus =
       readonly isAfterStop?: true;
       /** Set if an operator gives the outcome of a delivery, which must still be out of attempts. */
       readonly isResolution?: true;
+      /** Set if the message is a response whose status does not tell whether the request has had its effect. */
+      readonly isInDoubt?: true;
       readonly message: InboundMessage;
     }
   | { readonly kind: 'timer'; readonly waitId: number }
@@ -74,6 +76,7 @@ export type Stimulus =
       readonly key: string;
       readonly isKept?: true;
       readonly isResolution?: true;
+      readonly isInDoubt?: true;
     })
   /** The worker of the call under `key` has reported a failure with variables, which are local to the task. */
   | { readonly kind: 'setCallVariables'; readonly key: string; readonly variables: Context }

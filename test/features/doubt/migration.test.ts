@@ -1,4 +1,4 @@
-/** A call that has ended under edition 5, and what its instance may send after a migration. */
+/** A call that was made under edition 5, and what its instance may send after a migration. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { eventually } from '../../support/eventually.ts';
@@ -11,6 +11,8 @@ const tried = (step, code = 'SUTRA.EXTERNAL_TASK.TERMINAL') =>
 const PAUSE = '{ wait: { timer: P1D } }';
 const later = (first) => `${first}, ${PAUSE}, ${call('again')}`;
 const ANEW = call('first', 'retry: { max-attempts: 3, initial-delay: PT1H }');
+const READS = 'request: { method: GET, query: { script: =string(script) } }';
+const ACCEPTS = 'response: { statuses: { 5xx: accept } }';
 const mapped = (status) => `response: { statuses: { ${status}: { error: DECLINED } } }`;
 
 let shop;
@@ -23,23 +25,31 @@ const timerOf = (id) =>
 const fireTimer = async (id) =>
   shop.engine.post(`/sutra/instances/${id}/timers/${(await timerOf(id)).id}/fire`, {});
 
-/** Runs an order until it waits for a timer, and deploys a second version. */
-async function paused(steps, script, { channel = '', edition = 6, newChannel = channel, keys = '' } = {}) {
+/**
+ * Runs an order until it waits for a timer, and deploys a second version.
+ * With `between`, the order first migrates to a version of the same edition, which the second one then follows.
+ */
+async function paused(steps, script, options = {}) {
+  const { channel = '', from = 5, edition = 6, newChannel = channel, keys = '', between } = options;
   const name = `order${(packageCount += 1)}`;
-  const deploy = (version, more, itsEdition) => {
+  const deploy = (version, more, itsEdition, { steps: itsSteps = steps, suffix = '' } = {}) => {
     const files = flowPackage(
-      [`name: ${name}, transport: http, bind: '${shop.url}', ${more}`],
-      { [name]: `steps: [${steps.replaceAll('CHANNEL', name)}, { end: done }]` },
+      [`name: ${name}${suffix}, transport: http, bind: '${shop.url}', ${more}`],
+      { [name]: `steps: [${itsSteps.replaceAll('CHANNEL', name + suffix)}, { end: done }]` },
       name,
       version,
     );
     const manifest = `${files['package.yaml']}\nedition: ${itsEdition}\n${keys}`;
     return shop.engine.deploy({ ...files, 'package.yaml': manifest });
   };
-  await deploy('1', channel, 5);
+  await deploy('1', channel, from);
   const id = await shop.start(name, script);
   await timerOf(id);
-  const deploymentId = await deploy('2', newChannel, edition);
+  if (between) {
+    const step = { deploymentId: await deploy('1.1', newChannel, from, between), elements: between.elements };
+    assert.equal((await shop.engine.post(`/admin/instances/${id}/migrate`, step)).status, 200);
+  }
+  const deploymentId = await deploy('2', newChannel, edition, between);
   const migrate = (more) => shop.engine.post(`/admin/instances/${id}/migrate`, { deploymentId, ...more });
   const goOn = async () => {
     await fireTimer(id);
@@ -56,8 +66,14 @@ test('a call without a response holds the next request, and the migration says s
     [later(tried(call('first'))), { edition: 5, newChannel: 'effect: once' }],
     [later(tried(call('first'), 'DECLINED')), { channel: mapped('5xx') }],
     [ANEW, {}, [500, 400]],
+    [later(tried(call('first'))), { from: 6, channel: READS, newChannel: `effect: once, ${READS}` }],
+    [
+      later(tried(call('first'), 'DECLINED')),
+      { channel: mapped('5xx'), newChannel: mapped(402), between: {} },
+    ],
+    [ANEW, { between: { steps: ANEW.replace('first', 'new'), elements: { first: 'new' } } }, [500, 400]],
   ]) {
-    const { id, migrate, goOn } = await paused(steps, [...failures, 200], options);
+    const { id, migrate, goOn } = await paused(steps, [failures, 200].flat(), options);
     assert.equal((await migrate({ strict: true })).body.code, 'SUTRA.CORE.MIGRATION_REFUSED', steps);
     assert.match(
       JSON.stringify((await migrate()).body.warnings),
@@ -73,13 +89,14 @@ test('a call without a response holds the next request, and the migration says s
 });
 
 test('a migration raises no doubt about a call that got its response, or that only reads', async () => {
-  const reads = 'request: { method: GET, query: { script: =string(script) } }';
+  const both = 'response: { statuses: { 402: { error: DECLINED }, 4xx: { error: DECLINED } } }';
   const retried = call('first', 'retry: { max-attempts: 2, initial-delay: PT0.01S }');
   for (const [steps, script, options, expected] of [
     [later(call('first')), [200], {}, 'done 2'],
     [later(call('first')), [200], { keys: 'stable-keys: true' }, 'done 2'],
     [later(tried(call('first'), 'DECLINED')), [402, 200], { channel: mapped(402) }, 'done 2'],
-    [later(tried(call('first'))), [500, 200], { channel: reads }, 'done 2'],
+    [later(tried(call('first'), 'DECLINED')), [402, 200], { channel: both }, 'done 2'],
+    [later(tried(call('first'))), [500, 200], { channel: READS }, 'done 2'],
     [later(tried(call('first'))), [500, 200], { edition: 5 }, 'done 2'],
     [later(retried), [400, 200], {}, 'done 3'],
   ]) {
@@ -89,4 +106,53 @@ test('a migration raises no doubt about a call that got its response, or that on
     assert.deepEqual([body.status, body.warnings ?? []], ['running', []], JSON.stringify(body));
     assert.equal(await goOn(), expected, steps);
   }
+});
+
+test('a response holds the next request if its channel accepts a whole class of failures', async () => {
+  const { migrate, goOn } = await paused(later(call('first')), [500, 200], { channel: ACCEPTS });
+  assert.match(String((await migrate()).body.warnings), /accepts a whole class of failures/);
+  assert.equal(await goOn(), 'OUTCOME_UNKNOWN 1');
+});
+
+test('a migration warns of a call without a response whose step and channel have gone', async () => {
+  const between = { steps: later(tried(call('new'))), suffix: 'b' };
+  const { migrate } = await paused(later(tried(call('first'))), [500, 200], { between });
+  assert.equal((await migrate({ strict: true })).body.code, 'SUTRA.CORE.MIGRATION_REFUSED');
+  assert.match(String((await migrate()).body.warnings), /a call of first .* no request will wait/);
+});
+
+test('after a migration, the rule for a class does not decide a pending request in doubt', async () => {
+  const slow = call('first', 'timeout: P1D, retry: { attempts: 3, delay: PT1H }');
+  const steps = `${tried(slow, 'DECLINED')}, ${call('again')}`;
+  for (const [script, options, expected] of [
+    [[500, 400, 200], { channel: mapped('4xx') }, 'SUTRA.OUTBOX.OUTCOME_UNKNOWN 2'],
+    [[429, 500, 200], { channel: mapped('5xx') }, 'SUTRA.OUTBOX.OUTCOME_UNKNOWN 2'],
+    [[429, 500, 200], { channel: ACCEPTS }, 'SUTRA.OUTBOX.OUTCOME_UNKNOWN 2'],
+    [[500, 402, 200], { channel: mapped(402) }, 'done 3'],
+    [[500, 200], { channel: mapped('4xx') }, 'done 3'],
+    [[503, 400, 200], { channel: mapped('4xx') }, 'done 3'],
+    [[500, 400, 200], { channel: mapped('4xx'), edition: 5 }, 'done 3'],
+  ]) {
+    const { id, migrate } = await paused(steps, script, options);
+    await eventually(
+      async () =>
+        (await shop.engine.get(`/sutra/deliveries?instanceId=${id}`)).body.deliveries[0].lastError ??
+        undefined,
+    );
+    assert.equal((await migrate()).status, 200);
+    await shop.passTime(id, 'PT1M');
+    const { state, sent, incident } = await shop.settled(id);
+    assert.equal(`${incident?.code ?? state} ${sent}`, expected, JSON.stringify(script));
+    if (incident === undefined) continue;
+    const [delivery] = (await shop.engine.get(`/sutra/deliveries?instanceId=${id}`)).body.deliveries;
+    await shop.engine.post(`/admin/deliveries/${delivery.id}/requeue`, {});
+    assert.equal((await shop.settled(id)).state, 'done');
+    assert.equal(new Set(shop.keysOf(id)).size, 2);
+  }
+});
+
+test('a migration to effect: once warns that a pending request is still repeated', async () => {
+  const slow = call('first', 'timeout: P1D, retry: { attempts: 3, delay: PT1H }');
+  const { migrate } = await paused(slow, [500], { edition: 5, newChannel: 'effect: once' });
+  assert.match(String((await migrate()).body.warnings), /first .* was stored without effect: once/);
 });
