@@ -7,6 +7,7 @@ import type { ChannelDefinition } from '../../../definitions/model/package-model
 import { http, transportKindOf } from '../../../definitions/notations/channels/transports.ts';
 import { channelOf } from '../calls/call-target.ts';
 import { MAX_NAMED_KEYS, unknownDigestOf } from '../calls/calls-in-doubt.ts';
+import { publicKeyOf } from '../keys/public-key.ts';
 import type { CallInDoubt } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import type { ProcessPair, ProcessPairs } from './processes.ts';
@@ -106,7 +107,9 @@ function callsOfModel(pairs: ProcessPairs): readonly EndedCalls[] {
 /** If only some calls of an element lack a response, and the history does not tell which, all their keys are returned. */
 function unansweredCalls(step: Step, ofModel: readonly EndedCalls[]): readonly EndedCalls[] {
   const { context, before, waits } = step;
-  const waiting = new Set([...waits.values()].map((wait) => wait.kind === 'call' && wait.idempotencyKey));
+  const waiting = new Set(
+    [...waits.values()].map((wait) => wait.kind === 'call' && publicKeyOf(wait.idempotencyKey)),
+  );
   return [...(historyOf(step)?.calls.values() ?? [])].flatMap((calls) => {
     const { elementId, attempts, unnamedCount, hasResponse, errors } = calls;
     const processId = calls.calledProcessId ?? before.processId;

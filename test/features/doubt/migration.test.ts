@@ -99,6 +99,7 @@ test('a migration raises no doubt about a call that got its response, or that on
     [later(tried(call('first'))), [500, 200], { channel: READS }, 'done 2'],
     [later(tried(call('first'))), [500, 200], { edition: 5 }, 'done 2'],
     [later(retried), [400, 200], {}, 'done 3'],
+    [later(retried), [400, 200], { keys: 'stable-keys: true' }, 'done 3'],
   ]) {
     const { id, migrate, goOn } = await paused(steps, script, options);
     await eventually(async () => (await timerOf(id)).elementId !== 'first');
