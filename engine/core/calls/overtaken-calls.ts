@@ -16,6 +16,7 @@ import type { WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { areOtherRuns, digestOf, runsAround, unknownDigestOf, type SentRequest } from './calls-in-doubt.ts';
 import { followsTimer, followsTimerAround, placeOf } from './late-paths.ts';
+import { warnIfWide } from './wide-loops.ts';
 
 interface Overview {
   /** The overtaken calls, by `groupsOf`. */
@@ -135,7 +136,11 @@ function otherLoopIds(
     return token !== own && (mayShareHost || channels.includes(channel));
   });
   if (others.length === 0) return [];
-  if (!overview.hasAllParts) step.requireParts();
+  if (!overview.hasAllParts) {
+    step.requireParts();
+    // The runs of a loop send in many turns, and each of those reads the other loop.
+    if (isInLoop(scope)) for (const token of others) warnIfWide(step, token, false);
+  }
   overview.hasAllParts = true;
   // Until the next event, later turns need not load a loop whose overtaken calls have all ended.
   for (const { id, loop } of others)
@@ -174,4 +179,8 @@ function groupsOf(
 
 function partedLoopOf({ parts }: Step, { partId }: LiveScope): LiveToken | undefined {
   return partId === null ? undefined : parts.get(partId)?.owner;
+}
+
+function isInLoop({ owner }: LiveScope): boolean {
+  return owner !== null && (owner.loop !== null || isInLoop(owner.scope));
 }

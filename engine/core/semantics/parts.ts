@@ -11,18 +11,17 @@ import { memorySize } from '../../../definitions/data/values/memory-size.ts';
 import type { CallActivity } from '../../../definitions/model/model.ts';
 import { forgetOverview } from '../calls/overtaken-calls.ts';
 import { shareInputs } from '../calls/shared-inputs.ts';
+import { warnIfWide, widthOf } from '../calls/wide-loops.ts';
 import { ownContext } from '../data/scope-variables.ts';
 import { graphOf, type NodeFacts } from '../state/graph.ts';
 import type { LiveLoop, LiveScope, LiveToken } from '../state/live-state.ts';
-import { activeLimitOf, activityAt, collectsOutput } from '../state/loop-facts.ts';
+import { collectsOutput } from '../state/loop-facts.ts';
 import { Overwrites } from '../state/overwrites.ts';
 import type { Step } from '../state/step.ts';
 import { storageSizes } from '../state/storage-sizes.ts';
 
 /** A guess: the items of this many runs take about as much as the changed pages of a snapshot. */
 const MAX_RUNS_IN_PART = 100;
-/** From so many open runs in the snapshot, each turn takes several milliseconds more. */
-const SLOW_FROM_RUNS = 500;
 
 /** The body of a loop, or a process that one of its runs calls. */
 type RunContent = Pick<NodeFacts, 'callsInParts' | 'fitsInUndoParts'>;
@@ -46,20 +45,6 @@ function admitToParts(step: Step, owner: LiveToken, deploymentId: string, conten
   // Later turns cannot tell whether a part that they lack has a record, so all of them note what they overwrite.
   owner.scope.writes.overwrites ??= new Overwrites(step.before);
   return true;
-}
-
-/** Returns the most runs that the loop has open at once. */
-function widthOf(owner: LiveToken): number {
-  const { loop } = activityAt(owner);
-  return loop?.kind === 'multiInstance' ? Math.min(owner.loop?.total ?? 0, activeLimitOf(loop)) : 1;
-}
-
-/** @param fitsWithNewerFormat whether the runs would be parts if the database had the newest format */
-function warnIfWide(step: Step, owner: LiveToken, fitsWithNewerFormat: boolean): void {
-  const openRuns = widthOf(owner);
-  if (openRuns < SLOW_FROM_RUNS) return;
-  const detail = { processId: owner.scope.graph.process.id, openRuns, fitsWithNewerFormat };
-  step.effects.push({ kind: 'warning', event: 'wideLoop', elementId: owner.elementId, detail });
 }
 
 /**

@@ -152,8 +152,18 @@ test('after a migration, the rule for a class does not decide a pending request 
   }
 });
 
-test('a migration to effect: once warns that a pending request is still repeated', async () => {
+test('a migration warns that a pending request lacks the guards of the new version', async () => {
   const slow = call('first', 'timeout: P1D, retry: { attempts: 3, delay: PT1H }');
-  const { migrate } = await paused(slow, [500], { edition: 5, newChannel: 'effect: once' });
-  assert.match(String((await migrate()).body.warnings), /first .* was stored without effect: once/);
+  for (const [options, expected] of [
+    [{ edition: 5, newChannel: 'effect: once' }, /first .* was stored without effect: once/],
+    [{ edition: 5, newChannel: 'key-lifetime: PT1H' }, /first .* was stored without a key-lifetime/],
+    [{}, /first .* was stored without a key-lifetime/],
+    [{ channel: 'key-lifetime: PT1H' }, /^$/],
+    [{ from: 6 }, /^$/],
+  ]) {
+    const { migrate } = await paused(slow, [500], options);
+    const { status, body } = await migrate({ strict: true });
+    assert.equal(status, 200);
+    assert.match(String(body.warnings ?? ''), expected);
+  }
 });

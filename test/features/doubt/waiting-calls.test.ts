@@ -276,3 +276,16 @@ test('a history that cannot be read leaves every call in doubt after a migration
     assert.equal(fired(migrated(instance.answer('first'))).failureCode, expected);
   }
 });
+
+test('a loop that must read a wide one at each request gets a warning, and a single request none', () => {
+  const again = call('again', 'pay', '1');
+  for (const [later, more, expected] of [
+    [each('new', 2, again), '', 1],
+    [each('new', 2, again), 'at-once: 100,', 0],
+    [again, '', 0],
+  ]) {
+    const steps = beside(each('old', 500, call('first', 'pay', 'item'), more), `${TIMER}, ${later}`);
+    const { effects } = fired(started(steps, HEALTHY));
+    assert.equal(effects.filter(({ event }) => event === 'wideLoop').length, expected);
+  }
+});
