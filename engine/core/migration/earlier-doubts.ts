@@ -8,14 +8,17 @@ import { http, transportKindOf } from '../../../definitions/notations/channels/t
 import { channelOf } from '../calls/call-target.ts';
 import { MAX_NAMED_KEYS, unknownDigestOf } from '../calls/calls-in-doubt.ts';
 import { publicKeyOf } from '../keys/public-key.ts';
+import { graphOf } from '../state/graph.ts';
+import { NeedsCalledDeployments } from '../state/incomplete.ts';
 import type { CallInDoubt } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import type { ProcessPair, ProcessPairs } from './processes.ts';
 import { historyOf } from './read-history.ts';
 import type { MigrationWarning } from './reasons.ts';
-import type { CallsOfElement } from './unanswered-calls.ts';
+import { errorOf, type CallsOfElement } from './unanswered-calls.ts';
 
 type Statuses = Connector['statuses'];
+type ChannelLookup = (processId: string, name: string) => ChannelDefinition | undefined;
 
 interface EndedCalls {
   readonly processId: string;
@@ -41,6 +44,11 @@ export function willHeedDoubt(
   return pair.to.rules.keepsKeysInDoubt && !onlyReads(old);
 }
 
+/** Called flows of other packages are not migrated, but the new model could repeat their calls. */
+export function beginsToKeepKeys({ from, to }: ProcessPair): boolean {
+  return to.rules.keepsKeysInDoubt && !from.rules.keepsKeysInDoubt;
+}
+
 function hasHeededDoubt({ from }: ProcessPair, old: ChannelDefinition): boolean {
   return old.effect === 'once' || (from.rules.keepsKeysInDoubt && !onlyReads(old));
 }
@@ -49,26 +57,27 @@ function onlyReads({ connector }: ChannelDefinition): boolean {
   return READING_METHODS.some((each) => each === connector?.method);
 }
 
-/** Adds those calls to `next`, and returns a warning for each element that has any. @throws NeedsHistory */
+/** Adds those calls to `next`, and returns a warning for each element that has any. @throws NeedsHistory, NeedsCalledDeployments */
 export function carryEarlierDoubts(step: Step, next: Step, pairs: ProcessPairs): readonly MigrationWarning[] {
   const root = pairs.of(step.root);
   if (root === null) return [];
-  const { channels } = step.context;
+  const otherIds = beginsToKeepKeys(root) ? calledDeploymentsOf(step) : [];
+  const oldChannelOf: ChannelLookup = (processId, name) => oldChannelIn(step, otherIds, processId, name);
   const pairOf = (processId: string): ProcessPair =>
     pairs.ofEnded({ deploymentId: step.before.deploymentId, processId }) ?? root;
   const beginsToHeed = ({ processId, elementId, channel }: EndedCalls): boolean => {
-    const [pair, old] = [pairOf(processId), channels?.outgoingOf?.(channel)];
+    const [pair, old] = [pairOf(processId), oldChannelOf(processId, channel)];
     return willHeedDoubt(step, pairs.deploymentId, pair, elementId, old) && !hasHeededDoubt(pair, old);
   };
   const possible = callsOfModel(pairs).filter(beginsToHeed);
-  if (possible.length === 0) return [];
+  if (possible.length === 0 && otherIds.length === 0) return [];
   const history = historyOf(step);
   // An undo step is other work than the call that it undoes, but the history does not tell which calls were undo steps.
   const runs: CallInDoubt['runs'] = history?.firstCompensated === 0 ? [[0, 0]] : [];
-  const ended = history === null ? possible : unansweredCalls(step, possible);
+  const ended = history === null ? possible : unansweredCalls(step, possible, oldChannelOf);
   const held = ended.filter(beginsToHeed).map(({ processId, elementId: oldId, channel, keys, cause }) => {
     const elementId = pairOf(processId).nodeId(oldId);
-    const digest = unknownDigestOf(channels?.outgoingOf?.(channel));
+    const digest = unknownDigestOf(oldChannelOf(processId, channel));
     const call = { id: 0, tokenId: 0, processId, elementId, channel, digest, runs };
     // One key more than a failure names makes it refer to the history.
     const named = keys.slice(-MAX_NAMED_KEYS - 1).map((idempotencyKey) => ({ ...call, idempotencyKey }));
@@ -77,7 +86,37 @@ export function carryEarlierDoubts(step: Step, next: Step, pairs: ProcessPairs):
     return { processId, elementId, message, isCounted: true };
   });
   const wasMigrated = (history?.lastWorkedBeforeMigration ?? 0) > 0;
-  return wasMigrated && !root.from.rules.keepsKeysInDoubt ? [...held, ...ofGoneChannels(step, ended)] : held;
+  if (!wasMigrated || root.from.rules.keepsKeysInDoubt) return held;
+  const isOwn = ({ processId }: EndedCalls): boolean =>
+    otherIds.every((id) => !step.context.calls?.get(id, processId));
+  return [...held, ...ofGoneChannels(step, ended.filter(isOwn))];
+}
+
+function calledDeploymentsOf({ context }: Step): readonly string[] {
+  const ids = context.calledDeployments === undefined ? [] : context.calledDeployments();
+  if (ids === undefined) throw new NeedsCalledDeployments();
+  return ids;
+}
+
+/** Looks for the channel in the instance's package, unless only other packages have the process. Those that heed doubt have recorded it. */
+function oldChannelIn(
+  { context }: Step,
+  otherIds: readonly string[],
+  processId: string,
+  name: string,
+): ChannelDefinition | undefined {
+  const { calls, channels, deploymentId } = context;
+  if (otherIds.length === 0 || calls?.get(deploymentId, processId)) return channels?.outgoingOf?.(name);
+  const versions = otherIds.flatMap((id) => {
+    const process = calls?.get(id, processId);
+    return process
+      ? { channel: calls?.channelsOf(id)?.outgoingOf?.(name), rules: graphOf(process).rules }
+      : [];
+  });
+  if (versions.length === 0) return channels?.outgoingOf?.(name);
+  return versions.find(
+    ({ channel, rules }) => channel && channel.effect !== 'once' && !rules.keepsKeysInDoubt,
+  )?.channel;
 }
 
 /** An earlier migration may have removed a call's step and its channel, so that nothing tells which request would repeat it. */
@@ -105,19 +144,32 @@ function callsOfModel(pairs: ProcessPairs): readonly EndedCalls[] {
 }
 
 /** If only some calls of an element lack a response, and the history does not tell which, all their keys are returned. */
-function unansweredCalls(step: Step, ofModel: readonly EndedCalls[]): readonly EndedCalls[] {
-  const { context, before, waits } = step;
-  const waiting = new Set(
-    [...waits.values()].map((wait) => wait.kind === 'call' && publicKeyOf(wait.idempotencyKey)),
+function unansweredCalls(
+  step: Step,
+  ofModel: readonly EndedCalls[],
+  oldChannelOf: ChannelLookup,
+): readonly EndedCalls[] {
+  const { before, waits } = step;
+  const waiting = new Map(
+    [...waits.values()]
+      .filter((wait) => wait.kind === 'call')
+      .map((wait) => [publicKeyOf(wait.idempotencyKey), wait.kept]),
   );
   return [...(historyOf(step)?.calls.values() ?? [])].flatMap((calls) => {
-    const { elementId, attempts, unnamedCount, hasResponse, errors } = calls;
+    const { elementId, attempts, unnamedCount, errors } = calls;
     const processId = calls.calledProcessId ?? before.processId;
     // An earlier migration may have renamed the channel.
     const now = ofModel.find((each) => each.processId === processId && each.elementId === elementId);
     const channel = now?.channel ?? calls.channel;
-    const statuses: Statuses = context.channels?.outgoingOf?.(channel)?.connector?.statuses ?? new Map();
-    const keys = [...attempts.values()].flat().filter((key) => !waiting.has(key));
+    const statuses: Statuses = oldChannelOf(processId, channel)?.connector?.statuses ?? new Map();
+    const sent = [...attempts.values()].flat();
+    // A failed instance keeps the outcome of a call in its wait, and the history has it only after the repair.
+    const keys = sent.filter((key) => {
+      const kept = waiting.get(key);
+      if (kept?.kind !== 'error') return !waiting.has(key);
+      return !isConclusive(statuses, errorOf(kept.error.code, kept.error.message));
+    });
+    const hasResponse = calls.hasResponse || sent.some((key) => waiting.get(key)?.kind === 'result');
     const refusals = errors.filter((error) => isConclusive(statuses, error));
     if (keys.length > unnamedCount + refusals.length) {
       const cause = (id: string): string =>

@@ -1,11 +1,12 @@
 /** Rewrites a snapshot for the new model. Tokens, scopes and waits keep their numeric ids, and get the new element ids. */
 import { unknownDigestOf } from '../calls/calls-in-doubt.ts';
 import { withUserTaskFacts } from '../data/user-task-facts.ts';
+import { channelsAt } from '../semantics/send.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { Failure, Part, Scope, Snapshot, Token, Wait } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { migratedGroups, migratedRecords, migratedCall } from './compensations.ts';
-import { willHeedDoubt } from './earlier-doubts.ts';
+import { beginsToKeepKeys, willHeedDoubt } from './earlier-doubts.ts';
 import type { EventPlan } from './events.ts';
 import type { ProcessPair, ProcessPairs } from './processes.ts';
 
@@ -110,13 +111,15 @@ function migratedWait(
     return index === 0 ? { ...rest, elementId } : { ...rest, elementId, trigger: index };
   }
   const pair = pairs.of(step.scopeOf(wait));
-  if (pair === null) return wait;
-  const elementId = pair.nodeId(wait.elementId);
+  const elementId = pair?.nodeId(wait.elementId) ?? wait.elementId;
   if (wait.kind === 'call' && wait.digest === undefined) {
-    const channel = step.context.channels?.outgoingOf?.(wait.requestChannel);
-    if (willHeedDoubt(step, deploymentId, pair, wait.elementId, channel))
+    const channel = channelsAt(step, step.scopeOf(wait))?.outgoingOf?.(wait.requestChannel);
+    const root = pairs.of(step.root);
+    const deciding = pair ?? (root !== null && beginsToKeepKeys(root) ? root : null);
+    if (deciding !== null && willHeedDoubt(step, deploymentId, deciding, wait.elementId, channel))
       return { ...wait, elementId, digest: unknownDigestOf(channel) };
   }
+  if (pair === null) return wait;
   // A user task's missing settings are filled in, because the commit updates its row only if it has settings.
   return { ...withUserTaskFacts(step, wait), elementId };
 }

@@ -24,13 +24,18 @@ export function textOfStatus(status: number): string {
   return `the service answered ${status}`;
 }
 
+export function errorOf(code: unknown, message: unknown): CallsOfElement['errors'][number] {
+  return { code: String(code), status: STATUS_OF_TEXT.exec(String(message))?.[1] ?? null };
+}
+
 export function noteCallEntry(
   calls: Map<string, CallsOfElement>,
   { calledProcessId, elementId }: Pick<CallsOfElement, 'calledProcessId' | 'elementId'>,
   event: string,
   detail: Readonly<Record<string, unknown>>,
 ): void {
-  const place = `${calledProcessId ?? ''} ${elementId}`;
+  const placeOf = (id: string): string => `${calledProcessId ?? ''} ${id}`;
+  const place = placeOf(elementId);
   const key = String(detail['idempotencyKey'] ?? detail['key']);
   const isCall = event === 'sent' && isKeyOfCall(key);
   if (isCall && !calls.has(place)) {
@@ -46,9 +51,12 @@ export function noteCallEntry(
   own.hasResponse ||= event === 'messageReceived';
   if (event === 'messageReceived' && !own.attempts.delete(keyOfAttempt(key, 1))) own.unnamedCount += 1;
   // A model may also throw an error at a response that has been counted already.
-  if (event === 'errorThrown' && own.lastEvent !== 'messageReceived') {
-    const status = STATUS_OF_TEXT.exec(String(detail['message']))?.[1] ?? null;
-    own.errors.push({ code: String(detail['code']), status });
-  }
+  if (event === 'errorThrown' && own.lastEvent !== 'messageReceived')
+    own.errors.push(errorOf(detail['code'], detail['message']));
   own.lastEvent = event;
+  // The response to a pending call comes under the id that a migration has given to its element.
+  const newId = String(detail['to']);
+  if (event !== 'elementMigrated' || calls.has(placeOf(newId))) return;
+  calls.delete(place);
+  calls.set(placeOf(newId), { ...own, elementId: newId });
 }

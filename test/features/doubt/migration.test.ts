@@ -22,6 +22,11 @@ after(() => shop.stop());
 let packageCount = 0;
 const timerOf = (id) =>
   eventually(async () => (await shop.engine.instance(id)).waits.find(({ kind }) => kind === 'timer'));
+const hasFailedOnce = (id) =>
+  eventually(
+    async () =>
+      (await shop.engine.get(`/sutra/deliveries?instanceId=${id}`)).body.deliveries[0].lastError ?? undefined,
+  );
 const fireTimer = async (id) =>
   shop.engine.post(`/sutra/instances/${id}/timers/${(await timerOf(id)).id}/fire`, {});
 
@@ -75,13 +80,14 @@ test('a call without a response holds the next request, and the migration says s
   ]) {
     const { id, migrate, goOn } = await paused(steps, [failures, 200].flat(), options);
     assert.equal((await migrate({ strict: true })).body.code, 'SUTRA.CORE.MIGRATION_REFUSED', steps);
+    const stepId = options?.between?.elements?.first ?? 'first';
     assert.match(
-      JSON.stringify((await migrate()).body.warnings),
-      /a call of first has ended without a response/,
+      String((await migrate()).body.warnings),
+      new RegExp(`a call of ${stepId} has ended without a response`),
     );
     assert.equal(await goOn(), `OUTCOME_UNKNOWN ${failures.length}`, steps);
     const [{ message }] = await shop.incidentsOf(id);
-    assert.ok(message.includes(`first with the key ${shop.keysOf(id)[0]}.`), message);
+    assert.ok(message.includes(`${stepId} with the key ${shop.keysOf(id)[0]}.`), message);
     await shop.engine.post(`/admin/instances/${id}/retry`, {});
     assert.equal((await shop.settled(id)).state, 'done');
     assert.equal(shop.keysOf(id).length, failures.length + 1);
@@ -135,11 +141,7 @@ test('after a migration, the rule for a class does not decide a pending request 
     [[500, 400, 200], { channel: mapped('4xx'), edition: 5 }, 'done 3'],
   ]) {
     const { id, migrate } = await paused(steps, script, options);
-    await eventually(
-      async () =>
-        (await shop.engine.get(`/sutra/deliveries?instanceId=${id}`)).body.deliveries[0].lastError ??
-        undefined,
-    );
+    await hasFailedOnce(id);
     assert.equal((await migrate()).status, 200);
     await shop.passTime(id, 'PT1M');
     const { state, sent, incident } = await shop.settled(id);
@@ -165,5 +167,68 @@ test('a migration warns that a pending request lacks the guards of the new versi
     const { status, body } = await migrate({ strict: true });
     assert.equal(status, 200);
     assert.match(String(body.warnings ?? ''), expected);
+  }
+});
+
+test('a migration raises no doubt about a call that got its response after it was renamed', async () => {
+  const steps = (id) => later(call(id, 'timeout: P1D, retry: { attempts: 3, delay: PT1H }'));
+  const between = { steps: steps('new'), elements: { first: 'new' } };
+  const { id, migrate, goOn } = await paused(steps('first'), [503, 200], { between });
+  await hasFailedOnce(id);
+  await shop.passTime(id, 'PT1M');
+  await eventually(async () => (await timerOf(id)).elementId !== 'new');
+  assert.equal((await migrate({ strict: true })).status, 200);
+  assert.equal(await goOn(), 'done 3');
+});
+
+test('an outcome that a failed instance has kept counts at a migration like one in the history', async () => {
+  const failing = `{ wait: { timer: PT1H } }, { id: breaks, wait: { timer: { after: '=if isFixed then "PT0.01S" else "never"' } } }`;
+  const slow = call('first', 'retry: { attempts: 2, delay: PT1H }');
+  for (const [script, channel, code, expected] of [
+    [[503, 500, 200], '', undefined, 'OUTCOME_UNKNOWN 2'],
+    [[429, 500, 200], mapped('5xx'), 'DECLINED', 'OUTCOME_UNKNOWN 2'],
+    [[429, 500, 200], ACCEPTS, undefined, 'OUTCOME_UNKNOWN 2'],
+    [[503, 402, 200], mapped(402), 'DECLINED', 'done 3'],
+    [[503, 200], '', undefined, 'done 3'],
+  ]) {
+    const steps = `{ set: { isFixed: false } }, { parallel: [[${tried(slow, code)}], [${failing}]] }, ${call('again')}`;
+    const { id, migrate } = await paused(steps, script, { channel });
+    await hasFailedOnce(id);
+    await fireTimer(id);
+    assert.equal((await shop.engine.instance(id)).status, 'failed');
+    await shop.passTime(id, 'PT1M');
+    await eventually(async () => (await shop.engine.instance(id)).waits.find((wait) => wait.hasKeptOutcome));
+    assert.equal((await migrate()).status, 200);
+    await shop.engine.post(`/sutra/instances/${id}/variables`, { variables: { isFixed: true } });
+    assert.equal((await shop.engine.post(`/admin/instances/${id}/retry`, {})).status, 200);
+    await eventually(async () => (await shop.engine.instance(id)).status !== 'running');
+    const { state, sent } = await shop.settled(id);
+    assert.equal(`${state} ${sent}`, expected, `${channel} ${JSON.stringify(script)}`);
+  }
+});
+
+test('a migration heeds the doubt about a call that a flow of another package has made', async () => {
+  const pending = call('first', 'timeout: P1D, retry: { attempts: 3, delay: PT1H }');
+  for (const [name, first, script, expected] of [
+    ['pending', pending, [500, 200], 'OUTCOME_UNKNOWN 1'],
+    ['ended', `${tried(call('first'))}, ${PAUSE}`, [500, 200], 'OUTCOME_UNKNOWN 1'],
+    ['declined', `${tried(call('first'), 'DECLINED')}, ${PAUSE}`, [402, 200], 'done 2'],
+  ]) {
+    const deploy = (version, itsEdition, steps) => {
+      const channel = `name: ${name}, transport: http, bind: '${shop.url}', ${mapped(402)}`;
+      const flows = { [name]: `steps: [${steps.replaceAll('CHANNEL', name)}]` };
+      const files = flowPackage([channel], flows, name, version);
+      return shop.engine.deploy({
+        ...files,
+        'package.yaml': `${files['package.yaml']}\nedition: ${itsEdition}`,
+      });
+    };
+    await deploy('1', 5, first);
+    const steps = `${tried(`{ flow: ${name} }`, 'SUTRA.CALL.TIMEOUT')}, { id: again, flow: ${name} }`;
+    const { id, migrate, goOn } = await paused(steps, script);
+    if (first === pending) await hasFailedOnce(id);
+    await deploy('2', 6, call('first'));
+    assert.equal((await migrate()).status, 200);
+    assert.equal(await goOn(), expected, name);
   }
 });
