@@ -107,6 +107,8 @@ class StoryReader {
         this.#need(`attemptStarted:${nth}`);
       }
       this.#need(`sent:${nth}`);
+      // The peer's 202 is noted once, unless something else has ended the attempt first.
+      if (call === 'quote') this.#take('responseAwaited:quote');
       if (this.#isCancelledAt(call)) return 'cancelled';
       if (this.#take(`errorThrown:${call}:${TERMINAL}`)) return 'spent';
       if (call !== 'quote' && this.#take(`taskCompleted:${call}`)) {
