@@ -3,10 +3,12 @@
  * how their requests fared, so each call counts unless the history shows its response.
  */
 import { READING_METHODS, type Connector } from '../../../definitions/model/connector.ts';
+import type { FlowNode } from '../../../definitions/model/model.ts';
 import type { ChannelDefinition } from '../../../definitions/model/package-model.ts';
 import { http, transportKindOf } from '../../../definitions/notations/channels/transports.ts';
 import { channelOf } from '../calls/call-target.ts';
 import { MAX_NAMED_KEYS, unknownDigestOf } from '../calls/calls-in-doubt.ts';
+import { ReachedProcesses } from '../compensation/reached-processes.ts';
 import { publicKeyOf } from '../keys/public-key.ts';
 import { graphOf } from '../state/graph.ts';
 import { NeedsCalledDeployments } from '../state/incomplete.ts';
@@ -74,7 +76,10 @@ export function carryEarlierDoubts(step: Step, next: Step, pairs: ProcessPairs):
   const history = historyOf(step);
   // An undo step is other work than the call that it undoes, but the history does not tell which calls were undo steps.
   const runs: CallInDoubt['runs'] = history?.firstCompensated === 0 ? [[0, 0]] : [];
-  const ended = history === null ? possible : unansweredCalls(step, possible, oldChannelOf);
+  const ended =
+    history === null
+      ? [...possible, ...callsOfOtherPackages(step)]
+      : unansweredCalls(step, possible, oldChannelOf);
   const held = ended.filter(beginsToHeed).map(({ processId, elementId: oldId, channel, keys, cause }) => {
     const elementId = pairOf(processId).nodeId(oldId);
     const digest = unknownDigestOf(oldChannelOf(processId, channel));
@@ -131,16 +136,25 @@ function ofGoneChannels({ context }: Step, ended: readonly EndedCalls[]): readon
 
 /** A call that only the new model has may have moved there from a process that is gone. */
 function callsOfModel(pairs: ProcessPairs): readonly EndedCalls[] {
+  return pairs.all.flatMap(({ from: { process }, to }) =>
+    [...new Map([...to.process.nodes, ...process.nodes]).values()].flatMap((node) =>
+      unknownCallsOf(process.id, node),
+    ),
+  );
+}
+
+function callsOfOtherPackages(step: Step): readonly EndedCalls[] {
+  const { calls, deploymentId } = step.context;
+  return new ReachedProcesses(step).elements.flatMap(({ graph: { process }, node }) =>
+    calls?.get(deploymentId, process.id) ? [] : unknownCallsOf(process.id, node),
+  );
+}
+
+function unknownCallsOf(processId: string, node: FlowNode): readonly EndedCalls[] {
+  const channel = channelOf(node);
   const cause = (id: string): string =>
     `the history is too long or incomplete to show how the calls of ${id} have ended`;
-  return pairs.all.flatMap(({ from: { process }, to }) =>
-    [...new Map([...to.process.nodes, ...process.nodes]).values()].flatMap((node) => {
-      const channel = channelOf(node);
-      return channel === null
-        ? []
-        : { processId: process.id, elementId: node.id, channel, keys: [''], cause };
-    }),
-  );
+  return channel === null ? [] : [{ processId, elementId: node.id, channel, keys: [''], cause }];
 }
 
 /** If only some calls of an element lack a response, and the history does not tell which, all their keys are returned. */

@@ -97,7 +97,12 @@ export function sendMessage(step: Step, token: LiveToken, definition: SendDefini
 export function digestForDoubt(step: Step, scope: LiveScope, request: SentRequest): string | null {
   const channel = channelsAt(step, scope)?.outgoingOf?.(request.channel);
   if (transportKindOf(channel) !== http || onlyReads(channel, request)) return null;
-  return scope.graph.rules.keepsKeysInDoubt || channel?.effect === 'once' ? digestOf(request, channel) : null;
+  return keepsKeysInDoubt(scope) || channel?.effect === 'once' ? digestOf(request, channel) : null;
+}
+
+/** A caller's rule counts too, because the caller could repeat what a flow of another package has left in doubt. */
+function keepsKeysInDoubt({ graph, parent }: LiveScope): boolean {
+  return graph.rules.keepsKeysInDoubt || (parent !== null && keepsKeysInDoubt(parent));
 }
 
 /**

@@ -407,3 +407,27 @@ test('a loop stops for a person after 101 calls in doubt', async () => {
   assert.ok([101, 102].includes(shop.keysOf(id).length));
   assert.match(incident.message, /those that the history names/);
 });
+
+test("a caller's edition holds what could repeat the call of an older package", async () => {
+  const steps = flow(tried('{ flow: child5 }'), '{ id: again, flow: child5 }');
+  const rows = [
+    [6, [500, 200], 'OUTCOME_UNKNOWN 1'],
+    [6, [503, 200], 'done 2'],
+    [6, [200], 'done 2'],
+    [5, [500, 200], 'done 2'],
+  ];
+  for (const edition of [5, 6]) {
+    const files = flowPackage(
+      [`name: idle${edition}, transport: pull`],
+      { [`caller${edition}`]: steps },
+      `caller${edition}`,
+    );
+    await shop.engine.deploy({ ...files, 'package.yaml': `${files['package.yaml']}\nedition: ${edition}` });
+  }
+  for (const [edition, script, expected] of rows)
+    assert.equal(
+      await stateOf(await shop.start(`caller${edition}`, script)),
+      expected,
+      `${edition} ${script[0]}`,
+    );
+});

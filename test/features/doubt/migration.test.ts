@@ -15,6 +15,11 @@ const READS = 'request: { method: GET, query: { script: =string(script) } }';
 const ACCEPTS = 'response: { statuses: { 5xx: accept } }';
 const mapped = (status) => `response: { statuses: { ${status}: { error: DECLINED } } }`;
 
+const DAMAGE_HISTORY = {
+  name: 'test_damage_history',
+  text: 'DELETE FROM history WHERE instance_id = $1::uuid AND turn = 1',
+};
+
 let shop;
 before(async () => (shop = await startShop()));
 after(() => shop.stop());
@@ -212,6 +217,7 @@ test('a migration heeds the doubt about a call that a flow of another package ha
   for (const [name, first, script, expected] of [
     ['pending', pending, [500, 200], 'OUTCOME_UNKNOWN 1'],
     ['ended', `${tried(call('first'))}, ${PAUSE}`, [500, 200], 'OUTCOME_UNKNOWN 1'],
+    ['unread', `${tried(call('first'))}, ${PAUSE}`, [500, 200], 'OUTCOME_UNKNOWN 1'],
     ['declined', `${tried(call('first'), 'DECLINED')}, ${PAUSE}`, [402, 200], 'done 2'],
   ]) {
     const deploy = (version, itsEdition, steps) => {
@@ -227,6 +233,7 @@ test('a migration heeds the doubt about a call that a flow of another package ha
     const steps = `${tried(`{ flow: ${name} }`, 'SUTRA.CALL.TIMEOUT')}, { id: again, flow: ${name} }`;
     const { id, migrate, goOn } = await paused(steps, script);
     if (first === pending) await hasFailedOnce(id);
+    if (name === 'unread') await shop.database.run(DAMAGE_HISTORY, [id]);
     await deploy('2', 6, call('first'));
     assert.equal((await migrate()).status, 200);
     assert.equal(await goOn(), expected, name);
