@@ -61,7 +61,11 @@ function checkRequest(step: Step, call: InterruptedCall, stimulus: Stimulus): vo
   const failure = stimulus.kind === 'callFailed' ? stimulus : null;
   const request = requestOf(step, call.idempotencyKey) ?? { busyUntilMs: null, isInDoubt: true };
   if (failure !== null || request.busyUntilMs === null) {
-    settleWithoutResult(step, call, { ...request, doubt: failure?.doubt ?? request.doubt ?? null });
+    // The delivery does not heed doubt if only a caller or a migration has made its call do so.
+    const mayHaveWorked = failure === null ? request.mayHaveArrived : failure.isInDoubt;
+    const isInDoubt = request.isInDoubt || (mayHaveWorked === true && step.callsInDoubt.has(call.id));
+    const doubt = failure?.doubt ?? request.doubt ?? null;
+    settleWithoutResult(step, call, { ...request, isInDoubt, doubt });
     return;
   }
   const hasOutlastedLock = stimulus.kind === 'timer' && stimulus.waitId === call.timer?.id;

@@ -19,6 +19,7 @@ function respond(answer, request, response) {
 
 export async function startShop(env = {}) {
   const keys = [];
+  const responses = new Map();
   const keysOf = (id) => keys.filter((key) => key.startsWith(id));
   const bank = createServer((request, response) => {
     void request.toArray().then((chunks) => {
@@ -27,6 +28,7 @@ export async function startShop(env = {}) {
       const script = JSON.parse(query ?? 'null') ?? JSON.parse(Buffer.concat(chunks).toString()).script;
       const count = keysOf(key.slice(0, 36)).length;
       keys.push(key);
+      responses.set(key, response);
       respond(script[count] ?? script.at(-1), request, response);
     });
   });
@@ -56,6 +58,8 @@ export async function startShop(env = {}) {
     database,
     url,
     keysOf,
+    /** Answers the request that the bank holds. */
+    release: (key, answer) => respond(answer, null, responses.get(key)),
     start,
     settled,
     incidentsOf,

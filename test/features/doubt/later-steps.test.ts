@@ -117,6 +117,7 @@ const flows = {
     `{ parallel: { any: [[${call('first').replace('retry: 1', 'retry: { attempts: 2, delay: PT1H }')}], [{ call: work }]] } }`,
     AGAIN,
   ),
+  hurried: flow(inTime(call('first', REFUNDED), '{ compensate: all }'), AGAIN),
   plain: flow(call('first'), AGAIN),
 };
 const channels = {
@@ -430,4 +431,25 @@ test("a caller's edition holds what could repeat the call of an older package", 
       expected,
       `${edition} ${script[0]}`,
     );
+});
+
+test("a caller's edition keeps an older saga from taking a late 500 for a failure", async () => {
+  for (const [edition, status, expected] of [
+    [6, 500, 'OUTCOME_UNKNOWN 1'],
+    [6, 503, 'done 2'],
+    [5, 500, 'done 2'],
+  ]) {
+    const name = `patient${edition}${status}`;
+    const files = flowPackage(
+      [`name: ${name}, transport: pull`],
+      { [name]: flow('{ flow: hurried5 }') },
+      name,
+    );
+    await shop.engine.deploy({ ...files, 'package.yaml': `${files['package.yaml']}\nedition: ${edition}` });
+    const id = await shop.start(name, ['hold', 200]);
+    const key = await eventually(() => shop.keysOf(id)[0]);
+    await fireTimer(id);
+    shop.release(key, status);
+    assert.equal(await stateOf(id), expected, name);
+  }
 });
