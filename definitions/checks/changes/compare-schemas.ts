@@ -39,6 +39,8 @@ export interface Mismatch {
   readonly path: readonly string[];
   /** This continues a sentence whose subject is the value at the path. */
   readonly text: string;
+  /** A mismatch that release 0.7.0 did not report has the edition from which it counts. */
+  readonly countsFrom?: number;
 }
 
 export const ANY_KEY = '*';
