@@ -98,6 +98,7 @@ export class CallTargets implements CallDirectory {
     const { channels } = model;
     return {
       has: (name) => isSendable(channels.get(name)),
+      definitionOf: (name) => channelOfTask(model, name),
       ackModeOf: (name) => channels.get(name)?.ackMode,
       taskPriorityOf: (name) => channels.get(name)?.task?.priority ?? null,
       fairnessKeyOf: (name) => channelOfTask(model, name)?.task?.fairnessKey ?? null,

@@ -3,7 +3,7 @@
  *
  * M1 Either every token, scope, wait and record fits the new model, or nothing changes and the refusal lists the obstacles.
  * M2 A token stays in its scope, at a node of the same kind that does the same work. Its waits are kept: a timer keeps its time,
- *    a call its key, and a message wait its aliases.
+ *    a call its key, and a message wait its aliases, to which those of the new model are added (keys.ts).
  * M3 Surrounding events that both models have are kept, removed ones are withdrawn, and new ones are armed (events.ts).
  * M4 Numeric ids, variables and aliases stay. If the new model has the same elements, only the deployment changes.
  * M5 Called processes of the same deployment are migrated too. Those of other deployments stay as they are.
@@ -26,15 +26,18 @@ import { isRun, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { Wait, WaitOf } from '../state/snapshot.ts';
 import { Step } from '../state/step.ts';
 import type { AdvanceContext, Stimulus } from '../state/stimulus.ts';
+import { changedWaits } from './changed-waits.ts';
 import { checkCompensations } from './compensations.ts';
 import { carryEarlierDoubts } from './earlier-doubts.ts';
 import { planEvents, type AddedTrigger, type EventPlan } from './events.ts';
+import { keyPlaces } from './key-places.ts';
+import { KeyMigration } from './keys.ts';
 import { lostUndoSteps } from './lost-undo-steps.ts';
 import { newlyMissingVariables } from './missing-variables.ts';
 import { newlyUndoneWork } from './past-work.ts';
 import { outdatedRequests } from './pending-requests.ts';
 import { ProcessPairs } from './processes.ts';
-import { MAX_REASONS, MigrationReasons, type MigrationWarning } from './reasons.ts';
+import { distinct, MAX_REASONS, MigrationReasons, type MigrationWarning } from './reasons.ts';
 import { withFormerSecrets } from './secrets.ts';
 import { migratedSnapshot } from './snapshot.ts';
 import { newlyUnfitFields } from './stored-fields.ts';
@@ -95,10 +98,14 @@ export function migrate(
     ...outdatedRequests(step, next),
     ...carryEarlierDoubts(step, next, pairs),
   ];
+  const places = keyPlaces(step, next, pairs, events.withdrawnIds);
+  const ofKeys = new KeyMigration(step, next, pairs, useCurrent).carry(places);
+  // New events may inherit the keys, so they are armed afterwards.
+  rearm(next, events, reasons);
+  warnings.push(...distinct([...ofKeys, ...changedWaits(step, next)]));
   for (const { elementId, message, isCounted } of warnings)
     if (isStrict && isCounted) reasons.add(elementId, null, message);
   emitWarnings(next, warnings);
-  rearm(next, events, reasons);
   return reasons.isEmpty() ? continueMigrated(step, next) : refused(step, deploymentId, reasons);
 }
 

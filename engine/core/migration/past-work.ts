@@ -18,25 +18,31 @@ import type { MigrationWarning } from './reasons.ts';
 
 export type Change = 'unchanged' | 'changed' | 'unknown';
 
-/** Tells whether anything has written the variable of the scope `holderId` since the activity first completed. @throws NeedsHistory */
+/**
+ * Tells whether anything has written the variable of the scope `holderId` since the activity first completed.
+ * @param beganAt asks instead for the writes since the activity began, which was at this position of the history or later
+ * @throws NeedsHistory
+ */
 export function changeSince(
   step: Step,
   { process }: Graph,
   activityId: string,
   name: string,
   holderId: string,
+  beganAt?: number,
 ): Change {
   const history = historyOf(step);
   if (history === null) return 'unknown';
-  const since = history.firstCompleted.get(activityId) ?? 0;
+  const since = beganAt ?? history.firstCompleted.get(activityId) ?? 0;
   if ((history.lastSet.get(name) ?? 0) > since) return 'changed';
   const graph = writeGraphOf(process);
+  const moment = graph.at(activityId)[beganAt === undefined ? 'ran' : 'begun'];
   const mayHaveWritten = (point: Point): boolean => {
     const { write } = point;
     // The history names the variables of an error report.
     if (write === null || write.origin.kind === 'error-report') return false;
     if ((history.lastWorked.get(write.node.id) ?? 0) <= since) return false;
-    return history.lastMoved > since || !comesOnlyBefore(graph, point, activityId, holderId);
+    return history.lastMoved > since || !comesOnlyBefore(graph, point, moment, holderId);
   };
   if (graph.writesByName.get(name)?.some(mayHaveWritten) === true) return 'changed';
   const hasUnnamedWrite = graph.writesByName.get(undefined)?.some(mayHaveWritten) === true;
@@ -46,7 +52,7 @@ export function changeSince(
 }
 
 /** Each run of the scope `holderId` has its own variable, so only the order within one run counts. */
-function comesOnlyBefore(graph: WriteGraph, write: Point, activityId: string, holderId: string): boolean {
+function comesOnlyBefore(graph: WriteGraph, write: Point, moment: Point, holderId: string): boolean {
   const { ran, anywhere } = graph.at(holderId);
   const leads = (from: Point, to: Point): boolean => {
     const reached = new Set([from]);
@@ -54,8 +60,7 @@ function comesOnlyBefore(graph: WriteGraph, write: Point, activityId: string, ho
       if (point !== ran && point !== anywhere) for (const next of point.next) reached.add(next);
     return reached.has(to);
   };
-  const finished = graph.at(activityId).ran;
-  return !graph.untimed.has(write) && leads(write, finished) && !leads(finished, write);
+  return !graph.untimed.has(write) && leads(write, moment) && !leads(moment, write);
 }
 
 /** Names the finished activities that only the new model undoes. @throws NeedsHistory */

@@ -1,5 +1,6 @@
 /** Collects every obstacle to a migration, so that an operator can remove them all at once. */
 import type { RefusalReason } from '../state/effect.ts';
+import type { Graph } from '../state/graph.ts';
 
 /** A refused migration lists at most this many reasons. It is a guess: more than anyone reads, yet cheap to store and send. */
 export const MAX_REASONS = 100;
@@ -11,6 +12,15 @@ export interface MigrationWarning {
   readonly message: string;
   /** Without this, the warning refuses nothing. A warning that a release adds takes it from a rule that the release adds. */
   readonly isCounted: boolean;
+}
+
+export function keyWarning({ process, rules }: Graph, elementId: string, message: string): MigrationWarning {
+  return { processId: process.id, elementId, message, isCounted: rules.countsNewestWarnings };
+}
+
+/** Drops the repetitions that the runs of a loop cause. */
+export function distinct<Item>(items: readonly Item[]): readonly Item[] {
+  return [...new Map(items.map((item) => [JSON.stringify(item), item])).values()];
 }
 
 export class MigrationReasons {

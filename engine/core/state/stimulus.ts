@@ -323,6 +323,7 @@ export interface CallDirectory {
 
 export interface ChannelDirectory {
   has(name: string): boolean;
+  definitionOf?(name: string): ChannelDefinition | undefined;
   /** Tells when a sender on the channel is answered. */
   ackModeOf?(name: string): ChannelDefinition['ackMode'] | undefined;
   /** Returns the channel's `task: priority` expression, or null if it has none. Without this method, no channel has one. */
