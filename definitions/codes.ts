@@ -293,6 +293,21 @@ export const definitionsCodes = {
     'A warning: a process is gone, or its inputs or its result do not fit a call from another deployment.',
     'Keep the process as it was until nothing calls it, and give the changed one a new id.',
   ),
+  'SUTRA.CHANGE.IDENTITY_CHANGED': mistake(
+    'A warning: a correlation, dedup, business or concurrency key has changed, so work may be missed or done twice.',
+    'Keep the key as it was until nothing has the old one.',
+    { countsFrom: 6 },
+  ),
+  'SUTRA.CHANGE.SENDER_BROKEN': mistake(
+    'A warning: a message, start, job or schedule that the active version takes may fail with the new one.',
+    'Change the senders first, or add a second channel. If no sender is affected, deploy without --strict.',
+    { countsFrom: 6 },
+  ),
+  'SUTRA.CHANGE.OLD_REQUEST_KEPT': mistake(
+    "A warning: an outgoing channel's request or address has changed, but running versions keep their own.",
+    'Keep the old address working until their work has ended, or migrate the instances.',
+    { countsFrom: 6 },
+  ),
   'SUTRA.CHANGE.NOT_COMPARABLE': mistake(
     'A warning: a contract has changed in a way that the engine cannot judge, such as another pattern.',
     'Compare the two versions yourself. If the change is safe, deploy without --strict.',

@@ -29,6 +29,7 @@ import { FetchPlaces } from '../engine/intake/tenants/fetch-places.ts';
 import type { Service } from '../engine/ports/service.ts';
 import type { Transport } from '../engine/ports/transport.ts';
 import { Relay } from '../engine/relay/relay.ts';
+import { scheduleConflicts } from '../engine/runs/schedule-conflicts.ts';
 import { createFollowUpLoop, createBackfillLoop, type Backfill } from '../engine/scheduler/backfill-loop.ts';
 import { BufferLoop } from '../engine/scheduler/buffer-loop.ts';
 import { HealthWatch } from '../engine/scheduler/health-watch.ts';
@@ -499,6 +500,7 @@ function createDeployer(
     access,
     transports,
     registeredNames: new Set(Object.keys(functions)),
+    scheduleConflicts: (replaced, next) => scheduleConflicts(database, settings.feel, replaced, next),
     pathWarnings: (model) => paths.warnings(model),
     activated,
     log,

@@ -22,6 +22,9 @@ export interface ChannelAuth {
   readonly client?: OAuthClient;
 }
 
+/** The signed time may differ from the engine's clock by this much in either direction, unless the channel sets a tolerance. */
+export const TIMESTAMP_TOLERANCE_SECONDS = 300;
+
 export interface OAuthClient {
   readonly tokenUrl: string;
   readonly clientId: string;

@@ -1,10 +1,11 @@
+import { createHmac, timingSafeEqual } from 'node:crypto';
+import type { IncomingHttpHeaders } from 'node:http';
+import { EngineError } from '../../base/engine-error.ts';
 /**
  * Signs and verifies webhooks with an HMAC-SHA256 of the body, in each provider's format. All providers but GitHub also sign the
  * time, which stops replays. While a secret is being replaced, either side may have several secrets.
  */
-import { createHmac, timingSafeEqual } from 'node:crypto';
-import type { IncomingHttpHeaders } from 'node:http';
-import { EngineError } from '../../base/engine-error.ts';
+import { TIMESTAMP_TOLERANCE_SECONDS } from '../../base/http/channel-auth.ts';
 
 interface Scheme {
   readonly digest: 'hex' | 'base64';
@@ -54,9 +55,6 @@ export interface Signed {
   readonly id: string;
   readonly time: string;
 }
-
-/** The signed time may differ from the engine's clock by this much in either direction, unless the channel sets a tolerance. */
-export const TIMESTAMP_TOLERANCE_SECONDS = 300;
 
 export function isSigned(kind: string): boolean {
   return Object.hasOwn(SCHEMES, kind);

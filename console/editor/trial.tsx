@@ -33,7 +33,12 @@ import type { Session } from './session.ts';
 const POLL_MS = 150;
 const MAX_POLLS = 400;
 /** These conflicts end when a fresh start cancels the earlier instances. */
-const ABOUT_OLD_WORK = ['SUTRA.CHANGE.CONTRACT_BROKEN', 'SUTRA.CHANGE.CHANNEL_GONE'];
+const ABOUT_OLD_WORK = [
+  'SUTRA.CHANGE.CONTRACT_BROKEN',
+  'SUTRA.CHANGE.CHANNEL_GONE',
+  'SUTRA.CHANGE.IDENTITY_CHANGED',
+  'SUTRA.CHANGE.OLD_REQUEST_KEPT',
+];
 
 /** A typed message is offered again in the next trial. Its key includes the channel's sample, so other fields bring a new message. */
 const typedMessages = new Map<string, string>();

@@ -1,4 +1,4 @@
-/** Tells whether two `q:source` elements compete for a message type. */
+/** Tells which message types a `q:source` takes, and whether two compete for one. */
 import type { SourceDefinition } from './model.ts';
 
 type MessageType = SourceDefinition['messageType'];
@@ -42,4 +42,36 @@ function patternsOverlap(one: string, other: string): boolean {
     }
   }
   return reachable[0] === true;
+}
+
+/** Whether the source accepts a message of this type. The type is null for a message that names none. */
+export function takesMessageType(source: SourceDefinition, messageType: string | null): boolean {
+  const wanted = source.messageType;
+  switch (wanted.kind) {
+    case 'any':
+      return true;
+    case 'exact':
+      return messageType === wanted.value;
+    case 'pattern':
+      if (messageType === null) return false;
+      if (wanted.matches?.(messageType) === true) return true;
+      return wanted.hasWildcards !== false && matchesPattern(wanted.pattern, messageType);
+  }
+}
+
+/** Matches a pattern in which `*` stands for zero or more characters. It does not backtrack, so no pattern can make it hang. */
+export function matchesPattern(pattern: string, text: string): boolean {
+  const parts = pattern.split('*');
+  const [head = '', ...rest] = parts;
+  const tail = rest.pop();
+  if (tail === undefined) return text === pattern;
+  if (!text.startsWith(head) || text.length < head.length + tail.length || !text.endsWith(tail)) return false;
+  const end = text.length - tail.length;
+  let at = head.length;
+  for (const part of rest) {
+    const found = text.indexOf(part, at);
+    if (found < 0 || found + part.length > end) return false;
+    at = found + part.length;
+  }
+  return true;
 }

@@ -2,6 +2,7 @@
  * Applies the stimuli that tell the outcome of an interrupted call. A failed instance takes them too, because a
  * worker's lock does not last until a repair.
  */
+import { takesMessageType } from '../../definitions/model/message-types.ts';
 import { endedRefusal, isEnded, refusal, run, type StimulusOf } from './apply-stimulus.ts';
 import {
   awaitReport,
@@ -12,7 +13,7 @@ import {
   takeLateResult,
   variablesOfResult,
 } from './compensation/interrupted-calls.ts';
-import { findWait, shareAlias, sourceOf, takesMessageType } from './data/correlation.ts';
+import { findWait, shareAlias, sourceOf } from './data/correlation.ts';
 import { admitMessage } from './messages/admit-message.ts';
 import type { AdvanceResult } from './state/effect.ts';
 import { hasIncident, lacksOutcome, type InterruptedCall } from './state/interrupted-call.ts';

@@ -43,14 +43,12 @@ import {
   type Succession,
 } from '../store/deployments.ts';
 import { afterCommit } from '../store/driver/connection-errors.ts';
-import type { Database } from '../store/driver/database.ts';
 import { mustRaiseFormat, requireFormat, type Format } from '../store/format/format.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { checkAccess, missingSecrets } from './check-access.ts';
 import { checkContracts, recordContracts } from './contract-versions.ts';
 import { prepareStores, storeSetups } from './declared-stores.ts';
-import type { DeploymentRegistry } from './registry.ts';
-import { runningConflicts } from './running-conflicts.ts';
+import { runningConflicts, type RunningSystem } from './running-conflicts.ts';
 import { requirePlace } from './scope-checks.ts';
 import { seedServices } from './service-catalog.ts';
 import { startTriggersOf } from './start-points.ts';
@@ -59,9 +57,7 @@ import { editionOf } from './stored-edition.ts';
 /** Replicas are notified on this PostgreSQL channel when the set of live deployments changes. */
 export const DEPLOYMENTS_CHANGED = 'sutra_deployments';
 
-export interface DeployerOptions {
-  readonly database: Database;
-  readonly registry: DeploymentRegistry;
+export interface DeployerOptions extends RunningSystem {
   readonly ceilings: TaskCeilings;
   readonly enforcesCeilings: boolean;
   readonly access: PackageAccess;
@@ -151,9 +147,9 @@ export class Deployer {
 
   /** Reports what a deployed package lacks on this replica and, if it is active, its conflicts with the versions that still run. */
   async report(model: PackageModel, scope: Scope): Promise<readonly Finding[]> {
-    const { database, registry, access } = this.#options;
+    const { registry, access } = this.#options;
     await registry.sync();
-    const conflicts = this.#isActive(model) ? await runningConflicts(database, registry, model, scope) : [];
+    const conflicts = this.#isActive(model) ? await runningConflicts(this.#options, model, scope) : [];
     return [...registry.withEnvironment(model).faults, ...missingSecrets(model, access), ...conflicts];
   }
 
@@ -164,7 +160,7 @@ export class Deployer {
     parts: PackageParts,
     scope: Scope,
   ): Promise<{ readonly model: PackageModel; readonly warnings: Finding[] }> {
-    const { database, registry, access, pathWarnings } = this.#options;
+    const { registry, access, pathWarnings } = this.#options;
     const { model: compiled, findings } = await this.#compile(files, folderName, parts);
     if (compiled === null) throw invalid(findings);
     requirePlace(scope, compiled.identity);
@@ -178,7 +174,7 @@ export class Deployer {
     checkAccess(model, access);
     const report = [
       ...missingSecrets(model, access),
-      ...(await runningConflicts(database, registry, model, scope)),
+      ...(await runningConflicts(this.#options, model, scope)),
     ].map(asAdvice);
     // In the original format, a channel that cannot connect stops only itself.
     if (faults.some(({ code }) => model.isOriginalFormat !== true || code !== VARIABLE_UNSET))

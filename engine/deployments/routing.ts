@@ -5,6 +5,7 @@
  * R2 Routes are immutable, so a change of deployments publishes a new table.
  */
 import { getOrAdd } from '../../base/get-or-add.ts';
+import { takesMessageType } from '../../definitions/model/message-types.ts';
 import {
   startPointsOf,
   type AliasDefinition,
@@ -13,7 +14,7 @@ import {
 } from '../../definitions/model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../../definitions/model/package-model.ts';
 import { ANY_MESSAGE } from '../../definitions/model/vendor-model.ts';
-import { takesMessageType, takesQualifiedType } from '../core/data/correlation.ts';
+import { takesQualifiedType } from '../core/data/correlation.ts';
 import type { InboundMessage } from '../core/state/inbound-message.ts';
 import { eventsAfterParallelGateways, type ChannelWait } from './channel-waits.ts';
 import { summaryOf } from './version-summary.ts';

@@ -1,33 +1,54 @@
 /**
  * Reports how a package conflicts with the versions that run on this engine, and counts the work that each conflict can reach.
  *
- * An instance counts as long as its process has the step, even if it is past it. The counts are of one moment: the active version
- * starts instances until every replica has heard of its successor.
+ * The counts are of one moment: the active version starts instances until every replica has heard of its successor.
  */
+import { databaseNowMs } from '../../base/database-time.ts';
 import type { Finding } from '../../base/engine-error.ts';
 import { runInSlices } from '../../base/steps.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
-import { callsOf } from '../../definitions/package/calls.ts';
 import {
   callConflicts,
-  channelConflicts,
   conflictFindings,
   groupConflicts,
+  versionConflicts,
   type Conflict,
   type VersionConflict,
 } from '../../definitions/package/report/changes.ts';
+import { elementsPast } from '../../definitions/package/report/step-reach.ts';
 import { isInScope, type Scope } from '../ports/scope.ts';
 import type { Database } from '../store/driver/database.ts';
 import { countVersionWork } from '../store/queries/version-work.ts';
 import type { DeploymentRegistry } from './registry.ts';
 import type { LiveDeployment } from './routing.ts';
+import { pastStartDatesOf } from './start-points.ts';
 import { summaryOf } from './version-summary.ts';
 
 const MAX_COUNT = 1_000;
 
+/** These conflicts are about the tasks or deliveries of their channel too. */
+const OF_REQUESTS: readonly Conflict['kind'][] = [
+  'request',
+  'answer',
+  'effect',
+  'channel-gone',
+  'concurrency',
+  'connector',
+  'sender',
+];
+
+export interface RunningSystem {
+  readonly database: Database;
+  readonly registry: DeploymentRegistry;
+  /** Tries the stored inputs of the module's schedules on the new version. */
+  readonly scheduleConflicts: (
+    replaced: PackageModel | null,
+    next: PackageModel,
+  ) => Promise<readonly Conflict[]>;
+}
+
 export async function runningConflicts(
-  database: Database,
-  registry: DeploymentRegistry,
+  { database, registry, scheduleConflicts }: RunningSystem,
   next: PackageModel,
   scope: Scope,
 ): Promise<readonly Finding[]> {
@@ -52,13 +73,30 @@ export async function runningConflicts(
     const model = mayConflict ? await registry.model(live.id) : null;
     if (model === null) continue;
     const conflicts = [
-      ...(isEarlier ? await runInSlices(channelConflicts(model, next)) : []),
+      ...(isEarlier ? await runInSlices(versionConflicts(model, next)) : []),
       ...(await runInSlices(callConflicts(model, active, next))),
     ].filter((conflict) => !isServedElsewhere(conflict, live, visible, active));
-    for (const group of groupConflicts(conflicts))
+    if (live.model === active) {
+      const version = `version ${model.identity.version} (${live.id})`;
+      for (const conflict of [
+        ...conflicts.filter(({ isOfSenders }) => isOfSenders),
+        ...repeatedTimers(model, next),
+      ])
+        found.push({ ...conflict, version });
+    }
+    for (const group of groupConflicts(conflicts.filter(({ isOfSenders }) => !isOfSenders)))
       found.push(...(await withWork(database, { ...live, model }, isEarlier, group)));
   }
+  for (const conflict of await scheduleConflicts(active, next)) found.push({ ...conflict, version: '' });
   return conflictFindings(found, next);
+}
+
+/** Each activation arms the start timers anew, and a past date fires at once. */
+function repeatedTimers(before: PackageModel, after: PackageModel): readonly Conflict[] {
+  const fired = new Set(pastStartDatesOf(before, databaseNowMs()).map(({ dueAtMs }) => dueAtMs));
+  return pastStartDatesOf(after, databaseNowMs())
+    .filter(({ dueAtMs }) => fired.has(dueAtMs))
+    .map(({ processId, place }) => ({ kind: 'timer', name: processId, processId, mismatches: [], place }));
 }
 
 function keepsContracts(before: PackageModel, after: PackageModel): boolean {
@@ -67,6 +105,7 @@ function keepsContracts(before: PackageModel, after: PackageModel): boolean {
   const kept = new Map(filesOf(after).map(({ path, content }) => [path, content]));
   const old = filesOf(before);
   return (
+    summaryOf(before).receiversDigest === summaryOf(after).receiversDigest &&
     old.length === kept.size &&
     old.every(({ path, content }) => Buffer.compare(content, kept.get(path) ?? Buffer.alloc(0)) === 0) &&
     [...before.channels.keys()].every((name) => after.channels.has(name))
@@ -82,7 +121,7 @@ function isServedElsewhere(
 ): boolean {
   if (kind === 'channel-gone') return generatedFor !== null;
   return (
-    kind === 'process-gone' &&
+    (kind === 'process-gone' || kind === 'start-gone') &&
     all.some(({ state, model }) => state === 'active' && model !== replaced && model.processes.has(name))
   );
 }
@@ -94,19 +133,33 @@ async function withWork(
   isEarlier: boolean,
   group: readonly Conflict[],
 ): Promise<readonly VersionConflict[]> {
-  const processIds = withCallers(
-    model,
-    group.flatMap(({ processId }) => processId ?? []),
+  const past = elementsPast(model, group);
+  const channel = group.find(({ kind }) => OF_REQUESTS.includes(kind))?.name ?? null;
+  const work = await countVersionWork(
+    database,
+    id,
+    [...past.keys()],
+    channel,
+    MAX_COUNT + 1,
+    JSON.stringify(Object.fromEntries(past)),
   );
-  const channel =
-    group.find(({ kind }) => ['request', 'answer', 'effect', 'channel-gone'].includes(kind))?.name ?? null;
-  const { instances, jobs, tasks } = await countVersionWork(database, id, processIds, channel, MAX_COUNT + 1);
+  const { jobs, tasks, deliveries } = work;
+  // Nothing is known about the rows beyond the limit, so they may be harmed.
+  const instances = work.instances > MAX_COUNT ? work.instances : work.instances - work.past;
+  const mayDeliver =
+    deliveries > 0 ||
+    (work.allDeliveries > MAX_COUNT && model.channels.get(channel ?? '')?.transport !== 'pull');
   const isCutOff = jobs + tasks > MAX_COUNT;
   const hasInstances = instances + tasks > 0 || (!isEarlier && state === 'active');
+  // Release 0.7.0 did not report a version that had only deliveries left.
+  const novelty = !hasInstances && work.instances + jobs === 0 && { countsFrom: 6 };
   const counts = [
-    ...(instances > 0 || jobs + tasks === 0 ? [counted(instances, 'instance')] : []),
+    ...(instances > 0 || jobs + tasks + deliveries === 0 ? [counted(instances, 'instance')] : []),
     ...(jobs > 0 ? [counted(jobs, 'job', isCutOff)] : []),
     ...(instances === 0 && tasks > 0 ? [counted(tasks, 'task', isCutOff)] : []),
+    ...(instances === 0 && deliveries > 0
+      ? [counted(deliveries, 'unsent message', work.allDeliveries > MAX_COUNT)]
+      : []),
   ].join(', ');
   const { tenant, module, version: label } = model.identity;
   const owner = isEarlier ? '' : `${tenant}/${module} `;
@@ -117,20 +170,9 @@ async function withWork(
   return (
     group
       // Jobs may stand behind the tasks that were counted.
-      .filter(({ processId }) => (processId === null ? jobs > 0 || isCutOff : hasInstances))
-      .map((conflict) => ({ ...conflict, version }))
+      .filter(({ processId }) => (processId === null ? jobs > 0 || isCutOff : hasInstances || mayDeliver))
+      .map((conflict) => ({ ...conflict, ...novelty, version }))
   );
-}
-
-/** A called process runs inside the instance of its caller. */
-function withCallers({ processes }: PackageModel, processIds: readonly string[]): readonly string[] {
-  const calls = [...processes.values()].flatMap((process) =>
-    callsOf(process).flatMap(({ kind, id }) => (kind === 'process' ? { callerId: process.id, id } : [])),
-  );
-  const reaching = new Set(processIds);
-  for (const calledId of reaching)
-    for (const { callerId, id } of calls) if (id === null || id === calledId) reaching.add(callerId);
-  return [...reaching];
 }
 
 function counted(count: number, noun: string, isCutOff = false): string {

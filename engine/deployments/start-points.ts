@@ -1,5 +1,5 @@
 /** These pure functions find where a timer, a signal, a condition or a process's id starts an instance. Source: BPMN 2.0.2 §13.2. */
-import { EngineError } from '../../base/engine-error.ts';
+import { EngineError, type Place } from '../../base/engine-error.ts';
 import type { CompiledExpression } from '../../definitions/feel.ts';
 import {
   firstNodesOf,
@@ -8,7 +8,12 @@ import {
   type StartPoint,
 } from '../../definitions/model/model.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
-import type { Schedule } from '../../definitions/model/time/timer-times.ts';
+import {
+  firstTimesOf,
+  repeatedStartOf,
+  writtenTimeOf,
+  type Schedule,
+} from '../../definitions/model/time/timer-times.ts';
 import type { Position } from '../core/state/position.ts';
 import type { StartTriggersAt } from '../store/deployments.ts';
 import type { LockedStartTimer } from '../store/triggers/start-timers.ts';
@@ -27,6 +32,18 @@ export function startTriggersOf(model: PackageModel): StartTriggersAt {
       ...keyOf(processId, point),
       name: event.name,
     })),
+  });
+}
+
+/** Lists the start timers whose written date has passed. */
+export function pastStartDatesOf(
+  model: PackageModel,
+  nowMs: number,
+): readonly { readonly processId: string; readonly dueAtMs: number; readonly place: Place }[] {
+  return pointsOf(model, 'timer').flatMap(({ processId, point: { place }, event: { timer } }) => {
+    const time = timer.kind === 'date' ? writtenTimeOf(timer) : null;
+    const dueAtMs = (time && firstTimesOf(time, nowMs, repeatedStartOf(timer)))?.dueAtMs ?? Infinity;
+    return dueAtMs < nowMs ? { processId, dueAtMs, place } : [];
   });
 }
 

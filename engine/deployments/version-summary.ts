@@ -3,6 +3,7 @@
  * A summary is stored with its deployment, so these questions compile no draining version (`lazy-model.ts`).
  */
 import { getOrAdd } from '../../base/get-or-add.ts';
+import { sha256 } from '../../base/sha256.ts';
 import type { CompiledExpression } from '../../definitions/feel.ts';
 import type { Pin } from '../../definitions/model/call-binding.ts';
 import {
@@ -14,6 +15,7 @@ import {
 import { hasUserTasks, type PackageModel } from '../../definitions/model/package-model.ts';
 import { ANY_MESSAGE } from '../../definitions/model/vendor-model.ts';
 import { callsOf, decisionsIn, tagIn, type Call, type CalledKind } from '../../definitions/package/calls.ts';
+import { formOfReceivers } from '../../definitions/package/report/changes.ts';
 import { ANYTHING, declaredSensitiveNames, mentionsOf } from '../../definitions/package/sensitive-names.ts';
 import { waitsIn, type ChannelWait } from './channel-waits.ts';
 
@@ -37,6 +39,8 @@ export interface VersionSummary {
   readonly hiddenNames: readonly string[];
   /** The key of a message may be sensitive. */
   readonly hasSensitiveKey: boolean;
+  /** A hash of the starts and waits, with their keys. */
+  readonly receiversDigest: string;
   readonly hasUserTasks: boolean;
   /** The processes use these stores of `datastores.yaml`. */
   readonly usedStores: readonly string[];
@@ -80,6 +84,7 @@ function summarise(model: PackageModel): VersionSummary {
     sensitiveNames: [...sensitiveNames],
     hiddenNames: [...new Set(declaredSensitiveNames(processes))],
     hasSensitiveKey: hasSensitiveKey(model, sensitiveNames),
+    receiversDigest: sha256(formOfReceivers(model)).toString('base64url'),
     hasUserTasks: hasUserTasks(model),
     usedStores: (model.stores ?? []).flatMap(({ name, isUsed }) => (isUsed ? name : [])),
   };

@@ -130,9 +130,7 @@ export class Schedules {
   async #taskOf(schedule: DueSchedule, run: RunHead): Promise<JobTask> {
     const { tenant, module, name, channel } = schedule;
     const { reach = [{ tenant, module: null, channels: null }], ...terms } = schedule.terms;
-    const parsed = parseExactJson(Buffer.from(schedule.input));
-    if (!parsed.ok) throw new TypeError(`the input of schedule ${schedule.id} is not JSON`);
-    const input = parsed.value as Value;
+    const input = inputOfSchedule(schedule);
     const { served } = await this.#options.channels.forNewJob({ tenant, module, channel }, reach);
     const order = this.#options.runs.check(served, input, terms.priority);
     const at = schedule.dueAt.toISOString();
@@ -152,6 +150,12 @@ export class Schedules {
     parkings.push(parking);
     return [...writes, parking.written];
   }
+}
+
+export function inputOfSchedule({ id, input }: Pick<DueSchedule, 'id' | 'input'>): Value {
+  const parsed = parseExactJson(Buffer.from(input));
+  if (!parsed.ok) throw new TypeError(`the input of schedule ${id} is not JSON`);
+  return parsed.value as Value;
 }
 
 /** Returns the code with which a job was refused. Any other error is rethrown, so that the occurrence is tried again. */

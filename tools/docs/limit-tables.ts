@@ -2,6 +2,7 @@
 import { maxHeaderSize } from 'node:http';
 import * as encryption from '../../base/encryption-keys.ts';
 import { heapLimitsOf } from '../../base/heap-limits.ts';
+import { TIMESTAMP_TOLERANCE_SECONDS } from '../../base/http/channel-auth.ts';
 import * as multipart from '../../base/http/multipart.ts';
 import { MAX_TRACESTATE_CHARACTERS } from '../../base/http/trace-context.ts';
 import { formatDuration } from '../../base/iso8601.ts';
@@ -9,7 +10,6 @@ import { MAX_KEPT_BYTES } from '../../channels/broker/consumer.ts';
 import { MAX_KAFKA_BATCH_BYTES } from '../../channels/broker/kafka-compression.ts';
 import { MAX_KAFKA_BATCH_RECORDS } from '../../channels/broker/kafka-fetch.ts';
 import { MAX_HEADER_BYTES } from '../../channels/broker/messages.ts';
-import { TIMESTAMP_TOLERANCE_SECONDS } from '../../channels/http/signatures.ts';
 import { MAX_BODY_BYTES } from '../../channels/pull/dispatch/claim-plan.ts';
 import { DEFAULT_MAX_WAITING } from '../../channels/pull/dispatch/dispatcher.ts';
 import { MAX_COUNTED_QUEUES } from '../../channels/pull/monitoring/backlog.ts';

@@ -48,7 +48,14 @@ export function* conflictsOfCalls(
     const [caller, old, next] = [callerOf(processId), oldOf(name), newOf(name)];
     const add = (kind: ConflictKind, mismatches: readonly Mismatch[]): void => {
       if (mismatches.length > 0 || next === null)
-        conflicts.push({ kind, name, mismatches, processId, place: next?.process.place ?? {} });
+        conflicts.push({
+          kind,
+          name,
+          mismatches,
+          processId,
+          nodeId: call.id,
+          place: next?.process.place ?? {},
+        });
     };
     if (next === null && old !== null && !hasOwn) add('process-gone', []);
     if (next === null || caller === null) continue;
@@ -59,7 +66,7 @@ export function* conflictsOfCalls(
   return conflicts;
 }
 
-function* unpinnedCallsIn({
+export function* unpinnedCallsIn({
   processes,
 }: PackageModel): Iterable<{ processId: string; call: CallActivity; name: string }> {
   for (const { id: processId, nodes } of processes.values())
@@ -117,7 +124,7 @@ function ofInput(
   return found.filter((each) => !isAccepted(each));
 }
 
-function schemaOfInput(model: PackageModel, input: InputDeclaration): Part {
+export function schemaOfInput(model: PackageModel, input: InputDeclaration): Part {
   const { type } = input;
   const declared =
     type.kind === 'schema'

@@ -14,6 +14,7 @@ import { schemaFileOf, type ChannelDefinition, type PackageModel } from '../../m
 import type { Origin } from '../../model/variables/reads-and-writes.ts';
 import { transportKindOf } from '../../notations/channels/transports.ts';
 import { isObject } from '../expressions/schema-types.ts';
+import { concurrencyChanges, requestChanges } from './channel-settings.ts';
 import { ChannelSteps, type Request, type Wait } from './channel-steps.ts';
 import { isAccepted, mismatch, SchemaComparison, type Mismatch } from './compare-schemas.ts';
 import type { Conflict, ConflictKind } from './conflict.ts';
@@ -35,22 +36,29 @@ export function* conflictsOfChannels(before: PackageModel, after: PackageModel):
   const conflicts: Conflict[] = [];
   for (const [name, channel] of before.channels) {
     yield;
-    // A version delivers to other systems by its own settings, which a deployment does not change.
-    const sent = transportKindOf(channel)?.isRemote === true ? [] : steps.requestsOn(name);
+    const isRemote = transportKindOf(channel)?.isRemote === true;
+    const sent = isRemote ? [] : steps.requestsOn(name);
     const requests = hasWorkers(channel) ? [...sent, JOB] : sent;
     const waits = steps.waitsOn(name);
     const next = after.channels.get(name);
     // A function keeps its worker without the channel that held its defaults.
     if (next === undefined && name.startsWith('registered:') && channel.task?.hasOnlyDefaults === true)
       continue;
-    const add = (kind: ConflictKind, processId: string | null, mismatches: readonly Mismatch[]): void => {
+    const add = (
+      kind: ConflictKind,
+      { processId, nodeId }: Request | Wait,
+      mismatches: readonly Mismatch[],
+    ): void => {
       if (mismatches.length > 0 || kind === 'channel-gone')
-        conflicts.push({ kind, name, mismatches, processId, place: next?.place ?? {} });
+        conflicts.push({ kind, name, mismatches, processId, nodeId, place: next?.place ?? {} });
     };
+    // A version delivers to other systems by its own settings, which a deployment does not change.
+    if (isRemote && next !== undefined && channel.direction !== 'inbound')
+      for (const request of steps.requestsOn(name)) add('connector', request, requestChanges(channel, next));
     const stopsReceiving =
       waits.length > 0 && channel.direction !== 'outbound' && next?.direction === 'outbound';
     if (next === undefined || stopsReceiving || hasWorkers(next) !== hasWorkers(channel)) {
-      for (const { processId } of [...requests, ...waits]) add('channel-gone', processId, []);
+      for (const step of [...requests, ...waits]) add('channel-gone', step, []);
       continue;
     }
     const change = new ChannelChange(
@@ -60,20 +68,17 @@ export function* conflictsOfChannels(before: PackageModel, after: PackageModel):
     const ofAnswers = hasWorkers(channel) ? change.ofAnswers() : [];
     for (const request of requests) {
       yield;
-      add('request', request.processId, change.ofRequest(request));
-      add('effect', request.processId, change.ofEffect());
+      add('request', request, change.ofRequest(request));
+      add('effect', request, change.ofEffect());
+      add('concurrency', request, concurrencyChanges(channel, next));
       if (request.isAnswered)
-        add(
-          'answer',
-          request.processId,
-          request === JOB ? ofAnswers.filter((each) => !isAccepted(each)) : ofAnswers,
-        );
+        add('answer', request, request === JOB ? ofAnswers.filter((each) => !isAccepted(each)) : ofAnswers);
     }
     for (const wait of waits) {
       yield;
       const misread = change.ofNewMessages(wait);
-      if (misread.length > 0) add('message', wait.processId, misread);
-      else add('refused-message', wait.processId, change.ofOldMessages(wait));
+      if (misread.length > 0) add('message', wait, misread);
+      else add('refused-message', wait, change.ofOldMessages(wait));
     }
   }
   return conflicts;
@@ -152,15 +157,13 @@ class ChannelChange {
   }
 
   ofOldMessages({ messageType }: Wait): readonly Mismatch[] {
-    return this.#changedSchemas(messageType).flatMap(([old, next]) => {
-      if (next === null) return [];
-      if (next.schema === false) return [mismatch('invalid', 'has a type without a schema')];
-      return this.#comparison.compare(old === null ? [] : [old], next).filter((each) => !isAccepted(each));
-    });
+    return this.#changedSchemas(messageType).flatMap(([old, next]) =>
+      refusalsOf(this.#comparison, old, next),
+    );
   }
 
   #ofReceived(messageType: string | null): readonly Mismatch[] {
-    if (xsdTextOf(this.#before) !== xsdTextOf(this.#after))
+    if (xsdTextOf(this.#before.channel) !== xsdTextOf(this.#after.channel))
       return [mismatch('unknown', 'has an XSD that has changed')];
     return this.#changedSchemas(messageType).flatMap(([old, next]) => {
       if (next === null) return [mismatch('unknown', 'no longer has a schema')];
@@ -187,11 +190,25 @@ class ChannelChange {
   }
 }
 
+/** Lists the ways in which the new schema may refuse a value that the old one took. Null stands for no schema. */
+export function refusalsOf(
+  comparison: SchemaComparison,
+  old: Part | null,
+  next: Part | null,
+  { withRenamed = false } = {},
+): readonly Mismatch[] {
+  if (next === null || isSame(old, next)) return [];
+  if (next.schema === false) return [mismatch('invalid', 'has a type without a schema')];
+  return comparison
+    .compare(old === null ? [] : [old], next)
+    .filter((each) => !isAccepted(each) || (withRenamed && each.kind === 'renamed'));
+}
+
 function hasOtherName({ kind }: Mismatch): boolean {
   return kind === 'renamed' || kind === 'replaced';
 }
 
-function hasWorkers(channel: ChannelDefinition): boolean {
+export function hasWorkers(channel: ChannelDefinition): boolean {
   return transportKindOf(channel)?.hasWorkers === true;
 }
 
@@ -203,7 +220,7 @@ function channelOf(origin: Origin): string | null {
 }
 
 /** The schema of a local channel describes the request. */
-function inputOf({ model, channel }: Side): Part | null {
+export function inputOf({ model, channel }: Omit<Side, 'steps'>): Part | null {
   const name = hasWorkers(channel) ? (channel.task?.contract?.inputSchemaName ?? null) : channel.schemaName;
   return schemaIn(model, name, null);
 }
@@ -230,7 +247,7 @@ export function isSame(one: Part | null, other: Part | null): boolean {
   return getOrAdd(known, right, () => comparableText(left) === comparableText(right));
 }
 
-function xsdTextOf({ channel }: Side): string {
+export function xsdTextOf(channel: ChannelDefinition): string {
   const files = channel.folder?.xsd?.source.files ?? [];
   return files
     .map(({ content }) => new TextDecoder().decode(content))

@@ -14,6 +14,7 @@ import { schemaOfExpression, schemaOfParams, schemaOfType } from './sent-values.
 export interface Request {
   /** This is null for a job. */
   readonly processId: string | null;
+  readonly nodeId?: string;
   readonly isAnswered: boolean;
   /** This is null unless the step spells out its fields. */
   readonly fieldNames: readonly string[] | null;
@@ -23,6 +24,7 @@ export interface Request {
 
 export interface Wait {
   readonly processId: string;
+  readonly nodeId: string;
   /** This is null if the step takes several types. */
   readonly messageType: string | null;
 }
@@ -54,7 +56,11 @@ export class ChannelSteps {
 
   #addRequests(process: ProcessDefinition, node: FlowNode): void {
     const add = (channel: string | null, request: Omit<Request, 'processId'>): void => {
-      getOrAdd(this.#requests, channel, () => []).push({ processId: process.id, ...request });
+      getOrAdd(this.#requests, channel, () => []).push({
+        processId: process.id,
+        nodeId: node.id,
+        ...request,
+      });
     };
     const types = (): VariableTypes => this.#typesOf(process);
     const site = (): Site => types().graph.beginOf(node);
@@ -85,7 +91,7 @@ export class ChannelSteps {
       if ('implementation' in node && transportKindOf(channels.get(source.channel))?.hasWorkers === true)
         continue;
       const messageType = source.messageType.kind === 'exact' ? source.messageType.value : null;
-      getOrAdd(this.#waits, source.channel, () => []).push({ processId: id, messageType });
+      getOrAdd(this.#waits, source.channel, () => []).push({ processId: id, nodeId: node.id, messageType });
     }
   }
 }

@@ -11,17 +11,52 @@ export type ConflictKind =
   | 'channel-gone'
   | 'inputs'
   | 'result'
-  | 'process-gone';
+  | 'process-gone'
+  | 'key'
+  | 'dedup'
+  | 'concurrency'
+  | 'timer'
+  | 'sender'
+  | 'address'
+  | 'start'
+  | 'start-gone'
+  | 'job'
+  | 'schedule'
+  | 'connector';
+
+export interface Difference extends Mismatch {
+  /** The text is a whole clause, with its own subject. */
+  readonly isClause?: true;
+}
 
 export interface Conflict {
   readonly kind: ConflictKind;
-  /** The name of the channel, or the id of the called process. */
+  /** The name of the channel, or the id of the process. */
   readonly name: string;
-  readonly mismatches: readonly Mismatch[];
+  readonly mismatches: readonly Difference[];
   /** The running version has the conflict in this process. With null, its jobs have it. */
   readonly processId: string | null;
+  /** Only an instance that can still come to this element has the conflict. Without it, every instance of the process has. */
+  readonly nodeId?: string | undefined;
+  /** Senders have the conflict, so it needs no work. It is reported once, for the version that is replaced. */
+  readonly isOfSenders?: true;
+  /** A conflict of such a kind and the same name already reports this change. */
+  readonly coveredBy?: readonly ConflictKind[];
   /** This is a place in the new version. */
   readonly place: Place;
   /** A conflict that the last release did not report, and that has an older code, needs this (`new-findings.ts`). */
   readonly countsFrom?: number;
+}
+
+/** Makes a difference of each clause. False stands for a setting that has not changed. */
+export function differences(clauses: readonly (string | false)[]): readonly Difference[] {
+  return clauses.flatMap((text) =>
+    text === false ? [] : { kind: 'invalid', path: [], text, isClause: true },
+  );
+}
+
+/** Returns the edition from which a conflict counts, or 0. A conflict is new if all its mismatches are. */
+export function countsFromOf({ countsFrom, mismatches }: Conflict): number {
+  const lowest = mismatches.reduce((least, each) => Math.min(least, each.countsFrom ?? 0), Infinity);
+  return countsFrom ?? (mismatches.length === 0 ? 0 : lowest);
 }

@@ -4,12 +4,21 @@ import { arePlain } from '../../data/formats/plain-references.ts';
 import type { PackageModel } from '../../model/package-model.ts';
 import { conflictsOfCalls } from './call-conflicts.ts';
 import { conflictsOfChannels } from './channel-conflicts.ts';
-import type { Conflict } from './conflict.ts';
+import { conflictsOfClients } from './client-conflicts.ts';
+import { countsFromOf, type Conflict } from './conflict.ts';
+import { conflictsOfKeys } from './key-conflicts.ts';
+import { conflictsOfSenders } from './sender-conflicts.ts';
 
 type View = (model: PackageModel) => PackageModel;
 
-export function channelConflicts(before: PackageModel, after: PackageModel): Steps<readonly Conflict[]> {
-  return behindReferences([before, after], (view) => conflictsOfChannels(view(before), view(after)));
+/** Compares two versions of one module. */
+export function* versionConflicts(before: PackageModel, after: PackageModel): Steps<readonly Conflict[]> {
+  return [
+    ...(yield* behindReferences([before, after], (view) => conflictsOfChannels(view(before), view(after)))),
+    ...(yield* conflictsOfKeys(before, after)),
+    ...(yield* conflictsOfSenders(before, after)),
+    ...(yield* conflictsOfClients(before, after)),
+  ];
 }
 
 /** @param before the version that `after` replaces */
@@ -31,7 +40,7 @@ function* behindReferences(
   const found = yield* find((model) => model);
   if (models.every(({ schemas }) => arePlain(schemas))) return found;
   const keyOf = ({ kind, name, processId }: Conflict): string => JSON.stringify([kind, name, processId]);
-  const known = new Set(found.map(keyOf));
+  const known = new Set(found.filter((each) => countsFromOf(each) === 0).map(keyOf));
   const all = yield* find((model) => ({ ...model, followsAllReferences: true }));
   return all.map((conflict) => (known.has(keyOf(conflict)) ? conflict : { ...conflict, countsFrom: 6 }));
 }

@@ -3,14 +3,21 @@ import type { Finding } from '../../../base/engine-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { runAtOnce } from '../../../base/steps.ts';
-import type { Conflict, ConflictKind } from '../../checks/changes/conflict.ts';
-import { callConflicts, channelConflicts } from '../../checks/changes/find-conflicts.ts';
+import {
+  countsFromOf,
+  differences,
+  type Conflict,
+  type ConflictKind,
+} from '../../checks/changes/conflict.ts';
+import { callConflicts, versionConflicts } from '../../checks/changes/find-conflicts.ts';
+import { formOfReceivers } from '../../checks/changes/key-conflicts.ts';
 import { channelUsesOf, isUsedByProcess } from '../../model/channel-uses.ts';
 import type { PackageModel } from '../../model/package-model.ts';
 import { isCounted } from '../../new-findings.ts';
+import { findingCodes } from './finding-codes.ts';
 import { markAdvice } from './mark-advice.ts';
 
-export { callConflicts, channelConflicts, type Conflict };
+export { callConflicts, differences, formOfReceivers, versionConflicts, type Conflict };
 
 export interface VersionConflict extends Conflict {
   /** This names the running version, and counts its work if that is known. */
@@ -46,6 +53,16 @@ const ofProcess = {
   code: 'SUTRA.CHANGE.CALLER_BROKEN',
   subject: 'Process',
   remedy: () => 'Keep the process as it was until nothing calls it, and give the changed one a new id',
+} as const;
+const ofIdentity = { code: 'SUTRA.CHANGE.IDENTITY_CHANGED', subject: 'Channel', value: 'the key' } as const;
+const ofSender = { code: 'SUTRA.CHANGE.SENDER_BROKEN', subject: 'Channel', value: 'the message' } as const;
+const ofStart = {
+  ...ofSender,
+  subject: 'Process',
+  value: 'the input',
+  harm: (versions: string) => `a start that ${versions} takes may fail as soon as this version is deployed`,
+  remedy: () =>
+    'Keep the process as it was until no application starts it so, and give the changed one a new id',
 } as const;
 
 const WORDINGS: Readonly<Record<ConflictKind, Wording>> = {
@@ -91,18 +108,82 @@ const WORDINGS: Readonly<Record<ConflictKind, Wording>> = {
     harm: (versions) => `it is gone, but ${versions} can still call it`,
     remedy: () => 'Keep the process until nothing calls it',
   },
+  key: {
+    ...ofIdentity,
+    subject: 'Process',
+    harm: (versions) =>
+      `the instances of ${versions} keep their old keys, so a message or a search may miss them, or the same work may start twice`,
+    remedy: () =>
+      'Keep the keys as they were until those instances have ended; you can add a key that is not unique after them',
+  },
+  dedup: {
+    ...ofIdentity,
+    harm: (versions) => `a repeat of a message that ${versions} has taken may count as new, and run twice`,
+    remedy: () => 'Keep this as it was, or deploy when no sender will repeat an earlier message',
+  },
+  concurrency: {
+    ...ofIdentity,
+    harm: (versions) =>
+      `the tasks of ${versions} keep their old keys, so new tasks for the same thing may run beside them`,
+    remedy: () => 'Keep the key as it was until that work has ended',
+  },
+  timer: {
+    ...ofIdentity,
+    subject: 'Process',
+    harm: (versions) =>
+      `its start timer has a past date that ${versions} had too, so this deployment starts it again`,
+    remedy: () => 'Remove the timer, or give it a future date',
+  },
+  sender: {
+    ...ofSender,
+    harm: (versions) => `a sender that works with ${versions} may fail as soon as this version is deployed`,
+    remedy: () =>
+      'Change the senders first, or keep this as it was and add another channel for the new messages',
+  },
+  address: {
+    ...ofSender,
+    harm: (versions) =>
+      `its old address stops working when ${versions} and all earlier ones with that address have retired, seconds after their last work ends, or after this deployment if they have none`,
+    remedy: () =>
+      'Keep the old address until every sender has moved, and add another channel for the new one',
+  },
+  start: ofStart,
+  'start-gone': ofStart,
+  job: {
+    ...ofSender,
+    value: 'the input',
+    harm: (versions) => `a job that ${versions} takes may be refused as soon as this version is deployed`,
+    remedy: ofChannel.remedy,
+  },
+  schedule: {
+    ...ofSender,
+    value: 'the stored input',
+    harm: () => 'schedules may add no more jobs that a worker takes',
+    remedy: () => 'Set each schedule again so that it fits, delete it, or keep the channel as it was',
+  },
+  connector: {
+    code: 'SUTRA.CHANGE.OLD_REQUEST_KEPT',
+    subject: 'Channel',
+    value: 'the request',
+    harm: (versions) => `${versions} will still send the old request to the old address`,
+    remedy: () =>
+      'Keep the old address and its credentials working until that work has ended, or migrate the instances',
+  },
 };
 
 /** Compares two versions without an engine. Every process is taken to have instances, and a channel that none uses to have jobs. */
 export function changeFindings(before: PackageModel, after: PackageModel): readonly Finding[] {
   const uses = channelUsesOf(before);
   const conflicts = [
-    ...runAtOnce(channelConflicts(before, after)),
+    ...runAtOnce(versionConflicts(before, after)),
     ...runAtOnce(callConflicts(before, before, after)),
   ];
   return conflictFindings(
     conflicts
-      .filter(({ processId, name }) => processId !== null || !isUsedByProcess(uses, name))
+      .filter(
+        ({ processId, name, isOfSenders }) =>
+          isOfSenders || processId !== null || !isUsedByProcess(uses, name),
+      )
       .map((conflict) => ({ ...conflict, version: `version ${before.identity.version}` })),
     after,
   );
@@ -123,7 +204,11 @@ export function conflictFindings(
   conflicts: readonly VersionConflict[],
   after: PackageModel,
 ): readonly Finding[] {
-  const marked = markAdvice(after, groupConflicts(conflicts).flatMap(findingOf));
+  const reported = new Set(conflicts.map(({ kind, name }) => `${kind} ${name}`));
+  const distinct = conflicts.filter(
+    ({ coveredBy = [], name }) => !coveredBy.some((kind) => reported.has(`${kind} ${name}`)),
+  );
+  const marked = markAdvice(after, groupConflicts(distinct).flatMap(findingOf));
   const findings = [...marked.filter(isCounted), ...marked.filter((finding) => !isCounted(finding))];
   const next = findings[MAX_FINDINGS];
   if (next === undefined) return findings;
@@ -136,7 +221,8 @@ function findingOf(group: readonly VersionConflict[]): readonly Finding[] {
   if (first === undefined) return [];
   const { code, subject, harm, value, remedy } = WORDINGS[first.kind];
   const mismatches = [...new Set(group.flatMap((each) => each.mismatches))];
-  const details = mismatches.map(({ kind, path, text }) => {
+  const details = mismatches.map(({ kind, path, text, isClause }) => {
+    if (isClause) return text;
     const field = path.length === 0 ? value : quoteText(path.join('.'));
     return kind === 'unknown' ? `${field} cannot be compared, because it ${text}` : `${field} ${text}`;
   });
@@ -148,7 +234,10 @@ function findingOf(group: readonly VersionConflict[]): readonly Finding[] {
   const cause = details.length === 0 ? '' : `: ${listed(details, MAX_MISMATCHES, '; ')}`;
   const isUnknown = mismatches.length > 0 && mismatches.every(({ kind }) => kind === 'unknown');
   const message = `${subject} ${quoteText(first.name)}: ${harm(versions)}${cause}. ${remedy(first.name)}${isUnknown ? ', unless you know that the change is safe' : ''}.`;
-  const countsFrom = group.reduce((lowest, each) => Math.min(lowest, each.countsFrom ?? 0), Infinity);
+  // A conflict whose own code is new stays new when it is reported as not comparable.
+  const countsFrom =
+    findingCodes[code]?.countsFrom ??
+    group.reduce((lowest, each) => Math.min(lowest, countsFromOf(each)), Infinity);
   return [
     {
       code: isUnknown ? 'SUTRA.CHANGE.NOT_COMPARABLE' : code,

@@ -1,4 +1,5 @@
 /** Finds the wait of an instance that an incoming message satisfies. */
+import { takesMessageType } from '../../../definitions/model/message-types.ts';
 import { messageTriggersOf, type FlowNode, type SourceDefinition } from '../../../definitions/model/model.ts';
 import { isQualifiedType } from '../../../definitions/model/qualified-type.ts';
 import { isKeyOfCall, kindOfStableKey } from '../keys/public-key.ts';
@@ -9,41 +10,9 @@ import type { ProcessChoice, Stimulus } from '../state/stimulus.ts';
 type MessageStimulus = Extract<Stimulus, { readonly kind: 'message' }>;
 export type MessageWait = Extract<Wait, { readonly kind: 'message' | 'call' }>;
 
-/** Whether the source accepts a message of this type. The type is null for a message that names none. */
-export function takesMessageType(source: SourceDefinition, messageType: string | null): boolean {
-  const wanted = source.messageType;
-  switch (wanted.kind) {
-    case 'any':
-      return true;
-    case 'exact':
-      return messageType === wanted.value;
-    case 'pattern':
-      if (messageType === null) return false;
-      if (wanted.matches?.(messageType) === true) return true;
-      return wanted.hasWildcards !== false && matchesPattern(wanted.pattern, messageType);
-  }
-}
-
 /** Says whether the source asks for a namespace, and takes a message whose type has this qualified name. */
 export function takesQualifiedType(source: SourceDefinition, name: string): boolean {
   return isQualifiedType(source.messageType) && takesMessageType(source, name);
-}
-
-/** Matches a pattern in which `*` stands for zero or more characters. It does not backtrack, so no pattern can make it hang. */
-export function matchesPattern(pattern: string, text: string): boolean {
-  const parts = pattern.split('*');
-  const [head = '', ...rest] = parts;
-  const tail = rest.pop();
-  if (tail === undefined) return text === pattern;
-  if (!text.startsWith(head) || text.length < head.length + tail.length || !text.endsWith(tail)) return false;
-  const end = text.length - tail.length;
-  let at = head.length;
-  for (const part of rest) {
-    const found = text.indexOf(part, at);
-    if (found < 0 || found + part.length > end) return false;
-    at = found + part.length;
-  }
-  return true;
 }
 
 /** Returns the `q:source` of the node's message trigger, or null if it has none, as a call often does. */

@@ -5,23 +5,29 @@ import { JOB_ELEMENT } from '../runs/jobs.ts';
 export interface VersionWork {
   /** These are the live instances of the processes, and those of other deployments that have called a process of this one. */
   readonly instances: number;
+  /** This many of those instances stand only at elements that are past the change. */
+  readonly past: number;
   readonly jobs: number;
   /** These are the channel's open tasks that are no jobs. The task of a send can outlive its instance. */
   readonly tasks: number;
+  /** These are the channel's messages in the outbox, among the version's first ones. */
+  readonly deliveries: number;
+  /** This counts the version's messages in the outbox on all channels. */
+  readonly allDeliveries: number;
 }
 
 /**
- * Uses `instance_live_by_process`, `instance_call_pkey`, `external_task_fetch` and `external_task_instance`. A job that waits for
+ * Uses `instance_live_by_process`, `instance_call_pkey`, `outbox_deployment`, `external_task_fetch` and `external_task_instance`. A job that waits for
  * another has a held task, and its run is recorded as a caller. The orders keep the planner on those indexes.
  */
 export const COUNT_VERSION_WORK = {
   name: 'count_version_work',
   text: `
 WITH own AS (
-  SELECT i.id
+  SELECT i.active_elements <> '' AND $5::jsonb -> p.id @> to_jsonb(string_to_array(i.active_elements, ' ')) AS is_past
   FROM unnest($2::text[]) AS p (id)
   CROSS JOIN LATERAL (
-    SELECT id
+    SELECT active_elements
     FROM instance
     WHERE deployment_id = $1::text AND process_id BETWEEN p.id AND p.id AND ended_at IS NULL
     ORDER BY process_id, id
@@ -33,6 +39,12 @@ WITH own AS (
   FROM instance_call AS c
   WHERE c.deployment_id BETWEEN $1::text AND $1::text
   ORDER BY c.deployment_id, c.instance_id
+  LIMIT $4::integer
+), delivery AS (
+  SELECT channel
+  FROM outbox
+  WHERE deployment_id BETWEEN $1::text AND $1::text AND $3::text IS NOT NULL
+  ORDER BY deployment_id
   LIMIT $4::integer
 ), task AS (
   (
@@ -53,11 +65,20 @@ WITH own AS (
 )
 SELECT
   (SELECT count(*) FROM own) + (SELECT count(*) FROM caller WHERE NOT is_run AND cardinality($2::text[]) > 0) AS instances,
+  (SELECT count(*) FROM own WHERE is_past) AS past,
+  (SELECT count(*) FROM delivery WHERE channel = $3::text) AS deliveries,
+  (SELECT count(*) FROM delivery) AS "allDeliveries",
   (SELECT count(*) FROM task WHERE element_id = '${JOB_ELEMENT}') AS jobs,
   (SELECT count(*) FROM task WHERE element_id <> '${JOB_ELEMENT}') AS tasks`,
 };
 
 export const countVersionWork = returningOne<
   VersionWork,
-  [deploymentId: string, processIds: readonly string[], channel: string | null, limit: number]
+  [
+    deploymentId: string,
+    processIds: readonly string[],
+    channel: string | null,
+    limit: number,
+    pastElementsJson: string,
+  ]
 >(COUNT_VERSION_WORK);

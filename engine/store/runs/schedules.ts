@@ -227,6 +227,26 @@ export const readDueSchedule = returningFirst<DueSchedule, [id: string]>(READ_DU
   open: opening<DueSchedule>((row) => row.tenant, ['input']),
 });
 
+/** Uses the unique index. */
+export const READ_SCHEDULES_AFTER: Statement = {
+  name: 'read_schedules_after',
+  text: `
+SELECT ${FIELDS}, input, terms
+FROM schedule
+WHERE tenant = $1::text AND module = $2::text AND name > $3::text
+ORDER BY name
+LIMIT $4::integer`,
+};
+
+type ScheduleRow = StoredSchedule & { readonly id: string };
+
+export const readSchedulesAfter = returningRows<
+  ScheduleRow,
+  [tenant: string, module: string, name: string, limit: number]
+>(READ_SCHEDULES_AFTER, {
+  open: opening<ScheduleRow>((row) => row.tenant, ['input']),
+});
+
 /** Uses the primary key and `external_task_instance`. */
 export const LOCK_SCHEDULE: Statement = {
   name: 'lock_schedule',

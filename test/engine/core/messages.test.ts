@@ -2,8 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Value } from '../../../definitions/data/values/value.ts';
+import { matchesPattern } from '../../../definitions/model/message-types.ts';
 import { aliasText, MAX_ALIAS_LENGTH } from '../../../engine/core/data/aliases.ts';
-import { matchesPattern } from '../../../engine/core/data/correlation.ts';
 import {
   call,
   catchEvent,

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { before, describe, it } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { prepareXsd } from '../../../definitions/data/xsd/libxml.ts';
+import { takesMessageType } from '../../../definitions/model/message-types.ts';
 import { bpmnToFlows, flowToBpmn } from '../../../definitions/package/compile/convert.ts';
 import { compilePackage } from '../../../definitions/package/package.ts';
 import { lintPackage } from '../../../definitions/package/report/lint.ts';
-import { takesMessageType } from '../../../engine/core/data/correlation.ts';
 import { flowPackage } from '../perimeter/packages.ts';
 import { bpmn, node, ORDER, original, xsd } from './files.ts';
 

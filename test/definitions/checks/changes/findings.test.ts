@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { compilePackage } from '../../../../definitions/package/package.ts';
 import { changeFindings, conflictFindings } from '../../../../definitions/package/report/changes.ts';
-import { booking, filesOf, number, object, pause, string } from './versions.ts';
+import { booking, filesOf, invoicing, number, object, pause, string } from './versions.ts';
 
 function modelOf(version) {
   const files = Object.entries(filesOf(version)).map(([path, text]) => ({
@@ -175,8 +175,8 @@ const changes = {
   ],
   'a changed start message': [
     { message: risk, steps: [{ start: 'paid' }, pause] },
-    { message: amount.input },
-    null,
+    { message: amount.input, steps: [{ start: 'paid' }, pause] },
+    /SENDER_BROKEN Channel "paid".*"amount" is required/,
   ],
   'a channel that is gone': [amount, { channels: [] }, /CHANNEL_GONE Channel "book"/],
 };
@@ -188,6 +188,136 @@ for (const [name, [before, after, expected]] of Object.entries(changes)) {
     );
     assert.equal(lines.length, expected === null ? 0 : 1, lines.join('\n'));
     if (expected !== null) assert.match(lines[0], expected);
+  });
+}
+
+const unique = { expression: '=invoice.id', unique: true };
+const onInvoices = (invoices) => ({ invoices });
+const bearer = (name) => onInvoices({ auth: { kind: 'bearer', reference: `env:${name}` } });
+const kafka = (more) =>
+  onInvoices({ transport: 'kafka', bind: 'kafka://broker.example:9092', topic: 'a', ...more });
+const validated = (fields) => ({
+  invoices: { codec: 'urn:message' },
+  message: object({ id: string, ...fields }),
+});
+const computed = (ref) => ({
+  before: [{ set: { ref } }],
+  wait: { alias: { ref: { expression: '=ref', message: '=payment.reference' } } },
+});
+const connector = (more) => ({
+  channels: [{ name: 'book', transport: 'http', bind: 'https://bank.example', ...more }],
+  steps: amount.steps,
+});
+const limited = (key, max = 1) => ({
+  channels: undefined,
+  steps: [call({ a: 1, b: 2 })],
+  task: { 'concurrency-key': key, 'max-concurrent-per-key': max },
+});
+const byId = (inputs) => ({ steps: [pause], flow: { inputs } });
+const renamed = (steps) => ({ files: { 'flows/m.yaml': undefined, 'flows/other.yaml': { steps } } });
+const nightly = [{ start: { timer: 'R/P1D' }, overlap: 'skip' }, pause];
+
+/** Each row has the options of two versions of `invoicing`, and their findings or null. */
+const invoiceChanges = {
+  'a renamed key': [{}, { key: 'no' }, /IDENTITY.*"id" is gone \(there is "no"/],
+  'another expression of a key': [
+    {},
+    { alias: { expression: '=invoice.no' } },
+    /was "invoice.id", and is now "invoice.no"/,
+  ],
+  'another layout of a key': [{}, { alias: { expression: '=( invoice.id )' } }, null],
+  'a renamed variable of a key': [{}, { variable: 'bill' }, null],
+  'a key that is set in another way': [
+    computed('=invoice.id'),
+    computed('=invoice.no'),
+    /"ref" reads a variable/,
+  ],
+  'a key that is no longer unique': [{}, { alias: { unique: false } }, /no longer unique/],
+  'a key that no longer correlates': [
+    { alias: { 'on-conflict': 'correlate' } },
+    {},
+    /on-conflict: reject.*SENDER/s,
+  ],
+  'a further key': [{}, { start: { alias: { id: unique, by: '=invoice.by' } } }, null],
+  'another first key': [{}, { start: { alias: { by: '=invoice.by', id: unique } } }, /business key/],
+  'another business key': [
+    { before: [{ set: { businessKey: '=invoice.id' } }] },
+    { before: [{ set: { businessKey: '=invoice.no' } }] },
+    /business key/,
+  ],
+  'another field of a payment': [
+    {},
+    { wait: { alias: { id: '=payment.no' } } },
+    /IDENTITY.*needs "payload.no"/s,
+  ],
+  'a further reading of a key': [
+    {},
+    { before: [{ wait: 'payments', alias: { id: '=payload.no' } }] },
+    /further wait/,
+  ],
+  'a removed wait': [{}, { wait: null }, null],
+  'one of two waits removed': [{ before: [{ wait: 'payments', alias: { id: '=payload.no' } }] }, {}, null],
+  'a renamed flow that messages start': [{}, renamed(invoicing().steps), null],
+  'a renamed flow that its id starts': [byId({}), renamed([pause]), /SENDER.*it is gone/],
+  'a renamed flow that must not overlap': [{ steps: nightly }, renamed(nightly), /overlap: skip/],
+  'a start that takes awaited messages': [
+    {},
+    { files: { 'flows/new.yaml': { steps: [{ start: 'payments' }, pause] } } },
+    /now start "new"/,
+  ],
+  'a first dedup key': [{}, onInvoices({ 'dedup-key': '=payload.id' }), /IDENTITY.*dedup-key was the header/],
+  'a dedup key that moves to the start': [
+    onInvoices({ 'dedup-key': '=payload.id' }),
+    { start: { 'dedup-key': '=invoice.id' } },
+    null,
+  ],
+  'a renamed channel': [{}, { invoices: { name: 'bills' }, start: { start: 'bills' } }, /own dedup keys/],
+  'a first auth': [{}, bearer('A'), /now has an auth/],
+  'another secret': [bearer('A'), bearer('B'), /another secret/],
+  'a removed auth': [bearer('A'), {}, null],
+  'another codec': [{}, onInvoices({ codec: 'xml' }), /codec/],
+  'another ack-mode': [{}, onInvoices({ 'ack-mode': 'on-complete' }), /ack-mode/],
+  'a removed buffer': [{ payments: { buffer: 'PT1H' } }, {}, /buffer is gone/],
+  'a first buffer': [{}, { payments: { buffer: 'PT1H', 'dead-letters': true } }, null],
+  'a narrower type': [{ start: { 'type-pattern': 'a.*' } }, { start: { type: 'a.b' } }, /no longer start/],
+  'a wider type': [{ start: { type: 'a.b' } }, { start: { 'type-pattern': 'a.*' } }, null],
+  'another awaited type': [{ wait: { type: 'a' } }, { wait: { type: 'b' } }, /no new step waits/],
+  'an optional field at the start': [validated(), validated({ 'by?': string }), null],
+  'a renamed optional field at the start': [
+    validated({ 'by?': string }),
+    validated({ 'from?': string }),
+    /"from" is missing/,
+  ],
+  'a pattern at the start': [validated(), validated({ id: { ...string, pattern: '^I' } }), /NOT_COMPARABLE/],
+  'another topic': [kafka(), kafka({ topic: 'b' }), /old address.*topic/],
+  'another consumer group': [kafka(), kafka({ 'group.id': 'b' }), /old messages again/],
+  'another prefetch': [kafka(), kafka({ prefetch: 3 }), null],
+  'a required input': [byId({}), byId({ a: 'number' }), /"a" is now required/],
+  'an optional input': [byId({ a: 'number' }), byId({ a: { type: 'number', optional: true } }), null],
+  'another request': [
+    connector(),
+    connector({ request: { method: 'PUT' } }),
+    /OLD_REQUEST_KEPT.*: its request.method has changed\./,
+  ],
+  'another timeout of a request': [connector(), connector({ timeout: 'PT9S' }), null],
+  'another concurrency key': [
+    limited('=payload.a'),
+    limited('=payload.b'),
+    /concurrency-key was "payload.a"/,
+  ],
+  'another limit of a key': [limited('=payload.a'), limited('=payload.a', 2), null],
+  'a key that jobs may lack': [
+    { channels: undefined, steps: [pause] },
+    { ...limited('=payload.a'), steps: [pause] },
+    /"a" now gives/,
+  ],
+};
+
+for (const [name, [before, after, expected]] of Object.entries(invoiceChanges)) {
+  test(`${name} ${expected === null ? 'is safe' : 'is reported, and counts from edition 6'}`, () => {
+    const findings = changeFindings(modelOf(invoicing(before)), modelOf(invoicing(after)));
+    assert.match(findings.map(({ code, message }) => `${code} ${message}`).join('\n'), expected ?? /^$/);
+    assert.ok(findings.every(({ countsFrom }) => countsFrom === 6));
   });
 }
 

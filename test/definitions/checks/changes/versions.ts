@@ -60,3 +60,44 @@ export function booking(field, more = {}) {
     ...more,
   };
 }
+
+/** An invoice waits for its payment. The options change its two channels, its two steps and its key. */
+export function invoicing({
+  module = 'm',
+  key = 'id',
+  variable = 'invoice',
+  alias,
+  invoices,
+  payments,
+  start,
+  wait,
+  before = [],
+  ...more
+} = {}) {
+  const channel = (name) => ({
+    name,
+    transport: 'http',
+    bind: `POST /channels/${module}/${name}`,
+    'ack-mode': 'on-persist',
+  });
+  return {
+    module,
+    channels: [
+      { ...channel('invoices'), ...invoices },
+      { ...channel('payments'), ...payments },
+    ],
+    steps: [
+      {
+        start: 'invoices',
+        variable,
+        alias: { [key]: { expression: `=${variable}.id`, unique: true, ...alias } },
+        ...start,
+      },
+      ...before,
+      wait === null
+        ? pause
+        : { wait: 'payments', variable: 'payment', alias: { [key]: '=payment.reference' }, ...wait },
+    ],
+    ...more,
+  };
+}

@@ -4,8 +4,16 @@ import { after, before, describe, it } from 'node:test';
 import { findingCodes } from '../../../../definitions/package/report/finding-codes.ts';
 import { readFormat } from '../../../../engine/store/format/format.ts';
 import { Client } from '../../../../worker/index.ts';
-import { booking, filesOf, number, object, pause } from '../../../definitions/checks/changes/versions.ts';
+import {
+  booking,
+  filesOf,
+  invoicing,
+  number,
+  object,
+  pause,
+} from '../../../definitions/checks/changes/versions.ts';
 import { testDatabases } from '../../../support/database.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { ADMIN_KEY, principalWith, startSecured } from '../../../support/principals.ts';
 
 const reportOf = (findings) =>
@@ -83,9 +91,9 @@ for (const target of testDatabases()) {
       };
       await deploy(booking('amount', { module: 'inner', files }));
       await start('apart');
-      assert.equal(await dryRun(booking('cents', { module: 'inner' })), '');
+      assert.equal(await dryRun(booking('cents', { module: 'inner', files })), '');
       await start('outer');
-      assert.match(await dryRun(booking('cents', { module: 'inner' })), /, 1 instance\)/);
+      assert.match(await dryRun(booking('cents', { module: 'inner', files })), /, 1 instance\)/);
       assert.equal(await dryRun(booking('cents', { module: 'inner', tenant: 'another' })), '');
     });
 
@@ -128,7 +136,7 @@ for (const target of testDatabases()) {
         '',
       );
       const team = await principalWith(engine, [{ role: 'deployer', tenant: 't', module: 'price' }]);
-      assert.equal(await dryRun(renamed, team), '');
+      assert.match(await dryRun(renamed, team), /^Process "price": a start that version 1 (?!.*shop).*$/);
       assert.equal((await send({ module: 'shop' }, '?dryRun=true', team)).status, 403);
       const id = await deploy(price({ amount: 'string' }));
       const { findings } = (await engine.get(`/sutra/deployments/${id}/findings`)).body;
@@ -159,6 +167,102 @@ for (const target of testDatabases()) {
       const api = { name: 'api', transport: 'http', direction: 'outbound', bind: 'https://${SHOP_HOST}/pay' };
       const { body } = await send(using('SHOP_TOKEN', api), '?dryRun=true');
       assert.match(JSON.stringify(body.attributes), /SHOP_HOST.*SHOP_TOKEN/);
+    });
+
+    it('names a renamed key while an instance has it, and refuses it only in edition 6', async () => {
+      const version = (key, more) => invoicing({ module: 'keys', key, ...more });
+      await deploy(version('id'));
+      assert.equal(await dryRun(version('no')), '');
+      await engine.post('/channels/keys/invoices', { id: 'I-1' });
+      assert.match(await dryRun(version('no')), /1 instance\).*"id" is gone \(there is "no" instead/);
+      assert.equal((await send(version('no', { edition: 6 }), '?strict=true')).status, 409);
+      assert.equal((await send(version('no'), '?strict=true')).status, 201);
+      assert.match(await dryRun(version('no', { version: '3' }), other), /"id" is gone/);
+    });
+
+    it('says when an old path stops working, and it stops then', async () => {
+      const post = (id) => engine.post('/channels/paths/invoices', { id });
+      await deploy(invoicing({ module: 'paths' }));
+      const moved = invoicing({ module: 'paths', invoices: { bind: 'POST /channels/moved' } });
+      assert.match(await dryRun(moved), /stops working when version 1 .* retired/);
+      const { instanceId } = (await post('I-1')).body;
+      await deploy(moved);
+      assert.equal((await post('I-2')).status, 202);
+      await engine.post(`/sutra/instances/${instanceId}/cancel`, {});
+      await eventually(async () => (await post('I-2')).status === 404);
+    });
+
+    it('counts no instance that is past the step, unless it can come back or undo', async () => {
+      const call = { call: 'book', input: { amount: 1 } };
+      const skipped = { if: '=now() = null', then: [call] };
+      const undoable = { set: { a: 1 }, compensate: [call] };
+      const rows = {
+        past: [[skipped, pause], false],
+        returned: [[{ flow: 'returned-part' }, pause], false, [skipped]],
+        looping: [[{ 'for-each': '=[1, 2]', as: 'n', steps: [skipped, pause] }], true],
+        undoing: [[undoable, pause], true],
+        owing: [[{ flow: 'owing-part' }, pause], true, [undoable]],
+      };
+      for (const [module, [steps, isReported, part]] of Object.entries(rows)) {
+        const files = part && { [`flows/${module}-part.yaml`]: { inputs: {}, steps: part } };
+        await deploy(booking('amount', { module, steps, files }));
+        await start(module);
+        assert.match(await dryRun(booking('cents', { module })), isReported ? /1 instance/ : /^$/, module);
+      }
+    });
+
+    it('names an old address that only an unsent message still has, without showing it', async () => {
+      const version = (token) => ({
+        module: 'hooks',
+        channels: [{ name: 'hook', transport: 'http', bind: `${engine.url}/${token}` }],
+        steps: [{ send: 'hook', body: '={}' }],
+      });
+      await deploy(version('token-1'));
+      assert.equal(await dryRun(version('token-2')), '');
+      await start('hooks');
+      assert.match(
+        await dryRun(version('token-2')),
+        /^(?!.*token).*1 unsent message\).*its bind has changed/,
+      );
+    });
+
+    it('names each schedule whose input no longer fits, and shows nothing of the input', async () => {
+      const version = (input, more) => booking('amount', { module: 'timed', input, ...more });
+      await deploy(version(object({})));
+      const client = new Client({ baseUrl: engine.url, auth: ADMIN_KEY });
+      const put = (name, input) =>
+        client.schedule(name, { tenant: 't', module: 'timed', cron: '0 0 29 2 *', channel: 'book', input });
+      for (let index = 0; index < 26; index += 1) await put(`fits-${index}`, { amount: 1 });
+      await put('last', { amount: 1, hiddenKey: 'hiddenValue' });
+      const closed = object({ amount: number }, { additionalProperties: false });
+      assert.match(
+        await dryRun(version(closed)),
+        /^(?!.*(?:hidden|fits-)).*the schedule "last" has a stored input/,
+      );
+      assert.equal(await dryRun(version(object({ amount: number }))), '');
+      assert.equal(await dryRun(version(closed, { tenant: 'another' })), '');
+      assert.match(
+        await dryRun(version(undefined, { task: { 'fairness-key': '=payload.shop' } })),
+        /no fairness key.*22 more/,
+      );
+    });
+
+    it('names a start timer whose past date would fire again', async () => {
+      const version = (date, more) => ({
+        module: 'once',
+        steps: [{ start: { timer: date } }, pause],
+        ...more,
+      });
+      const haveStarted = (count) =>
+        eventually(
+          async () => (await engine.get('/sutra/instances?module=once')).body.instances.length === count,
+        );
+      await deploy(version('2020-01-01T00:00:00Z'));
+      await haveStarted(1);
+      assert.match(await dryRun(version('2020-01-01T00:00:00Z', { version: '2' })), /starts it again/);
+      assert.equal(await dryRun(version('2999-01-01T00:00:00Z')), '');
+      await deploy(version('2020-01-01T00:00:00Z', { version: '2' }));
+      await haveStarted(2);
     });
 
     it('refuses a changed frozen contract in a dry run, and freezes none', async () => {

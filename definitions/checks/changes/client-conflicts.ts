@@ -1,0 +1,114 @@
+/**
+ * Finds the starts by id, the signals and the jobs that one version takes from applications, and the next does not.
+ * A process that its own package calls, or a channel that it calls, is taken to have no other clients.
+ */
+import { quoteText } from '../../../base/quote-text.ts';
+import type { Steps } from '../../../base/steps.ts';
+import { channelUsesOf, isUsedByProcess } from '../../model/channel-uses.ts';
+import { firstNodesOf, startPointsOf, type ProcessDefinition } from '../../model/model.ts';
+import type { ChannelDefinition, PackageModel } from '../../model/package-model.ts';
+import { readsIn } from '../../model/variables/accesses.ts';
+import { schemaOfInput, unpinnedCallsIn } from './call-conflicts.ts';
+import { hasWorkers, inputOf, refusalsOf } from './channel-conflicts.ts';
+import { mismatch, SchemaComparison, type Mismatch } from './compare-schemas.ts';
+import { differences, type Conflict, type ConflictKind } from './conflict.ts';
+import { documentOf } from './schema-shapes.ts';
+
+const OF_CLIENTS = { processId: null, isOfSenders: true } as const;
+
+export function* conflictsOfClients(before: PackageModel, after: PackageModel): Steps<readonly Conflict[]> {
+  const conflicts: Conflict[] = [];
+  const calledIds = new Set([...unpinnedCallsIn(before)].map(({ name }) => name));
+  const signals = new Set([...after.processes.values()].flatMap(startSignalsOf));
+  for (const [name, old] of before.processes) {
+    yield;
+    const next = after.processes.get(name);
+    const add = (kind: ConflictKind, mismatches: readonly Mismatch[], ...coveredBy: ConflictKind[]): void => {
+      conflicts.push({ ...OF_CLIENTS, kind, name, mismatches, coveredBy, place: next?.place ?? {} });
+    };
+    add(
+      'start',
+      differences(
+        startSignalsOf(old).map(
+          (signal) => !signals.has(signal) && `the signal ${quoteText(signal)} no longer starts it`,
+        ),
+      ),
+    );
+    if (old.start.length === 0 || calledIds.has(name)) continue;
+    if (next === undefined) add('start-gone', differences(['it is gone']), 'process-gone');
+    else if (firstNodesOf(next).length === 0)
+      add('start', differences(['it can no longer be started by its id']));
+    else add('start', ofInputs(before, old, after, next), 'inputs');
+  }
+  const uses = channelUsesOf(before);
+  for (const [name, old] of before.channels) {
+    yield;
+    const next = after.channels.get(name);
+    if (next === undefined || !hasWorkers(old) || isUsedByProcess(uses, name)) continue;
+    const mismatches = ofJobs(before, old, after, next);
+    conflicts.push({
+      ...OF_CLIENTS,
+      kind: 'job',
+      name,
+      mismatches,
+      coveredBy: ['request', 'channel-gone'],
+      place: next.place,
+    });
+  }
+  return conflicts.filter(({ mismatches }) => mismatches.length > 0);
+}
+
+function startSignalsOf(process: ProcessDefinition): readonly string[] {
+  return startPointsOf(process).flatMap(({ event }) => (event.kind === 'signal' ? event.name : []));
+}
+
+function ofInputs(
+  before: PackageModel,
+  { inputs: olds }: ProcessDefinition,
+  after: PackageModel,
+  { inputs }: ProcessDefinition,
+): readonly Mismatch[] {
+  if (inputs === undefined) return [];
+  if (olds === undefined) return differences(['it took any variables, and now takes only its inputs']);
+  const comparison = new SchemaComparison();
+  return [...new Set([...inputs.keys(), ...olds.keys()])].flatMap((name) => {
+    const [old, next] = [olds.get(name), inputs.get(name)];
+    if (next === undefined) return [mismatch('extra', 'is no input', name)];
+    if (!next.isOptional && old?.isOptional !== false) return [mismatch('invalid', 'is now required', name)];
+    if (old === undefined) return [];
+    const refusals = refusalsOf(comparison, schemaOfInput(before, old), schemaOfInput(after, next));
+    return refusals.map((each) => ({ ...each, path: [name, ...each.path] }));
+  });
+}
+
+function ofJobs(
+  before: PackageModel,
+  old: ChannelDefinition,
+  after: PackageModel,
+  next: ChannelDefinition,
+): readonly Mismatch[] {
+  if (!hasWorkers(next)) return differences(['its transport has changed']);
+  const comparison = new SchemaComparison();
+  const input = inputOf({ model: before, channel: old });
+  // A job is refused if its input gives no key or no priority.
+  const known = new Set(orderingFieldsOf(old).map((path) => path.join()));
+  const lacking = orderingFieldsOf(next).filter((path) => {
+    const having = path.reduceRight<object>(
+      (inner, name) => ({ required: [name], properties: { [name]: inner } }),
+      {},
+    );
+    return !known.has(path.join()) && refusalsOf(comparison, input, documentOf(having)).length > 0;
+  });
+  return [
+    ...refusalsOf(comparison, input, inputOf({ model: after, channel: next }), { withRenamed: true }),
+    ...lacking.map((path) =>
+      mismatch('invalid', "now gives the job's key or priority, and may be missing", ...path),
+    ),
+  ];
+}
+
+/** An expression with `if` is taken to handle a missing field. */
+function orderingFieldsOf({ task }: ChannelDefinition): readonly (readonly string[])[] {
+  const expressions = [task?.fairnessKey, task?.priority].filter((each) => each?.tree.kind !== 'if');
+  return readsIn(expressions).map(({ path }) => path.slice(1));
+}

@@ -1,0 +1,164 @@
+/**
+ * Finds the messages that one version takes, and that the next refuses, misroutes or no longer knows as repeats. The new version
+ * takes over every incoming channel at once, so these conflicts need no running instance.
+ */
+import { quoteText } from '../../../base/quote-text.ts';
+import type { Steps } from '../../../base/steps.ts';
+import type { ChannelDefinition, PackageModel } from '../../model/package-model.ts';
+import { MESSAGE_NAMES, readsIn } from '../../model/variables/accesses.ts';
+import { refusalsOf, schemaIn, xsdTextOf } from './channel-conflicts.ts';
+import { addressChanges, intakeChanges } from './channel-settings.ts';
+import { ChannelSteps } from './channel-steps.ts';
+import { mismatch, SchemaComparison, type Mismatch } from './compare-schemas.ts';
+import { differences, type Conflict, type ConflictKind } from './conflict.ts';
+import { successorsOf } from './key-conflicts.ts';
+import { messageNamesOf, normalForm } from './normal-forms.ts';
+import { incomingChannels, sampleTypeOf, type Receiver, type Route } from './receivers.ts';
+
+export function* conflictsOfSenders(before: PackageModel, after: PackageModel): Steps<readonly Conflict[]> {
+  const conflicts: Conflict[] = [];
+  const steps = new ChannelSteps(before);
+  for (const { old, next, routes, isStillUsed, isTooLarge } of incomingChannels(before, after)) {
+    const about = { name: old.name, processId: null, place: next?.place ?? {} };
+    const add = (
+      kind: ConflictKind,
+      mismatches: readonly Mismatch[],
+      coveredBy: readonly ConflictKind[] = [],
+    ): void => {
+      conflicts.push({ ...about, kind, mismatches, coveredBy, isOfSenders: true });
+    };
+    // The senders on a local channel are the package's own steps, which change with it.
+    const ownSenders = old.transport === 'local' ? steps.requestsOn(old.name) : [];
+    const hasStarts = routes.some((route) => route.old[0]?.isStart);
+    if (next === undefined) {
+      if (routes.length === 0 || ownSenders.length > 0) continue;
+      if (hasStarts) add('sender', differences(['it is gone, so its messages start nothing']));
+      else add('address', differences(['the channel is gone']), ['channel-gone']);
+      continue;
+    }
+    if (isTooLarge) add('sender', [mismatch('unknown', 'has too many steps that wait for it')]);
+    add('address', addressChanges(old, next));
+    if (ownSenders.length === 0) add('sender', intakeChanges(old, next));
+    const hasOtherXsd = xsdTextOf(next) !== '' && xsdTextOf(old) !== xsdTextOf(next);
+    const comparison = new SchemaComparison();
+    for (const route of routes) {
+      yield;
+      const misrouted = differences([routingChange(route, isStillUsed)]);
+      for (const { processId } of ownSenders)
+        conflicts.push({ ...about, kind: 'sender', processId, mismatches: misrouted });
+      add('dedup', dedupChanges(old, next, route));
+      if (ownSenders.length > 0) continue;
+      add('sender', misrouted);
+      if (route.next.length === 0) continue;
+      add('sender', receiverChanges(old, next, route));
+      add('sender', ruleChanges(before, after, route));
+      const schema = schemaIn(before, old.schemaName, route.messageType);
+      const newSchema = schemaIn(after, next.schemaName, route.messageType);
+      const coveredBy = route.old[0]?.isStart ? [] : (['message', 'refused-message'] as const);
+      add('sender', refusalsOf(comparison, schema, newSchema, { withRenamed: true }), coveredBy);
+      if (hasOtherXsd) add('sender', [mismatch('unknown', 'has an XSD that has changed')], coveredBy);
+    }
+  }
+  return conflicts.filter(({ mismatches }) => mismatches.length > 0);
+}
+
+function routingChange({ old, next }: Route, isStillUsed: boolean): string | false {
+  const [[first], [newFirst]] = [old, next];
+  if (first === undefined) return false;
+  const type = sampleTypeOf(first);
+  const messages = type === null ? 'some messages' : `messages of the type ${quoteText(type)}`;
+  if (first.isStart)
+    return newFirst?.isStart !== true && `${messages} no longer start ${quoteText(first.process.id)}`;
+  // A flow may stop waiting for a message, because its old instances still get theirs.
+  if (newFirst === undefined) return isStillUsed && `no new step waits for ${messages}`;
+  return (
+    newFirst.isStart &&
+    `${messages} now start ${quoteText(newFirst.process.id)}, instead of going to the instance that waits`
+  );
+}
+
+function receiverChanges(old: ChannelDefinition, next: ChannelDefinition, route: Route): readonly Mismatch[] {
+  const ackMode = startOf(route.old)?.source?.ack ?? old.ackMode;
+  const newAckMode = startOf(route.next)?.source?.ack ?? next.ackMode;
+  return differences([
+    old.transport === 'http' &&
+      ackMode !== newAckMode &&
+      `its ack-mode was ${ackMode}, and is now ${newAckMode}`,
+    ...route.old.map((receiver) => keyDemand(receiver, successorsOf(receiver, route))),
+  ]);
+}
+
+/** Says why a message that found an old instance would not find a new one. */
+function keyDemand(old: Receiver, successors: readonly Receiver[]): string | false {
+  if (successors.length === 0 || old.aliases.length === 0) return false;
+  if (old.isStart) {
+    const correlates = ({ aliases }: Receiver): boolean =>
+      aliases.some((each) => each.isUnique && each.onConflict === 'correlate');
+    return (
+      correlates(old) &&
+      !successors.some(correlates) &&
+      'a second message with the same key no longer goes to the running instance'
+    );
+  }
+  const sent = new Set(fieldsOfKeys(old).flat());
+  const lacking = successors.flatMap(fieldsOfKeys).map((fields) => fields.find((field) => !sent.has(field)));
+  if (lacking.includes(undefined)) return false;
+  return lacking[0] === undefined
+    ? 'a wait no longer has a correlation key'
+    : `a message now needs ${quoteText(lacking[0])} to find its instance`;
+}
+
+function fieldsOfKeys(receiver: Receiver): readonly (readonly string[])[] {
+  return receiver.aliases.map((alias) =>
+    readsIn(alias.messageExpression ?? alias.expression).flatMap(({ path: [variable = '', ...fields] }) => {
+      const name = messageNamesOf(receiver, alias)(variable);
+      return MESSAGE_NAMES.includes(name) ? [name, ...fields].join('.') : [];
+    }),
+  );
+}
+
+function ruleChanges(before: PackageModel, after: PackageModel, { old, next }: Route): readonly Mismatch[] {
+  const validatorsOf = ({ files }: PackageModel, receivers: readonly Receiver[]): readonly string[] => {
+    const paths = new Set(
+      receivers.flatMap(({ source }) => source?.rules?.validators ?? []).map(({ place }) => place.file),
+    );
+    return files
+      .filter(({ path }) => paths.has(path))
+      .map(({ content }) => new TextDecoder().decode(content));
+  };
+  const takesInvalid = ({ source }: Receiver): boolean => (source?.rules?.mode ?? 'reject') !== 'reject';
+  if (next.every(takesInvalid)) return [];
+  if (old.every(takesInvalid)) return differences(['an invalid message is now refused']);
+  const known = validatorsOf(before, old);
+  const areKnown = validatorsOf(after, next).every((text) => known.includes(text));
+  return areKnown ? [] : [mismatch('unknown', 'has a validator that is new or has changed')];
+}
+
+function dedupChanges(old: ChannelDefinition, next: ChannelDefinition, route: Route): readonly Mismatch[] {
+  const [was, is] = [dedupKeyOf(old, startOf(route.old)), dedupKeyOf(next, startOf(route.next))];
+  const [broker, newBroker] = [old.broker, next.broker];
+  return differences([
+    was.form !== is.form && `its dedup-key was ${was.words}, and is now ${is.words}`,
+    old.name !== next.name && `it is now named ${quoteText(next.name)}, and each name has its own dedup keys`,
+    ['kafka', 'nats'].includes(old.transport) &&
+      broker?.source === newBroker?.source &&
+      broker?.consumer !== newBroker?.consumer &&
+      'its consumer or group.id has changed, so the broker may deliver old messages again',
+  ]);
+}
+
+/** The order is that of `engine/codec/dedup.ts`. */
+function dedupKeyOf(
+  channel: ChannelDefinition,
+  start: Receiver | undefined,
+): { form: string; words: string } {
+  const expression = start?.source?.dedupKey ?? channel.dedupKey;
+  const header = channel.keyHeader ?? 'idempotency-key';
+  return expression === null
+    ? { form: header, words: `the header ${quoteText(header)}` }
+    : { form: normalForm(expression, start && messageNamesOf(start)), words: quoteText(expression.text) };
+}
+
+function startOf(receivers: readonly Receiver[]): Receiver | undefined {
+  return receivers.find(({ isStart }) => isStart);
+}
