@@ -1,5 +1,6 @@
 /** Warns of the open waits that a message has reached so far and may now miss, and of tasks outside their concurrency limit. */
-import { takesMessageType, type MessageWait } from '../data/correlation.ts';
+import { takesMessageType } from '../../../definitions/model/message-types.ts';
+import type { MessageWait } from '../data/correlation.ts';
 import { channelsAt } from '../semantics/send.ts';
 import type { Step } from '../state/step.ts';
 import { formOf, messageFormsOf, receiverOf, takesMessages, type Receiver } from './key-places.ts';

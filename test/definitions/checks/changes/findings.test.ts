@@ -252,11 +252,15 @@ const invoiceChanges = {
   ],
   'a further reading of a key': [
     {},
-    { before: [{ wait: 'payments', alias: { id: '=payload.no' } }] },
+    { before: [{ wait: 'payments', id: 'early', alias: { id: '=payload.no' } }] },
     /further wait/,
   ],
   'a removed wait': [{}, { wait: null }, null],
-  'one of two waits removed': [{ before: [{ wait: 'payments', alias: { id: '=payload.no' } }] }, {}, null],
+  'one of two waits removed': [
+    { before: [{ wait: 'payments', id: 'early', alias: { id: '=payload.no' } }] },
+    {},
+    null,
+  ],
   'a renamed flow that messages start': [{}, renamed(invoicing().steps), null],
   'a renamed flow that its id starts': [byId({}), renamed([pause]), /SENDER.*it is gone/],
   'a renamed flow that must not overlap': [{ steps: nightly }, renamed(nightly), /overlap: skip/],

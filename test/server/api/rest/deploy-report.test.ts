@@ -25,7 +25,11 @@ for (const target of testDatabases()) {
     before(async () => {
       made = await target.createInProcess();
       database = await made.open();
-      const env = { SUTRA_SECRETS_ALLOW: 'env:SHOP_*', SHOP_SET: 'a-secret' };
+      const env = {
+        SUTRA_SECRETS_ALLOW: 'env:SHOP_*',
+        SHOP_SET: 'a-secret',
+        SUTRA_OUTBOUND_ALLOW: 'http://127.0.0.1:*',
+      };
       engine = await startSecured({ database, env });
       other = made.url === null ? engine : await startSecured({ database: await made.open(), env });
     });
@@ -194,7 +198,7 @@ for (const target of testDatabases()) {
 
     it('counts no instance that is past the step, unless it can come back or undo', async () => {
       const call = { call: 'book', input: { amount: 1 } };
-      const skipped = { if: '=now() = null', then: [call] };
+      const skipped = { 'for-each': '=[]', id: 'never', as: 'none', steps: [call] };
       const undoable = { set: { a: 1 }, compensate: [call] };
       const rows = {
         past: [[skipped, pause], false],
@@ -231,7 +235,13 @@ for (const target of testDatabases()) {
       await deploy(version(object({})));
       const client = new Client({ baseUrl: engine.url, auth: ADMIN_KEY });
       const put = (name, input) =>
-        client.schedule(name, { tenant: 't', module: 'timed', cron: '0 0 29 2 *', channel: 'book', input });
+        client.setSchedule(name, {
+          tenant: 't',
+          module: 'timed',
+          cron: '0 0 29 2 *',
+          channel: 'book',
+          input,
+        });
       for (let index = 0; index < 26; index += 1) await put(`fits-${index}`, { amount: 1 });
       await put('last', { amount: 1, hiddenKey: 'hiddenValue' });
       const closed = object({ amount: number }, { additionalProperties: false });
