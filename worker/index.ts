@@ -50,6 +50,12 @@ export type {
   WaitOptions,
   Warning,
 } from './client/client-types.ts';
+export {
+  listInstances,
+  type InstanceList,
+  type InstanceListOptions,
+  type ListedInstance,
+} from './client/list-instances.ts';
 export type { FollowOptions, StreamEvent } from './client/event-types.ts';
 export type { ChannelOptions, ClientOptions, WorkerOptions } from './options.ts';
 export type { AccessToken, Auth, ClientCredentials, TokenFunction } from './http/auth.ts';

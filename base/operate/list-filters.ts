@@ -50,7 +50,12 @@ const channel = filter('text', 'Channel', '--channel <name>', 'Only on this chan
 const name = filter('text', 'Name', '--name <name>', 'Only with this name.');
 const deploymentId = filter('text', 'Deployment', '--deployment <id>', 'Only of this deployment.');
 const processId = filter('text', 'Process', '--process <id>', 'Only of this process.');
-const elementId = filter('text', 'Element', '--element <id>', 'Only at this element.');
+const elementId = filter(
+  'text',
+  'Element',
+  '--element <id>',
+  'Only at this element. `review/check` names it in one flow.',
+);
 const instanceId = filter('uuid', 'Instance', '--instance <id>', 'Only of this instance.');
 
 const idSuffix = filter(
@@ -132,10 +137,15 @@ export const instances = {
     'text',
     'At element',
     '--at <id>',
-    'Only with a token at this element of their own process.',
+    'Only with a token at this element of their own process. `review/check` names a step of a called flow.',
   ),
   failureCode: filter('text', 'Failed with', '--code <code>', 'Only failed with this code.'),
-  failureElement: filter('text', 'Failed at', '--element <id>', 'Only failed at this element.'),
+  failureElement: filter(
+    'text',
+    'Failed at',
+    '--element <id>',
+    'Only failed at this element. `review/check` names it in one flow.',
+  ),
   ends: filter(
     'text',
     'Ended at',
@@ -286,7 +296,13 @@ const skipping = filter(
 
 export const schedules = { name, channel, tenant, module, skipping };
 
-export const timerStarts = { processId, elementId, tenant, module, skipping };
+export const timerStarts = {
+  processId,
+  elementId: { ...elementId, meaning: 'Only at this element.' },
+  tenant,
+  module,
+  skipping,
+};
 
 export const contracts = { tenant, module };
 

@@ -1,5 +1,6 @@
 /** Defines the columns of the tables that commands print. With `--json`, commands print the API's responses instead. */
 import type { Position } from '../../base/operate/positions.ts';
+import { exactNameOf } from '../../base/operate/step-names.ts';
 import { formatGrant, ROLES } from '../../config/roles.ts';
 import { numberOf, rowOf, rowsOf, shown, stringField, type Row } from '../client/row.ts';
 import type { Column } from './table.ts';
@@ -43,7 +44,7 @@ export function endsText({ ends }: Row): string {
 
 function positionsText(instance: Row): string {
   const positions = instance['waitsAt'] as readonly Position[];
-  return positions.map((position) => position.map(({ elementId }) => elementId).join(' > ')).join(', ');
+  return positions.map(exactNameOf).join(', ');
 }
 
 /** Returns the instance's status, or `stuck` for a running instance that has an incident. */

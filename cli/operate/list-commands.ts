@@ -45,6 +45,7 @@ import {
   incidentSummary,
   instanceList,
   messageList,
+  noteFilterWarnings,
   principalList,
   readRows,
   releaseList,
@@ -254,7 +255,10 @@ export function listCommands(): readonly Command[] {
 function runSummary({ name, route, filters, summary }: ListCommand, options: ListOptions): Promise<void> {
   return runAgainstEngine(options, async (client) => {
     if (summary === undefined) throw new Error(`there is no summary of ${name}`);
-    const answer = await client.get(summary.route.path, queryOf(filters, options));
+    const answer = noteFilterWarnings(
+      client,
+      await client.get(summary.route.path, queryOf(filters, options)),
+    );
     if (options.json === true) {
       printJson(answer);
       return;

@@ -1,6 +1,9 @@
+import { getOrAdd } from '../../base/get-or-add.ts';
 /** Reads the engine's lists a page at a time. */
 import { Refusal, type EngineClient, type Query } from '../client/engine-client.ts';
 import { numberOf, rowOf, rowsOf, stringField, type Row } from '../client/row.ts';
+import { note } from './command.ts';
+import { onOneLine } from './table.ts';
 
 /** This names the path of a list, and the field of its response that has the rows. */
 export interface ListRoute {
@@ -43,7 +46,9 @@ export async function readPage(
   wanted = MAX_PAGE_ROWS,
 ): Promise<ListPage> {
   const limit = String(Math.min(wanted, MAX_PAGE_ROWS));
-  const answer = await getPage(client, route, { ...query, limit });
+  const page = await getPage(client, route, { ...query, limit });
+  // A large list warns only of its filters. The warnings of the timer starts are a part of their output.
+  const answer = route.isLarge === true ? noteFilterWarnings(client, page) : page;
   const search = rowOf(answer, 'search');
   const { warnings } = answer;
   return {
@@ -52,6 +57,18 @@ export async function readPage(
     ...(search && { search }),
     ...(Array.isArray(warnings) && { warnings: warnings.map(String) }),
   };
+}
+
+const notedWarnings = new WeakMap<EngineClient, Set<string>>();
+
+/** Writes each warning to standard error, once for a command. It returns the rest of the answer, so `--json` prints none. */
+export function noteFilterWarnings(client: EngineClient, { warnings, ...answer }: Row): Row {
+  const noted = getOrAdd(notedWarnings, client, () => new Set<string>());
+  for (const warning of Array.isArray(warnings) ? warnings.map(String) : []) {
+    if (!noted.has(warning)) note(`warning: ${onOneLine(warning)}`);
+    noted.add(warning);
+  }
+  return answer;
 }
 
 /** Engines before 0.5.0 refuse `partial`, and are asked again without it. */

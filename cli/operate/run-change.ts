@@ -31,7 +31,7 @@ import {
 } from './command.ts';
 import { hasFilter, queryOf, type Filter } from './filters.ts';
 import { followOwn, OPERATIONS, resultsOf, stopNotice, warnWhenFailing } from './operations/follow.ts';
-import { readPages, type ListRoute } from './pages.ts';
+import { noteFilterWarnings, readPages, type ListRoute } from './pages.ts';
 import { formatTable } from './table.ts';
 
 export interface ChangeOptions extends OperateOptions, Readonly<Record<string, unknown>> {
@@ -186,7 +186,7 @@ async function changeInEngine(
 ): Promise<void> {
   const { limit, concurrency, reason, stopWhenFailing = false } = options;
   const body = { ...request, limit, concurrency, reason, onlyApplicable: true, stopWhenFailing };
-  const begun = await client.post(OPERATIONS, body);
+  const begun = noteFilterWarnings(client, await client.post(OPERATIONS, body));
   if (options.detach === true) {
     if (options.json === true) printJson(begun);
     else print(shown(begun, 'id'));

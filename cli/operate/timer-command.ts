@@ -1,6 +1,8 @@
 /** `sutra instance fire-timer` and `sutra timer-start run` fire a timer before it is due. `sutra timer-start skip` leaves out an overdue one. */
 import type { Command } from 'commander';
 import { EngineError } from '../../base/engine-error.ts';
+import { positionsIn, type InstanceTree, type Position } from '../../base/operate/positions.ts';
+import { namesPosition, parseStepName } from '../../base/operate/step-names.ts';
 import type { EngineClient } from '../client/engine-client.ts';
 import { numberOf, rowOf, rowsOf, shown, type Row } from '../client/row.ts';
 import { operateCommand, runAndShow, uuid, type OperateOptions } from './command.ts';
@@ -13,6 +15,8 @@ interface StartOptions extends OperateOptions {
   readonly tenant?: string;
   readonly module?: string;
 }
+
+type Timer = Row & { readonly position: Position };
 
 /** A refusal names this many timers at most. */
 const MAX_NAMED = 20;
@@ -73,20 +77,31 @@ function timerStartCommand(verb: string, description: string, show: (answer: Row
 }
 
 /** Reads all timers of an instance. That can take several requests, because a wide parallel loop is paged. */
-async function readTimers(client: EngineClient, path: string): Promise<readonly Row[]> {
-  const timers = new Map<unknown, Row>();
+async function readTimers(client: EngineClient, path: string): Promise<readonly Timer[]> {
+  const timers = new Map<unknown, Timer>();
   for (let after: number | null = 0; after !== null;) {
     const instance: Row = await client.get(path, { partsAfter: String(after) });
-    for (const wait of rowsOf(instance, 'waits')) if (wait['kind'] === 'timer') timers.set(wait['id'], wait);
+    const positionOf = positionsIn(instance as Row & InstanceTree);
+    const tokens = new Map(rowsOf(instance, 'tokens').map((token) => [token['id'], token]));
+    for (const wait of rowsOf(instance, 'waits').filter(({ kind }) => kind === 'timer')) {
+      const scopeId = numberOf(tokens.get(wait['tokenId']) ?? wait, 'scopeId') ?? 0;
+      timers.set(wait['id'], {
+        ...wait,
+        position: positionOf({ scopeId, elementId: shown(wait, 'elementId') }),
+      });
+    }
     after = numberOf(rowOf(instance, 'parts') ?? {}, 'next');
   }
   return [...timers.values()];
 }
 
 /** Returns the id of the wait. @throws EngineError SUTRA.CLI.TIMER_UNCLEAR unless exactly one timer fits */
-function chooseTimer(timers: readonly Row[], wanted: string | undefined): string {
+function chooseTimer(timers: readonly Timer[], wanted: string | undefined): string {
   const [first, ...others] = timers.filter(
-    (timer) => wanted === undefined || wanted === shown(timer, 'id') || wanted === timer['elementId'],
+    (timer) =>
+      wanted === undefined ||
+      wanted === shown(timer, 'id') ||
+      namesPosition(parseStepName(wanted), timer.position),
   );
   if (first !== undefined && others.length === 0) return shown(first, 'id');
   const named = timers

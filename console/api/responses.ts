@@ -10,6 +10,7 @@ export type Variables = Readonly<Record<string, unknown>>;
 
 export type Page<Field extends string, Row> = Record<Field, readonly Row[]> & {
   readonly nextCursor: string | null;
+  readonly warnings?: readonly string[];
 };
 
 export type ValueSearch = api.ValueSearch;

@@ -7,7 +7,7 @@ import { query } from '../shell/location.ts';
 import { Field } from './fields.tsx';
 import { formatInstant, plural } from './format.ts';
 import { Problem } from './loaded.tsx';
-import { PagedTable, Table, type Column } from './table.tsx';
+import { FilterWarnings, PagedTable, Table, type Column } from './table.tsx';
 
 /** A search sends at most this many requests for one click. Each takes the engine up to half a second. */
 const MAX_REQUESTS = 20;
@@ -50,6 +50,7 @@ interface Progress<Row> {
   search?: ValueSearch;
   cursor: string | null;
   requestsLeft: number;
+  warnings?: readonly string[] | undefined;
   error?: Error | undefined;
 }
 
@@ -63,13 +64,14 @@ function SearchResults<Row extends object>({ url, field, filter, columns, noun }
   useEffect(() => {
     if (requestsLeft === 0) return;
     get<Page<string, Row> & { search: ValueSearch }>(withQuery(url, { ...filter, cursor })).then(
-      ({ nextCursor, search: last, ...lists }) => {
+      ({ nextCursor, search: last, warnings, ...lists }) => {
         const found = (lists as Record<string, readonly Row[]>)[field] ?? [];
         const scannedCount = last.scannedCount + (search?.scannedCount ?? 0);
         setProgress({
           rows: [...rows, ...found],
           search: { ...last, scannedCount, reachedAt: last.reachedAt ?? search?.reachedAt ?? null },
           cursor: nextCursor,
+          warnings,
           requestsLeft: nextCursor === null || found.length > 0 ? 0 : requestsLeft - 1,
         });
       },
@@ -82,6 +84,7 @@ function SearchResults<Row extends object>({ url, field, filter, columns, noun }
   return (
     <>
       {error && <Problem error={error} />}
+      <FilterWarnings warnings={progress.warnings} />
       {search && (
         <div class="row spread search-report">
           <p role="status">{reportOf(search, rows.length, noun)}</p>

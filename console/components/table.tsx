@@ -5,7 +5,7 @@ import { get, withQuery, type Query } from '../api/client.ts';
 import type { Page } from '../api/responses.ts';
 import { useLoad } from '../api/use-api.ts';
 import { linkWith, query } from '../shell/location.ts';
-import { Empty } from './layout.tsx';
+import { Empty, Notice } from './layout.tsx';
 import { FilterBar, filterInAddress } from './list-filters.tsx';
 import { Loaded } from './loaded.tsx';
 
@@ -100,6 +100,14 @@ async function loadPage<Row>(
   }
 }
 
+export function FilterWarnings({ warnings = [] }: { warnings: readonly string[] | undefined }) {
+  return warnings.map((warning) => (
+    <Notice key={warning} tone="warn">
+      Note that {warning}.
+    </Notice>
+  ));
+}
+
 /** Shows one page of a list. The page's cursor is a query parameter in the browser's address. */
 export function PagedTable<Row extends object>(props: PagedProps<Row>) {
   const { cursor } = query();
@@ -108,6 +116,7 @@ export function PagedTable<Row extends object>(props: PagedProps<Row>) {
     <Loaded of={page}>
       {(data) => (
         <>
+          {LARGE_LISTS.has(props.url) && <FilterWarnings warnings={data.warnings} />}
           <Table
             {...props}
             rows={data[props.field] ?? []}

@@ -1,6 +1,7 @@
 /** This page lists and searches instances. */
 import { useEffect } from 'preact/hooks';
 import * as lists from '../../base/operate/list-filters.ts';
+import { isStepPath } from '../../base/operate/step-names.ts';
 import { get, path, type Query, withQuery } from '../api/client.ts';
 import { engineNowMs } from '../api/engine-time.ts';
 import { namesOf, useDiagram } from '../api/models.ts';
@@ -45,20 +46,14 @@ export function InstanceStatus({ status, incident }: Pick<Instance, 'status' | '
   return <Status value={status === 'running' ? 'stuck' : status} tone="bad" />;
 }
 
-const OWN_FILTERS = [
-  'value',
-  'variable',
-  'status',
-  'processId',
-  'elementId',
-  'createdAfter',
-  'createdBefore',
-];
+const OWN_FILTERS = ['value', 'variable', 'status', 'processId', 'createdAfter', 'createdBefore'];
 
 const UUID = /^[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}$/i;
 
 export function Instances() {
-  const { status = '', processId = '', from, to, deploymentId } = query();
+  const { status = '', processId = '', from, to, deploymentId, elementId } = query();
+  // A path names its flow, so it keeps its meaning for another process.
+  const path = isStepPath(elementId) ? elementId : null;
   const filter = filterOf(query());
   const processes = useApi<ProcessList>('/sutra/processes', 'never').data?.processes ?? [];
   const latestId = processes.find(({ id }) => id === processId)?.deploymentId;
@@ -89,7 +84,7 @@ export function Instances() {
             label="Process"
             value={processId}
             options={[...names]}
-            onChange={(value) => navigate(linkWith({ processId: value, elementId: null, ends: null }))}
+            onChange={(value) => navigate(linkWith({ processId: value, elementId: path, ends: null }))}
           />
           {diagram && latestId && <ElementFilters deploymentId={latestId} diagram={diagram} />}
           <Field
@@ -100,7 +95,10 @@ export function Instances() {
             initial={from}
           />
           <Field key={`to ${to ?? ''}`} label="Started before" name="to" type="datetime-local" initial={to} />
-          <MoreFilters list={lists.instances} except={diagram ? [...OWN_FILTERS, 'ends'] : OWN_FILTERS} />
+          <MoreFilters
+            list={lists.instances}
+            except={diagram ? [...OWN_FILTERS, 'elementId', 'ends'] : OWN_FILTERS}
+          />
         </Filters>
         <InstanceTable filter={filter} ticks={ticks} />
       </Card>
@@ -118,10 +116,7 @@ function ElementFilters({ deploymentId, diagram }: { deploymentId: string; diagr
       <Select
         label="At element"
         value={elementId}
-        options={optionsOf(
-          diagram.elements.map(({ id }) => id),
-          namesOf(diagram),
-        )}
+        options={optionsOf([...diagram.elements.map(({ id }) => id), elementId], namesOf(diagram))}
         onChange={(value) => navigate(linkWith({ elementId: value, ends: null }))}
       />
       <Select

@@ -1,3 +1,4 @@
+import { namesPosition, parseStepName } from '../../base/operate/step-names.ts';
 /**
  * Moves tokens on an operator's command, for cases that the model does not foresee, or to get past a failed element.
  *
@@ -10,6 +11,7 @@
 import { isActivity, type FlowNode } from '../../definitions/model/model.ts';
 import { endedRefusal, isEnded, refusal, run } from './apply-stimulus.ts';
 import { keepOtherFailures } from './barrier.ts';
+import { positionAt, tokensNamed } from './calls/find-steps.ts';
 import { confirmDoubt } from './calls/overtaken-calls.ts';
 import { DroppedUndoSteps } from './compensation/dropped-undo-steps.ts';
 import { keepRepeatedActivity, keepUnfinished } from './compensation/nested-compensation.ts';
@@ -145,12 +147,15 @@ function planOf(step: Step, move: Move, planned: readonly Planned[]): Planned | 
     const message = `token ${token.id} at ${token.elementId} is moved twice, or together with what it is inside`;
     return { code: 'SUTRA.CORE.MOVE_OVERLAP', message };
   }
-  return targetOf(step, token, move.to);
+  const to = parseStepName(move.to);
+  if (namesPosition(to, positionAt(token.scope, to.elementId))) return targetOf(step, token, to.elementId);
+  const message = `${move.to} is not in the scope of token ${token.id} at ${token.elementId}, which is ${nameOf(token.scope)}`;
+  return { code: 'SUTRA.CORE.MOVE_SCOPE_DIFFERS', message };
 }
 
 function tokenOf(step: Step, { from, tokenId }: Move): LiveToken | Obstacle {
   const { instanceId } = step.before;
-  const there = [...step.tokens.values()].filter(({ elementId }) => elementId === from);
+  const there = tokensNamed(step, from);
   if (tokenId !== null) {
     const token = there.find(({ id }) => id === tokenId);
     if (token === undefined) return missing(`instance ${instanceId} has no token ${tokenId} at ${from}`);

@@ -4,6 +4,7 @@ import type { Context } from '../../definitions/data/values/value.ts';
 import { stopsAtFailures } from '../../definitions/model/rules.ts';
 import { namesReadIn } from '../../definitions/model/variables/reads-and-writes.ts';
 import { expressionsIn } from '../../definitions/model/variables/variable-reads.ts';
+import { tokensNamed } from './calls/find-steps.ts';
 import { isStuck, undoScopeOf } from './compensation/undo-steps.ts';
 import { lookUp } from './data/scope-variables.ts';
 import { equalValues } from './data/value-equality.ts';
@@ -24,7 +25,7 @@ export function setCommandIn({ parent, tokens: [token] }: LiveScope, name: strin
 /** Lists the tokens at the element in any process, or only those that need a repair if there are such. @throws NeedsParts, NeedsRequests */
 export function tokensAt(step: Step, elementId: string): readonly LiveToken[] {
   step.requireParts();
-  const tokens = [...step.tokens.values()].filter((token) => token.elementId === elementId);
+  const tokens = tokensNamed(step, elementId);
   if (tokens.length <= 1) return tokens;
   const stuck = tokens.filter((token) => isStuck(step, token));
   return stuck.length > 0 ? stuck : tokens.filter(({ loop }) => loop === null || loop.active === 0);

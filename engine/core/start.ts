@@ -11,6 +11,7 @@ import {
 } from '../../definitions/model/model.ts';
 import { refusal, run, type StimulusOf } from './apply-stimulus.ts';
 import { checkedInputs, onlyInputs } from './calls/process-inputs.ts';
+import { withoutPaths } from './calls/start-paths.ts';
 import { evaluateAliases, registerAliases, registerBusinessKey, TIMER_ALIAS } from './data/aliases.ts';
 import { auditMessage, messageFacts } from './data/audit.ts';
 import { sourceOf } from './data/correlation.ts';
@@ -91,8 +92,9 @@ function positionRefusal(step: Step, result: AdvanceResult): AdvanceResult | nul
 }
 
 /** Starts an instance at the given elements. It gets the aliases of its usual start event, so that messages can still find it. */
-function beginAtPosition(step: Step, process: ProcessDefinition, position: Position): void {
+function beginAtPosition(step: Step, process: ProcessDefinition, given: Position): void {
   const { root } = step;
+  const position = withoutPaths(step, root, given);
   const starts = process.children
     .map((id) => root.graph.node(id))
     .filter(({ kind }) => kind === 'startEvent');

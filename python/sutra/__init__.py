@@ -18,6 +18,7 @@ from .errors import (
     StepFailedError,
     WithdrawnError,
 )
+from .instances import list_instances
 from .storable import replace_unstorable
 from .task import Context, Event, Handler, HandlerContext, Query, QueryHandler, Task, TaskResult, WorkerHandler
 from .transaction import TransactionClient
@@ -56,5 +57,6 @@ __all__ = [
     "WorkerHandler",
     "create_client",
     "create_worker",
+    "list_instances",
     "replace_unstorable",
 ]

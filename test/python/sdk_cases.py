@@ -306,6 +306,12 @@ class SdkTest(unittest.TestCase):
         self.assertEqual(self.client.find_instances("R/1", ended_after="2000-01-01T00:00:00Z")["instances"], [])
         with self.assertRaisesRegex(sutra.CallError, "no end"):
             self.client.find_instances("R/1", ends="nowhere")
+        [listed] = sutra.list_instances(self.client, ids=[instance_id], stuck=False, waits=True)["instances"]
+        step = f"review/{listed['waitsAt'][0][0]['elementId']}"
+        self.assertEqual(len(sutra.list_instances(self.client, key="R/1", element_id=step)["instances"]), 1)
+        self.assertEqual(sutra.list_instances(self.client, ids=[])["instances"], [])
+        with self.assertLogs("sutra", "WARNING"):
+            self.assertIn("nowhere", sutra.list_instances(self.client, element_id="nowhere")["warnings"][0])
         [task] = self.client.list_user_tasks(instance_id=instance_id, assigned=False)["userTasks"]
         self.assertEqual(self.client.get_user_task(task["id"])["elementId"], "approve")
         self.client.complete_user_task(task["id"], {"approved": True})

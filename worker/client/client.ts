@@ -32,6 +32,9 @@ interface PreparedMessage {
   readonly hasGeneratedKey: boolean;
 }
 
+/** The functions that take a client find its caller here. The symbol is global, because the test engine has its own copy of this class. */
+export const CALLER = Symbol.for('sutra.client.caller');
+
 /** Every method rejects with a `CallError` if the engine refuses the call, or does not answer within `retryFor`. */
 export class Client {
   readonly #caller: ClientCaller;
@@ -41,6 +44,7 @@ export class Client {
   constructor(options: ClientOptions) {
     this.#caller = new ClientCaller(options);
     this.#jobs = new JobSender(this.#caller);
+    Object.defineProperty(this, CALLER, { value: this.#caller });
   }
 
   /**

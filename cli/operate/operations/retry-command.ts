@@ -1,5 +1,6 @@
 /** `sutra instance retry` repeats the failed steps of instances, or the tasks and deliveries of stuck ones. */
 import { Option, type Command } from 'commander';
+import { isStepPath } from '../../../base/operate/step-names.ts';
 import { shellWord } from '../../../base/quote-text.ts';
 import { Refusal, type EngineClient } from '../../client/engine-client.ts';
 import { rowOf, type Row } from '../../client/row.ts';
@@ -8,7 +9,7 @@ import { inWords } from '../changes.ts';
 import { instanceColumns } from '../columns.ts';
 import { note } from '../command.ts';
 import { failedInstanceFilters, queryOf, type Filter } from '../filters.ts';
-import { instanceList, readRows } from '../pages.ts';
+import { incidentList, instanceList, readRows } from '../pages.ts';
 import type { ChangeCommand, ChangeOptions } from '../run-change.ts';
 
 /** The note on stuck instances looks at no more than this many. */
@@ -34,6 +35,7 @@ const retry: ChangeCommand = {
   idField: 'instanceId',
   send: (client, id, { reason }) =>
     client.post(`/admin/instances/${id}/retry`, reason === undefined ? undefined : { reason }),
+  prepare: (client, _ids, options) => withIncidentsAtPath(client, options),
   operation: ({ stuck }) => (stuck === true ? null : { action: 'retry' }),
   found: {
     route: instanceList,
@@ -55,7 +57,16 @@ export function retryCommand(): Command {
   return command.option('--reason <text>', 'the reason, which the history records');
 }
 
+/** An instance's row has only the bare id of its incident's step, so the list of incidents must say which ones a path means. */
+async function withIncidentsAtPath(client: EngineClient, options: ChangeOptions): Promise<ChangeOptions> {
+  const { failureElement: elementId, failureCode: code, tenant } = queryOf(failedInstanceFilters, options);
+  if (!isStepPath(elementId)) return options;
+  const { rows } = await readRows(client, incidentList, { elementId, code, tenant }, null);
+  return { ...options, idsAtPath: new Set(rows.map((row) => row['instanceId'])) };
+}
+
 function hasMatchingIncident(instance: Row, options: ChangeOptions): boolean {
+  if (options['idsAtPath'] instanceof Set) return options['idsAtPath'].has(instance['id']);
   const { code, elementId } = rowOf(instance, 'incident') ?? {};
   return (options['code'] ?? code) === code && (options['element'] ?? elementId) === elementId;
 }

@@ -7,6 +7,7 @@ import type { PackageModel } from '../../../definitions/model/package-model.ts';
  * E3 A migration renames the ends that its mapping names.
  */
 import { calledEndId, endsOf, type End } from '../../../definitions/package/ends.ts';
+import { mappedId } from '../../core/migration/element-map.ts';
 import type { AdvanceResult } from '../../core/state/effect.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { Stimulus } from '../../core/state/stimulus.ts';
@@ -59,7 +60,7 @@ function renamed(
 ): readonly string[] {
   const all = ends.map((id) => {
     const [elementId = id, calledId] = id.split('/').reverse();
-    const newId = Object.hasOwn(elements, elementId) ? elements[elementId] : undefined;
+    const newId = mappedId(elements, calledId ?? processId, elementId);
     if (newId === undefined || endIn(model, calledId ?? processId, newId) === undefined) return id;
     return calledId === undefined ? newId : calledEndId(calledId, newId);
   });

@@ -29,6 +29,7 @@ import type { AdvanceContext, Stimulus } from '../state/stimulus.ts';
 import { changedWaits } from './changed-waits.ts';
 import { checkCompensations } from './compensations.ts';
 import { carryEarlierDoubts } from './earlier-doubts.ts';
+import { withFlowNames } from './element-map.ts';
 import { planEvents, type AddedTrigger, type EventPlan } from './events.ts';
 import { keyPlaces } from './key-places.ts';
 import { KeyMigration } from './keys.ts';
@@ -65,11 +66,12 @@ export function migrate(
     reasons.add(null, null, `the instance is one of the deployment ${deploymentId} already`);
     return refused(step, deploymentId, reasons);
   }
-  const pairs = new ProcessPairs(step, deploymentId, elements);
+  const elementMap = withFlowNames(step, elements, reasons);
+  const pairs = new ProcessPairs(step, deploymentId, elementMap);
   checkScopes(step, pairs, reasons);
   const root = pairs.of(step.root);
   if (root === null) return refused(step, deploymentId, reasons);
-  pairs.checkEntries(elements, reasons);
+  pairs.checkEntries(elementMap, reasons);
   checkTokens(step, pairs, reasons);
   checkCompensations(step, pairs, reasons);
   if (!reasons.isEmpty()) return refused(step, deploymentId, reasons);

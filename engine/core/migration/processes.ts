@@ -1,3 +1,4 @@
+import { parseStepName } from '../../../base/operate/step-names.ts';
 /** Maps the elements of the old model to those of the new model, for the instance's process and the processes that it calls. */
 import type { FlowNode, ProcessDefinition } from '../../../definitions/model/model.ts';
 import { namedCallees } from '../compensation/called-versions.ts';
@@ -8,6 +9,7 @@ import { heldRecords } from '../state/long-lists.ts';
 import type { CompensationRecord, Snapshot } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import type { Stimulus } from '../state/stimulus.ts';
+import { mappedId } from './element-map.ts';
 import type { MigrationReasons } from './reasons.ts';
 
 type Elements = Extract<Stimulus, { readonly kind: 'migrate' }>['elements'];
@@ -43,7 +45,7 @@ export class ProcessPair {
   }
 
   #mapped(id: string): string | undefined {
-    return Object.hasOwn(this.#elements, id) ? this.#elements[id] : undefined;
+    return mappedId(this.#elements, this.from.process.id, id);
   }
 
   hasNodes(id: string, other: string): boolean {
@@ -112,13 +114,17 @@ export class ProcessPairs {
   /** Checks that each entry of the operator's element mapping names existing elements in at least one migrated process. */
   checkEntries(elements: Elements, reasons: MigrationReasons): void {
     const pairs = this.all;
-    for (const [id, other] of Object.entries(elements)) {
-      const known = pairs.filter(({ from: { process } }) => process.nodes.has(id) || process.flows.has(id));
+    for (const [key, other] of Object.entries(elements)) {
+      const id = parseStepName(key).elementId;
+      const known = pairs.filter(
+        ({ from: { process } }) =>
+          [id, `${process.id}/${id}`].includes(key) && (process.nodes.has(id) || process.flows.has(id)),
+      );
       if (known.length === 0) {
-        reasons.add(id, null, `${id} is mapped to ${other}, and the old model has no element ${id}`);
+        reasons.add(id, null, `${key} is mapped to ${other}, and the old model has no element ${key}`);
       } else if (!known.some((pair) => pair.hasNodes(id, other) || pair.hasFlows(id, other))) {
         const sort = known.some(({ from }) => from.process.nodes.has(id)) ? 'flow node' : 'sequence flow';
-        reasons.add(id, null, `${id} is mapped to ${other}, and the new model has no ${sort} ${other}`);
+        reasons.add(id, null, `${key} is mapped to ${other}, and the new model has no ${sort} ${other}`);
       }
     }
   }

@@ -10,6 +10,7 @@ import {
   type FlowNode,
   type SubProcess,
 } from '../../../definitions/model/model.ts';
+import { withoutPaths } from '../calls/start-paths.ts';
 import { takeInputs } from '../data/data-mappings.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { Graph } from '../state/graph.ts';
@@ -22,8 +23,9 @@ import { openEventSubProcess } from './interrupt.ts';
 import { hasOnlyEventSubProcesses } from './token-flow.ts';
 
 /** Starts a new process scope at the given elements instead of at its start event. @throws ElementFailure */
-export function beginProcessAt(step: Step, scope: LiveScope, position: Position): void {
+export function beginProcessAt(step: Step, scope: LiveScope, given: Position): void {
   const { graph } = scope;
+  const position = withoutPaths(step, scope, given);
   for (const id of position.calls?.keys() ?? []) {
     const node = graph.process.nodes.get(id);
     if (node?.kind !== 'callActivity' || !position.elementIds.includes(id))

@@ -6,14 +6,19 @@ import { returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { needsDecision } from '../outbox/doubt.ts';
 import { JOB_ELEMENT } from '../runs/jobs.ts';
-import { CREATED, whereFiltered, type FilterOf } from './filters.ts';
+import { bound, CREATED, whereFiltered, type FilterOf } from './filters.ts';
 import { readLargePage, runComposed, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
 import { among } from './walks.ts';
 
 export const INCIDENT_KINDS = lists.incidents.kind.type;
 
-export type IncidentFilter = Scoped & FilterOf<typeof lists.incidents>;
+export type IncidentFilter = Scoped &
+  FilterOf<typeof lists.incidents> & {
+    readonly ids?: readonly string[];
+    /** Adds `idempotencyKey` to each row. */
+    readonly withKeys?: boolean;
+  };
 
 export interface IncidentRow {
   readonly id: string;
@@ -30,6 +35,7 @@ export interface IncidentRow {
   readonly subjectId: string | null;
   /** The number of the interrupted call that the incident is about. */
   readonly callNumber: number | null;
+  readonly idempotencyKey?: string | null;
   readonly code: string;
   readonly message: string;
   readonly createdAt: Date;
@@ -40,6 +46,10 @@ const COLUMNS = `id, kind, tenant, module, process_id AS "processId", instance_i
   interrupted_call -> 'number' AS "callNumber",
   (SELECT business_key FROM instance WHERE id = incident.instance_id) AS "businessKey"`;
 
+const KEY_COLUMN = `COALESCE(interrupted_call ->> 'idempotencyKey',
+  (SELECT idempotency_key FROM external_task WHERE id = incident.subject_id),
+  (SELECT idempotency_key FROM outbox WHERE id = incident.subject_id)) AS "idempotencyKey"`;
+
 /** An incident's message is copied from its task, delivery or dead letter, so it is decrypted for that row's owner. */
 const openMessages = opening<IncidentRow>(
   (row) => (row.kind === 'dead-letter' ? row.tenant : (row.subjectId ?? row.instanceId ?? '')),
@@ -48,7 +58,7 @@ const openMessages = opening<IncidentRow>(
 
 function openIncidents(database: Database, filter: IncidentFilter): Knex.QueryBuilder {
   const builder = rowsInScope(database, 'incident', filter.scope).whereNull('resolved_at');
-  return whereFiltered(builder, filter, lists.incidents, CREATED);
+  return whereFiltered(builder, filter, lists.incidents, { ...CREATED, ids: bound('id = ANY (?::uuid[])') });
 }
 
 /** Lists open incidents, oldest first. Uses `incident_open` or `incident_instance`. An outage can leave very many open. */
@@ -60,7 +70,9 @@ export function listOpenIncidents(
   const query = {
     list: 'list_incidents',
     table: 'incident',
-    builder: openIncidents(database, filter).select(database.knex.raw(COLUMNS)),
+    builder: openIncidents(database, filter).select(
+      database.knex.raw(filter.withKeys === true ? `${COLUMNS}, ${KEY_COLUMN}` : COLUMNS),
+    ),
     isNarrow: typeof filter.instanceId === 'string',
     walks: [
       {

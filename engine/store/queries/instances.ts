@@ -1,6 +1,7 @@
 /** Reads instances for operators: lists, one whole instance, its journal and its open work. */
 import type { Knex } from 'knex';
 import * as lists from '../../../base/operate/list-filters.ts';
+import { isStepPath, parseStepName } from '../../../base/operate/step-names.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Database } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
@@ -133,12 +134,17 @@ const CONDITIONS: Conditions<InstanceFilter> = {
     'NOT EXISTS (SELECT FROM incident WHERE instance_id = instance.id AND resolved_at IS NULL OFFSET 0)',
   ),
   failureCode: bound(`instance.status = 'failed' AND failure_code = ?`),
-  failureElement: bound(`instance.status = 'failed' AND failure_element = ?`),
+  failureElement: (text) => [
+    `instance.status = 'failed' AND failure_element = ?`,
+    parseStepName(text).elementId,
+  ],
   idSuffix: indexedIdSuffix('instance'),
   ids: bound('instance.id = ANY(?::uuid[])'),
-  elementId: bound(
-    `instance.ended_at IS NULL AND ?::text = ANY(string_to_array(instance.active_elements, ' '))`,
-  ),
+  // The row does not name the calls around a step. So a path, here or in `failureElement`, only finds the candidates.
+  elementId: (text) =>
+    isStepPath(text)
+      ? ['instance.ended_at IS NULL']
+      : [`instance.ended_at IS NULL AND ?::text = ANY(string_to_array(instance.active_elements, ' '))`, text],
   key: (key) => [`instance.id = ANY(ARRAY(${IDS_BY_KEY}))`, key, key],
   aliasValue: (value, { aliasName: name, tenant, module }) => {
     // The primary key of the aliases begins with the tenant and the module.

@@ -2,6 +2,7 @@
 import type { z } from 'zod';
 import { EngineError } from '../../../base/engine-error.ts';
 import * as lists from '../../../base/operate/list-filters.ts';
+import { isStepPath } from '../../../base/operate/step-names.ts';
 import type { Scope } from '../../../engine/ports/scope.ts';
 import { listInstances, type InstanceSummary } from '../../../engine/store/queries/instances.ts';
 import type { PageRequest } from '../../../engine/store/queries/list.ts';
@@ -14,6 +15,8 @@ import type { Services } from '../services.ts';
 import { deploymentsWithin, searchList, type SearchedList, type SearchPage } from '../views/value-search.ts';
 import { resolveEnd } from './end-filter.ts';
 import * as q from './query-parameters.ts';
+import { instancesAt } from './steps/instances-at.ts';
+import { narrowPage } from './steps/narrow-page.ts';
 import { valueQueryOf } from './value-filter.ts';
 
 /** Each field is given as a string, as in a query. */
@@ -27,12 +30,24 @@ export type InstanceQuery = z.output<z.ZodObject<typeof instanceFilter>>;
  * @param ids only among these instances, which the same filter has found before
  * @throws EngineError SUTRA.HTTP.QUERY_INVALID, SUTRA.OPERATE.CURSOR_INVALID
  */
-export async function findInstances(
+export function findInstances(
+  services: Pick<Services, 'database' | 'deployments'>,
+  scope: Scope,
+  query: InstanceQuery,
+  page: PageRequest,
+  ids: readonly string[] | null = null,
+): Promise<SearchPage<InstanceSummary>> {
+  const read = (batch: PageRequest) => findCandidates(services, scope, query, batch, ids);
+  if (![query.elementId, query.failureElement].some(isStepPath)) return read(page);
+  return narrowPage(page, read, (rows) => instancesAt(services, query, rows));
+}
+
+async function findCandidates(
   services: Pick<Services, 'database' | 'deployments'>,
   scope: Scope,
   { variable, value, ends: end, ...same }: InstanceQuery,
   page: PageRequest,
-  ids: readonly string[] | null = null,
+  ids: readonly string[] | null,
 ): Promise<SearchPage<InstanceSummary>> {
   const { database } = services;
   requireWholeAlias(same.aliasName, same.aliasValue);

@@ -36,9 +36,11 @@ import * as q from '../query-parameters.ts';
 import { object } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
 import { requireCompensation } from '../routes/instances.ts';
+import { checkInstanceSteps } from '../steps/instances-at.ts';
 import { checkInstances } from './check.ts';
 import {
   grantOf,
+  hasStepPath,
   MAX_CHECKED,
   operationBody,
   ownerOf,
@@ -190,13 +192,19 @@ async function start(
 ): Promise<Answer> {
   const { action, json: request } = body;
   caller.authorize(grantOf(action));
-  const scope = reachOf(caller.scope(grantOf(action)), body);
-  if (body.dryRun) return dryRun(services, scope, body, signal);
+  const granted = caller.scope(grantOf(action));
+  const scope = reachOf(granted, body);
+  if (body.dryRun) return dryRun(services, granted, body, signal);
   const first = await selectInstances(services, scope, body, FROM_START);
+  const checked = await checkInstanceSteps(services, granted, body.filter, first.ids.length > 0);
   // Any replica may go on with the operation, and one of an earlier release cannot read these filters.
   if (body.filter.ids !== null || body.filter.idSuffix !== null)
     await services.database.transaction((transaction) =>
       requireFormat(transaction, 4, 'an operation that selects instances by their ids'),
+    );
+  if (hasStepPath(body))
+    await services.database.transaction((transaction) =>
+      requireFormat(transaction, 8, 'an operation that names a step by its path'),
     );
   if (body.useCurrent !== undefined)
     await services.database.transaction((transaction) =>
@@ -213,15 +221,16 @@ async function start(
   services.operations.wake();
   const begun = await viewOf({ caller, scope: null }, services, id);
   // A generated Java client reads this answer as that of a dry run, and throws without these fields.
-  return jsonAnswer(202, { ...begun, isDryRun: false, isCut: first.nextCursor !== null });
+  return jsonAnswer(202, { ...begun, ...checked, isDryRun: false, isCut: first.nextCursor !== null });
 }
 
 async function dryRun(
   services: Services,
-  scope: Scope,
+  granted: Scope,
   request: OperationRequest,
   signal: AbortSignal,
 ): Promise<Answer> {
+  const scope = reachOf(granted, request);
   // Only a dry turn can name the undo steps that a cancellation would leave.
   const { action, compensate, check = compensate === true ? MAX_CHECKED : 0 } = request;
   const timeLimit = (ms: number): (() => boolean) => {
@@ -241,6 +250,7 @@ async function dryRun(
     isDryRun: true,
     matched: counted.matched,
     isCut: counted.nextCursor !== null,
+    ...(await checkInstanceSteps(services, granted, request.filter, counted.matched > 0)),
     ...(check > 0 && { check: await checkInstances(services, request, sample, timeLimit(MAX_CHECK_MS)) }),
   });
 }

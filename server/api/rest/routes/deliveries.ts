@@ -7,6 +7,7 @@ import { jsonAnswer } from '../../http/answer.ts';
 import * as about from '../concerns.ts';
 import * as q from '../query-parameters.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
+import { listWorkAt } from '../steps/work-at.ts';
 
 const MAX_CHANNELS = 100;
 
@@ -21,11 +22,14 @@ export const deliveryRoutes: readonly RestRoute[] = [
     summary: 'Lists undelivered outgoing messages, oldest first, without their bodies.',
     query: { ...q.filters(lists.deliveries), ...q.largePaging() },
     answers: { 200: jsonDoc('A page of deliveries.', 'DeliveryPage') },
-    handle: async ({ query, scope }, { database, policies }) => {
+    handle: async ({ query, scope }, services) => {
+      const { database, policies } = services;
       const [filter, paging] = q.splitPage(query);
-      const page = await listDeliveries(database, { scope, ...filter }, paging);
-      const deliveries = await policies.withHolds(page.rows.map(withPublicKey));
-      return jsonAnswer(200, { deliveries, nextCursor: page.nextCursor });
+      const { rows, ...rest } = await listWorkAt(services, { scope, ...filter }, paging, (elementId, page) =>
+        listDeliveries(database, { scope, ...filter, elementId }, page),
+      );
+      const deliveries = await policies.withHolds(rows.map(withPublicKey));
+      return jsonAnswer(200, { deliveries, ...rest });
     },
   }),
   defineRoute({

@@ -10,6 +10,7 @@ import * as about from '../concerns.ts';
 import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
+import { listWorkAt } from '../steps/work-at.ts';
 
 export const externalTaskRoutes: readonly RestRoute[] = [
   defineRoute({
@@ -34,10 +35,12 @@ export const externalTaskRoutes: readonly RestRoute[] = [
     summary: 'Lists tasks, oldest first, without their bodies.',
     query: { ...q.filters(lists.tasks), ...q.largePaging() },
     answers: { 200: jsonDoc('A page of tasks.', 'TaskPage') },
-    handle: async ({ query, scope }, { database }) => {
+    handle: async ({ query, scope }, services) => {
       const [filter, paging] = q.splitPage(query);
-      const page = await listExternalTasks(database, { scope, ...filter }, paging);
-      return jsonAnswer(200, { tasks: page.rows.map(taskSummaryView), nextCursor: page.nextCursor });
+      const { rows, ...rest } = await listWorkAt(services, { scope, ...filter }, paging, (elementId, page) =>
+        listExternalTasks(services.database, { scope, ...filter, elementId }, page),
+      );
+      return jsonAnswer(200, { tasks: rows.map(taskSummaryView), ...rest });
     },
   }),
   defineRoute({

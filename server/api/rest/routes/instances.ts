@@ -35,6 +35,7 @@ import * as q from '../query-parameters.ts';
 import { commandOnce } from '../repeated-commands.ts';
 import { dryRun, object, reason, variables } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
+import { checkInstanceSteps } from '../steps/instances-at.ts';
 import { decisionsRoute } from './decisions.ts';
 import { historyRoute, instanceNotFound } from './history.ts';
 
@@ -109,7 +110,8 @@ export const instanceRoutes: readonly RestRoute[] = [
       const [filter, paging] = q.splitPage(query);
       const { rows, ...rest } = await findInstances(services, scope, filter, paging);
       const instances = await listedInstances(services, rows, waits === true);
-      return jsonAnswer(200, { instances, ...rest });
+      const checked = await checkInstanceSteps(services, scope, filter, rows.length > 0);
+      return jsonAnswer(200, { instances, ...rest, ...checked });
     },
   }),
   defineRoute({

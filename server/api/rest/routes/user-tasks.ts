@@ -2,8 +2,10 @@
 import { z } from 'zod';
 import { EngineError } from '../../../../base/engine-error.ts';
 import * as lists from '../../../../base/operate/list-filters.ts';
+import { isStepPath } from '../../../../base/operate/step-names.ts';
 import { isUserName, MAX_USER_NAME_LENGTH } from '../../../../definitions/model/user-task.ts';
 import { requiredBooleansOf } from '../../../../definitions/notations/forms/schema-form.ts';
+import type { PageRequest } from '../../../../engine/store/queries/list.ts';
 import {
   USER_TASK_ORDERS,
   type UserTaskFilter,
@@ -18,6 +20,7 @@ import * as q from '../query-parameters.ts';
 import { commandOnce } from '../repeated-commands.ts';
 import { object, orNull, text, variables } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
+import { listWorkAt } from '../steps/work-at.ts';
 import { valueQueryOf } from '../value-filter.ts';
 import { COMMAND_CODES, commandAnswer } from './instances.ts';
 
@@ -90,9 +93,13 @@ export const userTaskRoutes: readonly RestRoute[] = [
         isCompleted && order === null
           ? { order: 'ended', isReversed: true, ...paging }
           : { order: order ?? 'created', ...paging };
-      const { rows: found, ...rest } = await (wanted === null
-        ? tasks.list(filter, page)
-        : tasks.search(filter, wanted, page));
+      const list = (request: PageRequest) =>
+        listWorkAt(services, { scope: call.scope, ...same }, request, (elementId, batch) =>
+          wanted === null
+            ? tasks.list({ ...filter, elementId }, { ...page, ...batch })
+            : tasks.search({ ...filter, elementId }, wanted, { ...page, ...batch }),
+        );
+      const { rows: found, ...rest } = await list(paging);
       const userTasks = [];
       // The instances are read one at a time, so that the variables of a whole page are not in the heap together.
       for (const task of found)
@@ -100,7 +107,12 @@ export const userTaskRoutes: readonly RestRoute[] = [
           ...taskView(task),
           ...(withSummaries === true && { summary: await tasks.summary(task) }),
         });
-      const counted = withCount === true && (await tasks.countListed(filter, wanted, page));
+      const count = async (): Promise<object> => {
+        if (!isStepPath(same.elementId)) return tasks.countListed(filter, wanted, page);
+        const { rows, nextCursor } = await list({ limit: MAX_COUNTED, cursor: null });
+        return { count: rows.length, isCountCut: nextCursor !== null };
+      };
+      const counted = withCount === true && (await count());
       return jsonAnswer(200, { userTasks, ...rest, ...counted });
     },
   }),

@@ -10,6 +10,7 @@ import {
   orNull,
   page,
   schemaRef,
+  stepWarnings,
   text,
   uuid,
   type Schema,
@@ -71,7 +72,7 @@ export const deliverySchemas: Readonly<Record<string, Schema>> = {
     ...doubt,
     createdAt: instant,
   }),
-  DeliveryPage: page('deliveries', 'Delivery'),
+  DeliveryPage: page('deliveries', 'Delivery', stepWarnings),
   FailingChannelList: object({
     channels: listOf(
       object({

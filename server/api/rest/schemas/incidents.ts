@@ -10,6 +10,7 @@ import {
   orNull,
   page,
   schemaRef,
+  stepWarnings,
   text,
   uuid,
   type Schema,
@@ -37,7 +38,7 @@ export const incidentSchemas: Readonly<Record<string, Schema>> = {
     message: text,
     createdAt: instant,
   }),
-  IncidentPage: page('incidents', 'Incident'),
+  IncidentPage: page('incidents', 'Incident', stepWarnings),
   IncidentGroup: object({
     kind: oneOf(INCIDENT_KINDS),
     code: text,
@@ -49,5 +50,6 @@ export const incidentSchemas: Readonly<Record<string, Schema>> = {
     groups: listOf(schemaRef('IncidentGroup')),
     incidentCount: { ...count, description: 'Of all that the filters find.' },
     isCut: { ...flag, description: 'There are more groups than these.' },
+    ...stepWarnings,
   }),
 };

@@ -26,6 +26,7 @@ import {
   schemaRef,
   searchedPage,
   stringMap,
+  stepWarnings,
   text,
   unionTag,
   uuid,
@@ -210,7 +211,7 @@ const instances: Readonly<Record<string, Schema>> = {
         'Up to ten innermost elements with a token, each after the call activities that lead to it.',
     },
   }),
-  InstancePage: searchedPage('instances', 'Instance'),
+  InstancePage: searchedPage('instances', 'Instance', stepWarnings),
   InstanceDetail: object({
     ...instanceFields,
     version: { ...orNull(text), description: 'Of its package. Null: this replica cannot read it.' },
@@ -436,7 +437,7 @@ const taskFields: Readonly<Record<string, Schema>> = {
 
 const tasks: Readonly<Record<string, Schema>> = {
   Task: object(taskFields),
-  TaskPage: page('tasks', 'Task'),
+  TaskPage: page('tasks', 'Task', stepWarnings),
   TaskDetail: object({
     ...taskFields,
     headers: stringMap,

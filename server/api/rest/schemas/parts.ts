@@ -53,9 +53,16 @@ export function optional(properties: Readonly<Record<string, Schema>>): Readonly
   );
 }
 
-export function page(field: string, item: string): Schema {
-  return object({ [field]: listOf(schemaRef(item)), nextCursor: orNull(text) });
+export function page(field: string, item: string, more: Readonly<Record<string, Schema>> = {}): Schema {
+  return object({ [field]: listOf(schemaRef(item)), nextCursor: orNull(text), ...more });
 }
+
+export const stepWarnings = {
+  'warnings?': {
+    ...listOf(text),
+    description: "They say why the filter's step may select less than was meant.",
+  },
+};
 
 /** A page of a list that can be searched by value. */
 export function searchedPage(

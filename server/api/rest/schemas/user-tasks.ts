@@ -8,6 +8,7 @@ import {
   oneOf,
   orNull,
   searchedPage,
+  stepWarnings,
   text,
   uuid,
   type Schema,
@@ -46,6 +47,7 @@ const task = {
 export const userTaskSchemas: Readonly<Record<string, Schema>> = {
   UserTask: object({ ...task, 'completedBy?': orNull(text), 'completedAt?': instant }),
   UserTaskPage: searchedPage('userTasks', 'UserTask', {
+    ...stepWarnings,
     'count?': count,
     'isCountCut?': { ...flag, description: 'Counting has stopped early, so there may be more.' },
   }),

@@ -1,0 +1,72 @@
+"""Lists instances. This is a function, because a subclass of `Client` may have a method of the same name."""
+
+import json
+from collections.abc import Sequence
+from typing import Literal
+from urllib.parse import urlencode
+
+from ._engine import Json, present
+from ._log import warn_once
+from .client import Client
+
+
+def list_instances(
+    client: Client,
+    *,
+    element_id: str | None = None,
+    process_id: str | None = None,
+    status: Literal["running", "failed", "completed", "terminated"] | None = None,
+    stuck: bool | None = None,
+    failure_code: str | None = None,
+    failure_element: str | None = None,
+    deployment_id: str | None = None,
+    created_after: str | None = None,
+    created_before: str | None = None,
+    ends: str | None = None,
+    ended_after: str | None = None,
+    key: str | None = None,
+    alias_name: str | None = None,
+    alias_value: str | None = None,
+    ids: Sequence[str] | None = None,
+    id_suffix: str | None = None,
+    variable: str | None = None,
+    value: str | None = None,
+    tenant: str | None = None,
+    module: str | None = None,
+    waits: bool | None = None,
+    partial: bool | None = None,
+    limit: int | None = None,
+    cursor: str | None = None,
+) -> Json:
+    """Returns a page, newest first: `instances`, `nextCursor`, and any `warnings`, which it also logs.
+
+    A page may be short or empty, and only a `nextCursor` of None ends the list.
+    """
+    if ids is not None and len(ids) == 0:
+        return {"instances": [], "nextCursor": None}
+    query = present(
+        elementId=element_id,
+        processId=process_id,
+        status=status,
+        failureCode=failure_code,
+        failureElement=failure_element,
+        deploymentId=deployment_id,
+        createdAfter=created_after,
+        createdBefore=created_before,
+        ends=ends,
+        endedAfter=ended_after,
+        key=key,
+        aliasName=alias_name,
+        aliasValue=alias_value,
+        ids=ids and ",".join(ids),
+        idSuffix=id_suffix,
+        variable=variable,
+        value=value,
+        limit=limit,
+        cursor=cursor,
+    )
+    flags = {name: json.dumps(flag) for name, flag in present(stuck=stuck, waits=waits, partial=partial).items()}
+    page = client._json(f"/sutra/instances?{urlencode(query | flags | client._place(tenant, module))}")
+    for warning in page.get("warnings", ()):
+        warn_once(warning)
+    return page
