@@ -66,12 +66,11 @@ export function migrate(
     reasons.add(null, null, `the instance is one of the deployment ${deploymentId} already`);
     return refused(step, deploymentId, reasons);
   }
-  const elementMap = withFlowNames(step, elements, reasons);
-  const pairs = new ProcessPairs(step, deploymentId, elementMap);
+  const pairs = new ProcessPairs(step, deploymentId, withFlowNames(step, elements, reasons));
   checkScopes(step, pairs, reasons);
   const root = pairs.of(step.root);
   if (root === null) return refused(step, deploymentId, reasons);
-  pairs.checkEntries(elementMap, reasons);
+  pairs.checkEntries(reasons);
   checkTokens(step, pairs, reasons);
   checkCompensations(step, pairs, reasons);
   if (!reasons.isEmpty()) return refused(step, deploymentId, reasons);

@@ -62,6 +62,7 @@ export class ProcessPairs {
   /** This deployment has the new model. */
   readonly deploymentId: string;
   readonly #fromDeploymentId: string;
+  readonly #elements: Elements;
   readonly #pairs = new Map<string, ProcessPair>();
 
   /** Pairs the running processes and those that call activities name, so that `elements` may map the elements of both. */
@@ -69,6 +70,7 @@ export class ProcessPairs {
     const { calls, deploymentId: fromDeploymentId } = step.context;
     this.deploymentId = deploymentId;
     this.#fromDeploymentId = fromDeploymentId;
+    this.#elements = elements;
     const old = [...step.scopes.values()].filter((scope) => this.isOfOld(scope));
     const pending = old.map(({ graph }) => graph.process);
     for (const { deploymentId: ownId, processId } of endedFlowsOf(step.before)) {
@@ -112,9 +114,9 @@ export class ProcessPairs {
   }
 
   /** Checks that each entry of the operator's element mapping names existing elements in at least one migrated process. */
-  checkEntries(elements: Elements, reasons: MigrationReasons): void {
+  checkEntries(reasons: MigrationReasons): void {
     const pairs = this.all;
-    for (const [key, other] of Object.entries(elements)) {
+    for (const [key, other] of Object.entries(this.#elements)) {
       const id = parseStepName(key).elementId;
       const known = pairs.filter(
         ({ from: { process } }) =>

@@ -72,7 +72,10 @@ for (const target of anyDatabase())
       assert.deepEqual(await at(/\w+( > \w+)+/.exec(stdout)[0]), [deep]);
       for (const name of ['auditing > check', '/check', 'review/', '>', 'a/order/check']) {
         assert.deepEqual(await at(name), []);
-        assert.match(await warning(name), name.startsWith('auditing') ? /write "audit\/check"/ : /in no deployed process/);
+        assert.match(
+          await warning(name),
+          name.startsWith('auditing') ? /write "audit\/check"/ : /in no deployed process/,
+        );
         assert.match((await startAt([name])).detail, /is no step of order/);
       }
       assert.match((await startAt(['review/check'])).detail, /"first > check" or "second > check"/);
@@ -111,7 +114,7 @@ for (const target of anyDatabase())
 
     it('finds the last run of a wide loop', async () => {
       const choice = `{ choose: [{ when: "=n = 210", steps: [{ flow: review }] }] }, ${ask('pack')}`;
-      const order = `{ for-each: n, in: "=for i in 1..210 return i", concurrency: all, steps: [${choice}] }`;
+      const order = `{ for-each: n, in: "=for i in 1..210 return i", steps: [${choice}] }`;
       const { start, at, warning } = await shop('wide', { order, review: ask('check') });
       const id = await start();
       await engine.until(id, ({ parts }) => parts.open === 210);

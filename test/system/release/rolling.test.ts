@@ -134,6 +134,19 @@ function whileBothRun(target, release) {
       assert.equal(await replicas.format(), release.format);
     });
 
+  if (release.format === 7)
+    it("finds the release's instance by a step's path, and stores no operation with one", async () => {
+      const [onNew, onOld] = clientsOf('paths');
+      await onNew.deploy({
+        ...packageOf({ name: 'paths', steps: ' [{ flow: inner }]' }),
+        'flows/inner.yaml': 'steps: [{ call: paths, id: check }]',
+      });
+      await onOld.start();
+      const request = { action: 'cancel', filter: { elementId: 'inner/check' } };
+      assert.equal((await onNew.post('/sutra/operations', { ...request, dryRun: true })).matched, 1);
+      await assert.rejects(onNew.post('/sutra/operations', request), new RegExp(STILL_RUNNING));
+    });
+
   if ([3, 4].includes(release.format))
     it('erases to the end without storing it, and warns if the release has kept no hash of a key', async () => {
       const [onNew, onOld] = clientsOf('keys');

@@ -9,11 +9,11 @@ import {
   parseStepName,
 } from '../../../../base/operate/step-names.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
+import { callsOf } from '../../../../definitions/package/calls.ts';
 import { findSteps, type FoundSteps } from '../../../../engine/core/calls/find-steps.ts';
 import { isInScope, type Scope } from '../../../../engine/ports/scope.ts';
 import { JOB_ELEMENT } from '../../../../engine/store/runs/jobs.ts';
 import type { Services } from '../../services.ts';
-import { callsOf } from '../../../../definitions/package/calls.ts';
 
 export interface StepFilter {
   readonly elementId: string | null;
@@ -61,9 +61,9 @@ export async function checkStepName(
     const { positions, isIncomplete } = findIn(models, text);
     const found = { positions, isIncomplete: isIncomplete || draining.length > MAX_DRAINING_VERSIONS };
     warning = warningOf(models, found, { ...filter, elementId: text }, use);
-    if (warning === null) return [];
+    if (warning === null) break;
   }
-  return [`the step ${JSON.stringify(text)} ${warning}`];
+  return warning === null ? [] : [`the step ${JSON.stringify(text)} ${warning}`];
 }
 
 function findIn(models: Models, text: string): FoundSteps {
@@ -94,7 +94,9 @@ function warningOf(
   requireOneMeaning(text, meant);
   if (meant.length === 0) {
     const doubt = isIncomplete ? ', but not every called flow or older version could be checked' : '';
-    return hasMatches ? null : `is in no deployed process that you may read and the other filters match${doubt}`;
+    return hasMatches
+      ? null
+      : `is in no deployed process that you may read and the other filters match${doubt}`;
   }
   const names = choicesText(meant.map(flowNameOf));
   if (kind === 'work') {
@@ -111,7 +113,8 @@ function warningOf(
       : `is in a called flow, which runs in its caller's instance: write ${names}, and filter by the caller`;
   if (kind === 'failure' || isStepPath(text)) return null;
   const own = fromTop.filter(({ length }) => length === 1);
-  if (own.length === 0) return `is only in a called flow, and a bare name does not look into calls: write ${names}`;
+  if (own.length === 0)
+    return `is only in a called flow, and a bare name does not look into calls: write ${names}`;
   const isInLoop = own.flat().some((step) => isInParallelLoop(models, step));
   return isInLoop ? `is inside a parallel loop, where a bare name can miss instances: write ${names}` : null;
 }
@@ -123,7 +126,8 @@ function calledIn(models: Models): (step: Position[number]) => boolean {
     for (const process of processes.values())
       for (const { kind, id } of callsOf(process))
         if (kind === 'process' && id !== null && id !== process.id) called.add(`${identity.tenant} ${id}`);
-  return ({ deploymentId, processId }) => called.has(`${models.get(deploymentId)?.identity.tenant ?? ''} ${processId}`);
+  return ({ deploymentId, processId }) =>
+    called.has(`${models.get(deploymentId)?.identity.tenant ?? ''} ${processId}`);
 }
 
 /** The runs of such a loop may be stored as parts, and the instance's row then names only the loop. */
