@@ -140,7 +140,7 @@ export function resolutionRefusal(step: Step, stimulus: Stimulus): AdvanceResult
   );
 }
 
-/** A request from before a migration follows the rule for a class of statuses, which must not end a doubt that its call now heeds. */
+/** An attempt that was in flight during a migration still follows the rule for a class of statuses, which must not end its doubt. */
 export function doubtRefusal(step: Step, stimulus: Stimulus): AdvanceResult | null {
   if (stimulus.kind !== 'message' && stimulus.kind !== 'callError') return null;
   const { key, isInDoubt } = stimulus;

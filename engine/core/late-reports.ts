@@ -62,7 +62,7 @@ function checkRequest(step: Step, call: InterruptedCall, stimulus: Stimulus): vo
   const failure = stimulus.kind === 'callFailed' ? stimulus : null;
   const request = requestOf(step, call.idempotencyKey) ?? { busyUntilMs: null, isInDoubt: true };
   if (failure !== null || request.busyUntilMs === null) {
-    // The delivery does not heed doubt if only a caller or a migration has made its call do so.
+    // An attempt that was in flight during a migration has ended under terms that store no doubt for a saga.
     const mayHaveWorked = failure === null ? request.mayHaveArrived : failure.isInDoubt;
     const isInDoubt = request.isInDoubt || (mayHaveWorked === true && step.callsInDoubt.has(call.id));
     const doubt = failure?.doubt ?? request.doubt ?? null;

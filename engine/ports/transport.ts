@@ -84,7 +84,7 @@ export interface Probe {
   readonly delayMs: number | null;
 }
 
-/** The rules that a request over HTTP is stored with. Later deployments do not change them. */
+/** The rules that a request over HTTP is stored with. Only a migration of its instance can tighten them. */
 export interface DeliveryTerms {
   /** The request has no effect, so it is never in doubt. */
   readonly isReadOnly?: true;

@@ -61,14 +61,15 @@ export interface GivingUp {
 
 export const OUTCOME_UNKNOWN = 'SUTRA.OUTBOX.OUTCOME_UNKNOWN';
 const LOST = 'its outcome was lost, as when a replica is killed';
+const UNJUDGED = `${LOST}, or it failed in doubt before a migration`;
 
 /** Returns the result of a claim that must send no request, or null if it may send one. */
 export function withheldResultOf(delivery: Delivery): DeliveryFailure | null {
   const { attempt, retry, terms, doubtMs = null } = delivery;
   const withheld = { kind: 'retry', retryAfterMs: null, isWithheld: true } as const;
-  const isSpent = attempt > (retry?.maxAttempts ?? Infinity);
-  if (isSpent || (terms?.isOnce === true && doubtMs !== null))
-    return { ...withheld, error: LOST, mayHaveArrived: true };
+  if (attempt > (retry?.maxAttempts ?? Infinity)) return { ...withheld, error: LOST, mayHaveArrived: true };
+  if (terms?.isOnce === true && doubtMs !== null)
+    return { ...withheld, error: UNJUDGED, mayHaveArrived: true };
   if (doubtMs === null || doubtMs < (terms?.keyLifetimeMs ?? Infinity)) return null;
   const lifetime = formatDuration(terms?.keyLifetimeMs ?? 0);
   const error = `an attempt may have had its effect, and the key-lifetime of ${lifetime} has passed since, so a retry may do the work again`;

@@ -61,6 +61,10 @@ export interface InstanceOrigin {
 
 export type DatedOrigin = InstanceOrigin & Pick<LockedInstance, 'createdAtMs' | 'sortId' | 'lastTurnAtMs'>;
 
+type CallEffect = Extract<
+  Effect,
+  { readonly kind: 'callWithdrawn' | 'callInterrupted' | 'callIncident' | 'callMigrated' | 'callGuarded' }
+>;
 type MigratedCallEffect = Extract<Effect, { readonly kind: 'callMigrated' }>;
 
 export class InstanceWork {
@@ -85,6 +89,8 @@ export class InstanceWork {
   block: Extract<Effect, { readonly kind: 'blocked' }> | null = null;
   /** Earlier commits sent these calls, whose rows move to another deployment with the instance. The keys are idempotency keys. */
   migratedCalls: Map<string, MigratedCallEffect> | null = null;
+  /** The idempotency keys of the calls that a migration has made heed doubt. */
+  guardedKeys: string[] | null = null;
   timersSet: Map<number, { elementId: string; dueAtMs: number; partId: number | null }> | null = null;
   timersCleared: Set<number> | null = null;
   readonly aliases: AliasEffect[] = [];
@@ -203,16 +209,14 @@ export class InstanceWork {
         this.sends.push(effect);
         return;
       case 'callWithdrawn':
-        this.#withdrawCall(effect.idempotencyKey, entries);
-        return;
       case 'callInterrupted':
-        (this.interruptedKeys ??= new Map()).set(effect.idempotencyKey, effect.waitId);
+      case 'callIncident':
+      case 'callMigrated':
+      case 'callGuarded':
+        this.#changeCall(effect, entries);
         return;
       case 'userTaskDone':
         (this.completedUserTasks ??= []).push(effect);
-        return;
-      case 'callIncident':
-        (this.callIncidents ??= new Map()).set(effect.call.idempotencyKey, effect);
         return;
       case 'blocked':
         this.block = effect;
@@ -237,9 +241,6 @@ export class InstanceWork {
       case 'calledInstance':
         this.#noteCalled(effect);
         return;
-      case 'callMigrated':
-        this.#migrateCall(effect);
-        return;
       case 'signalThrown':
         this.signals.push(effect);
         return;
@@ -254,6 +255,26 @@ export class InstanceWork {
       case 'history':
       case 'warning':
         this.#record(effect, entries);
+        return;
+    }
+  }
+
+  #changeCall(effect: CallEffect, entries: JournalEntry[]): void {
+    switch (effect.kind) {
+      case 'callWithdrawn':
+        this.#withdrawCall(effect.idempotencyKey, entries);
+        return;
+      case 'callInterrupted':
+        (this.interruptedKeys ??= new Map()).set(effect.idempotencyKey, effect.waitId);
+        return;
+      case 'callIncident':
+        (this.callIncidents ??= new Map()).set(effect.call.idempotencyKey, effect);
+        return;
+      case 'callMigrated':
+        this.#migrateCall(effect);
+        return;
+      case 'callGuarded':
+        (this.guardedKeys ??= []).push(effect.idempotencyKey);
         return;
     }
   }

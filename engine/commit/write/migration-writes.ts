@@ -1,4 +1,5 @@
 /** A batch's writes for migrated instances, apart from the instance rows themselves. */
+import { DEFAULT_KEY_LIFETIME_MS } from '../../../definitions/model/connector.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import {
@@ -9,6 +10,7 @@ import {
   moveInstanceIncidents,
   type MigratedCall,
 } from '../../store/instances/migrated-instances.ts';
+import { adoptChannelTerms, guardDeliveries } from '../../store/outbox/stricter-terms.ts';
 import type { InstanceWork } from '../../turns/instance-work.ts';
 import { terminalPolicyOf } from './outbox-row.ts';
 
@@ -26,16 +28,13 @@ export function writeMigrations(
   works: readonly InstanceWork[],
   models: ReadonlyMap<string, PackageModel>,
 ): MigrationWrites {
-  const bringing = works.filter(bringsSecrets);
-  if (
-    bringing.length === 0 &&
-    works.every((work) => work.migratedCalls === null && work.readSnapshot?.status !== 'failed')
-  )
-    return NONE;
+  const migrated = works.filter(isMigrated);
+  if (migrated.length === 0 && works.every((work) => work.readSnapshot?.status !== 'failed')) return NONE;
+  const bringing = migrated.filter(bringsSecrets);
   // An ended instance has no calls to migrate, because they were withdrawn.
   const calls = works.flatMap((work) => migratedCalls(work, models));
   const failures = works.flatMap(movedFailure);
-  const writes: Promise<unknown>[] = [];
+  const writes = tightenTerms(runner, migrated, models);
   let { fetchable } = NONE;
   if (calls.length > 0) {
     writes.push(migrateOutboxRows(runner, calls));
@@ -56,10 +55,32 @@ export function writeMigrations(
   return { writes, fetchable };
 }
 
-function bringsSecrets({ readSnapshot, snapshot }: InstanceWork): boolean {
-  if (readSnapshot === null || snapshot === null || readSnapshot.deploymentId === snapshot.deploymentId)
-    return false;
-  return (snapshot.formerNames ?? snapshot.quotedValues) !== undefined;
+function isMigrated({ readSnapshot, origin, migratedCalls: calls, guardedKeys }: InstanceWork): boolean {
+  // An instance that migrates twice in one batch may be back at its first deployment.
+  if (calls !== null || guardedKeys !== null) return true;
+  return readSnapshot !== null && readSnapshot.deploymentId !== origin.deploymentId;
+}
+
+function bringsSecrets({ snapshot }: InstanceWork): boolean {
+  return (snapshot?.formerNames ?? snapshot?.quotedValues) !== undefined;
+}
+
+function tightenTerms(
+  runner: StatementRunner,
+  works: readonly InstanceWork[],
+  models: ReadonlyMap<string, PackageModel>,
+): Promise<unknown>[] {
+  const terms = works.flatMap(({ origin: { id: instanceId, module, deploymentId } }) =>
+    [...(models.get(deploymentId)?.channels.values() ?? [])]
+      .filter(({ effect, keyLifetimeMs }) => effect === 'once' || keyLifetimeMs !== undefined)
+      .map(({ name, keyLifetimeMs = null }) => ({ instanceId, module, channel: name, keyLifetimeMs })),
+  );
+  const keys = works.flatMap(({ guardedKeys }) => guardedKeys ?? []);
+  const instanceIds = works.map(({ origin }) => origin.id);
+  const writes: Promise<unknown>[] = [];
+  if (terms.length > 0) writes.push(adoptChannelTerms(runner, terms));
+  if (keys.length > 0) writes.push(guardDeliveries(runner, instanceIds, keys, DEFAULT_KEY_LIFETIME_MS));
+  return writes;
 }
 
 function migratedCalls(work: InstanceWork, models: ReadonlyMap<string, PackageModel>): MigratedCall[] {

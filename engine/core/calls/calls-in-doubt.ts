@@ -2,7 +2,8 @@
  * Remembers the calls that have ended while their request over HTTP was in doubt, and holds back what could repeat their work.
  *
  * D1 The engine cannot tell a repetition from other work. So it holds every request on the call's channel, and an
- *    identical request on any other channel.
+ *    identical request on any other channel. A version that lacks the call's step may do its work on any channel, so all
+ *    requests of that version are held.
  * D2 Another item of a parallel loop and another undo handler are other work, unless they make the very same request.
  *    A loop that takes its items one by one may try one thing in several ways, so its next item is held.
  * D3 The doubt ends when a person retries or moves the step that it holds, or when a saga finds the call failed or undoes it.
@@ -144,13 +145,13 @@ export class CallsInDoubt {
     return attempt > 1 && this.all.some(({ id }) => id === 0);
   }
 
-  add({ id: tokenId, scope }: LiveToken, wait: WaitOf<'call'>): void {
+  add(context: AdvanceContext, { id: tokenId, scope }: LiveToken, wait: WaitOf<'call'>): void {
     const { id, elementId, idempotencyKey, requestChannel: channel, digest = '' } = wait;
     const isFull = this.all.length >= MAX_CALLS;
     if (isFull && this.all.some((call) => call.channel === channel && call.runs.length === 0)) return;
     const [processId, runs] = [scope.graph.process.id, isFull ? [] : runsAround(scope)];
     const call = { id: isFull ? null : id, tokenId, processId, elementId, channel, idempotencyKey };
-    this.all = [...this.all, { ...call, digest, runs }];
+    this.all = [...this.all, { ...call, ...moduleOf(context, scope.deploymentId), digest, runs }];
   }
 
   /** @throws ElementFailure if the token's request could repeat a call in doubt */
@@ -166,7 +167,8 @@ export class CallsInDoubt {
       call.digest !== digest && areOtherRuns(runs, call.runs);
     const isAlike = (call: CallInDoubt): boolean =>
       digests.includes(call.digest) ||
-      [call.channel, currentChannelOf(context, token.scope, call)].includes(request.channel);
+      [call.channel, currentChannelOf(context, token.scope, call)].includes(request.channel) ||
+      hasLostStep(context, token.scope, call);
     const repeated = this.all.filter((call) => isAlike(call) && !isOtherWork(call));
     if (repeated.length === 0) return;
     // A person sees only the first failure, so a call stays with the first token that it holds.
@@ -220,6 +222,19 @@ function currentChannelOf(
 ): string | null {
   const process = processId === graph.process.id ? graph.process : calls?.get(deploymentId, processId);
   return channelOf(process?.nodes.get(elementId));
+}
+
+/** Whether the scope or a caller runs a version of the call's package in which its step is gone, or makes no call. */
+function hasLostStep(context: AdvanceContext, scope: LiveScope | null, call: CallInDoubt): boolean {
+  if (scope === null || call.module === undefined) return false;
+  return moduleOf(context, scope.deploymentId).module === call.module
+    ? currentChannelOf(context, scope, call) === null
+    : hasLostStep(context, scope.parent, call);
+}
+
+export function moduleOf({ calls }: AdvanceContext, deploymentId: string): Pick<CallInDoubt, 'module'> {
+  const model = calls?.packageOf?.(deploymentId);
+  return model === undefined ? {} : { module: model.identity.module };
 }
 
 /** Lists the undo handler and the items of parallel loops that the scope works on (D2). */

@@ -3,8 +3,8 @@
  *
  * O1 Branches that begin together are different work. Only an event, such as a timer, can make a path react to a call
  *    that does not end. So a call counts once an event has come while it waits. It is then called overtaken.
- * O2 It is in doubt if an attempt has failed in doubt. A healthy request is so only once a timer has fired, and only if that
- *    timer watches it or the new request is the same.
+ * O2 An overtaken call is in doubt if one of its attempts has failed in doubt. If its request is only in flight or accepted, a
+ *    timer must have fired too: one around the call, or any timer if the new request is the same.
  * O3 The items of a loop that run side by side are different work.
  * O4 A parallel loop stores each run as a separate part, which most turns do not load. A request loads them only while they
  *    may have an overtaken call on its channel or to its host.

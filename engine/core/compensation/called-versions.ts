@@ -29,12 +29,18 @@ export function calledVersions(
   };
   const own = versionIn(callerDeploymentId);
   if (binding === 'caller' && own.length > 0) return { versions: own, isIncomplete: false };
-  const calledIds = context.calledDeployments === undefined ? [] : context.calledDeployments();
-  if (calledIds === undefined) throw new NeedsCalledDeployments();
+  const calledIds = calledDeploymentsOf(context);
   return {
     versions: [rootDeploymentId, ...calledIds].flatMap(versionIn),
     isIncomplete: calledIds.some((id) => context.calls?.packageOf?.(id) === undefined),
   };
+}
+
+/** @throws NeedsCalledDeployments */
+export function calledDeploymentsOf(context: AdvanceContext): readonly string[] {
+  const ids = context.calledDeployments === undefined ? [] : context.calledDeployments();
+  if (ids === undefined) throw new NeedsCalledDeployments();
+  return ids;
 }
 
 /** Whether a history tells the same about the undo steps of two versions of a process. Their data may differ. */

@@ -3,16 +3,15 @@
  * how their requests fared, so each call counts unless the history shows its response.
  */
 import { READING_METHODS, type Connector } from '../../../definitions/model/connector.ts';
-import type { FlowNode } from '../../../definitions/model/model.ts';
 import type { ChannelDefinition } from '../../../definitions/model/package-model.ts';
 import { http, transportKindOf } from '../../../definitions/notations/channels/transports.ts';
 import { channelOf } from '../calls/call-target.ts';
-import { MAX_NAMED_KEYS, unknownDigestOf } from '../calls/calls-in-doubt.ts';
+import { MAX_NAMED_KEYS, moduleOf, unknownDigestOf } from '../calls/calls-in-doubt.ts';
+import { calledDeploymentsOf } from '../compensation/called-versions.ts';
 import { ReachedProcesses } from '../compensation/reached-processes.ts';
 import { publicKeyOf } from '../keys/public-key.ts';
 import { graphOf } from '../state/graph.ts';
-import { NeedsCalledDeployments } from '../state/incomplete.ts';
-import type { CallInDoubt } from '../state/snapshot.ts';
+import type { CallInDoubt, WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import type { ProcessPair, ProcessPairs } from './processes.ts';
 import { historyOf } from './read-history.ts';
@@ -20,12 +19,19 @@ import type { MigrationWarning } from './reasons.ts';
 import { errorOf, type CallsOfElement } from './unanswered-calls.ts';
 
 type Statuses = Connector['statuses'];
-type ChannelLookup = (processId: string, name: string) => ChannelDefinition | undefined;
 
-interface EndedCalls {
+/** The calls that still wait, by their public keys, each with the outcome that a failed instance has kept for it. */
+type WaitingCalls = ReadonlyMap<string, WaitOf<'call'>['kept']>;
+
+/** An element, and a channel on which it may have called, as the deployment defines it. */
+interface Caller {
+  readonly deploymentId: string;
   readonly processId: string;
   readonly elementId: string;
-  readonly channel: string;
+  readonly channel: ChannelDefinition;
+}
+
+interface EndedCalls extends Caller {
   /** An empty key stands for unknown calls. */
   readonly keys: readonly string[];
   /** Says why their outcome is unknown. */
@@ -63,139 +69,157 @@ function onlyReads({ connector }: ChannelDefinition): boolean {
 export function carryEarlierDoubts(step: Step, next: Step, pairs: ProcessPairs): readonly MigrationWarning[] {
   const root = pairs.of(step.root);
   if (root === null) return [];
-  const otherIds = beginsToKeepKeys(root) ? calledDeploymentsOf(step) : [];
-  const oldChannelOf: ChannelLookup = (processId, name) => oldChannelIn(step, otherIds, processId, name);
-  const pairOf = (processId: string): ProcessPair =>
-    pairs.ofEnded({ deploymentId: step.before.deploymentId, processId }) ?? root;
-  const beginsToHeed = ({ processId, elementId, channel }: EndedCalls): boolean => {
-    const [pair, old] = [pairOf(processId), oldChannelOf(processId, channel)];
-    return willHeedDoubt(step, pairs.deploymentId, pair, elementId, old) && !hasHeededDoubt(pair, old);
-  };
-  const possible = callsOfModel(pairs).filter(beginsToHeed);
-  if (possible.length === 0 && otherIds.length === 0) return [];
-  const history = historyOf(step);
-  // An undo step is other work than the call that it undoes, but the history does not tell which calls were undo steps.
-  const runs: CallInDoubt['runs'] = history?.firstCompensated === 0 ? [[0, 0]] : [];
-  const ended =
-    history === null
-      ? [...possible, ...callsOfOtherPackages(step)]
-      : unansweredCalls(step, possible, oldChannelOf);
-  const held = ended.filter(beginsToHeed).map(({ processId, elementId: oldId, channel, keys, cause }) => {
-    const elementId = pairOf(processId).nodeId(oldId);
-    const digest = unknownDigestOf(oldChannelOf(processId, channel));
-    const call = { id: 0, tokenId: 0, processId, elementId, channel, digest, runs };
+  const calls = new EarlierCalls(step, pairs, root);
+  return calls.inDoubt().map((ended) => {
+    const { deploymentId, processId, channel, keys, cause } = ended;
+    const elementId = calls.pairOf(ended).nodeId(ended.elementId);
+    // An undo step is other work than the call that it undoes, but the history does not tell which calls were undo steps.
+    const runs: CallInDoubt['runs'] = historyOf(step)?.firstCompensated === 0 ? [[0, 0]] : [];
+    const place = { ...moduleOf(step.context, deploymentId), processId, elementId, channel: channel.name };
+    const call = { id: 0, tokenId: 0, ...place, digest: unknownDigestOf(channel), runs };
     // One key more than a failure names makes it refer to the history.
     const named = keys.slice(-MAX_NAMED_KEYS - 1).map((idempotencyKey) => ({ ...call, idempotencyKey }));
     next.callsInDoubt.all = [...next.callsInDoubt.all, ...named];
-    const message = `${cause(elementId)}; the next request on channel ${channel} will wait until a person has looked that up at the service`;
+    const where = calls.losesStep(ended) ? 'any channel' : `channel ${channel.name}`;
+    const message = `${cause(elementId)}; the next request on ${where} will wait until a person has looked that up at the service`;
     return { processId, elementId, message, isCounted: true };
   });
-  const wasMigrated = (history?.lastWorkedBeforeMigration ?? 0) > 0;
-  if (!wasMigrated || root.from.rules.keepsKeysInDoubt) return held;
-  const isOwn = ({ processId }: EndedCalls): boolean =>
-    otherIds.every((id) => !step.context.calls?.get(id, processId));
-  return [...held, ...ofGoneChannels(step, ended.filter(isOwn))];
 }
 
-function calledDeploymentsOf({ context }: Step): readonly string[] {
-  const ids = context.calledDeployments === undefined ? [] : context.calledDeployments();
-  if (ids === undefined) throw new NeedsCalledDeployments();
-  return ids;
-}
+class EarlierCalls {
+  readonly #step: Step;
+  readonly #pairs: ProcessPairs;
+  readonly #root: ProcessPair;
+  /** The other deployments whose flows the instance has called, if their calls matter. */
+  readonly #otherIds: readonly string[];
+  /** The new version has a channel with `effect: once` that the old one lacks. */
+  readonly #gainsOnce: boolean;
 
-/** Looks for the channel in the instance's package, unless only other packages have the process. Those that heed doubt have recorded it. */
-function oldChannelIn(
-  { context }: Step,
-  otherIds: readonly string[],
-  processId: string,
-  name: string,
-): ChannelDefinition | undefined {
-  const { calls, channels, deploymentId } = context;
-  if (otherIds.length === 0 || calls?.get(deploymentId, processId)) return channels?.outgoingOf?.(name);
-  const versions = otherIds.flatMap((id) => {
-    const process = calls?.get(id, processId);
-    return process
-      ? { channel: calls?.channelsOf(id)?.outgoingOf?.(name), rules: graphOf(process).rules }
-      : [];
-  });
-  if (versions.length === 0) return channels?.outgoingOf?.(name);
-  return versions.find(
-    ({ channel, rules }) => channel && channel.effect !== 'once' && !rules.keepsKeysInDoubt,
-  )?.channel;
-}
+  constructor(step: Step, pairs: ProcessPairs, root: ProcessPair) {
+    const { calls, channels } = step.context;
+    this.#step = step;
+    this.#pairs = pairs;
+    this.#root = root;
+    this.#otherIds = beginsToKeepKeys(root) ? calledDeploymentsOf(step.context) : [];
+    this.#gainsOnce = [...(calls?.packageOf?.(pairs.deploymentId)?.channels.values() ?? [])].some(
+      ({ name, effect }) => effect === 'once' && channels?.outgoingOf?.(name)?.effect !== 'once',
+    );
+  }
 
-/** An earlier migration may have removed a call's step and its channel, so that nothing tells which request would repeat it. */
-function ofGoneChannels({ context }: Step, ended: readonly EndedCalls[]): readonly MigrationWarning[] {
-  return ended
-    .filter(({ channel }) => !channel.startsWith('registered:') && context.channels?.has(channel) === false)
-    .map(({ processId, elementId, channel, cause }) => {
-      const message = `${cause(elementId)}; this version has no channel ${channel}, so no request will wait for that; look it up at the service`;
-      return { processId, elementId, message, isCounted: true };
+  inDoubt(): readonly EndedCalls[] {
+    const ofModel = this.#callersOfModel();
+    if (ofModel.length === 0 && !this.#gainsOnce && !beginsToKeepKeys(this.#root)) return [];
+    const history = historyOf(this.#step);
+    const isReadable = (id: string): boolean => this.#step.context.calls?.channelsOf(id) !== undefined;
+    if (history === null || ![...history.migratedFrom.keys()].every(isReadable)) {
+      const cause = (id: string): string =>
+        `the history is too long or incomplete to show how the calls of ${id} have ended`;
+      return [...ofModel, ...this.#callersOfOtherPackages()].map((each) => ({ ...each, keys: [''], cause }));
+    }
+    const waits = [...this.#step.waits.values()].filter((wait) => wait.kind === 'call');
+    const waiting = new Map(waits.map((wait) => [publicKeyOf(wait.idempotencyKey), wait.kept]));
+    return [...history.calls.values()].flatMap((calls) => {
+      const ended = this.#callersOf(calls).flatMap((caller) => unansweredCalls(caller, calls, waiting) ?? []);
+      return [...new Map(ended.map((each) => [each.channel.name, each])).values()];
     });
+  }
+
+  pairOf({ processId }: Caller): ProcessPair {
+    return this.#pairs.ofEnded({ deploymentId: this.#step.before.deploymentId, processId }) ?? this.#root;
+  }
+
+  losesStep(caller: Caller): boolean {
+    const { deploymentId, processId, elementId } = caller;
+    const process = this.#step.context.calls?.get(this.#pairs.deploymentId, processId);
+    const node = process?.nodes.get(this.pairOf(caller).nodeId(elementId));
+    return channelOf(node) === null && !this.#otherIds.includes(deploymentId);
+  }
+
+  #beginsToHeed(caller: Caller): boolean {
+    const [pair, { elementId, channel }] = [this.pairOf(caller), caller];
+    if (transportKindOf(channel) !== http || hasHeededDoubt(pair, channel)) return false;
+    // The work of a step that is gone may have moved to the channel with `effect: once`.
+    if (this.#gainsOnce && !onlyReads(channel) && this.losesStep(caller)) return true;
+    return willHeedDoubt(this.#step, this.#pairs.deploymentId, pair, elementId, channel);
+  }
+
+  /** Returns the caller if the deployment has the channel, and only the new model heeds the doubt about its requests. */
+  #callerIn(deploymentId: string, processId: string, elementId: string, name: string | null): Caller[] {
+    const channel = this.#step.context.calls?.channelsOf(deploymentId)?.outgoingOf?.(name ?? '');
+    const caller = channel && { deploymentId, processId, elementId, channel };
+    return caller && this.#beginsToHeed(caller) ? [caller] : [];
+  }
+
+  /** Lists each version of a channel under which the element may have sent a request or got its response. */
+  #callersOf({ calledProcessId, elementId, channels, formerIds }: CallsOfElement): Caller[] {
+    const { context, before } = this.#step;
+    const processId = calledProcessId ?? before.processId;
+    const ownIds = [before.deploymentId, ...formerIds].filter((id) => context.calls?.get(id, processId));
+    return [...channels].flatMap((name) => [
+      ...ownIds.flatMap((id) => this.#callerIn(id, processId, elementId, name)),
+      ...this.#callersElsewhere(processId, elementId, name),
+    ]);
+  }
+
+  /** A package that heeds doubt has recorded it. */
+  #callersElsewhere(processId: string, elementId: string, name: string | null): Caller[] {
+    return this.#otherIds.flatMap((id) => {
+      const process = this.#step.context.calls?.get(id, processId);
+      const isUnguarded = process && !graphOf(process).rules.keepsKeysInDoubt;
+      return isUnguarded ? this.#callerIn(id, processId, elementId, name) : [];
+    });
+  }
+
+  /** A call that only the new model has may do the work of one that is gone, so its channel stands in for the unknown old one. */
+  #callersOfModel(): Caller[] {
+    const { calls, channels, deploymentId } = this.#step.context;
+    const later = calls?.channelsOf(this.#pairs.deploymentId);
+    const callers = this.#pairs.all.flatMap(({ from: { process }, to }) =>
+      [...new Map([...to.process.nodes, ...process.nodes]).values()].flatMap((node) => {
+        const name = channelOf(node) ?? '';
+        const channel = channels?.outgoingOf?.(name) ?? withoutEffect(later?.outgoingOf?.(name));
+        return channel ? { deploymentId, processId: process.id, elementId: node.id, channel } : [];
+      }),
+    );
+    return callers.filter((caller) => this.#beginsToHeed(caller));
+  }
+
+  #callersOfOtherPackages(): Caller[] {
+    return new ReachedProcesses(this.#step).elements.flatMap(({ graph, node }) =>
+      this.#callersElsewhere(graph.process.id, node.id, channelOf(node)).slice(0, 1),
+    );
+  }
 }
 
-/** A call that only the new model has may have moved there from a process that is gone. */
-function callsOfModel(pairs: ProcessPairs): readonly EndedCalls[] {
-  return pairs.all.flatMap(({ from: { process }, to }) =>
-    [...new Map([...to.process.nodes, ...process.nodes]).values()].flatMap((node) =>
-      unknownCallsOf(process.id, node),
-    ),
-  );
-}
-
-function callsOfOtherPackages(step: Step): readonly EndedCalls[] {
-  const { calls, deploymentId } = step.context;
-  return new ReachedProcesses(step).elements.flatMap(({ graph: { process }, node }) =>
-    calls?.get(deploymentId, process.id) ? [] : unknownCallsOf(process.id, node),
-  );
-}
-
-function unknownCallsOf(processId: string, node: FlowNode): readonly EndedCalls[] {
-  const channel = channelOf(node);
-  const cause = (id: string): string =>
-    `the history is too long or incomplete to show how the calls of ${id} have ended`;
-  return channel === null ? [] : [{ processId, elementId: node.id, channel, keys: [''], cause }];
+function withoutEffect(channel: ChannelDefinition | undefined): ChannelDefinition | undefined {
+  if (channel === undefined) return undefined;
+  const { effect: _, ...rest } = channel;
+  return rest;
 }
 
 /** If only some calls of an element lack a response, and the history does not tell which, all their keys are returned. */
-function unansweredCalls(
-  step: Step,
-  ofModel: readonly EndedCalls[],
-  oldChannelOf: ChannelLookup,
-): readonly EndedCalls[] {
-  const { before, waits } = step;
-  const waiting = new Map(
-    [...waits.values()]
-      .filter((wait) => wait.kind === 'call')
-      .map((wait) => [publicKeyOf(wait.idempotencyKey), wait.kept]),
-  );
-  return [...(historyOf(step)?.calls.values() ?? [])].flatMap((calls) => {
-    const { elementId, attempts, unnamedCount, errors } = calls;
-    const processId = calls.calledProcessId ?? before.processId;
-    // An earlier migration may have renamed the channel.
-    const now = ofModel.find((each) => each.processId === processId && each.elementId === elementId);
-    const channel = now?.channel ?? calls.channel;
-    const statuses: Statuses = oldChannelOf(processId, channel)?.connector?.statuses ?? new Map();
-    const sent = [...attempts.values()].flat();
-    // A failed instance keeps the outcome of a call in its wait, and the history has it only after the repair.
-    const keys = sent.filter((key) => {
-      const kept = waiting.get(key);
-      if (kept?.kind !== 'error') return !waiting.has(key);
-      return !isConclusive(statuses, errorOf(kept.error.code, kept.error.message));
-    });
-    const hasResponse = calls.hasResponse || sent.some((key) => waiting.get(key)?.kind === 'result');
-    const refusals = errors.filter((error) => isConclusive(statuses, error));
-    if (keys.length > unnamedCount + refusals.length) {
-      const cause = (id: string): string =>
-        `a call of ${id} has ended without a response, and may have had its effect`;
-      return { processId, elementId, channel, keys, cause };
-    }
-    if (!hasResponse || !['3xx', '4xx', '5xx'].some((each) => statuses.get(each)?.kind === 'accept'))
-      return [];
-    const cause = (id: string): string =>
-      `the channel of ${id} accepts a whole class of failures, so its response does not show whether the call has had its effect`;
-    return { processId, elementId, channel, keys: [''], cause };
+function unansweredCalls(caller: Caller, calls: CallsOfElement, waiting: WaitingCalls): EndedCalls | null {
+  const { attempts, unnamedCount, errors } = calls;
+  const statuses: Statuses = caller.channel.connector?.statuses ?? new Map();
+  const sent = [...attempts.values()].flat();
+  // A failed instance keeps the outcome of a call in its wait, and the history has it only after the repair.
+  const keys = sent.filter((key) => {
+    const kept = waiting.get(key);
+    if (kept?.kind !== 'error') return !waiting.has(key);
+    return !isConclusive(statuses, errorOf(kept.error.code, kept.error.message));
   });
+  const hasResponse = calls.hasResponse || sent.some((key) => waiting.get(key)?.kind === 'result');
+  const refusals = errors.filter((error) => isConclusive(statuses, error));
+  if (keys.length > unnamedCount + refusals.length) {
+    const cause = (id: string): string =>
+      `a call of ${id} has ended without a response, and may have had its effect`;
+    return { ...caller, keys, cause };
+  }
+  if (!hasResponse || !['3xx', '4xx', '5xx'].some((each) => statuses.get(each)?.kind === 'accept'))
+    return null;
+  const cause = (id: string): string =>
+    `the channel of ${id} accepts a whole class of failures, so its response does not show whether the call has had its effect`;
+  return { ...caller, keys: [''], cause };
 }
 
 /** Only a status that the author has mapped by its number ends a doubt. */

@@ -127,6 +127,7 @@ function addToTrails(summary: HistorySummary, entry: HistoryEntry): void {
   if (event === 'migrated') {
     summary.lastMigrated = summary.length;
     summary.migratedFrom.set(String(detail['from']), summary.length);
+    for (const { formerIds } of summary.calls.values()) formerIds.add(String(detail['from']));
   }
   if (event === 'migrationWarning') summary.hasMigrationWarning = true;
   if (elementId === null) return;

@@ -202,8 +202,11 @@ function emitMigration(step: Step, next: Step, pairs: ProcessPairs): void {
 function emitCallMigration(step: Step, next: Step, pairs: ProcessPairs, wait: WaitOf<'call'>): void {
   const token = next.holderOf(wait);
   const before = step.holderOf(wait);
-  if ('tokens' in token || 'tokens' in before || pairs.of(before.scope) === null) return;
   const { idempotencyKey, elementId } = wait;
+  const old = step.waits.get(wait.id);
+  if (old?.kind === 'call' && old.digest !== wait.digest)
+    next.effects.push({ kind: 'callGuarded', idempotencyKey });
+  if ('tokens' in token || 'tokens' in before || pairs.of(before.scope) === null) return;
   const { deploymentId, graph } = token.scope;
   next.effects.push({
     kind: 'callMigrated',

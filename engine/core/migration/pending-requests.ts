@@ -8,46 +8,20 @@ import type { MigrationWarning } from './reasons.ts';
 
 /** No warning counts for a strict migration, because only a migrated instance can compute the new form. @throws NeedsRequests */
 export function outdatedRequests(before: Step, after: Step): readonly MigrationWarning[] {
-  const warnings = new Map<string, readonly MigrationWarning[]>();
+  const warnings = new Map<string, MigrationWarning>();
   for (const wait of after.waits.values()) {
     const old = before.waits.get(wait.id);
     if (wait.kind !== 'call' || old?.kind !== 'call' || wait.kept !== undefined) continue;
     const { elementId, requestChannel, idempotencyKey } = wait;
     const processId = after.scopeOf(wait).graph.process.id;
     const place = JSON.stringify([processId, elementId]);
-    if (warnings.has(place)) continue;
+    if (warnings.has(place) || formOf(before, old) === formOf(after, wait)) continue;
+    if (requestOf(before, idempotencyKey) === null) continue;
     const [noun, command] = channelOf(after, wait) === undefined ? ['task', 'task'] : ['request', 'delivery'];
-    const outdated = `keeps its old form, which the new version has changed; if it fails, sutra ${command} retry --new-input computes it again`;
-    const facts = [
-      ...(formOf(before, old) === formOf(after, wait) ? [] : [outdated]),
-      ...missingGuards(channelOf(before, old), old, channelOf(after, wait), wait),
-    ];
-    if (facts.length > 0 && requestOf(before, idempotencyKey) === null) continue;
-    const subject = `the pending ${noun} of ${elementId} on channel ${requestChannel}`;
-    warnings.set(
-      place,
-      facts.map((fact) => ({ processId, elementId, message: `${subject} ${fact}`, isCounted: false })),
-    );
+    const message = `the pending ${noun} of ${elementId} on channel ${requestChannel} keeps its old form, which the new version has changed; if it fails, sutra ${command} retry --new-input computes it again`;
+    warnings.set(place, { processId, elementId, message, isCounted: false });
   }
-  return [...warnings.values()].flat();
-}
-
-/** Names what would keep the new version's request from being sent again. A call that heeds doubt has a lifetime by default. */
-function missingGuards(
-  oldChannel: ChannelDefinition | undefined,
-  old: WaitOf<'call'>,
-  channel: ChannelDefinition | undefined,
-  wait: WaitOf<'call'>,
-): readonly string[] {
-  if (channel === undefined || oldChannel?.effect === 'once') return [];
-  if (channel.effect === 'once')
-    return ['was stored without effect: once, so it is still sent again after an attempt in doubt'];
-  const hadLifetime = oldChannel?.keyLifetimeMs !== undefined || old.digest !== undefined;
-  return !hadLifetime && (channel.keyLifetimeMs !== undefined || wait.digest !== undefined)
-    ? [
-        'was stored without a key-lifetime, so it is still sent again when the service may have forgotten its key',
-      ]
-    : [];
+  return [...warnings.values()];
 }
 
 function channelOf(step: Step, wait: WaitOf<'call'>): ChannelDefinition | undefined {

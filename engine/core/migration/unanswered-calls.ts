@@ -5,8 +5,9 @@ import { isKeyOfCall, keyOfAttempt } from '../keys/public-key.ts';
 export interface CallsOfElement {
   readonly calledProcessId: string | null;
   readonly elementId: string;
-  /** The channel of the latest call. */
-  channel: string;
+  readonly channels: Set<string>;
+  /** The deployments that migrations have left since the element's first call. */
+  readonly formerIds: Set<string>;
   /** The keys that no response has named, by the key of their call's first attempt. */
   readonly attempts: Map<string, string[]>;
   /** This many responses have named none of the keys. */
@@ -40,12 +41,13 @@ export function noteCallEntry(
   const isCall = event === 'sent' && isKeyOfCall(key);
   if (isCall && !calls.has(place)) {
     const counts = { unnamedCount: 0, hasResponse: false, errors: [], lastEvent: event };
-    calls.set(place, { calledProcessId, elementId, channel: '', attempts: new Map(), ...counts });
+    const versions = { channels: new Set<string>(), formerIds: new Set<string>() };
+    calls.set(place, { calledProcessId, elementId, ...versions, attempts: new Map(), ...counts });
   }
   const own = calls.get(place);
   if (own === undefined) return;
   if (isCall) {
-    own.channel = String(detail['channel']);
+    own.channels.add(String(detail['channel']));
     getOrAdd(own.attempts, keyOfAttempt(key, 1), () => []).push(key);
   }
   own.hasResponse ||= event === 'messageReceived';

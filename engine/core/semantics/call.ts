@@ -100,6 +100,7 @@ export function startCall(
     deadlineMs,
     terminalWait: terminalWaitOf(token, waitId),
     ...(callersUpToHandler(token) !== null && { isUndoable: true }),
+    ...(digest !== null && { heedsDoubt: true }),
   };
   const audited = auditRequest(step, token.scope, node, request.input, node.params);
   const keyed = fairnessKey === null ? effect : { fairnessKey, ...effect };

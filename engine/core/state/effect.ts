@@ -53,7 +53,7 @@ export type Effect =
   | { readonly kind: 'deploymentCalled'; readonly deploymentId: string }
   /** No snapshot has the last variables of a scope that has ended, but its subject keys must be indexed. */
   | { readonly kind: 'scopeEnded'; readonly deploymentId: string; readonly variables: Context }
-  /** A waiting call has been migrated, so its outbox row or task must name the new model. Nothing else in them changes. */
+  /** A waiting call has been migrated, so its outbox row or task must name the new model. */
   | {
       readonly kind: 'callMigrated';
       readonly idempotencyKey: string;
@@ -63,6 +63,8 @@ export type Effect =
       /** The wait to fire when the task is out of attempts, or null if the new model does not catch that error. */
       readonly terminalWait: SendEffect['terminalWait'];
     }
+  /** A migration has made a waiting call heed doubt, so its outbox row must do so too. */
+  | { readonly kind: 'callGuarded'; readonly idempotencyKey: string }
   /** An administrator has blocked the instance. The commit stores the reason, and the instance's tasks lose their locks. */
   | { readonly kind: 'blocked'; readonly reason: string; readonly actor: string | null }
   | CalledInstanceEffect
@@ -112,6 +114,8 @@ export interface SendEffect {
   readonly quotedCount?: number;
   /** Compensation can undo the call, so its outcome matters even after an interruption. */
   readonly isUndoable?: true;
+  /** The call heeds doubt, which the edition of a caller may demand although its own does not. */
+  readonly heedsDoubt?: true;
   /** The call's wait, which is fired like a timer when the task is out of attempts. It is null unless the model catches that error. */
   readonly terminalWait: { readonly waitId: number; readonly partId: number | null } | null;
 }

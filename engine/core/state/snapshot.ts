@@ -398,6 +398,8 @@ export interface CallInDoubt {
   readonly id: number | null;
   /** The token that has made the call, or the one that it holds. */
   readonly tokenId: number;
+  /** The module of the package that has made the call. */
+  readonly module?: string;
   readonly processId: string;
   readonly elementId: string;
   readonly channel: string;

@@ -435,7 +435,7 @@ export class Step {
     if (this.callsInDoubt.has(wait.id)) return;
     const token = this.holderOf(wait);
     if ('tokens' in token) throw new InvariantError(`the call ${wait.id} has no token`);
-    this.callsInDoubt.add(token, wait);
+    this.callsInDoubt.add(this.context, token, wait);
     this.historyIn(token.scope, 'leftInDoubt', wait.elementId, { idempotencyKey: wait.idempotencyKey });
   }
 

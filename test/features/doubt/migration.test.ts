@@ -37,14 +37,14 @@ const fireTimer = async (id) =>
 
 /**
  * Runs an order until it waits for a timer, and deploys a second version.
- * With `between`, the order first migrates to a version of the same edition, which the second one then follows.
+ * With `between`, the order first migrates to a version of the same edition, which the second one follows unless there is `last`.
  */
 async function paused(steps, script, options = {}) {
   const { channel = '', from = 5, edition = 6, newChannel = channel, keys = '', between } = options;
   const name = `order${(packageCount += 1)}`;
   const deploy = (version, more, itsEdition, { steps: itsSteps = steps, suffix = '' } = {}) => {
     const files = flowPackage(
-      [`name: ${name}${suffix}, transport: http, bind: '${shop.url}', ${more}`],
+      [`name: ${name}${suffix}, transport: http, bind: '${shop.url}/${suffix}', ${more}`],
       { [name]: `steps: [${itsSteps.replaceAll('CHANNEL', name + suffix)}, { end: done }]` },
       name,
       version,
@@ -56,10 +56,13 @@ async function paused(steps, script, options = {}) {
   const id = await shop.start(name, script);
   await timerOf(id);
   if (between) {
-    const step = { deploymentId: await deploy('1.1', newChannel, from, between), elements: between.elements };
+    const step = {
+      deploymentId: await deploy('1.1', between.channel ?? newChannel, from, between),
+      elements: between.elements,
+    };
     assert.equal((await shop.engine.post(`/admin/instances/${id}/migrate`, step)).status, 200);
   }
-  const deploymentId = await deploy('2', newChannel, edition, between);
+  const deploymentId = await deploy('2', newChannel, edition, options.last ?? between);
   const migrate = (more) => shop.engine.post(`/admin/instances/${id}/migrate`, { deploymentId, ...more });
   const goOn = async () => {
     await fireTimer(id);
@@ -126,11 +129,39 @@ test('a response holds the next request if its channel accepts a whole class of 
   assert.equal(await goOn(), 'OUTCOME_UNKNOWN 1');
 });
 
-test('a migration warns of a call without a response whose step and channel have gone', async () => {
-  const between = { steps: later(tried(call('new'))), suffix: 'b' };
-  const { migrate } = await paused(later(tried(call('first'))), [500, 200], { between });
-  assert.equal((await migrate({ strict: true })).body.code, 'SUTRA.CORE.MIGRATION_REFUSED');
-  assert.match(String((await migrate()).body.warnings), /a call of first .* no request will wait/);
+test('a call in doubt whose step and channel have gone holds a request on any channel', async () => {
+  const moved = { steps: later(tried(call('new'))), suffix: 'b', channel: '' };
+  const withoutCalls = { steps: PAUSE, suffix: 'c' };
+  const once = { edition: 5, newChannel: 'effect: once' };
+  for (const [status, options, isHeld] of [
+    [500, { between: moved }, true],
+    [500, { last: moved }, true],
+    [500, { last: moved, from: 6 }, true],
+    [500, { between: withoutCalls, last: moved }, true],
+    [500, { between: moved, ...once }, true],
+    [500, { last: moved, ...once }, true],
+    [200, { between: moved }, false],
+    [503, { last: moved, from: 6 }, false],
+    [500, { between: moved, channel: READS, newChannel: '' }, false],
+    [500, { between: moved, edition: 5 }, false],
+  ]) {
+    const { id, migrate, goOn } = await paused(later(tried(call('first'))), [status, 200], options);
+    const row = JSON.stringify([status, options]);
+    const { body } = await migrate();
+    assert.equal(await goOn(), isHeld ? 'OUTCOME_UNKNOWN 1' : 'done 2', row);
+    const warning = /a call of first .* the next request on any channel will wait/;
+    assert.equal(warning.test(String(body.warnings)), isHeld && options.from !== 6, row);
+    if (!isHeld) continue;
+    await shop.engine.post(`/admin/instances/${id}/retry`, {});
+    assert.equal((await shop.settled(id)).state, 'done', row);
+  }
+});
+
+test('a call is judged by the channel that it was sent on, whatever an earlier migration made of that', async () => {
+  const options = { channel: ACCEPTS, newChannel: '', between: {} };
+  const { migrate, goOn } = await paused(later(call('first')), [500, 200], options);
+  assert.match(String((await migrate()).body.warnings), /accepts a whole class of failures/);
+  assert.equal(await goOn(), 'OUTCOME_UNKNOWN 1');
 });
 
 test('after a migration, the rule for a class does not decide a pending request in doubt', async () => {
@@ -159,20 +190,82 @@ test('after a migration, the rule for a class does not decide a pending request 
   }
 });
 
-test('a migration warns that a pending request lacks the guards of the new version', async () => {
-  const slow = call('first', 'timeout: P1D, retry: { attempts: 3, delay: PT1H }');
-  for (const [options, expected] of [
-    [{ edition: 5, newChannel: 'effect: once' }, /first .* was stored without effect: once/],
-    [{ edition: 5, newChannel: 'key-lifetime: PT1H' }, /first .* was stored without a key-lifetime/],
-    [{}, /first .* was stored without a key-lifetime/],
-    [{ channel: 'key-lifetime: PT1H' }, /^$/],
-    [{ from: 6 }, /^$/],
+test('a pending request takes the stricter of its own terms and those of the new version', async () => {
+  const slow = call('first', 'timeout: P9D, retry: { attempts: 3, delay: PT1H }');
+  const once = { edition: 5, newChannel: 'effect: once' };
+  const hour = 'key-lifetime: PT1H';
+  for (const [status, options, passed, expected] of [
+    [500, once, 'PT1M', 'OUTCOME_UNKNOWN 1'],
+    [500, { ...once, from: 6, edition: 6 }, 'PT1M', 'OUTCOME_UNKNOWN 1'],
+    [500, { channel: READS, newChannel: `effect: once, ${READS}` }, 'PT1M', 'OUTCOME_UNKNOWN 1'],
+    [500, { edition: 5, newChannel: hour }, 'PT2H', 'KEY_EXPIRED 1'],
+    [500, { from: 6, newChannel: hour }, 'PT2H', 'KEY_EXPIRED 1'],
+    [500, { channel: hour, newChannel: 'key-lifetime: P7D' }, 'PT2H', 'KEY_EXPIRED 1'],
+    [500, {}, 'PT25H', 'KEY_EXPIRED 1'],
+    [500, { from: 6, edition: 5 }, 'PT25H', 'KEY_EXPIRED 1'],
+    [503, once, 'PT1M', 'done 2'],
+    [503, {}, 'PT25H', 'done 2'],
+    [500, {}, 'PT23H', 'done 2'],
+    [500, { newChannel: 'key-lifetime: P7D' }, 'PT25H', 'done 2'],
+    [500, { channel: READS }, 'PT25H', 'done 2'],
+    [500, { edition: 5 }, 'PT25H', 'done 2'],
   ]) {
-    const { migrate } = await paused(slow, [500], options);
-    const { status, body } = await migrate({ strict: true });
-    assert.equal(status, 200);
-    assert.match(String(body.warnings ?? ''), expected);
+    const { id, migrate } = await paused(slow, [status, 200], options);
+    await hasFailedOnce(id);
+    assert.equal((await migrate({ strict: true })).status, 200);
+    await shop.passTime(id, passed);
+    const { state, sent } = await shop.settled(id);
+    assert.equal(`${state} ${sent}`, expected, JSON.stringify([status, options]));
   }
+});
+
+test('a call or send that is in flight during a migration to effect: once is not sent again in doubt', async () => {
+  const calling = call('first', 'timeout: P1D');
+  const sending = `{ send: CHANNEL }, ${PAUSE}`;
+  for (const [steps, answer, expected] of [
+    [calling, 500, 'OUTCOME_UNKNOWN 1'],
+    [sending, 500, 'OUTCOME_UNKNOWN 1'],
+    [calling, 200, 'done 1'],
+    [sending, 503, 'waits 2'],
+  ]) {
+    const { id, migrate } = await paused(steps, ['hold', 200], { edition: 5, newChannel: 'effect: once' });
+    const key = await eventually(() => shop.keysOf(id)[0]);
+    assert.equal((await migrate()).status, 200);
+    shop.release(key, answer);
+    const { state, sent } = await shop.settled(id);
+    assert.equal(`${state} ${sent}`, expected, `${answer} ${steps}`);
+  }
+});
+
+test("the request of an older package has the default lifetime under a caller's edition 6", async () => {
+  const slow = call('first', 'timeout: P9D, retry: { attempts: 3, delay: PT1H }');
+  await shop.deploy(5, { aging: '' }, { aging: `steps: [${slow.replace('CHANNEL', 'aging')}]` });
+  for (const [from, edition, expected] of [
+    [6, null, 'KEY_EXPIRED 1'],
+    [5, 6, 'KEY_EXPIRED 1'],
+    [5, 5, 'done 2'],
+  ]) {
+    const { id, migrate } = await paused('{ flow: aging5 }', [500, 200], { from, edition: edition ?? from });
+    await hasFailedOnce(id);
+    if (edition !== null) assert.equal((await migrate()).status, 200);
+    await shop.passTime(id, 'PT25H');
+    const { state, sent } = await shop.settled(id);
+    assert.equal(`${state} ${sent}`, expected, `${from} to ${edition}`);
+  }
+});
+
+test("a call in doubt holds the requests of a called flow's next version, which lacks its step", async () => {
+  const deploy = (version) => {
+    const name = `pay${version}`;
+    const channel = `name: ${name}, transport: http, bind: '${shop.url}/${version}'`;
+    const flows = { renewed: `steps: [${call(name).replace('CHANNEL', name)}]` };
+    return shop.engine.deploy(flowPackage([channel], flows, 'renewed', version));
+  };
+  await deploy('1');
+  const steps = `${tried('{ flow: renewed }')}, ${PAUSE}, { id: again, flow: renewed }`;
+  const { goOn } = await paused(steps, [500, 200], { from: 6 });
+  await deploy('2');
+  assert.equal(await goOn(), 'OUTCOME_UNKNOWN 1');
 });
 
 test('a migration raises no doubt about a call that got its response after it was renamed', async () => {

@@ -1,0 +1,64 @@
+/**
+ * Tightens the terms of the requests over HTTP that a migrated instance still has in the outbox. No term is ever loosened, because
+ * earlier attempts were made under it. An attempt in flight ends under its old terms, and the next claim reads the new ones.
+ */
+import { returningNothing } from '../driver/returning.ts';
+import { isOnce } from './doubt.ts';
+
+/** What a channel of the new version says about its service. */
+export interface ChannelTerms {
+  readonly instanceId: string;
+  readonly module: string;
+  readonly channel: string;
+  /** Null stands for `effect: once`. */
+  readonly keyLifetimeMs: number | null;
+}
+
+/** Release 0.7.0 stored no terms. */
+const TERMS = `COALESCE(o.policy -> 'terms', '{}')`;
+
+/** Uses `outbox_instance`. A request that was taken to only read has recorded no doubt, so each of its attempts counts as one. */
+export const ADOPT_CHANNEL_TERMS = {
+  name: 'adopt_channel_terms',
+  text: `
+UPDATE outbox AS o
+SET policy = o.policy || jsonb_build_object('terms', CASE
+    WHEN c.lifetime_ms IS NULL THEN (${TERMS} - 'isReadOnly' - 'keyLifetimeMs') || '{"isOnce": true, "heedsDoubt": true}'
+    ELSE ${TERMS} || jsonb_build_object('keyLifetimeMs', LEAST((${TERMS} ->> 'keyLifetimeMs')::bigint, c.lifetime_ms)) END),
+  doubt_since = CASE
+    WHEN c.lifetime_ms IS NULL AND ${TERMS} -> 'isReadOnly' IS NOT NULL AND o.attempts > 0 THEN o.created_at
+    ELSE o.doubt_since END
+FROM unnest($1::uuid[], $2::text[], $3::text[], $4::bigint[]) AS c (instance_id, module, channel, lifetime_ms)
+WHERE o.instance_id = c.instance_id
+  AND o.instance_id = ANY ($1::uuid[])
+  AND (o.transport, o.module, o.channel) = ('http', c.module, c.channel)
+  AND NOT ${isOnce('o')}`,
+};
+
+/** Applies to sends as well as calls. */
+export const adoptChannelTerms = returningNothing<[terms: readonly ChannelTerms[]]>(ADOPT_CHANNEL_TERMS, {
+  bind: (terms) => [
+    terms.map(({ instanceId }) => instanceId),
+    terms.map(({ module }) => module),
+    terms.map(({ channel }) => channel),
+    terms.map(({ keyLifetimeMs }) => keyLifetimeMs),
+  ],
+});
+
+/** Uses `outbox_instance`. */
+export const GUARD_DELIVERIES = {
+  name: 'guard_deliveries',
+  text: `
+UPDATE outbox AS o
+SET policy = o.policy
+  || jsonb_build_object('terms', jsonb_build_object('heedsDoubt', true, 'keyLifetimeMs', $3::bigint) || ${TERMS})
+WHERE o.instance_id = ANY ($1::uuid[])
+  AND o.idempotency_key IN (SELECT unnest($2::text[]))
+  AND NOT ${isOnce('o')}`,
+};
+
+/** Makes requests heed doubt. Run it after `adoptChannelTerms`, because only a request without a lifetime gets the default. */
+export const guardDeliveries =
+  returningNothing<[instanceIds: readonly string[], keys: readonly string[], defaultLifetimeMs: number]>(
+    GUARD_DELIVERIES,
+  );
