@@ -198,12 +198,12 @@ for (const target of testDatabases()) {
 
     it('counts no instance that is past the step, unless it can come back or undo', async () => {
       const call = { call: 'book', input: { amount: 1 } };
-      const skipped = { 'for-each': '=[]', id: 'never', as: 'none', steps: [call] };
+      const skipped = { 'for-each': 'none', in: '=[]', steps: [call] };
       const undoable = { set: { a: 1 }, compensate: [call] };
       const rows = {
         past: [[skipped, pause], false],
         returned: [[{ flow: 'returned-part' }, pause], false, [skipped]],
-        looping: [[{ 'for-each': '=[1, 2]', as: 'n', steps: [skipped, pause] }], true],
+        looping: [[{ 'for-each': 'n', in: '=[1, 2]', 'one-by-one': true, steps: [skipped, pause] }], true],
         undoing: [[undoable, pause], true],
         owing: [[{ flow: 'owing-part' }, pause], true, [undoable]],
       };
