@@ -81,6 +81,15 @@ function ajvFor(schema: unknown, options: Options): Ajv {
   return extended(create({ strict: false, logger: false, code: { optimize: false }, ...options }));
 }
 
+function checkerOf(schema: unknown): Ajv {
+  return getOrAdd(checkers, draftOf(schema) ?? 'draft/2020-12', () => ajvFor(schema, {}));
+}
+
+/** Tells whether the validator of the schema's draft has a rule for the keyword. It ignores all others. */
+export function appliesKeyword(schema: unknown, keyword: string): boolean {
+  return Object.hasOwn(checkerOf(schema).RULES.all, keyword);
+}
+
 /**
  * Returns the steps that compile one schema. Each has its own compiler, so the `$id` of one means nothing in another.
  * @param adapt changes the meaning of keywords for this schema
@@ -94,6 +103,7 @@ export function schemaSteps(
   const text = JSON.stringify(schema);
   const ajv = ajvFor(schema, { validateSchema: false, ownProperties: INHERITED_NAME.test(text) });
   if (text.includes('"__proto__"')) checkProtoProperty(ajv);
+  if (text.includes('"patternProperties"')) prepareEvaluatedFields(ajv);
   adapt?.(ajv);
   const pending: CompiledDefinitions = new Map();
   if (!NEEDS_ONE_STEP.test(text)) deferReferences(ajv, known, pending);
@@ -113,6 +123,17 @@ function checkProtoProperty(ajv: Ajv): void {
       context.subschema({ keyword, schemaProp: '__proto__', dataProp: '__proto__' }, valid),
     );
     context.ok(valid);
+  };
+}
+
+/** ajv throws when `patternProperties` records an evaluated field, if only a branch that was not taken would have made the record. */
+function prepareEvaluatedFields(ajv: Ajv): void {
+  const definition = ajv.getKeyword('patternProperties') as CodeKeywordDefinition;
+  const { code } = definition;
+  definition.code = (context) => {
+    const { props } = context.it;
+    if (props instanceof codegen().Name) context.gen.assign(props, codegen()._`${props} || {}`);
+    code(context);
   };
 }
 
@@ -222,7 +243,7 @@ export function* schemaError(
   if (typeof schema === 'object' && Object.hasOwn(schema, '$async')) return '$async is not supported';
   const draft = draftOf(schema);
   if (draftProblem(draft) !== null) return draftProblem(draft);
-  const checker = getOrAdd(checkers, draft ?? 'draft/2020-12', () => ajvFor(schema, {}));
+  const checker = checkerOf(schema);
   const steps = schemaSteps(schema, adapt, known);
   try {
     if (checker.validateSchema(withoutDraft(schema)) !== true)
