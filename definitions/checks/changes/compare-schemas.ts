@@ -5,19 +5,30 @@
  *    the wanted schema names. Otherwise every new optional field would be a mismatch.
  * S2 A keyword that is not understood must be the same on both sides, or the mismatch is `unknown`.
  * S3 The work is bounded, and no pattern is run.
+ * S4 Release 0.7.0 compared the schemas as they are written. A mismatch that does not show in that way counts from edition 6.
  */
-import { getOrAdd } from '../../../base/get-or-add.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { comparableText } from '../../data/formats/exact-keywords.ts';
-import type { SchemaObject } from '../expressions/schema-types.ts';
+import { isObject, type SchemaObject } from '../expressions/schema-types.ts';
 import {
+  AppliedSchemas,
+  describingField,
+  describingItems,
+  mayName,
+  schemasOfValue,
+} from './applied-schemas.ts';
+import { movedFields } from './moved-fields.ts';
+import { changedGroups, changedSurroundings } from './opaque-keywords.ts';
+import {
+  ANY_KEY,
   fieldOf,
-  isTuple,
+  isForbidden,
   itemsOf,
   kindOfValue,
   KINDS,
   kindsOf,
   namesIn,
+  PASSED_ON,
   requiredIn,
   SchemaShapes,
   TooComplex,
@@ -32,9 +43,10 @@ export interface Mismatch {
   /**
    * The wanted schema refuses an `invalid` value and an `extra` field. It accepts the other known kinds, although a reader may not:
    * an optional field that is always `absent`, and one that seems to be given under another name, and so is `renamed`,
-   * or `replaced` if its type differs too.
+   * or `replaced` if its type differs too. An optional field that is given in another object has `moved`, which counts
+   * as a refusal, because its value is lost.
    */
-  readonly kind: 'invalid' | 'extra' | 'absent' | 'renamed' | 'replaced' | 'unknown';
+  readonly kind: 'invalid' | 'extra' | 'absent' | 'renamed' | 'replaced' | 'moved' | 'unknown';
   /** `ANY_KEY` stands for the items of a list, and for the fields that have no name in the schema. */
   readonly path: readonly string[];
   /** This continues a sentence whose subject is the value at the path. */
@@ -43,35 +55,7 @@ export interface Mismatch {
   readonly countsFrom?: number;
 }
 
-export const ANY_KEY = '*';
-
-/** The keywords of each group have a meaning together, which is not compared (S2). The first one makes the group apply. */
-const OPAQUE: readonly (readonly [kinds: readonly Kind[], keyword: string, ...others: string[]])[] = [
-  [KINDS, 'not'],
-  [KINDS, 'if', 'then', 'else'],
-  [KINDS, 'oneOf'],
-  [KINDS, '$ref'],
-  [KINDS, '$dynamicRef'],
-  [KINDS, '$recursiveRef'],
-  [
-    ['string', 'integer', 'fraction'],
-    'format',
-    'formatMinimum',
-    'formatMaximum',
-    'formatExclusiveMinimum',
-    'formatExclusiveMaximum',
-  ],
-  [['string'], 'pattern'],
-  [['array'], 'prefixItems', 'items'],
-  [['array'], 'items', 'additionalItems'],
-  [['array'], 'contains', 'minContains', 'maxContains'],
-  [['array'], 'unevaluatedItems', 'prefixItems', 'items', 'allOf'],
-  [['object'], 'patternProperties', 'additionalProperties'],
-  [['object'], 'propertyNames'],
-  [['object'], 'dependencies'],
-  [['object'], 'dependentRequired'],
-  [['object'], 'dependentSchemas'],
-];
+export { ANY_KEY };
 
 const KIND_WORDS: Readonly<Record<Kind, string>> = {
   object: 'an object',
@@ -89,20 +73,66 @@ export function mismatch(kind: Mismatch['kind'], text: string, ...path: readonly
 
 /** All comparisons of one instance share one bound on their work. */
 export class SchemaComparison {
-  readonly #shapes: SchemaShapes;
-  readonly #ids = new Map<unknown, number>();
-  readonly #known = new Map<string, readonly Mismatch[]>();
+  readonly #asApplied = new Comparison(new SchemaShapes(true), 'applied');
+  readonly #asWritten: Comparison;
 
-  /** @param followsAll without it, a reference that is no JSON Pointer is a keyword that is not understood */
+  /** @param followsAll without it, a written reference that is no JSON Pointer is a keyword that is not understood */
   constructor(followsAll = true) {
-    this.#shapes = new SchemaShapes(followsAll);
+    this.#asWritten = new Comparison(new SchemaShapes(followsAll), 'written');
   }
 
   /** @param given the value satisfies all of these */
   compare(given: readonly Part[], wanted: Part): readonly Mismatch[] {
+    const found = this.#asApplied.compare(given, wanted);
+    if (found.length === 0) return [];
+    const fits = found.every(isAccepted);
+    const older = this.#asWritten.compare(given, wanted).filter((each) => !fits || isAccepted(each));
+    const keyOf = ({ kind, path }: Mismatch): string => JSON.stringify([kind, path]);
+    const known = new Set(older.map(keyOf));
+    return [
+      ...older,
+      ...found.filter((each) => !known.has(keyOf(each))).map((each) => ({ ...each, countsFrom: 6 })),
+    ];
+  }
+}
+
+/** A place in the given value. */
+interface Position {
+  readonly depth: number;
+  /** These given schemas may describe the place, if only under a condition. S1 assumes nothing about a field that they name. */
+  readonly schemas: readonly SchemaObject[];
+}
+
+class Comparison {
+  readonly #shapes: SchemaShapes;
+  /** This is null if the schemas are compared as they are written (S4). */
+  readonly #applied: AppliedSchemas | null;
+  readonly #known = new Map<string, readonly Mismatch[] | 'pending' | 'assumed'>();
+
+  constructor(shapes: SchemaShapes, reading: 'applied' | 'written') {
+    this.#shapes = shapes;
+    this.#applied = reading === 'applied' ? new AppliedSchemas(shapes) : null;
+  }
+
+  compare(given: readonly Part[], wanted: Part): readonly Mismatch[] {
     this.#known.clear();
+    const applied = this.#applied;
     try {
-      return this.#compare(given, [wanted], 0);
+      if (applied === null) return this.#compare(given, [wanted], 0, []);
+      const [sources, targets] = [given.map((part) => applied.of(part)), [applied.of(wanted)]];
+      const found = this.#compare(
+        sources,
+        targets,
+        0,
+        sources.map(({ schema }) => schema),
+      );
+      const refused = new Set(found.filter((each) => !isAccepted(each)).map(({ path }) => path.join()));
+      const moved = movedFields(this.#shapes, sources, targets)
+        .filter(({ to }) => !to.some((_, index) => refused.has(to.slice(0, index + 1).join())))
+        .map(({ from, to }) =>
+          mismatch('moved', `is missing (there is ${quoteText(from.join('.'))} instead)`, ...to),
+        );
+      return [...found, ...moved];
     } catch (error) {
       if (error instanceof TooComplex)
         return [mismatch('unknown', 'has a schema that is too large or too deep')];
@@ -110,29 +140,47 @@ export class SchemaComparison {
     }
   }
 
-  #compare(given: readonly Part[], wanted: readonly Part[], depth: number): readonly Mismatch[] {
-    this.#shapes.spend(1 + given.length * wanted.length, depth);
-    const idOf = ({ schema }: Part): number => getOrAdd(this.#ids, schema, () => this.#ids.size);
-    const key = `${given.map(idOf).join()} ${wanted.map(idOf).join()}`;
+  #compare(
+    given: readonly Part[],
+    wanted: readonly Part[],
+    depth: number,
+    describing: readonly unknown[],
+  ): readonly Mismatch[] {
+    this.#shapes.spend(1 + given.length * wanted.length + describing.length, depth);
+    const key = this.#shapes.keyOf(
+      given,
+      wanted,
+      describing.map((schema) => ({ schema, root: null })),
+    );
     const known = this.#known.get(key);
-    if (known !== undefined) return known;
+    if (typeof known === 'object') return known;
     // A schema that contains itself fits there if it fits everywhere else.
-    this.#known.set(key, []);
-    if (wanted.every((part) => given.some((other) => this.#shapes.areEqual(other, part)))) return [];
+    this.#known.set(key, known === undefined ? 'pending' : 'assumed');
+    if (known !== undefined || this.#shapes.includeAll(given, wanted)) return [];
     const targets = this.#shapes.of(wanted);
     const shapes = this.#shapes.of(given).filter((shape) => kindsOf(shape).length > 0);
+    const position = { depth: depth + 1, schemas: this.#applied?.beside(describing) ?? [] };
     const found = shapes.flatMap((shape) =>
-      this.#compareShape(shape, targets, depth + 1, shapes.length === 1),
+      this.#compareShape(shape, targets, position, shapes.length === 1),
     );
     const distinct = [...new Map(found.map((each) => [JSON.stringify(each), each])).values()];
+    if (this.#applied !== null && this.#known.get(key) === 'assumed' && !distinct.every(isAccepted))
+      this.#forgetFits();
     this.#known.set(key, distinct);
     return distinct;
+  }
+
+  /** A result may rest on the assumption that a schema fits, which has proved wrong. */
+  #forgetFits(): void {
+    this.#shapes.spend(this.#known.size);
+    for (const [key, found] of this.#known)
+      if (typeof found === 'object' && found.every(isAccepted)) this.#known.delete(key);
   }
 
   #compareShape(
     shape: Shape,
     targets: readonly Shape[],
-    depth: number,
+    position: Position,
     isOnly: boolean,
   ): readonly Mismatch[] {
     const values = valuesOf(shape);
@@ -144,7 +192,7 @@ export class SchemaComparison {
     const variants: readonly Variant[] =
       values === null
         ? kinds.map((kind) => ({ shape, kind }))
-        : [...values.values()].map((value) => ({ shape, kind: kindOfValue(value), value }));
+        : [...values.values()].map((value) => this.#variantOf(shape, value));
     const isUntyped = kinds.length === KINDS.length && namesIn(shape).size === 0;
     if (wrong.length > 0 && isUntyped)
       return [mismatch('unknown', `has no known type, and must be ${inWords(allowed)}`)];
@@ -152,7 +200,7 @@ export class SchemaComparison {
       .filter(({ kind }) => kinds.includes(kind))
       .flatMap((variant) => {
         const candidates = targets.filter((_, index) => targetKinds[index]?.includes(variant.kind));
-        return nearest(candidates.map((target) => this.#compareVariant(variant, target, depth)));
+        return nearest(candidates.map((target) => this.#compareVariant(variant, target, position)));
       });
     if (wrong.length === 0) return found;
     const verb = isOnly && wrong.length === kinds.length ? 'is' : 'may be';
@@ -160,58 +208,81 @@ export class SchemaComparison {
     return [mismatch('invalid', `${verb} ${actual}, and must be ${inWords(allowed)}`), ...found];
   }
 
-  #compareVariant(given: Variant, wanted: Shape, depth: number): readonly Mismatch[] {
+  #variantOf(shape: Shape, value: unknown): Variant {
+    const members =
+      this.#applied === null ? [] : schemasOfValue(value).map((schema) => ({ schema, root: null }));
+    return { shape: [...shape, ...members], kind: kindOfValue(value), value };
+  }
+
+  #compareVariant(given: Variant, wanted: Shape, position: Position): readonly Mismatch[] {
     this.#shapes.spend(1 + given.shape.length * wanted.length);
+    const changed = wanted.flatMap((part) => [
+      ...changedGroups(this.#shapes, given, part),
+      ...(this.#applied === null ? [] : changedSurroundings(this.#shapes, given, part)),
+    ]);
     const own = [
       ...unlistedValues(given, wanted),
       ...brokenLimits(given, wanted).map((limit) => mismatch('invalid', `may break "${limit}"`)),
-      ...wanted.flatMap((part) => this.#opaqueChanges(given, part)),
+      ...changed.map((keyword) => mismatch('unknown', `differs in the keyword "${keyword}"`)),
     ];
-    if (given.kind === 'object') return [...own, ...this.#compareFields(given.shape, wanted, depth)];
+    if (given.kind === 'object') return [...own, ...this.#compareFields(given.shape, wanted, position)];
     if (given.kind !== 'array') return own;
-    return [...own, ...this.#below(ANY_KEY, this.#compare(itemsOf(given.shape), itemsOf(wanted), depth))];
+    const ofItems = this.#compare(
+      itemsOf(given.shape),
+      itemsOf(wanted),
+      position.depth,
+      describingItems(position.schemas),
+    );
+    return [...own, ...this.#below(ANY_KEY, ofItems)];
   }
 
-  #opaqueChanges({ shape, kind }: Variant, wanted: Part<SchemaObject>): readonly Mismatch[] {
-    return OPAQUE.flatMap(([kinds, keyword, ...others]) => {
-      if (!kinds.includes(kind) || !(keyword in wanted.schema) || this.#isUnderstood(keyword, wanted))
-        return [];
-      const groupOf = ({ schema, root }: Part<SchemaObject>): Part => ({
-        schema: Object.fromEntries([keyword, ...others].map((each) => [each, schema[each]])),
-        root,
-      });
-      const isKept = shape.some((part) => this.#shapes.areEqual(groupOf(part), groupOf(wanted)));
-      return isKept ? [] : [mismatch('unknown', `differs in the keyword "${keyword}"`)];
-    });
-  }
-
-  #isUnderstood(keyword: string, part: Part<SchemaObject>): boolean {
-    if (keyword === '$ref') return this.#shapes.referredBy(part) !== undefined;
-    if (keyword === 'items') return !isTuple(part.schema);
-    return keyword === 'oneOf' && this.#shapes.areExclusive(part);
-  }
-
-  #compareFields(given: Shape, wanted: Shape, depth: number): readonly Mismatch[] {
+  #compareFields(given: Shape, wanted: Shape, { depth, schemas }: Position): readonly Mismatch[] {
     const [givenNames, wantedNames] = [namesIn(given), namesIn(wanted)];
-    this.#shapes.spend((givenNames.size + wantedNames.size) * (given.length + wanted.length));
+    this.#shapes.spend(
+      (givenNames.size + wantedNames.size) * (given.length + wanted.length + schemas.length),
+    );
+    const compareField = (name: string | null): readonly Mismatch[] =>
+      this.#compare(fieldOf(given, name), fieldOf(wanted, name), depth, describingField(schemas, name));
     const present = new Set([...givenNames].filter((name) => !isForbidden(fieldOf(given, name))));
     const others = fieldOf(given, null);
     const isMap = others.length > 0 && !isForbidden(others);
     const compared = new Set([...present, ...(isMap ? wantedNames : [])]);
     const hasPatterns = wanted.some(({ schema }) => 'patternProperties' in schema);
     const ofFields = [...compared].flatMap((name) => {
-      const target = fieldOf(wanted, name);
-      if (isForbidden(target)) return [mismatch('extra', 'is not allowed', name)];
+      if (isForbidden(fieldOf(wanted, name))) return [mismatch('extra', 'is not allowed', name)];
       if (hasPatterns && !wantedNames.has(name))
         return [mismatch('unknown', 'depends on "patternProperties"', name)];
-      return this.#below(name, this.#compare(fieldOf(given, name), target, depth));
+      return this.#below(name, compareField(name));
     });
+    const ofUndeclared = [...wantedNames]
+      .filter((name) => !compared.has(name) && schemas.some((schema) => mayName(schema, name)))
+      .filter((name) => !compareField(name).every(isAccepted))
+      .map((name) => mismatch('unknown', 'is described only under a condition or by a pattern', name));
     const rest = fieldOf(wanted, null);
     const ofOthers =
       isForbidden(rest) && !isForbidden(others)
         ? [mismatch('extra', 'may have further fields, which are not allowed')]
-        : this.#below(ANY_KEY, this.#compare(others, rest, depth));
-    return [...this.#lackingFields(given, present, wanted), ...ofFields, ...ofOthers];
+        : this.#below(ANY_KEY, compareField(null));
+    return [
+      ...this.#lackingFields(given, present, wanted),
+      ...ofFields,
+      ...ofUndeclared,
+      ...this.#newlyRequired(given, wanted),
+      ...ofOthers,
+    ];
+  }
+
+  /** A step always sends a field that it spells out, but has no value for it if it passes on an optional one. */
+  #newlyRequired(given: Shape, wanted: Shape): readonly Mismatch[] {
+    if (this.#applied === null) return [];
+    const parts = given.map((part) => ({ part, required: requiredIn([part]) }));
+    const isPassedOn = (shape: Shape, name: string): boolean =>
+      fieldOf(shape, name).some(({ schema }) => isObject(schema) && PASSED_ON in schema);
+    return [...requiredIn(wanted)]
+      .filter((name) => isPassedOn(given, name))
+      .filter((name) => parts.every(({ part, required }) => !required.has(name) || isPassedOn([part], name)))
+      .filter((name) => !this.#shapes.of(fieldOf(wanted, name)).flatMap(kindsOf).includes('null'))
+      .map((name) => mismatch('invalid', 'is required, and the step passes on an optional value', name));
   }
 
   #lackingFields(given: Shape, present: ReadonlySet<string>, wanted: Shape): readonly Mismatch[] {
@@ -277,10 +348,6 @@ function shownValue(value: unknown): string {
   const kind = kindOfValue(value);
   if (kind === 'object' || kind === 'array') return KIND_WORDS[kind];
   return typeof value === 'string' ? quoteText(value) : comparableText(value);
-}
-
-function isForbidden(parts: readonly Part[]): boolean {
-  return parts.some(({ schema }) => schema === false);
 }
 
 function inWords(kinds: readonly Kind[]): string {

@@ -6,7 +6,7 @@ import { referredByPointer } from '../../data/formats/plain-references.ts';
 import { isFeelNumber, toDecimal } from '../../data/values/number.ts';
 import { isObject, listIn, type SchemaObject } from '../expressions/schema-types.ts';
 
-/** A schema, or a piece of one, with the document that its references point into. */
+/** A schema, or a piece of one, with the document that its references point into. That is null for a result of `AppliedSchemas`. */
 export interface Part<Schema = unknown> {
   readonly schema: Schema;
   readonly root: unknown;
@@ -18,6 +18,11 @@ export type Shape = readonly Part<SchemaObject>[];
 /** Every JSON value has exactly one of these kinds. */
 export const KINDS = ['object', 'array', 'string', 'integer', 'fraction', 'boolean', 'null'] as const;
 export type Kind = (typeof KINDS)[number];
+
+export const ANY_KEY = '*';
+
+/** This key marks the schema of a field that a step fills from an optional one. The step sends null if that is missing. */
+export const PASSED_ON = 'sutra:passed-on';
 
 /** One unit is one visit of a keyword or a field. The bound is a guess at a fifth of a second. */
 const MAX_WORK = 500_000;
@@ -32,6 +37,7 @@ export function documentOf(schema: unknown): Part {
 
 export class SchemaShapes {
   #work = 0;
+  readonly #ids = new Map<unknown, number>();
   readonly #equal = new Map<object, Set<object>>();
   readonly #followsAll: boolean;
 
@@ -48,6 +54,16 @@ export class SchemaShapes {
   spend(units: number, depth = 0): void {
     this.#work += units;
     if (this.#work > MAX_WORK || depth > MAX_DEPTH) throw new TooComplex();
+  }
+
+  /** Returns a key that is the same for lists of the very same schemas. */
+  keyOf(...lists: readonly (readonly Part[])[]): string {
+    const idOf = ({ schema }: Part): number => getOrAdd(this.#ids, schema, () => this.#ids.size);
+    return lists.map((parts) => parts.map(idOf).join()).join(' ');
+  }
+
+  includeAll(given: readonly Part[], wanted: readonly Part[]): boolean {
+    return wanted.every((part) => given.some((other) => this.areEqual(other, part)));
   }
 
   /** Lists the shapes of the values that satisfy all the parts. */
@@ -177,24 +193,35 @@ export function requiredIn(shape: Shape): ReadonlySet<string> {
 
 /** Returns the names of the fields that the shape describes or requires. */
 export function namesIn(shape: Shape): ReadonlySet<string> {
-  return new Set([...shape.flatMap(({ schema }) => Object.keys(propertiesOf(schema))), ...requiredIn(shape)]);
+  return new Set([
+    ...shape.flatMap(({ schema }) => Object.keys(mapIn(schema, 'properties'))),
+    ...requiredIn(shape),
+  ]);
 }
 
-function propertiesOf({ properties }: SchemaObject): SchemaObject {
-  return isObject(properties) ? properties : {};
+export function mapIn(schema: SchemaObject, keyword: string): SchemaObject {
+  const map = schema[keyword];
+  return isObject(map) ? map : {};
 }
 
 /** Returns the schemas that apply to a field. The name null stands for any field that the shape does not name. */
 export function fieldOf(shape: Shape, name: string | null): readonly Part[] {
-  const isIn = (schema: SchemaObject): boolean => name !== null && Object.hasOwn(propertiesOf(schema), name);
+  const isIn = (schema: SchemaObject): boolean =>
+    name !== null && Object.hasOwn(mapIn(schema, 'properties'), name);
   const isEvaluated = shape.some(({ schema }) => isIn(schema) || 'additionalProperties' in schema);
   return shape.flatMap(({ schema, root }) => {
-    if (name !== null && isIn(schema)) return [{ schema: propertiesOf(schema)[name], root }];
+    if (name !== null && isIn(schema)) return [{ schema: mapIn(schema, 'properties')[name], root }];
     // No pattern is run here, so it is not known whether `additionalProperties` applies.
     if ('patternProperties' in schema) return [];
-    const rest = schema[isEvaluated ? 'additionalProperties' : 'unevaluatedProperties'] ?? true;
+    // `AppliedSchemas` leaves `unevaluatedProperties` only where its meaning is not known.
+    const rest =
+      schema[isEvaluated || root === null ? 'additionalProperties' : 'unevaluatedProperties'] ?? true;
     return rest === true ? [] : [{ schema: rest, root }];
   });
+}
+
+export function isForbidden(parts: readonly Part[]): boolean {
+  return parts.some(({ schema }) => schema === false);
 }
 
 export function isTuple(schema: SchemaObject): boolean {

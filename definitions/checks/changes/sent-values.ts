@@ -10,6 +10,7 @@ import { mayBeNull } from '../../model/variables/signature.ts';
 import type { Site } from '../../model/variables/write-graph.ts';
 import type { SchemaObject } from '../expressions/schema-types.ts';
 import type { VariableTypes } from '../types/variable-types.ts';
+import { PASSED_ON } from './schema-shapes.ts';
 
 /** Types may contain themselves and share parts, so only this many of their parts are described. */
 const MAX_PARTS = 2_000;
@@ -50,7 +51,8 @@ export function schemaOfExpression(
     const names = expression.names.filter((name) =>
       hasNode(tree, (node) => node.kind === 'name' && node.name === name),
     );
-    return isNeverNull({ ...expression, tree, names }, types, site, 0) ? schema : orNull(schema);
+    if (isNeverNull({ ...expression, tree, names }, types, site, 0)) return schema;
+    return { ...orNull(schema), ...(isOptional(tree, types, site, 0) && { [PASSED_ON]: true }) };
   };
   return describe(expression.tree, types.evaluate(expression, site).type);
 }
@@ -123,6 +125,26 @@ function isNeverNull(
   });
 }
 
+/** Tells whether the expression only copies a field or an input that is declared as optional. */
+function isOptional(tree: Expression, types: VariableTypes, site: Site, depth: number): boolean {
+  const fields: string[] = [];
+  let root = tree;
+  for (; root.kind === 'path'; root = root.source) fields.unshift(root.property.name);
+  if (root.kind !== 'name' || depth > MAX_ASSIGNMENTS) return false;
+  const variable = types.lookUp(root.name, site);
+  if (typeof variable !== 'string' && isOptionalIn(variable.type, fields)) return true;
+  const { mappings, isInitial } = sourcesOf(root.name, types, site);
+  return (
+    (isInitial && types.graph.process.inputs?.get(root.name)?.isOptional === true) ||
+    mappings.some(([expression, at]) => isOptional(expression.tree, types, at, depth + 1))
+  );
+}
+
+function isOptionalIn(type: StaticType, [name, ...rest]: readonly string[]): boolean {
+  if (name === undefined || type.kind !== 'context') return false;
+  return type.optional?.includes(name) === true || isOptionalIn(type.entries.get(name) ?? anyType, rest);
+}
+
 function isRequiredIn(type: StaticType, [name, ...rest]: readonly string[]): boolean {
   if (name === undefined || type.kind === 'list') return type.kind !== 'any';
   if (
@@ -136,17 +158,26 @@ function isRequiredIn(type: StaticType, [name, ...rest]: readonly string[]): boo
 
 /** Tells whether the variable has been given a value on every path to the site. */
 function isSet(name: string, types: VariableTypes, site: Site, depth: number): boolean {
-  const { graph, facts } = types;
+  const { mappings, isInitial } = sourcesOf(name, types, site);
+  const input = types.graph.process.inputs?.get(name);
+  return (
+    mappings.every(([expression, at]) => isNeverNull(expression, types, at, depth + 1)) &&
+    (!isInitial || (input !== undefined && !mayBeNull(input)))
+  );
+}
+
+/** Lists the mappings whose value the variable may have at the site, and tells whether it may still be as the process began. */
+function sourcesOf(
+  name: string,
+  { graph, facts }: VariableTypes,
+  site: Site,
+): { mappings: readonly (readonly [CompiledExpression, Site])[]; isInitial: boolean } {
+  const mappings: (readonly [CompiledExpression, Site])[] = [];
   const points = new Set(site.points);
   for (const { write, previous } of points) {
     facts.spend(1);
     if (write?.path.length !== 1 || write.path[0] !== name) for (const point of previous) points.add(point);
-    else if (
-      write.origin.kind === 'mapping' &&
-      !isNeverNull(write.origin.expression, types, write.site, depth + 1)
-    )
-      return false;
+    else if (write.origin.kind === 'mapping') mappings.push([write.origin.expression, write.site]);
   }
-  const input = graph.process.inputs?.get(name);
-  return !points.has(graph.at(graph.process.id).begun) || (input !== undefined && !mayBeNull(input));
+  return { mappings, isInitial: points.has(graph.at(graph.process.id).begun) };
 }
