@@ -37,7 +37,7 @@ const patterned = object({}, { patternProperties: { '^x-': string } });
 const closed = { allOf: [noted], unevaluatedProperties: false };
 const circle = (leaf, first) => ({
   ...object({ first, second: { $ref: '#/$defs/b' } }),
-  $defs: { a: object({ 'b?': { $ref: '#/$defs/b' }, leaf }), b: object({ a: { $ref: '#/$defs/a' } }) },
+  $defs: { a: object({ x: object({ 'b?': { $ref: '#/$defs/b' }, leaf }) }), b: object({ a: { $ref: '#/$defs/a' } }) },
 });
 
 /** Each row has the old version, its change, and its one finding or null. */
@@ -69,7 +69,7 @@ const changes = {
   'a draft that means the same': [...jobs(noted, { $schema: DRAFTS[2] }), null],
   'a changed circle that an alternative has met first': [
     ...jobs(circle(number, { $ref: '#/$defs/a' }), circle(string, { anyOf: [{ $ref: '#/$defs/a' }, {}] })),
-    /"second.a.leaf" is a number/,
+    /"second.a.x.leaf" is a number/,
   ],
   'requiring an optional field that is passed on': [
     passing(noted),

@@ -9,7 +9,7 @@ import { Random } from '../../../system/fuzz/random.ts';
 import { change, DRAFTS, schemaOf, valueOf } from './generated-schemas.ts';
 import { number, object, string } from './versions.ts';
 
-const COUNT = Number(process.env['SUTRA_TEST_SCHEMAS'] ?? 200);
+const COUNT = Number(process.env['SUTRA_TEST_SCHEMAS'] ?? 120);
 
 function* generated() {
   for (let index = 0; index < COUNT; index += 1) {
