@@ -37,7 +37,10 @@ const patterned = object({}, { patternProperties: { '^x-': string } });
 const closed = { allOf: [noted], unevaluatedProperties: false };
 const circle = (leaf, first) => ({
   ...object({ first, second: { $ref: '#/$defs/b' } }),
-  $defs: { a: object({ x: object({ 'b?': { $ref: '#/$defs/b' }, leaf }) }), b: object({ a: { $ref: '#/$defs/a' } }) },
+  $defs: {
+    a: object({ x: object({ 'b?': { $ref: '#/$defs/b' }, leaf }) }),
+    b: object({ a: { $ref: '#/$defs/a' } }),
+  },
 });
 
 /** Each row has the old version, its change, and its one finding or null. */

@@ -89,3 +89,12 @@ test('any schema fits itself, also with other annotations, fewer limits, or a ne
     );
   }
 });
+
+test('the validator records the field of a pattern after an alternative that has failed', () => {
+  const schema = {
+    anyOf: [object({ a: number }), { required: ['b'] }],
+    patternProperties: { '^b': number },
+    unevaluatedProperties: false,
+  };
+  assert.deepEqual([...versionOf(schema, [{ b: 1 }, { b: 1, c: 1 }]).accepted()], [{ b: 1 }]);
+});
