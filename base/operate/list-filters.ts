@@ -54,7 +54,7 @@ const elementId = filter(
   'text',
   'Element',
   '--element <id>',
-  'Only at this element. `review/check` names it in one flow.',
+  'Only at this element, given by its id or a path such as `review/check`.',
 );
 const instanceId = filter('uuid', 'Instance', '--instance <id>', 'Only of this instance.');
 
@@ -137,14 +137,14 @@ export const instances = {
     'text',
     'At element',
     '--at <id>',
-    'Only with a token at this element of their own process. `review/check` names a step of a called flow.',
+    'Only with a token at this element of their own process, or at a step of a called flow such as `review/check`.',
   ),
   failureCode: filter('text', 'Failed with', '--code <code>', 'Only failed with this code.'),
   failureElement: filter(
     'text',
     'Failed at',
     '--element <id>',
-    'Only failed at this element. `review/check` names it in one flow.',
+    'Only failed at this element, given by its id or a path such as `review/check`.',
   ),
   ends: filter(
     'text',

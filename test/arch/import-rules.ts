@@ -166,6 +166,8 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
       'base/invariant-error.ts',
       'base/sha256.ts',
       'base/operate/ceiling-excess.ts',
+      'base/operate/positions.ts',
+      'base/operate/step-names.ts',
       'base/quote-text.ts',
       'base/redact-secrets.ts',
       'base/http/trace-context.ts',

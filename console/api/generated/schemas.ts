@@ -368,6 +368,7 @@ export type IncidentSummary = {
   groups: ReadonlyArray<IncidentGroup>;
   incidentCount: number;
   isCut: boolean;
+  warnings?: ReadonlyArray<string>;
 };
 
 export type Instance = {
@@ -1225,6 +1226,7 @@ export type UserTaskPage = {
   userTasks: ReadonlyArray<UserTask>;
   nextCursor: string | null;
   search?: ValueSearch;
+  warnings?: ReadonlyArray<string>;
   count?: number;
   isCountCut?: boolean;
 };
