@@ -33,6 +33,7 @@ import { hasFilter, queryOf, type Filter } from './filters.ts';
 import { followOwn, OPERATIONS, resultsOf, stopNotice, warnWhenFailing } from './operations/follow.ts';
 import { noteFilterWarnings, readPages, type ListRoute } from './pages.ts';
 import { formatTable } from './table.ts';
+import { noteLines } from './views/migrate-view.ts';
 
 export interface ChangeOptions extends OperateOptions, Readonly<Record<string, unknown>> {
   readonly all?: true;
@@ -237,6 +238,7 @@ async function withReport(
   } finally {
     if (isWhole || results.length > 0) report(change, results, options);
     for (const line of warningLines(results, change.noun)) note(line);
+    if (options.json !== true) for (const line of noteLines(results)) note(line);
   }
 }
 

@@ -3,6 +3,7 @@ import type { OperationDryRun } from '../api/responses.ts';
 import { formatCount, plural } from '../components/format.ts';
 import { Notice } from '../components/layout.tsx';
 import { InstanceLink } from '../components/values.tsx';
+import { MigrationNote } from './instance/migration-note.tsx';
 
 type Check = NonNullable<OperationDryRun['check']>;
 
@@ -13,7 +14,7 @@ export function fittingCount({ check, matched, isCut }: OperationDryRun): number
 
 export function OperationCheck({ dryRun }: { dryRun: OperationDryRun }) {
   if (dryRun.check === undefined || dryRun.matched === 0) return null;
-  const { checked, refused, reasons, warnings } = dryRun.check;
+  const { checked, refused, reasons, warnings, notes } = dryRun.check;
   return (
     <>
       <Notice tone={refused > 0 ? 'warn' : 'info'}>
@@ -30,6 +31,14 @@ export function OperationCheck({ dryRun }: { dryRun: OperationDryRun }) {
           <Reasons reasons={warnings} />
         </Notice>
       )}
+      {notes?.map((note) => (
+        <Notice key={note.message} tone="info">
+          <strong>
+            {plural(note.count, 'instance')}, such as <InstanceLink id={note.instanceId} label={null} />
+          </strong>
+          <MigrationNote {...note} />
+        </Notice>
+      ))}
     </>
   );
 }

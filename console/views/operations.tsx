@@ -1,4 +1,3 @@
-/** These pages list the operations on sets of instances, and show one with its progress, its failures and its controls. */
 import * as lists from '../../base/operate/list-filters.ts';
 import { path, post } from '../api/client.ts';
 import type { Operation, OperationItem } from '../api/responses.ts';
@@ -12,6 +11,8 @@ import { PagedTable, Table, FilteredTable } from '../components/table.tsx';
 import { Count, InstanceLink, Status, Time, TwoLines } from '../components/values.tsx';
 import { query } from '../shell/location.ts';
 import { KeptList } from './erase.tsx';
+/** These pages list the operations on sets of instances, and show one with its progress, its failures and its controls. */
+import { MigrationNote } from './instance/migration-note.tsx';
 
 export const ACTION_LABELS = { retry: 'Retry', cancel: 'Cancel', migrate: 'Migrate', move: 'Move' } as const;
 export type ActionName = keyof typeof ACTION_LABELS;
@@ -134,7 +135,22 @@ export function OperationPage({ id }: { id: string }) {
   );
 }
 
-function Cause({ code, refusal, warnings = [] }: OperationItem) {
+function Cause({ code, refusal, warnings = [], notes = [] }: OperationItem) {
+  if (notes.length > 0)
+    return (
+      <details>
+        <summary>
+          {warnings.length > 0 && `${plural(warnings.length, 'warning')}, `}
+          {plural(notes.length, 'note')}
+        </summary>
+        {warnings.map((warning) => (
+          <p key={warning}>Warning: {warning}.</p>
+        ))}
+        {notes.map((note) => (
+          <MigrationNote key={note.message} {...note} />
+        ))}
+      </details>
+    );
   if (warnings.length > 0)
     return <TwoLines below={warnings.join('. ')}>{plural(warnings.length, 'warning')}</TwoLines>;
   return <TwoLines below={refusal?.message}>{code ?? '–'}</TwoLines>;

@@ -15,7 +15,13 @@ const remembered = new WeakMap<Log, Set<string>>();
 export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void {
   for (const { event, elementId, detail } of warnings ?? []) {
     // The answer to the command has this warning.
-    if (event === 'undoUnchanged' || event === 'migrationWarning' || event === 'commandWarning') continue;
+    if (
+      event === 'undoUnchanged' ||
+      event === 'migrationWarning' ||
+      event === 'commandWarning' ||
+      event === 'migrationNote'
+    )
+      continue;
     const where = { instanceId: origin.id, elementId };
     const step = [origin.deploymentId, detail['processId'], elementId].join(' ');
     const isNew = (cause: unknown): boolean => isFirst(log, [step, cause].join(' '));

@@ -105,6 +105,7 @@ import * as deliveryGrace from './migrations/0074-delivery-grace.ts';
 import * as removedPackages from './migrations/0075-removed-packages.ts';
 import * as shownCodes from './migrations/0076-shown-codes.ts';
 import * as oldTexts from './migrations/0077-old-texts.ts';
+import * as itemNotes from './migrations/0078-item-notes.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -193,6 +194,7 @@ export const migrations: readonly Migration[] = [
   removedPackages,
   shownCodes,
   oldTexts,
+  itemNotes,
 ];
 
 const TAKE_LOCK: Statement = {

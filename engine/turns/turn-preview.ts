@@ -1,6 +1,7 @@
 /** The preview of a dry run: what a turn would have done. It has locations and kinds, but no bodies or values. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Effect, WarningEffect } from '../core/state/effect.ts';
+import type { MigrationNote } from '../core/state/migration-note.ts';
 import type { Snapshot, Wait } from '../core/state/snapshot.ts';
 
 /** A dry turn as it was applied under the lock of its instance. */
@@ -29,6 +30,7 @@ export interface TurnPreview {
   readonly deadJoins: readonly string[];
   readonly missingVariables?: readonly MissingVariable[];
   readonly warnings?: readonly string[];
+  readonly notes?: readonly MigrationNote[];
   /** Everything else that would change. */
   readonly changes: readonly Change[];
 }
@@ -83,6 +85,16 @@ export function warningsIn(effects: readonly Effect[]): Pick<TurnPreview, 'warni
     return `the undo step ${effect.elementId ?? ''} still sees ${String(name)} as it was when its step finished; ${remedy}`;
   });
   return warnings.length === 0 ? {} : { warnings };
+}
+
+/** Returns the field `notes` of a migration's answer, or no field if it gave none. */
+export function notesIn(effects: readonly Effect[]): Pick<TurnPreview, 'notes'> {
+  const notes = effects.filter(isNote).map(({ note }) => note);
+  return notes.length === 0 ? {} : { notes };
+}
+
+function isNote(effect: Effect): effect is WarningEffect & { readonly note: MigrationNote } {
+  return 'note' in effect;
 }
 
 function isCommandWarning(effect: Effect): effect is WarningEffect & { readonly event: 'commandWarning' } {
@@ -154,10 +166,11 @@ export function previewOf({ before, after, effects, deadJoins }: DryTurn): TurnP
     deadJoins,
     ...missingVariablesIn(effects),
     ...warningsIn(effects),
+    ...notesIn(effects),
     changes: [
       ...stateChanges(before, after),
       ...effects
-        .filter((effect) => !SHOWN_EFFECTS.has(effect.kind) && !isCommandWarning(effect))
+        .filter((effect) => !SHOWN_EFFECTS.has(effect.kind) && !isCommandWarning(effect) && !isNote(effect))
         .map(effectChange),
     ],
   };

@@ -17,7 +17,7 @@ import type { InboxKey, StoredReply } from '../store/instances/inbox.ts';
 import type { ItemKey, SettledItem } from '../store/operations/items.ts';
 import type { ArmedTime } from '../store/triggers/start-timers.ts';
 import type { JournalEntry } from './instance-work.ts';
-import { warningsIn, type DryTurn } from './turn-preview.ts';
+import { notesIn, warningsIn, type DryTurn } from './turn-preview.ts';
 
 /** This target starts a new instance, whose id was chosen before the batch. */
 export interface StartTarget {
@@ -160,6 +160,7 @@ export function settledItem(
     refusal: null,
     // Only the warnings of the history are sure to have no data, and may be stored.
     ...warningsIn(warnings?.filter(({ kind }) => kind === 'history') ?? []),
+    ...notesIn(warnings ?? []),
   };
 }
 

@@ -119,8 +119,8 @@ export async function* resultsOf(client: EngineClient, operation: Row): AsyncGen
       const id = shown(item, 'instanceId');
       const refusal = rowOf(item, 'refusal');
       if (refusal === null) {
-        const { status, warnings } = item;
-        yield { id, answer: { instanceId: id, status, ...more, warnings }, error: null };
+        const { status, warnings, notes } = item;
+        yield { id, answer: { instanceId: id, status, ...more, warnings, notes }, error: null };
         continue;
       }
       const reasons = rowsOf(refusal, 'reasons');

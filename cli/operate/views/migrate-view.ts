@@ -1,7 +1,8 @@
 /** Shows what a migration would do to each instance, or what prevents it, so that the operator can decide. */
-import { rowOf, rowsOf, shown, stringListField, type Row } from '../../client/row.ts';
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import { rowOf, rowsOf, shown, stringField, stringListField, type Row } from '../../client/row.ts';
 import { inWords, isUnknown, missingVariablesOf, type ChangeResult } from '../changes.ts';
-import { formatTable, type Column } from '../table.ts';
+import { formatTable, onOneLine, type Column } from '../table.ts';
 import { furtherEffects } from './move-view.ts';
 
 interface Line {
@@ -31,6 +32,23 @@ export function formatPreviews(
   );
 }
 
+/** Formats each note once, with the command for the first instance that got it. */
+export function noteLines(results: readonly ChangeResult[]): readonly string[] {
+  const groups = new Map<string, { readonly id: string; readonly command: string | null; count: number }>();
+  for (const { id, answer } of results)
+    for (const note of rowsOf(rowOf(answer ?? {}, 'preview') ?? answer ?? {}, 'notes')) {
+      const first = { id, command: stringField(note, 'command'), count: 0 };
+      getOrAdd(groups, shown(note, 'message'), () => first).count += 1;
+    }
+  return [...groups].flatMap(([message, { id, command, count }]) => {
+    const which = count === 1 ? id : `${inWords(count, 'instance')}, such as ${id}`;
+    return [
+      `note: ${which}: ${onOneLine(message)}`,
+      ...(command === null ? [] : [`  ${onOneLine(command)}`]),
+    ];
+  });
+}
+
 function linesOf(verb: string, result: ChangeResult): readonly Line[] {
   const { id, answer, error } = result;
   if (error === null) {
@@ -50,11 +68,13 @@ function linesOf(verb: string, result: ChangeResult): readonly Line[] {
 
 function effectsOf(preview: Row): readonly string[] {
   const warningCount = stringListField(preview, 'warnings').length;
+  const noteCount = rowsOf(preview, 'notes').length;
   const failure = rowOf(preview, 'failure');
   return [
     ...(failure === null ? [] : [`failed at ${shown(failure, 'elementId')}: ${shown(failure, 'code')}`]),
     ...missingVariablesOf(preview),
     ...(warningCount === 0 ? [] : [inWords(warningCount, 'warning')]),
+    ...(noteCount === 0 ? [] : [inWords(noteCount, 'note')]),
     ...each('waits from then on for', rowsOf(preview, 'newWaits')),
     ...each('waits no more for', rowsOf(preview, 'endedWaits')),
     ...each('sends', rowsOf(preview, 'sends')),

@@ -668,6 +668,15 @@ export type OperationDryRun = {
       instanceId: string;
       message: string;
     }>;
+    notes?: ReadonlyArray<{
+      instanceId: string;
+      count: number;
+      kind: "stepPassed" | "timerKept" | "timerBegun" | "userTaskKept" | "requestKept" | "more";
+      processId: string;
+      elementId: string | null;
+      message: string;
+      command: string | null;
+    }>;
   };
 };
 
@@ -681,6 +690,13 @@ export type OperationItem = {
     reasons?: ReadonlyArray<unknown>;
   } | null;
   warnings?: ReadonlyArray<string>;
+  notes?: ReadonlyArray<{
+    kind: "stepPassed" | "timerKept" | "timerBegun" | "userTaskKept" | "requestKept" | "more";
+    processId: string;
+    elementId: string | null;
+    message: string;
+    command: string | null;
+  }>;
 };
 
 export type Principal = {
@@ -1149,6 +1165,13 @@ export type TurnPreview = {
     elementId: string;
   }>;
   warnings?: ReadonlyArray<string>;
+  notes?: ReadonlyArray<{
+    kind: "stepPassed" | "timerKept" | "timerBegun" | "userTaskKept" | "requestKept" | "more";
+    processId: string;
+    elementId: string | null;
+    message: string;
+    command: string | null;
+  }>;
   changes: ReadonlyArray<{
     kind: string;
     elementId: string | null;

@@ -10,6 +10,7 @@ import { Field, type FormValues } from '../../components/fields.tsx';
 import { Facts, Notice } from '../../components/layout.tsx';
 import { Loaded } from '../../components/loaded.tsx';
 import { Status } from '../../components/values.tsx';
+import { MigrationNote } from './migration-note.tsx';
 
 interface PreviewedProps {
   url: string;
@@ -87,6 +88,11 @@ function Outcome({ status, preview, nameOf }: Preview & { nameOf: NameOf }) {
       {warnings.map((warning) => (
         <Notice key={warning} tone="warn">
           Note that {warning}.
+        </Notice>
+      ))}
+      {preview.notes?.map((note) => (
+        <Notice key={note.message} tone="info">
+          <MigrationNote {...note} />
         </Notice>
       ))}
       {deadJoins.length > 0 && (

@@ -19,10 +19,13 @@ import {
   formOf,
   laterPlaces,
   messageFormsOf,
+  receiverAt,
   takesMessages,
   type KeyPlace,
   type Receiver,
 } from './key-places.ts';
+import { passedSteps } from './notes/passed-steps.ts';
+import type { Progress } from './notes/progress.ts';
 import { changeSince } from './past-work.ts';
 import type { ProcessPairs } from './processes.ts';
 import { historyOf } from './read-history.ts';
@@ -182,6 +185,21 @@ export class KeyMigration {
   #warn({ pair, now }: KeyPlace, name: string, fact: string): void {
     this.#warnings.push(keyWarning(pair.to, now.id, `the correlation key ${name} of ${now.id} ${fact}`));
   }
+}
+
+/** Warns of the aliases that the instance lacks because only a new step, which it has passed, computes them. @throws NeedsHistory */
+export function skippedKeys(next: Step, processes: readonly Progress[]): readonly MigrationWarning[] {
+  return processes.flatMap((progress) =>
+    passedSteps(progress).flatMap((node) =>
+      receiverAt(node)
+        .aliases.filter(({ name }) => !next.aliases.some((held) => held.name === name))
+        .map(
+          ({ name }) =>
+            `the instance lacks the correlation key ${name}, because it has passed the new step ${node.id}`,
+        )
+        .map((message) => keyWarning(progress.graph, node.id, message)),
+    ),
+  );
 }
 
 function aliasIn({ aliases }: Receiver, name: string): AliasDefinition | undefined {

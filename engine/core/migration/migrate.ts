@@ -10,6 +10,7 @@
  * M6 A failed instance keeps its failure until it is retried. Any other instance continues at once, and its joins and conditions
  *    are evaluated by the new model.
  * M7 Data that may not suit the new model gets a warning. A strict migration is refused instead.
+ * M8 A change that does not apply to the instance gets a note, which refuses nothing (notes/).
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { endedRefusal, isEnded, refusal, run } from '../apply-stimulus.ts';
@@ -32,9 +33,11 @@ import { carryEarlierDoubts } from './earlier-doubts.ts';
 import { withFlowNames } from './element-map.ts';
 import { planEvents, type AddedTrigger, type EventPlan } from './events.ts';
 import { keyPlaces } from './key-places.ts';
-import { KeyMigration } from './keys.ts';
+import { KeyMigration, skippedKeys } from './keys.ts';
 import { lostUndoSteps } from './lost-undo-steps.ts';
 import { newlyMissingVariables } from './missing-variables.ts';
+import { emitNotes } from './notes/emit-notes.ts';
+import { Progress } from './notes/progress.ts';
 import { newlyUndoneWork } from './past-work.ts';
 import { outdatedRequests } from './pending-requests.ts';
 import { ProcessPairs } from './processes.ts';
@@ -85,10 +88,7 @@ export function migrate(
   );
   const next = new Step(root.to.process, contextIn(step.context, deploymentId), snapshot);
   mergeUnfitParts(next);
-  next.callsInDoubt.noteEvent();
-  for (const wait of next.waits.values())
-    if (next.callsInDoubt.isOvertaken(wait))
-      noteHeedingCall(next, wait, channelsAt(step, step.scopeOf(wait))?.outgoingOf?.(wait.requestChannel));
+  overtakeCalls(step, next);
   emitMigration(step, next, pairs);
   checkVariables(step, next, reasons, isStrict);
   const warnings = [
@@ -103,11 +103,21 @@ export function migrate(
   const ofKeys = new KeyMigration(step, next, pairs, useCurrent).carry(places);
   // New events may inherit the keys, so they are armed afterwards.
   rearm(next, events, reasons);
-  warnings.push(...distinct([...ofKeys, ...changedWaits(step, next)]));
+  const processes = pairs.all.map((pair) => new Progress(step, next, pairs, pair));
+  warnings.push(...distinct([...ofKeys, ...changedWaits(step, next), ...skippedKeys(next, processes)]));
   for (const { elementId, message, isCounted } of warnings)
     if (isStrict && isCounted) reasons.add(elementId, null, message);
   emitWarnings(next, warnings);
+  emitNotes(step, next, processes);
   return reasons.isEmpty() ? continueMigrated(step, next) : refused(step, deploymentId, reasons);
+}
+
+/** A migration counts as an event that has come while the calls wait (calls/overtaken-calls.ts). */
+function overtakeCalls(step: Step, next: Step): void {
+  next.callsInDoubt.noteEvent();
+  for (const wait of next.waits.values())
+    if (next.callsInDoubt.isOvertaken(wait))
+      noteHeedingCall(next, wait, channelsAt(step, step.scopeOf(wait))?.outgoingOf?.(wait.requestChannel));
 }
 
 function checkVariables(step: Step, next: Step, reasons: MigrationReasons, isStrict: boolean): void {

@@ -47,7 +47,7 @@ function formOf(step: Step, wait: WaitOf<'call'>): string {
   return JSON.stringify([ofStep, request, format, charset, cloudEvent, computedTarget], asWritten);
 }
 
-function asWritten(key: string, value: unknown): unknown {
+export function asWritten(key: string, value: unknown): unknown {
   if (key === 'place') return undefined;
   if (value instanceof Map) return [...value];
   const isExpression = typeof value === 'object' && value !== null && 'evaluate' in value && 'text' in value;

@@ -24,6 +24,7 @@ export interface SettledItem extends ItemKey {
   /** The reason why the action was refused, as JSON. */
   readonly refusal: string | null;
   readonly warnings?: readonly string[] | null;
+  readonly notes?: readonly object[] | null;
 }
 
 export function itemText({ operationId, instanceId }: ItemKey): string {
@@ -78,14 +79,15 @@ export const SETTLE_OPERATION_ITEMS: Statement = {
   name: 'settle_operation_items',
   text: `
 WITH held AS MATERIALIZED (
-  SELECT k.status, k.code, k.refusal, k.warnings, (
+  SELECT k.status, k.code, k.refusal, k.warnings, k.notes, (
     SELECT ctid FROM operation_item WHERE operation_id = k.operation_id AND instance_id = k.instance_id) AS place
-  FROM unnest($1::uuid[], $2::uuid[], $3::text[], $4::text[], $5::text[], $6::text[])
-    AS k (operation_id, instance_id, status, code, refusal, warnings)
+  FROM unnest($1::uuid[], $2::uuid[], $3::text[], $4::text[], $5::text[], $6::text[], $7::text[])
+    AS k (operation_id, instance_id, status, code, refusal, warnings, notes)
 ), settled AS (
   UPDATE operation_item AS item
   SET outcome = CASE WHEN held.code IS NULL THEN 'succeeded' ELSE 'failed' END,
-    status = held.status, code = held.code, refusal = held.refusal, warnings = held.warnings::jsonb
+    status = held.status, code = held.code, refusal = held.refusal, warnings = held.warnings::jsonb,
+    notes = held.notes::jsonb
   FROM held
   WHERE item.ctid = ANY (ARRAY(SELECT place FROM held)) AND item.ctid = held.place
   RETURNING item.operation_id, item.code
@@ -107,6 +109,7 @@ export async function settleOperationItems(
     items.map((item) => item.code),
     items.map((item) => runner.cipher.seal(item.refusal, item.operationId)),
     items.map(({ warnings }) => (warnings ? JSON.stringify(warnings) : null)),
+    items.map(({ notes }) => (notes ? JSON.stringify(notes) : null)),
   ]);
 }
 
@@ -151,7 +154,7 @@ export function listOperationItems(
   const list = 'list_operation_items';
   const passed = database
     .knex('operation_item')
-    .select('instance_id as instanceId', 'outcome', 'status', 'code', 'refusal', 'warnings')
+    .select('instance_id as instanceId', 'outcome', 'status', 'code', 'refusal', 'warnings', 'notes')
     .where('operation_id', operationId)
     .orderBy('instance_id', 'desc');
   const before = idOfCursor(list, page.cursor);

@@ -10,7 +10,8 @@ import type { OperationRequest } from './request.ts';
 const MAX_REASONS = 20;
 
 interface Obstacle {
-  readonly code: string | null;
+  /** A note of a migration has no code. */
+  readonly code?: string | null;
   readonly elementId: string | null;
   readonly message: string;
 }
@@ -22,6 +23,7 @@ interface Outcome {
   readonly instanceId: string;
   readonly isRefused: boolean;
   readonly obstacles: readonly Obstacle[];
+  readonly notes?: readonly Obstacle[];
 }
 
 export interface Check {
@@ -29,6 +31,7 @@ export interface Check {
   readonly refused: number;
   readonly reasons: readonly Reason[];
   readonly warnings: readonly Reason[];
+  readonly notes?: readonly Reason[];
 }
 
 export async function checkInstances(
@@ -43,11 +46,13 @@ export async function checkInstances(
     outcomes.push(...(await Promise.all(tries)).filter((outcome) => outcome !== null));
   }
   const refused = outcomes.filter(({ isRefused }) => isRefused);
+  const notes = grouped(outcomes.map((outcome) => ({ ...outcome, obstacles: outcome.notes ?? [] })));
   return {
     checked: outcomes.length,
     refused: refused.length,
     reasons: grouped(refused),
     warnings: grouped(outcomes.filter(({ isRefused }) => !isRefused)),
+    ...(notes.length > 0 && { notes }),
   };
 }
 
@@ -58,14 +63,19 @@ async function tryOn(
   instanceId: string,
 ): Promise<Outcome | null> {
   try {
-    const { failure, missingVariables = [], warnings = [] } = await instances.preview(instanceId, command);
+    const {
+      failure,
+      missingVariables = [],
+      warnings = [],
+      notes = [],
+    } = await instances.preview(instanceId, command);
     const missing = missingVariables.map(({ name, elementId }) => ({
       code: null,
       elementId,
       message: `${elementId ?? 'the process'} will read ${name}, which the instance lacks`,
     }));
     const all = [...missing, ...warnings.map((message) => ({ code: null, elementId: null, message }))];
-    return { instanceId, isRefused: false, obstacles: failure === null ? all : [failure, ...all] };
+    return { instanceId, isRefused: false, obstacles: failure === null ? all : [failure, ...all], notes };
   } catch (error) {
     if (!(error instanceof EngineError) || refusalKind(error) === 'outage') throw error;
     const { code, message, attributes } = error;
@@ -84,7 +94,9 @@ async function tryOn(
 
 /** The messages of refusals name tokens and instances, so those are grouped by code and element. A warning has neither. */
 function groupOf({ code, elementId, message }: Obstacle): string {
-  return code === null && elementId === null ? message : JSON.stringify([code, elementId]);
+  return code === undefined || (code === null && elementId === null)
+    ? message
+    : JSON.stringify([code, elementId]);
 }
 
 /** An instance counts once in each group. */

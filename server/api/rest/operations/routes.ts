@@ -347,10 +347,11 @@ async function viewOf(call: OperationCall, services: Services, id: string): Prom
   return { ...summaryOf(services, operation), reasons, ...(list && keptView(list)) };
 }
 
-function itemView({ refusal, warnings, ...item }: ItemRow): object {
+function itemView({ refusal, warnings, notes, ...item }: ItemRow): object {
   return {
     ...item,
     refusal: refusal === null ? null : (JSON.parse(refusal) as unknown),
     ...(warnings && { warnings }),
+    ...(notes && { notes }),
   };
 }

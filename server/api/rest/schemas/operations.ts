@@ -1,7 +1,8 @@
-/** JSON Schemas of the responses about operations on sets, about the removal of tenants, and about the hold. */
 import { ITEM_OUTCOMES } from '../../../../engine/store/operations/items.ts';
 import { OPERATION_STATES } from '../../../../engine/store/operations/operations.ts';
 import { kept } from './erasure.ts';
+/** JSON Schemas of the responses about operations on sets, about the removal of tenants, and about the hold. */
+import { noteFields, notes } from './migration-notes.ts';
 import {
   anyJson,
   count,
@@ -157,6 +158,7 @@ export const operationSchemas: Readonly<Record<string, Schema>> = {
           description:
             'These instances would be changed, but then be failed, lack a variable or get a warning.',
         },
+        'notes?': listOf(object({ instanceId: uuid, count, ...noteFields })),
       }),
     },
     'The answer to a dry run. If `isDryRun` is false, the operation has begun, and the answer has its fields too.',
@@ -171,6 +173,7 @@ export const operationSchemas: Readonly<Record<string, Schema>> = {
     code: orNull(text),
     refusal: orNull(object({ message: text, 'reasons?': listOf(anyJson) })),
     'warnings?': listOf(text),
+    ...notes,
   }),
   OperationItemPage: page('items', 'OperationItem'),
 };

@@ -1,5 +1,5 @@
-/** JSON Schemas of the routes' responses. Tests validate every response against them, so an undocumented field fails. */
 import { INTERRUPTED_CALL_STATES } from '../../../../engine/core/state/interrupted-call.ts';
+/** JSON Schemas of the routes' responses. Tests validate every response against them, so an undocumented field fails. */
 import { DEAD_LETTER_KINDS } from '../../../../engine/store/dead-letters.ts';
 import { DEPLOYMENT_STATES } from '../../../../engine/store/queries/deployments.ts';
 import { INSTANCE_STATUSES } from '../../../../engine/store/queries/instances.ts';
@@ -11,6 +11,7 @@ import { eventSchemas } from './events.ts';
 import { identitySchemas } from './identity.ts';
 import { incidentSchemas } from './incidents.ts';
 import { instanceFields } from './instance-fields.ts';
+import { notes } from './migration-notes.ts';
 import { operationSchemas } from './operations.ts';
 import {
   anyJson,
@@ -364,6 +365,7 @@ const instances: Readonly<Record<string, Schema>> = {
     ...dryRunFields,
     ...missingVariables,
     ...warnings,
+    ...notes,
   }),
   TurnPreview: object(
     {
@@ -382,6 +384,7 @@ const instances: Readonly<Record<string, Schema>> = {
       deadJoins: { ...listOf(text), description: 'Parallel joins that would wait for ever.' },
       ...missingVariables,
       ...warnings,
+      ...notes,
       changes: {
         ...listOf(object({ kind: text, elementId: orNull(text), name: orNull(text) })),
         description:

@@ -171,7 +171,7 @@ const turns = (first: number): Arguments => ({
 
 /** The statements that need other arguments than the usual ones. They are named by their positions, and may depend on the size. */
 export const WITH_ARGUMENTS: Record<string, Arguments | ((size: number) => Arguments)> = {
-  settle_operation_items: { 6: 'NULL' },
+  settle_operation_items: { 6: 'NULL', 7: 'NULL' },
   claim_deliveries: { 5: 'NULL', 7: 'NULL' },
   find_waiting_deliveries: { 3: 'NULL', 4: 'NULL', 5: 'NULL' },
   claim_ordered_deliveries: { 5: 'NULL', 7: 'NULL' },

@@ -34,7 +34,7 @@ const READABLE = {
   instance_part: 'stable_keys',
   old_text: 'deployment_ids',
   operation: 'action scope authority actor_name next_cursor',
-  operation_item: 'warnings',
+  operation_item: 'warnings notes',
   outbox: 'policy',
   policy_block: 'reason actor',
   poller: 'channels access',

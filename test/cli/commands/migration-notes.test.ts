@@ -1,0 +1,84 @@
+/** Every way to migrate lists the changes that do not apply, and each printed command applies its change. */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { sutra } from '../../support/command.ts';
+import { anyDatabase } from '../../support/database.ts';
+import { TestEngine } from '../../support/engine.ts';
+
+const review = (group, time) => ({
+  try: [{ 'user-task': 'Review', id: 'review', 'candidate-groups': group }],
+  'on-timeout': { id: 'deadline', after: time, steps: [{ end: 'expired' }] },
+});
+
+for (const target of anyDatabase())
+  describe(`the notes of a migration on ${target.name}`, () => {
+    let api;
+    before(async () => (api = await TestEngine.start({ database: await target.open() })));
+    after(() => api.stop());
+    const run = (line) => sutra([...line.split(' ').slice(1), '--url', api.url]);
+    const deploy = (module, version, steps) =>
+      api.deploy({
+        'package.yaml': JSON.stringify({ labels: { tenant: 'test', module, version }, edition: 6 }),
+        'channels.yaml': `channels: [{ name: ${module}-work, transport: pull }]`,
+        [`flows/${module}.yaml`]: JSON.stringify({ variables: { group: { sensitive: true } }, steps }),
+      });
+    const start = async (module) =>
+      (await api.post(`/sutra/processes/${module}/start`, { variables: { group: 'oncology' } })).body
+        .instanceId;
+    const hoursLeft = async (id) => {
+      const { dueAt } = (await api.instance(id)).waits.find(({ kind }) => kind === 'timer');
+      return Math.round((Date.parse(dueAt) - Date.now()) / 3_600_000);
+    };
+
+    it('name a new check, a shorter deadline and other approvers', async () => {
+      await deploy('order', '1', [review('=group', 'P3D')]);
+      const ids = [await start('order'), await start('order'), await start('order')];
+      const check = { call: 'order-work', id: 'check', input: 'none' };
+      const deploymentId = await deploy('order', '2', [check, review('seniors', 'PT4H')]);
+      const migrate = (words) => run(`sutra instance migrate ${words} --to latest --strict`);
+      const { stderr } = await migrate('--process order --dry-run');
+      assert.equal(stderr.match(/^note: 3 instances, such as .*\n {2}sutra instance move /gm).length, 3);
+      assert.doesNotMatch(stderr, /oncology/);
+      const request = { action: 'migrate', filter: {}, deploymentId, dryRun: true, check: 10 };
+      const checked = (await api.post('/sutra/operations', request)).body.check;
+      assert.deepEqual(
+        checked.notes.map(({ count }) => count),
+        [3, 3, 3],
+      );
+
+      const results = [await migrate(`${ids[0]} --json`), await migrate('--process order --json')].flatMap(
+        ({ stdout }) => JSON.parse(stdout).results,
+      );
+      const apply = (id, wanted) =>
+        run(
+          results.find(({ instanceId }) => instanceId === id).notes.find(({ kind }) => kind === wanted)
+            .command,
+        );
+      await apply(ids[0], 'stepPassed');
+      assert.equal((await api.fetchTask('order-work')).instanceId, ids[0]);
+      assert.equal(await hoursLeft(ids[1]), 72);
+      await apply(ids[1], 'timerKept');
+      assert.equal(await hoursLeft(ids[1]), 4);
+      await apply(ids[2], 'userTaskKept');
+      const { userTasks } = (await api.get(`/sutra/user-tasks?instanceId=${ids[2]}`)).body;
+      assert.deepEqual(userTasks[0].candidateGroups, ['seniors']);
+    });
+
+    it('name the options of a pending task', async () => {
+      const work = (attempts, timeout) => [{ call: 'pay-work', input: 'none', retry: { attempts }, timeout }];
+      await deploy('pay', '1', work(1, 'PT9H'));
+      const id = await start('pay');
+      await deploy('pay', '2', work(5, 'PT2H'));
+      const { stderr } = await run(`sutra instance migrate ${id} --to latest --strict`);
+      assert.match(stderr, /keeps its old retry, timeout,/);
+      const task = await api.fetchTask('pay-work', { workerId: 'w' });
+      await api.post(`/sutra/external-tasks/${task.id}/failure`, {
+        workerId: 'w',
+        lockToken: task.lockToken,
+        errorMessage: 'down',
+      });
+      const retried = await run(/^ {2}(sutra .*)$/m.exec(stderr)[1]);
+      assert.equal(await hoursLeft(id), 2, retried.stderr);
+      assert.equal((await api.fetchTask('pay-work')).retries, 5);
+    });
+  });
