@@ -84,22 +84,48 @@ function receiverChanges(old: ChannelDefinition, next: ChannelDefinition, route:
     old.transport === 'http' &&
       ackMode !== newAckMode &&
       `its ack-mode was ${ackMode}, and is now ${newAckMode}`,
-    ...route.old.map((receiver) => keyDemand(receiver, successorsOf(receiver, route))),
+    ...route.old.flatMap((receiver) => {
+      const successors = successorsOf(receiver, route);
+      if (successors.length === 0) return [];
+      if (receiver.isStart) return repeatChange(receiver, successors);
+      return (
+        keyDemand(receiver, successors) || (old.bufferMs !== undefined && bufferChange(receiver, successors))
+      );
+    }),
   ]);
+}
+
+function repeatChange(old: Receiver, successors: readonly Receiver[]): string | false {
+  const outcomeAt = ({ aliases }: Receiver): string => {
+    const unique = aliases.find(({ isUnique }) => isUnique);
+    if (unique === undefined) return 'starts another instance';
+    return unique.onConflict === 'reject' ? 'is refused' : 'goes to the running instance';
+  };
+  const outcomes = successors.map(outcomeAt);
+  return (
+    !outcomes.includes(outcomeAt(old)) && `a second message with the same key now ${outcomes.join(' or ')}`
+  );
+}
+
+/** A buffered message is stored under the values of its keys, whatever their names. */
+function bufferChange(old: Receiver, successors: readonly Receiver[]): string | false {
+  const readingsOf = (receiver: Receiver): readonly string[] =>
+    receiver.aliases.map((alias) =>
+      normalForm(alias.messageExpression ?? alias.expression, messageNamesOf(receiver, alias)),
+    );
+  const kept = new Set(successors.flatMap(readingsOf));
+  return (
+    readingsOf(old).some((each) => !kept.has(each)) &&
+    'the messages in its buffer are stored under their old correlation keys'
+  );
 }
 
 /** Says why a message that found an old instance would not find a new one. */
 function keyDemand(old: Receiver, successors: readonly Receiver[]): string | false {
-  if (successors.length === 0 || old.aliases.length === 0) return false;
-  if (old.isStart) {
-    const correlates = ({ aliases }: Receiver): boolean =>
-      aliases.some((each) => each.isUnique && each.onConflict === 'correlate');
-    return (
-      correlates(old) &&
-      !successors.some(correlates) &&
-      'a second message with the same key no longer goes to the running instance'
-    );
-  }
+  if (old.aliases.length === 0) return false;
+  const reachesAll = ({ aliases }: Receiver): boolean => aliases.some(({ isMulti }) => isMulti);
+  if (reachesAll(old) && !successors.some(reachesAll))
+    return 'a message for several instances is now refused';
   const sent = new Set(fieldsOfKeys(old).flat());
   const lacking = successors.flatMap(fieldsOfKeys).map((fields) => fields.find((field) => !sent.has(field)));
   if (lacking.includes(undefined)) return false;

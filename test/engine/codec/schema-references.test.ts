@@ -255,7 +255,9 @@ test('versions are compared behind every reference, and a conflict that is new t
   const [earlier, later] = [5, 6].map((edition) =>
     changeFindings(before, withWorker(SPELLINGS.anchor(around, changed), edition)),
   );
-  assert.deepEqual([codes(earlier), counted(earlier), counted(later)], [BROKEN, [], BROKEN]);
+  // The start message has the same schema.
+  const both = [...BROKEN, 'SUTRA.CHANGE.SENDER_BROKEN'];
+  assert.deepEqual([codes(earlier), counted(earlier), counted(later)], [both, [], both]);
 });
 
 test('generated types follow every kind of reference', () => {

@@ -232,7 +232,11 @@ const invoiceChanges = {
     computed('=invoice.no'),
     /"ref" reads a variable/,
   ],
-  'a key that is no longer unique': [{}, { alias: { unique: false } }, /no longer unique/],
+  'a key that is no longer unique': [
+    {},
+    { alias: { unique: false } },
+    /no longer unique.*starts another instance/s,
+  ],
   'a key that no longer correlates': [
     { alias: { 'on-conflict': 'correlate' } },
     {},
@@ -254,6 +258,16 @@ const invoiceChanges = {
     {},
     { before: [{ wait: 'payments', id: 'early', alias: { id: '=payload.no' } }] },
     /further wait/,
+  ],
+  'another key of buffered messages': [
+    { payments: { buffer: 'PT1H' } },
+    { payments: { buffer: 'PT1H' }, wait: { alias: { id: '=upper case(payment.reference)' } } },
+    /in its buffer/,
+  ],
+  'a key that is no longer multi': [
+    { wait: { alias: { all: { expression: '=1', multi: true } } } },
+    { wait: { alias: { all: '=1' } } },
+    /several instances/,
   ],
   'a removed wait': [{}, { wait: null }, null],
   'one of two waits removed': [
