@@ -7,6 +7,7 @@ import { databaseNowMs } from '../../base/database-time.ts';
 import type { Finding } from '../../base/engine-error.ts';
 import { runInSlices } from '../../base/steps.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
+import { transportKindOf } from '../../definitions/notations/channels/transports.ts';
 import {
   callConflicts,
   conflictFindings,
@@ -148,7 +149,8 @@ async function withWork(
   const instances = work.instances > MAX_COUNT ? work.instances : work.instances - work.past;
   const mayDeliver =
     deliveries > 0 ||
-    (work.allDeliveries > MAX_COUNT && model.channels.get(channel ?? '')?.transport !== 'pull');
+    (work.allDeliveries > MAX_COUNT &&
+      transportKindOf(model.channels.get(channel ?? ''))?.hasWorkers !== true);
   const isCutOff = jobs + tasks > MAX_COUNT;
   const hasInstances = instances + tasks > 0 || (!isEarlier && state === 'active');
   // Release 0.7.0 did not report a version that had only deliveries left.

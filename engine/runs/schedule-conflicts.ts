@@ -6,6 +6,7 @@ import type { Settings } from '../../config/settings.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
 import { TurnBudget } from '../../definitions/feel.ts';
 import type { ChannelDefinition, PackageModel } from '../../definitions/model/package-model.ts';
+import { transportKindOf } from '../../definitions/notations/channels/transports.ts';
 import { differences, type Conflict } from '../../definitions/package/report/changes.ts';
 import { inputViolation } from '../codec/contract-checks.ts';
 import type { Database } from '../store/driver/database.ts';
@@ -77,7 +78,7 @@ function refusalOf(
   priority: number | null,
   newBudget: () => Budget,
 ): string | null {
-  if (channel.transport !== 'pull') return 'needs the transport pull';
+  if (transportKindOf(channel)?.hasWorkers !== true) return 'needs the transport pull';
   if (inputViolation(model, channel.name, input) !== null)
     return 'has a stored input that the new schema refuses';
   try {

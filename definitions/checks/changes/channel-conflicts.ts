@@ -204,6 +204,15 @@ export function refusalsOf(
     .filter((each) => !isAccepted(each) || (withRenamed && each.kind === 'renamed'));
 }
 
+/** Tells whether a value of the schema may lack the field at a path. */
+export function mayLack(comparison: SchemaComparison, schema: Part | null, path: readonly string[]): boolean {
+  const having = path.reduceRight<object>(
+    (inner, name) => ({ required: [name], properties: { [name]: inner } }),
+    {},
+  );
+  return refusalsOf(comparison, schema, documentOf(having)).length > 0;
+}
+
 function hasOtherName({ kind }: Mismatch): boolean {
   return kind === 'renamed' || kind === 'replaced';
 }

@@ -6,6 +6,7 @@ import {
 } from '../../../base/http/channel-auth.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { ChannelDefinition } from '../../model/package-model.ts';
+import { transportKindOf } from '../../notations/channels/transports.ts';
 import type { Mismatch } from './compare-schemas.ts';
 import { differences } from './conflict.ts';
 import { changedSettings, normalForm } from './normal-forms.ts';
@@ -44,7 +45,7 @@ const REQUEST: Settings = {
 
 const DECODING: Settings = {
   // Without a codec the content type decides, so even `json` reads some messages in another way.
-  codec: ({ codec, schemaName }) => codec ?? (schemaName === null ? null : 'json'),
+  codec: ({ codec, schemaName }) => codec ?? schemaName !== null,
   csv: ({ csv, broker }) => [csv, broker?.rows],
   charset: ({ charset }) => charset,
   'cloudevents-mode': ({ eventMode }) => eventMode,
@@ -54,8 +55,8 @@ const DECODING: Settings = {
 /** A lower value refuses or drops messages that the channel took. */
 const LIMITS: Settings<number> = {
   'payload-cap-bytes': ({ payloadCapBytes }) => payloadCapBytes ?? Infinity,
-  'max-concurrent-instances': ({ maxConcurrentInstances, transport }) =>
-    (transport === 'http' ? maxConcurrentInstances : null) ?? Infinity,
+  'max-concurrent-instances': ({ maxConcurrentInstances, broker }) =>
+    (broker === undefined ? maxConcurrentInstances : null) ?? Infinity,
   buffer: ({ bufferMs }) => bufferMs ?? 0,
   'auth.tolerance': ({ auth }) => auth?.toleranceMs ?? TIMESTAMP_TOLERANCE_SECONDS * 1000,
 };
@@ -69,7 +70,7 @@ export function requestChanges(old: ChannelDefinition, next: ChannelDefinition):
 }
 
 export function addressChanges(old: ChannelDefinition, next: ChannelDefinition): readonly Mismatch[] {
-  if (old.transport === 'local') return [];
+  if (transportKindOf(old)?.isRemote === false) return [];
   const arePlainPaths = [old, next].every(
     ({ bind, variables }) => bind.startsWith('POST ') && variables === undefined,
   );
@@ -84,7 +85,7 @@ export function intakeChanges(old: ChannelDefinition, next: ChannelDefinition): 
   const formats = next.folder?.formats ?? [next.codec ?? 'json'];
   return differences([
     // On a broker, `auth` is the engine's own login.
-    next.transport === 'http' && authChange(old.auth, next.auth),
+    next.broker === undefined && authChange(old.auth, next.auth),
     ...changed(DECODING, old, next),
     ...(old.folder?.formats ?? []).map(
       (format) => !formats.includes(format) && `it no longer takes ${format}`,

@@ -9,10 +9,9 @@ import { firstNodesOf, startPointsOf, type ProcessDefinition } from '../../model
 import type { ChannelDefinition, PackageModel } from '../../model/package-model.ts';
 import { readsIn } from '../../model/variables/accesses.ts';
 import { schemaOfInput, unpinnedCallsIn } from './call-conflicts.ts';
-import { hasWorkers, inputOf, refusalsOf } from './channel-conflicts.ts';
+import { hasWorkers, inputOf, mayLack, refusalsOf } from './channel-conflicts.ts';
 import { mismatch, SchemaComparison, type Mismatch } from './compare-schemas.ts';
 import { differences, type Conflict, type ConflictKind } from './conflict.ts';
-import { documentOf } from './schema-shapes.ts';
 
 const OF_CLIENTS = { processId: null, isOfSenders: true } as const;
 
@@ -92,13 +91,9 @@ function ofJobs(
   const input = inputOf({ model: before, channel: old });
   // A job is refused if its input gives no key or no priority.
   const known = new Set(orderingFieldsOf(old).map((path) => path.join()));
-  const lacking = orderingFieldsOf(next).filter((path) => {
-    const having = path.reduceRight<object>(
-      (inner, name) => ({ required: [name], properties: { [name]: inner } }),
-      {},
-    );
-    return !known.has(path.join()) && refusalsOf(comparison, input, documentOf(having)).length > 0;
-  });
+  const lacking = orderingFieldsOf(next).filter(
+    (path) => !known.has(path.join()) && mayLack(comparison, input, path),
+  );
   return [
     ...refusalsOf(comparison, input, inputOf({ model: after, channel: next }), { withRenamed: true }),
     ...lacking.map((path) =>

@@ -44,7 +44,8 @@ export function* conflictsOfKeys(before: PackageModel, after: PackageModel): Ste
     const mismatches = differences([
       isRenamedTimer && 'the process has another id, so "overlap: skip" does not see its running instance',
       next !== undefined &&
-        formOfVariable(process, BUSINESS_KEY) !== '' &&
+        (formOfVariable(process, BUSINESS_KEY) !== '' ||
+          startsOf(process).some(({ aliases }) => aliases.length > 0)) &&
         formOfVariable(process, BUSINESS_KEY) !== formOfVariable(next, BUSINESS_KEY) &&
         `the business key, the variable "${BUSINESS_KEY}", is set in another way`,
     ]);
@@ -86,6 +87,22 @@ export function successorsOf(receiver: Receiver, { old, next }: Route): readonly
   if (receiver.isStart || next.length >= old.length) return candidates;
   const known = new Set(old.map(formOf));
   return candidates.filter((each) => !known.has(formOf(each)));
+}
+
+/** Names the keys that a start computes in another way, while messages still look for them as before. */
+export function oneSidedKeys(old: Receiver, next: Receiver): readonly string[] {
+  const lookupsOf = ({ process }: Receiver, name: string): readonly string[] =>
+    receiversOf(process)
+      .filter(({ isStart }) => !isStart)
+      .flatMap(keysOf)
+      .flatMap((key) => (key.name === name ? key.lookup : []));
+  return keysOf(old)
+    .filter(({ name, value }) => keysOf(next).some((key) => key.name === name && key.value !== value))
+    .map(({ name }) => name)
+    .filter((name) => {
+      const known = new Set(lookupsOf(old, name));
+      return lookupsOf(next, name).some((lookup) => known.has(lookup));
+    });
 }
 
 function ofReceiver(old: Receiver, successors: readonly Receiver[]): readonly Conflict[] {

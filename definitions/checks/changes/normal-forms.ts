@@ -4,7 +4,7 @@ import { sha256 } from '../../../base/sha256.ts';
 import type { CompiledExpression } from '../../feel.ts';
 import type { AliasDefinition, ProcessDefinition } from '../../model/model.ts';
 import { readsIn } from '../../model/variables/accesses.ts';
-import { writesOf } from '../../model/variables/variable-writes.ts';
+import { readsAndWrites } from '../../model/variables/reads-and-writes.ts';
 import { isObject } from '../expressions/schema-types.ts';
 import { receiversOf, type Receiver } from './receivers.ts';
 
@@ -87,7 +87,7 @@ function variablesOf(process: ProcessDefinition): Variables {
     for (const { source, isStart } of receiversOf(process))
       if (source !== null && (isStart || !roles.has(source.variable)))
         roles.set(source.variable, isStart ? START : `(message on ${source.channel})`);
-    for (const { path, origin } of [...process.nodes.values()].flatMap(writesOf))
+    for (const { path, origin } of [...process.nodes.values()].flatMap((node) => readsAndWrites(node).writes))
       if (origin.kind === 'mapping' || origin.kind === 'script')
         getOrAdd(setters, path.join('.'), () => []).push(origin.expression);
     return { roles, setters, forms };

@@ -6,12 +6,13 @@ import { quoteText } from '../../../base/quote-text.ts';
 import type { Steps } from '../../../base/steps.ts';
 import type { ChannelDefinition, PackageModel } from '../../model/package-model.ts';
 import { MESSAGE_NAMES, readsIn } from '../../model/variables/accesses.ts';
-import { refusalsOf, schemaIn, xsdTextOf } from './channel-conflicts.ts';
+import { transportKindOf } from '../../notations/channels/transports.ts';
+import { mayLack, refusalsOf, schemaIn, xsdTextOf } from './channel-conflicts.ts';
 import { addressChanges, intakeChanges } from './channel-settings.ts';
 import { ChannelSteps } from './channel-steps.ts';
 import { mismatch, SchemaComparison, type Mismatch } from './compare-schemas.ts';
 import { differences, type Conflict, type ConflictKind } from './conflict.ts';
-import { successorsOf } from './key-conflicts.ts';
+import { oneSidedKeys, successorsOf } from './key-conflicts.ts';
 import { messageNamesOf, normalForm } from './normal-forms.ts';
 import { incomingChannels, sampleTypeOf, type Receiver, type Route } from './receivers.ts';
 
@@ -28,7 +29,7 @@ export function* conflictsOfSenders(before: PackageModel, after: PackageModel): 
       conflicts.push({ ...about, kind, mismatches, coveredBy, isOfSenders: true });
     };
     // The senders on a local channel are the package's own steps, which change with it.
-    const ownSenders = old.transport === 'local' ? steps.requestsOn(old.name) : [];
+    const ownSenders = transportKindOf(old)?.isRemote === false ? steps.requestsOn(old.name) : [];
     const hasStarts = routes.some((route) => route.old[0]?.isStart);
     if (next === undefined) {
       if (routes.length === 0 || ownSenders.length > 0) continue;
@@ -54,6 +55,10 @@ export function* conflictsOfSenders(before: PackageModel, after: PackageModel): 
       add('sender', ruleChanges(before, after, route));
       const schema = schemaIn(before, old.schemaName, route.messageType);
       const newSchema = schemaIn(after, next.schemaName, route.messageType);
+      add(
+        'sender',
+        startKeyChanges(route, (path) => mayLack(comparison, schema, path)),
+      );
       const coveredBy = route.old[0]?.isStart ? [] : (['message', 'refused-message'] as const);
       add('sender', refusalsOf(comparison, schema, newSchema, { withRenamed: true }), coveredBy);
       if (hasOtherXsd) add('sender', [mismatch('unknown', 'has an XSD that has changed')], coveredBy);
@@ -81,9 +86,13 @@ function receiverChanges(old: ChannelDefinition, next: ChannelDefinition, route:
   const ackMode = startOf(route.old)?.source?.ack ?? old.ackMode;
   const newAckMode = startOf(route.next)?.source?.ack ?? next.ackMode;
   return differences([
-    old.transport === 'http' &&
+    transportKindOf(old)?.canReply === true &&
       ackMode !== newAckMode &&
       `its ack-mode was ${ackMode}, and is now ${newAckMode}`,
+    ackMode === 'on-complete' &&
+      route.old.some(hasReply) &&
+      !route.next.some(hasReply) &&
+      'its flow no longer replies',
     ...route.old.flatMap((receiver) => {
       const successors = successorsOf(receiver, route);
       if (successors.length === 0) return [];
@@ -93,6 +102,38 @@ function receiverChanges(old: ChannelDefinition, next: ChannelDefinition, route:
       );
     }),
   ]);
+}
+
+function hasReply({ process, isStart }: Receiver): boolean {
+  return (
+    isStart && [...process.nodes.values()].some((node) => 'reply' in node && (node.reply ?? null) !== null)
+  );
+}
+
+function startKeyChanges(
+  route: Route,
+  mayBeMissing: (path: readonly string[]) => boolean,
+): readonly Mismatch[] {
+  return route.old.flatMap((old) => {
+    const [next] = old.isStart ? successorsOf(old, route) : [];
+    if (next === undefined) return [];
+    const sent = new Set(fieldsOfKeys(old).flat());
+    // A further key may have no value, but one that replaces an old key must have.
+    const keepsNames = old.aliases.every(({ name }) => next.aliases.some((each) => each.name === name));
+    const aliases = next.aliases.filter(
+      ({ name }) => !keepsNames || old.aliases.some((each) => each.name === name),
+    );
+    const lacking = fieldsOfKeys({ ...next, aliases })
+      .flat()
+      .filter((field) => !sent.has(field) && mayBeMissing(field.split('.').slice(1)));
+    return differences([
+      ...lacking.map((field) => `a correlation key now needs ${quoteText(field)}, which may be missing`),
+      ...oneSidedKeys(old, next).map(
+        (name) =>
+          `new instances compute the key ${quoteText(name)} in another way, but their messages do not`,
+      ),
+    ]);
+  });
 }
 
 function repeatChange(old: Receiver, successors: readonly Receiver[]): string | false {
@@ -152,7 +193,7 @@ function ruleChanges(before: PackageModel, after: PackageModel, { old, next }: R
       .filter(({ path }) => paths.has(path))
       .map(({ content }) => new TextDecoder().decode(content));
   };
-  const takesInvalid = ({ source }: Receiver): boolean => (source?.rules?.mode ?? 'reject') !== 'reject';
+  const takesInvalid = ({ source }: Receiver): boolean => source?.rules?.mode === 'route';
   if (next.every(takesInvalid)) return [];
   if (old.every(takesInvalid)) return differences(['an invalid message is now refused']);
   const known = validatorsOf(before, old);
@@ -166,8 +207,8 @@ function dedupChanges(old: ChannelDefinition, next: ChannelDefinition, route: Ro
   return differences([
     was.form !== is.form && `its dedup-key was ${was.words}, and is now ${is.words}`,
     old.name !== next.name && `it is now named ${quoteText(next.name)}, and each name has its own dedup keys`,
-    ['kafka', 'nats'].includes(old.transport) &&
-      broker?.source === newBroker?.source &&
+
+    broker?.source === newBroker?.source &&
       broker?.consumer !== newBroker?.consumer &&
       'its consumer or group.id has changed, so the broker may deliver old messages again',
   ]);

@@ -223,7 +223,7 @@ const invoiceChanges = {
   'another expression of a key': [
     {},
     { alias: { expression: '=invoice.no' } },
-    /was "invoice.id", and is now "invoice.no"/,
+    /was "invoice.id", and is now "invoice.no".*needs "payload.no"/s,
   ],
   'another layout of a key': [{}, { alias: { expression: '=( invoice.id )' } }, null],
   'a renamed variable of a key': [{}, { variable: 'bill' }, null],
@@ -242,7 +242,23 @@ const invoiceChanges = {
     {},
     /on-conflict: reject.*SENDER/s,
   ],
-  'a further key': [{}, { start: { alias: { id: unique, by: '=invoice.by' } } }, null],
+  'a further key that may be missing': [{}, { start: { alias: { id: unique, by: '=invoice.by' } } }, null],
+  'a key that changes only at the start': [
+    {},
+    { alias: { expression: '="I" + invoice.id' } },
+    /their messages do not/,
+  ],
+  'a lost reply': [
+    { ...onInvoices({ 'ack-mode': 'on-complete' }), before: [{ reply: '=1' }] },
+    onInvoices({ 'ack-mode': 'on-complete' }),
+    /no longer replies/,
+  ],
+  'a first business key': [{}, { before: [{ set: { businessKey: '=invoice.no' } }] }, /business key/],
+  'a further key': [
+    validated({ by: string }),
+    { ...validated({ by: string }), start: { alias: { id: unique, by: '=invoice.by' } } },
+    null,
+  ],
   'another first key': [{}, { start: { alias: { by: '=invoice.by', id: unique } } }, /business key/],
   'another business key': [
     { before: [{ set: { businessKey: '=invoice.id' } }] },
