@@ -58,8 +58,27 @@ export class KeyMigration {
       );
       if (oldName === undefined) this.#computeAgain(places, name);
       else this.#copy(places, oldName, name);
+      this.#checkUnique(places, name);
     }
     return this.#warnings;
+  }
+
+  /** A stored alias stays as unique as it was at the element that first registered it. */
+  #checkUnique(places: readonly KeyPlace[], name: string): void {
+    const [first] = places.flatMap(({ old }) => aliasIn(old, name) ?? []);
+    const place = places.find(
+      ({ old, now }) => aliasIn(now, name)?.isUnique && !aliasIn(old, name)?.isUnique,
+    );
+    if (
+      place !== undefined &&
+      first?.isUnique === false &&
+      this.#step.aliases.some((each) => each.name === name)
+    )
+      this.#warn(
+        place,
+        name,
+        'was not unique when the instance got it, so a second instance with its value may start',
+      );
   }
 
   #copy(places: readonly KeyPlace[], oldName: string, name: string): void {
@@ -163,12 +182,6 @@ export class KeyMigration {
         place,
         name,
         'is unique, and another instance has its value, so messages may find both; cancel one of them',
-      );
-    if (alias.isUnique && aliasIn(place.old, name)?.isUnique === false && shareAlias(step.aliases, [key]))
-      this.#warn(
-        place,
-        name,
-        'was not unique when the instance got it, so a second instance with its value may start',
       );
     if (place.isStart && alias === place.now.aliases[0] && hasOtherBusinessKey(step, place.old, value))
       this.#warn(

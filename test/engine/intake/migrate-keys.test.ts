@@ -116,6 +116,14 @@ for (const target of anyDatabase())
         { start: { key: unique('=invoice.number') }, wait: { key: '=payment.no' } },
       ],
       ['was not unique', { start: { key: '=invoice.id' } }, { start: undefined }],
+      [
+        'a second instance with its value',
+        {
+          start: { other: '=invoice.id' },
+          wait: { key: { expression: '=invoice.id', message: '=payment.reference' } },
+        },
+        { start: undefined },
+      ],
       ['in another way', {}, { wait: { key: '=payment.invoice' } }],
       ['no longer waits on channel payments', {}, { channel: 'transfers' }],
       ['another type of message', {}, { event: { type: 'paid' } }],
