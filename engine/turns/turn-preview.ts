@@ -1,7 +1,7 @@
 /** The preview of a dry run: what a turn would have done. It has locations and kinds, but no bodies or values. */
 import { isDeepStrictEqual } from 'node:util';
+import type { MigrationNote } from '../core/migration/notes/note.ts';
 import type { Effect, WarningEffect } from '../core/state/effect.ts';
-import type { MigrationNote } from '../core/state/migration-note.ts';
 import type { Snapshot, Wait } from '../core/state/snapshot.ts';
 
 /** A dry turn as it was applied under the lock of its instance. */

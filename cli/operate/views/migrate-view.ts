@@ -68,13 +68,11 @@ function linesOf(verb: string, result: ChangeResult): readonly Line[] {
 
 function effectsOf(preview: Row): readonly string[] {
   const warningCount = stringListField(preview, 'warnings').length;
-  const noteCount = rowsOf(preview, 'notes').length;
   const failure = rowOf(preview, 'failure');
   return [
     ...(failure === null ? [] : [`failed at ${shown(failure, 'elementId')}: ${shown(failure, 'code')}`]),
     ...missingVariablesOf(preview),
     ...(warningCount === 0 ? [] : [inWords(warningCount, 'warning')]),
-    ...(noteCount === 0 ? [] : [inWords(noteCount, 'note')]),
     ...each('waits from then on for', rowsOf(preview, 'newWaits')),
     ...each('waits no more for', rowsOf(preview, 'endedWaits')),
     ...each('sends', rowsOf(preview, 'sends')),

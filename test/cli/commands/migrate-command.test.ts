@@ -144,7 +144,9 @@ describe('sutra instance migrate', () => {
     assert.equal(named.stdout, `${fine}  migrated, running\n2 instances: 1 done, 1 refused\n`);
     assert.match(
       named.stderr,
-      new RegExp(`^${there}  refused: .* \\[SUTRA\\.CORE\\.MIGRATION_REFUSED\\]\n$`),
+      new RegExp(
+        `^${there}  refused: .* \\[SUTRA\\.CORE\\.MIGRATION_REFUSED\\]\nnote: .* the new step ask .*\n$`,
+      ),
     );
   });
 

@@ -126,7 +126,13 @@ for (const target of testDatabases()) {
       assert.deepEqual(await contentsOf(database), before);
 
       const done = await migrate(id, to, { elements: { score: 'rate' }, reason: 'rated anew' });
-      assert.deepEqual(done.body, { instanceId: id, deploymentId: to, status: 'running', isDryRun: false });
+      assert.deepEqual(done.body, {
+        instanceId: id,
+        deploymentId: to,
+        status: 'running',
+        isDryRun: false,
+        notes: preview.notes,
+      });
       assert.equal((await engine.instance(id)).deploymentId, to);
       assert.deepEqual(await load(from), {
         liveInstances: 0,

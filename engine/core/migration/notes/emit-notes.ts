@@ -1,10 +1,10 @@
 /** Tells the caller of a migration which changes do not apply to the instance. */
 import { getOrAdd } from '../../../../base/get-or-add.ts';
-import type { MigrationNote } from '../../state/migration-note.ts';
 import type { Wait } from '../../state/snapshot.ts';
 import type { Step } from '../../state/step.ts';
 import { MAX_REASONS } from '../reasons.ts';
 import { noteOnWait } from './kept-waits.ts';
+import type { MigrationNote } from './note.ts';
 import { adviceForStep, passedSteps } from './passed-steps.ts';
 import type { Progress } from './progress.ts';
 

@@ -2,10 +2,10 @@
 import { shellWord } from '../../../../base/quote-text.ts';
 import { DEFAULT_TERMS } from '../../../../definitions/model/task-contract.ts';
 import { channelsAt } from '../../semantics/send.ts';
-import type { MigrationNote } from '../../state/migration-note.ts';
 import type { Wait, WaitOf } from '../../state/snapshot.ts';
 import type { Step } from '../../state/step.ts';
 import { withMove, type Advice } from './move-advice.ts';
+import type { MigrationNote } from './note.ts';
 import { isAlike, type Progress } from './progress.ts';
 
 type Terms = Readonly<Record<string, unknown>>;

@@ -5,8 +5,8 @@ import { stepListText, undoScopeOf, undoStepIds } from '../../compensation/undo-
 import { isMovable } from '../../move.ts';
 import { unreachableReason } from '../../semantics/place-tokens.ts';
 import { isRun, type LiveToken } from '../../state/live-state.ts';
-import type { MigrationNote } from '../../state/migration-note.ts';
 import type { Step } from '../../state/step.ts';
+import type { MigrationNote } from './note.ts';
 import { actsOutside, type Progress } from './progress.ts';
 
 export type Advice = Pick<MigrationNote, 'message' | 'command'>;

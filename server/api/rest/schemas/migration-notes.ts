@@ -1,5 +1,5 @@
 /** The notes of a migration, which its answer, its preview and an operation have. */
-import { NOTE_KINDS } from '../../../../engine/core/state/migration-note.ts';
+import { NOTE_KINDS } from '../../../../engine/core/migration/notes/note.ts';
 import { listOf, object, oneOf, orNull, text } from './parts.ts';
 
 export const noteFields = {
