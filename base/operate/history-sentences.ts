@@ -22,7 +22,10 @@ const SENTENCES: Readonly<Record<string, readonly [sentence: string, tone?: Even
     'cancelled with compensation[: {reason}][; undo steps left: {undoStepsLeft}][; undo steps in doubt: {undoStepsInDoubt}]',
     'warn',
   ],
-  commandReceived: ['{actor|an operator} said {command}[: {reason}]', 'warn'],
+  commandReceived: [
+    '{actor|an operator} said {command}[ of {rerunOf}][ from {rerunFrom}][: {reason}]',
+    'warn',
+  ],
   messageReceived: ['message[ {messageType}] received on channel {channel}[, key {key}]', 'info'],
   messageUnbuffered: ['message[ {messageId}] taken from the buffer'],
   timerFired: ['{timer|timer fired}', 'info'],

@@ -73,6 +73,9 @@ export function resultLine(result: ChangeResult): string {
     return `${id}  ${isUnknown(result) ? 'unknown' : 'refused'}: ${onOneLine(error.detail)} [${error.code}]`;
   }
   if (!isDone(result)) return `${id}  failed again: sutra instance show ${id}`;
+  const copyId = stringField(answer ?? {}, 'rerunAs');
+  if (copyId !== null)
+    return `${id}  ${answer?.['duplicate'] === true ? 'was already run' : 'runs'} again as ${copyId}`;
   const retriedCount = numberOf(answer ?? {}, 'retriedCount');
   if (retriedCount !== null) {
     const leftCount = numberOf(answer ?? {}, 'leftCount') ?? 0;

@@ -1,4 +1,3 @@
-/** Arranges the commands for a running engine as `nouns.ts` says: under their nouns, or under their former names. */
 import type { Command } from 'commander';
 import { InvariantError } from '../../base/invariant-error.ts';
 import { ceilingsCommand } from './ceilings-command.ts';
@@ -12,6 +11,8 @@ import { migrateCommand } from './migrate-command.ts';
 import { moveCommand } from './move-command.ts';
 import { nouns } from './nouns.ts';
 import { operationCommands } from './operations/commands.ts';
+/** Arranges the commands for a running engine as `nouns.ts` says: under their nouns, or under their former names. */
+import { rerunCommand } from './operations/rerun-command.ts';
 import { retryCommand } from './operations/retry-command.ts';
 import { principalCommands } from './principal-commands.ts';
 import { releaseCommands } from './release-commands.ts';
@@ -43,6 +44,7 @@ export function operateCommands(): readonly Command[] {
     skipTimerStartCommand(),
     migrateCommand(),
     retryCommand(),
+    rerunCommand(),
     ...changeCommands(),
     ...eraseCommands(),
     ...tenantRemovalCommands(),

@@ -26,6 +26,7 @@ export const nouns: Readonly<Record<string, Noun>> = {
       resolve: null,
       move: 'move',
       migrate: 'migrate',
+      rerun: null,
       cancel: 'cancel',
       block: 'block',
       erase: null,

@@ -271,7 +271,9 @@ function report(
 
 function reportPreview({ noun }: ChangeCommand, preview: Preview, results: readonly ChangeResult[]): void {
   if (results.length > 0) print(preview.format(results, terminalWidth()));
-  const done = String(results.filter(isDone).length);
+  const done = String(
+    results.filter((result) => isDone(result) && result.answer?.['duplicate'] !== true).length,
+  );
   note(
     `a dry run: nothing was changed; ${done} of ${inWords(results.length, noun)} would be ${preview.verb}`,
   );

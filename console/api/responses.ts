@@ -30,6 +30,7 @@ export type HistoryEntry = api.History['entries'][number];
 export type CommandResult = Pick<api.CommandAnswer, 'status'>;
 export type RetryResult = Required<Pick<api.CommandAnswer, 'retriedCount' | 'leftCount'>>;
 export type Preview = Required<Pick<api.CommandAnswer, 'status' | 'preview'>>;
+export type RerunAnswer = api.RerunAnswer;
 export type StreamEvent = api.StreamEvent;
 export type ListedRun = api.ListedRun;
 export type Task = api.Task;

@@ -25,9 +25,19 @@ export function OperationCheck({ dryRun }: { dryRun: OperationDryRun }) {
         {fittingCount(dryRun) === null && <p>The other instances were not checked.</p>}
         <Reasons reasons={reasons} />
       </Notice>
+      {dryRun.check.effects?.[0] && (
+        <Notice>
+          <strong>The copies may have these effects:</strong>
+          <Reasons reasons={dryRun.check.effects} />
+        </Notice>
+      )}
       {warnings.length > 0 && (
         <Notice tone="warn">
-          <strong>Some that fit would need a repair afterwards.</strong>
+          <strong>
+            {dryRun.action === 'rerun'
+              ? 'Check these first.'
+              : 'Some that fit would need a repair afterwards.'}
+          </strong>
           <Reasons reasons={warnings} />
         </Notice>
       )}

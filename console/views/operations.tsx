@@ -14,7 +14,13 @@ import { KeptList } from './erase.tsx';
 /** These pages list the operations on sets of instances, and show one with its progress, its failures and its controls. */
 import { MigrationNote } from './instance/migration-note.tsx';
 
-export const ACTION_LABELS = { retry: 'Retry', cancel: 'Cancel', migrate: 'Migrate', move: 'Move' } as const;
+export const ACTION_LABELS = {
+  retry: 'Retry',
+  cancel: 'Cancel',
+  migrate: 'Migrate',
+  move: 'Move',
+  rerun: 'Rerun',
+} as const;
 export type ActionName = keyof typeof ACTION_LABELS;
 
 const OUTCOMES = [

@@ -1,6 +1,7 @@
-/** Starts an operation on all instances that a list's filter matches. */
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
+/** Starts an operation on all instances that a list's filter matches. */
+import { FINAL_VARIABLES } from '../../base/operate/rerun-words.ts';
 import { path, post, type Query } from '../api/client.ts';
 import { NO_MOVE_TARGETS, useDiagram } from '../api/models.ts';
 import type { Deployment, OperationDryRun, ProcessDiagram } from '../api/responses.ts';
@@ -13,6 +14,7 @@ import { Notice } from '../components/layout.tsx';
 import { Problem } from '../components/loaded.tsx';
 import { navigate } from '../shell/location.ts';
 import { CancelChoice, cancelEffect, cancelFields } from './instance/cancel-choice.tsx';
+import { useRerunChoice } from './instance/rerun.tsx';
 import { fittingCount, OperationCheck } from './operation-check.tsx';
 import { ACTION_LABELS, filterText, type ActionName } from './operations.tsx';
 import { useVersions, versionOption } from './versions.ts';
@@ -21,6 +23,7 @@ const EFFECTS: Readonly<Record<Exclude<ActionName, 'cancel'>, string>> = {
   retry:
     'Each failed instance runs its failed elements again. Remove the cause first. Stuck instances are left out; retry those from their incidents.',
   migrate: 'Each instance goes on with the other version. One that does not fit it stays as it is.',
+  rerun: `Each ended instance gets one copy on the active version. Copies are left out unless they are ticked. ${FINAL_VARIABLES}`,
   move: 'The token leaves its element, whose work is removed, and begins at the other.',
 };
 
@@ -56,7 +59,8 @@ export function OperationForm({ action, filter: all, fields = {}, onClose, child
       onClose={onClose}
       run={async ({ reason = '' }) => {
         // Refusals that the operator has seen must not pause the operation.
-        const stopWhenFailing = action !== 'migrate' || fitting === null || fitting === data?.matched;
+        const stopWhenFailing =
+          !['migrate', 'rerun'].includes(action) || fitting === null || fitting === data?.matched;
         const body = { ...request, stopWhenFailing, reason: reason.trim() || undefined };
         navigate(path`/console/operations/${(await post<{ id: string }>('/sutra/operations', body)).id}`);
         return 'The operation has begun.';
@@ -90,13 +94,16 @@ export function ChangeAll({ filter, deploymentId }: { filter: Query; deploymentI
   const [canOperate, canWrite] = [useCan('operate'), useCan('instances:write')];
   const haveEnded =
     ['completed', 'terminated'].includes(String(filter['status'])) || filter['ends'] || filter['endedAfter'];
-  if (!canWrite || haveEnded) return null;
+  if (!canWrite || (haveEnded && !canOperate)) return null;
   const isTicked = Boolean(filter['ids']);
-  const actions: readonly ActionName[] = canOperate ? ['retry', 'migrate', 'move', 'cancel'] : ['cancel'];
+  const granted: readonly ActionName[] = canOperate
+    ? ['retry', 'migrate', 'move', 'cancel', 'rerun']
+    : ['cancel'];
+  const actions: readonly ActionName[] = haveEnded ? ['rerun'] : granted;
   return (
     <DialogButton
-      label={isTicked ? 'Change ticked' : 'Change all'}
-      title={isTicked ? 'Change the ticked instances' : 'Change all instances that match'}
+      label={`${haveEnded ? 'Rerun' : 'Change'} ${isTicked ? 'ticked' : 'all'}`}
+      title={`${haveEnded ? 'Rerun' : 'Change'} ${isTicked ? 'the ticked instances' : 'all instances that match'}`}
       onOpen={applyTypedFilters}
     >
       {(close) => <Choice actions={actions} filter={filter} deploymentId={deploymentId} onClose={close} />}
@@ -121,11 +128,17 @@ function Choice(
   const [action, setAction] = useState(actions[0] ?? 'cancel');
   const [compensates, setCompensates] = useState(false);
   const elements = useDiagram(deploymentId, String(filter['processId'] ?? '')).data?.elements;
-  const migrate = useMigration(filter, deploymentId, elements ?? []);
+  const own = useApi<Deployment>(
+    deploymentId === undefined ? null : path`/sutra/deployments/${deploymentId}`,
+    'never',
+  ).data;
+  const rerun = useRerunChoice(own, String(filter['processId'] ?? ''));
+  const migrate = useMigration(filter, own, elements ?? []);
   const move = useMove(filter, elements ?? []);
   const lacking: ActionForm | null = elements ? null : { fields: 'Filter the list by a process first.' };
   const forms: Record<ActionName, ActionForm> = {
     retry: {},
+    rerun,
     cancel: {
       fields: cancelFields(compensates),
       children: <CancelChoice compensates={compensates} onChange={setCompensates} />,
@@ -149,16 +162,12 @@ function Choice(
 
 function useMigration(
   filter: Query,
-  ownId: string | undefined,
+  own: Deployment | undefined,
   elements: ProcessDiagram['elements'],
 ): ActionForm {
   const [chosenId, choose] = useState<string>();
   const [mapping, setMapping] = useState<Readonly<Record<string, string>>>({});
   const [isStrict, setStrict] = useState(false);
-  const own = useApi<Deployment>(
-    ownId === undefined ? null : path`/sutra/deployments/${ownId}`,
-    'never',
-  ).data;
   const versions = useVersions(own)?.filter(
     ({ id, state }) => state !== 'retired' && id !== filter['deploymentId'],
   );

@@ -92,16 +92,28 @@ function positionRefusal(step: Step, result: AdvanceResult): AdvanceResult | nul
 }
 
 /** Starts an instance at the given elements. It gets the aliases of its usual start event, so that messages can still find it. */
-function beginAtPosition(step: Step, process: ProcessDefinition, given: Position): void {
+function beginAtPosition(
+  step: Step,
+  process: ProcessDefinition,
+  given: Position,
+  { skippedStart }: StimulusOf<'start'>,
+): void {
   const { root } = step;
   const position = withoutPaths(step, root, given);
   const starts = process.children
     .map((id) => root.graph.node(id))
     .filter(({ kind }) => kind === 'startEvent');
   const isUsual = ({ id }: FlowNode): boolean => starts.length === 1 || process.start.includes(id);
-  for (const start of starts.filter((node) => isUsual(node) || position.elementIds.includes(node.id))) {
-    const aliases = aliasesOf(start, 0);
-    registerAliases(step, root, start.id, aliases, evaluateAliases(step, siteOf(root, start.id), aliases));
+  const keyed = skippedStart
+    ? [root.graph.node(skippedStart.nodeId)]
+    : starts.filter((node) => isUsual(node) || position.elementIds.includes(node.id));
+  const message = skippedStart
+    ? { payload: skippedStart.payload, headers: {}, event: {}, messageType: null }
+    : null;
+  for (const start of keyed) {
+    const aliases = aliasesOf(start, skippedStart?.trigger ?? 0);
+    const site = { ...siteOf(root, start.id), message };
+    registerAliases(step, root, start.id, aliases, evaluateAliases(step, site, aliases));
   }
   registerBusinessKey(step);
   beginProcessAt(step, root, position);
@@ -113,6 +125,12 @@ function registerStartKey(step: Step, elementId: string, startKey: AliasValue | 
   registerAliases(step, step.root, elementId, [definition], [startKey]);
 }
 
+function registerCount(step: Step, elementId: string, countedAs: AliasValue | undefined): void {
+  if (countedAs === undefined) return;
+  const definition = { name: countedAs.name, isUnique: false, onConflict: 'reject' } as const;
+  registerAliases(step, step.root, elementId, [definition], [countedAs]);
+}
+
 function begin(
   step: Step,
   process: ProcessDefinition,
@@ -121,7 +139,8 @@ function begin(
 ): void {
   if (stimulus.position !== undefined) {
     registerStartKey(step, process.id, stimulus.startKey);
-    beginAtPosition(step, process, stimulus.position);
+    registerCount(step, process.id, stimulus.countedAs);
+    beginAtPosition(step, process, stimulus.position, stimulus);
     return;
   }
   if (node === null) {
@@ -151,15 +170,11 @@ function begin(
   }
   const event = triggerOf(node, trigger);
   if (event?.kind === 'signal') takePayload(token, event, stimulus.signal ?? null);
-  const { countedAs } = stimulus;
   registerStartKey(step, node.id, stimulus.startKey);
   if (event?.kind === 'timer' && event.skipsOverlap === true)
     registerStartKey(step, node.id, { name: TIMER_ALIAS, value: process.id });
   register(step, token, node, trigger);
-  if (countedAs !== undefined) {
-    const definition = { name: countedAs.name, isUnique: false, onConflict: 'reject' } as const;
-    registerAliases(step, token.scope, node.id, [definition], [countedAs]);
-  }
+  registerCount(step, node.id, stimulus.countedAs);
   armNewScope(step, step.root, [node.id]);
 }
 
@@ -264,5 +279,6 @@ function unstarted(
     aliases: [],
     replyTo: stimulus.replyTo,
     failure: null,
+    ...stimulus.secrets,
   };
 }

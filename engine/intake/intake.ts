@@ -1,10 +1,3 @@
-/**
- * The single entry point for messages, completions, timers, local deliveries and operators' commands.
- *
- * N1 Every change to an instance is a turn of the queue.
- * N2 A refused message leaves only a dead letter, if its channel keeps them. A duplicate runs nothing, and gets the same answer
- * as the first message.
- */
 import { databaseNowMs } from '../../base/database-time.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import { heapLimits } from '../../base/heap-limits.ts';
@@ -77,6 +70,14 @@ import { ProcessStarts } from './process-starts.ts';
 import { publicationRequest, withChecked, type PublicationDeps } from './publications.ts';
 import { QueuedMessages, type PreparedMessage } from './queued-messages.ts';
 import { acceptRequest, failRequest } from './request-endings.ts';
+/**
+ * The single entry point for messages, completions, timers, local deliveries and operators' commands.
+ *
+ * N1 Every change to an instance is a turn of the queue.
+ * N2 A refused message leaves only a dead letter, if its channel keeps them. A duplicate runs nothing, and gets the same answer
+ * as the first message.
+ */
+import { Reruns } from './rerun/reruns.ts';
 import { SentMessages } from './sent-messages.ts';
 import { TaskCalls } from './task-calls.ts';
 import { LiveInstances } from './tenants/live-instances.ts';
@@ -125,6 +126,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   readonly commands: InstanceCommands;
   readonly tasks: TaskCalls;
   readonly starts: ProcessStarts;
+  readonly reruns: Reruns;
   readonly deadLetters: DeadLetters;
   readonly buffer: MessageBuffer;
   readonly sent: SentMessages;
@@ -194,6 +196,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       ...batchOptions,
     });
     this.starts = new ProcessStarts(submit, options.database, options.settings.feel);
+    this.reruns = new Reruns(submit, options);
     this.deadLetters = this.#createDeadLetters(submit);
     this.buffer = this.#createBuffer(submit);
     this.erasure = new Erasure({ budget: () => this.#budget(), ...options });

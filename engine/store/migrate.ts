@@ -106,6 +106,7 @@ import * as removedPackages from './migrations/0075-removed-packages.ts';
 import * as shownCodes from './migrations/0076-shown-codes.ts';
 import * as oldTexts from './migrations/0077-old-texts.ts';
 import * as itemNotes from './migrations/0078-item-notes.ts';
+import * as reruns from './migrations/0079-reruns.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -195,6 +196,7 @@ export const migrations: readonly Migration[] = [
   shownCodes,
   oldTexts,
   itemNotes,
+  reruns,
 ];
 
 const TAKE_LOCK: Statement = {

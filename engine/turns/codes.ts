@@ -27,6 +27,52 @@ export const intakeCodes = {
     remedy:
       'The work is already under way in attributes.instanceId. Use another value, or onConflict="correlate".',
   },
+  'SUTRA.RERUN.NOT_ENDED': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning: 'The instance has not ended, so it cannot be run again.',
+    remedy: 'Retry, move or migrate it, or cancel it first.',
+  },
+  'SUTRA.RERUN.ALREADY_COPIED': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning: 'The instance already has a copy, which began at another step; nothing was started.',
+    remedy: 'Run that copy again once it has ended.',
+  },
+  'SUTRA.RERUN.IS_COPY': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning: 'A filter has matched a copy. It is left alone, so that a repeated command repeats no work.',
+    remedy: 'Name the copy by its id to run it again.',
+  },
+  'SUTRA.RERUN.DATA_MISSING': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning:
+      'The copy needs a variable, a key or a start that the original cannot give it; nothing was started.',
+    remedy:
+      'Begin at a step that computes it, or send the message anew. `sutra import-instances` starts at a step with any variables.',
+  },
+  'SUTRA.RERUN.EFFECT_ONCE': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning: 'The copy could repeat work on a channel with `effect: once`; nothing was started.',
+    remedy: 'Begin after that step, or allow it with `includeOnce` (--include-once).',
+  },
+  'SUTRA.RERUN.OUTCOME_UNKNOWN': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning:
+      'The engine does not know whether a call of the original has had its effect; nothing was started.',
+    remedy:
+      'Look that up at the service, choose the step to begin at, and give `includeUnknown` (--include-unknown).',
+  },
+  'SUTRA.RERUN.WORK_UNDONE': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning: 'The copy would skip a step whose work the original has begun to undo; nothing was started.',
+    remedy: 'Begin at that step or before it.',
+  },
   'SUTRA.INBOUND.DEDUP_KEY_INVALID': {
     httpStatus: 400,
     retry: 'after-change',

@@ -85,11 +85,16 @@ export function startTargets(
       replyTo,
     },
   }));
-  const { name: value, maxConcurrentInstances: maxCount } = route.channel;
-  if (maxCount === null) return targets;
+  return targets.map((target) => countedOn(route.channel, target));
+}
+
+/** Lets the start take one of the channel's places, if it limits its instances. */
+export function countedOn(channel: ChannelRoute['channel'], target: StartTarget): StartTarget {
+  const { name: value, maxConcurrentInstances: maxCount } = channel;
+  if (maxCount === null) return target;
   const countedAs = { name: COUNTED_ALIAS, value };
-  const limit = { key: { tenant: route.tenant, module: route.module, ...countedAs }, maxCount };
-  return targets.map((target) => ({ limit, ...target, stimulus: { countedAs, ...target.stimulus } }));
+  const limit = { key: { tenant: target.tenant, module: target.module, ...countedAs }, maxCount };
+  return { limit, ...target, stimulus: { countedAs, ...target.stimulus } };
 }
 
 /**

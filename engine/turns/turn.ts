@@ -1,10 +1,3 @@
-/**
- * A turn is one stimulus for one instance, or for the few that a broadcast reaches, together with the row that it settles.
- * Its receivers are determined inside the batch, under the row locks.
- *
- * U1 A turn is answered exactly once: applied, duplicate, refused or failed.
- * U2 A turn that is not applied changes nothing, not even its inbox key.
- */
 import type { EngineError } from '../../base/engine-error.ts';
 import type { HistoryEffect, WarningEffect } from '../core/state/effect.ts';
 import type { Stimulus } from '../core/state/stimulus.ts';
@@ -14,6 +7,14 @@ import type { BufferedMessage } from '../store/buffer/messages.ts';
 import type { LetterKey, LetterStart } from '../store/dead-letters.ts';
 import type { AliasKey } from '../store/instances/aliases.ts';
 import type { InboxKey, StoredReply } from '../store/instances/inbox.ts';
+/**
+ * A turn is one stimulus for one instance, or for the few that a broadcast reaches, together with the row that it settles.
+ * Its receivers are determined inside the batch, under the row locks.
+ *
+ * U1 A turn is answered exactly once: applied, duplicate, refused or failed.
+ * U2 A turn that is not applied changes nothing, not even its inbox key.
+ */
+import type { RerunLink } from '../store/instances/reruns.ts';
 import type { ItemKey, SettledItem } from '../store/operations/items.ts';
 import type { ArmedTime } from '../store/triggers/start-timers.ts';
 import type { JournalEntry } from './instance-work.ts';
@@ -34,6 +35,8 @@ export interface StartTarget {
   readonly limit?: { readonly key: AliasKey; readonly maxCount: number };
   /** The tenant has no room for another instance, so the turn gets this error if it would start one. */
   readonly refusal?: EngineError;
+  /** The instance is a copy. Its commit locks the original, and links the two. */
+  readonly rerun?: RerunLink;
 }
 
 /** This target gives the stimulus to an existing instance. */
@@ -145,11 +148,13 @@ export interface ItemSettlement extends ItemKey {
   readonly kind: 'item';
   /** The command repairs nothing, so it has succeeded also if the instance is still failed. */
   readonly mayStayFailed: boolean;
+  /** These warnings were known before the turn, and have no data. */
+  readonly warnings?: readonly string[];
 }
 
 /** The outcome of an item whose turn was applied. */
 export function settledItem(
-  { operationId, instanceId, mayStayFailed }: ItemSettlement,
+  { operationId, instanceId, mayStayFailed, warnings: known = [] }: ItemSettlement,
   { status, failure, warnings }: InstanceAfterTurn,
 ): SettledItem {
   return {
@@ -158,6 +163,7 @@ export function settledItem(
     status,
     code: mayStayFailed ? null : (failure?.code ?? null),
     refusal: null,
+    ...(known.length > 0 && { warnings: known }),
     // Only the warnings of the history are sure to have no data, and may be stored.
     ...warningsIn(warnings?.filter(({ kind }) => kind === 'history') ?? []),
     ...notesIn(warnings ?? []),

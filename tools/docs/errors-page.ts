@@ -75,6 +75,7 @@ const SECTIONS: Sections = {
     'INSTANCE',
     'EVENTS',
     'OPERATION',
+    'RERUN',
     'CORE.MOVE',
     'CORE.MIGRATION',
     'CORE.POSITION_INVALID',

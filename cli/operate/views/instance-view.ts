@@ -41,6 +41,7 @@ function headFacts(instance: Row, nowMs: number): readonly Fact[] {
     ['started', instant('createdAt')],
     ['changed', instant('updatedAt')],
     ['ended', instant('endedAt')],
+    ...rerunLinks(instance),
     ['ends', endsText(instance) === '' ? [] : [endsText(instance)]],
     [
       'aliases',
@@ -248,4 +249,10 @@ function repairAdvice(noun: string, row: Row, isInDoubt: boolean): readonly stri
     `sutra ${noun} resolve ${id} --result <json>   # if its effect has happened`,
     `sutra ${noun} retry ${id}   # only if it has not`,
   ];
+}
+
+function rerunLinks(instance: Row): (readonly [string, readonly string[]])[] {
+  return Object.entries({ 'rerun of': 'rerunOf', 'rerun as': 'rerunAs' })
+    .filter(([, field]) => field in instance)
+    .map(([label, field]) => [label, [shown(instance, field)]]);
 }

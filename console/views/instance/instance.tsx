@@ -1,4 +1,3 @@
-/** This page shows one instance, with its position, its history, its variables and the possible repairs. */
 import { useState } from 'preact/hooks';
 import { stuckTokens } from '../../../base/operate/positions.ts';
 import type { ShownEntry } from '../../../base/operate/shown-entries.ts';
@@ -17,7 +16,7 @@ import { Ends } from '../../components/ends.tsx';
 import { formatInstant, shortId } from '../../components/format.ts';
 import { Card, Facts, Notice, Page } from '../../components/layout.tsx';
 import { Loaded } from '../../components/loaded.tsx';
-import { ownerOf } from '../../components/values.tsx';
+import { InstanceLink, ownerOf } from '../../components/values.tsx';
 import { Diagram } from '../../diagram/diagram.tsx';
 import { query } from '../../shell/location.ts';
 import { Attempts, useAttempts } from '../attempts.tsx';
@@ -34,6 +33,8 @@ import { OpenWork } from './open-work.tsx';
 import { Output } from './output.tsx';
 import { processIn, useProcesses } from './processes.ts';
 import { Repairs } from './repairs.tsx';
+/** This page shows one instance, with its position, its history, its variables and the possible repairs. */
+import { Rerun } from './rerun.tsx';
 import { ChosenStep, entryName } from './step-details.tsx';
 import { Timeline } from './timeline.tsx';
 import { useHistory, type LoadedHistory } from './use-history.ts';
@@ -161,6 +162,7 @@ function Actions(props: Parameters<typeof Repairs>[0]) {
         url={path`/admin/instances/${props.instance.id}/erase`}
         next="/console/instances"
       />
+      <Rerun instance={props.instance} />
       <Repairs {...props} />
     </>
   );
@@ -211,6 +213,8 @@ export function Summary({ instance, nameOf }: { instance: InstanceDetail; nameOf
             Started: formatInstant(instance.createdAt),
             Duration: durationOf(instance),
             'Ended at': (instance.ends?.length ?? 0) > 0 && <Ends {...instance} />,
+            'Rerun of': instance.rerunOf && <InstanceLink id={instance.rerunOf} label={null} />,
+            'Rerun as': instance.rerunAs && <InstanceLink id={instance.rerunAs} label={null} />,
             'Correlation keys':
               aliases.length > 0 &&
               aliases

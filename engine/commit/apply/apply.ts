@@ -405,9 +405,22 @@ class ApplyPass implements TurnSteps {
     };
   }
 
-  #startWork({ instanceId: id, sortId, tenant, module, deploymentId, processId }: StartTarget): InstanceWork {
+  #startWork({
+    instanceId: id,
+    sortId,
+    tenant,
+    module,
+    deploymentId,
+    processId,
+    rerun,
+  }: StartTarget): InstanceWork | 'busy' | null {
+    // The lock on the original keeps an erasure from missing the copy.
+    const original = rerun && this.#workOf(rerun.original.id);
+    if (original === 'busy' || original === null) return original;
     const start = { createdAtMs: databaseNowMs(), sortId: sortId ?? null };
-    return new InstanceWork({ id, tenant, module, deploymentId, processId, ...start }, null, 0, null);
+    const work = new InstanceWork({ id, tenant, module, deploymentId, processId, ...start }, null, 0, null);
+    work.rerun = rerun ?? null;
+    return work;
   }
 
   /** Aliases belong to the module of the process that registers them, which may be a called one. */

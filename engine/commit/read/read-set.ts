@@ -69,6 +69,7 @@ export function readSetOf(turns: readonly ReadyTurn[]): ReadSet {
       if (target.kind === 'alias') readSet.aliasKeys.push(...target.keys);
       if (target.kind === 'start') readSet.deploymentIds.push(target.deploymentId);
       if (target.kind === 'start' && target.limit !== undefined) readSet.placeKeys.push(target.limit.key);
+      if (target.kind === 'start' && target.rerun) readSet.instanceIds.push(target.rerun.original.id);
       if (target.kind !== 'instance') continue;
       const { instanceId, stimulus } = target;
       readSet.instanceIds.push(instanceId);

@@ -13,12 +13,16 @@ export function businessKeyOf(
   snapshot: Snapshot | null,
   aliases: readonly { readonly name: string; readonly value: string }[],
   process: ProcessDefinition | undefined,
+  original?: { readonly businessKey: string | null },
 ): string | null {
   const given = snapshot?.scopes[0]?.variables['businessKey'];
   const isGiven = typeof given === 'string' && given !== '' && given.length <= MAX_ALIAS_LENGTH;
   const key = isGiven ? given : aliases.find(({ name }) => !isEngineAlias(name))?.value;
   if (key === undefined || key.includes('\u0000') || !key.isWellFormed()) return null;
   if (process === undefined) return null;
+  // A copy's key may be a value that only the original's version hid.
+  if (original && original.businessKey !== key && (snapshot?.formerNames ?? snapshot?.quotedValues))
+    return null;
   const sensitive = process.sensitiveNames;
   if (sensitive === undefined) return key;
   return isGiven && !sensitive.has('businessKey') && !sensitive.has(ANYTHING) ? key : null;

@@ -1,3 +1,8 @@
+import type { PackageModel } from '../../../definitions/model/package-model.ts';
+import { calledIn } from '../../core/state/called-instance.ts';
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { insertKeyPrints, printOf } from '../../store/erasure/instance-keys.ts';
+import { insertSubjects, type SubjectRow } from '../../store/erasure/subjects.ts';
 /**
  * Adds the values of subject keys to their index, by which a person's instances are erased.
  *
@@ -5,11 +10,7 @@
  *    because the history still has it.
  * S2 A turn that brings no new value writes nothing.
  */
-import type { PackageModel } from '../../../definitions/model/package-model.ts';
-import { calledIn } from '../../core/state/called-instance.ts';
-import type { StatementRunner } from '../../ports/statement-runner.ts';
-import { insertKeyPrints, printOf } from '../../store/erasure/instance-keys.ts';
-import { insertSubjects, type SubjectRow } from '../../store/erasure/subjects.ts';
+import { linkReruns } from '../../store/instances/reruns.ts';
 import type { InstanceWork } from '../../turns/instance-work.ts';
 import { isEngineAlias } from '../../turns/message-targets.ts';
 import { textsAt } from './term-writes.ts';
@@ -66,6 +67,19 @@ export function writeKeyPrints(
       }),
   );
   return rows.length === 0 ? [] : [insertKeyPrints(runner, rows)];
+}
+
+/** Links each new copy with its original, whose subject keys it inherits. */
+export function writeReruns(
+  runner: StatementRunner,
+  works: readonly InstanceWork[],
+  gone: readonly InstanceWork[],
+): Promise<unknown>[] {
+  if (works.every(({ rerun }) => rerun === null)) return [];
+  const reruns = works.flatMap((work) =>
+    work.rerun === null ? [] : { ...work.rerun, copy: work.origin, isGone: gone.includes(work) },
+  );
+  return linkReruns(runner, reruns);
 }
 
 function hasSubjectKeys(models: ReadonlyMap<string, PackageModel>): boolean {

@@ -61,7 +61,7 @@ import { park, sentRows, type DirectSinks } from './outgoing.ts';
 import { activeElementsOf, businessKeyOf } from './search-columns.ts';
 import { writeCalledInstances, writeCalls, writeDataRecords, writeParts } from './side-table-writes.ts';
 import { StoredValues } from './stored-values.ts';
-import { writeKeyPrints, writeSubjects } from './subject-writes.ts';
+import { writeKeyPrints, writeReruns, writeSubjects } from './subject-writes.ts';
 import { writeEnds, writeRuns } from './task-writes.ts';
 import { writeTerms } from './term-writes.ts';
 import { writeTriggers } from './trigger-writes.ts';
@@ -259,6 +259,7 @@ function writeMain(
   if (oldValues.length > 0) writes.push(deleteValues(runner, oldValues));
   if (oldPages.length > 0) writes.push(deletePages(runner, oldPages));
   writes.push(...writeTerms(runner, kept, options.models), ...writeCalledInstances(runner, kept));
+  writes.push(...writeReruns(runner, works, gone));
   writes.push(...writeSubjects(runner, works, gone, options.models));
   writes.push(...writeKeyPrints(runner, works, gone, options.models));
   if (replies.size > 0) writes.push(recordReplies(runner, [...replies.values()]));
@@ -421,6 +422,7 @@ function instanceWriteOf(work: InstanceWork, text: string, models: WriteOptions[
           work.snapshot,
           work.aliases,
           models.get(work.origin.deploymentId)?.processes.get(work.origin.processId),
+          work.rerun?.original,
         )
       : null,
     activeElements: activeElementsOf(snapshotOf(work)),

@@ -1,5 +1,5 @@
 /**
- * Sums up an instance's history for a migration or a cancellation, because a snapshot does not tell which steps have run. A
+ * Sums up an instance's history for a migration, cancellation or rerun, because a snapshot does not tell which steps have run. A
  * position counts the entries from 1, and 0 means never.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
@@ -49,6 +49,11 @@ export interface HistorySummary {
   readonly renamed: Map<string, string>;
   hasMigrationWarning: boolean;
   readonly calls: Map<string, CallsOfElement>;
+  /** The element at which the instance, or the original of a copy, was started. */
+  startId: string | null;
+  readonly sentChannels: Set<string>;
+  /** The elements of the calls whose outcome has stayed unknown, by their keys. */
+  readonly unknownOutcomes: Map<unknown, string | null>;
 }
 
 const WORK_EVENTS: ReadonlySet<string> = new Set(['completed', 'failed', 'errorThrown', 'messageReceived']);
@@ -96,6 +101,9 @@ export function emptySummary(): HistorySummary {
     renamed: new Map(),
     hasMigrationWarning: false,
     calls: new Map(),
+    startId: null,
+    sentChannels: new Set(),
+    unknownOutcomes: new Map(),
   };
 }
 
@@ -104,6 +112,7 @@ export function addEntries(summary: HistorySummary, entries: readonly HistoryEnt
     const { event, elementId = null, detail = {}, calledProcessId = null } = entry;
     summary.length += 1;
     addToTrails(summary, entry);
+    addRerunFacts(summary, entry);
     const position = summary.length;
     if (event === 'variablesSet')
       for (const name of String(detail['names']).split(', ')) summary.lastSet.set(name, position);
@@ -117,6 +126,19 @@ export function addEntries(summary: HistorySummary, entries: readonly HistoryEnt
     getOrAdd(summary.completedIn, elementId, () => new Set()).add(calledProcessId);
   }
   return summary;
+}
+
+function addRerunFacts(
+  summary: HistorySummary,
+  { event, elementId = null, detail = {} }: HistoryEntry,
+): void {
+  const { startId, channel, idempotencyKey } = detail;
+  if (event === 'commandReceived' && typeof startId === 'string') summary.startId = startId;
+  if (event === 'started') summary.startId ??= elementId;
+  if (event === 'sent') summary.sentChannels.add(String(channel));
+  if (event === 'leftInDoubt' || event === 'outcomeUnknown')
+    summary.unknownOutcomes.set(idempotencyKey, elementId);
+  if (event === 'lateSuccess' || event === 'lateFailure') summary.unknownOutcomes.delete(idempotencyKey);
 }
 
 function addToTrails(summary: HistorySummary, entry: HistoryEntry): void {

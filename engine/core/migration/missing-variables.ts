@@ -56,7 +56,7 @@ function missingVariables(step: Step): readonly MissingVariable[] {
 
 function missingIn(step: Step, scope: LiveScope, scopes: readonly LiveScope[]): readonly MissingVariable[] {
   const { process } = scope.graph;
-  const [graph, reads] = getOrAdd(analysed, process, () => analyse(process));
+  const [graph, reads] = readsOf(process);
   const records = scopes.flatMap(({ id }) => step.compensations.inScope(id)).flatMap(ownRecordsIn);
   const present = new Set([...scopes, ...records].flatMap(({ variables = {} }) => Object.keys(variables)));
   const tokens = scopes.flatMap((each) => [...each.tokens]);
@@ -105,6 +105,11 @@ export function hostOfHandler(graph: Graph, id: string): string | null {
   const node = nodes.get(id);
   if (node === undefined || !isActivity(node) || !node.isForCompensation) return null;
   return [...nodes.keys()].find((hostId) => graph.facts(hostId).compensationHandlerId === id) ?? null;
+}
+
+/** Lists where the process reads the variables that it does not always have. */
+export function readsOf(process: ProcessDefinition): readonly [WriteGraph, readonly Read[]] {
+  return getOrAdd(analysed, process, () => analyse(process));
 }
 
 function analyse(process: ProcessDefinition): readonly [WriteGraph, readonly Read[]] {

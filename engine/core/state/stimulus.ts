@@ -12,7 +12,7 @@ import type { RecordKey } from './effect.ts';
 import type { InboundMessage } from './inbound-message.ts';
 import type { Doubt, RequestState } from './interrupted-call.ts';
 import type { Position } from './position.ts';
-import type { AliasValue, CallError, ReplyAddress } from './snapshot.ts';
+import type { AliasValue, CallError, ReplyAddress, Snapshot } from './snapshot.ts';
 
 export type { DedupKey, InboundMessage, ScopedResult } from './inbound-message.ts';
 
@@ -40,6 +40,10 @@ export type Stimulus =
       readonly countedAs?: AliasValue;
       /** The elements at which the instance begins instead of at a start event. `startEventId` is then null. */
       readonly position?: Position;
+      /** With a position, the instance gets the aliases of this start, as if the payload had come there. */
+      readonly skippedStart?: { readonly nodeId: string; readonly trigger: number; readonly payload: Value };
+      /** The variables come from another instance, which hid these. */
+      readonly secrets?: Pick<Snapshot, 'formerNames' | 'quotedValues'>;
     }
   /**
    * A message for a wait on `channel`. The wait is found by `key`, the idempotency key of a request, or by `aliases`. If the

@@ -1,3 +1,20 @@
+import { EngineError } from '../../../base/engine-error.ts';
+import { KEPT_BECAUSE } from '../../../base/operate/kept-reasons.ts';
+import { quoteText } from '../../../base/quote-text.ts';
+import { covers, type Scope, type ScopeEntry } from '../../ports/scope.ts';
+import type { Connection } from '../../store/driver/database.ts';
+import { findErasure, lockErasureRequest } from '../../store/erasure/erasures.ts';
+import { describeInstances } from '../../store/erasure/instance-keys.ts';
+import {
+  countInstanceRows,
+  eraseInstanceRows,
+  eraseRunRows,
+  LOCK_ERASED_INSTANCES,
+} from '../../store/erasure/instance-rows.ts';
+import { deleteSearchedRow } from '../../store/erasure/searched-rows.ts';
+import { listSearchedTables } from '../../store/erasure/searched-tables.ts';
+import { findSubjectInstances } from '../../store/erasure/subjects.ts';
+import { FORMAT_REFUSALS, mustRaiseFormat, requireFormat } from '../../store/format/format.ts';
 /**
  * Erases instances, jobs, and all that is stored about a person. See docs/reference/erasure.md.
  *
@@ -7,23 +24,13 @@
  *
  * The same transaction stores the search as an operation, because it deletes the keys that the search needs to go on.
  */
-import { EngineError } from '../../../base/engine-error.ts';
-import { KEPT_BECAUSE } from '../../../base/operate/kept-reasons.ts';
-import { quoteText } from '../../../base/quote-text.ts';
-import { covers, type Scope, type ScopeEntry } from '../../ports/scope.ts';
-import type { Connection } from '../../store/driver/database.ts';
-import { findErasure, lockErasureRequest } from '../../store/erasure/erasures.ts';
-import { describeInstances } from '../../store/erasure/instance-keys.ts';
-import { countInstanceRows, eraseInstanceRows, eraseRunRows } from '../../store/erasure/instance-rows.ts';
-import { deleteSearchedRow } from '../../store/erasure/searched-rows.ts';
-import { listSearchedTables } from '../../store/erasure/searched-tables.ts';
-import { findSubjectInstances } from '../../store/erasure/subjects.ts';
-import { FORMAT_REFUSALS, mustRaiseFormat, requireFormat } from '../../store/format/format.ts';
+import { findRelatives } from '../../store/instances/reruns.ts';
 import { valueIdOf } from '../../store/instances/values.ts';
 import type { OperationOwner } from '../../store/operations/operations.ts';
 import { isRowInScope } from '../../store/queries/scope.ts';
 import { lookupOf } from '../../store/queries/search.ts';
 import type { Log } from '../../telemetry/observe.ts';
+import { busyError } from '../../turns/turn-answers.ts';
 import { Addressees, type AddresseeOptions } from './addressees.ts';
 import { personPrintOf, printsOf } from './mentions.ts';
 import {
@@ -83,6 +90,8 @@ export interface Erased {
 
 interface Target extends ErasureTarget {
   readonly person: Person | null;
+  /** These are the instances that the request concerns, including those that it spares or leaves for the next. */
+  readonly foundIds: readonly string[];
   readonly spared: readonly JudgedInstance[];
   readonly rowCounts: RowCounts;
 }
@@ -100,14 +109,15 @@ export class Erasure {
     this.#options = options;
   }
 
-  /** Erases an instance, or the rows that outlive it after its retention. @throws EngineError SUTRA.INSTANCE.NOT_FOUND */
+  /** Erases an instance with its reruns, or the rows that outlive their retention. @throws EngineError SUTRA.INSTANCE.NOT_FOUND */
   async ofInstance(instanceId: string, request: ErasureRequest): Promise<Erased> {
     const { database } = this.#options;
     const { scope } = request;
     const requestHash = valueIdOf(instanceId);
     const isVisible = scope === null || (await isRowInScope(database, 'instance', instanceId, scope));
-    const rowCounts = isVisible ? await this.#count([instanceId]) : {};
-    const ids = Object.keys(rowCounts).length === 0 || 'run' in rowCounts ? [] : [instanceId];
+    const family = [instanceId, ...(await findRelatives(database, [instanceId]))];
+    const rowCounts = isVisible ? await this.#count(family) : {};
+    const ids = Object.keys(rowCounts).length === 0 || 'run' in rowCounts ? [] : family;
     const described = await describeInstances(database, ids);
     const [instance] = described;
     const wholeTenant = placeIn(instance?.tenant ?? null, null);
@@ -120,7 +130,10 @@ export class Erasure {
     }
     const chosen = described.map((each) => ({ doubt: null, otherKeys: [], ...each }));
     const filter = { tenant: place.tenant ?? undefined, instanceId };
-    return this.#erase({ requestHash, filter, place, person: null, chosen, spared: [], rowCounts }, request);
+    return this.#erase(
+      { requestHash, filter, place, person: null, chosen, foundIds: ids, spared: [], rowCounts },
+      request,
+    );
   }
 
   /**
@@ -135,14 +148,16 @@ export class Erasure {
     }
     const { tenant, name, value, deployment } = subject;
     const { termIds } = await lookupOf(database, [{ tenant, path: name, text: value }], null);
-    const matches = await findSubjectInstances(database, termIds, deployment?.id ?? null);
+    const holders = await findSubjectInstances(database, termIds, deployment?.id ?? null);
+    // Relatives come first, because a later request could not find them without the holders.
+    const matches = [...(await findRelatives(database, holders)), ...holders];
     const { chosen, spared } = await chooseInstances(this.#options, subject, matches, subject.keepsShared);
     const filter = { tenant, subjectName: name, deploymentId: deployment?.id };
     const requestHash = valueIdOf(JSON.stringify([filter, value]));
     const place = placeIn(tenant, deployment?.module ?? null);
     const rowCounts = await this.#count(chosen.map(({ id }) => id));
     const erased = await this.#erase(
-      { requestHash, filter, place, person: subject, chosen, spared, rowCounts },
+      { requestHash, filter, place, person: subject, chosen, foundIds: matches, spared, rowCounts },
       deployment === null ? request : { ...request, scope: [place] },
     );
     const undeclared = matches.length === 0 ? await this.#undeclared(subject) : [];
@@ -203,7 +218,7 @@ export class Erasure {
       : await this.#commit(erasedIds, { instanceIds, messageCount: toErase.length }, async (transaction) => {
           if (obstacle === null) await requireFormat(transaction, 5, STORED_SEARCH);
           await lockErasureRequest(transaction, target.requestHash);
-          if (instanceIds.length > 0) await eraseInstanceRows(transaction, instanceIds);
+          if (instanceIds.length > 0) await eraseFound(transaction, instanceIds, target.foundIds);
           for (const row of toErase) await deleteSearchedRow(transaction, row);
           return obstacle === null ? storeErasure(transaction, target, state, request.owner) : null;
         });
@@ -288,6 +303,18 @@ export class Erasure {
     this.#options.log.info('erased', logged);
     return result;
   }
+}
+
+/** @throws EngineError SUTRA.INTAKE.INSTANCE_BUSY if a rerun has copied one of the instances since they were found */
+async function eraseFound(
+  transaction: Connection,
+  ids: readonly string[],
+  foundIds: readonly string[],
+): Promise<void> {
+  await transaction.run(LOCK_ERASED_INSTANCES, [ids]);
+  const [copyId] = await findRelatives(transaction, foundIds);
+  if (copyId !== undefined) throw busyError(copyId);
+  await eraseInstanceRows(transaction, ids);
 }
 
 function doubtsOf(instances: readonly JudgedInstance[]): readonly string[] {

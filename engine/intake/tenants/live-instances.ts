@@ -44,7 +44,7 @@ export class LiveInstances {
 
   /** Checks the limit and submits the turn. A turn for a stored row, such as a timer, was accepted earlier and is never refused. */
   submit(request: TurnRequest, submit: SubmitTurn): Promise<TurnAnswer> {
-    const isNew = request.settles === null || isQueued(request.settles);
+    const isNew = request.settles === null || request.settles.kind === 'item' || isQueued(request.settles);
     const starts = isNew ? request.targets.filter((target) => target.kind === 'start') : [];
     const tenant = starts[0]?.tenant;
     const limit = tenant === undefined ? null : limitOf(this.#limit, tenant);

@@ -55,6 +55,11 @@ export interface InstanceSummary {
   readonly endedAt: Date | null;
   /** These are null until the instance has ended, and if they are not known. */
   readonly ends: readonly string[] | null;
+  /** The instance is a copy of this one. */
+  readonly rerunOf: string | null;
+  /** The instance has this copy, which began at `rerunFrom` or else at its start. */
+  readonly rerunAs: string | null;
+  readonly rerunFrom: string | null;
 }
 
 export interface InstanceRow extends InstanceSummary {
@@ -84,7 +89,8 @@ function openInstanceRow({ cipher }: StatementRunner, row: InstanceRow): Instanc
 const SUMMARY_COLUMNS = `id, deployment_id AS "deploymentId", tenant, module, process_id AS "processId",
   business_key AS "businessKey", active_elements AS "activeElements", status, turn,
   failure_code AS "failureCode", failure_message AS "failureMessage", failure_element AS "failureElement",
-  created_at AS "createdAt", updated_at AS "updatedAt", ended_at AS "endedAt", ${ENDS_LIST} AS ends`;
+  created_at AS "createdAt", updated_at AS "updatedAt", ended_at AS "endedAt", ${ENDS_LIST} AS ends,
+  rerun_of AS "rerunOf", rerun_as AS "rerunAs", rerun_from AS "rerunFrom"`;
 
 /** SQL that selects instance ids by business key or alias value. Bind the key to both parameters. */
 export const IDS_BY_KEY =

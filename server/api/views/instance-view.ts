@@ -35,13 +35,23 @@ export function summaryView(
   row: InstanceSummary,
   incidents: readonly FirstIncident[],
 ): Record<string, unknown> {
-  const { failureCode, failureMessage, failureElement, activeElements, ...rest } = row;
+  const {
+    failureCode,
+    failureMessage,
+    failureElement,
+    activeElements,
+    rerunOf,
+    rerunAs,
+    rerunFrom,
+    ...rest
+  } = row;
   const failure =
     failureCode === null ? null : { code: failureCode, message: failureMessage, elementId: failureElement };
   const elementIds = activeElements === null ? null : (activeElements.match(/[^ ]+/g) ?? []);
   const first = incidents.find(({ instanceId }) => instanceId === row.id);
   const incident = first ? { kind: first.kind, code: first.code, elementId: first.elementId } : null;
-  return { ...rest, elementIds, failure, incident };
+  const links = Object.entries({ rerunOf, rerunAs, rerunFrom }).filter(([, value]) => value !== null);
+  return { ...rest, elementIds, failure, incident, ...Object.fromEntries(links) };
 }
 
 export interface SnapshotView {

@@ -24,6 +24,7 @@ interface Outcome {
   readonly isRefused: boolean;
   readonly obstacles: readonly Obstacle[];
   readonly notes?: readonly Obstacle[];
+  readonly effects?: readonly Obstacle[];
 }
 
 export interface Check {
@@ -32,6 +33,7 @@ export interface Check {
   readonly reasons: readonly Reason[];
   readonly warnings: readonly Reason[];
   readonly notes?: readonly Reason[];
+  readonly effects?: readonly Reason[];
 }
 
 export async function checkInstances(
@@ -51,6 +53,12 @@ export async function checkInstances(
     checked: outcomes.length,
     refused: refused.length,
     reasons: grouped(refused),
+    ...(request.action === 'rerun' && {
+      effects: grouped(
+        outcomes.map((each) => ({ ...each, obstacles: each.effects ?? [] })),
+        Infinity,
+      ),
+    }),
     warnings: grouped(outcomes.filter(({ isRefused }) => !isRefused)),
     ...(notes.length > 0 && { notes }),
   };
@@ -58,11 +66,20 @@ export async function checkInstances(
 
 /** Returns null if the instance or the engine is too busy, which says nothing about the instance. */
 async function tryOn(
-  { instances }: Services,
+  { instances, reruns }: Services,
   { command }: OperationRequest,
   instanceId: string,
 ): Promise<Outcome | null> {
   try {
+    if (command.kind === 'rerun') {
+      const { warnings = [], effects = [] } = await reruns.preview(instanceId, command);
+      return {
+        instanceId,
+        isRefused: false,
+        obstacles: warnings.map(uncoded),
+        effects: effects.map(({ message }) => uncoded(message)),
+      };
+    }
     const {
       failure,
       missingVariables = [],
@@ -74,7 +91,7 @@ async function tryOn(
       elementId,
       message: `${elementId ?? 'the process'} will read ${name}, which the instance lacks`,
     }));
-    const all = [...missing, ...warnings.map((message) => ({ code: null, elementId: null, message }))];
+    const all = [...missing, ...warnings.map(uncoded)];
     return { instanceId, isRefused: false, obstacles: failure === null ? all : [failure, ...all], notes };
   } catch (error) {
     if (!(error instanceof EngineError) || refusalKind(error) === 'outage') throw error;
@@ -92,6 +109,10 @@ async function tryOn(
   }
 }
 
+function uncoded(message: string): Obstacle {
+  return { code: null, elementId: null, message };
+}
+
 /** The messages of refusals name tokens and instances, so those are grouped by code and element. A warning has neither. */
 function groupOf({ code, elementId, message }: Obstacle): string {
   return code === undefined || (code === null && elementId === null)
@@ -100,7 +121,7 @@ function groupOf({ code, elementId, message }: Obstacle): string {
 }
 
 /** An instance counts once in each group. */
-function grouped(outcomes: readonly Outcome[]): readonly Reason[] {
+function grouped(outcomes: readonly Outcome[], maxCount = MAX_REASONS): readonly Reason[] {
   const groups = new Map<string, Reason>();
   for (const { instanceId, obstacles } of outcomes) {
     const own = obstacles.map((obstacle) =>
@@ -112,5 +133,5 @@ function grouped(outcomes: readonly Outcome[]): readonly Reason[] {
     );
     for (const group of new Set(own)) group.count += 1;
   }
-  return [...groups.values()].sort((one, other) => other.count - one.count).slice(0, MAX_REASONS);
+  return [...groups.values()].sort((one, other) => other.count - one.count).slice(0, maxCount);
 }

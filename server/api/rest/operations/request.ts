@@ -1,4 +1,3 @@
-/** Parses the body of an operation's request. The body is stored, and parsed again for each step. */
 import { z } from 'zod';
 import { normalizeInstant } from '../../../../base/iso8601.ts';
 import { isStepPath } from '../../../../base/operate/step-names.ts';
@@ -6,6 +5,7 @@ import { parseExactJsonText } from '../../../../definitions/data/values/exact-js
 import { isFeelNumber } from '../../../../definitions/data/values/number.ts';
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import type { CommandStimulus } from '../../../../engine/intake/instance-commands.ts';
+import type { RerunRequest } from '../../../../engine/intake/rerun/plan.ts';
 import type { OperationOwner } from '../../../../engine/store/operations/operations.ts';
 import type { InstanceSummary } from '../../../../engine/store/queries/instances.ts';
 import type { Caller } from '../../http/access.ts';
@@ -19,8 +19,10 @@ import { jsonBody } from '../rest-route.ts';
 import { compensate, DEFAULT_REASON } from '../routes/instances.ts';
 import { migrateFields } from '../routes/migrate.ts';
 import { moveFields } from '../routes/move.ts';
+/** Parses the body of an operation's request. The body is stored, and parsed again for each step. */
+import { rerunFields } from '../routes/rerun.ts';
 
-export const ACTIONS = ['retry', 'cancel', 'migrate', 'move'] as const;
+export const ACTIONS = ['retry', 'cancel', 'migrate', 'move', 'rerun'] as const;
 
 /** Both concurrency values are guesses: high enough to share a commit, and low enough that live turns in it hardly wait. */
 const DEFAULT_CONCURRENCY = 50;
@@ -37,6 +39,9 @@ const OWN_FIELDS = {
   moves: 'move',
   variables: 'move',
   compensate: 'cancel',
+  from: 'rerun',
+  includeOnce: 'rerun',
+  includeUnknown: 'rerun',
 } as const;
 
 /** Converts a JSON filter's numbers and booleans to strings, because the filter's schema expects query parameters. */
@@ -64,7 +69,7 @@ const fields = object({
   check: whole(MAX_CHECKED)
     .optional()
     .describe(
-      'A dry run also tries the action on so many instances, the newest first. With `compensate`, the default is 1,000.',
+      'A dry run also tries the action on so many instances, the newest first. With `compensate` and for a rerun, the default is 1,000.',
     ),
   reason,
   limit: whole(999_999_999).optional().describe('Only so many, the newest first.'),
@@ -75,7 +80,7 @@ const fields = object({
     .boolean()
     .default(false)
     .describe(
-      'Leaves out instances that have ended, that a retry finds not failed, or that a migration finds at its target.',
+      'Leaves out instances that have ended, that a retry finds not failed, or that a migration finds at its target. A rerun leaves out live instances, copies, and those that have this copy.',
     ),
   stopWhenFailing: stopWhenFailing.default(true),
   deploymentId: migrateFields.deploymentId.optional(),
@@ -85,6 +90,7 @@ const fields = object({
   moves: moveFields.moves.optional(),
   variables: moveFields.variables.optional(),
   compensate,
+  ...rerunFields,
 });
 
 const schema = fields.transform((given, context) => {
@@ -94,17 +100,32 @@ const schema = fields.transform((given, context) => {
   }
   if (given.check !== undefined && !given.dryRun) return refuse(context, { reason: 'needs dryRun' }, 'check');
   for (const name of ['ends', 'endedAfter'] as const) {
-    const why = 'matches only instances that have ended, which no operation can change';
-    if (given.filter[name] !== null) return refuse(context, { reason: why }, 'filter', name);
+    const why =
+      'matches only instances that have ended, which no operation can change; they can only be rerun';
+    if (given.filter[name] !== null && given.action !== 'rerun')
+      return refuse(context, { reason: why }, 'filter', name);
   }
   const command = commandOf(given);
   if (typeof command !== 'string') return { command, ...given };
   return refuse(context, { reason: `is required for the action ${given.action}` }, command);
 });
 
+type RerunCommand = RerunRequest & { readonly kind: 'rerun' };
+
 /** Builds the operation's command. If a required field is missing, it returns that field's name instead. */
-function commandOf(given: z.output<typeof fields>): CommandStimulus | string {
+function commandOf(given: z.output<typeof fields>): CommandStimulus | RerunCommand | string {
   const { action: kind, deploymentId, elements = {}, useCurrent, strict, moves, variables = {} } = given;
+  if (kind === 'rerun') {
+    const { from, includeOnce, includeUnknown, filter } = given;
+    return {
+      kind,
+      from,
+      includeOnce,
+      includeUnknown,
+      reason: given.reason,
+      refusesCopy: filter.ids === null,
+    };
+  }
   if (kind === 'migrate')
     return deploymentId === undefined
       ? 'deploymentId'
@@ -155,7 +176,14 @@ export function ownerOf({ principal, authority }: Caller): OperationOwner {
   return { authority, actorName: principal?.name ?? null };
 }
 
-export function isApplicable({ action, deploymentId }: OperationRequest, instance: InstanceSummary): boolean {
+export function isApplicable(
+  { action, deploymentId, filter, from }: OperationRequest,
+  instance: InstanceSummary,
+): boolean {
+  if (action === 'rerun') {
+    const isDone = instance.rerunAs !== null && instance.rerunFrom === (from ?? null);
+    return instance.endedAt !== null && !isDone && (instance.rerunOf === null || filter.ids !== null);
+  }
   if (action === 'retry') return instance.status === 'failed';
   return instance.endedAt === null && instance.deploymentId !== deploymentId;
 }
@@ -184,6 +212,7 @@ export function shownRequest(json: string, showsData: boolean): Readonly<Record<
     reason,
     deploymentId,
     moves,
+    ...('from' in given && { from: given['from'] }),
     ...('compensate' in given && { compensate: given['compensate'] }),
   };
 }

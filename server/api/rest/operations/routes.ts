@@ -78,7 +78,7 @@ export const operationRoutes: readonly RestRoute[] = [
     operationId: 'startOperation',
     tag: 'operations',
     summary:
-      'Retries, cancels, migrates or moves all instances that a filter matches. It needs the same role as the action on one instance.',
+      'Retries, cancels, migrates, moves or reruns all instances that a filter matches. It needs the same role as the action on one instance.',
     body: operationBody,
     answers: {
       200: jsonDoc('A dry run: how many instances match.', 'OperationDryRun'),
@@ -86,7 +86,16 @@ export const operationRoutes: readonly RestRoute[] = [
     },
     codes: ['SUTRA.TENANT.NOT_FOUND', ...FORMAT_REFUSALS, ...ADMIN_CODES],
     auditDetail: ({ body }) => {
-      const { action, dryRun: isDryRun, limit, deploymentId, moves } = body;
+      const {
+        action,
+        dryRun: isDryRun,
+        limit,
+        deploymentId,
+        moves,
+        from,
+        includeOnce,
+        includeUnknown,
+      } = body;
       return {
         action,
         filter: shownRequest(body.json, false)['filter'],
@@ -94,6 +103,9 @@ export const operationRoutes: readonly RestRoute[] = [
         limit,
         deploymentId,
         moves,
+        from,
+        includeOnce,
+        includeUnknown,
       };
     },
     handle: start,
@@ -194,6 +206,7 @@ async function start(
   caller.authorize(grantOf(action));
   const granted = caller.scope(grantOf(action));
   const scope = reachOf(granted, body);
+  if (action === 'rerun') await services.reruns.catchUp();
   if (body.dryRun) return dryRun(services, granted, body, signal);
   const first = await selectInstances(services, scope, body, FROM_START);
   const checked = await checkInstanceSteps(services, granted, body.filter, first.ids.length > 0);
@@ -214,6 +227,8 @@ async function start(
     await services.database.transaction((transaction) =>
       requireFormat(transaction, 7, 'an operation with strict'),
     );
+  if (action === 'rerun')
+    await services.database.transaction((transaction) => requireFormat(transaction, 8, 'a rerun'));
   if (body.compensate !== undefined) await requireCompensation(services);
   const id = newId();
   const operation = { id, action, request, scope, stopWhenFailing: body.stopWhenFailing, ...ownerOf(caller) };
@@ -231,8 +246,8 @@ async function dryRun(
   signal: AbortSignal,
 ): Promise<Answer> {
   const scope = reachOf(granted, request);
-  // Only a dry turn can name the undo steps that a cancellation would leave.
-  const { action, compensate, check = compensate === true ? MAX_CHECKED : 0 } = request;
+  // Only a dry turn can name the undo steps that a cancellation would leave, or the effects that a rerun would repeat.
+  const { action, compensate, check = compensate === true || action === 'rerun' ? MAX_CHECKED : 0 } = request;
   const timeLimit = (ms: number): (() => boolean) => {
     const until = performance.now() + ms;
     return () => performance.now() < until && !signal.aborted;

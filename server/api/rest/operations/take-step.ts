@@ -11,7 +11,7 @@ import { EngineError } from '../../../../base/engine-error.ts';
 import { isMostlyFailing, JUDGED_COUNT } from '../../../../base/operate/mostly-failing.ts';
 import { takeSearchStep } from '../../../../engine/intake/erasure/open-erasure.ts';
 import { covers } from '../../../../engine/ports/scope.ts';
-import { refusalKind } from '../../../../engine/scheduler/refusal.ts';
+import { isLackOfRoom } from '../../../../engine/scheduler/refusal.ts';
 import {
   readPendingItems,
   refuseOperationItems,
@@ -66,6 +66,7 @@ export async function takeStep(services: Services, operation: OperationRow): Pro
     );
     return unchanged;
   }
+  if (request.action === 'rerun') await services.reruns.catchUp();
   const step = new Step(services, operation, request, owner);
   await step.run();
   const recent = {
@@ -96,9 +97,9 @@ class Step {
   readonly #services: Services;
   readonly #operation: OperationRow;
   readonly #request: OperationRequest;
-  readonly #commands: Services['instances'];
+  readonly #owner: Principal | null;
   readonly #isFixed: boolean;
-  readonly #refused: SettledItem[] = [];
+  readonly #withoutTurn: SettledItem[] = [];
 
   constructor(
     services: Services,
@@ -109,7 +110,7 @@ class Step {
     this.#services = services;
     this.#operation = operation;
     this.#request = request;
-    this.#commands = services.instances.by(owner);
+    this.#owner = owner;
     this.#isFixed = Object.entries(request.filter).every(
       ([key, value]) => value === null || FIXED_FILTERS.has(key),
     );
@@ -131,7 +132,7 @@ class Step {
       ids = again;
     }
     for (const id of ids) this.#refuse(id, busyError(id));
-    if (this.#refused.length > 0) await refuseOperationItems(database, this.#refused);
+    if (this.#withoutTurn.length > 0) await refuseOperationItems(database, this.#withoutTurn);
   }
 
   async #matching(ids: readonly string[]): Promise<ReadonlyMap<string, InstanceSummary>> {
@@ -171,17 +172,21 @@ class Step {
       atTurn: this.#isFixed ? null : instance.turn,
     };
     try {
-      const settled = await this.#commands.runItem(
-        item,
-        command,
-        command.kind === 'cancel' ? command.reason : reason,
-      );
+      if (command.kind === 'rerun') {
+        const { duplicate } = await this.#services.reruns.run(id, command, this.#owner, item.operationId);
+        if (duplicate) this.#withoutTurn.push({ ...item, status: null, code: null, refusal: null });
+        else this.#count(false);
+        return true;
+      }
+      const settled = await this.#services.instances
+        .by(this.#owner)
+        .runItem(item, command, command.kind === 'cancel' ? command.reason : reason);
       if (settled !== null) this.#count(settled.code !== null);
     } catch (error) {
       if (!(error instanceof EngineError)) throw error;
       if (error.code === 'SUTRA.INTAKE.INSTANCE_BUSY') return false;
       // The item stays pending while the engine has no room or no database.
-      if (refusalKind(error) === 'outage' || refusalKind(error) === 'pressed') return true;
+      if (isLackOfRoom(error)) return true;
       this.#refuse(id, error);
       if (isApplicable(this.#request, instance)) this.#count(true);
     }
@@ -195,6 +200,6 @@ class Step {
 
   #refuse(instanceId: string, { code, message, attributes: { reasons } }: EngineError): void {
     const refusal = JSON.stringify({ message, reasons });
-    this.#refused.push({ operationId: this.#operation.id, instanceId, status: null, code, refusal });
+    this.#withoutTurn.push({ operationId: this.#operation.id, instanceId, status: null, code, refusal });
   }
 }

@@ -19,7 +19,7 @@ import {
   type Schema,
 } from './parts.ts';
 
-const ACTIONS = ['retry', 'cancel', 'migrate', 'move'];
+const ACTIONS = ['retry', 'cancel', 'migrate', 'move', 'rerun'];
 
 const summary = {
   id: uuid,
@@ -42,6 +42,7 @@ const summary = {
   deploymentId: orNull(text),
   moves: orNull(listOf(object({ from: text, 'tokenId?': orNull(count), to: text }))),
   'compensate?': flag,
+  'from?': text,
   reason: orNull(text),
   actor: { ...orNull(text), description: 'Who began it, or resumed it last.' },
   createdAt: instant,
@@ -153,6 +154,10 @@ export const operationSchemas: Readonly<Record<string, Schema>> = {
         },
         refused: count,
         reasons: checkReasons,
+        'effects?': {
+          ...checkReasons,
+          description: 'Only of a rerun: so many copies can reach each effect.',
+        },
         warnings: {
           ...checkReasons,
           description:
@@ -168,7 +173,7 @@ export const operationSchemas: Readonly<Record<string, Schema>> = {
     outcome: oneOf(ITEM_OUTCOMES),
     status: {
       ...orNull(text),
-      description: 'Of the instance right after the action. Null: it was not changed.',
+      description: 'Of the instance, or of a rerun’s copy, right after the action. Null: it was not changed.',
     },
     code: orNull(text),
     refusal: orNull(object({ message: text, 'reasons?': listOf(anyJson) })),

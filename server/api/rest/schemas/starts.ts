@@ -1,4 +1,5 @@
 /** JSON Schemas of the responses about starts and signals. */
+import { EFFECT_KINDS } from '../../../../base/operate/rerun-words.ts';
 import {
   count,
   flag,
@@ -28,6 +29,33 @@ export const startSchemas: Readonly<Record<string, Schema>> = {
     duplicate: flag,
     'status?': { ...text, description: 'In a dry run: what it would be.' },
     'preview?': schemaRef('TurnPreview'),
+  }),
+  RerunAnswer: object({
+    instanceId: { ...uuid, description: 'The original.' },
+    rerunAs: { ...orNull(uuid), description: 'The copy. Null: a dry run has found none yet.' },
+    duplicate: { ...flag, description: 'The copy was started earlier, and the optional fields are absent.' },
+    isDryRun: flag,
+    'status?': { ...text, description: 'Of the copy, after its first turn.' },
+    'deploymentId?': text,
+    'version?': text,
+    'effects?': listOf(
+      object(
+        {
+          kind: oneOf(EFFECT_KINDS),
+          step: text,
+          target: orNull(text),
+          isOnce: flag,
+          isRepeated: {
+            ...orNull(flag),
+            description: 'The original has done this too. Null: its history cannot tell.',
+          },
+          message: text,
+        },
+        'The copy can reach this effect.',
+      ),
+    ),
+    'notes?': listOf(text),
+    'warnings?': listOf(text),
   }),
   SignalAnswer: object({
     instances: { ...count, description: 'How many instances waited for it.' },

@@ -1,0 +1,71 @@
+/** `sutra instance rerun` starts copies of ended instances. A dry run lists the effects that they may repeat. */
+import { Option, type Command } from 'commander';
+import * as lists from '../../../base/operate/list-filters.ts';
+import { FINAL_VARIABLES } from '../../../base/operate/rerun-words.ts';
+import { rowsOf, shown, type Row } from '../../client/row.ts';
+import { changeCommand } from '../change-commands.ts';
+import { resultLine, type ChangeResult } from '../changes.ts';
+import { instanceColumns } from '../columns.ts';
+import { note } from '../command.ts';
+import { filtersOf, type Filter } from '../filters.ts';
+import { instanceList } from '../pages.ts';
+import type { ChangeCommand, ChangeOptions } from '../run-change.ts';
+import { onOneLine } from '../table.ts';
+
+const statusFilter: Filter = {
+  option: new Option('--status <status>', 'only in this status').choices(['completed', 'terminated']),
+  query: (value) => ({ status: String(value) }),
+};
+
+function fieldsOf({ from, includeOnce, includeUnknown }: ChangeOptions): Row {
+  return { from, includeOnce, includeUnknown };
+}
+
+const send: ChangeCommand['send'] = (client, id, { dryRun, reason, ...options }) =>
+  client.post(`/admin/instances/${id}/rerun`, { ...fieldsOf(options), dryRun, reason });
+
+const rerun: ChangeCommand = {
+  name: 'instance rerun',
+  description: 'Start a copy of each ended instance on the active version, with its final variables.',
+  noun: 'instance',
+  idField: 'instanceId',
+  send,
+  operation: (options) => ({ action: 'rerun', ...fieldsOf(options) }),
+  preview: {
+    send,
+    format: (results) => [...results.flatMap(previewLines), FINAL_VARIABLES].join('\n'),
+    verb: 'run again',
+  },
+  found: {
+    route: instanceList,
+    state: {},
+    isMeant: ({ endedAt, rerunOf, rerunAs, rerunFrom }, { from }) =>
+      endedAt !== null && rerunOf === undefined && (rerunAs === undefined || rerunFrom !== from),
+    filters: [
+      statusFilter,
+      ...filtersOf(lists.instances, 'status', 'ids', 'elementId', 'failureCode', 'failureElement'),
+    ],
+    columns: instanceColumns,
+  },
+  noteLeft: (_, { json }) => {
+    if (json !== true)
+      note('a filter leaves out copies, and instances that already have this copy; name a copy by its id');
+    return Promise.resolve();
+  },
+};
+
+export function rerunCommand(): Command {
+  return changeCommand(rerun)
+    .option('--from <step>', 'begin at this step, such as charge or review/check (default: the start)')
+    .option('--include-once', 'let a copy repeat work that has effect: once')
+    .option('--include-unknown', 'also run an instance again that has a call of unknown outcome')
+    .option('--reason <text>', "the reason, which the copy's history records");
+}
+
+function previewLines(result: ChangeResult): readonly string[] {
+  const { id, answer } = result;
+  if (answer === null || answer['duplicate'] === true) return [resultLine(result)];
+  const effects = rowsOf(answer, 'effects').map((effect) => `  ${onOneLine(shown(effect, 'message'))}`);
+  const outlook = effects.length === 0 ? 'with no effects' : 'and may have these effects:';
+  return [`${id}  would run again on version ${shown(answer, 'version')}, ${outlook}`, ...effects];
+}

@@ -1,0 +1,182 @@
+/** Each check throws if a copy must not start, and otherwise returns its warnings. No text has a value of the instance. */
+import { EngineError } from '../../../base/engine-error.ts';
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import { ownProperty } from '../../../definitions/data/values/value.ts';
+import { isActivity, type AliasDefinition, type FlowNode } from '../../../definitions/model/model.ts';
+import {
+  reachedFrom,
+  writeGraphOf,
+  type PlacedWrite,
+  type Point,
+  type WriteGraph,
+} from '../../../definitions/model/variables/write-graph.ts';
+import { namedCallees } from '../../core/compensation/called-versions.ts';
+import { readsOf } from '../../core/migration/missing-variables.ts';
+import { graphOf } from '../../core/state/graph.ts';
+import { printOf, type KeyPrint } from '../../store/erasure/instance-keys.ts';
+import type { DryTurn } from '../../turns/turn-preview.ts';
+import type { Stretch } from './effects.ts';
+import { dataMissing, hasEvent, type Original } from './original.ts';
+
+export function checkOutcomes({ history, hasWholeHistory }: Original, isAllowed: boolean): readonly string[] {
+  const unknownIds = new Set(history.unknownOutcomes.values());
+  const doubts = [...unknownIds].map(
+    (id) => `the original's call at ${id ?? ''} may or may not have had its effect`,
+  );
+  if (!hasWholeHistory)
+    doubts.push("the original's history is damaged or too long, so its calls are not known");
+  if (doubts.length > 0 && !isAllowed)
+    throw new EngineError(
+      'SUTRA.RERUN.OUTCOME_UNKNOWN',
+      `${doubts.join('; ')}. Look that up at the service, and then give includeUnknown (--include-unknown)`,
+    );
+  const unanswered = [...history.calls.values()]
+    .filter(({ attempts, unnamedCount, errors }) => attempts.size > unnamedCount + errors.length)
+    .filter(({ elementId }) => !unknownIds.has(elementId))
+    .map(
+      ({ elementId }) => `the original got no result of ${elementId}, which may still have had its effect`,
+    );
+  return [...doubts, ...unanswered];
+}
+
+/** Checks the steps that the copy cannot reach. */
+export function checkSkipped(original: Original, { process, ahead, firstIds }: Stretch): readonly string[] {
+  const graph = writeGraphOf(process);
+  const before = reachedFrom(firstPoints(graph, firstIds), 'previous');
+  const warnings: string[] = [];
+  for (const node of process.nodes.values()) {
+    if (ahead.has(node) || !isActivity(node) || node.isForCompensation) continue;
+    const isDone = hasEvent(original, 'completed', process.id, node.id);
+    const handlerId = graphOf(process).facts(node.id).compensationHandlerId;
+    if (isDone && isUndone(original, process.id, node, handlerId))
+      throw new EngineError(
+        'SUTRA.RERUN.WORK_UNDONE',
+        `the copy would skip ${node.id}, whose work the original may have undone; begin there or earlier`,
+      );
+    if (isDone && (handlerId !== null || (node.kind === 'callActivity' && node.leavesUndoSteps)))
+      warnings.push(`the copy skips ${node.id}, and will not run its undo steps if it is compensated`);
+    if (node.kind === 'subProcess' || !before.has(graph.at(node.id).exit)) continue;
+    if (!isDone) warnings.push(`the copy skips ${node.id}, which the original has not completed either`);
+    else if (node.kind === 'userTask')
+      warnings.push(`the copy skips ${node.id}, so the person's decision for the original holds for it too`);
+  }
+  return warnings;
+}
+
+function isUndone(
+  original: Original,
+  processId: string,
+  node: FlowNode,
+  newHandlerId: string | null,
+): boolean {
+  const { history, process } = original;
+  if (history.firstCompensated === 0) return false;
+  if (node.kind === 'callActivity' && node.leavesUndoSteps) {
+    const trails = (namedCallees(node) ?? []).flatMap((id) => [...(history.trails.get(id)?.values() ?? [])]);
+    if (trails.some((trail) => (trail.get('entered')?.at(-1) ?? 0) > history.firstCompensated)) return true;
+  }
+  const isOld = processId === process.id && process.nodes.has(node.id);
+  const handlerId = isOld ? graphOf(process).facts(node.id).compensationHandlerId : newHandlerId;
+  return handlerId !== null && hasEvent(original, 'entered', processId, handlerId);
+}
+
+function firstPoints(graph: WriteGraph, ids: readonly string[]): readonly Point[] {
+  return ids.map((id) => graph.at(graph.process.flows.get(id)?.targetId ?? id).entry);
+}
+
+function writesOf(graph: WriteGraph, name: string): readonly PlacedWrite[] {
+  return graph.writesByName.get(name)?.flatMap(({ write }) => write ?? []) ?? [];
+}
+
+/** Lists the variables that the copy may read before it has written them, each with a step that does. */
+function earlyReads({ process, ahead, firstIds }: Stretch): ReadonlyMap<string, string> {
+  const [graph, reads] = readsOf(process);
+  const entered = firstIds.flatMap((id) => graph.scopesAround(id).slice(1));
+  const unwritten = new Map<string, ReadonlySet<Point>>();
+  const early = reads.filter(({ name, node, points }) => {
+    const isInput = writesOf(graph, name).some(
+      (write) => write.stage === 'input' && entered.includes(write.node.id),
+    );
+    if (isInput || !ahead.has(node)) return false;
+    const open = getOrAdd(unwritten, name, () => {
+      const reached = new Set(firstPoints(graph, firstIds));
+      for (const point of reached)
+        for (const next of point.next)
+          if (next.write?.path[0] !== name || next.write.path.length > 1) reached.add(next);
+      return reached;
+    });
+    return points.some((point) => open.has(point));
+  });
+  return new Map(early.toReversed().map(({ name, node }) => [name, node.id]));
+}
+
+/** @param caller the stretch that calls this one, whose own variables have gone with its end */
+export function checkVariables(
+  original: Original,
+  stretch: Stretch,
+  caller: Stretch | undefined,
+): readonly string[] {
+  const { process, ahead } = stretch;
+  const [graph, old] = [writeGraphOf(process), writeGraphOf(original.process)];
+  const isTransient = (name: string): boolean => original.process.variables.get(name)?.isTransient === true;
+  const hasValue = (name: string): boolean => (ownProperty(original.variables, name) ?? null) !== null;
+  const warnings = [...original.process.variables.keys()]
+    .filter((name) => isTransient(name) && !hasValue(name))
+    .map((name) => `the copy begins without ${name}, which is transient`);
+  for (const [name, readerId] of earlyReads(stretch)) {
+    const writes = writesOf(graph, name);
+    const skipped = writes.find(({ node }) => !ahead.has(node));
+    const kept = writesOf(old, name).filter((write) => old.holderOf(write, name) === process.id);
+    const isGone = caller
+      ? skipped !== undefined
+      : !hasValue(name) && (isTransient(name) || (skipped !== undefined && kept.length === 0));
+    if (isGone) {
+      const remedy =
+        skipped && isActivity(skipped.node)
+          ? `begin at ${skipped.node.id}, which sets it`
+          : 'start the work anew';
+      throw dataMissing(
+        `${readerId} reads ${name}, which is not among the original's final variables; ${remedy}`,
+      );
+    }
+    if (caller) continue;
+    if (skipped && !hasValue(name))
+      warnings.push(`${readerId} reads ${name}, which has no value in the original`);
+    const later = kept.find(({ node }) => {
+      const same = process.nodes.get(node.id);
+      return (same === undefined || ahead.has(same)) && hasEvent(original, 'completed', process.id, node.id);
+    });
+    if (later && hasValue(name))
+      warnings.push(
+        `${readerId} may read the final value of ${name}, which ${later.node.id} has already changed in the original`,
+      );
+  }
+  return warnings;
+}
+
+/** Checks the copy's first turn. The original's keys have gone, so the copy's are compared with their fingerprints. */
+export function checkFirstTurn(
+  { keys }: Original,
+  aliases: readonly AliasDefinition[],
+  { effects, deadJoins }: DryTurn,
+): readonly string[] {
+  if (deadJoins.length > 0)
+    throw new EngineError(
+      'SUTRA.CORE.POSITION_INVALID',
+      `the copy would wait for ever at ${deadJoins.join(', ')}; begin before the parallel branches or after them`,
+    );
+  const prints = keys
+    .filter(({ processId }) => processId !== null)
+    .map(({ data }) => JSON.parse(data) as KeyPrint);
+  const registered = effects.filter((effect) => effect.kind === 'aliasSet');
+  return aliases.flatMap(({ name }) => {
+    const value = registered.find((alias) => alias.name === name)?.value;
+    const hashes = prints.filter((key) => key.name === name).map(({ print }) => print.hash);
+    const lack = `the final variables give no value for the correlation key ${name}, so no message could find the copy by it`;
+    if (value === undefined && hashes.length > 0) throw dataMissing(lack);
+    if (value === undefined) return lack;
+    return hashes.length === 0 || hashes.includes(printOf(value).hash)
+      ? []
+      : `the correlation key ${name} has another value than in the original`;
+  });
+}

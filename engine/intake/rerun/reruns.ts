@@ -1,0 +1,186 @@
+/**
+ * Runs an ended instance, the original, again as a new one, its copy. See "Running again" in docs/reference/operate.md.
+ *
+ * R1 An original has at most one copy. The commit that starts the copy names it in the original's row.
+ * R2 A repeated request is answered from that row before anything else is checked, so no deployment changes its answer.
+ * R3 A dry run makes the same checks as the start.
+ */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { EngineError } from '../../../base/engine-error.ts';
+import { effectText, FINAL_VARIABLES, type RerunEffect } from '../../../base/operate/rerun-words.ts';
+import { DEPLOYMENTS_CHANGED } from '../../deployments/deployer.ts';
+import type { DeploymentRegistry } from '../../deployments/registry.ts';
+import { summaryOf } from '../../deployments/version-summary.ts';
+import type { Database } from '../../store/driver/database.ts';
+import { withFormat } from '../../store/format/format.ts';
+import { markFormerSecrets } from '../../store/instances/migrated-instances.ts';
+import { readInstance, type InstanceRow } from '../../store/queries/instances.ts';
+import { busyError } from '../../turns/turn-answers.ts';
+import { turnFor, type SubmitTurn, type TurnAnswer } from '../../turns/turn.ts';
+import { commandCause, type Actor } from '../command-cause.ts';
+import { checkFirstTurn } from './checks.ts';
+import { notFound, readOriginal } from './original.ts';
+import { planRerun, versionIn, type RerunPlan, type RerunRequest } from './plan.ts';
+
+interface RerunOptions {
+  readonly database: Database;
+  readonly deployments: DeploymentRegistry;
+  readonly settings: { readonly deployments: { readonly pollIntervalMs: number } };
+}
+
+export interface RerunAnswer {
+  readonly instanceId: string;
+  readonly rerunAs: string | null;
+  readonly duplicate: boolean;
+  readonly status?: string | undefined;
+  readonly deploymentId?: string;
+  readonly version?: string;
+  readonly effects?: readonly (RerunEffect & { readonly message: string })[];
+  readonly notes?: readonly string[];
+  readonly warnings?: readonly string[];
+}
+
+/** A replica that has missed a notification learns at its next poll. A request waits no longer than this for it. */
+const MAX_POLL_WAIT_MS = 5_000;
+
+export class Reruns {
+  readonly #submit: SubmitTurn;
+  readonly #options: RerunOptions;
+  readonly #announcedIds = new Set<string>();
+
+  constructor(submit: SubmitTurn, options: RerunOptions) {
+    this.#submit = submit;
+    this.#options = options;
+  }
+
+  /** Call this first, because another replica may just have deployed the repair, and an instance gets only one copy. */
+  catchUp(): Promise<void> {
+    return this.#options.deployments.sync();
+  }
+
+  preview(id: string, request: RerunRequest): Promise<RerunAnswer> {
+    return this.#unlessCopied(id, request, async (row) => (await this.#try(row, request)).preview);
+  }
+
+  /** With an operation, the commit also settles its item. It throws SUTRA.INTAKE.INSTANCE_BUSY if that is not pending. */
+  run(id: string, request: RerunRequest, actor: Actor, operationId?: string): Promise<RerunAnswer> {
+    return this.#unlessCopied(id, request, async (row) => {
+      const { plan, preview } = await this.#try(row, request);
+      const { target, start } = plan;
+      await this.#prepareReplicas(plan);
+      const { reason, from: rerunFrom = null } = request;
+      const command = { command: 'rerun', reason, rerunOf: id, rerunFrom, startId: start?.nodeId ?? null };
+      const item = {
+        kind: 'item',
+        instanceId: id,
+        mayStayFailed: true,
+        warnings: preview.warnings ?? [],
+      } as const;
+      const answer = await this.#submit({
+        ...turnFor(target, operationId === undefined ? null : { ...item, operationId }),
+        shardKey: id,
+        dedup: { tenant: row.tenant, module: row.module, channel: '/rerun', dedupKey: id },
+        cause: commandCause({ ...command, ...(operationId && { operationId }) }, actor),
+      });
+      if (answer.kind !== 'applied') throw refusalOf(id, answer);
+      return { ...preview, rerunAs: target.instanceId, status: answer.instances[0]?.status };
+    });
+  }
+
+  async #unlessCopied(
+    id: string,
+    request: RerunRequest,
+    act: (row: InstanceRow) => Promise<RerunAnswer>,
+  ): Promise<RerunAnswer> {
+    const row = await this.#read(id);
+    if (row.endedAt === null)
+      throw new EngineError('SUTRA.RERUN.NOT_ENDED', `instance ${id} is ${row.status}, and has not ended`);
+    if (row.rerunOf !== null && request.refusesCopy === true)
+      throw new EngineError(
+        'SUTRA.RERUN.IS_COPY',
+        `instance ${id} is a copy of ${row.rerunOf}; name it by its id to run it again`,
+      );
+    return (
+      earlierAnswer(row, request) ??
+      act(row).catch(async (error: unknown) => {
+        // Another request may have started the copy meanwhile, and so have taken its keys.
+        const earlier = earlierAnswer(await this.#read(id), request);
+        if (earlier === null) throw error;
+        return earlier;
+      })
+    );
+  }
+
+  async #read(id: string): Promise<InstanceRow> {
+    const row = await readInstance(this.#options.database, id);
+    if (row === null) throw notFound(id);
+    return row;
+  }
+
+  async #try(row: InstanceRow, request: RerunRequest): Promise<{ plan: RerunPlan; preview: RerunAnswer }> {
+    const { deployments } = this.#options;
+    const { id, tenant, module, processId } = row;
+    deployments.refuseNewer(tenant, module);
+    const live = deployments.live().filter(({ model }) => model.identity.tenant === tenant);
+    const found = live.find(
+      ({ state, model }) =>
+        state === 'active' && model.identity.module === module && model.processes.has(processId),
+    );
+    const active = versionIn(found?.model, processId);
+    if (active === undefined)
+      throw new EngineError(
+        'SUTRA.PROCESS.NOT_FOUND',
+        `No active deployment of module ${module} has a process ${processId}.`,
+      );
+    const original = await readOriginal(this.#options, row);
+    const plan = planRerun(
+      original,
+      active,
+      live.map(({ model }) => model),
+      request,
+    );
+    const dry = await this.#submit({ ...turnFor(plan.target), shardKey: id, isDry: true });
+    if (dry.kind !== 'previewed') throw refusalOf(id, dry);
+    const aliases = plan.start?.event.kind === 'message' ? plan.start.event.aliases : [];
+    const preview = {
+      instanceId: id,
+      rerunAs: null,
+      duplicate: false,
+      status: dry.turn.after.status,
+      deploymentId: active.model.deploymentId,
+      version: active.model.identity.version,
+      effects: plan.effects.map((effect) => ({ ...effect, message: effectText(effect) })),
+      notes: [FINAL_VARIABLES],
+      warnings: [...plan.warnings, ...checkFirstTurn(original, aliases, dry.turn)],
+    };
+    return { plan, preview };
+  }
+
+  /**
+   * A replica of release 0.7.0 would erase only one of the two instances. And no replica looks for secrets in a deployment that
+   * declares none, so all must have seen its mark before the first copy brings some.
+   */
+  async #prepareReplicas({ target: { deploymentId, stimulus } }: RerunPlan): Promise<void> {
+    const { database, deployments, settings } = this.#options;
+    await withFormat(database, 8, 'a rerun', () => Promise.resolve());
+    if (Object.keys(stimulus.secrets ?? {}).length === 0 || this.#announcedIds.has(deploymentId)) return;
+    await markFormerSecrets(database, [deploymentId]);
+    await database.notify(DEPLOYMENTS_CHANGED, '');
+    await deployments.sync();
+    const model = await deployments.model(deploymentId);
+    if (model === null || summaryOf(model).sensitiveNames.length === 0)
+      await sleep(Math.min(settings.deployments.pollIntervalMs, MAX_POLL_WAIT_MS));
+    this.#announcedIds.add(deploymentId);
+  }
+}
+
+function earlierAnswer({ id, rerunAs, rerunFrom }: InstanceRow, { from }: RerunRequest): RerunAnswer | null {
+  if (rerunAs === null) return null;
+  if (rerunFrom === (from ?? null)) return { instanceId: id, rerunAs, duplicate: true };
+  const message = `instance ${id} was already run again as ${rerunAs}, from ${rerunFrom ?? 'its start'}; run that copy again instead`;
+  throw new EngineError('SUTRA.RERUN.ALREADY_COPIED', message, { attributes: { rerunAs, rerunFrom } });
+}
+
+function refusalOf(id: string, answer: TurnAnswer): EngineError {
+  return answer.kind === 'refused' ? answer.error : busyError(id);
+}

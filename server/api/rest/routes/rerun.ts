@@ -1,0 +1,60 @@
+/** The route that runs an ended instance again as a new one, or says what that would repeat. */
+import { z } from 'zod';
+import { MAX_NAME_LENGTH } from '../../../../channels/pull/task-limits.ts';
+import { FORMAT_REFUSALS } from '../../../../engine/store/format/format.ts';
+import { intakeCodes } from '../../../../engine/turns/codes.ts';
+import { jsonAnswer } from '../../http/answer.ts';
+import * as about from '../concerns.ts';
+import { instanceParams } from '../path-parameters.ts';
+import { dryRun, object, reason, text } from '../request-fields.ts';
+import { defineRoute, jsonBody, jsonDoc, OPTIONAL } from '../rest-route.ts';
+import { TURN_CODES } from './starts.ts';
+
+export const rerunFields = {
+  from: text(MAX_NAME_LENGTH).optional().describe('The step at which the copy begins. Default: its start.'),
+  includeOnce: z.boolean().optional().describe('The copy may repeat work that has `effect: once`.'),
+  includeUnknown: z.boolean().optional().describe('The original may have calls whose outcome is unknown.'),
+};
+
+export const rerunRoute = defineRoute({
+  method: 'POST',
+  path: '/admin/instances/{id}/rerun',
+  concerns: about.instance,
+  grant: 'operate',
+  operationId: 'rerunInstance',
+  tag: 'admin',
+  summary:
+    'Starts a copy of an ended instance on the active version; with `dryRun` it only lists the effects.',
+  params: instanceParams,
+  body: jsonBody(
+    'RerunRequest',
+    object({ ...rerunFields, reason, dryRun: dryRun.describe('Nothing is started.') }),
+    OPTIONAL,
+  ),
+  answers: {
+    200: jsonDoc('A dry run, or the instance already has this copy; nothing was started.', 'RerunAnswer'),
+    201: jsonDoc('Started.', 'RerunAnswer'),
+  },
+  codes: [
+    'SUTRA.INSTANCE.NOT_FOUND',
+    'SUTRA.PROCESS.NOT_FOUND',
+    'SUTRA.CORE.POSITION_INVALID',
+    'SUTRA.CORE.SIGNATURE_MISMATCH',
+    'SUTRA.CORE.EXPRESSION_FAILED',
+    'SUTRA.CORE.ALIAS_VALUE_INVALID',
+    'SUTRA.INBOUND.ALIAS_TAKEN',
+    'SUTRA.INBOUND.CHANNEL_FULL',
+    ...Object.keys(intakeCodes).filter((code) => code.startsWith('SUTRA.RERUN.')),
+    ...FORMAT_REFUSALS,
+    ...TURN_CODES,
+  ],
+  auditDetail: ({ body }) => {
+    const { from, includeOnce, includeUnknown, dryRun: isDryRun } = body;
+    return { from, includeOnce, includeUnknown, isDryRun };
+  },
+  handle: async ({ params: { id }, body, caller }, { reruns }) => {
+    await reruns.catchUp();
+    const answer = await (body.dryRun ? reruns.preview(id, body) : reruns.run(id, body, caller.principal));
+    return jsonAnswer(body.dryRun || answer.duplicate ? 200 : 201, { ...answer, isDryRun: body.dryRun });
+  },
+});
