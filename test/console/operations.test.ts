@@ -1,4 +1,5 @@
 /** Operations on sets and explained decisions in a real browser, by the keyboard alone. */
+import { ask, shopOn, work } from '../features/rerun/shop.ts';
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { apply, loans } from '../server/api/decisions/loans.ts';
@@ -53,6 +54,30 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       await checkAccessibility();
       await page.keyboard.press('Escape');
       await page.getByRole('dialog').waitFor({ state: 'detached' });
+    });
+
+    it('runs one instance again from a step, and then all the others', async (test) => {
+      const engine = await startSecured({ database: await target.open() });
+      const { deploy, start, cancel } = shopOn(engine, 'again');
+      await deploy([ask('sign'), work('book')]);
+      const ids = [await start(), await start()];
+      for (const id of ids) await cancel(id);
+      const { page, button, see, close, checkAccessibility } = await openTab(browser, `${engine.url}/console/instances/${ids[0]}`, ADMIN_KEY);
+      test.after(() => close().finally(() => engine.stop()));
+      await button('Run again').click();
+      await page.getByLabel('Begin at').selectOption('book');
+      await see('the copy skips sign, which the original has not completed either');
+      await checkAccessibility();
+      await page.screenshot({ path: '/tmp/w/rerun-1.png' });
+      await button('Start the copy').click();
+      await see('Rerun of');
+      await page.screenshot({ path: '/tmp/w/rerun-2.png' });
+      await page.goto(`${engine.url}/console/instances?status=terminated`);
+      await button('Rerun all').click();
+      await see('The copies may have these effects:');
+      await page.screenshot({ path: '/tmp/w/rerun-3.png' });
+      await button('Rerun 1 instance').click();
+      await engine.until(ids[1], ({ rerunAs }) => rerunAs !== undefined);
     });
 
     it('sees a retry pause itself, migrates the instances, and resumes the retry', async (test) => {

@@ -385,6 +385,9 @@ export type Instance = {
   updatedAt: string;
   endedAt: string | null;
   ends: ReadonlyArray<string> | null;
+  rerunOf?: string;
+  rerunAs?: string;
+  rerunFrom?: string;
   failure: {
     code: string;
     message: string | null;
@@ -416,6 +419,9 @@ export type InstanceDetail = {
   updatedAt: string;
   endedAt: string | null;
   ends: ReadonlyArray<string> | null;
+  rerunOf?: string;
+  rerunAs?: string;
+  rerunFrom?: string;
   failure: {
     code: string;
     message: string | null;
@@ -571,7 +577,7 @@ export type OpenDelivery = {
 
 export type Operation = {
   id: string;
-  action: "retry" | "cancel" | "migrate" | "move" | "erase" | "remove-tenant";
+  action: "retry" | "cancel" | "migrate" | "move" | "rerun" | "erase" | "remove-tenant";
   state: "running" | "paused" | "cancelled" | "done";
   matched: number;
   succeeded: number;
@@ -590,6 +596,7 @@ export type Operation = {
     to: string;
   }> | null;
   compensate?: boolean;
+  from?: string;
   reason: string | null;
   actor: string | null;
   createdAt: string;
@@ -613,7 +620,7 @@ export type Operation = {
 
 export type OperationDryRun = {
   id?: string;
-  action: "retry" | "cancel" | "migrate" | "move";
+  action: "retry" | "cancel" | "migrate" | "move" | "rerun";
   state?: "running" | "paused" | "cancelled" | "done";
   matched: number;
   succeeded?: number;
@@ -632,6 +639,7 @@ export type OperationDryRun = {
     to: string;
   }> | null;
   compensate?: boolean;
+  from?: string;
   reason?: string | null;
   actor?: string | null;
   createdAt?: string;
@@ -655,6 +663,13 @@ export type OperationDryRun = {
     checked: number;
     refused: number;
     reasons: ReadonlyArray<{
+      code: string | null;
+      elementId: string | null;
+      count: number;
+      instanceId: string;
+      message: string;
+    }>;
+    effects?: ReadonlyArray<{
       code: string | null;
       elementId: string | null;
       count: number;
@@ -825,6 +840,26 @@ export type ReplayPreview = {
     isSelectable: boolean;
     changes: ReadonlyArray<string>;
   }>;
+};
+
+export type RerunAnswer = {
+  instanceId: string;
+  rerunAs: string | null;
+  duplicate: boolean;
+  isDryRun: boolean;
+  status?: string;
+  deploymentId?: string;
+  version?: string;
+  effects?: ReadonlyArray<{
+    kind: "call" | "send" | "signal" | "record" | "user-task";
+    step: string;
+    target: string | null;
+    isOnce: boolean;
+    isRepeated: boolean | null;
+    message: string;
+  }>;
+  notes?: ReadonlyArray<string>;
+  warnings?: ReadonlyArray<string>;
 };
 
 export type RunSummary = {
