@@ -1,7 +1,7 @@
-/** Operations on sets and explained decisions in a real browser, by the keyboard alone. */
-import { ask, shopOn, work } from '../features/rerun/shop.ts';
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+/** Operations on sets and explained decisions in a real browser, by the keyboard alone. */
+import { ask, shopOn, work } from '../features/rerun/shop.ts';
 import { apply, loans } from '../server/api/decisions/loans.ts';
 import { begin, reached, shop } from '../server/api/operations/stock.ts';
 import { hasBrowser, launchBrowser } from '../support/browser.ts';
@@ -62,7 +62,11 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       await deploy([ask('sign'), work('book')]);
       const ids = [await start(), await start()];
       for (const id of ids) await cancel(id);
-      const { page, button, see, close, checkAccessibility } = await openTab(browser, `${engine.url}/console/instances/${ids[0]}`, ADMIN_KEY);
+      const { page, button, see, close, checkAccessibility } = await openTab(
+        browser,
+        `${engine.url}/console/instances/${ids[0]}`,
+        ADMIN_KEY,
+      );
       test.after(() => close().finally(() => engine.stop()));
       await button('Run again').click();
       await page.getByLabel('Begin at').selectOption('book');

@@ -34,11 +34,14 @@ interface Read {
   readonly points: readonly Point[];
 }
 
+/** `lackable` leaves out the reads of names that an instance always has, if only as null. */
+type Reads = readonly [graph: WriteGraph, lackable: readonly Read[], all: readonly Read[]];
+
 /** The engine gives expressions these names, which no element writes. */
 const GIVEN_NAMES = /^(?:payload|header|event|loopCounter|activationCount|(?:number|nr)Of\w*Instances)$/;
 
 /** An operation migrates thousands of instances between the same two models. */
-const analysed = new WeakMap<ProcessDefinition, readonly [WriteGraph, readonly Read[]]>();
+const analysed = new WeakMap<ProcessDefinition, Reads>();
 
 /** Lists what the migration makes an instance lack. A variable that it lacks in its present model too is optional there. */
 export function newlyMissingVariables(before: Step, after: Step): readonly MissingVariable[] {
@@ -107,12 +110,12 @@ export function hostOfHandler(graph: Graph, id: string): string | null {
   return [...nodes.keys()].find((hostId) => graph.facts(hostId).compensationHandlerId === id) ?? null;
 }
 
-/** Lists where the process reads the variables that it does not always have. */
-export function readsOf(process: ProcessDefinition): readonly [WriteGraph, readonly Read[]] {
+/** Lists where the process reads its variables. */
+export function readsOf(process: ProcessDefinition): Reads {
   return getOrAdd(analysed, process, () => analyse(process));
 }
 
-function analyse(process: ProcessDefinition): readonly [WriteGraph, readonly Read[]] {
+function analyse(process: ProcessDefinition): Reads {
   const graph = writeGraphOf(process);
   const reads = [...process.nodes.values()].flatMap((node): readonly Read[] => {
     const { decisionInputs } = readsAndWrites(node);
@@ -131,7 +134,7 @@ function analyse(process: ProcessDefinition): readonly [WriteGraph, readonly Rea
   const isAlwaysThere = ({ name, node }: Read): boolean =>
     !graph.writesByName.has(name) &&
     (process.flows.has(name) || graph.scopesAround(node.id).some((id) => graph.at(id).locals.has(name)));
-  return [graph, reads.filter((read) => !GIVEN_NAMES.test(read.name) && !isAlwaysThere(read))];
+  return [graph, reads.filter((read) => !GIVEN_NAMES.test(read.name) && !isAlwaysThere(read)), reads];
 }
 
 /** A name in a filter may be a property of the list's elements, so it counts only if the model writes such a variable. */

@@ -130,10 +130,14 @@ export class Erasure {
     }
     const chosen = described.map((each) => ({ doubt: null, otherKeys: [], ...each }));
     const filter = { tenant: place.tenant ?? undefined, instanceId };
-    return this.#erase(
+    const erased = await this.#erase(
       { requestHash, filter, place, person: null, chosen, foundIds: ids, spared: [], rowCounts },
       request,
     );
+    const others = ids
+      .slice(1)
+      .map((id) => `The instance ${id} goes too, because a rerun has given both the same data.`);
+    return { ...erased, warnings: [...others, ...erased.warnings] };
   }
 
   /**

@@ -39,8 +39,26 @@ export function checkOutcomes({ history, hasWholeHistory }: Original, isAllowed:
   return [...doubts, ...unanswered];
 }
 
+/** One token cannot pass the join of parallel branches if it begins on one of them. */
+function refuseDeadJoin({ process, ahead, firstIds }: Stretch): void {
+  const ids = firstIds.flatMap((id) =>
+    writeGraphOf(process).scopesAround(process.flows.get(id)?.targetId ?? id),
+  );
+  for (const { id: joinId, kind, incoming } of ahead) {
+    if (kind !== 'parallelGateway' || incoming.length < 2) continue;
+    const reach = graphOf(process).reachOf(joinId);
+    if (ids.some((id) => id === joinId || (reach.get(id)?.size ?? Infinity) < incoming.length))
+      throw new EngineError(
+        'SUTRA.CORE.POSITION_INVALID',
+        `the copy would wait for ever at ${joinId}; begin before the parallel branches or after them`,
+      );
+  }
+}
+
 /** Checks the steps that the copy cannot reach. */
-export function checkSkipped(original: Original, { process, ahead, firstIds }: Stretch): readonly string[] {
+export function checkSkipped(original: Original, stretch: Stretch): readonly string[] {
+  refuseDeadJoin(stretch);
+  const { process, ahead, firstIds } = stretch;
   const graph = writeGraphOf(process);
   const before = reachedFrom(firstPoints(graph, firstIds), 'previous');
   const warnings: string[] = [];
@@ -55,7 +73,8 @@ export function checkSkipped(original: Original, { process, ahead, firstIds }: S
       );
     if (isDone && (handlerId !== null || (node.kind === 'callActivity' && node.leavesUndoSteps)))
       warnings.push(`the copy skips ${node.id}, and will not run its undo steps if it is compensated`);
-    if (node.kind === 'subProcess' || !before.has(graph.at(node.id).exit)) continue;
+    const isOnPath = before.has(graph.at(node.id).exit) || hasEvent(original, 'entered', process.id, node.id);
+    if (node.kind === 'subProcess' || !isOnPath) continue;
     if (!isDone) warnings.push(`the copy skips ${node.id}, which the original has not completed either`);
     else if (node.kind === 'userTask')
       warnings.push(`the copy skips ${node.id}, so the person's decision for the original holds for it too`);
@@ -90,7 +109,7 @@ function writesOf(graph: WriteGraph, name: string): readonly PlacedWrite[] {
 
 /** Lists the variables that the copy may read before it has written them, each with a step that does. */
 function earlyReads({ process, ahead, firstIds }: Stretch): ReadonlyMap<string, string> {
-  const [graph, reads] = readsOf(process);
+  const [graph, , reads] = readsOf(process);
   const entered = firstIds.flatMap((id) => graph.scopesAround(id).slice(1));
   const unwritten = new Map<string, ReadonlySet<Point>>();
   const early = reads.filter(({ name, node, points }) => {
@@ -158,13 +177,8 @@ export function checkVariables(
 export function checkFirstTurn(
   { keys }: Original,
   aliases: readonly AliasDefinition[],
-  { effects, deadJoins }: DryTurn,
+  { effects }: DryTurn,
 ): readonly string[] {
-  if (deadJoins.length > 0)
-    throw new EngineError(
-      'SUTRA.CORE.POSITION_INVALID',
-      `the copy would wait for ever at ${deadJoins.join(', ')}; begin before the parallel branches or after them`,
-    );
   const prints = keys
     .filter(({ processId }) => processId !== null)
     .map(({ data }) => JSON.parse(data) as KeyPrint);

@@ -17,12 +17,19 @@ const messagesOf = (answer) => answer.effects?.map(({ message }) => message) ?? 
 
 for (const target of anyDatabase())
   describe(`running again on ${target.name}`, () => {
-    let engine, database;
+    let engine, database, bankUrl;
+    let hasArrived = false;
+    const bank = createServer((_, response) => response.writeHead(500).end(() => (hasArrived = true)));
     before(async () => {
+      await new Promise((resolve) => bank.listen(0, '127.0.0.1', resolve));
+      bankUrl = `http://127.0.0.1:${bank.address().port}`;
       database = await target.open();
-      engine = await startSecured({ database, env: { ...keysEnv('one'), SUTRA_DEPLOYMENTS_POLL_INTERVAL: 'PT0.2S' } });
+      engine = await startSecured({
+        database,
+        env: { ...keysEnv('one'), SUTRA_OUTBOUND_ALLOW: bankUrl, SUTRA_DEPLOYMENTS_POLL_INTERVAL: 'PT0.2S' },
+      });
     });
-    after(() => engine.stop());
+    after(() => engine.stop().finally(() => bank.close().closeAllConnections()));
     const run = (line) => sutra(line.split(' '), { ENGINE_URL: engine.url, ADMIN_API_KEY: ADMIN_KEY });
 
     it('lists the effects, starts one linked copy under new keys, and refuses a repeat from another step', async () => {
@@ -33,17 +40,29 @@ for (const target of anyDatabase())
       const [, booked] = [await finish(), await finish()];
       const deploymentId = await deploy([work('rate', 'output: rate'), work('book'), ask('sign')]);
       const dry = await run(`instance rerun ${id} --from book --dry-run`);
-      assert.match(dry.stdout, /version 2.*\n {2}book calls plain-work again, under a new key\n {2}sign asks a person for the first time\n.*final variables/);
+      assert.match(
+        dry.stdout,
+        /version 2.*\n {2}book calls plain-work again, under a new key\n {2}sign asks a person for the first time\n.*final variables/,
+      );
       assert.equal((await rerun(id, { from: 'bok' })).code, 'SUTRA.CORE.POSITION_INVALID');
       assert.equal((await list()).length, 1);
-      const { json } = await checkedCall(engine.url)('POST', `/admin/instances/${id}/rerun`, { json: { from: 'book' }, headers: engine.headers });
+      const { json } = await checkedCall(engine.url)('POST', `/admin/instances/${id}/rerun`, {
+        json: { from: 'book' },
+        headers: engine.headers,
+      });
       assert.deepEqual(json.warnings, []);
       const copy = await engine.instance(json.rerunAs);
-      assert.deepEqual([copy.rerunOf, copy.deploymentId, copy.businessKey, copy.variables.rate], [id, deploymentId, 'A-1', { ok: true }]);
+      assert.deepEqual(
+        [copy.rerunOf, copy.deploymentId, copy.businessKey, copy.variables.rate],
+        [id, deploymentId, 'A-1', { ok: true }],
+      );
       assert.notEqual((await finish()).idempotencyKey, booked.idempotencyKey);
       assert.match((await run(`instance show ${id}`)).stdout, new RegExp(`rerun as +${copy.id}`));
       await deploy([NOTE]);
-      assert.equal((await run(`instance rerun ${id} --from book`)).stdout, `${id}  was already run again as ${copy.id}\n`);
+      assert.equal(
+        (await run(`instance rerun ${id} --from book`)).stdout,
+        `${id}  was already run again as ${copy.id}\n`,
+      );
       assert.equal((await rerun(id)).code, 'SUTRA.RERUN.ALREADY_COPIED');
     });
 
@@ -52,21 +71,34 @@ for (const target of anyDatabase())
       await deploy(['{ send: $-work, id: tell }', '{ end: completed, id: done }']);
       await Promise.all([start(), start()]);
       const filter = { tenant: 'bulk', ends: 'done', endedAfter: '2020-01-01T00:00:00Z' };
-      const { json } = await checkedCall(engine.url)('POST', OPERATIONS, { json: { action: 'rerun', filter, dryRun: true }, headers: engine.headers });
-      assert.deepEqual(json.check.effects.map(({ count }) => count), [2]);
+      const { json } = await checkedCall(engine.url)('POST', OPERATIONS, {
+        json: { action: 'rerun', filter, dryRun: true },
+        headers: engine.headers,
+      });
+      assert.deepEqual(
+        json.check.effects.map(({ count }) => count),
+        [2],
+      );
       const line = `instance rerun --tenant bulk --ends done --ended-after ${filter.endedAfter}`;
       assert.equal((await run(line)).stdout, '2 instances: 2 done\n');
       assert.equal((await run(line)).stdout, '0 instances: 0 done\n');
       assert.match((await run(`${line} --dry-run`)).stderr, /0 of 0/);
       assert.equal((await run(`${line} --from tell`)).stdout, '2 instances: 0 done, 2 refused\n');
       const again = await reached(engine, await operate(engine, { action: 'rerun', filter }));
-      assert.deepEqual([countsOf(again), reasonsOf(again)], [['done', 4, 2, 2], { 'SUTRA.RERUN.IS_COPY': 2 }]);
+      assert.deepEqual(
+        [countsOf(again), reasonsOf(again)],
+        [['done', 4, 2, 2], { 'SUTRA.RERUN.IS_COPY': 2 }],
+      );
       assert.equal((await list()).length, 4);
     });
 
     it('gives the copy the keys and the limit of its start, or refuses', async () => {
       const { deploy, rerun, cancel } = shopOn(engine, 'keys');
-      const keyed = (key) => deploy([`{ start: $-in, variable: order, alias: { order: { value: "=${key}", unique: true } } }`, ask('sign')]);
+      const keyed = (key) =>
+        deploy([
+          `{ start: $-in, variable: order, alias: { order: { expression: "=${key}", unique: true } } }`,
+          ask('sign'),
+        ]);
       const send = async (id) => (await engine.post('/keys', { id }, { key: id })).body.instanceId;
       await keyed('payload.id');
       const id = await send('A');
@@ -95,7 +127,10 @@ for (const target of anyDatabase())
       assert.match((await rerun(id, { from: 'add', dryRun: true })).warnings.join(), /final value of total/);
       await deploy([ask('first', 'completed-by: signer'), ask('second', 'excluded-users: =signer'), NOTE]);
       assert.match((await rerun(id, { from: 'second' })).detail, /second reads signer.*begin at first/);
-      assert.match((await rerun(id, { from: 'note' })).warnings.join(), /skips second, which the original has not/);
+      assert.match(
+        (await rerun(id, { from: 'note' })).warnings.join(),
+        /skips second, which the original has not/,
+      );
     });
 
     it('asks before it repeats effect: once, and skips no work that was undone', async () => {
@@ -109,29 +144,28 @@ for (const target of anyDatabase())
       await finish();
       assert.equal((await rerun(kept)).code, 'SUTRA.RERUN.EFFECT_ONCE');
       const { rerunAs, warnings } = await rerun(kept, { from: 'sign' });
-      assert.match(warnings.join(), /skips charge, and will not run its undo steps/);
+      assert.match(warnings.join(), /skips charge.*, and will not run its undo steps/);
       await cancel(rerunAs);
       assert.equal((await rerun(rerunAs)).code, 'SUTRA.RERUN.EFFECT_ONCE');
       assert.equal((await rerun(undone, { from: 'sign' })).code, 'SUTRA.RERUN.WORK_UNDONE');
       assert.equal((await rerun(undone, { includeOnce: true })).status, 'running');
     });
 
-    it('asks if a call has ended in doubt, or the history cannot tell', async (test) => {
-      let hasArrived = false;
-      const bank = createServer((_, response) => response.writeHead(500).end(() => (hasArrived = true)));
-      await new Promise((resolve) => bank.listen(0, '127.0.0.1', resolve));
-      test.after(() => bank.close().closeAllConnections());
+    it('asks if a call has ended in doubt, or the history cannot tell', async () => {
       const { start, rerun, cancel } = shopOn(engine, 'doubt');
       await engine.deploy({
         'package.yaml': 'edition: 6\nlabels: { tenant: doubt, module: shop, version: "1" }',
-        'channels.yaml': `channels: [{ name: bank, transport: http, direction: outbound, bind: "http://127.0.0.1:${bank.address().port}/" }]`,
+        'channels.yaml': `channels: [{ name: bank, transport: http, direction: outbound, bind: "${bankUrl}/" }]`,
         'flows/order.yaml': 'steps: [{ call: bank, id: charge, timeout: PT1H }]',
       });
       const id = await start();
       await eventually(() => hasArrived);
       await cancel(id);
       assert.equal((await rerun(id, { dryRun: true })).code, 'SUTRA.RERUN.OUTCOME_UNKNOWN');
-      assert.match((await rerun(id, { includeUnknown: true, dryRun: true })).warnings[0], /charge may or may not/);
+      assert.match(
+        (await rerun(id, { includeUnknown: true, dryRun: true })).warnings[0],
+        /charge may or may not/,
+      );
       await database.knex('history').where('instance_id', id).delete();
       assert.match((await rerun(id)).detail, /history is damaged/);
     });
@@ -139,12 +173,18 @@ for (const target of anyDatabase())
     it('begins inside a called flow, but not in one of parallel branches', async () => {
       const { deploy, start, rerun, cancel } = shopOn(engine, 'inner');
       const review = [work('fetch', 'output: file'), work('read', 'input: { file: =file }'), ask('check')];
-      await deploy([`{ parallel: [[${ask('a')}], [${ask('b')}]] }`, '{ flow: review, id: reviewing }', ask('pack')], { review });
+      await deploy(
+        [`{ parallel: [[${ask('a')}], [${ask('b')}]] }`, '{ flow: review, id: reviewing }', ask('pack')],
+        { review },
+      );
       const id = await start();
       await cancel(id);
       assert.match((await rerun(id, { from: 'a' })).detail, /wait for ever/);
       assert.equal((await rerun(id, { from: 'review/read' })).code, 'SUTRA.RERUN.DATA_MISSING');
-      assert.deepEqual(messagesOf(await rerun(id, { from: 'review/check' })), ['review/check asks a person for the first time', 'pack asks a person for the first time']);
+      assert.deepEqual(messagesOf(await rerun(id, { from: 'review/check' })), [
+        'review/check asks a person for the first time',
+        'pack asks a person for the first time',
+      ]);
     });
 
     it('hides what only a retired version hid, and shows the rest', async () => {
@@ -175,7 +215,10 @@ for (const target of anyDatabase())
       await database.knex('instance_subject').where('instance_id', ids[2]).delete();
       for (const id of [ids[0], copies[1]]) await engine.post(`/admin/instances/${id}/erase`, {});
       await engine.post('/admin/subjects/erase', { keyId: 'erase', subjectName: 'customer', value: 'cy' });
-      assert.deepEqual((await list()).map(({ id }) => id), [copies[3], ids[3]]);
+      assert.deepEqual(
+        (await list()).map(({ id }) => id),
+        [copies[3], ids[3]],
+      );
       assert.equal((await rerun(ids[0])).code, 'SUTRA.INSTANCE.NOT_FOUND');
     });
 
@@ -183,10 +226,16 @@ for (const target of anyDatabase())
       const { deploy, start } = shopOn(engine, 'roles');
       await deploy([NOTE]);
       const id = await start();
-      for (const [role, tenant, status] of [['producer', 'roles', 403], ['operator', 'other', 404], ['operator', 'roles', 201]]) {
+      for (const [role, tenant, status] of [
+        ['producer', 'roles', 403],
+        ['operator', 'other', 404],
+        ['operator', 'roles', 201],
+      ]) {
         const caller = await principalWith(engine, [{ role, tenant }]);
         assert.equal((await caller.post(`/admin/instances/${id}/rerun`, {})).status, status);
       }
-      await eventually(async () => JSON.stringify((await engine.get(`/admin/audit?target=${id}`)).body).includes('/rerun'));
+      await eventually(async () =>
+        JSON.stringify((await engine.get(`/admin/audit?target=${id}`)).body).includes('/rerun'),
+      );
     });
   });

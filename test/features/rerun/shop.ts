@@ -8,24 +8,26 @@ export const work = (id, more = '') => `{ call: $-work, id: ${id}, ${more} }`;
 export function shopOn(engine, tenant) {
   let version = 0;
   const channels = `channels:
-  - { name: $-in, transport: http, bind: POST /$, max-concurrent-instances: 2 }
+  - { name: $-in, transport: http, bind: POST /$, ack-mode: on-persist, max-concurrent-instances: 2 }
   - { name: $-work, transport: pull }
   - { name: $-pay, transport: pull, task: { effect: once } }`;
   return {
-    deploy(steps, { variables = '', review, edition = 6 } = {}) {
+    deploy: (steps, { variables = '', review, edition = 6 } = {}) => {
       const files = {
         'package.yaml': `edition: ${edition}\nlabels: { tenant: $, module: shop, version: "${++version}" }`,
         'channels.yaml': channels,
         'flows/order.yaml': `${variables && `variables: { ${variables} }`}\nsteps: [${steps.join(', ')}]`,
         ...(review && { 'flows/review.yaml': `steps: [${review.join(', ')}]` }),
       };
-      return engine.deploy(Object.fromEntries(Object.entries(files).map(([name, text]) => [name, text.replaceAll('$', tenant)])));
+      return engine.deploy(
+        Object.fromEntries(Object.entries(files).map(([name, text]) => [name, text.replaceAll('$', tenant)])),
+      );
     },
-    async start(variables = {}) {
+    start: async (variables = {}) => {
       const { body } = await engine.post(`/sutra/processes/order/start?tenant=${tenant}`, { variables });
       return body.instanceId ?? assert.fail(JSON.stringify(body));
     },
-    async finish(channel = 'work') {
+    finish: async (channel = 'work') => {
       const task = await engine.fetchTask(`${tenant}-${channel}`);
       assert.equal((await engine.complete(task, { ok: true })).status, 200);
       return task;

@@ -1,4 +1,3 @@
-/** Generated stories of reruns on two replicas, one of which is killed. Each copy sends one message, which counts it. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import fc from 'fast-check';
@@ -7,6 +6,8 @@ import { operate, reached } from '../../server/api/operations/stock.ts';
 import { postgresqlOnly } from '../../support/database.ts';
 import { EngineProcess, freePort } from '../../support/engine-process.ts';
 import { TestEngine } from '../../support/engine.ts';
+/** Generated stories of reruns on two replicas, one of which is killed. Each copy sends one message, which counts it. */
+import { isFullRun } from '../../support/full-run.ts';
 import { shopOn } from './shop.ts';
 
 const STEPS = ['{ send: $-work, id: tell }'];
@@ -25,12 +26,21 @@ for (const target of postgresqlOnly())
     const database = await created.open();
     const engine = await TestEngine.start({ database });
     const victim = new EngineProcess(await freePort(), created.env);
-    test.after(() => victim.kill().then(() => engine.stop()).then(() => created.drop()));
+    test.after(() =>
+      victim
+        .kill()
+        .then(() => engine.stop())
+        .then(() => created.drop()),
+    );
     await victim.start();
     const engines = [engine, new TestEngine(victim, null)];
     const all = (on, tenant, more) => operate(on, { action: 'rerun', filter: { tenant }, ...more });
-    const sentCount = async (tenant) => (await database.knex('external_task').where({ tenant }).select('id')).length;
-    const stories = fc.sample(story, { seed: Number(process.env.SUTRA_TEST_SEED ?? 1), numRuns: 8 });
+    const sentCount = async (tenant) =>
+      (await database.knex('external_task').where({ tenant }).select('id')).length;
+    const stories = fc.sample(story, {
+      seed: Number(process.env.SUTRA_TEST_SEED ?? 1),
+      numRuns: isFullRun ? 20 : 2,
+    });
     for (const [number, rounds] of stories.entries()) {
       const tenant = `story${number}`;
       const { deploy, start, list } = shopOn(engine, tenant);
@@ -43,11 +53,18 @@ for (const target of postgresqlOnly())
         async one({ replica, index, from }) {
           const answer = await shopOn(engines[replica], tenant).rerun(ids[index], { from });
           const { rerunAs, rerunFrom } = await engine.instance(ids[index]);
-          assert.equal(answer.code ?? answer.rerunAs, rerunFrom === from ? rerunAs : 'SUTRA.RERUN.ALREADY_COPIED');
+          assert.equal(
+            answer.code ?? answer.rerunAs,
+            rerunFrom === from ? rerunAs : 'SUTRA.RERUN.ALREADY_COPIED',
+          );
         },
         async expire() {
           await database.knex('inbox').where({ tenant }).delete();
-          await deleteInstances(database, (await list()).flatMap(({ rerunAs }) => rerunAs ?? []), false);
+          await deleteInstances(
+            database,
+            (await list()).flatMap(({ rerunAs }) => rerunAs ?? []),
+            false,
+          );
         },
       };
       for (const round of rounds) await Promise.all(round.map((each) => acts[each.kind](each)));

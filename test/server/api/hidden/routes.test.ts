@@ -52,6 +52,7 @@ const SUBJECTS = [
   [/\/activity-instance\/\{/, ['activity']],
   [/\/variable-instance\/\{|\/v2\/variables\/\{/, ['variable']],
   [/\}\/incidents\/search$/, ['stuck', 'failed']],
+  [/\/rerun$/, ['ended']],
   [/\/move$/, ['running', 'named']],
   [/\/user-tasks\/\{tokenId/, ['asking']],
   [
@@ -104,7 +105,7 @@ const REQUESTS = [
   [/^GET \/sutra\/events/, ['?wait=false']],
   [/^(GET|DELETE) /, ['']],
   [/\/data-stores\//, [{ value: 1 }]],
-  [/\/instances\/\{id\}\/(cancel|retry)$/, dryAndReal({ reason: `about ${MARKER}` })],
+  [/\/instances\/\{id\}\/(cancel|retry|rerun)$/, dryAndReal({ reason: `about ${MARKER}` })],
   [/\/fire$/, dryAndReal({ reason: `about ${MARKER}` })],
   [/\/move$/, dryAndReal({ moves: [{ from: 'work', to: 'lost' }] })],
   [
