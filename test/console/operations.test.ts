@@ -72,14 +72,11 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       await page.getByLabel('Begin at').selectOption('book');
       await see('the copy skips sign, which the original has not completed either');
       await checkAccessibility();
-      await page.screenshot({ path: '/tmp/w/rerun-1.png' });
       await button('Start the copy').click();
       await see('Rerun of');
-      await page.screenshot({ path: '/tmp/w/rerun-2.png' });
       await page.goto(`${engine.url}/console/instances?status=terminated`);
       await button('Rerun all').click();
       await see('The copies may have these effects:');
-      await page.screenshot({ path: '/tmp/w/rerun-3.png' });
       await button('Rerun 1 instance').click();
       await engine.until(ids[1], ({ rerunAs }) => rerunAs !== undefined);
     });
