@@ -74,7 +74,7 @@ export function useRerunChoice(owner: Parameters<typeof useVersions>[0], process
   const active = useVersions(owner)?.find(({ state }) => state === 'active');
   const steps = (useDiagram(active?.id, processId).data?.elements ?? [])
     .filter(({ kind }) => !NO_MOVE_TARGETS.has(kind))
-    .map(({ id, name }) => [id, name || id] as const);
+    .map(({ id, name }) => [id, name && name !== id ? `${name} (${id})` : id] as const);
   return {
     fields: { from: from || undefined, includeOnce, includeUnknown },
     children: (
