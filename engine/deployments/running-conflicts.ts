@@ -159,8 +159,9 @@ async function withWork(
     ...(instances > 0 || jobs + tasks + deliveries === 0 ? [counted(instances, 'instance')] : []),
     ...(jobs > 0 ? [counted(jobs, 'job', isCutOff)] : []),
     ...(instances === 0 && tasks > 0 ? [counted(tasks, 'task', isCutOff)] : []),
-    ...(instances === 0 && deliveries > 0
-      ? [counted(deliveries, 'unsent message', work.allDeliveries > MAX_COUNT)]
+    ...(instances === 0 && deliveries > 0 ? [counted(deliveries, 'unsent message')] : []),
+    ...(mayDeliver && deliveries === 0
+      ? [`${counted(work.allDeliveries, 'unsent message')} on all channels`]
       : []),
   ].join(', ');
   const { tenant, module, version: label } = model.identity;

@@ -10,7 +10,7 @@ export interface VersionWork {
   readonly jobs: number;
   /** These are the channel's open tasks that are no jobs. The task of a send can outlive its instance. */
   readonly tasks: number;
-  /** These are the channel's messages in the outbox, among the version's first ones. */
+  /** These are the channel's messages in the outbox. They are not counted if `allDeliveries` has reached the limit. */
   readonly deliveries: number;
   /** This counts the version's messages in the outbox on all channels. */
   readonly allDeliveries: number;
@@ -18,16 +18,17 @@ export interface VersionWork {
 
 /**
  * Uses `instance_live_by_process`, `instance_call_pkey`, `outbox_deployment`, `external_task_fetch` and `external_task_instance`. A job that waits for
- * another has a held task, and its run is recorded as a caller. The orders keep the planner on those indexes.
+ * another has a held task, and its run is recorded as a caller. The orders keep the planner on those indexes, as long as the
+ * limited parts read no other columns.
  */
 export const COUNT_VERSION_WORK = {
   name: 'count_version_work',
   text: `
 WITH own AS (
-  SELECT i.active_elements <> '' AND $5::jsonb -> p.id @> to_jsonb(string_to_array(i.active_elements, ' ')) AS is_past
+  SELECT i.id, p.id AS process_id
   FROM unnest($2::text[]) AS p (id)
   CROSS JOIN LATERAL (
-    SELECT active_elements
+    SELECT id
     FROM instance
     WHERE deployment_id = $1::text AND process_id BETWEEN p.id AND p.id AND ended_at IS NULL
     ORDER BY process_id, id
@@ -41,7 +42,7 @@ WITH own AS (
   ORDER BY c.deployment_id, c.instance_id
   LIMIT $4::integer
 ), delivery AS (
-  SELECT channel
+  SELECT deployment_id
   FROM outbox
   WHERE deployment_id BETWEEN $1::text AND $1::text AND $3::text IS NOT NULL
   ORDER BY deployment_id
@@ -65,8 +66,18 @@ WITH own AS (
 )
 SELECT
   (SELECT count(*) FROM own) + (SELECT count(*) FROM caller WHERE NOT is_run AND cardinality($2::text[]) > 0) AS instances,
-  (SELECT count(*) FROM own WHERE is_past) AS past,
-  (SELECT count(*) FROM delivery WHERE channel = $3::text) AS deliveries,
+  (
+    SELECT count(*)
+    FROM own
+    CROSS JOIN LATERAL (SELECT active_elements FROM instance WHERE id = own.id OFFSET 0) AS i
+    WHERE i.active_elements <> '' AND $5::jsonb -> own.process_id @> to_jsonb(string_to_array(i.active_elements, ' '))
+  ) AS past,
+  (
+    SELECT count(*)
+    FROM outbox
+    WHERE deployment_id BETWEEN $1::text AND $1::text AND channel = $3::text
+      AND (SELECT count(*) FROM delivery) BETWEEN 1 AND $4::integer - 1
+  ) AS deliveries,
   (SELECT count(*) FROM delivery) AS "allDeliveries",
   (SELECT count(*) FROM task WHERE element_id = '${JOB_ELEMENT}') AS jobs,
   (SELECT count(*) FROM task WHERE element_id <> '${JOB_ELEMENT}') AS tasks`,
