@@ -2,7 +2,6 @@
 import { z } from 'zod';
 import { MAX_NAME_LENGTH } from '../../../../channels/pull/task-limits.ts';
 import { FORMAT_REFUSALS } from '../../../../engine/store/format/format.ts';
-import { intakeCodes } from '../../../../engine/turns/codes.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import * as about from '../concerns.ts';
 import { instanceParams } from '../path-parameters.ts';
@@ -44,7 +43,13 @@ export const rerunRoute = defineRoute({
     'SUTRA.CORE.ALIAS_VALUE_INVALID',
     'SUTRA.INBOUND.ALIAS_TAKEN',
     'SUTRA.INBOUND.CHANNEL_FULL',
-    ...Object.keys(intakeCodes).filter((code) => code.startsWith('SUTRA.RERUN.')),
+    'SUTRA.RERUN.NOT_ENDED',
+    'SUTRA.RERUN.ALREADY_COPIED',
+    'SUTRA.RERUN.IS_COPY',
+    'SUTRA.RERUN.DATA_MISSING',
+    'SUTRA.RERUN.EFFECT_ONCE',
+    'SUTRA.RERUN.OUTCOME_UNKNOWN',
+    'SUTRA.RERUN.WORK_UNDONE',
     ...FORMAT_REFUSALS,
     ...TURN_CODES,
   ],
