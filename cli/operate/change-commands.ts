@@ -67,8 +67,9 @@ const requeueDelivery: ChangeCommand = {
   found: {
     route: deliveryList,
     state: ({ failing }) => [{ state: failing === true ? 'open' : 'poisoned' }],
-    isMeant: ({ state, effect, isKeyExpired }, { includeOnce }) =>
-      isKeyExpired !== true && (effect !== 'once' || state === 'open' || includeOnce === true),
+    // A failing delivery with `effect: once` can fall into doubt between the listing and its retry, which would send it again.
+    isMeant: ({ effect, isKeyExpired }, { includeOnce }) =>
+      isKeyExpired !== true && (effect !== 'once' || includeOnce === true),
     filters: filtersOf(lists.deliveries, 'state'),
     columns: deliveryColumns,
   },

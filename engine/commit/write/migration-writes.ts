@@ -12,6 +12,7 @@ import {
 } from '../../store/instances/migrated-instances.ts';
 import { adoptChannelTerms, guardDeliveries } from '../../store/outbox/stricter-terms.ts';
 import type { InstanceWork } from '../../turns/instance-work.ts';
+import { migratedTermsOf } from './delivery-terms.ts';
 import { terminalPolicyOf } from './outbox-row.ts';
 
 export interface MigrationWrites {
@@ -70,11 +71,10 @@ function tightenTerms(
   works: readonly InstanceWork[],
   models: ReadonlyMap<string, PackageModel>,
 ): Promise<unknown>[] {
-  const terms = works.flatMap(({ origin: { id: instanceId, module, deploymentId } }) =>
-    [...(models.get(deploymentId)?.channels.values() ?? [])]
-      .filter(({ effect, keyLifetimeMs }) => effect === 'once' || keyLifetimeMs !== undefined)
-      .map(({ name, keyLifetimeMs = null }) => ({ instanceId, module, channel: name, keyLifetimeMs })),
-  );
+  const terms = works.flatMap(({ origin: { id: instanceId, module, deploymentId }, readSnapshot }) => {
+    const [from, to] = [models.get(readSnapshot?.deploymentId ?? deploymentId), models.get(deploymentId)];
+    return to ? migratedTermsOf(from ?? to, to).map((each) => ({ instanceId, module, ...each })) : [];
+  });
   const keys = works.flatMap(({ guardedKeys }) => guardedKeys ?? []);
   const instanceIds = works.map(({ origin }) => origin.id);
   const writes: Promise<unknown>[] = [];

@@ -13,6 +13,7 @@ import { publicKeyOf } from '../keys/public-key.ts';
 import { graphOf } from '../state/graph.ts';
 import type { CallInDoubt, WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
+import type { HistorySummary } from './history-summary.ts';
 import type { ProcessPair, ProcessPairs } from './processes.ts';
 import { historyOf } from './read-history.ts';
 import type { MigrationWarning } from './reasons.ts';
@@ -70,20 +71,42 @@ export function carryEarlierDoubts(step: Step, next: Step, pairs: ProcessPairs):
   const root = pairs.of(step.root);
   if (root === null) return [];
   const calls = new EarlierCalls(step, pairs, root);
+  next.callsInDoubt.all = next.callsInDoubt.all.map((call) => inherited(next, pairs, call));
   return calls.inDoubt().map((ended) => {
     const { deploymentId, processId, channel, keys, cause } = ended;
     const elementId = calls.pairOf(ended).nodeId(ended.elementId);
     // An undo step is other work than the call that it undoes, but the history does not tell which calls were undo steps.
     const runs: CallInDoubt['runs'] = historyOf(step)?.firstCompensated === 0 ? [[0, 0]] : [];
     const place = { ...moduleOf(step.context, deploymentId), processId, elementId, channel: channel.name };
-    const call = { id: 0, tokenId: 0, ...place, digest: unknownDigestOf(channel), runs };
+    const call = inherited(next, pairs, {
+      id: 0,
+      tokenId: 0,
+      ...place,
+      digest: unknownDigestOf(channel),
+      runs,
+    });
     // One key more than a failure names makes it refer to the history.
     const named = keys.slice(-MAX_NAMED_KEYS - 1).map((idempotencyKey) => ({ ...call, idempotencyKey }));
     next.callsInDoubt.all = [...next.callsInDoubt.all, ...named];
-    const where = calls.losesStep(ended) ? 'any channel' : `channel ${channel.name}`;
+    const where =
+      calls.losesStep(ended) || call.module !== place.module ? 'any channel' : `channel ${channel.name}`;
     const message = `${cause(elementId)}; the next request on ${where} will wait until a person has looked that up at the service`;
     return { processId, elementId, message, isCounted: true };
   });
+}
+
+/** A version that no longer calls another package's flow may do that work itself, so the flow's call counts as its own. */
+function inherited<Call extends Pick<CallInDoubt, 'module' | 'processId'>>(
+  next: Step,
+  { deploymentId }: ProcessPairs,
+  call: Call,
+): Call {
+  const own = moduleOf(next.context, deploymentId);
+  if (call.module === own.module) return call;
+  const processes = new ReachedProcesses(next);
+  const flow = processes.get(call.processId);
+  const isCalled = flow !== undefined && processes.callsOf(flow).length > 0;
+  return isCalled && !next.context.calls?.get(deploymentId, call.processId) ? call : { ...call, ...own };
 }
 
 class EarlierCalls {
@@ -110,8 +133,7 @@ class EarlierCalls {
     const ofModel = this.#callersOfModel();
     if (ofModel.length === 0 && !this.#gainsOnce && !beginsToKeepKeys(this.#root)) return [];
     const history = historyOf(this.#step);
-    const isReadable = (id: string): boolean => this.#step.context.calls?.channelsOf(id) !== undefined;
-    if (history === null || ![...history.migratedFrom.keys()].every(isReadable)) {
+    if (history === null || !this.#canJudge(history)) {
       const cause = (id: string): string =>
         `the history is too long or incomplete to show how the calls of ${id} have ended`;
       return [...ofModel, ...this.#callersOfOtherPackages()].map((each) => ({ ...each, keys: [''], cause }));
@@ -133,6 +155,20 @@ class EarlierCalls {
     const process = this.#step.context.calls?.get(this.#pairs.deploymentId, processId);
     const node = process?.nodes.get(this.pairOf(caller).nodeId(elementId));
     return channelOf(node) === null && !this.#otherIds.includes(deploymentId);
+  }
+
+  /** Whether the models of the history's calls can be found. A migration to a model without called flows forgets theirs. */
+  #canJudge({ migratedFrom, calls }: HistorySummary): boolean {
+    const { context, before } = this.#step;
+    const formerIds = [...migratedFrom.keys()];
+    if (formerIds.some((id) => context.calls?.channelsOf(id) === undefined)) return false;
+    if (!beginsToKeepKeys(this.#root)) return true;
+    const ids = [before.deploymentId, ...formerIds, ...this.#otherIds];
+    return [...calls.values()]
+      .filter(({ attempts, unnamedCount }) => attempts.size > unnamedCount)
+      .every(({ calledProcessId }) =>
+        ids.some((id) => context.calls?.get(id, calledProcessId ?? before.processId)),
+      );
   }
 
   #beginsToHeed(caller: Caller): boolean {

@@ -115,7 +115,7 @@ export interface SendEffect {
   readonly quotedCount?: number;
   /** Compensation can undo the call, so its outcome matters even after an interruption. */
   readonly isUndoable?: true;
-  /** The call heeds doubt, which the edition of a caller may demand although its own does not. */
+  /** The call heeds doubt, which the rules of a caller may demand although its own do not. */
   readonly heedsDoubt?: true;
   /** The call's wait, which is fired like a timer when the task is out of attempts. It is null unless the model catches that error. */
   readonly terminalWait: { readonly waitId: number; readonly partId: number | null } | null;

@@ -398,7 +398,7 @@ export interface CallInDoubt {
   readonly id: number | null;
   /** The token that has made the call, or the one that it holds. */
   readonly tokenId: number;
-  /** The module of the package that has made the call. */
+  /** The module of the package that has made the call, or the instance's own once it no longer calls that flow. */
   readonly module?: string;
   readonly processId: string;
   readonly elementId: string;

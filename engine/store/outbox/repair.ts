@@ -31,13 +31,14 @@ SELECT id, transport, channel, instance_id AS "instanceId"
 FROM repaired`;
 
 /** Uses `incident_instance`. */
-const HAS_EXPIRY_INCIDENT = `EXISTS (
+const hasIncident = (code: string): string => `EXISTS (
     SELECT FROM (SELECT subject_id, code, resolved_at FROM incident WHERE instance_id = outbox.instance_id OFFSET 0) AS i
-    WHERE i.subject_id = outbox.id AND i.code = 'SUTRA.OUTBOX.KEY_EXPIRED' AND i.resolved_at IS NULL)`;
+    WHERE i.subject_id = outbox.id AND i.code = '${code}' AND i.resolved_at IS NULL)`;
 
 /**
  * Resets the attempt count, so that the delivery gets all its retries again. With `effect: once`, the retry says that nothing has
- * happened. The lifetime of a key begins anew only if the incident has told the operator of its end.
+ * happened, unless the incident reports a plain failure, as one from before a migration may.
+ * The lifetime of a key begins anew only if the incident has told the operator of its end.
  */
 export const REQUEUE_DELIVERY = {
   name: 'requeue_delivery',
@@ -46,8 +47,10 @@ export const REQUEUE_DELIVERY = {
   SET state = 'open', visible_at = now(), attempts = 0, failed_attempt = NULL, judged_attempt = 0,
     retries = GREATEST(retries - free_attempts, 0), free_attempts = 0,
     doubt_since = CASE
-      WHEN ${isOnce('outbox')} THEN NULL
-      WHEN ${HAS_EXPIRY_INCIDENT} THEN now()
+      WHEN ${isOnce('outbox')}
+        AND NOT ${hasIncident('SUTRA.OUTBOX.REFUSED')}
+        AND NOT ${hasIncident('SUTRA.OUTBOX.ATTEMPTS_EXHAUSTED')} THEN NULL
+      WHEN ${hasIncident('SUTRA.OUTBOX.KEY_EXPIRED')} THEN now()
       ELSE ${doubtSinceOf('outbox')} END`,
   ),
 };

@@ -12,12 +12,14 @@ export interface ChannelTerms {
   readonly channel: string;
   /** Null stands for `effect: once`. */
   readonly keyLifetimeMs: number | null;
+  /** The lifetime is the edition's default, which a send does not get. */
+  readonly isDefault: boolean;
 }
 
 /** Release 0.7.0 stored no terms. */
 const TERMS = `COALESCE(o.policy -> 'terms', '{}')`;
 
-/** Uses `outbox_instance`. A request that was taken to only read has recorded no doubt, so each of its attempts counts as one. */
+/** Uses `outbox_instance`. A GET or HEAD has recorded no doubt, so any attempt puts it in doubt once it gets `effect: once`. */
 export const ADOPT_CHANNEL_TERMS = {
   name: 'adopt_channel_terms',
   text: `
@@ -28,10 +30,12 @@ SET policy = o.policy || jsonb_build_object('terms', CASE
   doubt_since = CASE
     WHEN c.lifetime_ms IS NULL AND ${TERMS} -> 'isReadOnly' IS NOT NULL AND o.attempts > 0 THEN o.created_at
     ELSE o.doubt_since END
-FROM unnest($1::uuid[], $2::text[], $3::text[], $4::bigint[]) AS c (instance_id, module, channel, lifetime_ms)
+FROM unnest($1::uuid[], $2::text[], $3::text[], $4::bigint[], $5::boolean[])
+  AS c (instance_id, module, channel, lifetime_ms, is_default)
 WHERE o.instance_id = c.instance_id
   AND o.instance_id = ANY ($1::uuid[])
   AND (o.transport, o.module, o.channel) = ('http', c.module, c.channel)
+  AND (o.expects_answer OR NOT c.is_default)
   AND NOT ${isOnce('o')}`,
 };
 
@@ -42,6 +46,7 @@ export const adoptChannelTerms = returningNothing<[terms: readonly ChannelTerms[
     terms.map(({ module }) => module),
     terms.map(({ channel }) => channel),
     terms.map(({ keyLifetimeMs }) => keyLifetimeMs),
+    terms.map(({ isDefault }) => isDefault),
   ],
 });
 

@@ -42,9 +42,14 @@ const fireTimer = async (id) =>
 async function paused(steps, script, options = {}) {
   const { channel = '', from = 5, edition = 6, newChannel = channel, keys = '', between } = options;
   const name = `order${(packageCount += 1)}`;
-  const deploy = (version, more, itsEdition, { steps: itsSteps = steps, suffix = '' } = {}) => {
+  const deploy = (
+    version,
+    more,
+    itsEdition,
+    { steps: itsSteps = steps, suffix = '', path = suffix } = {},
+  ) => {
     const files = flowPackage(
-      [`name: ${name}${suffix}, transport: http, bind: '${shop.url}/${suffix}', ${more}`],
+      [`name: ${name}${suffix}, transport: http, bind: '${shop.url}/${path}', ${more}`],
       { [name]: `steps: [${itsSteps.replaceAll('CHANNEL', name + suffix)}, { end: done }]` },
       name,
       version,
@@ -202,6 +207,7 @@ test('a pending request takes the stricter of its own terms and those of the new
     [500, { from: 6, newChannel: hour }, 'PT2H', 'KEY_EXPIRED 1'],
     [500, { channel: hour, newChannel: 'key-lifetime: P7D' }, 'PT2H', 'KEY_EXPIRED 1'],
     [500, {}, 'PT25H', 'KEY_EXPIRED 1'],
+    [500, { from: 6, channel: 'key-lifetime: P7D', newChannel: '' }, 'PT25H', 'KEY_EXPIRED 1'],
     [500, { from: 6, edition: 5 }, 'PT25H', 'KEY_EXPIRED 1'],
     [503, once, 'PT1M', 'done 2'],
     [503, {}, 'PT25H', 'done 2'],
@@ -235,6 +241,62 @@ test('a call or send that is in flight during a migration to effect: once is not
     const { state, sent } = await shop.settled(id);
     assert.equal(`${state} ${sent}`, expected, `${answer} ${steps}`);
   }
+});
+
+test('a pending send takes the terms of its renamed channel, and no default lifetime', async () => {
+  for (const [options, expected] of [
+    [{ newChannel: 'effect: once', last: { suffix: 'b', path: '' } }, 'OUTCOME_UNKNOWN 1'],
+    [{ newChannel: 'key-lifetime: PT1H', last: { suffix: 'b', path: '' } }, 'KEY_EXPIRED 1'],
+    [{ newChannel: 'effect: once', last: { suffix: 'b' } }, 'waits 2'],
+    [{}, 'waits 2'],
+  ]) {
+    const { id, migrate } = await paused(`{ send: CHANNEL }, ${PAUSE}`, ['hold', 200], options);
+    await eventually(() => shop.keysOf(id)[0]);
+    assert.equal((await migrate()).status, 200);
+    await shop.passTime(id, 'PT25H');
+    const { state, sent } = await shop.settled(id);
+    assert.equal(`${state} ${sent}`, expected, JSON.stringify(options));
+  }
+});
+
+test('after a migration to effect: once, a retry ends no doubt that its incident has left out', async () => {
+  for (const [failures, expected] of [
+    [[500, 400], 'OUTCOME_UNKNOWN 2, done 3'],
+    [[500, 503], 'OUTCOME_UNKNOWN 2, done 3'],
+    [[503, 400], 'done 3'],
+  ]) {
+    const steps = call('first', 'timeout: P1D, retry: { attempts: 2, delay: PT0.01S }');
+    const { id, migrate } = await paused(steps, [failures, 200].flat(), { newChannel: 'effect: once' });
+    await shop.settled(id);
+    assert.equal((await migrate()).status, 200);
+    const [delivery] = (await shop.engine.get(`/sutra/deliveries?instanceId=${id}`)).body.deliveries;
+    for (const each of expected.split(', ')) {
+      await shop.engine.post(`/admin/deliveries/${delivery.id}/requeue`, {});
+      const { state, sent } = await shop.settled(id);
+      assert.equal(`${state} ${sent}`, each, String(failures));
+    }
+  }
+});
+
+test("a call in doubt in another package's flow holds a version that no longer calls that flow", async () => {
+  const flows = { dropped: `steps: [${call('pay').replace('CHANNEL', 'dropped')}]` };
+  await shop.deploy(5, { dropped: '' }, flows);
+  const steps = `${tried('{ flow: dropped5 }')}, ${PAUSE}`;
+  const inlined = { steps: later(tried(call('first'))), suffix: 'b' };
+  const seen = [];
+  const rows = [
+    [500, { last: inlined, from: 6 }, 'OUTCOME_UNKNOWN 1'],
+    [500, { last: inlined }, 'OUTCOME_UNKNOWN 1'],
+    [500, { between: inlined }, 'OUTCOME_UNKNOWN 1'],
+    [200, { between: inlined }, 'done 2'],
+    [500, { last: { steps: `${steps}, ${call('mail')}`, suffix: 'b' } }, 'done 2'],
+  ];
+  for (const [status, options] of rows) {
+    const { migrate, goOn } = await paused(steps, [status, 200], options);
+    assert.equal((await migrate()).status, 200);
+    seen.push([status, options, await goOn()]);
+  }
+  assert.deepEqual(seen, rows);
 });
 
 test("the request of an older package has the default lifetime under a caller's edition 6", async () => {

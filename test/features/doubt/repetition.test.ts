@@ -30,6 +30,7 @@ const flows = {
   mapped: handled('mapped', QUICK),
   send: 'steps: [{ send: once, body: "={script: script}" }, { end: sent }]',
   slow: plain('plain', SLOW),
+  slowOnce: plain('once', SLOW),
   brief: plain('brief', SLOW),
   hasty: plain('hasty', SLOW),
   short: plain('plain', QUICK),
@@ -190,6 +191,16 @@ test('bulk retries leave a request with effect: once, and a retry by a person se
   await shop.engine.post(`/admin/deliveries/${incident.subjectId}/requeue`, {});
   assert.equal(await stateOf(id), 'paid 3');
   assert.equal(new Set(shop.keysOf(id)).size, 1);
+});
+
+test('--failing leaves out a request with effect: once, which may be in doubt by the time of its retry', async () => {
+  const id = await shop.start('slowOnce6', [503, 200]);
+  await failedOnce(id);
+  const waiting = await deliveryOf(id);
+  await run('delivery', 'retry', '--failing', '--instance', id);
+  assert.deepEqual(await deliveryOf(id), waiting);
+  await run('delivery', 'retry', '--failing', '--instance', id, '--include-once');
+  assert.equal(await stateOf(id), 'paid 2');
 });
 
 test('a request in doubt is not sent after the lifetime of its key', async () => {
