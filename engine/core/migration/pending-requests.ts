@@ -6,7 +6,7 @@ import type { WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import type { MigrationWarning } from './reasons.ts';
 
-/** No warning counts for a strict migration, because only a migrated instance can compute the new form. @throws NeedsRequests */
+/** An old form does not count for a strict migration, because only a migrated instance can compute the new one. @throws NeedsRequests */
 export function outdatedRequests(before: Step, after: Step): readonly MigrationWarning[] {
   const warnings = new Map<string, MigrationWarning>();
   for (const wait of after.waits.values()) {
@@ -15,6 +15,10 @@ export function outdatedRequests(before: Step, after: Step): readonly MigrationW
     const { elementId, requestChannel, idempotencyKey } = wait;
     const processId = after.scopeOf(wait).graph.process.id;
     const place = JSON.stringify([processId, elementId]);
+    if (isRedirectedInDoubt(before, old, after, wait)) {
+      const message = `the pending request of ${elementId} may have had its effect, and will go to the new bind of channel ${requestChannel}; a service that does not know its key would do the work again, so let the call end before you migrate`;
+      warnings.set(`${place} bind`, { processId, elementId, message, isCounted: true });
+    }
     if (warnings.has(place) || formOf(before, old) === formOf(after, wait)) continue;
     if (requestOf(before, idempotencyKey) === null) continue;
     const [noun, command] = channelOf(after, wait) === undefined ? ['task', 'task'] : ['request', 'delivery'];
@@ -22,6 +26,12 @@ export function outdatedRequests(before: Step, after: Step): readonly MigrationW
     warnings.set(place, { processId, elementId, message, isCounted: false });
   }
   return [...warnings.values()];
+}
+
+function isRedirectedInDoubt(before: Step, old: WaitOf<'call'>, after: Step, wait: WaitOf<'call'>): boolean {
+  const { bind, connector, variables } = channelOf(before, old) ?? {};
+  if ((connector && !variables) || bind === channelOf(after, wait)?.bind) return false;
+  return before.callsInDoubt.isInDoubt(before.context, wait, { inFlight: true, accepted: false });
 }
 
 function channelOf(step: Step, wait: WaitOf<'call'>): ChannelDefinition | undefined {

@@ -243,6 +243,22 @@ test('a call or send that is in flight during a migration to effect: once is not
   }
 });
 
+test('a migration warns if it sends a request in doubt to another address', async () => {
+  const slow = call('first', 'timeout: P9D, retry: { attempts: 3, delay: PT1H }');
+  for (const [status, options, isWarned] of [
+    [500, {}, true],
+    [503, {}, false],
+    [500, { channel: mapped(402) }, false],
+    [500, { edition: 5 }, false],
+  ]) {
+    const { id, migrate } = await paused(slow, [status], { ...options, last: { path: 'other' } });
+    await hasFailedOnce(id);
+    const { body } = await migrate({ strict: true });
+    assert.equal(body.code, isWarned ? 'SUTRA.CORE.MIGRATION_REFUSED' : undefined, JSON.stringify(body));
+    if (isWarned) assert.match(String((await migrate()).body.warnings), /will go to the new bind/);
+  }
+});
+
 test('a pending send takes the terms of its renamed channel, and no default lifetime', async () => {
   for (const [options, expected] of [
     [{ newChannel: 'effect: once', last: { suffix: 'b', path: '' } }, 'OUTCOME_UNKNOWN 1'],
