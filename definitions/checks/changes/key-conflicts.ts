@@ -89,10 +89,16 @@ export function successorsOf(receiver: Receiver, { old, next }: Route): readonly
   return candidates.filter((each) => !known.has(formOf(each)));
 }
 
-/** Names the keys that a start computes in another way, while messages still look for them as before. */
-export function oneSidedKeys(old: Receiver, next: Receiver): readonly string[] {
-  const lookupsOf = ({ process }: Receiver, name: string): readonly string[] =>
-    receiversOf(process)
+/** Names the keys that a start or a wait computes in another way, while messages still look for them as before. */
+export function oneSidedKeys(
+  before: PackageModel,
+  old: Receiver,
+  after: PackageModel,
+  next: Receiver,
+): readonly string[] {
+  // The wait for a start's key may be in a called flow.
+  const lookupsOf = ({ processes }: PackageModel, receiver: Receiver, name: string): readonly string[] =>
+    (receiver.isStart ? [...processes.values()].flatMap(receiversOf) : [receiver])
       .filter(({ isStart }) => !isStart)
       .flatMap(keysOf)
       .flatMap((key) => (key.name === name ? key.lookup : []));
@@ -100,8 +106,8 @@ export function oneSidedKeys(old: Receiver, next: Receiver): readonly string[] {
     .filter(({ name, value }) => keysOf(next).some((key) => key.name === name && key.value !== value))
     .map(({ name }) => name)
     .filter((name) => {
-      const known = new Set(lookupsOf(old, name));
-      return lookupsOf(next, name).some((lookup) => known.has(lookup));
+      const known = new Set(lookupsOf(before, old, name));
+      return lookupsOf(after, next, name).some((lookup) => known.has(lookup));
     });
 }
 

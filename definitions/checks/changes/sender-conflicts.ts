@@ -44,7 +44,7 @@ export function* conflictsOfSenders(before: PackageModel, after: PackageModel): 
     const comparison = new SchemaComparison();
     for (const route of routes) {
       yield;
-      const misrouted = differences([routingChange(route, isStillUsed)]);
+      const misrouted = differences([routingChange(route, isStillUsed, after)]);
       for (const { processId } of ownSenders)
         conflicts.push({ ...about, kind: 'sender', processId, mismatches: misrouted });
       add('dedup', dedupChanges(old, next, route));
@@ -59,6 +59,7 @@ export function* conflictsOfSenders(before: PackageModel, after: PackageModel): 
         'sender',
         startKeyChanges(route, (path) => mayLack(comparison, schema, path)),
       );
+      add('sender', oneSidedChanges(before, after, route));
       const coveredBy = route.old[0]?.isStart ? [] : (['message', 'refused-message'] as const);
       add('sender', refusalsOf(comparison, schema, newSchema, { withRenamed: true }), coveredBy);
       if (hasOtherXsd) add('sender', [mismatch('unknown', 'has an XSD that has changed')], coveredBy);
@@ -67,13 +68,19 @@ export function* conflictsOfSenders(before: PackageModel, after: PackageModel): 
   return conflicts.filter(({ mismatches }) => mismatches.length > 0);
 }
 
-function routingChange({ old, next }: Route, isStillUsed: boolean): string | false {
+function routingChange({ old, next }: Route, isStillUsed: boolean, after: PackageModel): string | false {
   const [[first], [newFirst]] = [old, next];
   if (first === undefined) return false;
   const type = sampleTypeOf(first);
   const messages = type === null ? 'some messages' : `messages of the type ${quoteText(type)}`;
-  if (first.isStart)
-    return newFirst?.isStart !== true && `${messages} no longer start ${quoteText(first.process.id)}`;
+  if (first.isStart) {
+    const { id } = first.process;
+    // A process that is gone may only have been renamed.
+    const isKept = next.some(
+      ({ isStart, process }) => isStart && (process.id === id || !after.processes.has(id)),
+    );
+    return !isKept && `${messages} no longer start ${quoteText(id)}`;
+  }
   // A flow may stop waiting for a message, because its old instances still get theirs.
   if (newFirst === undefined) return isStillUsed && `no new step waits for ${messages}`;
   return (
@@ -126,14 +133,22 @@ function startKeyChanges(
     const lacking = fieldsOfKeys({ ...next, aliases })
       .flat()
       .filter((field) => !sent.has(field) && mayBeMissing(field.split('.').slice(1)));
-    return differences([
-      ...lacking.map((field) => `a correlation key now needs ${quoteText(field)}, which may be missing`),
-      ...oneSidedKeys(old, next).map(
-        (name) =>
-          `new instances compute the key ${quoteText(name)} in another way, but their messages do not`,
-      ),
-    ]);
+    return differences(
+      lacking.map((field) => `a correlation key now needs ${quoteText(field)}, which may be missing`),
+    );
   });
+}
+
+function oneSidedChanges(before: PackageModel, after: PackageModel, route: Route): readonly Mismatch[] {
+  const names = route.old.flatMap((old) => {
+    const [next] = successorsOf(old, route);
+    return next === undefined ? [] : oneSidedKeys(before, old, after, next);
+  });
+  return differences(
+    names.map(
+      (name) => `new instances compute the key ${quoteText(name)} in another way, but their messages do not`,
+    ),
+  );
 }
 
 function repeatChange(old: Receiver, successors: readonly Receiver[]): string | false {
@@ -143,8 +158,12 @@ function repeatChange(old: Receiver, successors: readonly Receiver[]): string | 
     return unique.onConflict === 'reject' ? 'is refused' : 'goes to the running instance';
   };
   const outcomes = successors.map(outcomeAt);
+  if (!outcomes.includes(outcomeAt(old)))
+    return `a second message with the same key now ${outcomes.join(' or ')}`;
+  const uniqueCountOf = ({ aliases }: Receiver): number => aliases.filter(({ isUnique }) => isUnique).length;
   return (
-    !outcomes.includes(outcomeAt(old)) && `a second message with the same key now ${outcomes.join(' or ')}`
+    !successors.map(uniqueCountOf).includes(uniqueCountOf(old)) &&
+    'its start has gained or lost a unique key, so other messages count as the same'
   );
 }
 

@@ -248,6 +248,16 @@ const invoiceChanges = {
     { alias: { expression: '="I" + invoice.id' } },
     /their messages do not/,
   ],
+  'a key that a wait computes in another way': [
+    { wait: { alias: { id: { expression: '=invoice.id', message: '=payment.reference' } } } },
+    { wait: { alias: { id: { expression: '=invoice.no', message: '=payment.reference' } } } },
+    /their messages do not/,
+  ],
+  'a second unique key': [
+    {},
+    { start: { alias: { id: unique, by: { expression: '=invoice.by', unique: true } } } },
+    /gained or lost a unique key/,
+  ],
   'a lost reply': [
     { ...onInvoices({ 'ack-mode': 'on-complete' }), before: [{ reply: '=1' }] },
     onInvoices({ 'ack-mode': 'on-complete' }),
