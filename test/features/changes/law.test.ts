@@ -26,14 +26,18 @@ for (const target of anyDatabase()) {
       await made.drop();
     });
 
-    it('sees the harm of a renamed key and of a moved path, and none in a shorter deadline', async () => {
+    it('sees the harm of a moved path, and none after a migration to a renamed key or a shorter deadline', async () => {
       const { counts, reports } = await campaign(judge, [
         plainTrial(changeOf('keyName: orderId > orderNo'), 'migrated'),
         plainTrial(changeOf('orders.path: own > moved'), 'idle'),
         plainTrial(changeOf('deadline: long > short'), 'migrated'),
       ]);
       assert.deepEqual(reports, []);
-      assert.deepEqual(counts, { 'reported and harmful': 2, 'silent and harmless': 1 });
+      assert.deepEqual(counts, {
+        'reported and harmless': 1,
+        'reported and harmful': 1,
+        'silent and harmless': 1,
+      });
     });
 
     it('holds for random changes to random packages', async () => {
