@@ -45,7 +45,7 @@ export function migrateCommand(): Command {
     .option('--map <old=new>', 'an element that has another id there; may be repeated', mapping)
     .option(
       '--use-current <variable>',
-      'let new undo steps read its current value; may be repeated',
+      'let new undo steps and keys read its current value, or accept the new value of a key with this name; may be repeated',
       (name: string, before?: readonly string[]) => [...(before ?? []), name],
     )
     .option('--strict', 'leave an instance where it is if its migration would get a warning')

@@ -6,10 +6,11 @@ import {
 } from '../../../base/http/channel-auth.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { ChannelDefinition } from '../../model/package-model.ts';
+import { normalForm } from '../../model/variables/normal-form.ts';
 import { transportKindOf } from '../../notations/channels/transports.ts';
 import type { Mismatch } from './compare-schemas.ts';
 import { differences } from './conflict.ts';
-import { changedSettings, normalForm } from './normal-forms.ts';
+import { changedSettings } from './normal-forms.ts';
 
 type Settings<Value = unknown> = Readonly<Record<string, (channel: ChannelDefinition) => Value>>;
 

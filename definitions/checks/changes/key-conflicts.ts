@@ -7,8 +7,9 @@ import { quoteText } from '../../../base/quote-text.ts';
 import type { Steps } from '../../../base/steps.ts';
 import { startPointsOf, type AliasDefinition, type ProcessDefinition } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
+import { normalForm } from '../../model/variables/normal-form.ts';
 import { differences, type Conflict } from './conflict.ts';
-import { formOfKey, formOfVariable, messageNamesOf, normalForm } from './normal-forms.ts';
+import { formOfKey, formOfVariable, messageNamesOf } from './normal-forms.ts';
 import { incomingChannels, receiversOf, sampleTypeOf, type Receiver, type Route } from './receivers.ts';
 
 const BUSINESS_KEY = 'businessKey';

@@ -1,24 +1,12 @@
-/** A normal form is a string that is equal for two settings or keys that differ only in their layout, or in a message's variable. */
+/** Compares settings and keys by their normal forms, in which the name of a message's variable does not matter. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { sha256 } from '../../../base/sha256.ts';
 import type { CompiledExpression } from '../../feel.ts';
 import type { AliasDefinition, ProcessDefinition } from '../../model/model.ts';
 import { readsIn } from '../../model/variables/accesses.ts';
+import { normalForm, type Rename } from '../../model/variables/normal-form.ts';
 import { readsAndWrites } from '../../model/variables/reads-and-writes.ts';
-import { isObject } from '../expressions/schema-types.ts';
 import { receiversOf, type Receiver } from './receivers.ts';
-
-type Rename = (variable: string) => string;
-
-/** @param part any settings of a model, which may contain expressions */
-export function normalForm(part: unknown, rename: Rename = (name) => name): string {
-  return JSON.stringify(part ?? null, (key, value: unknown) => {
-    if (typeof value === 'number' && (key === 'from' || key === 'to')) return undefined;
-    if (value instanceof Map) return [...value].toSorted(([one], [other]) => (one < other ? -1 : 1));
-    if (!isObject(value)) return value;
-    return value['kind'] === 'name' ? { variable: rename(String(value['name'])) } : (value['tree'] ?? value);
-  });
-}
 
 /** Lists the names of the settings that differ. */
 export function changedSettings<Owner>(

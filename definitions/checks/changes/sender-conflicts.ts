@@ -6,6 +6,7 @@ import { quoteText } from '../../../base/quote-text.ts';
 import type { Steps } from '../../../base/steps.ts';
 import type { ChannelDefinition, PackageModel } from '../../model/package-model.ts';
 import { MESSAGE_NAMES, readsIn } from '../../model/variables/accesses.ts';
+import { normalForm } from '../../model/variables/normal-form.ts';
 import { transportKindOf } from '../../notations/channels/transports.ts';
 import { mayLack, refusalsOf, schemaIn, xsdTextOf } from './channel-conflicts.ts';
 import { addressChanges, intakeChanges } from './channel-settings.ts';
@@ -13,7 +14,7 @@ import { ChannelSteps } from './channel-steps.ts';
 import { mismatch, SchemaComparison, type Mismatch } from './compare-schemas.ts';
 import { differences, type Conflict, type ConflictKind } from './conflict.ts';
 import { oneSidedKeys, successorsOf } from './key-conflicts.ts';
-import { messageNamesOf, normalForm } from './normal-forms.ts';
+import { messageNamesOf } from './normal-forms.ts';
 import { incomingChannels, sampleTypeOf, type Receiver, type Route } from './receivers.ts';
 
 export function* conflictsOfSenders(before: PackageModel, after: PackageModel): Steps<readonly Conflict[]> {

@@ -7,6 +7,7 @@ import {
   type FlowNode,
   type SourceDefinition,
 } from '../../../definitions/model/model.ts';
+import { normalForm } from '../../../definitions/model/variables/normal-form.ts';
 import type { MessageWait } from '../data/correlation.ts';
 import type { Graph } from '../state/graph.ts';
 import type { Wait } from '../state/snapshot.ts';
@@ -46,11 +47,7 @@ export function takesMessages(wait: Wait): wait is MessageWait {
 
 /** Returns a text that is equal for expressions which differ only in their layout, or in their name for the message. */
 export function formOf(expression: CompiledExpression | undefined, messageName?: string): string {
-  return JSON.stringify(expression?.tree ?? null, (key, value: unknown) => {
-    if ((key === 'from' || key === 'to') && typeof value === 'number') return undefined;
-    const isName = typeof value === 'object' && value !== null && Reflect.get(value, 'kind') === 'name';
-    return isName && Reflect.get(value, 'name') === messageName ? { kind: 'name', name: 'payload' } : value;
-  });
+  return normalForm(expression, (name) => (name === messageName ? 'payload' : name));
 }
 
 /** Lists the ways in which the element reads a key from an arriving message. */

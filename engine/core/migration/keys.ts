@@ -4,13 +4,17 @@
  * K1 The instance and its open waits keep their old aliases, because senders and other versions may still use them.
  * K2 An alias that is computed like an old one, wherever the instance has been, gets the values of that one.
  * K3 Any other alias is computed again if its variables are known to be unchanged. Otherwise it gets a warning.
+ * K4 A new value that could take another instance's messages, or show a hidden value, needs a person's consent.
  */
 import { callsChanging } from '../../../definitions/model/constant-values.ts';
 import type { AliasDefinition } from '../../../definitions/model/model.ts';
+import { readsIn } from '../../../definitions/model/variables/accesses.ts';
+import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
 import { aliasKeyText, aliasText, registerAliases } from '../data/aliases.ts';
 import { shareAlias } from '../data/correlation.ts';
 import { evaluateSoFar, siteOf } from '../data/evaluate.ts';
 import { lookUp } from '../data/scope-variables.ts';
+import { hidingProcessOf } from '../hiding/former-names.ts';
 import { BUSINESS_KEY } from '../state/called-instance.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope } from '../state/live-state.ts';
@@ -82,11 +86,15 @@ export class KeyMigration {
   }
 
   #copy(places: readonly KeyPlace[], oldName: string, name: string): void {
+    const hasLaterValues = places.some(
+      ({ now, isStart }) => !isStart && hasOwnValue(now, aliasIn(now, name)),
+    );
     for (const place of places) {
       const alias = aliasIn(place.now, name);
       if (alias === undefined) continue;
       const held = (place.wait ?? this.#step).aliases.filter((each) => each.name === oldName);
-      for (const { value } of place.isStart ? held.slice(0, 1) : held) this.#register(place, alias, value);
+      for (const { value } of place.isStart && hasLaterValues ? held.slice(0, 1) : held)
+        this.#register(place, alias, value);
     }
   }
 
@@ -102,33 +110,54 @@ export class KeyMigration {
         continue;
       if (place.wait === undefined && !place.isStart && !leavesValue(place.now, alias, users)) continue;
       const computed = this.#compute(place, alias);
-      if ('doubt' in computed) {
+      const value = 'doubt' in computed ? undefined : (computed.value ?? latest);
+      const doubt = 'doubt' in computed ? computed.doubt : this.#riskOf(place, alias, value, users);
+      if (doubt !== null) {
         const effect = alias.isUnique ? ', and a second instance may start' : '';
         this.#warn(
           place,
           name,
-          `cannot be computed again, so messages may not find the instance${effect}: ${computed.doubt}`,
+          `cannot be computed again, so messages may not find the instance${effect}: ${doubt}`,
         );
       }
-      latest = 'doubt' in computed ? undefined : (computed.value ?? latest);
+      latest = doubt === null ? value : undefined;
       if (latest !== undefined) this.#register(place, alias, latest);
     }
     const [first, old] = [places.find(({ now }) => aliasIn(now, name)), earlier.at(-1)];
     if (isPastAlike || first === undefined || latest === undefined || (old ?? latest) === latest) return;
-    // While messages are read as before, their senders are likely to quote the value that they were given.
-    const keepsOld = users.every(
-      (each) => messageFormsOf(each.old).join() === messageFormsOf(each.now).join(),
-    );
-    this.#makeLatest(name, keepsOld ? old : latest);
+    this.#makeLatest(name, latest);
     this.#warn(
       first,
       name,
-      `has another value in the new version; open waits take both values, and later waits only the ${keepsOld ? 'old' : 'new'} one`,
+      'has another value in the new version; open waits take both values, and later waits only the new one',
     );
   }
 
+  /** Says why a value needs consent (K4), or returns null. */
+  #riskOf(
+    place: KeyPlace,
+    { name, expression }: AliasDefinition,
+    value: string | undefined,
+    users: readonly KeyPlace[],
+  ): string | null {
+    if (value === undefined || this.#useCurrent.includes(name)) return null;
+    const consent = `accept the new value with --use-current ${name}`;
+    const oldNames = (place.wait ? [place] : users).flatMap((user) => namesReadAlike(user, name));
+    const quoted = (place.wait ?? this.#step).aliases.filter((each) => oldNames.includes(each.name));
+    if (quoted.length > 0 && quoted.every((each) => each.value !== value))
+      return `it would get another value, but messages are read as before, so senders may still quote the old one; if they do not, ${consent}`;
+    if (this.#step.aliases.some((each) => each.value === value)) return null;
+    const hidden = declaredSensitiveNames([this.#next.root, this.#scopeOf(place)].map(hidingProcessOf));
+    const secret = readsIn([expression])
+      .flatMap(({ path }) => path)
+      .find((each) => hidden.includes(each));
+    return secret === undefined
+      ? null
+      : `it could show a part of the hidden variable ${secret}; if it may, ${consent}`;
+  }
+
   /** A wait without a value of its own takes the last one of its name. */
-  #makeLatest(name: string, value: string | undefined): void {
+  #makeLatest(name: string, value: string): void {
     const { aliases } = this.#next;
     const index = aliases.findIndex((each) => each.name === name && each.value === value);
     aliases.push(...aliases.splice(index, 1));
@@ -181,7 +210,7 @@ export class KeyMigration {
       this.#warn(
         place,
         name,
-        'is unique, and another instance has its value, so messages may find both; cancel one of them',
+        'is unique, and another instance has its value, so messages may find both; if one is a duplicate, cancel it',
       );
     if (place.isStart && alias === place.now.aliases[0] && hasOtherBusinessKey(step, place.old, value))
       this.#warn(
@@ -225,10 +254,20 @@ function formIn(receiver: Receiver, name: string): string | undefined {
 }
 
 /** Whether a wait that has ended has computed a value of its own, which still matters. */
-function leavesValue({ id, source }: Receiver, alias: AliasDefinition, users: readonly KeyPlace[]): boolean {
+function leavesValue(wait: Receiver, alias: AliasDefinition, users: readonly KeyPlace[]): boolean {
+  return hasOwnValue(wait, alias) && (alias.isUnique || users.some(({ now }) => now.id !== wait.id));
+}
+
+function hasOwnValue({ source }: Receiver, alias: AliasDefinition | undefined): boolean {
   const ofMessage = [source?.variable, 'payload', 'header', 'event'];
-  if (alias.expression.names.every((name) => ofMessage.includes(name))) return false;
-  return alias.isUnique || users.some(({ now }) => now.id !== id);
+  return alias?.expression.names.some((name) => !ofMessage.includes(name)) === true;
+}
+
+/** Lists the old aliases that are read from the same part of a message as a new one. */
+function namesReadAlike({ old, now }: KeyPlace, name: string): readonly string[] {
+  const form = messageFormsOf(now)[now.aliases.findIndex((alias) => alias.name === name)];
+  const oldForms = messageFormsOf(old);
+  return old.aliases.flatMap((alias, index) => (oldForms[index] === form ? alias.name : []));
 }
 
 /** The first alias is stored as the business key, which never changes (commit/write/search-columns.ts). */

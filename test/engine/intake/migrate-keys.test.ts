@@ -5,12 +5,13 @@ import { anyDatabase } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
 
 const unique = (expression) => ({ expression, unique: true });
-const BY_NUMBER = { start: { no: unique('=invoice.number') }, wait: { no: '=payment.reference' } };
-const RENAMED = { ...BY_NUMBER, start: { no: unique('=invoice.id') } };
+const BY_NUMBER = { start: { no: unique('=invoice.number') }, wait: { no: '=payment.no' } };
+const RENAMED = { start: { no: unique('=invoice.id') }, wait: { no: '=payment.reference' } };
+const own = (expression) => ({ wait: { own: { expression, message: '=payment.reference' } } });
 
 function files(module, version, options) {
   const { start = { key: unique('=invoice.id') }, wait = { key: '=payment.reference' } } = options;
-  const { edition = 6, first = [], channel = 'payments', task, event } = options;
+  const { edition = 6, first = [], channel = 'payments', task, event, variables } = options;
   const inbound = (name) => ({
     name,
     transport: 'http',
@@ -30,7 +31,7 @@ function files(module, version, options) {
     'channels.yaml': JSON.stringify({
       channels: [inbound('invoices'), inbound(channel), { name: 'work', transport: 'pull', task }],
     }),
-    [`flows/${module}.yaml`]: JSON.stringify({ steps }),
+    [`flows/${module}.yaml`]: JSON.stringify({ variables, steps }),
   };
 }
 
@@ -41,20 +42,22 @@ for (const target of anyDatabase())
     before(async () => (api = await TestEngine.start({ database: await target.open() })));
     after(() => api.stop());
 
-    async function between(old, next) {
+    async function between(old, next, first, second) {
       const module = `shop${(count += 1)}`;
       const oldId = await api.deploy(files(module, '1', old));
-      const start = () => api.post(`/${module}/invoices`, { id: 'I-1', number: 77 });
-      const id = (await start()).body.instanceId;
+      const start = (invoice = { id: 'I-1', number: 77 }) => api.post(`/${module}/invoices`, invoice);
+      const id = (await start(first)).body.instanceId;
+      const otherId = second && (await start(second)).body.instanceId;
       const deploymentId = await api.deploy(files(module, '2', { ...old, ...next }));
-      const migrate = async (more) =>
-        (await api.post(`/admin/instances/${id}/migrate`, { deploymentId, ...more })).body;
-      const pay = async (reference) => (await api.post(`/${module}/payments`, { reference })).body.instanceId;
+      const migrate = async (more, which = id) =>
+        (await api.post(`/admin/instances/${which}/migrate`, { deploymentId, ...more })).body;
+      const pay = async (reference) =>
+        (await api.post(`/${module}/payments`, { reference, no: reference })).body.instanceId;
       const keys = async () =>
         (await api.instance(id)).waits.flatMap(({ aliases = [] }) =>
           aliases.map(({ name, value }) => `${name}=${value}`),
         );
-      return { id, oldId, start, migrate, pay, keys };
+      return { id, otherId, module, oldId, start, migrate, pay, keys };
     }
     const overwrite = { first: [{ set: { invoice: '={ id: "other", number: 78 }' } }] };
     const working = { first: [{ call: 'work', input: { id: '=invoice.id' }, output: 'done' }] };
@@ -78,15 +81,17 @@ for (const target of anyDatabase())
 
     it('are computed again from unchanged variables', async () => {
       const { id, start, migrate, pay } = await between({}, BY_NUMBER);
-      assert.match((await migrate()).warnings.join('\n'), /^.* by its old business key$/);
+      assert.match(
+        (await migrate()).warnings.join('\n'),
+        /^.* by its old business key\n.* in another way, .*$/,
+      );
       assert.equal((await start()).body.code, 'SUTRA.INBOUND.ALIAS_TAKEN');
       assert.equal(await pay(77), id);
     });
 
     it('are computed again for a wait with an expression of its own', async () => {
-      const own = (expression) => ({ wait: { own: { expression, message: '=payment.reference' } } });
       const { id, migrate, pay } = await between(own('=invoice.id'), own('=invoice.number'));
-      assert.deepEqual((await migrate()).warnings, undefined);
+      assert.deepEqual((await migrate({ useCurrent: ['own'] })).warnings, undefined);
       assert.equal(await pay(77), id);
     });
 
@@ -105,11 +110,64 @@ for (const target of anyDatabase())
       assert.match((await migrate()).warnings[0], /another instance has its value/);
     });
 
+    for (const [change, old, next] of [
+      ['a changed key', {}, { start: { key: unique('=invoice.number') } }],
+      ['a renamed and changed key', {}, { ...RENAMED, start: BY_NUMBER.start }],
+      ['the changed key of a wait', own('=invoice.id'), own('=invoice.number')],
+    ] as const)
+      it(`take no message from another instance after ${change}`, async () => {
+        const { otherId, migrate, pay } = await between(
+          { edition: 5, ...old },
+          next,
+          { id: 1, number: 2 },
+          { id: 2, number: 3 },
+        );
+        const { warnings } = await migrate({ strict: true });
+        assert.equal(await pay(2), otherId);
+        assert.match(warnings[0], /senders may still quote the old one/);
+      });
+
+    it('warn one of two instances that get the same unique value at once', async () => {
+      const { otherId, migrate } = await between(
+        { edition: 5 },
+        BY_NUMBER,
+        { id: 1, number: 7 },
+        { id: 2, number: 7 },
+      );
+      const answers = await Promise.all([migrate({ strict: true }), migrate({ strict: true }, otherId)]);
+      assert.equal(answers.filter(({ warnings }) => /another instance has/.test(warnings.join())).length, 1);
+    });
+
+    it('keep a value that was computed again when they are renamed later', async () => {
+      const changed = { start: { key: unique('=invoice.number') }, wait: { key: '=payment.no' } };
+      const { module, start, migrate } = await between({}, changed);
+      await migrate();
+      await migrate({ deploymentId: await api.deploy(files(module, '3', BY_NUMBER)) });
+      assert.equal((await start()).body.code, 'SUTRA.INBOUND.ALIAS_TAKEN');
+    });
+
+    const hidden = { invoice: { sensitive: true } };
+    for (const [version, old, next] of [
+      ['old', hidden, undefined],
+      ['new', undefined, hidden],
+    ] as const)
+      for (const expression of ['=invoice.id', '=invoice.number', '=substring(invoice.number, 3)'])
+        it(`do not show ${expression} if the ${version} version hides it`, async () => {
+          const changed = { ...BY_NUMBER, start: { no: unique(expression) }, variables: next };
+          const invoice = { id: 'ID-4111222233', number: 'NO-4111222244' };
+          const { id, migrate } = await between({ variables: old }, changed, invoice);
+          const shown = [await migrate({ dryRun: true }), await migrate()];
+          for (const path of [`/${id}`, `/${id}/history`, ''])
+            shown.push((await api.get(`/sutra/instances${path}`)).body);
+          assert.equal(shown[1].status, 'running');
+          assert.deepEqual(JSON.stringify(shown).match(/.{30}41112222/g), null);
+        });
+
     for (const [words, old, next] of [
       ['has not kept header', {}, { start: { key: unique('=header.id') } }],
       ['its value is null', {}, { start: { key: unique('=invoice.absent') } }],
       ['another value each time', {}, { start: { key: unique('=invoice.id + string(today())') } }],
-      ['later waits only the old one', {}, { start: { key: unique('=invoice.number') } }],
+      ['senders may still quote the old one', {}, { start: { key: unique('=invoice.number') } }],
       [
         'later waits only the new one',
         {},

@@ -45,7 +45,9 @@ export const migrateFields = {
     .array(text(MAX_NAME_LENGTH))
     .max(MAX_MAPPED_ELEMENTS)
     .optional()
-    .describe('Variables whose current values give new undo steps what was not kept for the old ones.'),
+    .describe(
+      'Variables whose current values new undo steps and correlation keys may read, and keys that may get a new value.',
+    ),
   strict: z
     .boolean()
     .optional()
