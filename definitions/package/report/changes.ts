@@ -167,7 +167,7 @@ const WORDINGS: Readonly<Record<ConflictKind, Wording>> = {
     value: 'the request',
     harm: (versions) => `${versions} will still send the old request to the old address`,
     remedy: () =>
-      'Keep the old address and its credentials working until that work has ended, or migrate the instances',
+      'Keep the old address and its credentials working until that work has ended. A migration changes only the requests that are not yet stored',
   },
 };
 

@@ -42,7 +42,12 @@ function channelOf(step: Step, wait: WaitOf<'call'>): ChannelDefinition | undefi
 function formOf(step: Step, wait: WaitOf<'call'>): string {
   const node = step.scopeOf(wait).graph.node(wait.elementId);
   if (node.kind !== 'serviceTask' || node.job !== undefined) return '';
-  const channel = channelOf(step, wait);
+  const ofStep = [node.params, node.hasNoInput, node.headers, node.contentType];
+  return JSON.stringify([ofStep, requestSettingsOf(channelOf(step, wait))], asWritten);
+}
+
+/** Lists the settings of a channel that shape a stored request. */
+export function requestSettingsOf(channel: ChannelDefinition | undefined): readonly unknown[] {
   const { connector, codec, charset, csv, cloudEvent, computedTarget, variables } = channel ?? {};
   // A request follows a `bind` that has environment variables. Any other `bind` is part of a connector's stored URL.
   const request = connector && {
@@ -53,8 +58,7 @@ function formOf(step: Step, wait: WaitOf<'call'>): string {
   };
   // Only these codecs decide how a body is written.
   const format = codec === 'csv' || codec === 'xml' || codec === 'form' ? [codec, csv] : null;
-  const ofStep = [node.params, node.hasNoInput, node.headers, node.contentType];
-  return JSON.stringify([ofStep, request, format, charset, cloudEvent, computedTarget], asWritten);
+  return [request, format, charset, cloudEvent, computedTarget];
 }
 
 export function asWritten(key: string, value: unknown): unknown {

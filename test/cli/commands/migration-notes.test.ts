@@ -1,9 +1,12 @@
 /** Every way to migrate lists the changes that do not apply, and each printed command applies its change. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
 import { after, before, describe, it } from 'node:test';
 import { sutra } from '../../support/command.ts';
 import { anyDatabase } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
+import { eventually } from '../../support/eventually.ts';
 
 const review = (group, time) => ({
   try: [{ 'user-task': 'Review', id: 'review', 'candidate-groups': group }],
@@ -16,11 +19,12 @@ for (const target of anyDatabase())
     before(async () => (api = await TestEngine.start({ database: await target.open() })));
     after(() => api.stop());
     const run = (line) => sutra([...line.split(' ').slice(1), '--url', api.url]);
-    const deploy = (module, version, steps) =>
+    const deploy = (module, version, steps, files) =>
       api.deploy({
         'package.yaml': JSON.stringify({ labels: { tenant: 'test', module, version }, edition: 6 }),
         'channels.yaml': `channels: [{ name: ${module}-work, transport: pull }]`,
         [`flows/${module}.yaml`]: JSON.stringify({ variables: { group: { sensitive: true } }, steps }),
+        ...files,
       });
     const start = async (module) =>
       (await api.post(`/sutra/processes/${module}/start`, { variables: { group: 'oncology' } })).body
@@ -64,6 +68,52 @@ for (const target of anyDatabase())
       assert.deepEqual(userTasks[0].candidateGroups, ['seniors']);
     });
 
+    it('print no move that would discard an approval', async () => {
+      const steps = ['first', 'second'].map((id) => ({ 'user-task': id, id }));
+      await deploy('loan', '1', steps);
+      const id = await start('loan');
+      const { userTasks } = (await api.get(`/sutra/user-tasks?instanceId=${id}`)).body;
+      await run(`sutra user-task complete ${userTasks[0].id} --user ann`);
+      await deploy('loan', '2', [{ call: 'loan-work', input: 'none' }, ...steps]);
+      const { stderr } = await run(`sutra instance migrate ${id} --to latest`);
+      assert.match(stderr, /could repeat the effect of first\n$/);
+    });
+
+    it('name a changed send, and renew the failing request of one flow only', async (t) => {
+      const bank = createServer((_, response) => response.writeHead(429, { 'retry-after': '60' }).end());
+      await once(bank.listen(0, '127.0.0.1'), 'listening');
+      t.after(() => bank.close());
+      const channel = (name, path = name) => ({
+        name,
+        transport: 'http',
+        direction: 'outbound',
+        bind: `http://127.0.0.1:${bank.address().port}/${path}`,
+      });
+      const charge = (call, timeout) => ({ call, id: 'charge', input: 'none', timeout });
+      const send = (name) => ({ send: name, id: name, body: '=1' });
+      const branches = [send('moved'), send('same'), charge('bank', 'PT9H'), { flow: 'fee' }];
+      const version = (number) =>
+        deploy('bill', number, [{ parallel: branches.map((step) => ({ steps: [step] })) }], {
+          'channels.yaml': JSON.stringify({
+            channels: [channel('bank'), channel('fees'), channel('same'), channel('moved', number)],
+          }),
+          'flows/fee.yaml': JSON.stringify({ steps: [charge('fees', `PT${number}H`)] }),
+        });
+      await version('1');
+      const id = await start('bill');
+      await version('2');
+      await eventually(
+        async () => (await api.get('/sutra/deliveries?failing=true')).body.deliveries.length === 4,
+      );
+      const { notes } = JSON.parse((await run(`sutra instance migrate ${id} --to latest --json`)).stdout)
+        .results[0];
+      assert.deepEqual(
+        notes.map(({ elementId }) => elementId),
+        ['charge', 'moved'],
+      );
+      assert.match((await run(notes[0].command)).stdout, /^1 delivery: 1 done/);
+    });
+
     it('name the options of a pending task', async () => {
       const work = (attempts, timeout) => [{ call: 'pay-work', input: 'none', retry: { attempts }, timeout }];
       await deploy('pay', '1', work(1, 'PT9H'));
@@ -77,7 +127,8 @@ for (const target of anyDatabase())
         lockToken: task.lockToken,
         errorMessage: 'down',
       });
-      const retried = await run(/^ {2}(sutra .*)$/m.exec(stderr)[1]);
+      assert.doesNotMatch(stderr, /^ {2}sutra/m);
+      const retried = await run(/sutra task .* --new-input/.exec(stderr)[0].replace('<id>', id));
       assert.equal(await hoursLeft(id), 2, retried.stderr);
       assert.equal((await api.fetchTask('pay-work')).retries, 5);
     });

@@ -57,6 +57,20 @@ const changes = {
     [choice('=1 > 2', { end: 'no', id: 'no' }), review],
     'stepPassed no choice',
   ],
+  'a new branch': [
+    [choice('=1 > 2', set('a')), review],
+    [
+      {
+        id: 'choice',
+        choose: [
+          { when: '=1 > 2', steps: [set('a')] },
+          { when: '=1 > 3', steps: [check] },
+        ],
+      },
+      review,
+    ],
+    'stepPassed check choice',
+  ],
   'a step after a choice': [
     [choice('=2 > 1', charge), review],
     [choice('=2 > 1', charge), check, review],
@@ -90,6 +104,11 @@ const changes = {
     [timed('t', 'P1D', charge, review)],
     'timerKept t none',
   ],
+  'a deadline around a call that may run before the move': [
+    [timed('t', 'P3D', review, check)],
+    [timed('t', 'P1D', review, check)],
+    'timerKept t none',
+  ],
   'a renamed deadline': [[timed('t', 'P3D', review)], [timed('u', 'P3D', review)], 'timerBegun u none'],
   'another assignee in a loop': [
     [each(review)],
@@ -108,6 +127,12 @@ for (const [name, [old, next, ...expected]] of Object.entries(changes))
       notes.map(({ kind, elementId, command }) => `${kind} ${elementId} ${command?.split(' ')[7] ?? 'none'}`),
       expected,
     );
+    for (const { message } of notes)
+      assert.equal(
+        message.includes('may have'),
+        /new condition|new branch|branch in a loop/.test(name),
+        message,
+      );
     const [, from, to, token] = /--from (\S+) --to (\S+)(?: --token (\d+))?/.exec(notes[0]?.command) ?? [];
     if (from)
       instance.mustAdvance({

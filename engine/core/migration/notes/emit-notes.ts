@@ -3,12 +3,13 @@ import { getOrAdd } from '../../../../base/get-or-add.ts';
 import type { Wait } from '../../state/snapshot.ts';
 import type { Step } from '../../state/step.ts';
 import { MAX_REASONS } from '../reasons.ts';
+import { notesOnSends } from './kept-sends.ts';
 import { noteOnWait } from './kept-waits.ts';
 import type { MigrationNote } from './note.ts';
 import { adviceForStep, passedSteps } from './passed-steps.ts';
 import type { Progress } from './progress.ts';
 
-/** The new version's events must already be armed. @throws NeedsHistory */
+/** The new version's events must already be armed. @throws NeedsHistory, NeedsRequests, NeedsUndelivered */
 export function emitNotes(step: Step, next: Step, processes: readonly Progress[]): void {
   const emit = (note: MigrationNote): number =>
     next.effects.push({
@@ -44,6 +45,7 @@ function* notesOf(step: Step, next: Step, progress: Progress): Iterable<Migratio
   const processId = progress.graph.process.id;
   for (const node of passedSteps(progress))
     yield { kind: 'stepPassed', processId, elementId: node.id, ...adviceForStep(next, progress, node) };
+  yield* notesOnSends(step, next, progress.pair);
   // One run of a loop stands for all.
   const waits = new Map<string, Wait>();
   for (const wait of next.waits.values()) {

@@ -1,16 +1,17 @@
 /** Describes the timers, user tasks and requests that a migration keeps although their definitions change, and the timers that it begins. */
 import { shellWord } from '../../../../base/quote-text.ts';
 import { DEFAULT_TERMS } from '../../../../definitions/model/task-contract.ts';
+import { requestOf } from '../../compensation/interrupted-calls.ts';
 import { channelsAt } from '../../semantics/send.ts';
 import type { Wait, WaitOf } from '../../state/snapshot.ts';
 import type { Step } from '../../state/step.ts';
-import { withMove, type Advice } from './move-advice.ts';
+import { stepWord, withMove, type Advice } from './move-advice.ts';
 import type { MigrationNote } from './note.ts';
 import { isAlike, type Progress } from './progress.ts';
 
 type Terms = Readonly<Record<string, unknown>>;
 
-/** Returns null if the new version would have opened the wait in the same way. @throws NeedsHistory */
+/** Returns null if the new version would have opened the wait in the same way. @throws NeedsHistory, NeedsRequests */
 export function noteOnWait(
   step: Step,
   next: Step,
@@ -32,7 +33,6 @@ export function noteOnWait(
   const holder = next.holderOf(wait);
   const token = 'tokens' in holder ? undefined : holder;
   const keeps = `keeps its old ${changed}, which the new version has changed`;
-  const { instanceId } = next.before;
   if (wait.kind === 'user-task')
     return {
       kind: 'userTaskKept',
@@ -46,11 +46,7 @@ export function noteOnWait(
     // No command renews the job of another engine's model.
     if (progress.graph.rules.isOfOtherEngine)
       return { kind: 'requestKept', ...withMove(fact, next, progress, token) };
-    return {
-      kind: 'requestKept',
-      message: `${fact}; once it is out of attempts, a retry with new input applies the change, under a new idempotency key`,
-      command: `sutra ${noun} retry --instance ${instanceId} --element ${shellWord(elementId)} --new-input`,
-    };
+    return { kind: 'requestKept', ...withRetry(fact, noun, next, wait) };
   }
   const fact = `the timer of ${elementId} ${keeps}`;
   if (wait.kind === 'timer' && wait.purpose === 'event')
@@ -59,6 +55,22 @@ export function noteOnWait(
     kind: 'timerKept',
     message: `${fact}; later attempts follow the new version`,
     command: null,
+  };
+}
+
+/** The retry has a new idempotency key. The engine refuses that for a delivery in doubt, but not for a task. */
+function withRetry(fact: string, noun: 'task' | 'delivery', next: Step, wait: WaitOf<'call'>): Advice {
+  const flags = `--element ${stepWord(next, next.scopeOf(wait).graph, wait.elementId)} --new-input`;
+  if (noun === 'task')
+    return {
+      message: `${fact}; once it is out of attempts, sutra task retry --instance <id> ${flags} would apply the change, but its new idempotency key could repeat the effect of an earlier attempt`,
+      command: null,
+    };
+  const request = requestOf(next, wait.idempotencyKey);
+  if (request === null) return { message: `${fact}; its service has already accepted it`, command: null };
+  return {
+    message: `${fact}; after an attempt has failed without an effect, a retry with new input applies the change`,
+    command: `sutra delivery retry --instance ${next.before.instanceId} ${flags}${request.isTerminal ? '' : ' --failing'}`,
   };
 }
 

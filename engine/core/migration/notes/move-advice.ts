@@ -4,6 +4,7 @@ import type { FlowNode } from '../../../../definitions/model/model.ts';
 import { stepListText, undoScopeOf, undoStepIds } from '../../compensation/undo-steps.ts';
 import { isMovable } from '../../move.ts';
 import { unreachableReason } from '../../semantics/place-tokens.ts';
+import type { Graph } from '../../state/graph.ts';
 import { isRun, type LiveToken } from '../../state/live-state.ts';
 import type { Step } from '../../state/step.ts';
 import type { MigrationNote } from './note.ts';
@@ -28,10 +29,17 @@ export function withMove(
   const there = [...next.tokens.values()].filter(
     (other) => other.elementId === token.elementId && isRun(other) === isRun(token),
   );
-  const flags = `--from ${shellWord(token.elementId)} --to ${shellWord(to)}`;
-  const effects = stepIds
-    .filter((id) => actsOutside(graph, graph.node(id)))
-    .filter((id) => repeated.includes(id) || progress.mayHaveRunAsAnother(graph.node(id)));
+  const flags = `--from ${stepWord(next, graph, token.elementId)} --to ${shellWord(to)}`;
+  // The command stays valid while the token is at its block, so any step in there may have run by then.
+  const inside = undoStepIds(graph, token.elementId);
+  const effects = stepIds.filter((id) => {
+    const node = graph.node(id);
+    if (node.kind === 'userTask') return id !== token.elementId && progress.has('completed', id);
+    return (
+      actsOutside(graph, node) &&
+      (inside.includes(id) || repeated.includes(id) || progress.mayHaveRunAsAnother(node))
+    );
+  });
   if (effects.length > 0)
     return {
       message: `${fact}; sutra instance move ${flags} would apply the change, but could repeat the effect of ${stepListText(effects)}`,
@@ -44,6 +52,12 @@ export function withMove(
     message: `${fact}; a move${which} applies the change, and begins ${again} again`,
     command: `sutra instance move ${next.before.instanceId} ${flags}${choice}`,
   };
+}
+
+/** Names a step in a command. A bare id would also select the steps with that id in the instance's other flows. */
+export function stepWord({ root }: Step, { process }: Graph, id: string): string {
+  const callsFlows = [...root.graph.process.nodes.values()].some(({ kind }) => kind === 'callActivity');
+  return shellWord(callsFlows ? `${process.id}/${id}` : id);
 }
 
 /** Lists the elements from the target to the token. It is undefined if the move would be refused, or would unbalance parallel paths. */

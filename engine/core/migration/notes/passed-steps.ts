@@ -69,6 +69,8 @@ export function adviceForStep(next: Step, progress: Progress, node: FlowNode): A
   const { graph, tokens } = progress;
   const fact = `already passed the new step ${node.id} without running it`;
   const blocks = enclosingIdsOf(graph.process, node.id).flatMap((id) => graph.process.nodes.get(id) ?? []);
+  const isSure = ![node, ...blocks].some((block) => isConditional(progress, block));
+  const passed = `the instance ${isSure ? 'has' : 'may have'} ${fact}`;
   for (const block of [node, ...blocks]) {
     const first = firstOf(progress, block);
     const token = tokens.find((each) => !isRun(each) && graph.reachOf(each.elementId).has(first.id));
@@ -76,9 +78,20 @@ export function adviceForStep(next: Step, progress: Progress, node: FlowNode): A
     // The history does not tell which run of a loop has taken a branch.
     if ((progress.hasGaps() || progress.isAhead(node.id)) && canBypass(graph, first, token.elementId))
       return withMove(`the instance may have ${fact}`, next, progress, undefined);
-    return withMove(`the instance has ${fact}`, next, progress, token, first.id);
+    return withMove(passed, next, progress, token, first.id);
   }
-  return withMove(`the instance has ${fact}`, next, progress, undefined);
+  return withMove(passed, next, progress, undefined);
+}
+
+/** Whether a new element begins a branch of a choice. The history does not tell what its condition would have given. */
+function isConditional(progress: Progress, node: FlowNode): boolean {
+  const { graph, tokens } = progress;
+  const isChoice = (each: FlowNode): boolean =>
+    each !== node && each.kind !== 'parallelGateway' && each.outgoing.length > 1;
+  return (
+    [...newAround(progress, node, 'incoming')].some(isChoice) &&
+    tokens.every(({ elementId }) => canBypass(graph, node, elementId))
+  );
 }
 
 /** Returns the first of the new steps and conditions that lead to a step, so that a move there skips none of them. */

@@ -15,6 +15,7 @@ import { historyOf } from '../read-history.ts';
 type Test = (id: string) => boolean;
 
 export class Progress {
+  readonly pair: ProcessPair;
   readonly graph: Graph;
   readonly tokens: readonly LiveToken[];
   /** A step in a loop can be both ahead of a token and behind it. */
@@ -23,13 +24,12 @@ export class Progress {
   readonly #wasAhead: Test;
   readonly #step: Step;
   readonly #pairs: ProcessPairs;
-  readonly #pair: ProcessPair;
   readonly #oldIds = new Map<string, string>();
 
   constructor(step: Step, next: Step, pairs: ProcessPairs, pair: ProcessPair) {
     this.#pairs = pairs;
     this.#step = step;
-    this.#pair = pair;
+    this.pair = pair;
     this.graph = pair.to;
     this.tokens = tokensIn(next, pair.to);
     this.isAhead = reachTest(next, pair.to, 'next');
@@ -90,7 +90,7 @@ export class Progress {
   }
 
   #had(event: 'entered' | 'completed', oldId: string): boolean {
-    const { from } = this.#pair;
+    const { from } = this.pair;
     const history = historyOf(this.#step);
     if (history === null) return event === 'entered' || !this.#wasAhead(oldId);
     const isRoot = from === this.#step.root.graph;
@@ -103,7 +103,7 @@ export class Progress {
   }
 }
 
-/** A person can safely be asked again, so a user task does not count. */
+/** A user task does not count, because an open one can safely be replaced. */
 export function actsOutside(graph: Graph, node: FlowNode): boolean {
   return node.kind === 'callActivity' || (node.kind !== 'userTask' && hasEffect(graph, node));
 }
