@@ -1,10 +1,10 @@
-import { createHmac, timingSafeEqual } from 'node:crypto';
-import type { IncomingHttpHeaders } from 'node:http';
-import { EngineError } from '../../base/engine-error.ts';
 /**
  * Signs and verifies webhooks with an HMAC-SHA256 of the body, in each provider's format. All providers but GitHub also sign the
  * time, which stops replays. While a secret is being replaced, either side may have several secrets.
  */
+import { createHmac, timingSafeEqual } from 'node:crypto';
+import type { IncomingHttpHeaders } from 'node:http';
+import { EngineError } from '../../base/engine-error.ts';
 import { TIMESTAMP_TOLERANCE_SECONDS } from '../../base/http/channel-auth.ts';
 
 interface Scheme {

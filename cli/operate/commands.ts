@@ -1,3 +1,4 @@
+/** Arranges the commands for a running engine as `nouns.ts` says: under their nouns, or under their former names. */
 import type { Command } from 'commander';
 import { InvariantError } from '../../base/invariant-error.ts';
 import { ceilingsCommand } from './ceilings-command.ts';
@@ -11,7 +12,6 @@ import { migrateCommand } from './migrate-command.ts';
 import { moveCommand } from './move-command.ts';
 import { nouns } from './nouns.ts';
 import { operationCommands } from './operations/commands.ts';
-/** Arranges the commands for a running engine as `nouns.ts` says: under their nouns, or under their former names. */
 import { rerunCommand } from './operations/rerun-command.ts';
 import { retryCommand } from './operations/retry-command.ts';
 import { principalCommands } from './principal-commands.ts';

@@ -1,5 +1,5 @@
-import { getOrAdd } from '../../base/get-or-add.ts';
 /** Reads the engine's lists a page at a time. */
+import { getOrAdd } from '../../base/get-or-add.ts';
 import { Refusal, type EngineClient, type Query } from '../client/engine-client.ts';
 import { numberOf, rowOf, rowsOf, stringField, type Row } from '../client/row.ts';
 import { note } from './command.ts';

@@ -1,3 +1,4 @@
+/** These pages list the operations on sets of instances, and show one with its progress, its failures and its controls. */
 import * as lists from '../../base/operate/list-filters.ts';
 import { path, post } from '../api/client.ts';
 import type { Operation, OperationItem } from '../api/responses.ts';
@@ -11,7 +12,6 @@ import { PagedTable, Table, FilteredTable } from '../components/table.tsx';
 import { Count, InstanceLink, Status, Time, TwoLines } from '../components/values.tsx';
 import { query } from '../shell/location.ts';
 import { KeptList } from './erase.tsx';
-/** These pages list the operations on sets of instances, and show one with its progress, its failures and its controls. */
 import { MigrationNote } from './instance/migration-note.tsx';
 
 export const ACTION_LABELS = {

@@ -1,6 +1,6 @@
+/** Starts an operation on all instances that a list's filter matches. */
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-/** Starts an operation on all instances that a list's filter matches. */
 import { FINAL_VARIABLES } from '../../base/operate/rerun-words.ts';
 import { path, post, type Query } from '../api/client.ts';
 import { NO_MOVE_TARGETS, useDiagram } from '../api/models.ts';

@@ -1,4 +1,3 @@
-import { namesPosition, parseStepName } from '../../base/operate/step-names.ts';
 /**
  * Moves tokens on an operator's command, for cases that the model does not foresee, or to get past a failed element.
  *
@@ -8,6 +7,7 @@ import { namesPosition, parseStepName } from '../../base/operate/step-names.ts';
  * V3 A token stays in its scope, and begins at the target as if it had come over a sequence flow.
  * V4 The instance is failed afterwards if and only if one of its failures remains.
  */
+import { namesPosition, parseStepName } from '../../base/operate/step-names.ts';
 import { isActivity, type FlowNode } from '../../definitions/model/model.ts';
 import { endedRefusal, isEnded, refusal, run } from './apply-stimulus.ts';
 import { keepOtherFailures } from './barrier.ts';

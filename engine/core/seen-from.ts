@@ -1,5 +1,5 @@
-import { shellWord } from '../../base/quote-text.ts';
 /** Lets an operator reach the variables that a step sees, which in a called flow or a loop are not those of the instance. */
+import { shellWord } from '../../base/quote-text.ts';
 import type { Context } from '../../definitions/data/values/value.ts';
 import { stopsAtFailures } from '../../definitions/model/rules.ts';
 import { namesReadIn } from '../../definitions/model/variables/reads-and-writes.ts';

@@ -1,6 +1,6 @@
+/** Operations on sets and explained decisions in a real browser, by the keyboard alone. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-/** Operations on sets and explained decisions in a real browser, by the keyboard alone. */
 import { ask, shopOn, work } from '../features/rerun/shop.ts';
 import { apply, loans } from '../server/api/decisions/loans.ts';
 import { begin, reached, shop } from '../server/api/operations/stock.ts';

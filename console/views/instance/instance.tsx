@@ -1,3 +1,4 @@
+/** This page shows one instance, with its position, its history, its variables and the possible repairs. */
 import { useState } from 'preact/hooks';
 import { stuckTokens } from '../../../base/operate/positions.ts';
 import type { ShownEntry } from '../../../base/operate/shown-entries.ts';
@@ -33,7 +34,6 @@ import { OpenWork } from './open-work.tsx';
 import { Output } from './output.tsx';
 import { processIn, useProcesses } from './processes.ts';
 import { Repairs } from './repairs.tsx';
-/** This page shows one instance, with its position, its history, its variables and the possible repairs. */
 import { Rerun } from './rerun.tsx';
 import { ChosenStep, entryName } from './step-details.tsx';
 import { Timeline } from './timeline.tsx';

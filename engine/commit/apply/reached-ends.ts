@@ -1,4 +1,3 @@
-import type { PackageModel } from '../../../definitions/model/package-model.ts';
 /**
  * Collects the ends that an instance reaches (`definitions/package/ends.ts`) in its snapshot, from the history of each turn.
  *
@@ -6,6 +5,7 @@ import type { PackageModel } from '../../../definitions/model/package-model.ts';
  * E2 Outcomes come first, and each group is sorted. So the order in which branches finish makes no other combination to index.
  * E3 A migration renames the ends that its mapping names.
  */
+import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { calledEndId, endsOf, type End } from '../../../definitions/package/ends.ts';
 import { mappedId } from '../../core/migration/element-map.ts';
 import type { AdvanceResult } from '../../core/state/effect.ts';

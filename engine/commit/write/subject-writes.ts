@@ -1,8 +1,3 @@
-import type { PackageModel } from '../../../definitions/model/package-model.ts';
-import { calledIn } from '../../core/state/called-instance.ts';
-import type { StatementRunner } from '../../ports/statement-runner.ts';
-import { insertKeyPrints, printOf } from '../../store/erasure/instance-keys.ts';
-import { insertSubjects, type SubjectRow } from '../../store/erasure/subjects.ts';
 /**
  * Adds the values of subject keys to their index, by which a person's instances are erased.
  *
@@ -10,6 +5,11 @@ import { insertSubjects, type SubjectRow } from '../../store/erasure/subjects.ts
  *    because the history still has it.
  * S2 A turn that brings no new value writes nothing.
  */
+import type { PackageModel } from '../../../definitions/model/package-model.ts';
+import { calledIn } from '../../core/state/called-instance.ts';
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { insertKeyPrints, printOf } from '../../store/erasure/instance-keys.ts';
+import { insertSubjects, type SubjectRow } from '../../store/erasure/subjects.ts';
 import { linkReruns } from '../../store/instances/reruns.ts';
 import type { InstanceWork } from '../../turns/instance-work.ts';
 import { isEngineAlias } from '../../turns/message-targets.ts';

@@ -1,5 +1,5 @@
-import { parseStepName } from '../../../base/operate/step-names.ts';
 /** Maps the elements of the old model to those of the new model, for the instance's process and the processes that it calls. */
+import { parseStepName } from '../../../base/operate/step-names.ts';
 import type { FlowNode, ProcessDefinition } from '../../../definitions/model/model.ts';
 import { namedCallees } from '../compensation/called-versions.ts';
 import { graphOf, type Graph } from '../state/graph.ts';

@@ -1,9 +1,9 @@
+/** `advance` returns effects beside the next snapshot. They are everything else that the commit must do. */
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { StoreTable } from '../../../definitions/model/data-store.ts';
 import type { RetrySettings } from '../../../definitions/model/retry.ts';
-import type { InterruptedCall } from './interrupted-call.ts';
-/** `advance` returns effects beside the next snapshot. They are everything else that the commit must do. */
 import type { MigrationNote } from '../migration/notes/note.ts';
+import type { InterruptedCall } from './interrupted-call.ts';
 import type { Failure, InstanceStatus, NamedValue, Snapshot } from './snapshot.ts';
 
 export type Effect =

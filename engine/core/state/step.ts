@@ -1,4 +1,3 @@
-import { InvariantError } from '../../../base/invariant-error.ts';
 /**
  * The working state of one `advance`: built from the snapshot, changed in place, turned into the next one.
  *
@@ -8,6 +7,7 @@ import { InvariantError } from '../../../base/invariant-error.ts';
  *   trace, and a call made and given up in one step was never sent.
  * - The contents of a part that is not loaded are never guessed. Code that needs them throws `NeedsParts`.
  */
+import { InvariantError } from '../../../base/invariant-error.ts';
 import type { Value } from '../../../definitions/data/values/value.ts';
 import type { Context } from '../../../definitions/data/values/value.ts';
 import { TurnBudget } from '../../../definitions/feel.ts';

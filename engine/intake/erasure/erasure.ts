@@ -1,3 +1,12 @@
+/**
+ * Erases instances, jobs, and all that is stored about a person. See docs/reference/erasure.md.
+ *
+ * One transaction deletes everything, so a crash leaves nothing half erased, and the request can be repeated. It is no turn:
+ * nothing of the model runs that could send the data on. A row that belongs to no erased instance is deleted only if it is
+ * certain whose it is. Any other row that has one of the values is reported.
+ *
+ * The same transaction stores the search as an operation, because it deletes the keys that the search needs to go on.
+ */
 import { EngineError } from '../../../base/engine-error.ts';
 import { KEPT_BECAUSE } from '../../../base/operate/kept-reasons.ts';
 import { quoteText } from '../../../base/quote-text.ts';
@@ -15,15 +24,6 @@ import { deleteSearchedRow } from '../../store/erasure/searched-rows.ts';
 import { listSearchedTables } from '../../store/erasure/searched-tables.ts';
 import { findSubjectInstances } from '../../store/erasure/subjects.ts';
 import { FORMAT_REFUSALS, mustRaiseFormat, requireFormat } from '../../store/format/format.ts';
-/**
- * Erases instances, jobs, and all that is stored about a person. See docs/reference/erasure.md.
- *
- * One transaction deletes everything, so a crash leaves nothing half erased, and the request can be repeated. It is no turn:
- * nothing of the model runs that could send the data on. A row that belongs to no erased instance is deleted only if it is
- * certain whose it is. Any other row that has one of the values is reported.
- *
- * The same transaction stores the search as an operation, because it deletes the keys that the search needs to go on.
- */
 import { findRelatives } from '../../store/instances/reruns.ts';
 import { valueIdOf } from '../../store/instances/values.ts';
 import type { OperationOwner } from '../../store/operations/operations.ts';

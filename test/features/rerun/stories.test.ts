@@ -1,3 +1,4 @@
+/** Generated stories of reruns on two replicas, one of which is killed. Each copy sends one message, which counts it. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import fc from 'fast-check';
@@ -6,7 +7,6 @@ import { operate, reached } from '../../server/api/operations/stock.ts';
 import { postgresqlOnly } from '../../support/database.ts';
 import { EngineProcess, freePort } from '../../support/engine-process.ts';
 import { TestEngine } from '../../support/engine.ts';
-/** Generated stories of reruns on two replicas, one of which is killed. Each copy sends one message, which counts it. */
 import { isFullRun } from '../../support/full-run.ts';
 import { shopOn } from './shop.ts';
 

@@ -1,5 +1,5 @@
-import { realpathSync, symlinkSync } from 'node:fs';
 /** Links test files of a release with today's product. The tests and their helpers stay as the release has them. */
+import { realpathSync, symlinkSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { dirname, join, relative, resolve, sep } from 'node:path';
 import { pathToFileURL } from 'node:url';

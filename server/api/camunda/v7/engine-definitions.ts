@@ -1,7 +1,7 @@
+/** The `process-definition` routes: list deployed processes and start them. */
 import { quoteText } from '../../../../base/quote-text.ts';
 import type { Context } from '../../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../../definitions/model/model.ts';
-/** The `process-definition` routes: list deployed processes and start them. */
 import { withSentTimes } from '../../../../definitions/model/time/sent-times.ts';
 import { SCOPE_SUFFIX } from '../../../../definitions/vendors/zeebe/listener-scope.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';

@@ -1,5 +1,5 @@
-import type { TraceContext } from '../../../../base/http/trace-context.ts';
 /** Finds the possible receivers of a message: the waits of live instances, and message start events. */
+import type { TraceContext } from '../../../../base/http/trace-context.ts';
 import { isUuid } from '../../../../base/new-id.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';

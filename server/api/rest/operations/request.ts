@@ -1,3 +1,4 @@
+/** Parses the body of an operation's request. The body is stored, and parsed again for each step. */
 import { z } from 'zod';
 import { normalizeInstant } from '../../../../base/iso8601.ts';
 import { isStepPath } from '../../../../base/operate/step-names.ts';
@@ -19,7 +20,6 @@ import { jsonBody } from '../rest-route.ts';
 import { compensate, DEFAULT_REASON } from '../routes/instances.ts';
 import { migrateFields } from '../routes/migrate.ts';
 import { moveFields } from '../routes/move.ts';
-/** Parses the body of an operation's request. The body is stored, and parsed again for each step. */
 import { rerunFields } from '../routes/rerun.ts';
 
 export const ACTIONS = ['retry', 'cancel', 'migrate', 'move', 'rerun'] as const;

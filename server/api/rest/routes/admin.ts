@@ -1,3 +1,4 @@
+/** The admin routes that deploy and drain packages and repair stuck work. */
 import { discardDelivery } from '../../../../engine/store/outbox/repair.ts';
 import { readDeliveryState } from '../../../../engine/store/queries/deliveries.ts';
 import { jsonAnswer } from '../../http/answer.ts';
@@ -17,7 +18,6 @@ import { contractRoutes } from './contracts.ts';
 import { requireDeployment } from './deployments.ts';
 import { migrateRoute } from './migrate.ts';
 import { moveRoute } from './move.ts';
-/** The admin routes that deploy and drain packages and repair stuck work. */
 import { rerunRoute } from './rerun.ts';
 
 const deployRoute = defineRoute({

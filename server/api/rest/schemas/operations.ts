@@ -1,7 +1,7 @@
+/** JSON Schemas of the responses about operations on sets, about the removal of tenants, and about the hold. */
 import { ITEM_OUTCOMES } from '../../../../engine/store/operations/items.ts';
 import { OPERATION_STATES } from '../../../../engine/store/operations/operations.ts';
 import { kept } from './erasure.ts';
-/** JSON Schemas of the responses about operations on sets, about the removal of tenants, and about the hold. */
 import { noteFields, notes } from './migration-notes.ts';
 import {
   anyJson,

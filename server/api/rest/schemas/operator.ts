@@ -1,5 +1,5 @@
-import { INTERRUPTED_CALL_STATES } from '../../../../engine/core/state/interrupted-call.ts';
 /** JSON Schemas of the routes' responses. Tests validate every response against them, so an undocumented field fails. */
+import { INTERRUPTED_CALL_STATES } from '../../../../engine/core/state/interrupted-call.ts';
 import { DEAD_LETTER_KINDS } from '../../../../engine/store/dead-letters.ts';
 import { DEPLOYMENT_STATES } from '../../../../engine/store/queries/deployments.ts';
 import { INSTANCE_STATUSES } from '../../../../engine/store/queries/instances.ts';

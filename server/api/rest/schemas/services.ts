@@ -1,5 +1,5 @@
-import { POLICY_PRESETS } from '../../../../definitions/model/service-policy.ts';
 /** JSON Schemas of the responses about services. */
+import { POLICY_PRESETS } from '../../../../definitions/model/service-policy.ts';
 import { GATE_STATUSES } from '../../../../engine/gates/allowance.ts';
 import {
   backoffFields,
