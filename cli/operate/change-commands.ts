@@ -1,6 +1,7 @@
 /** These commands retry, cancel or discard items that are named by their ids or selected by a filter. */
 import { Argument, InvalidArgumentError, Option, type Command } from 'commander';
 import * as lists from '../../base/operate/list-filters.ts';
+import { Refusal } from '../client/engine-client.ts';
 import {
   deadLetterColumns,
   deliveryColumns,
@@ -61,13 +62,24 @@ const requeueDelivery: ChangeCommand = {
     'Retry deliveries that are out of attempts. Given its id, or with --failing, one that waits for its next attempt is tried now. One whose key has expired is retried only by its id.',
   noun: 'delivery',
   idField: 'deliveryId',
-  send: (client, id, { newInput }) =>
-    client.post(`/admin/deliveries/${id}/${newInput === true ? 'renew' : 'requeue'}`),
+  // A delivery can fall into doubt between its listing and its retry.
+  prepare: (_, ids, options) => {
+    const endsDoubt = ids.length > 0 || (options['includeOnce'] === true && options['failing'] !== true);
+    return Promise.resolve({ ...options, endsDoubt });
+  },
+  send: (client, id, { newInput, endsDoubt }) => {
+    const path = `/admin/deliveries/${id}/${newInput === true ? 'renew' : 'requeue'}`;
+    if (newInput === true || endsDoubt === true) return client.post(path);
+    return client.post(`${path}?keepDoubt=true`).catch((error: unknown) => {
+      // Engines before 0.8.0 know neither doubt nor this parameter.
+      if (error instanceof Refusal && error.code === 'SUTRA.HTTP.QUERY_INVALID') return client.post(path);
+      throw error;
+    });
+  },
   noteOf: (_, results) => holdNotes(results.map(({ answer }) => answer ?? {})).join('\n') || null,
   found: {
     route: deliveryList,
     state: ({ failing }) => [{ state: failing === true ? 'open' : 'poisoned' }],
-    // A failing delivery with `effect: once` can fall into doubt between the listing and its retry, which would send it again.
     isMeant: ({ effect, isKeyExpired }, { includeOnce }) =>
       isKeyExpired !== true && (effect !== 'once' || includeOnce === true),
     filters: filtersOf(lists.deliveries, 'state'),

@@ -34,7 +34,7 @@ const RETRIES: Readonly<Record<OtherKind, readonly [effect: string, urlOf: (inci
     ],
     'delivery-poisoned': [
       'Each delivery is sent again, with the same idempotency key.',
-      ({ subjectId }) => path`/admin/deliveries/${subjectId ?? ''}/requeue`,
+      ({ subjectId }) => path`/admin/deliveries/${subjectId ?? ''}/requeue?keepDoubt=true`,
     ],
     'dead-letter': [
       'Each dead letter is processed as if it had just arrived.',

@@ -61,7 +61,7 @@ export interface GivingUp {
 
 export const OUTCOME_UNKNOWN = 'SUTRA.OUTBOX.OUTCOME_UNKNOWN';
 const LOST = 'its outcome was lost, as when a replica is killed';
-const UNJUDGED = `${LOST}, or it failed in doubt before a migration`;
+const UNJUDGED = 'an earlier attempt has failed in doubt, or its replica was lost';
 
 /** Returns the result of a claim that must send no request, or null if it may send one. */
 export function withheldResultOf(delivery: Delivery): DeliveryFailure | null {

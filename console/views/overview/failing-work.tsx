@@ -86,7 +86,9 @@ function TryChannelNow({ tenant, module, channel, count }: FailingChannel) {
 
 /** Makes a delivery due. Returns the sentences that say which service still holds it back, if one does. */
 export async function requeue(id: string): Promise<string> {
-  const { heldBy } = await post<Pick<Delivery, 'heldBy'>>(path`/admin/deliveries/${id}/requeue`);
+  const { heldBy } = await post<Pick<Delivery, 'heldBy'>>(
+    path`/admin/deliveries/${id}/requeue?keepDoubt=true`,
+  );
   return heldBy ? ` Nothing is sent yet to the service ${heldBy.service}. ${heldBy.explanation}` : '';
 }
 

@@ -30,20 +30,31 @@ export function deliveryTermsOf(
   return keyLifetimeMs === undefined ? terms : { keyLifetimeMs, ...terms };
 }
 
-/** A channel that the new version lacks may have been renamed, so it takes the strictest terms of those with its `bind`. */
-export function migratedTermsOf(from: PackageModel, to: PackageModel): MigratedTerms[] {
-  const writing = [...to.channels.values()].filter(mayHaveEffect);
-  return [...new Map([...from.channels, ...to.channels])].flatMap(([channel, { bind }]): MigratedTerms[] => {
-    const successors = writing.filter((each) =>
-      to.channels.has(channel) ? each.name === channel : each.bind === bind,
-    );
-    if (successors.some(({ effect }) => effect === 'once'))
-      return [{ channel, keyLifetimeMs: null, isDefault: false }];
-    const lifetimes = successors.flatMap(({ keyLifetimeMs }) => keyLifetimeMs ?? []);
-    if (lifetimes.length > 0) return [{ channel, keyLifetimeMs: Math.min(...lifetimes), isDefault: false }];
-    const hasDefault = successors.length > 0 && hasBehaviour(to, 'default-key-lifetime');
-    return hasDefault ? [{ channel, keyLifetimeMs: DEFAULT_KEY_LIFETIME_MS, isDefault: true }] : [];
-  });
+/** The work of a channel that the new version lacks may have gone to any other, so its sends take the strictest terms of all. */
+export function migratedTermsOf(model: PackageModel): MigratedTerms[] {
+  const writing = [...model.channels.values()].filter(mayHaveEffect);
+  const ofGone = { channel: null, knownChannels: [...model.channels.keys()] };
+  return [
+    ...writing.flatMap((channel) =>
+      strictestOf(model, [channel]).map((terms) => ({
+        channel: channel.name,
+        knownChannels: null,
+        ...terms,
+      })),
+    ),
+    ...strictestOf(model, writing).map((terms) => ({ ...ofGone, ...terms })),
+  ];
+}
+
+function strictestOf(
+  model: PackageModel,
+  channels: readonly ChannelDefinition[],
+): Pick<ChannelTerms, 'keyLifetimeMs' | 'isDefault'>[] {
+  if (channels.some(({ effect }) => effect === 'once')) return [{ keyLifetimeMs: null, isDefault: false }];
+  const lifetimes = channels.flatMap(({ keyLifetimeMs }) => keyLifetimeMs ?? []);
+  if (lifetimes.length > 0) return [{ keyLifetimeMs: Math.min(...lifetimes), isDefault: false }];
+  const hasDefault = channels.length > 0 && hasBehaviour(model, 'default-key-lifetime');
+  return hasDefault ? [{ keyLifetimeMs: DEFAULT_KEY_LIFETIME_MS, isDefault: true }] : [];
 }
 
 function mayHaveEffect({ transport, direction, effect, connector }: ChannelDefinition): boolean {

@@ -71,9 +71,9 @@ function tightenTerms(
   works: readonly InstanceWork[],
   models: ReadonlyMap<string, PackageModel>,
 ): Promise<unknown>[] {
-  const terms = works.flatMap(({ origin: { id: instanceId, module, deploymentId }, readSnapshot }) => {
-    const [from, to] = [models.get(readSnapshot?.deploymentId ?? deploymentId), models.get(deploymentId)];
-    return to ? migratedTermsOf(from ?? to, to).map((each) => ({ instanceId, module, ...each })) : [];
+  const terms = works.flatMap(({ origin: { id: instanceId, module, deploymentId } }) => {
+    const model = models.get(deploymentId);
+    return model ? migratedTermsOf(model).map((each) => ({ instanceId, module, ...each })) : [];
   });
   const keys = works.flatMap(({ guardedKeys }) => guardedKeys ?? []);
   const instanceIds = works.map(({ origin }) => origin.id);

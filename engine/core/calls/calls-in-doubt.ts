@@ -17,6 +17,7 @@ import { stringifyWithValues } from '../../../definitions/data/values/value-code
 import { METHOD_HEADER, URL_HEADER } from '../../../definitions/model/connector.ts';
 import { isActivity } from '../../../definitions/model/model.ts';
 import type { ChannelDefinition } from '../../../definitions/model/package-model.ts';
+import { http, transportKindOf } from '../../../definitions/notations/channels/transports.ts';
 import { publicKeyOf } from '../keys/public-key.ts';
 import type { CoreCode } from '../state/codes.ts';
 import type { SendEffect } from '../state/effect.ts';
@@ -32,6 +33,9 @@ export const CALL_IN_DOUBT = 'SUTRA.CALL.OUTCOME_UNKNOWN' satisfies CoreCode;
 /** Beyond this many calls, one more stands for all others on its channel, so that a wide loop cannot swell the snapshot. */
 const MAX_CALLS = 100;
 export const MAX_NAMED_KEYS = 5;
+
+/** Stands for the digest of calls of which nothing is known, and which any request over HTTP could repeat. */
+export const ANY_DIGEST = '*';
 
 const GIVING_UP: ReadonlySet<Stimulus['kind']> = new Set([
   'timer',
@@ -162,7 +166,11 @@ export class CallsInDoubt {
     channel: ChannelDefinition | undefined,
   ): void {
     const [runs, digest] = [runsAround(token.scope), digestOf(request, channel)];
-    const digests = [digest, unknownDigestOf(channel)];
+    const digests = [
+      digest,
+      unknownDigestOf(channel),
+      ...(transportKindOf(channel) === http ? [ANY_DIGEST] : []),
+    ];
     const isOtherWork = (call: CallInDoubt): boolean =>
       call.digest !== digest && areOtherRuns(runs, call.runs);
     const isAlike = (call: CallInDoubt): boolean =>

@@ -6,7 +6,7 @@ import { READING_METHODS, type Connector } from '../../../definitions/model/conn
 import type { ChannelDefinition } from '../../../definitions/model/package-model.ts';
 import { http, transportKindOf } from '../../../definitions/notations/channels/transports.ts';
 import { channelOf } from '../calls/call-target.ts';
-import { MAX_NAMED_KEYS, moduleOf, unknownDigestOf } from '../calls/calls-in-doubt.ts';
+import { ANY_DIGEST, MAX_NAMED_KEYS, moduleOf, unknownDigestOf } from '../calls/calls-in-doubt.ts';
 import { calledDeploymentsOf } from '../compensation/called-versions.ts';
 import { ReachedProcesses } from '../compensation/reached-processes.ts';
 import { publicKeyOf } from '../keys/public-key.ts';
@@ -72,7 +72,8 @@ export function carryEarlierDoubts(step: Step, next: Step, pairs: ProcessPairs):
   if (root === null) return [];
   const calls = new EarlierCalls(step, pairs, root);
   next.callsInDoubt.all = next.callsInDoubt.all.map((call) => inherited(next, pairs, call));
-  return calls.inDoubt().map((ended) => {
+  const { found, isComplete } = calls.inDoubt();
+  const warnings = found.map((ended) => {
     const { deploymentId, processId, channel, keys, cause } = ended;
     const elementId = calls.pairOf(ended).nodeId(ended.elementId);
     // An undo step is other work than the call that it undoes, but the history does not tell which calls were undo steps.
@@ -93,6 +94,22 @@ export function carryEarlierDoubts(step: Step, next: Step, pairs: ProcessPairs):
     const message = `${cause(elementId)}; the next request on ${where} will wait until a person has looked that up at the service`;
     return { processId, elementId, message, isCounted: true };
   });
+  return isComplete ? warnings : [...warnings, ...doubtUnknownCalls(next, pairs)];
+}
+
+/** Other packages and earlier versions may have made any call. A version that can make no request over HTTP needs no warning. */
+function doubtUnknownCalls(next: Step, { deploymentId }: ProcessPairs): readonly MigrationWarning[] {
+  const { id: processId, nodes } = next.root.graph.process;
+  const place = { processId, elementId: processId };
+  const unknown = { id: null, tokenId: 0, channel: '', idempotencyKey: '', digest: ANY_DIGEST, runs: [] };
+  next.callsInDoubt.all = [...next.callsInDoubt.all, { ...place, ...unknown }];
+  const channels = [...(next.context.calls?.packageOf?.(deploymentId)?.channels.values() ?? [])];
+  const mayRequest =
+    channels.some((channel) => transportKindOf(channel) === http && channel.direction !== 'inbound') ||
+    [...nodes.values()].some(({ kind }) => kind === 'callActivity');
+  const message =
+    'it is not known how all earlier calls have ended, so the next request over HTTP will wait until a person has looked them up';
+  return mayRequest ? [{ ...place, message, isCounted: true }] : [];
 }
 
 /** A version that no longer calls another package's flow may do that work itself, so the flow's call counts as its own. */
@@ -129,21 +146,23 @@ class EarlierCalls {
     );
   }
 
-  inDoubt(): readonly EndedCalls[] {
+  inDoubt(): { readonly found: readonly EndedCalls[]; readonly isComplete: boolean } {
     const ofModel = this.#callersOfModel();
-    if (ofModel.length === 0 && !this.#gainsOnce && !beginsToKeepKeys(this.#root)) return [];
+    if (ofModel.length === 0 && !this.#gainsOnce && !beginsToKeepKeys(this.#root))
+      return { found: [], isComplete: true };
     const history = historyOf(this.#step);
     if (history === null || !this.#canJudge(history)) {
       const cause = (id: string): string =>
         `the history is too long or incomplete to show how the calls of ${id} have ended`;
-      return [...ofModel, ...this.#callersOfOtherPackages()].map((each) => ({ ...each, keys: [''], cause }));
+      return { found: ofModel.map((each) => ({ ...each, keys: [''], cause })), isComplete: false };
     }
     const waits = [...this.#step.waits.values()].filter((wait) => wait.kind === 'call');
     const waiting = new Map(waits.map((wait) => [publicKeyOf(wait.idempotencyKey), wait.kept]));
-    return [...history.calls.values()].flatMap((calls) => {
+    const found = [...history.calls.values()].flatMap((calls) => {
       const ended = this.#callersOf(calls).flatMap((caller) => unansweredCalls(caller, calls, waiting) ?? []);
       return [...new Map(ended.map((each) => [each.channel.name, each])).values()];
     });
+    return { found, isComplete: true };
   }
 
   pairOf({ processId }: Caller): ProcessPair {
@@ -206,31 +225,14 @@ class EarlierCalls {
     });
   }
 
-  /** A call that only the new model has may do the work of one that is gone, so its channel stands in for the unknown old one. */
+  /** A call that only the new model has may have moved there from a process that is gone. */
   #callersOfModel(): Caller[] {
-    const { calls, channels, deploymentId } = this.#step.context;
-    const later = calls?.channelsOf(this.#pairs.deploymentId);
-    const callers = this.#pairs.all.flatMap(({ from: { process }, to }) =>
-      [...new Map([...to.process.nodes, ...process.nodes]).values()].flatMap((node) => {
-        const name = channelOf(node) ?? '';
-        const channel = channels?.outgoingOf?.(name) ?? withoutEffect(later?.outgoingOf?.(name));
-        return channel ? { deploymentId, processId: process.id, elementId: node.id, channel } : [];
-      }),
-    );
-    return callers.filter((caller) => this.#beginsToHeed(caller));
-  }
-
-  #callersOfOtherPackages(): Caller[] {
-    return new ReachedProcesses(this.#step).elements.flatMap(({ graph, node }) =>
-      this.#callersElsewhere(graph.process.id, node.id, channelOf(node)).slice(0, 1),
+    return this.#pairs.all.flatMap(({ from: { process }, to }) =>
+      [...new Map([...to.process.nodes, ...process.nodes]).values()].flatMap((node) =>
+        this.#callerIn(this.#step.before.deploymentId, process.id, node.id, channelOf(node)),
+      ),
     );
   }
-}
-
-function withoutEffect(channel: ChannelDefinition | undefined): ChannelDefinition | undefined {
-  if (channel === undefined) return undefined;
-  const { effect: _, ...rest } = channel;
-  return rest;
 }
 
 /** If only some calls of an element lack a response, and the history does not tell which, all their keys are returned. */

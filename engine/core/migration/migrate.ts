@@ -39,7 +39,7 @@ import { newlyMissingVariables } from './missing-variables.ts';
 import { emitNotes } from './notes/emit-notes.ts';
 import { Progress } from './notes/progress.ts';
 import { newlyUndoneWork } from './past-work.ts';
-import { outdatedRequests } from './pending-requests.ts';
+import { checkRedirections, outdatedRequests } from './pending-requests.ts';
 import { ProcessPairs } from './processes.ts';
 import { distinct, MAX_REASONS, MigrationReasons, type MigrationWarning } from './reasons.ts';
 import { withFormerSecrets } from './secrets.ts';
@@ -91,6 +91,7 @@ export function migrate(
   overtakeCalls(step, next);
   emitMigration(step, next, pairs);
   checkVariables(step, next, reasons, isStrict);
+  checkRedirections(step, next, reasons);
   const warnings = [
     ...undoData.warnings,
     ...newlyUndoneWork(step, pairs),

@@ -4,7 +4,7 @@ import { requestOf } from '../compensation/interrupted-calls.ts';
 import { channelsAt } from '../semantics/send.ts';
 import type { WaitOf } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import type { MigrationWarning } from './reasons.ts';
+import type { MigrationReasons, MigrationWarning } from './reasons.ts';
 
 /** An old form does not count for a strict migration, because only a migrated instance can compute the new one. @throws NeedsRequests */
 export function outdatedRequests(before: Step, after: Step): readonly MigrationWarning[] {
@@ -15,10 +15,6 @@ export function outdatedRequests(before: Step, after: Step): readonly MigrationW
     const { elementId, requestChannel, idempotencyKey } = wait;
     const processId = after.scopeOf(wait).graph.process.id;
     const place = JSON.stringify([processId, elementId]);
-    if (isRedirectedInDoubt(before, old, after, wait)) {
-      const message = `the pending request of ${elementId} may have had its effect, and will go to the new bind of channel ${requestChannel}; a service that does not know its key would do the work again, so let the call end before you migrate`;
-      warnings.set(`${place} bind`, { processId, elementId, message, isCounted: true });
-    }
     if (warnings.has(place) || formOf(before, old) === formOf(after, wait)) continue;
     if (requestOf(before, idempotencyKey) === null) continue;
     const [noun, command] = channelOf(after, wait) === undefined ? ['task', 'task'] : ['request', 'delivery'];
@@ -28,10 +24,22 @@ export function outdatedRequests(before: Step, after: Step): readonly MigrationW
   return [...warnings.values()];
 }
 
-function isRedirectedInDoubt(before: Step, old: WaitOf<'call'>, after: Step, wait: WaitOf<'call'>): boolean {
-  const { bind, connector, variables } = channelOf(before, old) ?? {};
-  if ((connector && !variables) || bind === channelOf(after, wait)?.bind) return false;
-  return before.callsInDoubt.isInDoubt(before.context, wait, { inFlight: true, accepted: false });
+/** Refuses to send a request in doubt to another address, where its key may be unknown. @throws NeedsRequests */
+export function checkRedirections(before: Step, after: Step, reasons: MigrationReasons): void {
+  for (const wait of after.waits.values()) {
+    const old = before.waits.get(wait.id);
+    if (wait.kind !== 'call' || old?.kind !== 'call') continue;
+    if (!isRedirected(channelOf(before, old), channelOf(after, wait))) continue;
+    if (!before.callsInDoubt.isInDoubt(before.context, wait, { inFlight: true, accepted: false })) continue;
+    const message = `the pending request of ${old.elementId} may have had its effect, and would go to the new bind of channel ${wait.requestChannel}, where its key may be unknown; let the call end, or look it up at the service and move the instance`;
+    reasons.add(old.elementId, old.tokenId, message);
+  }
+}
+
+/** With `effect: once`, no request in doubt is sent anywhere. A connector's request has its URL, unless `bind` has variables. */
+function isRedirected(old: ChannelDefinition | undefined, now: ChannelDefinition | undefined): boolean {
+  if (old === undefined || (old.effect ?? now?.effect) === 'once') return false;
+  return old.bind !== now?.bind && (!old.connector || old.variables !== undefined);
 }
 
 function channelOf(step: Step, wait: WaitOf<'call'>): ChannelDefinition | undefined {

@@ -47,6 +47,7 @@ export const REQUEUE_DELIVERY = {
   SET state = 'open', visible_at = now(), attempts = 0, failed_attempt = NULL, judged_attempt = 0,
     retries = GREATEST(retries - free_attempts, 0), free_attempts = 0,
     doubt_since = CASE
+      WHEN $2::boolean THEN ${doubtSinceOf('outbox')}
       WHEN ${isOnce('outbox')}
         AND NOT ${hasIncident('SUTRA.OUTBOX.REFUSED')}
         AND NOT ${hasIncident('SUTRA.OUTBOX.ATTEMPTS_EXHAUSTED')} THEN NULL
@@ -55,8 +56,14 @@ export const REQUEUE_DELIVERY = {
   ),
 };
 
-/** Returns null if no poisoned row has this id. The caller must wake the relay's loop for the row's transport. */
-export const requeueDelivery = returningFirst<RepairedDelivery, [id: string]>(REQUEUE_DELIVERY);
+/**
+ * Returns null if no poisoned row has this id. The caller must wake the relay's loop for the row's transport.
+ * @param keepsDoubt nobody has looked at this delivery's incident, so a request that needs a decision raises it again
+ */
+export const requeueDelivery = returningFirst<RepairedDelivery, [id: string, keepsDoubt?: boolean]>(
+  REQUEUE_DELIVERY,
+  { bind: (id, keepsDoubt = true) => [id, keepsDoubt] },
+);
 
 export const DISCARD_DELIVERY = { name: 'discard_delivery', text: repairing('DELETE FROM outbox') };
 

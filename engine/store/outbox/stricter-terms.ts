@@ -9,7 +9,9 @@ import { isOnce } from './doubt.ts';
 export interface ChannelTerms {
   readonly instanceId: string;
   readonly module: string;
-  readonly channel: string;
+  /** Null stands for every channel that is not in `knownChannels`. */
+  readonly channel: string | null;
+  readonly knownChannels: readonly string[] | null;
   /** Null stands for `effect: once`. */
   readonly keyLifetimeMs: number | null;
   /** The lifetime is the edition's default, which a send does not get. */
@@ -30,11 +32,12 @@ SET policy = o.policy || jsonb_build_object('terms', CASE
   doubt_since = CASE
     WHEN c.lifetime_ms IS NULL AND ${TERMS} -> 'isReadOnly' IS NOT NULL AND o.attempts > 0 THEN o.created_at
     ELSE o.doubt_since END
-FROM unnest($1::uuid[], $2::text[], $3::text[], $4::bigint[], $5::boolean[])
-  AS c (instance_id, module, channel, lifetime_ms, is_default)
+FROM unnest($1::uuid[], $2::text[], $3::text[], $4::bigint[], $5::boolean[], $6::jsonb[])
+  AS c (instance_id, module, channel, lifetime_ms, is_default, known_channels)
 WHERE o.instance_id = c.instance_id
   AND o.instance_id = ANY ($1::uuid[])
-  AND (o.transport, o.module, o.channel) = ('http', c.module, c.channel)
+  AND (o.transport, o.module) = ('http', c.module)
+  AND (o.channel = c.channel OR NOT c.known_channels @> to_jsonb(o.channel))
   AND (o.expects_answer OR NOT c.is_default)
   AND NOT ${isOnce('o')}`,
 };
@@ -47,6 +50,7 @@ export const adoptChannelTerms = returningNothing<[terms: readonly ChannelTerms[
     terms.map(({ channel }) => channel),
     terms.map(({ keyLifetimeMs }) => keyLifetimeMs),
     terms.map(({ isDefault }) => isDefault),
+    terms.map(({ knownChannels }) => knownChannels && JSON.stringify(knownChannels)),
   ],
 });
 

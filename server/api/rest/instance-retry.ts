@@ -98,8 +98,9 @@ async function retry(services: Services, { kind, subjectId, generation }: StuckW
 export async function retryDelivery(
   { database, relay, log }: Services,
   id: string,
+  keepsDoubt = true,
 ): ReturnType<typeof requeueDelivery> {
-  const delivery = (await requeueDelivery(database, id)) ?? (await hastenDelivery(database, id));
+  const delivery = (await requeueDelivery(database, id, keepsDoubt)) ?? (await hastenDelivery(database, id));
   if (delivery === null) return null;
   log.info('outbox.delivery-requeued', { deliveryId: id, transport: delivery.transport });
   relay.wake(new Set([delivery.transport]));

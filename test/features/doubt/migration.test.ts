@@ -243,27 +243,35 @@ test('a call or send that is in flight during a migration to effect: once is not
   }
 });
 
-test('a migration warns if it sends a request in doubt to another address', async () => {
+test('a migration is refused if it would send a request in doubt to another address', async () => {
   const slow = call('first', 'timeout: P9D, retry: { attempts: 3, delay: PT1H }');
-  for (const [status, options, isWarned] of [
+  for (const [status, options, isRefused] of [
     [500, {}, true],
+    [500, { from: 6 }, true],
+    [500, { newChannel: 'effect: once' }, false],
     [503, {}, false],
     [500, { channel: mapped(402) }, false],
     [500, { edition: 5 }, false],
   ]) {
     const { id, migrate } = await paused(slow, [status], { ...options, last: { path: 'other' } });
     await hasFailedOnce(id);
-    const { body } = await migrate({ strict: true });
-    assert.equal(body.code, isWarned ? 'SUTRA.CORE.MIGRATION_REFUSED' : undefined, JSON.stringify(body));
-    if (isWarned) assert.match(String((await migrate()).body.warnings), /will go to the new bind/);
+    const { body } = await migrate();
+    assert.equal(body.code, isRefused ? 'SUTRA.CORE.MIGRATION_REFUSED' : undefined, JSON.stringify(body));
+    if (options.from !== 6) continue;
+    assert.match(body.detail, /would go to the new bind/);
+    await shop.engine.post(`/admin/instances/${id}/move`, { moves: [{ from: 'first', to: 'first' }] });
+    assert.equal((await migrate()).status, 200);
+    const { state, sent } = await shop.settled(id);
+    assert.equal(`${state} ${sent}`, 'OUTCOME_UNKNOWN 1');
   }
 });
 
 test('a pending send takes the terms of its renamed channel, and no default lifetime', async () => {
   for (const [options, expected] of [
-    [{ newChannel: 'effect: once', last: { suffix: 'b', path: '' } }, 'OUTCOME_UNKNOWN 1'],
+    [{ newChannel: 'effect: once', last: { suffix: 'b' } }, 'OUTCOME_UNKNOWN 1'],
     [{ newChannel: 'key-lifetime: PT1H', last: { suffix: 'b', path: '' } }, 'KEY_EXPIRED 1'],
-    [{ newChannel: 'effect: once', last: { suffix: 'b' } }, 'waits 2'],
+    [{ newChannel: 'effect: once', between: { suffix: 'b', channel: '' } }, 'OUTCOME_UNKNOWN 1'],
+    [{ last: { suffix: 'b' } }, 'waits 2'],
     [{}, 'waits 2'],
   ]) {
     const { id, migrate } = await paused(`{ send: CHANNEL }, ${PAUSE}`, ['hold', 200], options);
@@ -297,6 +305,8 @@ test('after a migration to effect: once, a retry ends no doubt that its incident
 test("a call in doubt in another package's flow holds a version that no longer calls that flow", async () => {
   const flows = { dropped: `steps: [${call('pay').replace('CHANNEL', 'dropped')}]` };
   await shop.deploy(5, { dropped: '' }, flows);
+  await shop.deploy(6, { other: '' }, { other: `steps: [${call('pay').replace('CHANNEL', 'other')}]` });
+  const elsewhere = { between: { steps: PAUSE }, last: { steps: `${PAUSE}, { flow: other6 }` } };
   const steps = `${tried('{ flow: dropped5 }')}, ${PAUSE}`;
   const inlined = { steps: later(tried(call('first'))), suffix: 'b' };
   const seen = [];
@@ -305,6 +315,8 @@ test("a call in doubt in another package's flow holds a version that no longer c
     [500, { last: inlined }, 'OUTCOME_UNKNOWN 1'],
     [500, { between: inlined }, 'OUTCOME_UNKNOWN 1'],
     [200, { between: inlined }, 'done 2'],
+    [500, elsewhere, 'OUTCOME_UNKNOWN 1'],
+    [200, elsewhere, 'done 2'],
     [500, { last: { steps: `${steps}, ${call('mail')}`, suffix: 'b' } }, 'done 2'],
   ];
   for (const [status, options] of rows) {

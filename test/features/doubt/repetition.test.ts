@@ -186,6 +186,9 @@ test('bulk retries leave a request with effect: once, and a retry by a person se
   assert.equal((await shop.engine.post(`/admin/instances/${id}/retry`, {})).body.code, incident.code);
   await run('delivery', 'retry', '--instance', id);
   assert.equal(await stateOf(id), 'OUTCOME_UNKNOWN 1');
+  const kept = await shop.engine.post(`/admin/deliveries/${incident.subjectId}/requeue?keepDoubt=true`, {});
+  assert.equal(kept.status, 200);
+  assert.equal(await stateOf(id), 'OUTCOME_UNKNOWN 1');
   await run('delivery', 'retry', '--instance', id, '--include-once');
   assert.equal(await stateOf(id), 'OUTCOME_UNKNOWN 2');
   await shop.engine.post(`/admin/deliveries/${incident.subjectId}/requeue`, {});

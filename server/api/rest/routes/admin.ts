@@ -104,12 +104,18 @@ const deliveryRoutes: readonly RestRoute[] = [
     summary:
       'Tries a delivery now, under the same idempotency key: one that is out of attempts, or has failed and waits for its next attempt.',
     params: { id: uuidOf('a delivery id') },
+    query: {
+      keepDoubt: q.flag(
+        'A request in doubt with `effect: once` or an expired key is not sent, and raises its incident again. Use it for retries of many.',
+      ),
+    },
     answers: { 200: jsonDoc('On its way again.', 'RequeueDeliveryAnswer') },
     codes: deliveryCodes,
-    handle: async ({ params }, services) => {
+    handle: async ({ params, query }, services) => {
       const before = await readDeliveryState(services.database, params.id);
       const { id, ...rest } =
-        (await retryDelivery(services, params.id)) ?? (await refuse(services, params.id, true));
+        (await retryDelivery(services, params.id, query.keepDoubt === true)) ??
+        (await refuse(services, params.id, true));
       const { heldBy, isKeyExpired = false } = (await readHeld(services, id)) ?? {};
       const warned = before?.isKeyExpired === true && { warnings: [expiryWarning(!isKeyExpired)] };
       return jsonAnswer(200, {
