@@ -296,13 +296,7 @@ const skipping = filter(
 
 export const schedules = { name, channel, tenant, module, skipping };
 
-export const timerStarts = {
-  processId,
-  elementId: { ...elementId, meaning: 'Only at this element.' },
-  tenant,
-  module,
-  skipping,
-};
+export const timerStarts = { processId, elementId, tenant, module, skipping };
 
 export const contracts = { tenant, module };
 

@@ -17,7 +17,7 @@ import { followEvents, type EventOrigin } from '../../worker/client/follow.ts';
 import { Authorizer, type ClientCredentials } from '../../worker/http/auth.ts';
 import { proxyHint } from '../../worker/http/proxy-hint.ts';
 import type { CliCode } from '../codes.ts';
-import { isRow, rowOf, stringField, type Row } from './row.ts';
+import { isRow, rowOf, rowsOf, stringField, type Row } from './row.ts';
 
 export type Query = Readonly<Record<string, string | undefined>>;
 
@@ -150,8 +150,8 @@ export class EngineClient {
       const answer = await this.#read(response);
       const raisedTo = response.headers.get(FORMAT_RAISED_HEADER);
       // A deployment lists the same among its warnings.
-      if (raisedTo !== null && !('warnings' in answer))
-        process.stderr.write(`warning: ${formatRaisedNotice(raisedTo)}\n`);
+      const isListed = rowsOf(answer, 'warnings').some(({ code }) => code === 'SUTRA.STORE.FORMAT_RAISED');
+      if (raisedTo !== null && !isListed) process.stderr.write(`warning: ${formatRaisedNotice(raisedTo)}\n`);
       if (response.ok) return answer;
       if (this.#switchToAdminKey(answer['code'])) return this.#request(request);
       if (response.status !== 429 || sends === MAX_SENDS) throw this.#refusal(response.status, answer);

@@ -255,10 +255,8 @@ export function listCommands(): readonly Command[] {
 function runSummary({ name, route, filters, summary }: ListCommand, options: ListOptions): Promise<void> {
   return runAgainstEngine(options, async (client) => {
     if (summary === undefined) throw new Error(`there is no summary of ${name}`);
-    const answer = noteFilterWarnings(
-      client,
-      await client.get(summary.route.path, queryOf(filters, options)),
-    );
+    const query = queryOf(filters, options);
+    const answer = noteFilterWarnings(client, query, await client.get(summary.route.path, query));
     if (options.json === true) {
       printJson(answer);
       return;

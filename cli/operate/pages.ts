@@ -1,5 +1,6 @@
 /** Reads the engine's lists a page at a time. */
 import { getOrAdd } from '../../base/get-or-add.ts';
+import { isStepPath } from '../../base/operate/step-names.ts';
 import { Refusal, type EngineClient, type Query } from '../client/engine-client.ts';
 import { numberOf, rowOf, rowsOf, stringField, type Row } from '../client/row.ts';
 import { note } from './command.ts';
@@ -48,7 +49,7 @@ export async function readPage(
   const limit = String(Math.min(wanted, MAX_PAGE_ROWS));
   const page = await getPage(client, route, { ...query, limit });
   // A large list warns only of its filters. The warnings of the timer starts are a part of their output.
-  const answer = route.isLarge === true ? noteFilterWarnings(client, page) : page;
+  const answer = route.isLarge === true ? noteFilterWarnings(client, query, page) : page;
   const search = rowOf(answer, 'search');
   const { warnings } = answer;
   return {
@@ -59,12 +60,18 @@ export async function readPage(
   };
 }
 
+const PATH_UNKNOWN =
+  'the engine is older than this command and does not know the paths of steps, so the filter selects nothing';
+
 const notedWarnings = new WeakMap<EngineClient, Set<string>>();
 
 /** Writes each warning to standard error, once for a command. It returns the rest of the answer, so `--json` prints none. */
-export function noteFilterWarnings(client: EngineClient, { warnings, ...answer }: Row): Row {
+export function noteFilterWarnings(client: EngineClient, filter: Row, { warnings, ...answer }: Row): Row {
   const noted = getOrAdd(notedWarnings, client, () => new Set<string>());
-  for (const warning of Array.isArray(warnings) ? warnings.map(String) : []) {
+  // Since release 0.8.0, the answer to a path has `warnings` even if there are none.
+  const hasPath = ['elementId', 'failureElement'].some((name) => isStepPath(stringField(filter, name)));
+  const ofOlderEngine = hasPath ? [PATH_UNKNOWN] : [];
+  for (const warning of Array.isArray(warnings) ? warnings.map(String) : ofOlderEngine) {
     if (!noted.has(warning)) note(`warning: ${onOneLine(warning)}`);
     noted.add(warning);
   }

@@ -3,6 +3,7 @@
  * a repeated request runs again. A null tenant means the caller's only tenant. @throws SUTRA.TENANT.AMBIGUOUS, SUTRA.PROCESS.*
  */
 import { InvariantError } from '../../base/invariant-error.ts';
+import { namesPosition, parseStepName } from '../../base/operate/step-names.ts';
 import type { Context, Value } from '../../definitions/data/values/value.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
 import type { LiveDeployment } from '../deployments/routing.ts';
@@ -74,11 +75,14 @@ export class StartCommands {
   }
 
   timerStarts(filter: TimerStartFilter, scope: Scope): readonly TimerStart[] {
-    const fields = ['tenant', 'module', 'processId', 'elementId'] as const;
+    const fields = ['tenant', 'module', 'processId'] as const;
     return this.#live(scope)
       .filter(({ state }) => state === 'active')
       .flatMap(({ model }) => timerStartsOf(model))
-      .filter((start) => fields.every((field) => filter[field] === null || filter[field] === start[field]));
+      .filter((start) => fields.every((field) => filter[field] === null || filter[field] === start[field]))
+      .filter(
+        (start) => filter.elementId === null || namesPosition(parseStepName(filter.elementId), [start]),
+      );
   }
 
   async runTimerStart(

@@ -1,7 +1,6 @@
 /** Reads instances for operators: lists, one whole instance, its journal and its open work. */
 import type { Knex } from 'knex';
 import * as lists from '../../../base/operate/list-filters.ts';
-import { isStepPath, parseStepName } from '../../../base/operate/step-names.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Database } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
@@ -34,6 +33,8 @@ export type InstanceFilter = Scoped &
   Omit<FilterOf<typeof lists.instances>, 'ends'> & {
     /** An instance must have reached one of these. */
     readonly ends?: readonly EndRef[] | null;
+    /** Only those that have not ended. */
+    readonly isLive?: true;
   };
 
 export interface InstanceSummary {
@@ -125,7 +126,7 @@ export async function listInstances(
 export function boundsOf(filter: InstanceFilter): InstanceBounds | null {
   const { ids, key, aliasValue, idSuffix, stuck, failureCode, failureElement, elementId } = filter;
   if (Boolean(ids ?? key ?? aliasValue) || isIndexedSuffix(idSuffix) || stuck === true) return null;
-  const implied = (failureCode ?? failureElement) ? 'failed' : elementId ? 'live' : null;
+  const implied = (failureCode ?? failureElement) ? 'failed' : elementId || filter.isLive ? 'live' : null;
   return { ...filter, status: filter.status ?? implied };
 }
 
@@ -140,17 +141,13 @@ const CONDITIONS: Conditions<InstanceFilter> = {
     'NOT EXISTS (SELECT FROM incident WHERE instance_id = instance.id AND resolved_at IS NULL OFFSET 0)',
   ),
   failureCode: bound(`instance.status = 'failed' AND failure_code = ?`),
-  failureElement: (text) => [
-    `instance.status = 'failed' AND failure_element = ?`,
-    parseStepName(text).elementId,
-  ],
+  failureElement: bound(`instance.status = 'failed' AND failure_element = ?`),
   idSuffix: indexedIdSuffix('instance'),
   ids: bound('instance.id = ANY(?::uuid[])'),
-  // The row does not name the calls around a step. So a path, here or in `failureElement`, only finds the candidates.
-  elementId: (text) =>
-    isStepPath(text)
-      ? ['instance.ended_at IS NULL']
-      : [`instance.ended_at IS NULL AND ?::text = ANY(string_to_array(instance.active_elements, ' '))`, text],
+  elementId: bound(
+    `instance.ended_at IS NULL AND ?::text = ANY(string_to_array(instance.active_elements, ' '))`,
+  ),
+  isLive: () => ['instance.ended_at IS NULL'],
   key: (key) => [`instance.id = ANY(ARRAY(${IDS_BY_KEY}))`, key, key],
   aliasValue: (value, { aliasName: name, tenant, module }) => {
     // The primary key of the aliases begins with the tenant and the module.

@@ -2,9 +2,13 @@
 import type { z } from 'zod';
 import { EngineError } from '../../../base/engine-error.ts';
 import * as lists from '../../../base/operate/list-filters.ts';
-import { isStepPath } from '../../../base/operate/step-names.ts';
+import { isStepPath, parseStepName } from '../../../base/operate/step-names.ts';
 import type { Scope } from '../../../engine/ports/scope.ts';
-import { listInstances, type InstanceSummary } from '../../../engine/store/queries/instances.ts';
+import {
+  listInstances,
+  type InstanceFilter,
+  type InstanceSummary,
+} from '../../../engine/store/queries/instances.ts';
 import type { PageRequest } from '../../../engine/store/queries/list.ts';
 import {
   listIndexedInstances,
@@ -37,15 +41,22 @@ export function findInstances(
   page: PageRequest,
   ids: readonly string[] | null = null,
 ): Promise<SearchPage<InstanceSummary>> {
-  const read = (batch: PageRequest) => findCandidates(services, scope, query, batch, ids);
-  if (![query.elementId, query.failureElement].some(isStepPath)) return read(page);
+  const { elementId, failureElement } = query;
+  if (![elementId, failureElement].some(isStepPath)) return findCandidates(services, scope, query, page, ids);
+  // A row does not name the calls around a step, so the store gets a wider filter and the snapshots decide.
+  const wider = {
+    ...query,
+    ...(isStepPath(elementId) && ({ elementId: null, isLive: true } as const)),
+    failureElement: failureElement && parseStepName(failureElement).elementId,
+  };
+  const read = (batch: PageRequest) => findCandidates(services, scope, wider, batch, ids);
   return narrowPage(page, read, (rows) => instancesAt(services, query, rows));
 }
 
 async function findCandidates(
   services: Pick<Services, 'database' | 'deployments'>,
   scope: Scope,
-  { variable, value, ends: end, ...same }: InstanceQuery,
+  { variable, value, ends: end, ...same }: InstanceQuery & Pick<InstanceFilter, 'isLive'>,
   page: PageRequest,
   ids: readonly string[] | null,
 ): Promise<SearchPage<InstanceSummary>> {

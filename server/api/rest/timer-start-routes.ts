@@ -15,6 +15,7 @@ import * as about from './concerns.ts';
 import * as q from './query-parameters.ts';
 import { defineRoute, jsonDoc, type RestRoute } from './rest-route.ts';
 import { keyOf, TURN_CODES } from './routes/starts.ts';
+import { checkStepName } from './steps/check-name.ts';
 
 const LIST = 'timer_starts';
 
@@ -44,7 +45,10 @@ export const timerStartRoutes: readonly RestRoute[] = [
         .filter(({ skippedCount }) => skipping === null || skipping === skippedCount > 0)
         .toSorted((one, other) => (sortKey(one) < sortKey(other) ? -1 : 1));
       const last = remaining.length > limit ? remaining[limit - 1] : undefined;
-      const warnings = await randomStarts.holdWarnings(scope);
+      const warnings = [
+        ...(await randomStarts.holdWarnings(scope)),
+        ...(await checkStepName(services, scope, filter, { kind: 'work', hasMatches: later.length > 0 })),
+      ];
       return jsonAnswer(200, {
         timerStarts: await withNextTimes(database, remaining.slice(0, limit)),
         nextCursor: last === undefined ? null : encodeCursor(LIST, [sortKey(last)]),

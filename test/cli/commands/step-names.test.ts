@@ -1,6 +1,7 @@
 /** Every command that takes a step takes its path. The payloads are encrypted, and each test has a tenant of its own. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import { listInstances as listStored } from '../../../engine/store/queries/instances.ts';
 import { Client, listInstances } from '../../../worker/index.ts';
 import { sutra } from '../../support/command.ts';
 import { anyDatabase } from '../../support/database.ts';
@@ -22,9 +23,10 @@ const packageOf = (tenant, flows, { module = 'shop', version = 1, edition = 5 } 
 
 for (const target of anyDatabase())
   describe(`the names of steps on ${target.name}`, () => {
+    let database;
     let engine;
     before(async () => {
-      const database = await target.open();
+      database = await target.open();
       engine = await TestEngine.start({ database, env: keysEnv('k1') });
     });
     after(() => engine.stop());
@@ -80,7 +82,15 @@ for (const target of anyDatabase())
       }
       assert.match((await startAt(['review/check'])).detail, /"first > check" or "second > check"/);
 
-      assert.match((await run('instance', 'cancel', '--at', 'second/check')).stdout, /1 done/);
+      const stored = await listStored(
+        database,
+        { scope: null, elementId: 'second/check' },
+        { limit: 9, cursor: null },
+      );
+      assert.deepEqual(stored.rows, [], 'the store never widens a filter');
+      const cancelled = await run('instance', 'cancel', '--at', 'second/check');
+      assert.match(cancelled.stdout, /1 done/);
+      assert.doesNotMatch(cancelled.stderr, /older/);
       assert.deepEqual(await at('review/check'), [first]);
     });
 
@@ -234,7 +244,24 @@ for (const target of anyDatabase())
       assert.deepEqual([await at('review/verify'), await at('check')], [[id], [id]]);
     });
 
-    it('tells a tenant nothing about the steps of another', async (t) => {
+    it('finds a timer start by its path', async () => {
+      await shop('timed', { order: `{ start: { timer: 0 9 1 1 * UTC }, id: yearly }, ${ask('check')}` });
+      const found = await list('timer-starts', { elementId: 'order/yearly' });
+      assert.deepEqual([found.timerStarts.length, found.warnings], [1, undefined]);
+      const missed = await list('timer-starts', { elementId: 'other/yearly' });
+      assert.deepEqual([missed.timerStarts.length, missed.warnings.length], [0, 1]);
+    });
+
+    it('says that an operation has raised the format, also beside a warning', async (t) => {
+      const older = await target.open();
+      await older.run({ name: 'lower_format', text: 'UPDATE database_format SET number = 7' }, []);
+      const upgraded = await TestEngine.start({ database: older });
+      t.after(() => upgraded.stop());
+      const { stderr } = await sutra(['instance', 'cancel', '--at', 'no/step', '--url', upgraded.url]);
+      assert.match(stderr, /now has format 8.*in no deployed process/s);
+    });
+
+    it('tells nobody about the steps of a deployment that they may not read', async (t) => {
       const admin = await startSecured({ database: await target.open() });
       t.after(() => admin.stop());
       const viewer = await principalWith(admin, [{ role: 'viewer', tenant: 'mine' }]);
@@ -243,5 +270,17 @@ for (const target of anyDatabase())
       assert.equal(alone.warnings.length, 1);
       await admin.deploy(packageOf('theirs', { order: TWICE, review: ask('check') }));
       assert.deepEqual(await seen(), alone);
+
+      const warningsFor = async (grant) => {
+        const principal = await principalWith(admin, [{ tenant: 'theirs', ...grant }]);
+        return (await principal.get('/sutra/user-tasks?processId=order&elementId=check')).body.warnings;
+      };
+      assert.match((await warningsFor({ role: 'viewer' }))[0], /review\/check/);
+      assert.deepEqual(await warningsFor({ role: 'viewer', module: 'other' }), alone.warnings);
+      assert.equal(
+        await warningsFor({ role: 'viewer', module: 'shop', channels: ['theirs-shop'] }),
+        undefined,
+      );
+      assert.equal(await warningsFor({ role: 'user' }), undefined);
     });
   });

@@ -139,6 +139,11 @@ for (const target of hasReleases ? postgresqlOnly() : [])
         });
         assert.deepEqual(losses, []);
 
+        if (release.format === 7) {
+          const withPaths = ['instance cancel --at review/check', 'task list --element review/check'];
+          const [cancelled, listed] = await outputsOf(projectDir, url, withPaths);
+          for (const output of [cancelled, listed]) assert.match(output, /does not know the paths of steps/);
+        }
         if (release.format >= 5) return;
         const tooNew = [
           'instance list --stuck',

@@ -93,8 +93,9 @@ export const userTaskRoutes: readonly RestRoute[] = [
         isCompleted && order === null
           ? { order: 'ended', isReversed: true, ...paging }
           : { order: order ?? 'created', ...paging };
+      const scope = call.caller.scope('deployments:read');
       const list = (request: PageRequest) =>
-        listWorkAt(services, { scope: call.scope, ...same }, request, (elementId, batch) =>
+        listWorkAt(services, { scope, ...same }, request, (elementId, batch) =>
           wanted === null
             ? tasks.list({ ...filter, elementId }, { ...page, ...batch })
             : tasks.search({ ...filter, elementId }, wanted, { ...page, ...batch }),

@@ -60,7 +60,7 @@ export function page(field: string, item: string, more: Readonly<Record<string, 
 export const stepWarnings = {
   'warnings?': {
     ...listOf(text),
-    description: "They say why the filter's step may select less than was meant.",
+    description: "Why the filter's step may select less than was meant. A path always gets this list.",
   },
 };
 

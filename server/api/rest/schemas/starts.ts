@@ -95,6 +95,9 @@ export const startSchemas: Readonly<Record<string, Schema>> = {
   TimerStartPage: object({
     timerStarts: listOf(schemaRef('TimerStart')),
     nextCursor: orNull(text),
-    'warnings?': { ...listOf(text), description: 'Under the hold, those of `GET /sutra/hold`.' },
+    'warnings?': {
+      ...listOf(text),
+      description: 'Those about `elementId`, and under the hold those of `GET /sutra/hold`.',
+    },
   }),
 };

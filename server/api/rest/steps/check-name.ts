@@ -31,11 +31,20 @@ export interface StepUse {
 
 type Models = ReadonlyMap<string, PackageModel>;
 
-/** Each draining version may have to be compiled. So many fit into the registry's cache of models. */
+/** Limits the work of one request, because a draining version may have to be compiled first. The number is a guess. */
 const MAX_DRAINING_VERSIONS = 20;
 
+/** The answer to a path always has `warnings`. That tells it from the answer of release 0.7.0, which takes a path for an id. */
+export function warningsField(
+  warnings: readonly string[],
+  ...names: readonly (string | null)[]
+): { readonly warnings?: readonly string[] } {
+  return warnings.length > 0 || names.some(isStepPath) ? { warnings } : {};
+}
+
 /**
- * Returns the warnings about the step. It reads only the packages in the scope, so they say nothing about others.
+ * Returns the warnings about the step.
+ * @param scope covers the deployments that the caller may read, because a warning names their flows and steps
  * @throws EngineError SUTRA.HTTP.QUERY_INVALID if the name has two meanings
  */
 export async function checkStepName(
@@ -46,6 +55,9 @@ export async function checkStepName(
 ): Promise<readonly string[]> {
   const { elementId: text, tenant, deploymentId } = filter;
   if (text === null || text === JOB_ELEMENT) return [];
+  if (use.hasMatches && use.kind !== 'token' && !isStepPath(text)) return [];
+  // A caller who may read no deployment would be warned of every correct name.
+  if (scope?.every(({ channels }) => channels !== null) === true) return [];
   const live = deployments
     .live()
     .filter(
@@ -61,7 +73,7 @@ export async function checkStepName(
     const { positions, isIncomplete } = findIn(models, text);
     const found = { positions, isIncomplete: isIncomplete || draining.length > MAX_DRAINING_VERSIONS };
     warning = warningOf(models, found, { ...filter, elementId: text }, use);
-    if (warning === null) break;
+    if (warning === null || draining.length === 0) break;
   }
   return warning === null ? [] : [`the step ${JSON.stringify(text)} ${warning}`];
 }
@@ -96,14 +108,14 @@ function warningOf(
     const doubt = isIncomplete ? ', but not every called flow or older version could be checked' : '';
     return hasMatches
       ? null
-      : `is in no deployed process that you may read and the other filters match${doubt}`;
+      : `is in no deployed process, among those that match the other filters and that you may read${doubt}`;
   }
   const names = choicesText(meant.map(flowNameOf));
   if (kind === 'work') {
     const isOwner = !filter.processId || meant.some((each) => each.at(-1)?.processId === filter.processId);
     return hasMatches || isOwner
       ? null
-      : `is in a called flow, whose work is listed under that flow: write ${names}, and name no process`;
+      : `is in a called flow, whose work is listed under that flow: write ${names}, and leave out the filter by process`;
   }
   const isCalled = calledIn(models);
   const fromTop = meant.filter(([first]) => first !== undefined && !isCalled(first));
@@ -142,12 +154,12 @@ function isInParallelLoop(models: Models, step: Position[number]): boolean {
 /** In `review/check`, `review` may be a flow, and also a step that calls another flow with a step `check`. */
 function requireOneMeaning(text: string, positions: readonly Position[]): void {
   const { qualifiers, isExact } = parseStepName(text);
-  const twofold = qualifiers.find((qualifier, index) => {
+  const ambiguous = qualifiers.find((qualifier, index) => {
     const flows = new Set(positions.map((position) => position.at(index - qualifiers.length)?.processId));
     return flows.has(qualifier) && flows.size > 1;
   });
-  if (isExact || twofold === undefined) return;
+  if (isExact || ambiguous === undefined) return;
   const choices = choicesText(positions.filter(({ length }) => length > 1).map(exactNameOf));
-  const message = `in ${JSON.stringify(text)}, ${twofold} is both a flow and a step that calls another flow: write ${choices}`;
+  const message = `in ${JSON.stringify(text)}, ${ambiguous} is both a flow and a step that calls another flow: write ${choices}`;
   throw new EngineError('SUTRA.HTTP.QUERY_INVALID', message, { attributes: { parameter: 'elementId' } });
 }

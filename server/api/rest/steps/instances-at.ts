@@ -3,7 +3,7 @@ import { isStepPath, namesPosition, parseStepName } from '../../../../base/opera
 import type { Scope } from '../../../../engine/ports/scope.ts';
 import type { InstanceSummary } from '../../../../engine/store/queries/instances.ts';
 import type { Services } from '../../services.ts';
-import { checkStepName, type StepFilter } from './check-name.ts';
+import { checkStepName, warningsField, type StepFilter } from './check-name.ts';
 import { readTokenPlaces } from './token-places.ts';
 
 type Deps = Pick<Services, 'database' | 'deployments'>;
@@ -21,7 +21,7 @@ export async function checkInstanceSteps(
     ...(await checkStepName(deps, scope, filter, { kind: 'token', hasMatches })),
     ...(await checkStepName(deps, scope, failed, { kind: 'failure', hasMatches })),
   ];
-  return warnings.length === 0 ? {} : { warnings };
+  return warningsField(warnings, filter.elementId, filter.failureElement);
 }
 
 /** Keeps the instances that fit the filter's paths. The list's statement has applied its bare names. */

@@ -1,4 +1,4 @@
-/** Reads in which calls an instance's tokens are. No row says so, and so no turn pays for the filters that ask. */
+/** Reads in which calls an instance's tokens are. Only the snapshot has this, because a column would slow down every turn. */
 import { positionsIn, type Position } from '../../../../base/operate/positions.ts';
 import { publicKeyOf } from '../../../../engine/core/keys/public-key.ts';
 import { decodePart } from '../../../../engine/core/state/snapshot-codec.ts';

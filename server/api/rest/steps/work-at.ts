@@ -10,7 +10,7 @@ import { publicKeyOf } from '../../../../engine/core/keys/public-key.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';
 import type { Page, PageRequest } from '../../../../engine/store/queries/list.ts';
 import type { Services } from '../../services.ts';
-import { checkStepName, type StepFilter } from './check-name.ts';
+import { checkStepName, warningsField, type StepFilter } from './check-name.ts';
 import { narrowPage } from './narrow-page.ts';
 import { readTokenPlaces, type TokenPlaces } from './token-places.ts';
 
@@ -24,6 +24,8 @@ interface Work {
 }
 
 /**
+ * Returns a page of the work at the filter's step, and the warnings about that step.
+ * @param filter has the scope in which the caller may read deployments
  * @param read reads a page of the list, with this bare id in place of the filter's step
  * @throws EngineError SUTRA.HTTP.QUERY_INVALID
  */
@@ -48,7 +50,7 @@ export async function listWorkAt<Row extends Work>(
     : read(filter.elementId, page));
   const use = { kind: 'work', hasMatches: found.rows.length > 0 } as const;
   const warnings = [...(await checkStepName(services, filter.scope, filter, use)), ...doubts];
-  return warnings.length === 0 ? found : { ...found, warnings };
+  return { ...found, ...warningsField(warnings, filter.elementId) };
 }
 
 /** Returns the flow that has the step, if the row tells. Two kinds of incidents name the instance's own process instead. */
@@ -56,7 +58,7 @@ function flowOf({ kind, processId }: Work): string | null {
   return kind === 'instance-failed' || kind === 'outcome-unknown' ? null : processId;
 }
 
-/** Returns null if that is not known. */
+/** Whether the work is at the named step, or null if its calling steps are needed and not known. */
 function isAt(name: StepName, work: Work, places: TokenPlaces | null): boolean | null {
   const { elementId } = name;
   const processId = flowOf(work);
