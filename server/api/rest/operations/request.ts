@@ -15,12 +15,12 @@ import type { Grant } from '../../http/grants.ts';
 import { requireJson } from '../../http/json-body.ts';
 import { isJsonObject } from '../../http/parse-request.ts';
 import { instanceFilter } from '../instance-list.ts';
+import { migrateFields } from '../repair/migrate.ts';
+import { moveFields } from '../repair/move.ts';
+import { rerunFields } from '../repair/rerun.ts';
 import { object, reason, refuse, whole } from '../request-fields.ts';
 import { jsonBody } from '../rest-route.ts';
 import { compensate, DEFAULT_REASON } from '../routes/instances.ts';
-import { migrateFields } from '../routes/migrate.ts';
-import { moveFields } from '../routes/move.ts';
-import { rerunFields } from '../routes/rerun.ts';
 
 export const ACTIONS = ['retry', 'cancel', 'migrate', 'move', 'rerun'] as const;
 

@@ -10,15 +10,15 @@ import { packageBody, packageOf } from '../package-upload.ts';
 import { deploymentParams, uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { renewDeliveryRoute } from '../renew-delivery.ts';
+import { migrateRoute } from '../repair/migrate.ts';
+import { moveRoute } from '../repair/move.ts';
+import { rerunRoute } from '../repair/rerun.ts';
 import { object, orNull } from '../request-fields.ts';
 import { resolveDeliveryRoute } from '../resolve-delivery.ts';
 import { defineRoute, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
 import { count, taskBody, taskId } from '../tasks/task-requests.ts';
 import { contractRoutes } from './contracts.ts';
 import { requireDeployment } from './deployments.ts';
-import { migrateRoute } from './migrate.ts';
-import { moveRoute } from './move.ts';
-import { rerunRoute } from './rerun.ts';
 
 const deployRoute = defineRoute({
   method: 'POST',

@@ -4,7 +4,7 @@ import * as about from '../concerns.ts';
 import { instanceParams } from '../path-parameters.ts';
 import { dryRun, list, object, reason, text, tokenId, variables } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc } from '../rest-route.ts';
-import { answerCommand, COMMAND_CODES } from './instances.ts';
+import { answerCommand, COMMAND_CODES } from '../routes/instances.ts';
 
 /** One command may have this many moves. It is a guess at more than anybody writes by hand. */
 const MAX_MOVES = 100;

@@ -7,7 +7,7 @@ import * as about from '../concerns.ts';
 import { instanceParams } from '../path-parameters.ts';
 import { dryRun, object, reason, text } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL } from '../rest-route.ts';
-import { TURN_CODES } from './starts.ts';
+import { TURN_CODES } from '../routes/starts.ts';
 
 export const rerunFields = {
   from: text(MAX_NAME_LENGTH).optional().describe('The step at which the copy begins. Default: its start.'),

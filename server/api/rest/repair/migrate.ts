@@ -7,7 +7,7 @@ import { jsonSchemaOf } from '../openapi.ts';
 import { instanceParams } from '../path-parameters.ts';
 import { dryRun, object, reason, refuse, text, variables } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc } from '../rest-route.ts';
-import { answerCommand, COMMAND_CODES } from './instances.ts';
+import { answerCommand, COMMAND_CODES } from '../routes/instances.ts';
 
 /** This is a guess at the number of elements in a large process. */
 const MAX_MAPPED_ELEMENTS = 1_000;
