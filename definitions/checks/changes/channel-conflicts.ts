@@ -77,8 +77,10 @@ export function* conflictsOfChannels(before: PackageModel, after: PackageModel):
     for (const wait of waits) {
       yield;
       const misread = change.ofNewMessages(wait);
-      if (misread.length > 0) add('message', wait, misread);
-      else add('refused-message', wait, change.ofOldMessages(wait));
+      add('message', wait, misread);
+      // A mismatch that counts only from a later edition must not hide one that counts in all.
+      if (misread.every(({ countsFrom }) => countsFrom !== undefined))
+        add('refused-message', wait, change.ofOldMessages(wait));
     }
   }
   return conflicts;

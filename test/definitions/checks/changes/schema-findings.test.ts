@@ -143,3 +143,9 @@ test('an older mismatch still counts beside a new one', () => {
   const [before, change] = jobs(patterned, { unevaluatedProperties: false, required: ['n'] });
   assert.deepEqual(findingsOf(before, change, 5).map(isCounted), [true]);
 });
+
+test('a moved field of an awaited message does not hide that old messages are refused', () => {
+  const steps = [pause, { wait: 'paid', variable: 'paid' }, { set: { seen: '=paid' } }];
+  const findings = findingsOf({ steps, message: noted }, { message: object({ details: noted }) }, 5);
+  assert.deepEqual(findings.map(isCounted), [true, false]);
+});
