@@ -304,8 +304,8 @@ export const definitionsCodes = {
     { countsFrom: 6 },
   ),
   'SUTRA.CHANGE.OLD_REQUEST_KEPT': mistake(
-    "A warning: an outgoing channel's request or address has changed, but running versions keep their own.",
-    'Keep the old address working until their work has ended, or migrate the instances.',
+    "A warning: an outgoing channel's request, address, effect or key-lifetime has changed, but running versions keep their own.",
+    'Migrate the instances, or keep the service working as they expect until their work has ended.',
     { countsFrom: 6 },
   ),
   'SUTRA.CHANGE.NOT_COMPARABLE': mistake(

@@ -35,6 +35,7 @@ const OF_REQUESTS: readonly Conflict['kind'][] = [
   'channel-gone',
   'concurrency',
   'connector',
+  'repeat',
   'sender',
 ];
 

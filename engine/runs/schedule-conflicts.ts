@@ -45,16 +45,20 @@ export async function scheduleConflicts(
       lastName = name;
       characters += schedule.input.length;
       if (characters > MAX_CHARACTERS) {
-        add([
-          {
-            kind: 'unknown',
-            path: [],
-            text: `is too large in all; the schedules from ${quoteText(name)} on were not checked`,
-          },
-        ]);
+        add(
+          unchecked(
+            `the schedules from ${quoteText(name)} on were not checked, because the inputs are too large`,
+          ),
+        );
         return conflicts;
       }
-      const input = inputOfSchedule(schedule);
+      let input: Value;
+      try {
+        input = inputOfSchedule({ id: schedule.id, input: database.cipher.open(schedule.input, tenant) });
+      } catch {
+        add(unchecked(`the stored input of the schedule ${quoteText(name)} cannot be read`));
+        continue;
+      }
       const refusalBy = (model: PackageModel | null): string | null => {
         const declared = model?.channels.get(channel);
         return model === null || declared === undefined
@@ -68,6 +72,10 @@ export async function scheduleConflicts(
     }
     if (page.length < PAGE_SIZE) return conflicts;
   }
+}
+
+function unchecked(text: string): Conflict['mismatches'] {
+  return [{ kind: 'unknown', path: [], text, isClause: true }];
 }
 
 /** The validator's own message is not passed on, because it may name the keys of the input. */

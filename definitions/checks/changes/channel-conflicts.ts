@@ -14,10 +14,11 @@ import { schemaFileOf, type ChannelDefinition, type PackageModel } from '../../m
 import type { Origin } from '../../model/variables/reads-and-writes.ts';
 import { transportKindOf } from '../../notations/channels/transports.ts';
 import { isObject } from '../expressions/schema-types.ts';
-import { concurrencyChanges, requestChanges } from './channel-settings.ts';
+import { concurrencyChanges, repeatChanges, requestChanges } from './channel-settings.ts';
 import { ChannelSteps, type Request, type Wait } from './channel-steps.ts';
 import { isAccepted, mismatch, SchemaComparison, type Mismatch } from './compare-schemas.ts';
 import type { Conflict, ConflictKind } from './conflict.ts';
+import { formOfXml } from './normal-forms.ts';
 import { ReceivedValue } from './received-values.ts';
 import { documentOf, type Part } from './schema-shapes.ts';
 
@@ -54,7 +55,10 @@ export function* conflictsOfChannels(before: PackageModel, after: PackageModel):
     };
     // A version delivers to other systems by its own settings, which a deployment does not change.
     if (isRemote && next !== undefined && channel.direction !== 'inbound')
-      for (const request of steps.requestsOn(name)) add('connector', request, requestChanges(channel, next));
+      for (const request of steps.requestsOn(name)) {
+        add('connector', request, requestChanges(channel, next));
+        add('repeat', request, repeatChanges(before, channel, next, request.isAnswered));
+      }
     const stopsReceiving =
       waits.length > 0 && channel.direction !== 'outbound' && next?.direction === 'outbound';
     if (next === undefined || stopsReceiving || hasWorkers(next) !== hasWorkers(channel)) {
@@ -134,9 +138,10 @@ class ChannelChange {
     const [old, next] = [this.#before, this.#after].map(
       ({ channel }) => channel.task?.contract?.terms.effect,
     );
-    return old === 'idempotent' && next === 'once'
+    if (next !== 'once' || old === 'once') return [];
+    return old === 'idempotent'
       ? [mismatch('invalid', 'was "idempotent", and is now "once"')]
-      : [];
+      : [{ ...mismatch('invalid', 'is now "once"'), countsFrom: 6 }];
   }
 
   ofAnswers(): readonly Mismatch[] {
@@ -145,7 +150,11 @@ class ChannelChange {
       (code) => known?.includes(code) === false,
     );
     return [
-      ...this.#ofReceived(null).filter((each) => !isAccepted(each) || this.#value().isRead(each.path)),
+      ...this.#ofReceived(null).filter((each) =>
+        each.kind === 'moved'
+          ? this.#value().isUsed(each.path)
+          : !isAccepted(each) || this.#value().isRead(each.path),
+      ),
       ...newErrors.map((code) => mismatch('invalid', `may be the new error ${quoteText(code)}`)),
     ];
   }
@@ -261,7 +270,7 @@ export function isSame(one: Part | null, other: Part | null): boolean {
 export function xsdTextOf(channel: ChannelDefinition): string {
   const files = channel.folder?.xsd?.source.files ?? [];
   return files
-    .map(({ content }) => new TextDecoder().decode(content))
+    .map(({ content }) => formOfXml(new TextDecoder().decode(content)))
     .toSorted()
     .join();
 }

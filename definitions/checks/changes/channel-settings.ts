@@ -5,9 +5,12 @@ import {
   type ChannelAuth,
 } from '../../../base/http/channel-auth.ts';
 import { quoteText } from '../../../base/quote-text.ts';
-import type { ChannelDefinition } from '../../model/package-model.ts';
+import { hasBehaviour } from '../../edition.ts';
+import { DEFAULT_KEY_LIFETIME_MS } from '../../model/connector.ts';
+import type { ChannelDefinition, PackageModel } from '../../model/package-model.ts';
 import { normalForm } from '../../model/variables/normal-form.ts';
 import { transportKindOf } from '../../notations/channels/transports.ts';
+import { repeatsInDoubt } from '../calls/doubtful-requests.ts';
 import type { Mismatch } from './compare-schemas.ts';
 import { differences } from './conflict.ts';
 import { changedSettings } from './normal-forms.ts';
@@ -68,6 +71,23 @@ function changed(settings: Settings, old: ChannelDefinition, next: ChannelDefini
 
 export function requestChanges(old: ChannelDefinition, next: ChannelDefinition): readonly Mismatch[] {
   return differences(changed(REQUEST, old, next));
+}
+
+/** The terms are those of `engine/commit/write/delivery-terms.ts`. */
+export function repeatChanges(
+  before: PackageModel,
+  old: ChannelDefinition,
+  next: ChannelDefinition,
+  isCall: boolean,
+): readonly Mismatch[] {
+  const hasDefault = isCall && hasBehaviour(before, 'default-key-lifetime');
+  const lifetimeMs = old.keyLifetimeMs ?? (hasDefault ? DEFAULT_KEY_LIFETIME_MS : Infinity);
+  return differences([
+    old.effect !== 'once' && next.effect === 'once' && '"effect: once" applies only to the new version',
+    repeatsInDoubt(old) &&
+      (next.keyLifetimeMs ?? Infinity) < lifetimeMs &&
+      'the shorter key-lifetime applies only to the new version',
+  ]);
 }
 
 export function addressChanges(old: ChannelDefinition, next: ChannelDefinition): readonly Mismatch[] {

@@ -13,6 +13,7 @@ export type ConflictKind =
   | 'result'
   | 'process-gone'
   | 'key'
+  | 'module'
   | 'dedup'
   | 'concurrency'
   | 'timer'
@@ -22,7 +23,8 @@ export type ConflictKind =
   | 'start-gone'
   | 'job'
   | 'schedule'
-  | 'connector';
+  | 'connector'
+  | 'repeat';
 
 export interface Difference extends Mismatch {
   /** The text is a whole clause, with its own subject. */
@@ -31,7 +33,7 @@ export interface Difference extends Mismatch {
 
 export interface Conflict {
   readonly kind: ConflictKind;
-  /** The name of the channel, or the id of the process. */
+  /** The name of the channel or module, or the id of the process. */
   readonly name: string;
   readonly mismatches: readonly Difference[];
   /** The running version has the conflict in this process. With null, its jobs have it. */

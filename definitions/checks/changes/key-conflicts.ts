@@ -15,7 +15,7 @@ import { incomingChannels, receiversOf, sampleTypeOf, type Receiver, type Route 
 const BUSINESS_KEY = 'businessKey';
 
 export function* conflictsOfKeys(before: PackageModel, after: PackageModel): Steps<readonly Conflict[]> {
-  const conflicts: Conflict[] = [];
+  const conflicts = [ofLabels(before, after)];
   const startsOf = (process?: ProcessDefinition): readonly Receiver[] =>
     process === undefined ? [] : receiversOf(process).filter(({ isStart }) => isStart);
   for (const { routes } of incomingChannels(before, after))
@@ -110,6 +110,16 @@ export function oneSidedKeys(
       const known = new Set(lookupsOf(before, old, name));
       return lookupsOf(after, next, name).some((lookup) => known.has(lookup));
     });
+}
+
+/** Only lint can see this change, because an engine compares the versions of one module. */
+function ofLabels({ identity: old }: PackageModel, { identity: next }: PackageModel): Conflict {
+  const mismatches = differences(
+    (['tenant', 'module'] as const).map(
+      (label) => old[label] !== next[label] && `the label "${label}" is now ${quoteText(next[label])}`,
+    ),
+  );
+  return { kind: 'module', name: old.module, processId: null, isOfSenders: true, mismatches, place: {} };
 }
 
 function ofReceiver(old: Receiver, successors: readonly Receiver[]): readonly Conflict[] {

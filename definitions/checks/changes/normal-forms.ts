@@ -2,11 +2,21 @@
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { sha256 } from '../../../base/sha256.ts';
 import type { CompiledExpression } from '../../feel.ts';
+import { childExpressions, type Expression } from '../../feel/ast.ts';
 import type { AliasDefinition, ProcessDefinition } from '../../model/model.ts';
-import { readsIn } from '../../model/variables/accesses.ts';
+import { overlap, readsIn } from '../../model/variables/accesses.ts';
 import { normalForm, type Rename } from '../../model/variables/normal-form.ts';
 import { readsAndWrites } from '../../model/variables/reads-and-writes.ts';
 import { receiversOf, type Receiver } from './receivers.ts';
+
+type Path = readonly string[];
+
+/** Drops the comments of an XML file, and the white space between its tags. */
+export function formOfXml(text: string): string {
+  return text
+    .replaceAll('\r\n', '\n')
+    .replace(/(<!\[CDATA\[.*?\]\]>|<\?.*?\?>)|<!--.*?-->|(?<=>)\s+(?=<|$)/gs, '$1');
+}
 
 /** Lists the names of the settings that differ. */
 export function changedSettings<Owner>(
@@ -29,43 +39,89 @@ export function messageNamesOf({ process, source }: Receiver, alias?: AliasDefin
 }
 
 /** Returns the form of the value that an instance registers, with the expressions that set the variables which it reads. */
-export function formOfKey({ process, source }: Receiver, expression: CompiledExpression): string {
+export function formOfKey(
+  { process, node, source, isStart }: Receiver,
+  expression: CompiledExpression,
+): string {
   const { roles } = variablesOf(process);
   const rename: Rename = (name) =>
     roles.get(name) ?? (name === 'payload' ? roles.get(source?.variable ?? '') : null) ?? name;
-  return normalForm(expression, rename) + formOfReads(process, [expression], 0);
+  // No step has run when a start computes its keys.
+  const isFirst = isStart && !readsAndWrites(node).writes.some(({ origin }) => origin.kind === 'mapping');
+  const reads = isFirst ? [] : readsIn(expression);
+  return normalForm(expression, rename) + reads.map(({ path }) => formOfVariable(process, ...path)).join('');
 }
 
-/** Returns a hash of the expressions that set a variable, or an empty string if there are none. */
-export function formOfVariable(process: ProcessDefinition, path: string, depth = 0): string {
+/** Returns a hash of all expressions from which a variable or its field is computed, or an empty string if there are none. */
+export function formOfVariable(process: ProcessDefinition, ...path: Path): string {
   const { roles, setters, forms } = variablesOf(process);
-  const expressions = setters.get(path);
-  if (expressions === undefined || depth === MAX_DEPTH) return '';
-  return getOrAdd(forms, `${depth} ${path}`, () => {
-    const own = normalForm(expressions, (name) => roles.get(name) ?? name);
-    return sha256(own + formOfReads(process, expressions, depth + 1)).toString('base64url');
+  const rename: Rename = (name) => roles.get(name) ?? name;
+  const hashOf = (found: readonly Setter[]): string => {
+    const texts = found.map(({ path: [name = '', ...fields], expression }) =>
+      normalForm([rename(name), fields, expression], rename),
+    );
+    return texts.length === 0 ? '' : sha256(texts.toSorted().join()).toString('base64url');
+  };
+  return getOrAdd(forms, path.join('.'), () => {
+    const found = settersBehind(setters, path);
+    return found === null ? getOrAdd(forms, null, () => hashOf([...setters.values()].flat())) : hashOf(found);
   });
 }
 
-function formOfReads(
-  process: ProcessDefinition,
-  expressions: readonly CompiledExpression[],
-  depth: number,
-): string {
-  return readsIn(expressions)
-    .map(({ path }) => formOfVariable(process, path.join('.'), depth))
-    .join('');
+/** Returns null if there are too many to follow. */
+function settersBehind(setters: Variables['setters'], first: Path): readonly Setter[] | null {
+  const found: Setter[] = [];
+  const paths = new Map([[first.join('.'), first]]);
+  for (const path of paths.values())
+    for (const setter of setters.get(path[0]) ?? []) {
+      if (!overlap(setter.path, path) || putsOtherField(setter, path)) continue;
+      if (found.length === MAX_SETTERS) return null;
+      const expression = fieldOf(setter.expression, path.slice(setter.path.length));
+      found.push({ ...setter, expression });
+      for (const read of readsIn(expression)) paths.set(read.path.join('.'), read.path);
+    }
+  return found;
+}
+
+/** Setting `order` to `context put(order, "state", 1)` leaves `order.id` as it is. */
+function putsOtherField({ path, expression: { tree } }: Setter, [variable, field]: Path): boolean {
+  if (tree.kind !== 'invocation' || path.length > 1 || field === undefined) return false;
+  const [callee, context, key] = childExpressions(tree);
+  const [calleeName, contextName] = [callee, context].map((each) => each?.kind === 'name' && each.name);
+  return (
+    calleeName === 'context put' && contextName === variable && key?.kind === 'string' && key.value !== field
+  );
+}
+
+/** Narrows `{id: a, total: b}` to `a` for the field `id`, unless that entry reads another one. */
+function fieldOf(expression: CompiledExpression, [field, ...rest]: Path): CompiledExpression {
+  const entries = expression.tree.kind === 'context' ? expression.tree.entries : [];
+  const entry = entries.findLast(({ key }) => key.name === field);
+  if (entry === undefined) return expression;
+  const names = new Set(namesIn(entry.value));
+  if (entries.some((each) => each !== entry && names.has(each.key.name))) return expression;
+  return fieldOf({ ...expression, tree: entry.value, names: [...names] }, rest);
+}
+
+function namesIn(tree: Expression): readonly string[] {
+  return tree.kind === 'name' ? [tree.name] : childExpressions(tree).flatMap(namesIn);
+}
+
+interface Setter {
+  readonly path: Path;
+  readonly expression: CompiledExpression;
 }
 
 interface Variables {
   /** A variable that receives a message is known by that message, whatever its name. */
   readonly roles: Map<string, string>;
-  readonly setters: Map<string, CompiledExpression[]>;
-  readonly forms: Map<string, string>;
+  readonly setters: Map<string | undefined, Setter[]>;
+  /** The form of all setters together is kept under null. */
+  readonly forms: Map<string | null, string>;
 }
 
-/** A key is followed through this many variables, which also ends a cycle. The number is a guess. */
-const MAX_DEPTH = 8;
+/** A key that depends on more expressions is taken to depend on all that set a variable. The number is a guess. */
+const MAX_SETTERS = 32;
 const START = '(start)';
 const variables = new WeakMap<ProcessDefinition, Variables>();
 
@@ -77,7 +133,7 @@ function variablesOf(process: ProcessDefinition): Variables {
         roles.set(source.variable, isStart ? START : `(message on ${source.channel})`);
     for (const { path, origin } of [...process.nodes.values()].flatMap((node) => readsAndWrites(node).writes))
       if (origin.kind === 'mapping' || origin.kind === 'script')
-        getOrAdd(setters, path.join('.'), () => []).push(origin.expression);
+        getOrAdd(setters, path[0], () => []).push({ path, expression: origin.expression });
     return { roles, setters, forms };
   });
 }

@@ -22,7 +22,10 @@ export class ReceivedValue {
   readonly #certainPaths: Path[] = [];
 
   /** @param isSource tells whether a write stores the value */
-  constructor({ processes, files }: PackageModel, isSource: (origin: Origin) => boolean) {
+  constructor(
+    { processes, files }: Pick<PackageModel, 'processes' | 'files'>,
+    isSource: (origin: Origin) => boolean,
+  ) {
     for (const process of processes.values()) this.#addProcess(process, isSource);
     for (const { content } of files.filter(({ path }) => /^(?:rules|templates)\//.test(path)))
       for (const [word] of new TextDecoder().decode(content).matchAll(/[\p{L}\p{N}_]+/gu))
@@ -39,6 +42,11 @@ export class ReceivedValue {
   isUsed(path: Path): boolean {
     const fields = path.filter((key) => key !== ANY_KEY);
     return this.isRead(path) || this.#paths.some((read) => overlap(read, fields));
+  }
+
+  /** Names a field that is certainly read from this value, and not from the other. */
+  fieldBeyond(other: ReceivedValue): string | undefined {
+    return this.#certainPaths.find((path) => path.length > 0 && !other.isRead(path))?.join('.');
   }
 
   /** Returns a schema that has each field which is certainly read as an optional one. */

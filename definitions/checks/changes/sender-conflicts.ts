@@ -14,7 +14,8 @@ import { ChannelSteps } from './channel-steps.ts';
 import { mismatch, SchemaComparison, type Mismatch } from './compare-schemas.ts';
 import { differences, type Conflict, type ConflictKind } from './conflict.ts';
 import { oneSidedKeys, successorsOf } from './key-conflicts.ts';
-import { messageNamesOf } from './normal-forms.ts';
+import { formOfXml, messageNamesOf } from './normal-forms.ts';
+import { ReceivedValue } from './received-values.ts';
 import { incomingChannels, sampleTypeOf, type Receiver, type Route } from './receivers.ts';
 
 export function* conflictsOfSenders(before: PackageModel, after: PackageModel): Steps<readonly Conflict[]> {
@@ -61,6 +62,7 @@ export function* conflictsOfSenders(before: PackageModel, after: PackageModel): 
         startKeyChanges(route, (path) => mayLack(comparison, schema, path)),
       );
       add('sender', oneSidedChanges(before, after, route));
+      if (old.schemaName === null && next.schemaName === null) add('sender', renamedWithoutSchema(route));
       const coveredBy = route.old[0]?.isStart ? [] : (['message', 'refused-message'] as const);
       add('sender', refusalsOf(comparison, schema, newSchema, { withRenamed: true }), coveredBy);
       if (hasOtherXsd) add('sender', [mismatch('unknown', 'has an XSD that has changed')], coveredBy);
@@ -110,6 +112,27 @@ function receiverChanges(old: ChannelDefinition, next: ChannelDefinition, route:
       );
     }),
   ]);
+}
+
+/** Without a schema, only the flows show what a start message must have. A field that is only added may be optional. */
+function renamedWithoutSchema(route: Route): readonly Mismatch[] {
+  const [old, next] = [startOf(route.old), startOf(route.next)].map((start) => start && messageOf(start));
+  if (old === undefined || next === undefined) return [];
+  const [lost, gained] = [old.fieldBeyond(next), next.fieldBeyond(old)];
+  if (lost === undefined || gained === undefined) return [];
+  return [
+    mismatch(
+      'unknown',
+      `has no schema, and the flow now reads ${quoteText(gained)} and no longer ${quoteText(lost)}`,
+    ),
+  ];
+}
+
+function messageOf({ process, source }: Receiver): ReceivedValue {
+  return new ReceivedValue(
+    { processes: new Map([[process.id, process]]), files: [] },
+    (origin) => origin.kind === 'message' && origin.source === source,
+  );
 }
 
 function hasReply({ process, isStart }: Receiver): boolean {
@@ -211,7 +234,10 @@ function ruleChanges(before: PackageModel, after: PackageModel, { old, next }: R
     );
     return files
       .filter(({ path }) => paths.has(path))
-      .map(({ content }) => new TextDecoder().decode(content));
+      .map(({ path, content }) => {
+        const text = new TextDecoder().decode(content);
+        return path.endsWith('.dmn') ? formOfXml(text) : text;
+      });
   };
   const takesInvalid = ({ source }: Receiver): boolean => source?.rules?.mode === 'route';
   if (next.every(takesInvalid)) return [];
@@ -227,7 +253,6 @@ function dedupChanges(old: ChannelDefinition, next: ChannelDefinition, route: Ro
   return differences([
     was.form !== is.form && `its dedup-key was ${was.words}, and is now ${is.words}`,
     old.name !== next.name && `it is now named ${quoteText(next.name)}, and each name has its own dedup keys`,
-
     broker?.source === newBroker?.source &&
       broker?.consumer !== newBroker?.consumer &&
       'its consumer or group.id has changed, so the broker may deliver old messages again',

@@ -26,7 +26,7 @@ export interface VersionConflict extends Conflict {
 
 interface Wording {
   readonly code: string;
-  readonly subject: 'Channel' | 'Process';
+  readonly subject: 'Channel' | 'Process' | 'Module';
   readonly harm: (versions: string) => string;
   /** This names the value to which the paths of the mismatches refer. */
   readonly value: string;
@@ -56,6 +56,11 @@ const ofProcess = {
 } as const;
 const ofIdentity = { code: 'SUTRA.CHANGE.IDENTITY_CHANGED', subject: 'Channel', value: 'the key' } as const;
 const ofSender = { code: 'SUTRA.CHANGE.SENDER_BROKEN', subject: 'Channel', value: 'the message' } as const;
+const ofRequest = {
+  code: 'SUTRA.CHANGE.OLD_REQUEST_KEPT',
+  subject: 'Channel',
+  value: 'the request',
+} as const;
 const ofStart = {
   ...ofSender,
   subject: 'Process',
@@ -114,7 +119,14 @@ const WORDINGS: Readonly<Record<ConflictKind, Wording>> = {
     harm: (versions) =>
       `the instances of ${versions} keep their old keys, so a message or a search may miss them, or the same work may start twice`,
     remedy: () =>
-      'Keep the keys as they were until those instances have ended; you can add a key that is not unique after them',
+      'Keep the old keys until those instances have ended. A new key can be listed after the old ones, without "unique"',
+  },
+  module: {
+    ...ofIdentity,
+    subject: 'Module',
+    harm: (versions) =>
+      `this package does not replace ${versions} or share its keys, so the same work may start twice`,
+    remedy: () => 'Keep the labels, or first undeploy the old package and let its work end',
   },
   dedup: {
     ...ofIdentity,
@@ -138,12 +150,12 @@ const WORDINGS: Readonly<Record<ConflictKind, Wording>> = {
     ...ofSender,
     harm: (versions) => `a sender that works with ${versions} may fail as soon as this version is deployed`,
     remedy: () =>
-      'Change the senders first, or keep this as it was and add another channel for the new messages',
+      'Check that every sender fits the change, or keep this as it was and add another channel for the new messages',
   },
   address: {
     ...ofSender,
     harm: (versions) =>
-      `its old address stops working when ${versions} and all earlier ones with that address have retired, seconds after their last work ends, or after this deployment if they have none`,
+      `its old address stops working when ${versions} and all earlier ones with that address have retired (seconds after their last work ends, or after this deployment if they have none)`,
     remedy: () =>
       'Keep the old address until every sender has moved, and add another channel for the new one',
   },
@@ -158,13 +170,16 @@ const WORDINGS: Readonly<Record<ConflictKind, Wording>> = {
   schedule: {
     ...ofSender,
     value: 'the stored input',
-    harm: () => 'schedules may add no more jobs that a worker takes',
+    harm: () => 'its scheduled jobs may no longer run',
     remedy: () => 'Set each schedule again so that it fits, delete it, or keep the channel as it was',
   },
+  repeat: {
+    ...ofRequest,
+    harm: (versions) => `${versions} can still repeat a request that may have had its effect`,
+    remedy: () => 'Migrate the instances, and pause the service until then if no request may be repeated',
+  },
   connector: {
-    code: 'SUTRA.CHANGE.OLD_REQUEST_KEPT',
-    subject: 'Channel',
-    value: 'the request',
+    ...ofRequest,
     harm: (versions) => `${versions} will still send the old request to the old address`,
     remedy: () =>
       'Keep the old address and its credentials working until that work has ended. A migration changes only the requests that are not yet stored',

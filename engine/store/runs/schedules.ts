@@ -238,14 +238,11 @@ ORDER BY name
 LIMIT $4::integer`,
 };
 
-type ScheduleRow = StoredSchedule & { readonly id: string };
-
+/** The inputs are still encrypted, so that a damaged one does not hide the others. */
 export const readSchedulesAfter = returningRows<
-  ScheduleRow,
+  StoredSchedule & { readonly id: string },
   [tenant: string, module: string, name: string, limit: number]
->(READ_SCHEDULES_AFTER, {
-  open: opening<ScheduleRow>((row) => row.tenant, ['input']),
-});
+>(READ_SCHEDULES_AFTER);
 
 /** Uses the primary key and `external_task_instance`. */
 export const LOCK_SCHEDULE: Statement = {

@@ -1,8 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { prepareXsd } from '../../../../definitions/data/xsd/libxml.ts';
 import { compilePackage } from '../../../../definitions/package/package.ts';
 import { changeFindings, conflictFindings } from '../../../../definitions/package/report/changes.ts';
 import { booking, filesOf, invoicing, number, object, pause, string } from './versions.ts';
+
+await prepareXsd([{ path: 'schemas/xml-invoice/invoice.xsd' }]);
 
 function modelOf(version) {
   const files = Object.entries(filesOf(version)).map(([path, text]) => ({
@@ -204,6 +207,31 @@ const computed = (ref) => ({
   before: [{ set: { ref } }],
   wait: { alias: { ref: { expression: '=ref', message: '=payment.reference' } } },
 });
+const ordered = (order, ...earlier) => ({
+  ...validated({ no: string }),
+  before: [...earlier, { set: { order } }],
+  wait: { alias: { ref: { expression: '=order.id', message: '=payment.reference' } } },
+});
+const chained = (length, v0) =>
+  ordered(
+    `={id: v${length}}`,
+    { set: { v0 } },
+    ...Array.from({ length }, (_, index) => ({ set: { [`v${index + 1}`]: `=v${index}` } })),
+  );
+const amended = (field) => ({
+  ...ordered('=invoice'),
+  before: [
+    { set: { order: '=invoice' } },
+    { id: 'amend', set: { order: `=context put(order, "${field}", 1)` } },
+  ],
+});
+const totalled = (total) => ({ before: [{ set: { total } }] });
+const withXsd = (type, gap = '') => ({
+  invoices: { codec: 'urn:xml-invoice' },
+  files: {
+    'schemas/xml-invoice/invoice.xsd': `<schema xmlns="http://www.w3.org/2001/XMLSchema" targetNamespace="urn:i" elementFormDefault="qualified">${gap}<element name="a" type="${type}"/></schema>`,
+  },
+});
 const connector = (more) => ({
   channels: [{ name: 'book', transport: 'http', bind: 'https://bank.example', ...more }],
   steps: amount.steps,
@@ -232,6 +260,31 @@ const invoiceChanges = {
     computed('=invoice.no'),
     /"ref" reads a variable/,
   ],
+  'a key in an object that is set in another way': [
+    ordered('={id: invoice.id}'),
+    ordered('={id: invoice.no}'),
+    /"ref" reads a variable/,
+  ],
+  'another field beside a key': [ordered('={id: invoice.id}'), ordered('={n: 1, id: invoice.id}'), null],
+  'another field that a key reads': [ordered('={n: 1, id: n}'), ordered('={n: 2, id: n}'), /"ref" reads/],
+  'a field that is put beside a key': [ordered('=invoice'), amended('state'), null],
+  'a field that is put over a key': [ordered('=invoice'), amended('id'), /"ref" reads/],
+  'another tenant': [{}, { tenant: 'u' }, /Module "m".*"tenant" is now "u"/],
+  'a change 10 steps before a key': [chained(10, 1), chained(10, 2), /"ref" reads/],
+  'a change 40 steps before a key': [chained(40, 1), chained(40, 2), /"ref" reads/],
+  'a step that adds to the start message': [
+    {},
+    { before: [{ set: { invoice: '=context put(invoice, "seen", true)' } }] },
+    null,
+  ],
+  'another field of a start without a schema': [
+    totalled('=invoice.amount'),
+    totalled('=invoice.cents'),
+    /NOT_COMPARABLE.*reads "cents" and no longer "amount"/,
+  ],
+  'a further field of a start without a schema': [{}, totalled('=invoice.cents'), null],
+  'a comment in an XSD': [withXsd('string'), withXsd('string', '\r\n  <!-- An invoice -->\r\n'), null],
+  'another type in an XSD': [withXsd('string'), withXsd('int'), /XSD that has changed/],
   'a key that is no longer unique': [
     {},
     { alias: { unique: false } },
@@ -342,6 +395,28 @@ const invoiceChanges = {
     connector(),
     connector({ request: { method: 'PUT' } }),
     /OLD_REQUEST_KEPT.*: its request.method has changed\./,
+  ],
+  'another order of headers and parameters': [
+    connector({ request: { headers: { a: 'x', b: '=payload.amount' }, query: { a: 'x', b: 'y' } } }),
+    connector({ request: { query: { b: 'y', a: 'x' }, headers: { b: '=payload.amount', a: 'x' } } }),
+    null,
+  ],
+  'a request that is now sent once': [connector(), connector({ effect: 'once' }), /still repeat.*once/],
+  'a first key-lifetime': [connector(), connector({ 'key-lifetime': 'P2D' }), /shorter key-lifetime/],
+  'a key-lifetime above the default': [
+    { ...connector(), edition: 6 },
+    connector({ 'key-lifetime': 'P2D' }),
+    null,
+  ],
+  'a request that may now be repeated': [
+    connector({ effect: 'once' }),
+    connector({ 'key-lifetime': 'PT1H' }),
+    null,
+  ],
+  'a task that is now done once': [
+    { ...amount, channels: undefined },
+    { ...amount, channels: undefined, task: { effect: 'once' } },
+    /still repeat a task/,
   ],
   'another timeout of a request': [connector(), connector({ timeout: 'PT9S' }), null],
   'another concurrency key': [

@@ -115,6 +115,11 @@ const changes = {
     { input: object({ 'note?': string, 'details?': noted }) },
     null,
   ],
+  'moving a field of an answer that no step reads': [
+    { answer: noted, steps: [{ call: 'book', input: { n: 1 }, output: 'got' }] },
+    { answer: nested },
+    null,
+  ],
   'moving a field of an answer that is passed on': [
     {
       answer: noted,

@@ -1,4 +1,4 @@
-/** Small packages whose versions differ in one thing. JSON is YAML, so every file is written as JSON. */
+/** Small packages whose versions differ in one thing. JSON is YAML, so every file but a string is written as JSON. */
 export const [number, string] = [{ type: 'number' }, { type: 'string' }];
 
 /** A name that ends in `?` is optional. */
@@ -47,7 +47,7 @@ export function filesOf({
   };
   return Object.fromEntries(
     Object.entries(files).flatMap(([path, data]) =>
-      data === undefined ? [] : [[path, JSON.stringify(data, null, 1)]],
+      data === undefined ? [] : [[path, typeof data === 'string' ? data : JSON.stringify(data, null, 1)]],
     ),
   );
 }

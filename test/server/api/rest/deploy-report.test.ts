@@ -204,6 +204,10 @@ for (const target of testDatabases()) {
         past: [[skipped, pause], false],
         returned: [[{ flow: 'returned-part' }, pause], false, [skipped]],
         looping: [[{ 'for-each': 'n', in: '=[1, 2]', 'one-by-one': true, steps: [skipped, pause] }], true],
+        parted: [[{ 'for-each': 'n', in: '=for n in 1..200 return n', steps: [pause] }, call], true],
+        branched: [[{ parallel: [[pause], [{ ...pause, id: 'other' }, call]] }], true],
+        late: [[{ try: [pause], 'on-timeout': { after: 'PT1H', steps: [call] } }], true],
+        failed: [[{ parallel: [[pause], [{ wait: { timer: { at: '=missing' } }, id: 'bad' }, call]] }], true],
         undoing: [[undoable, pause], true],
         owing: [[{ flow: 'owing-part' }, pause], true, [undoable]],
       };
@@ -216,14 +220,15 @@ for (const target of testDatabases()) {
     });
 
     it('names an old address that only an unsent message still has, without showing it', async () => {
-      const version = (token) => ({
+      const version = (token, effect) => ({
         module: 'hooks',
-        channels: [{ name: 'hook', transport: 'http', bind: `${engine.url}/${token}` }],
+        channels: [{ name: 'hook', transport: 'http', bind: `${engine.url}/${token}`, effect }],
         steps: [{ send: 'hook', body: '={}' }],
       });
       await deploy(version('token-1'));
       assert.equal(await dryRun(version('token-2')), '');
       await start('hooks');
+      assert.match(await dryRun(version('token-1', 'once')), /1 unsent message\) can still repeat/);
       assert.match(
         await dryRun(version('token-2')),
         /^(?!.*token).*1 unsent message\).*its bind has changed/,
@@ -253,8 +258,14 @@ for (const target of testDatabases()) {
       assert.equal(await dryRun(version(closed, { tenant: 'another' })), '');
       assert.match(
         await dryRun(version(undefined, { task: { 'fairness-key': '=payload.shop' } })),
-        /no fairness key.*22 more/,
+        /^(?!.*hidden).*no fairness key.*22 more/,
       );
+      await database.run(
+        { name: 'damage', text: `UPDATE schedule SET input = '{' WHERE name = 'fits-0'` },
+        [],
+      );
+      assert.match(await dryRun(version(closed)), /"fits-0" cannot be read; the schedule "last"/);
+      assert.equal((await send(version(object({}), { version: '2' }), '?strict=true')).status, 201);
     });
 
     it('names a start timer whose past date would fire again', async () => {
