@@ -100,7 +100,7 @@ JOIN held AS k ON k.instance_id = i.id
 UNION ALL
 SELECT instance_id, tenant, deployment_id, process_id, NULL, NULL, NULL, data
 FROM instance_subject
-WHERE instance_id = ANY ($1::uuid[]) AND process_id IS NOT NULL`,
+WHERE instance_id = ANY ($1::uuid[]) AND process_id IS NOT NULL AND family_id IS NULL`,
 };
 
 export const readInstanceKeys = returningRows<InstanceKeyRow, [ids: readonly string[]]>(READ_INSTANCE_KEYS);
