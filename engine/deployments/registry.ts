@@ -381,16 +381,17 @@ export class DeploymentRegistry implements Service {
     await (rows[0] === undefined ? null : this.services.polled(rows[0].servicesHash, askedAt));
     const signature = JSON.stringify([
       this.#broken.size,
-      rows.map((row) => [row.id, row.state, row.deployedAt, row.hasFormerSecrets]),
+      rows.map((row) => [row.id, row.state, row.deployedAt]),
     ]);
     if (signature === this.#signature) return;
     this.#noticeRetired(new Set(rows.map((row) => row.id)));
+    // A mark matters only once the version that the secrets came from has retired, which changes the signature.
     this.#formerSecretIds = new Set(await listFormerSecrets(this.#options.database));
     const loaded: LiveDeployment[] = [];
     const publishedAt = new Map(this.#live.map(({ id, deployedAt }) => [id, deployedAt.getTime()]));
     for (const row of rows) {
       const model = await this.#modelToServe(row, publishedAt.get(row.id) === row.deployedAt.getTime());
-      if (model !== null) loaded.push({ model, ...row });
+      if (model !== null) loaded.push({ model, hasFormerSecrets: this.hasFormerSecrets(row.id), ...row });
     }
     const newer = await Promise.all(
       rows

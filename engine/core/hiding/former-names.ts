@@ -2,16 +2,19 @@
  * A migration may take an instance to a version that has renamed or dropped a sensitive variable. The snapshot then lists the old
  * name, and all hiding treats the process as if it still declared it. Names hide what values cannot, such as a code of three digits.
  *
- * - A name is listed only while the instance has data under it. The new version can take it back with `sensitive: false`.
+ * - A name is listed only while the instance has data under it or its source. The new version can take it back with `sensitive: false`.
  * - A name leaves the list when its variable gets an unrelated value, because the new version may use it for ordinary data.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
 import { isContext, type Value } from '../../../definitions/data/values/value.ts';
+import { hasBehaviour } from '../../../definitions/edition.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
-import { derivationsAt } from '../../../definitions/package/derivations.ts';
+import { callsOf } from '../../../definitions/package/calls.ts';
+import { ANYTHING, derivationsAt } from '../../../definitions/package/derivations.ts';
 import {
   declaredSensitiveNames,
+  namesComputedFrom,
   openNamesOf,
   withSensitiveNames,
 } from '../../../definitions/package/sensitive-names.ts';
@@ -65,6 +68,42 @@ export function lostNames(
   return [...new Set(declaredSensitiveNames([from]))]
     .filter((name) => held.has(name) && !settled.includes(name))
     .map((name) => ({ processId: to.id, name, isComputed: !declared.includes(name) }));
+}
+
+/**
+ * Adds the names that the root's former names reach through calls, since `withFormerNames` sees only one process.
+ * @param find looks up a process of the root's package
+ */
+export function withNamesInCalls(
+  variables: readonly FormerName[],
+  root: ProcessDefinition,
+  find: (processId: string) => ProcessDefinition | null | undefined,
+): readonly FormerName[] {
+  const sources = variables.filter(({ processId }) => processId === root.id).map(({ name }) => name);
+  if (sources.length === 0 || !hasBehaviour(root, 'computed-values-hidden')) return variables;
+  const processes = new Map([[root.id, root]]);
+  // A map's iterator also visits the processes that are added meanwhile.
+  for (const process of processes.values()) {
+    for (const { kind, id } of callsOf(process)) {
+      const called = kind === 'process' && id !== null && find(id);
+      if (called) processes.set(called.id, called);
+    }
+  }
+  if (processes.size === 1) return variables;
+  // A name with a colon stands for a channel or a store.
+  const reached = [...namesComputedFrom(sources, processes)].filter(
+    (name) => name !== ANYTHING && !name.includes(':'),
+  );
+  const added = [...processes.values()].flatMap((process) => {
+    const settled = [
+      ...declaredSensitiveNames([withFormerNames(process, { variables })]),
+      ...openNamesOf(process),
+    ];
+    return reached
+      .filter((name) => !settled.includes(name))
+      .map((name) => ({ processId: process.id, name, isComputed: true }));
+  });
+  return [...variables, ...added];
 }
 
 /** Collects the keys that have a value, at any depth. A whole snapshot is passed, so that no place for data is forgotten. */

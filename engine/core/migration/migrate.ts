@@ -84,6 +84,7 @@ export function migrate(
   const snapshot = withFormerSecrets(
     step,
     pairs,
+    root.to.process,
     migratedSnapshot(step, completed, pairs, deploymentId, events),
   );
   const next = new Step(root.to.process, contextIn(step.context, deploymentId), snapshot);

@@ -1,5 +1,6 @@
 /** Keeps an instance's sensitive values hidden where the new model would show them (hiding/former-names.ts). */
-import { keysIn, lostNames, withFormerNames } from '../hiding/former-names.ts';
+import type { ProcessDefinition } from '../../../definitions/model/model.ts';
+import { keysIn, lostNames, withFormerNames, withNamesInCalls } from '../hiding/former-names.ts';
 import { withinLimit } from '../hiding/quoted-values.ts';
 import { MAX_SEARCHED, SensitiveValues } from '../hiding/sensitive-values.ts';
 import { ordinaryDataIn } from '../hiding/turn-hiding.ts';
@@ -7,7 +8,12 @@ import type { FormerName, NamedValue, Snapshot } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { endedFlowsOf, type ProcessPairs } from './processes.ts';
 
-export function withFormerSecrets(step: Step, pairs: ProcessPairs, migrated: Snapshot): Snapshot {
+export function withFormerSecrets(
+  step: Step,
+  pairs: ProcessPairs,
+  root: ProcessDefinition,
+  migrated: Snapshot,
+): Snapshot {
   const { formerNames: earlier, ...snapshot } = migrated;
   const used = new Set([
     ...[...step.scopes.values()].flatMap((scope) => pairs.of(scope) ?? []),
@@ -20,7 +26,8 @@ export function withFormerSecrets(step: Step, pairs: ProcessPairs, migrated: Sna
   if (earlier === undefined && versions.every(({ from }) => from.sensitiveNames === undefined))
     return migrated;
   const held = keysIn(snapshot);
-  const variables = versions.flatMap(({ from, to }) => lostNames(from, to, held));
+  const lost = versions.flatMap(({ from, to }) => lostNames(from, to, held));
+  const variables = withNamesInCalls(lost, root, (id) => step.context.calls?.get(pairs.deploymentId, id));
   const names = new Set([
     ...(earlier?.requests?.names ?? []),
     ...versions.flatMap(({ from, to }) =>

@@ -3,7 +3,7 @@ import { EngineError } from '../../../base/engine-error.ts';
 import type { Context } from '../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { summariseHistories, type ReadHistory } from '../../commit/read/histories.ts';
-import { keysIn, lostNames, withFormerNames } from '../../core/hiding/former-names.ts';
+import { keysIn, lostNames, withFormerNames, withNamesInCalls } from '../../core/hiding/former-names.ts';
 import { emptySummary, type HistorySummary } from '../../core/migration/history-summary.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import { readErasureKeys, type ErasureKey } from '../../store/instances/reruns.ts';
@@ -60,15 +60,28 @@ export function hasEvent(
   );
 }
 
-/** The copy hides what the original hid, as a migrated instance does (core/hiding/former-names.ts). */
+/**
+ * The copy hides what the original hid, as a migrated instance does (core/hiding/former-names.ts). But replicas look for secrets
+ * only where a model has some. A mark on the deployment would not do, because a replica may hear of it after the copy has started.
+ * @throws EngineError SUTRA.RERUN.SENSITIVE_UNDECLARED
+ */
 export function secretsFor(
   { process, snapshot, variables }: Original,
   active: ProcessDefinition,
+  processes: ReadonlyMap<string, ProcessDefinition>,
 ): Pick<Snapshot, 'formerNames' | 'quotedValues'> {
   const { formerNames, quotedValues } = snapshot;
   const lost = lostNames(withFormerNames(process, formerNames), active, keysIn(variables));
+  const names = new Set([...lost.map(({ name }) => name), ...(quotedValues ?? []).map(([, name]) => name)]);
+  if (names.size > 0 && active.sensitiveNames === undefined)
+    throw new EngineError(
+      'SUTRA.RERUN.SENSITIVE_UNDECLARED',
+      `the original hides values of ${[...names].join(', ')}, which the active version could show; declare each with sensitive: true in ${active.id}, and deploy that`,
+    );
   return {
-    ...(lost.length > 0 && { formerNames: { variables: lost } }),
+    ...(lost.length > 0 && {
+      formerNames: { variables: withNamesInCalls(lost, active, (id) => processes.get(id)) },
+    }),
     ...(quotedValues && { quotedValues }),
   };
 }

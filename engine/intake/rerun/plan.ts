@@ -152,7 +152,7 @@ function targetOf(
       ...startOf(null, { variables, position: { elementIds } }),
       ...(start && { skippedStart: { nodeId: start.nodeId, trigger: start.trigger, payload } }),
       ...(skipsOverlap && { startKey: { name: TIMER_ALIAS, value: process.id } }),
-      secrets: secretsFor(original, process),
+      secrets: secretsFor(original, process, model.processes),
     },
   );
   // A rerun that is repeated after a restore then sends the same keys (caused-starts.ts).

@@ -5,15 +5,11 @@
  * R2 A repeated request is answered from that row before anything else is checked, so no deployment changes its answer.
  * R3 A dry run makes the same checks as the start.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { EngineError } from '../../../base/engine-error.ts';
 import { effectText, FINAL_VARIABLES, type RerunEffect } from '../../../base/operate/rerun-words.ts';
-import { DEPLOYMENTS_CHANGED } from '../../deployments/deployer.ts';
 import type { DeploymentRegistry } from '../../deployments/registry.ts';
-import { summaryOf } from '../../deployments/version-summary.ts';
 import type { Database } from '../../store/driver/database.ts';
 import { withFormat } from '../../store/format/format.ts';
-import { markFormerSecrets } from '../../store/instances/migrated-instances.ts';
 import { readInstance, type InstanceRow } from '../../store/queries/instances.ts';
 import { busyError } from '../../turns/turn-answers.ts';
 import { turnFor, type SubmitTurn, type TurnAnswer } from '../../turns/turn.ts';
@@ -25,7 +21,6 @@ import { planRerun, versionIn, type RerunPlan, type RerunRequest } from './plan.
 interface RerunOptions {
   readonly database: Database;
   readonly deployments: DeploymentRegistry;
-  readonly settings: { readonly deployments: { readonly pollIntervalMs: number } };
 }
 
 export interface RerunAnswer {
@@ -40,13 +35,9 @@ export interface RerunAnswer {
   readonly warnings?: readonly string[];
 }
 
-/** A replica that has missed a notification learns at its next poll. A request waits no longer than this for it. */
-const MAX_POLL_WAIT_MS = 5_000;
-
 export class Reruns {
   readonly #submit: SubmitTurn;
   readonly #options: RerunOptions;
-  readonly #announcedIds = new Set<string>();
 
   constructor(submit: SubmitTurn, options: RerunOptions) {
     this.#submit = submit;
@@ -67,7 +58,8 @@ export class Reruns {
     return this.#unlessCopied(id, request, async (row) => {
       const { plan, preview } = await this.#try(row, request);
       const { target, start } = plan;
-      await this.#prepareReplicas(plan);
+      // A replica of release 0.7.0 would erase only one of the two instances.
+      await withFormat(this.#options.database, 8, 'a rerun', () => Promise.resolve());
       const { reason, from: rerunFrom = null } = request;
       const command = { command: 'rerun', reason, rerunOf: id, rerunFrom, startId: start?.nodeId ?? null };
       const item = {
@@ -154,23 +146,6 @@ export class Reruns {
       warnings: [...plan.warnings, ...checkFirstTurn(original, aliases, dry.turn)],
     };
     return { plan, preview };
-  }
-
-  /**
-   * A replica of release 0.7.0 would erase only one of the two instances. And no replica looks for secrets in a deployment that
-   * declares none, so all must have seen its mark before the first copy brings some.
-   */
-  async #prepareReplicas({ target: { deploymentId, stimulus } }: RerunPlan): Promise<void> {
-    const { database, deployments, settings } = this.#options;
-    await withFormat(database, 8, 'a rerun', () => Promise.resolve());
-    if (Object.keys(stimulus.secrets ?? {}).length === 0 || this.#announcedIds.has(deploymentId)) return;
-    await markFormerSecrets(database, [deploymentId]);
-    await database.notify(DEPLOYMENTS_CHANGED, '');
-    await deployments.sync();
-    const model = await deployments.model(deploymentId);
-    if (model === null || summaryOf(model).sensitiveNames.length === 0)
-      await sleep(Math.min(settings.deployments.pollIntervalMs, MAX_POLL_WAIT_MS));
-    this.#announcedIds.add(deploymentId);
   }
 }
 

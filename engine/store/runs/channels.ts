@@ -77,7 +77,6 @@ export interface ServedRow {
   readonly state: 'active' | 'draining';
   readonly deployedAt: Date;
   /** This is null for a package that somebody deployed. */
-  readonly hasFormerSecrets: boolean;
   readonly generatedFor: 'contract' | 'step' | null;
   /** All rows have the same hash. It changes with the settings of any service, so replicas need no separate poll for those. */
   readonly servicesHash: string;
@@ -92,17 +91,17 @@ type RemovalRow = Omit<ServedRow, 'state'> & { readonly state: 'removed' };
 export const LIST_SERVED_DEPLOYMENTS: Statement = {
   name: 'list_served_deployments',
   text: `
-SELECT id, state, "deployedAt", "generatedFor", "hasFormerSecrets", ${SERVICES_HASH} AS "servicesHash"
+SELECT id, state, "deployedAt", "generatedFor", ${SERVICES_HASH} AS "servicesHash"
 FROM (
-  SELECT id, state, deployed_at AS "deployedAt", NULL AS "generatedFor", has_former_secrets AS "hasFormerSecrets"
+  SELECT id, state, deployed_at AS "deployedAt", NULL AS "generatedFor"
   FROM deployment
   WHERE state IN ('active', 'draining')
   UNION ALL
-  SELECT id, 'draining', created_at, CASE WHEN is_contract THEN 'contract' ELSE 'step' END, false
+  SELECT id, 'draining', created_at, CASE WHEN is_contract THEN 'contract' ELSE 'step' END
   FROM run_channel
   WHERE tenant NOT IN (SELECT tenant FROM removed_tenant)
   UNION ALL
-  SELECT concat(operation_id, ' ', (emptied_at IS NOT NULL)::text), 'removed', removed_at, NULL, false
+  SELECT concat(operation_id, ' ', (emptied_at IS NOT NULL)::text), 'removed', removed_at, NULL
   FROM removed_tenant
 ) served
 ORDER BY "deployedAt", id`,

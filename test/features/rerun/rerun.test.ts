@@ -187,23 +187,6 @@ for (const target of anyDatabase())
       ]);
     });
 
-    it('hides what only a retired version hid, and shows the rest', async () => {
-      const { deploy, start, rerun } = shopOn(engine, 'hidden');
-      const card = '4111222233334444';
-      const old = await deploy([NOTE], { variables: 'card: { sensitive: true }' });
-      const id = await start({ card, businessKey: card.slice(0, 2), item: 'teapot' });
-      await deploy([work('book', 'input: { number: =card, item: =item }')]);
-      await eventually(async () => (await engine.get(`/sutra/deployments/${old}`)).body.state === 'retired');
-      const { rerunAs } = await rerun(id);
-      const task = await engine.fetchTask('hidden-work');
-      assert.ok(JSON.stringify(task).includes(card));
-      const viewer = await principalWith(engine, [{ role: 'viewer' }]);
-      for (const path of [`instances/${rerunAs}`, `external-tasks/${task.id}`]) {
-        const text = JSON.stringify((await viewer.get(`/sutra/${path}`)).body);
-        assert.ok(text.includes('teapot') && !text.includes(card), text);
-      }
-    });
-
     it('erases a family from any member or by its person, and nobody else', async () => {
       const { deploy, start, rerun, list } = shopOn(engine, 'erase');
       await deploy([NOTE], { variables: 'customer: { subject-key: true }' });
