@@ -37,7 +37,7 @@ for (const target of postgresqlOnly())
       await family('alone');
       await family('shared', ['ann', 'bob']);
       assert.equal((await eraseAnn('alone', { keepShared: true })).erasedCount, 2);
-      assert.equal((await eraseAnn('shared', { keepShared: true })).keptInstances.length, 2);
+      assert.equal((await eraseAnn('shared', { keepShared: true })).kept.length, 2);
     });
 
     it('reaches the copy in another deployment, also among more matches than one request takes', async () => {
