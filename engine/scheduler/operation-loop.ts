@@ -59,6 +59,10 @@ async function pass({ database, log, heldSince, takeStep }: OperationLoopOptions
   const after = await endOperationStep(database, operation.id, restMs, end);
   if (after?.state === 'done') log.info('operation.done', { operationId: operation.id, ...after });
   if (after?.state === 'paused')
-    log.warn('operation.paused', { operationId: operation.id, cause: end.stopCode, ...after });
+    log.warn('operation.paused', {
+      operationId: operation.id,
+      cause: end.stopCode ?? end.waitCode ?? null,
+      ...after,
+    });
   return restMs;
 }

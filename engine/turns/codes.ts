@@ -39,6 +39,13 @@ export const intakeCodes = {
     meaning: 'The instance already has a copy, which began at another step; nothing was started.',
     remedy: 'Run that copy again once it has ended.',
   },
+  'SUTRA.RERUN.HAS_SENDER': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning:
+      'A signal or a local send started the instance, and the filter may match its sender too. Nothing was started.',
+    remedy: 'If its sender is not run again, name the instance by its id, or add its process to the filter.',
+  },
   'SUTRA.RERUN.IS_COPY': {
     httpStatus: 409,
     retry: 'after-change',

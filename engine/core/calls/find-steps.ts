@@ -1,6 +1,7 @@
 /** Finds the steps that an operator's name means, among an instance's tokens or in the models. */
 import type { Position } from '../../../base/operate/positions.ts';
 import { namesPosition, parseStepName, type StepName } from '../../../base/operate/step-names.ts';
+import type { CallBinding } from '../../../definitions/model/call-binding.ts';
 import type { CallActivity, ProcessDefinition } from '../../../definitions/model/model.ts';
 import { namedCallees } from '../compensation/called-versions.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
@@ -73,22 +74,21 @@ export function findSteps(
   return { positions, isIncomplete };
 }
 
+/** Returns null if an expression chooses the called version. */
+export function fixedBindingOf({ binding }: CallActivity): CallBinding<string> | null {
+  if (typeof binding === 'string') return binding;
+  return typeof binding.value === 'string' ? { ...binding, value: binding.value } : null;
+}
+
 /** Searches the scope's process, and the versions that its calls would run now. */
 export function findStepsFrom(
   { context }: Step,
   { deploymentId, graph }: LiveScope,
   text: string,
 ): FoundSteps {
-  return findSteps(
-    parseStepName(text),
-    [{ deploymentId, process: graph.process }],
-    (id, { binding }, callerId) => {
-      const fixed =
-        typeof binding === 'string'
-          ? binding
-          : typeof binding.value === 'string' && { ...binding, value: binding.value };
-      const found = fixed && context.calls?.resolve(id, fixed, callerId);
-      return found ? [found] : [];
-    },
-  );
+  return findSteps(parseStepName(text), [{ deploymentId, process: graph.process }], (id, call, callerId) => {
+    const fixed = fixedBindingOf(call);
+    const found = fixed && context.calls?.resolve(id, fixed, callerId);
+    return found ? [found] : [];
+  });
 }

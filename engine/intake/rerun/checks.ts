@@ -2,7 +2,13 @@
 import { EngineError } from '../../../base/engine-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { ownProperty } from '../../../definitions/data/values/value.ts';
-import { isActivity, type AliasDefinition, type FlowNode } from '../../../definitions/model/model.ts';
+import {
+  isActivity,
+  startPointsOf,
+  type AliasDefinition,
+  type FlowNode,
+  type ProcessDefinition,
+} from '../../../definitions/model/model.ts';
 import {
   reachedFrom,
   writeGraphOf,
@@ -15,10 +21,13 @@ import { readsOf } from '../../core/migration/missing-variables.ts';
 import { graphOf } from '../../core/state/graph.ts';
 import { printOf, type KeyPrint } from '../../store/erasure/instance-keys.ts';
 import type { DryTurn } from '../../turns/turn-preview.ts';
-import type { Stretch } from './effects.ts';
-import { dataMissing, hasEvent, type Original } from './original.ts';
+import { nodesAhead, type Stretch } from './effects.ts';
+import { dataMissing, firstPosition, hasEvent, stepName, type Original } from './original.ts';
 
-export function checkOutcomes({ history, hasWholeHistory }: Original, isAllowed: boolean): readonly string[] {
+export function checkOutcomes(
+  { history, hasWholeHistory, undeliveredIds, summary }: Original,
+  isAllowed: boolean,
+): readonly string[] {
   const unknownIds = new Set(history.unknownOutcomes.values());
   const doubts = [...unknownIds].map(
     (id) => `the original's call at ${id ?? ''} may or may not have had its effect`,
@@ -36,7 +45,30 @@ export function checkOutcomes({ history, hasWholeHistory }: Original, isAllowed:
     .map(
       ({ elementId }) => `the original got no result of ${elementId}, which may still have had its effect`,
     );
-  return [...doubts, ...unanswered];
+  const undelivered = undeliveredIds.map(
+    (id) => `the original's send at ${id} has not been delivered, and may still be`,
+  );
+  const warnings = [...doubts, ...unanswered, ...undelivered];
+  if (summary.rerunOf !== null)
+    warnings.push(`the original is a copy of ${summary.rerunOf}, whose calls and undo steps are not checked`);
+  return warnings;
+}
+
+/** If both a sender and the instance that it has started are run again, the work of the second is repeated twice. */
+export function checkSender(
+  { model, process, history }: Original,
+  mayMatchSender: boolean,
+): readonly string[] {
+  const event = startPointsOf(process).find(({ nodeId }) => nodeId === history.startId)?.event;
+  const isLocal =
+    event?.kind === 'message' && model.channels.get(event.source.channel)?.transport === 'local';
+  if (!isLocal && event?.kind !== 'signal') return [];
+  const risk = `a ${isLocal ? 'local send' : 'signal'} started the original, so a copy of its sender may start this work again too`;
+  if (!mayMatchSender) return [risk];
+  throw new EngineError(
+    'SUTRA.RERUN.HAS_SENDER',
+    `${risk}; to run it again by itself, give processId (--process) ${process.id}`,
+  );
 }
 
 /** One token cannot pass the join of parallel branches if it begins on one of them. */
@@ -55,48 +87,70 @@ function refuseDeadJoin({ process, ahead, firstIds }: Stretch): void {
   }
 }
 
-/** Checks the steps that the copy cannot reach. */
+/** Parallel branches that race have no join, so the copy can begin on one of them. */
+function checkOtherBranches({ process, ahead }: Stretch, aroundIds: readonly string[]): readonly string[] {
+  return [...process.nodes.values()].flatMap((fork) => {
+    if (fork.kind !== 'parallelGateway' || ahead.has(fork) || !aroundIds.includes(fork.parentId)) return [];
+    const others = fork.outgoing.filter(
+      (flowId) => ![...nodesAhead(process, [flowId])].some(({ id }) => id === aroundIds[0]),
+    );
+    if (others.length === fork.outgoing.length) return [];
+    return others.map(
+      (id) =>
+        `the copy does not run the parallel branch that begins at ${process.flows.get(id)?.targetId ?? id}`,
+    );
+  });
+}
+
+/** Checks the steps that a copy skips by beginning at `from`. */
 export function checkSkipped(original: Original, stretch: Stretch): readonly string[] {
   refuseDeadJoin(stretch);
-  const { process, ahead, firstIds } = stretch;
+  const {
+    process,
+    ahead,
+    firstIds: [from = ''],
+  } = stretch;
   const graph = writeGraphOf(process);
-  const before = reachedFrom(firstPoints(graph, firstIds), 'previous');
-  const warnings: string[] = [];
+  const firstId = process.flows.get(from)?.targetId ?? from;
+  const aroundIds = graph.scopesAround(firstId);
+  const before = reachedFrom([graph.at(firstId).entry], 'previous');
+  const enteredAt = (id: string): number => firstPosition(original, 'entered', process.id, id);
+  const warnings = [...checkOtherBranches(stretch, aroundIds)];
   for (const node of process.nodes.values()) {
-    if (ahead.has(node) || !isActivity(node) || node.isForCompensation) continue;
+    if (aroundIds.includes(node.id) || !isActivity(node) || node.isForCompensation) continue;
+    const isBefore = before.has(graph.at(node.id).exit);
+    // A path back, as for rework, leads to earlier steps too, but the copy may never take it.
+    if (ahead.has(node) && !(isBefore && enteredAt(node.id) < enteredAt(firstId))) continue;
+    const step = stepName(original, process, node.id);
     const isDone = hasEvent(original, 'completed', process.id, node.id);
-    const handlerId = graphOf(process).facts(node.id).compensationHandlerId;
-    if (isDone && isUndone(original, process.id, node, handlerId))
+    const scopes = graph.scopesAround(node.id).flatMap((id) => process.nodes.get(id) ?? []);
+    if (isDone && scopes.some((each) => isUndone(original, process, each)))
       throw new EngineError(
         'SUTRA.RERUN.WORK_UNDONE',
-        `the copy would skip ${node.id}, whose work the original may have undone; begin there or earlier`,
+        `the copy would skip ${step}, whose work the original may have undone; begin there or earlier`,
       );
+    const handlerId = graphOf(process).facts(node.id).compensationHandlerId;
     if (isDone && (handlerId !== null || (node.kind === 'callActivity' && node.leavesUndoSteps)))
-      warnings.push(`the copy skips ${node.id}, and will not run its undo steps if it is compensated`);
-    const isOnPath = before.has(graph.at(node.id).exit) || hasEvent(original, 'entered', process.id, node.id);
+      warnings.push(`the copy skips ${step}, and will not run its undo steps if it is compensated`);
+    const isOnPath = isBefore || hasEvent(original, 'entered', process.id, node.id);
     if (node.kind === 'subProcess' || !isOnPath) continue;
-    if (!isDone) warnings.push(`the copy skips ${node.id}, which the original has not completed either`);
+    if (!isDone) warnings.push(`the copy skips ${step}, which the original has not completed either`);
     else if (node.kind === 'userTask')
-      warnings.push(`the copy skips ${node.id}, so the person's decision for the original holds for it too`);
+      warnings.push(`the copy skips ${step}, so the person's decision for the original holds for it too`);
   }
   return warnings;
 }
 
-function isUndone(
-  original: Original,
-  processId: string,
-  node: FlowNode,
-  newHandlerId: string | null,
-): boolean {
+function isUndone(original: Original, active: ProcessDefinition, node: FlowNode): boolean {
   const { history, process } = original;
   if (history.firstCompensated === 0) return false;
   if (node.kind === 'callActivity' && node.leavesUndoSteps) {
     const trails = (namedCallees(node) ?? []).flatMap((id) => [...(history.trails.get(id)?.values() ?? [])]);
     if (trails.some((trail) => (trail.get('entered')?.at(-1) ?? 0) > history.firstCompensated)) return true;
   }
-  const isOld = processId === process.id && process.nodes.has(node.id);
-  const handlerId = isOld ? graphOf(process).facts(node.id).compensationHandlerId : newHandlerId;
-  return handlerId !== null && hasEvent(original, 'entered', processId, handlerId);
+  const isOld = active.id === process.id && process.nodes.has(node.id);
+  const handlerId = graphOf(isOld ? process : active).facts(node.id).compensationHandlerId;
+  return handlerId !== null && hasEvent(original, 'entered', active.id, handlerId);
 }
 
 function firstPoints(graph: WriteGraph, ids: readonly string[]): readonly Point[] {
@@ -152,7 +206,7 @@ export function checkVariables(
     if (isGone) {
       const remedy =
         skipped && isActivity(skipped.node)
-          ? `begin at ${skipped.node.id}, which sets it`
+          ? `begin at ${stepName(original, process, skipped.node.id)}, which sets it`
           : 'start the work anew';
       throw dataMissing(
         `${readerId} reads ${name}, which is not among the original's final variables; ${remedy}`,

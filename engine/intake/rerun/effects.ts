@@ -8,10 +8,11 @@ import {
   type FlowNode,
   type ProcessDefinition,
 } from '../../../definitions/model/model.ts';
-import type { ChannelDefinition, PackageModel } from '../../../definitions/model/package-model.ts';
+import { channelOfTask, type PackageModel } from '../../../definitions/model/package-model.ts';
+import { ANY_JOB_TYPE } from '../../../definitions/model/vendor-model.ts';
 import { callTarget } from '../../core/calls/call-target.ts';
 import { namedCallees } from '../../core/compensation/called-versions.ts';
-import { hasEvent, type Original } from './original.ts';
+import { hasEvent, stepName, type Original } from './original.ts';
 
 export interface Version {
   readonly model: PackageModel;
@@ -40,7 +41,8 @@ export function nodesAhead(process: ProcessDefinition, firstIds: readonly string
     const inside = node.kind === 'subProcess' ? node.children : [];
     for (const next of nodesOf([...inside, ...idsAfter(node)])) ahead.add(next);
   }
-  return ahead;
+  // The effects are listed in the order of the model.
+  return new Set([...process.nodes.values()].filter((node) => ahead.has(node)));
 }
 
 function idsAfter(node: FlowNode): readonly string[] {
@@ -96,24 +98,32 @@ export function effectsAhead(
 }
 
 function effectsAt(original: Original, { model, process }: Version, node: FlowNode): readonly RerunEffect[] {
-  const step = process.id === original.process.id ? node.id : `${process.id}/${node.id}`;
+  const step = stepName(original, process, node.id);
   const hasRun = hasEvent(original, 'entered', process.id, node.id);
   const { sentChannels } = original.history;
+  const isAllKnown = original.hasWholeHistory && original.summary.rerunOf === null;
+  const repeatable = [...sentChannels, ...(isAllKnown ? [] : model.channels.keys())];
+  const channelsOf = ([kind, name]: Target): readonly string[] => {
+    if (kind !== 'call' && kind !== 'send') return [];
+    return name === null ? repeatable : [name];
+  };
+  // A new key repeats the original's work even if the repair has dropped `effect: once`, or has changed the step's channel.
+  const former = original.model.processes.get(process.id)?.nodes.get(node.id);
+  const formerChannels = former ? targetsOf(former).flatMap(channelsOf) : [];
   return targetsOf(node).map(([kind, target]) => {
-    const channels = kind !== 'call' && kind !== 'send' ? [] : target === null ? [...sentChannels] : [target];
-    const isOnce = channels.some((name) => hasEffectOnce(model.channels.get(name)));
-    return {
-      kind,
-      step,
-      target,
-      isOnce,
-      isRepeated: hasRun || channels.some((name) => sentChannels.has(name)),
-    };
+    const channels = channelsOf([kind, target]);
+    const isOnce =
+      hasEffectOnce(model, channels) || hasEffectOnce(original.model, [...channels, ...formerChannels]);
+    // Another step has used the channel, and may be this one under an earlier name.
+    const isUnsure = !hasRun && channels.some((name) => sentChannels.has(name));
+    return { kind, step, target, isOnce, isRepeated: isUnsure ? null : hasRun };
   });
 }
 
-function hasEffectOnce(channel: ChannelDefinition | undefined): boolean {
-  return (channel?.effect ?? channel?.task?.contract?.terms.effect) === 'once';
+function hasEffectOnce(model: PackageModel, channelNames: readonly string[]): boolean {
+  return channelNames
+    .map((name) => channelOfTask(model, name))
+    .some((channel) => (channel?.effect ?? channel?.task?.contract?.terms.effect) === 'once');
 }
 
 type Target = readonly [kind: RerunEffect['kind'], name: string | null];
@@ -121,7 +131,7 @@ type Target = readonly [kind: RerunEffect['kind'], name: string | null];
 function targetsOf(node: FlowNode): readonly Target[] {
   const targets = sendsOf(node).map((send): Target => ['send', destinationOf(send)]);
   const call = 'implementation' in node ? callTarget(node) : null;
-  if (call !== null) targets.push(['call', call.channel]);
+  if (call !== null) targets.push(['call', call.channel === ANY_JOB_TYPE ? null : call.channel]);
   if (node.kind === 'userTask') targets.push(['user-task', null]);
   if (node.kind === 'endEvent' || node.kind === 'intermediateThrowEvent')
     for (const result of node.results) if (result.kind === 'signal') targets.push(['signal', result.name]);

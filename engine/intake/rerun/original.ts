@@ -2,22 +2,31 @@
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Context } from '../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
+import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { summariseHistories, type ReadHistory } from '../../commit/read/histories.ts';
 import { keysIn, lostNames, withFormerNames, withNamesInCalls } from '../../core/hiding/former-names.ts';
 import { emptySummary, type HistorySummary } from '../../core/migration/history-summary.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import { readErasureKeys, type ErasureKey } from '../../store/instances/reruns.ts';
+import { listDeliveries } from '../../store/queries/deliveries.ts';
 import type { InstanceRow } from '../../store/queries/instances.ts';
+import { listExternalTasks } from '../../store/queries/tasks.ts';
 import { wholeInstance, type WholeInstance } from '../../store/queries/whole-instance.ts';
 import type { SensitiveDeps } from '../instance-secrets.ts';
 
 export interface Original extends WholeInstance {
+  readonly model: PackageModel;
   readonly process: ProcessDefinition;
   readonly variables: Context;
   readonly history: HistorySummary;
   readonly hasWholeHistory: boolean;
   readonly keys: readonly ErasureKey[];
+  /** The steps whose sends still wait in the outbox or for a worker. A send outlives its instance. */
+  readonly undeliveredIds: readonly string[];
 }
+
+/** A warning needs only some of the undelivered sends. */
+const SOME_SENDS = { limit: 100, cursor: null };
 
 export function notFound(instanceId: string): EngineError {
   const message = `There is no instance ${instanceId}. One that has expired or was erased cannot be run again, nor can a job or a called instance.`;
@@ -32,8 +41,9 @@ export async function readOriginal(
   { database, deployments }: SensitiveDeps,
   row: InstanceRow,
 ): Promise<Original> {
-  const process = (await deployments.model(row.deploymentId))?.processes.get(row.processId);
-  if (process === undefined)
+  const model = await deployments.model(row.deploymentId);
+  const process = model?.processes.get(row.processId);
+  if (model === null || process === undefined)
     throw dataMissing("the original's version cannot be read, so its sensitive variables are not known");
   const histories = new Map<string, ReadHistory>();
   await summariseHistories(database, [row.id], histories);
@@ -42,22 +52,34 @@ export async function readOriginal(
   const whole = await wholeInstance(database, row);
   if (whole === null) throw notFound(row.id);
   const variables = whole.snapshot.scopes[0]?.variables ?? {};
-  return { ...whole, process, variables, history, hasWholeHistory: turnCount >= row.turn, keys };
+  const own = { scope: null, instanceId: row.id };
+  const deliveries = await listDeliveries(database, own, SOME_SENDS);
+  const tasks = await listExternalTasks(database, own, SOME_SENDS);
+  const undeliveredIds = [...deliveries.rows, ...tasks.rows].map(({ elementId }) => elementId);
+  const hasWholeHistory = turnCount >= row.turn;
+  return { ...whole, model, process, variables, history, hasWholeHistory, keys, undeliveredIds };
 }
 
-/** Whether the original's history has this event of the element. */
-export function hasEvent(
+type ElementEvent = [event: 'entered' | 'completed', processId: string, elementId: string];
+
+/** Returns where the event first stands in the original's history, or Infinity. */
+export function firstPosition(
   { history, process }: Original,
-  event: 'entered' | 'completed',
-  processId: string,
-  elementId: string,
-): boolean {
-  return (
-    history.trails
-      .get(processId === process.id ? null : processId)
-      ?.get(elementId)
-      ?.has(event) === true
-  );
+  ...[event, processId, elementId]: ElementEvent
+): number {
+  const trails = history.trails.get(processId === process.id ? null : processId);
+  return trails?.get(elementId)?.get(event)?.[0] ?? Infinity;
+}
+
+export function hasEvent(original: Original, ...event: ElementEvent): boolean {
+  return firstPosition(original, ...event) < Infinity;
+}
+
+/** Names a step as `from` takes it. A flow wraps a step that has undo steps in a scope, whose id the author has never seen. */
+export function stepName(original: Original, process: ProcessDefinition, nodeId: string): string {
+  const wrapped = process.nodes.get(nodeId.replace(/-try$/, ''));
+  const id = wrapped?.parentId === nodeId ? wrapped.id : nodeId;
+  return process.id === original.process.id ? id : `${process.id}/${id}`;
 }
 
 /**

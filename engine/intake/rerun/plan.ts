@@ -1,18 +1,26 @@
 /** Turns an ended instance into a start at a position of the active version. */
 import { EngineError } from '../../../base/engine-error.ts';
+import { nearestHint } from '../../../base/nearest-name.ts';
 import { idNextTo } from '../../../base/new-id.ts';
 import type { RerunEffect } from '../../../base/operate/rerun-words.ts';
-import { isStepPath, parseStepName } from '../../../base/operate/step-names.ts';
+import { exactNameOf, isStepPath, parseStepName } from '../../../base/operate/step-names.ts';
 import { ownProperty } from '../../../definitions/data/values/value.ts';
-import { startPointsOf, type ProcessDefinition, type StartPoint } from '../../../definitions/model/model.ts';
+import {
+  isActivity,
+  startPointsOf,
+  type ProcessDefinition,
+  type StartPoint,
+} from '../../../definitions/model/model.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
-import { findSteps } from '../../core/calls/find-steps.ts';
+import { CallTargets } from '../../commit/apply/call-targets.ts';
+import { findSteps, fixedBindingOf } from '../../core/calls/find-steps.ts';
 import { TIMER_ALIAS } from '../../core/data/aliases.ts';
+import type { LiveDeployment } from '../../deployments/routing.ts';
 import { tagOf } from '../../deployments/version-summary.ts';
 import { countedOn } from '../../turns/message-targets.ts';
 import type { StartTarget } from '../../turns/turn.ts';
 import { startOf, startTarget } from '../process-starts.ts';
-import { checkOutcomes, checkSkipped, checkVariables } from './checks.ts';
+import { checkOutcomes, checkSender, checkSkipped, checkVariables } from './checks.ts';
 import { effectsAhead, nodesAhead, type Callees, type Stretch, type Version } from './effects.ts';
 import { dataMissing, secretsFor, type Original } from './original.ts';
 
@@ -23,6 +31,8 @@ export interface RerunRequest {
   readonly reason: string | null;
   /** A filter has chosen the instance. A repeated command would match the copies that the first has started. */
   readonly refusesCopy?: boolean;
+  /** That filter names no process, so it may also match the instance that has started this one. */
+  readonly mayMatchSender?: boolean;
 }
 
 export interface RerunPlan {
@@ -33,23 +43,21 @@ export interface RerunPlan {
   readonly warnings: readonly string[];
 }
 
-/** @param models the live packages of the tenant. @throws EngineError if the copy must not start */
+/** @param live the live deployments of the tenant. @throws EngineError if the copy must not start */
 export function planRerun(
   original: Original,
   active: Version,
-  models: readonly PackageModel[],
-  { from, includeOnce, includeUnknown }: RerunRequest,
+  live: readonly LiveDeployment[],
+  { from, includeOnce, includeUnknown, mayMatchSender }: RerunRequest,
 ): RerunPlan {
   const start = startLike(original, active.process);
   const elementIds = from === undefined ? firstIdsOf(active.process, start) : [from];
-  const callees: Callees = (processId, { binding }, callerId) => {
-    const all = models.filter((model) => tagOf(model, 'process', processId) !== null);
-    const own = all.filter(({ deploymentId }) => deploymentId === callerId && typeof binding === 'string');
-    return (own.length > 0 ? own : all).flatMap((model) => versionIn(model, processId) ?? []);
-  };
+  const models = new Map(live.map(({ id, model }) => [id, model]));
+  const callees = calleesAmong(models, live);
   const stretches = stretchesOf(active, elementIds, models, callees);
   const { effects, warnings: unlisted } = effectsAhead(original, stretches, callees);
   const warnings = [
+    ...checkSender(original, mayMatchSender === true),
     ...checkOutcomes(original, includeUnknown === true),
     ...stretches.flatMap((stretch) => (from === undefined ? [] : checkSkipped(original, stretch))),
     ...stretches.flatMap((stretch, depth) => checkVariables(original, stretch, stretches[depth - 1])),
@@ -68,6 +76,18 @@ export function planRerun(
     start,
     effects,
     warnings: [...new Set(warnings)],
+  };
+}
+
+/** Finds the version that a turn would call, or all versions if an expression chooses among them. */
+function calleesAmong(models: Map<string, PackageModel>, live: readonly LiveDeployment[]): Callees {
+  const calls = new CallTargets(models, live, 0);
+  return (processId, call, callerId) => {
+    const binding = fixedBindingOf(call);
+    const calledId = binding && calls.resolve(processId, binding, callerId)?.deploymentId;
+    return live
+      .filter(({ id, model }) => (binding ? id === calledId : tagOf(model, 'process', processId) !== null))
+      .flatMap(({ model }) => versionIn(model, processId) ?? []);
   };
 }
 
@@ -107,27 +127,31 @@ function firstIdsOf(process: ProcessDefinition, start: StartPoint | null): reado
   return node.outgoing;
 }
 
-/** There are none for a name that means no step, which the start itself refuses. */
+/** @throws EngineError for a name that means no step, because nothing could be checked */
 function stretchesOf(
   active: Version,
   firstIds: readonly string[],
-  models: readonly PackageModel[],
+  models: ReadonlyMap<string, PackageModel>,
   callees: Callees,
 ): readonly Stretch[] {
   const [name = ''] = firstIds;
-  if (!isStepPath(name)) {
-    const isKnown = active.process.nodes.has(name) || active.process.flows.has(name);
-    return isKnown ? [{ ...active, firstIds, call: null, ahead: nodesAhead(active.process, firstIds) }] : [];
-  }
+  const { id, nodes, flows } = active.process;
+  if (!isStepPath(name) && (nodes.has(name) || flows.has(name)))
+    return [{ ...active, firstIds, call: null, ahead: nodesAhead(active.process, firstIds) }];
   const withId = ({ model, process }: Version) => ({ deploymentId: model.deploymentId, process });
   const {
     positions: [position = []],
   } = findSteps(parseStepName(name), [withId(active)], (...call) => callees(...call).map(withId));
-  return position.flatMap(({ deploymentId, processId, elementId }, depth) => {
-    const version = versionIn(
-      models.find((model) => model.deploymentId === deploymentId),
-      processId,
+  if (position.length === 0 || !isStepPath(name)) {
+    const steps = [...nodes.values()].filter(isActivity).map((node) => node.id);
+    const hint = position.length > 0 ? `; the nearest is ${exactNameOf(position)}` : nearestHint(name, steps);
+    throw new EngineError(
+      'SUTRA.CORE.POSITION_INVALID',
+      `the process ${id} has no step ${JSON.stringify(name)}${hint}`,
     );
+  }
+  return position.flatMap(({ deploymentId, processId, elementId }, depth) => {
+    const version = versionIn(models.get(deploymentId), processId);
     if (version === undefined) return [];
     const node = version.process.nodes.get(elementId);
     const call = depth < position.length - 1 && node?.kind === 'callActivity' ? node : null;

@@ -125,12 +125,7 @@ export class Reruns {
         `No active deployment of module ${module} has a process ${processId}.`,
       );
     const original = await readOriginal(this.#options, row);
-    const plan = planRerun(
-      original,
-      active,
-      live.map(({ model }) => model),
-      request,
-    );
+    const plan = planRerun(original, active, live, request);
     const dry = await this.#submit({ ...turnFor(plan.target), shardKey: id, isDry: true });
     if (dry.kind !== 'previewed') throw refusalOf(id, dry);
     const aliases = plan.start?.event.kind === 'message' ? plan.start.event.aliases : [];
@@ -152,7 +147,7 @@ export class Reruns {
 function earlierAnswer({ id, rerunAs, rerunFrom }: InstanceRow, { from }: RerunRequest): RerunAnswer | null {
   if (rerunAs === null) return null;
   if (rerunFrom === (from ?? null)) return { instanceId: id, rerunAs, duplicate: true };
-  const message = `instance ${id} was already run again as ${rerunAs}, from ${rerunFrom ?? 'its start'}; run that copy again instead`;
+  const message = `instance ${id} was already run again as ${rerunAs}, from ${rerunFrom ?? 'its start'}; to do the work a third time, run that copy again`;
   throw new EngineError('SUTRA.RERUN.ALREADY_COPIED', message, { attributes: { rerunAs, rerunFrom } });
 }
 

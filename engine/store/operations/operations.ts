@@ -152,14 +152,18 @@ export const takeOperation = returningFirst<OperationRow, [heldSince: Date | nul
 
 const IS_DONE = 'next_cursor IS NULL AND succeeded + failed = matched';
 
+/** A step that only waits leaves `updated_at` as it is. The minute is a guess at how long a person watches a bar that stands still. */
+const STOP_CODE = `COALESCE($5::text, CASE WHEN updated_at < now() - interval '1 minute' THEN $6::text END)`;
+
 export const END_OPERATION_STEP: Statement = {
   name: 'end_operation_step',
   text: `
 UPDATE operation
-SET state = CASE WHEN ${IS_DONE} THEN 'done' WHEN $5::text IS NULL THEN state ELSE 'paused' END,
-  code = CASE WHEN NOT (${IS_DONE}) THEN $5::text END,
+SET state = CASE WHEN ${IS_DONE} THEN 'done' WHEN ${STOP_CODE} IS NULL THEN state ELSE 'paused' END,
+  code = CASE WHEN NOT (${IS_DONE}) THEN ${STOP_CODE} END,
   due_at = now() + $2::double precision * interval '1 millisecond',
-  recent_count = $3::integer, recent_failed = $4::integer, updated_at = now()
+  recent_count = $3::integer, recent_failed = $4::integer,
+  updated_at = CASE WHEN $6::text IS NULL THEN now() ELSE updated_at END
 WHERE id = $1::uuid AND state = 'running'
 RETURNING state, matched, succeeded, failed`,
 };
@@ -167,6 +171,8 @@ RETURNING state, matched, succeeded, failed`,
 export interface StepEnd extends RecentItems {
   /** The operation pauses itself with this code, or goes on if it is null. */
   readonly stopCode: string | null;
+  /** The step has done nothing because of the limit with this code. The operation pauses itself if that lasts. */
+  readonly waitCode?: string | null;
 }
 
 /** Returns null if somebody has paused or cancelled the operation meanwhile. */
@@ -174,7 +180,14 @@ export const endOperationStep = returningFirst<
   Pick<OperationRow, 'state' | 'matched' | 'succeeded' | 'failed'>,
   [id: string, restMs: number, end: StepEnd]
 >(END_OPERATION_STEP, {
-  bind: (id, restMs, end) => [id, restMs, end.recentCount, end.recentFailed, end.stopCode],
+  bind: (id, restMs, end) => [
+    id,
+    restMs,
+    end.recentCount,
+    end.recentFailed,
+    end.stopCode,
+    end.waitCode ?? null,
+  ],
 });
 
 /** FOR UPDATE waits for the commits that hold items (LOCK_OPERATION_ITEMS), so nothing changes once it has returned. */

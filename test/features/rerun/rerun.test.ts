@@ -151,6 +151,98 @@ for (const target of anyDatabase())
       assert.equal((await rerun(undone, { includeOnce: true })).status, 'running');
     });
 
+    it('begins at an undone step, and can undo it again', async () => {
+      const { deploy, start, finish, rerun, cancel } = shopOn(engine, 'redo');
+      await deploy([work('book', `compensate: [${work('unbook')}]`), ask('sign')]);
+      const id = await start();
+      await finish();
+      await cancel(id, { compensate: true });
+      await finish();
+      assert.match((await rerun(id, { from: 'sign' })).detail, /would skip book, whose/);
+      assert.match((await rerun(id, { from: 'sing' })).detail, /no step "sing"; the nearest is sign/);
+      const { rerunAs, warnings, effects } = await rerun(id, { from: 'book' });
+      assert.deepEqual([warnings, effects.map(({ step }) => step)], [[], ['book', 'sign']]);
+      await finish();
+      await cancel(rerunAs, { compensate: true });
+      assert.equal((await finish()).elementId, 'unbook');
+      assert.match((await rerun(rerunAs)).warnings.join(), /is a copy of .* not checked/);
+    });
+
+    it("keeps the original's effect: once, and names undelivered sends and branches that are left out", async () => {
+      const { deploy, start, finish, rerun } = shopOn(engine, 'former');
+      await deploy(['{ call: $-pay, id: charge }', '{ send: $-work, id: tell }']);
+      const id = await start();
+      await finish('pay');
+      await deploy([work('charge'), `{ parallel: { any: [[${ask('a')}], [${ask('b')}]] } }`, NOTE]);
+      assert.equal((await rerun(id)).code, 'SUTRA.RERUN.EFFECT_ONCE');
+      const warningsFrom = async (from) => (await rerun(id, { from, dryRun: true })).warnings.join();
+      assert.match(await warningsFrom('a'), /tell has not been delivered.*branch that begins at b/);
+      await finish();
+      assert.doesNotMatch(await warningsFrom('note'), /delivered|branch/);
+    });
+
+    it('checks the called version that is bound, a computed job type, and a step that a path leads back to', async () => {
+      const { start, rerun, cancel } = shopOn(engine, 'bound');
+      const flow = (from, to) => `<sequenceFlow id="${from}-${to}" sourceRef="${from}" targetRef="${to}"/>`;
+      const model = (id, body) =>
+        `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:z="http://camunda.org/schema/zeebe/1.0" id="d-${id}" targetNamespace="urn:t"><process id="${id}" isExecutable="true">${body}</process></definitions>`;
+      const extension = (body) => `<extensionElements>${body}</extensionElements>`;
+      const deploy = (tag) =>
+        engine.deploy({
+          'package.yaml': `edition: 6\nlabels: { tenant: bound, module: shop, version: "${tag}" }`,
+          'channels.yaml': 'channels: [{ name: bound-pay, transport: pull, task: { effect: once } }]',
+          'bpmn/order.bpmn': model(
+            'order',
+            `<startEvent id="s"/>${flow('s', 'call')}<callActivity id="call">${extension('<z:calledElement processId="inner" bindingType="versionTag" versionTag="1"/>')}</callActivity>`,
+          ),
+          'bpmn/inner.bpmn': model(
+            'inner',
+            `${extension(`<z:versionTag value="${tag}"/>`)}<startEvent id="s"/><userTask id="sign"/>
+            <serviceTask id="pay">${extension('<z:taskDefinition type="=kind"/>')}</serviceTask>
+            ${flow('s', 'pay')}${flow('pay', 'sign')}${tag === 1 ? flow('sign', 'pay') : ''}`,
+          ),
+        });
+      await deploy(1);
+      const id = await start({ kind: 'bound-pay' });
+      await cancel(id);
+      await deploy(2);
+      assert.equal((await rerun(id, { from: 'inner/sign' })).code, 'SUTRA.RERUN.EFFECT_ONCE');
+      assert.match(
+        (await rerun(id, { from: 'inner/sign', includeOnce: true })).warnings.join(),
+        /skips inner\/pay/,
+      );
+    });
+
+    it('refuses a filter that matches what its originals or their copies have started', async () => {
+      const { deploy, start, list } = shopOn(engine, 'grown');
+      await deploy(['{ signal: ordered }'], { review: ['{ start: { signal: ordered } }', NOTE] });
+      await start();
+      await eventually(async () => (await list()).length === 2);
+      const line = 'instance rerun --tenant grown';
+      assert.match((await run(line)).stdout, /1 done, 1 refused/);
+      await eventually(async () => (await list()).length === 4);
+      const [, instant] = /--created-before\) (\S+)/.exec((await run(line)).stderr);
+      const { stdout, stderr } = await run(`${line} --created-before ${instant} --process review`);
+      assert.match(stdout, /1 instance: 1 done/);
+      assert.match(stderr, /a signal started the original/);
+    });
+
+    it('waits for room, and pauses with the cause if none comes', async () => {
+      const { deploy, cancel } = shopOn(engine, 'full');
+      await deploy(['{ start: $-in }', ask('sign')]);
+      const send = async () => (await engine.post('/full', {})).body.instanceId;
+      await cancel(await send());
+      const [holder] = [await send(), await send()];
+      const id = await operate(engine, { action: 'rerun', filter: { tenant: 'full' }, onlyApplicable: true });
+      const row = () => database.knex('operation').where({ id });
+      await row().update({ updated_at: database.knex.raw("now() - interval '59.7 seconds'") });
+      const { pausedBy } = await reached(engine, id, ({ state }) => state === 'paused');
+      assert.equal(pausedBy.code, 'SUTRA.INBOUND.CHANNEL_FULL');
+      await engine.post(`${OPERATIONS}/${id}/resume`, {});
+      await cancel(holder);
+      assert.equal((await reached(engine, id)).succeeded, 1);
+    });
+
     it('asks if a call has ended in doubt, or the history cannot tell', async () => {
       const { start, rerun, cancel } = shopOn(engine, 'doubt');
       await engine.deploy({

@@ -100,8 +100,7 @@ const schema = fields.transform((given, context) => {
   }
   if (given.check !== undefined && !given.dryRun) return refuse(context, { reason: 'needs dryRun' }, 'check');
   for (const name of ['ends', 'endedAfter'] as const) {
-    const why =
-      'matches only instances that have ended, which no operation can change; they can only be rerun';
+    const why = 'matches only instances that have ended, which no operation can change';
     if (given.filter[name] !== null && given.action !== 'rerun')
       return refuse(context, { reason: why }, 'filter', name);
   }
@@ -124,6 +123,7 @@ function commandOf(given: z.output<typeof fields>): CommandStimulus | RerunComma
       includeUnknown,
       reason: given.reason,
       refusesCopy: filter.ids === null,
+      mayMatchSender: filter.ids === null && filter.processId === null,
     };
   }
   if (kind === 'migrate')

@@ -48,7 +48,7 @@ import {
   stopWhenFailing,
   type OperationRequest,
 } from './request.ts';
-import { FROM_START, selectInstances } from './selection.ts';
+import { FROM_START, refuseNewMatches, selectInstances } from './selection.ts';
 
 /** A dry run stops counting, and then checking, after these times, well before proxies and clients give up. */
 const MAX_COUNT_MS = 15_000;
@@ -207,6 +207,7 @@ async function start(
   const granted = caller.scope(grantOf(action));
   const scope = reachOf(granted, body);
   if (action === 'rerun') await services.reruns.catchUp();
+  await refuseNewMatches(services, scope, body);
   if (body.dryRun) return dryRun(services, granted, body, signal);
   const first = await selectInstances(services, scope, body, FROM_START);
   const checked = await checkInstanceSteps(services, granted, body.filter, first.ids.length > 0);

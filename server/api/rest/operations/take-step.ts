@@ -11,7 +11,7 @@ import { EngineError } from '../../../../base/engine-error.ts';
 import { isMostlyFailing, JUDGED_COUNT } from '../../../../base/operate/mostly-failing.ts';
 import { takeSearchStep } from '../../../../engine/intake/erasure/open-erasure.ts';
 import { covers } from '../../../../engine/ports/scope.ts';
-import { isLackOfRoom } from '../../../../engine/scheduler/refusal.ts';
+import { isLackOfRoom, ROOM_CODES } from '../../../../engine/scheduler/refusal.ts';
 import {
   readPendingItems,
   refuseOperationItems,
@@ -69,6 +69,7 @@ export async function takeStep(services: Services, operation: OperationRow): Pro
   if (request.action === 'rerun') await services.reruns.catchUp();
   const step = new Step(services, operation, request, owner);
   await step.run();
+  if (step.triedCount === 0) return { ...unchanged, waitCode: step.limitCode };
   const recent = {
     recentCount: recentCount + step.triedCount,
     recentFailed: recentFailed + step.failedCount,
@@ -94,6 +95,8 @@ class Step {
   /** This counts only the instances that the action applied to. The others say nothing about whether it works. */
   triedCount = 0;
   failedCount = 0;
+  /** The code of a limit of instances that has kept a copy from starting. */
+  limitCode: string | null = null;
   readonly #services: Services;
   readonly #operation: OperationRow;
   readonly #request: OperationRequest;
@@ -185,6 +188,7 @@ class Step {
     } catch (error) {
       if (!(error instanceof EngineError)) throw error;
       if (error.code === 'SUTRA.INTAKE.INSTANCE_BUSY') return false;
+      if (ROOM_CODES.has(error.code)) this.limitCode = error.code;
       // The item stays pending while the engine has no room or no database.
       if (isLackOfRoom(error)) return true;
       this.#refuse(id, error);
