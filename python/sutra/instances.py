@@ -9,6 +9,8 @@ from ._engine import Json, present
 from ._log import warn_once
 from .client import Client
 
+_PATH_UNKNOWN = "the engine is too old to know the paths of steps, so the filter selects nothing"
+
 
 def list_instances(
     client: Client,
@@ -67,6 +69,9 @@ def list_instances(
     )
     flags = {name: json.dumps(flag) for name, flag in present(stuck=stuck, waits=waits, partial=partial).items()}
     page = client._json(f"/sutra/instances?{urlencode(query | flags | client._place(tenant, module))}")
+    # Since release 0.8.0, the answer to a path has `warnings` even if there are none.
+    if {"/", ">"} & set((element_id or "") + (failure_element or "")):
+        page.setdefault("warnings", [_PATH_UNKNOWN])
     for warning in page.get("warnings", ()):
         warn_once(warning)
     return page

@@ -42,6 +42,8 @@ export interface InstanceList extends InstancePage<ListedInstance> {
   readonly warnings?: readonly string[];
 }
 
+const PATH_UNKNOWN = 'the engine is too old to know the paths of steps, so the filter selects nothing';
+
 /**
  * Returns a page of instances, newest first. A page may be short or empty, and only a `nextCursor` of null ends the list.
  * @throws CallError
@@ -57,6 +59,9 @@ export async function listInstances(
   if (ids?.length === 0) return { instances: [], nextCursor: null };
   const query = { ...filter, ids: ids?.join(','), ...placeOf(options, caller.place) };
   const page = await caller.json<InstanceList>({ method: 'GET', path: '/sutra/instances', query, signal });
-  for (const warning of page.warnings ?? []) warnOnce(logToConsole, warning);
-  return page;
+  // Since release 0.8.0, the answer to a path has `warnings` even if there are none.
+  const hasPath = /[/>]/.test(`${filter.elementId ?? ''}${filter.failureElement ?? ''}`);
+  const warned = hasPath ? { warnings: [PATH_UNKNOWN], ...page } : page;
+  for (const warning of warned.warnings ?? []) warnOnce(logToConsole, warning);
+  return warned;
 }

@@ -5,6 +5,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { it } from 'node:test';
+import { createClient, listInstances } from '../../../worker/index.ts';
 import { projectDir, runScript } from '../../support/command.ts';
 import { postgresqlOnly } from '../../support/database.ts';
 import { isFullRun } from '../../support/full-run.ts';
@@ -143,6 +144,8 @@ for (const target of hasReleases ? postgresqlOnly() : [])
           const withPaths = ['instance cancel --at review/check', 'task list --element review/check'];
           const [cancelled, listed] = await outputsOf(projectDir, url, withPaths);
           for (const output of [cancelled, listed]) assert.match(output, /does not know the paths of steps/);
+          const { warnings } = await listInstances(createClient({ url }), { elementId: 'review/check' });
+          assert.match(String(warnings), /too old to know the paths/);
         }
         if (release.format >= 5) return;
         const tooNew = [
