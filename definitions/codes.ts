@@ -300,12 +300,12 @@ export const definitionsCodes = {
   ),
   'SUTRA.CHANGE.SENDER_BROKEN': mistake(
     'A warning: a message, start, job or schedule that the active version takes may fail with the new one.',
-    'Change the senders first, or add a second channel. If no sender is affected, deploy without --strict.',
+    'Keep the channel as it was, and add a second one. If no sender is affected, deploy without --strict.',
     { countsFrom: 6 },
   ),
   'SUTRA.CHANGE.OLD_REQUEST_KEPT': mistake(
     "A warning: an outgoing channel's request, address, effect or key-lifetime has changed, but running versions keep their own.",
-    'Migrate the instances, or keep the service working as they expect until their work has ended.',
+    'Keep the old address working until their work has ended. A migration applies a stricter effect or key-lifetime.',
     { countsFrom: 6 },
   ),
   'SUTRA.CHANGE.NOT_COMPARABLE': mistake(

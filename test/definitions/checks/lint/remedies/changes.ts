@@ -1,6 +1,6 @@
 /** The remedies of `lint --against`. */
 import { modelOf } from '../../../notations/flows/flow-package.ts';
-import { calls, flow, remedy, start } from './remedy.ts';
+import { calls, flow, IN, receive, remedy, start } from './remedy.ts';
 
 const channel = (name, folder) => `{ name: ${name}, transport: pull, task: { input: 'urn:${folder}' } }`;
 const schema = (id) => JSON.stringify({ type: 'object', properties: { id } });
@@ -56,3 +56,35 @@ remedy(
   calls(start, 'pay'),
   { against: modelOf(calling('price', 'amount')) },
 );
+
+const keyed = (keys) => flow(`{ start: in, variable: o, alias: { ${keys} } }, { call: pay }`, IN);
+remedy(
+  'A new key can be listed after the old ones',
+  keyed('number: =o.id'),
+  keyed('id: =o.id, number: =o.id'),
+  calls(receive, 'pay'),
+  {
+    against: modelOf(keyed('id: =o.id')),
+  },
+);
+
+const route = (name, path) => `{ name: ${name}, transport: http, bind: POST /${path} }`;
+const served = (path) => flow('{ start: in }, { call: pay }', { channels: [route('in', path)] });
+remedy(
+  'add another channel for the new one',
+  served('v2'),
+  {
+    channels: [route('in', 'v1'), route('in2', 'v2')],
+    'flows/p2.yaml': 'steps: [{ start: in2 }, { call: pay }]',
+  },
+  calls(receive, 'pay'),
+  { against: modelOf(served('v1')) },
+);
+
+// This remedy changes no file. Once the old work has ended, the running version is the one with the new address.
+const sending = (host) =>
+  flow('{ send: out }', { channels: [`{ name: out, transport: http, bind: 'https://${host}.example' }`] });
+remedy('until that work has ended', sending('new'), {}, calls(start, 'out'), {
+  against: modelOf(sending('old')),
+  afterwards: { against: modelOf(sending('new')) },
+});
