@@ -80,8 +80,8 @@ const requeueDelivery: ChangeCommand = {
   found: {
     route: deliveryList,
     state: ({ failing }) => [{ state: failing === true ? 'open' : 'poisoned' }],
-    isMeant: ({ effect, isKeyExpired }, { includeOnce }) =>
-      isKeyExpired !== true && (effect !== 'once' || includeOnce === true),
+    isMeant: ({ state, effect, isKeyExpired }, { includeOnce }) =>
+      isKeyExpired !== true && (effect !== 'once' || state === 'open' || includeOnce === true),
     filters: filtersOf(lists.deliveries, 'state'),
     columns: deliveryColumns,
   },

@@ -266,11 +266,10 @@ export function areOtherRuns(one: CallInDoubt['runs'], other: CallInDoubt['runs'
 }
 
 function heldText({ elementId }: LiveToken, calls: readonly CallInDoubt[]): string {
-  const named = calls
-    .slice(0, MAX_NAMED_KEYS)
-    .map(({ elementId: id, idempotencyKey: key }) =>
-      key === '' ? id : `${id} with the key ${publicKeyOf(key)}`,
-    );
+  const named = calls.slice(0, MAX_NAMED_KEYS).map(({ elementId: id, idempotencyKey: key, digest }) => {
+    if (digest === ANY_DIGEST) return "any call from before the instance's migration";
+    return key === '' ? id : `${id} with the key ${publicKeyOf(key)}`;
+  });
   const hasMore = calls.length > MAX_NAMED_KEYS || calls.some(({ id }) => id === null);
   const list = `${named.join(', ')}${hasMore ? ', and those that the history names' : ''}`;
   return `${elementId} has sent nothing, because it could repeat a call that may have had its effect: ${list}. Look that up at the service. If it had no effect, or ${elementId} does other work, retry this instance. Otherwise move it past ${elementId}`;

@@ -101,7 +101,7 @@ export function carryEarlierDoubts(step: Step, next: Step, pairs: ProcessPairs):
 function doubtUnknownCalls(next: Step, { deploymentId }: ProcessPairs): readonly MigrationWarning[] {
   const { id: processId, nodes } = next.root.graph.process;
   const place = { processId, elementId: processId };
-  const unknown = { id: null, tokenId: 0, channel: '', idempotencyKey: '', digest: ANY_DIGEST, runs: [] };
+  const unknown = { id: 0, tokenId: 0, channel: '', idempotencyKey: '', digest: ANY_DIGEST, runs: [] };
   next.callsInDoubt.all = [...next.callsInDoubt.all, { ...place, ...unknown }];
   const channels = [...(next.context.calls?.packageOf?.(deploymentId)?.channels.values() ?? [])];
   const mayRequest =
@@ -119,7 +119,7 @@ function inherited<Call extends Pick<CallInDoubt, 'module' | 'processId'>>(
   call: Call,
 ): Call {
   const own = moduleOf(next.context, deploymentId);
-  if (call.module === own.module) return call;
+  if (call.module === undefined || call.module === own.module) return call;
   const processes = new ReachedProcesses(next);
   const flow = processes.get(call.processId);
   const isCalled = flow !== undefined && processes.callsOf(flow).length > 0;

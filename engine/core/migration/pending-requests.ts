@@ -31,6 +31,7 @@ export function checkRedirections(before: Step, after: Step, reasons: MigrationR
     if (wait.kind !== 'call' || old?.kind !== 'call') continue;
     if (!isRedirected(channelOf(before, old), channelOf(after, wait))) continue;
     if (!before.callsInDoubt.isInDoubt(before.context, wait, { inFlight: true, accepted: false })) continue;
+    if (requestOf(before, wait.idempotencyKey) === null) continue;
     const message = `the pending request of ${old.elementId} may have had its effect, and would go to the new bind of channel ${wait.requestChannel}, where its key may be unknown; let the call end, or look it up at the service and move the instance`;
     reasons.add(old.elementId, old.tokenId, message);
   }

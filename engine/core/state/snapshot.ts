@@ -394,7 +394,7 @@ export interface HeedingCalls {
 
 /** A call whose request may have had its effect, and without whose outcome the instance has gone on. */
 export interface CallInDoubt {
-  /** The id of the call's wait. It is 0 if a migration has found the call in the history, and null if the call stands for others too. */
+  /** The id of the call's wait. It is 0 if a migration has put the call in doubt, and null if the call stands for others too. */
   readonly id: number | null;
   /** The token that has made the call, or the one that it holds. */
   readonly tokenId: number;

@@ -422,3 +422,35 @@ test('a migration heeds the doubt about a call that a flow of another package ha
     assert.equal(await goOn(), expected, name);
   }
 });
+
+test("an unread history stops a scheduled retry in another package's flow", async () => {
+  await shop.deploy(5, { anew: '' }, { anew: `steps: [${ANEW.replace('CHANNEL', 'anew')}]` });
+  const { id, migrate, goOn } = await paused('{ flow: anew5 }', [500, 400, 200]);
+  await shop.database.run(DAMAGE_HISTORY, [id]);
+  assert.equal((await migrate()).status, 200);
+  assert.equal(await goOn(), 'OUTCOME_UNKNOWN 2');
+  const [{ message }] = await shop.incidentsOf(id);
+  assert.match(message, /its effect: any call from before the instance's migration\. /);
+  await shop.engine.post(`/admin/instances/${id}/retry`, {});
+  assert.equal((await shop.settled(id)).state, 'done');
+});
+
+test("an unread history holds no worker's task, also after a further migration", async () => {
+  const flows = { packing: 'steps: [{ call: pack }]' };
+  await shop.engine.deploy(flowPackage(['name: pack, transport: pull'], flows, 'packing'));
+  const { id, migrate, goOn } = await paused(`${PAUSE}, { flow: packing }`, []);
+  const { deploymentId } = await shop.engine.instance(id);
+  await shop.database.run(DAMAGE_HISTORY, [id]);
+  assert.match(String((await migrate()).body.warnings), /the next request over HTTP will wait/);
+  assert.equal((await migrate({ deploymentId })).status, 200);
+  assert.equal(await goOn(), 'waits 0');
+});
+
+test('a call whose request is gone may migrate to another address', async () => {
+  const steps = call('first', 'timeout: P1D');
+  const { id, migrate } = await paused(steps, [400], { last: { path: 'other' } });
+  const { incident } = await shop.settled(id);
+  await fetch(`${shop.engine.url}/admin/deliveries/${incident.subjectId}`, { method: 'DELETE' });
+  const { status, body } = await migrate();
+  assert.equal(status, 200, body.detail);
+});

@@ -196,13 +196,10 @@ test('bulk retries leave a request with effect: once, and a retry by a person se
   assert.equal(new Set(shop.keysOf(id)).size, 1);
 });
 
-test('--failing leaves out a request with effect: once, which may be in doubt by the time of its retry', async () => {
+test('--failing has a request with effect: once tried now, since that ends no doubt', async () => {
   const id = await shop.start('slowOnce6', [503, 200]);
   await failedOnce(id);
-  const waiting = await deliveryOf(id);
   await run('delivery', 'retry', '--failing', '--instance', id);
-  assert.deepEqual(await deliveryOf(id), waiting);
-  await run('delivery', 'retry', '--failing', '--instance', id, '--include-once');
   assert.equal(await stateOf(id), 'paid 2');
 });
 
