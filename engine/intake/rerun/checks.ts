@@ -16,6 +16,7 @@ import {
   type Point,
   type WriteGraph,
 } from '../../../definitions/model/variables/write-graph.ts';
+import { local, transportKindOf } from '../../../definitions/notations/channels/transports.ts';
 import { namedCallees } from '../../core/compensation/called-versions.ts';
 import { readsOf } from '../../core/migration/missing-variables.ts';
 import { graphOf } from '../../core/state/graph.ts';
@@ -61,7 +62,7 @@ export function checkSender(
 ): readonly string[] {
   const event = startPointsOf(process).find(({ nodeId }) => nodeId === history.startId)?.event;
   const isLocal =
-    event?.kind === 'message' && model.channels.get(event.source.channel)?.transport === 'local';
+    event?.kind === 'message' && transportKindOf(model.channels.get(event.source.channel)) === local;
   if (!isLocal && event?.kind !== 'signal') return [];
   const risk = `a ${isLocal ? 'local send' : 'signal'} started the original, so a copy of its sender may start this work again too`;
   if (!mayMatchSender) return [risk];

@@ -227,6 +227,20 @@ for (const target of anyDatabase())
       assert.match(stderr, /a signal started the original/);
     });
 
+    it('warns if a local send has started the original', async () => {
+      const { start, rerun, list } = shopOn(engine, 'sent');
+      await engine.deploy({
+        'package.yaml': 'edition: 6\nlabels: { tenant: sent, module: shop, version: "1" }',
+        'channels.yaml': 'channels: [{ name: next, transport: local }]',
+        'flows/order.yaml': 'steps: [{ send: next }]',
+        'flows/review.yaml': `steps: [{ start: next }, ${NOTE}]`,
+      });
+      await start();
+      await eventually(async () => (await list()).length === 2);
+      const { id } = (await list()).find(({ processId }) => processId === 'review');
+      assert.match((await rerun(id)).warnings.join(), /a local send started/);
+    });
+
     it('waits for room, and pauses with the cause if none comes', async () => {
       const { deploy, cancel } = shopOn(engine, 'full');
       await deploy(['{ start: $-in }', ask('sign')]);
