@@ -3,6 +3,7 @@ import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
 import type { ProcessReference } from '../state/interrupted-call.ts';
 import type { Part, Scope, Snapshot } from '../state/snapshot.ts';
+import { computedKeysOf } from './computed-keys.ts';
 import { withFormerNames } from './former-names.ts';
 import { OrdinaryData, type ScopeData } from './ordinary-data.ts';
 import { SensitiveValues } from './sensitive-values.ts';
@@ -64,6 +65,8 @@ export function secretsOf(snapshot: Snapshot, processOf: ProcessOf): Secrets {
   for (const scope of scopes)
     values.collectVariables(scope.variables, sensitive.of(scope) ?? new Set(Object.keys(scope.variables)));
   values.addQuoted(quotedValues);
+  for (const [process, names] of new Map(known.map((each) => [each.process, each.names])))
+    values.addQuoted(computedKeysOf(snapshot.aliases, process, names));
   return { values, ordinary };
 }
 

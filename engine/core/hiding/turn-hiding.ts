@@ -9,7 +9,8 @@ import { declaredSensitiveNames } from '../../../definitions/package/sensitive-n
 import { mapLeaves } from '../messages/redactions.ts';
 import type { AdvanceResult, Effect, SendEffect } from '../state/effect.ts';
 import type { LiveScope } from '../state/live-state.ts';
-import type { Snapshot } from '../state/snapshot.ts';
+import type { NamedValue, Snapshot } from '../state/snapshot.ts';
+import { computedKeysOf } from './computed-keys.ts';
 import { formerNamesAfter, hidingProcessOf } from './former-names.ts';
 import { WITHHELD_TEXT } from './hidden-spans.ts';
 import { OrdinaryData } from './ordinary-data.ts';
@@ -163,13 +164,20 @@ function candidatesIn(
   if (!dropped.isEmpty || !inParts.isEmpty)
     for (const scope of scopes)
       if (scope.partId === null) shared.collectVariables(stored.get(scope.id) ?? {}, namesIn(scope));
+  // A key outlives the called flow that has computed it, and a view may not read the part in which that flow runs.
+  const unseen = scopes.filter(({ id, called, partId }) => called && (partId !== null || !stored.has(id)));
   return {
-    dropped: ordinary.secretsAmong(dropped.collected(shared)),
+    dropped: [...ordinary.secretsAmong(dropped.collected(shared)), ...computedKeysIn(unseen, after)],
     droppedShared: ordinary.secretsAmong(droppedShared.collected(shared)),
     inParts: ordinary.secretsAmong(inParts.collected(shared)),
     // Former names do not count, so their values stay listed for a replica that does not know them.
     rootNames: scopes[0] === undefined ? NO_NAMES : namesOf(scopes[0].graph.process),
   };
+}
+
+export function computedKeysIn(scopes: Iterable<LiveScope>, { aliases }: Snapshot): readonly NamedValue[] {
+  const byProcess = new Map([...scopes].map((scope) => [scope.graph.process, scope]));
+  return [...byProcess].flatMap(([process, scope]) => computedKeysOf(aliases, process, namesIn(scope)));
 }
 
 function variablesByScope(snapshot: Snapshot): ReadonlyMap<number, Context> {

@@ -3,7 +3,7 @@ import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { keysIn, lostNames, withFormerNames, withNamesInCalls } from '../hiding/former-names.ts';
 import { withinLimit } from '../hiding/quoted-values.ts';
 import { MAX_SEARCHED, SensitiveValues } from '../hiding/sensitive-values.ts';
-import { ordinaryDataIn } from '../hiding/turn-hiding.ts';
+import { computedKeysIn, ordinaryDataIn } from '../hiding/turn-hiding.ts';
 import type { FormerName, NamedValue, Snapshot } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { endedFlowsOf, type ProcessPairs } from './processes.ts';
@@ -34,9 +34,15 @@ export function withFormerSecrets(
       [...(from.sensitiveNames ?? [])].filter((name) => to.sensitiveNames?.has(name) !== true),
     ),
   ]);
-  if (variables.length === 0 && names.size === 0) return snapshot;
+  // The instance keeps its keys, which the new version may no longer compute.
+  const keys = computedKeysIn(step.scopes.values(), snapshot);
+  if (variables.length === 0 && names.size === 0 && keys.length === 0) return snapshot;
   const requests = { names: [...names], beforeId: snapshot.nextSequence };
-  const quotedValues = withinLimit([...(snapshot.quotedValues ?? []), ...valuesUnder(variables, step)]);
+  const quotedValues = withinLimit([
+    ...(snapshot.quotedValues ?? []),
+    ...keys,
+    ...valuesUnder(variables, step),
+  ]);
   return { ...snapshot, formerNames: { variables, requests }, quotedValues };
 }
 
