@@ -14,6 +14,7 @@ import { getOrAdd } from '../../base/get-or-add.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { warning } from '../checks/lint/lint-check.ts';
 import { hasBehaviour } from '../edition.ts';
+import { argumentValues, type Expression } from '../feel/ast.ts';
 import { REDACTED_VALUES } from '../model/messaging.ts';
 import {
   messageTriggersOf,
@@ -39,13 +40,17 @@ export { ANYTHING, DISSOLVED, mentionsOf } from './derivations.ts';
 
 type Processes = ReadonlyMap<string, ProcessDefinition>;
 
+export function hidesComputedValues(process: ProcessDefinition | undefined): boolean {
+  return hasBehaviour(process, 'computed-values-hidden');
+}
+
 /** Adds the sensitive names to the processes. If nothing is sensitive, they stay as they are. */
 export function withSensitiveNames(processes: Processes): Processes {
   const all = [...processes.values()];
   const redacted = all.some(hasRedactors) ? [REDACTED_VALUES] : [];
   const declared = [...declaredSensitiveNames(all), ...redacted];
   if (declared.length === 0) return processes;
-  const hidesComputed = hasBehaviour(all[0], 'computed-values-hidden');
+  const hidesComputed = hidesComputedValues(all[0]);
   const derived = spread(
     [...declared, DISSOLVED],
     all.flatMap((process) => derivationsIn(process, hidesComputed ? openNamesOf(process) : [])),
@@ -108,18 +113,33 @@ export function* checkShownSettings(processes: Processes): Generator<Finding> {
     for (const node of process.nodes.values()) {
       if (node.kind !== 'userTask') continue;
       for (const [setting, value] of node.details?.settings ?? []) {
-        const label = SHOWN_SETTINGS[setting];
+        const isMasked = setting === 'title' || setting === 'description';
+        const label = isMasked ? setting : SHOWN_SETTINGS[setting];
         if (label === undefined || typeof value === 'string') continue;
-        const source = sensitive.find((name) => mentionsOf(value).has(name) && !open.includes(name));
+        const shown = isMasked ? computedPartsOf(value.tree).map((tree) => ({ ...value, tree })) : [value];
+        const source = sensitive.find(
+          (name) => shown.some((part) => mentionsOf(part).has(name)) && !open.includes(name),
+        );
         if (source === undefined) continue;
         const message =
           `${quoteText(node.id)} computes its ${label} from the sensitive ${quoteText(source)}, and everybody who ` +
           'sees the task is shown the result; use another value, or if the result may be seen, put it into a ' +
           'variable with sensitive: false and use that';
-        yield asAdvice(warning('SUTRA.LINT.SENSITIVE_VALUE_SHOWN', node.place, message));
+        const finding = asAdvice(warning('SUTRA.LINT.SENSITIVE_VALUE_SHOWN', node.place, message));
+        yield isMasked ? { ...finding, countsFrom: 6 } : finding;
       }
     }
   }
+}
+
+/** A text is masked where it quotes a hidden value whole. This lists its other parts, such as `substring(card, 7)`. */
+function computedPartsOf(tree: Expression): readonly Expression[] {
+  if (tree.kind === 'arithmetic' && tree.operator === '+')
+    return [tree.left, tree.right].flatMap(computedPartsOf);
+  const isConversion =
+    tree.kind === 'invocation' && tree.callee.kind === 'name' && tree.callee.name === 'string';
+  const parts = isConversion ? argumentValues(tree.arguments) : [tree];
+  return parts.filter(({ kind }) => kind !== 'name' && kind !== 'path' && kind !== 'string');
 }
 
 interface PlacedDerivation extends Derivation {

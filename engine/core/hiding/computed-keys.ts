@@ -1,8 +1,8 @@
 /** A correlation key such as `substring(card, 7)` shows a secret although no variable has its value, so it is a secret itself. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
-import { hasBehaviour } from '../../../definitions/edition.ts';
 import { messageTriggersOf, type ProcessDefinition } from '../../../definitions/model/model.ts';
 import { readsIn } from '../../../definitions/model/variables/accesses.ts';
+import { hidesComputedValues } from '../../../definitions/package/sensitive-names.ts';
 import type { AliasValue, NamedValue } from '../state/snapshot.ts';
 import { SensitiveValues } from './sensitive-values.ts';
 
@@ -14,7 +14,7 @@ export function computedKeysOf(
   process: ProcessDefinition,
   hiddenNames: ReadonlySet<string>,
 ): readonly NamedValue[] {
-  if (hiddenNames.size === 0 || !hasBehaviour(process, 'computed-values-hidden')) return [];
+  if (hiddenNames.size === 0 || !hidesComputedValues(process)) return [];
   const byKey = getOrAdd(sources, process, () => sourcesOf(process));
   if (byKey.size === 0) return [];
   const values = new SensitiveValues();

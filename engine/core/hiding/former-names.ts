@@ -8,12 +8,12 @@
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
 import { isContext, type Value } from '../../../definitions/data/values/value.ts';
-import { hasBehaviour } from '../../../definitions/edition.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { callsOf } from '../../../definitions/package/calls.ts';
 import { ANYTHING, derivationsAt } from '../../../definitions/package/derivations.ts';
 import {
   declaredSensitiveNames,
+  hidesComputedValues,
   namesComputedFrom,
   openNamesOf,
   withSensitiveNames,
@@ -72,21 +72,22 @@ export function lostNames(
 
 /**
  * Adds the names that the root's former names reach through calls, since `withFormerNames` sees only one process.
- * @param find looks up a process of the root's package
+ * @param all the processes of the root's package. A call whose process is computed may run any of them.
  */
 export function withNamesInCalls(
   variables: readonly FormerName[],
   root: ProcessDefinition,
-  find: (processId: string) => ProcessDefinition | null | undefined,
+  all: ReadonlyMap<string, ProcessDefinition> = new Map(),
 ): readonly FormerName[] {
   const sources = variables.filter(({ processId }) => processId === root.id).map(({ name }) => name);
-  if (sources.length === 0 || !hasBehaviour(root, 'computed-values-hidden')) return variables;
+  if (sources.length === 0 || !hidesComputedValues(root)) return variables;
   const processes = new Map([[root.id, root]]);
   // A map's iterator also visits the processes that are added meanwhile.
   for (const process of processes.values()) {
     for (const { kind, id } of callsOf(process)) {
-      const called = kind === 'process' && id !== null && find(id);
-      if (called) processes.set(called.id, called);
+      if (kind !== 'process') continue;
+      for (const called of id === null ? all.values() : [all.get(id)])
+        if (called) processes.set(called.id, called);
     }
   }
   if (processes.size === 1) return variables;

@@ -27,7 +27,11 @@ export function withFormerSecrets(
     return migrated;
   const held = keysIn(snapshot);
   const lost = versions.flatMap(({ from, to }) => lostNames(from, to, held));
-  const variables = withNamesInCalls(lost, root, (id) => step.context.calls?.get(pairs.deploymentId, id));
+  const variables = withNamesInCalls(
+    lost,
+    root,
+    step.context.calls?.packageOf?.(pairs.deploymentId)?.processes,
+  );
   const names = new Set([
     ...(earlier?.requests?.names ?? []),
     ...versions.flatMap(({ from, to }) =>

@@ -102,7 +102,7 @@ export function secretsFor(
     );
   return {
     ...(lost.length > 0 && {
-      formerNames: { variables: withNamesInCalls(lost, active, (id) => processes.get(id)) },
+      formerNames: { variables: withNamesInCalls(lost, active, processes) },
     }),
     ...(quotedValues && { quotedValues }),
   };

@@ -81,6 +81,15 @@ test('lint gives advice at a user task whose shown settings are computed from a 
   }
 });
 
+test('lint gives advice at a title that cuts or changes a hidden value, which no mask recognises', () => {
+  for (const part of ['substring(patient.name, 2)', 'string(patient.age + 1)']) {
+    const [finding, ...others] = lintUserTask(`title: '="See " + ${part}'`);
+    assert.match(finding.message, /computes its title from the sensitive "patient"/);
+    assert.deepEqual([finding.countsFrom, others], [6, []]);
+  }
+  assert.deepEqual(lintUserTask(`title: '="patient" + string(patient.age) + upper case(ward)'`), []);
+});
+
 test('lint accepts a setting from an open variable, a literal, and a title, which is masked', () => {
   for (const setting of ['candidate-groups: =ward', 'assignee: ann', 'title: =patient.name'])
     assert.deepEqual(lintUserTask(setting), []);

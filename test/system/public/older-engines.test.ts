@@ -144,7 +144,9 @@ for (const target of hasReleases ? postgresqlOnly() : [])
           const withPaths = ['instance cancel --at review/check', 'task list --element review/check'];
           const [cancelled, listed] = await outputsOf(projectDir, url, withPaths);
           for (const output of [cancelled, listed]) assert.match(output, /does not know the paths of steps/);
-          const { warnings } = await listInstances(createClient({ url }), { elementId: 'review/check' });
+          const { warnings } = await listInstances(createClient({ baseUrl: url }), {
+            elementId: 'review/check',
+          });
           assert.match(String(warnings), /too old to know the paths/);
         }
         if (release.format >= 5) return;
