@@ -203,7 +203,12 @@ export function instanceAdvice(instance: Row): readonly string[] {
     ...deliveries.slice(0, 3).flatMap(deliveryAdvice),
     ...failing
       .slice(0, 3)
-      .map((delivery) => `sutra delivery retry ${shown(delivery, 'id')}   # to try it now`),
+      .map((delivery) =>
+        delivery['effect'] === 'once'
+          ? `--failing --instance ${shown(instance, 'id')}`
+          : shown(delivery, 'id'),
+      )
+      .map((which) => `sutra delivery retry ${which}   # to try it now`),
   ];
 }
 

@@ -25,6 +25,12 @@ export async function refuse(services: Services, id: string, isRetry = false): P
   throw new EngineError('SUTRA.DELIVERY.NOT_POISONED', message, more);
 }
 
+/** With `effect: once`, a plain retry ends a doubt. It must not also mean "try now", because the next attempt may raise one at any time. */
+export function hasteRefusal(id: string): EngineError {
+  const message = `delivery ${id} has effect: once and is still being tried; to try it now, use \`sutra delivery retry --failing\` or keepDoubt=true, which send no request in doubt`;
+  return new EngineError('SUTRA.DELIVERY.NOT_POISONED', message, { attributes: { deliveryId: id } });
+}
+
 /** Returns the warning for the retry of a delivery whose key has expired. @param isSent its incident has said so before */
 export function expiryWarning(isSent: boolean): string {
   const risk = 'the request may have had its effect, and the lifetime of its key has passed';

@@ -199,6 +199,9 @@ test('bulk retries leave a request with effect: once, and a retry by a person se
 test('--failing has a request with effect: once tried now, since that ends no doubt', async () => {
   const id = await shop.start('slowOnce6', [503, 200]);
   await failedOnce(id);
+  const byId = await shop.engine.post(`/admin/deliveries/${(await deliveryOf(id)).id}/requeue`, {});
+  assert.equal(byId.body.code, 'SUTRA.DELIVERY.NOT_POISONED');
+  assert.match(JSON.stringify(await run('instance', 'show', id)), /delivery retry --failing --instance/);
   await run('delivery', 'retry', '--failing', '--instance', id);
   assert.equal(await stateOf(id), 'paid 2');
 });

@@ -4,7 +4,7 @@ import { readDeliveryState } from '../../../../engine/store/queries/deliveries.t
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import * as about from '../concerns.ts';
-import { deliveryCodes, expiryWarning, readHeld, refuse } from '../delivery-refusals.ts';
+import { deliveryCodes, expiryWarning, hasteRefusal, readHeld, refuse } from '../delivery-refusals.ts';
 import { retryDelivery, retryRoute } from '../instance-retry.ts';
 import { packageBody, packageOf } from '../package-upload.ts';
 import { deploymentParams, uuidOf } from '../path-parameters.ts';
@@ -113,8 +113,10 @@ const deliveryRoutes: readonly RestRoute[] = [
     codes: deliveryCodes,
     handle: async ({ params, query }, services) => {
       const before = await readDeliveryState(services.database, params.id);
+      const isOpen = before?.state === 'open';
+      if (isOpen && before.effect === 'once' && query.keepDoubt !== true) throw hasteRefusal(params.id);
       const { id, ...rest } =
-        (await retryDelivery(services, params.id, query.keepDoubt === true)) ??
+        (await retryDelivery(services, params.id, isOpen || query.keepDoubt === true)) ??
         (await refuse(services, params.id, true));
       const { heldBy, isKeyExpired = false } = (await readHeld(services, id)) ?? {};
       const warned = before?.isKeyExpired === true && { warnings: [expiryWarning(!isKeyExpired)] };
