@@ -30,6 +30,9 @@ export interface SourceDefinition {
   readonly place: Place;
 }
 
+/** Keeps the alias table's index entries (at most 3 bytes a unit) far below PostgreSQL's limit of 2,704 bytes. */
+export const MAX_ALIAS_LENGTH = 512;
+
 /**
  * `q:alias` is a named correlation key. The expression is evaluated over the instance's scope to register a value. It is also
  * evaluated over `{payload, header, event}` of a message to find the instance, unless there is a `messageExpression`.

@@ -12,6 +12,8 @@ import { schemaOfInput, unpinnedCallsIn } from './call-conflicts.ts';
 import { hasWorkers, inputOf, mayLack, refusalsOf } from './channel-conflicts.ts';
 import { mismatch, SchemaComparison, type Mismatch } from './compare-schemas.ts';
 import { differences, type Conflict, type ConflictKind } from './conflict.ts';
+import { unfitKeys } from './key-values.ts';
+import { receiversOf } from './receivers.ts';
 
 const OF_CLIENTS = { processId: null, isOfSenders: true } as const;
 
@@ -38,6 +40,7 @@ export function* conflictsOfClients(before: PackageModel, after: PackageModel): 
     else if (firstNodesOf(next).length === 0)
       add('start', differences(['it can no longer be started by its id']));
     else add('start', ofInputs(before, old, after, next), 'inputs');
+    if (next !== undefined) add('start', ofKeys(before, old, next));
   }
   const uses = channelUsesOf(before);
   for (const [name, old] of before.channels) {
@@ -59,6 +62,15 @@ export function* conflictsOfClients(before: PackageModel, after: PackageModel): 
 
 function startSignalsOf(process: ProcessDefinition): readonly string[] {
   return startPointsOf(process).flatMap(({ event }) => (event.kind === 'signal' ? event.name : []));
+}
+
+function ofKeys(before: PackageModel, old: ProcessDefinition, next: ProcessDefinition): readonly Mismatch[] {
+  const [was, is] = [old, next].map((each) => receiversOf(each).find(({ source }) => source === null));
+  if (was === undefined || is === undefined) return [];
+  return unfitKeys(was, is, (variable) => {
+    const input = old.inputs?.get(variable);
+    return input && schemaOfInput(before, input);
+  });
 }
 
 function ofInputs(

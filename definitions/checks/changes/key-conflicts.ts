@@ -9,6 +9,7 @@ import { startPointsOf, type AliasDefinition, type ProcessDefinition } from '../
 import type { PackageModel } from '../../model/package-model.ts';
 import { normalForm } from '../../model/variables/normal-form.ts';
 import { differences, type Conflict } from './conflict.ts';
+import { hasChangedSource, sourcesOfKey, type KeySources } from './key-sources.ts';
 import { formOfKey, formOfVariable, messageNamesOf } from './normal-forms.ts';
 import { incomingChannels, receiversOf, sampleTypeOf, type Receiver, type Route } from './receivers.ts';
 
@@ -16,8 +17,8 @@ const BUSINESS_KEY = 'businessKey';
 
 export function* conflictsOfKeys(before: PackageModel, after: PackageModel): Steps<readonly Conflict[]> {
   const conflicts = [ofLabels(before, after)];
-  const startsOf = (process?: ProcessDefinition): readonly Receiver[] =>
-    process === undefined ? [] : receiversOf(process).filter(({ isStart }) => isStart);
+  const startsOf = ({ processes }: PackageModel, process?: ProcessDefinition): readonly Receiver[] =>
+    process === undefined ? [] : receiversOf(process, processes).filter(({ isStart }) => isStart);
   for (const { routes } of incomingChannels(before, after))
     for (const route of routes)
       for (const old of route.old) {
@@ -26,7 +27,7 @@ export function* conflictsOfKeys(before: PackageModel, after: PackageModel): Ste
         conflicts.push(
           ...ofReceiver(
             old,
-            hasMoved ? startsOf(after.processes.get(old.process.id)) : successorsOf(old, route),
+            hasMoved ? startsOf(after, after.processes.get(old.process.id)) : successorsOf(old, route),
           ),
         );
         conflicts.push(...ofOtherReadings(old, route));
@@ -34,8 +35,8 @@ export function* conflictsOfKeys(before: PackageModel, after: PackageModel): Ste
   for (const process of before.processes.values()) {
     yield;
     const next = after.processes.get(process.id);
-    const [old, successor] = [process, next].map((each) =>
-      startsOf(each).find(({ source }) => source === null),
+    const [old, successor] = [startsOf(before, process), startsOf(after, next)].map((starts) =>
+      starts.find(({ source }) => source === null),
     );
     if (old !== undefined && successor !== undefined) conflicts.push(...ofReceiver(old, [successor]));
     const isRenamedTimer =
@@ -46,7 +47,7 @@ export function* conflictsOfKeys(before: PackageModel, after: PackageModel): Ste
       isRenamedTimer && 'the process has another id, so "overlap: skip" does not see its running instance',
       next !== undefined &&
         (formOfVariable(process, BUSINESS_KEY) !== '' ||
-          startsOf(process).some(({ aliases }) => aliases.length > 0)) &&
+          startsOf(before, process).some(({ aliases }) => aliases.length > 0)) &&
         formOfVariable(process, BUSINESS_KEY) !== formOfVariable(next, BUSINESS_KEY) &&
         `the business key, the variable "${BUSINESS_KEY}", is set in another way`,
     ]);
@@ -68,11 +69,12 @@ export function formOfReceivers({ processes }: PackageModel): string {
       process.id,
       skipsOverlap(process),
       formOfVariable(process, BUSINESS_KEY),
-      receiversOf(process).map((each) => [
+      receiversOf(process, processes).map((each) => [
         each.isStart,
         each.source?.channel,
         sampleTypeOf(each),
         formOf(each),
+        keysOf(each).map(({ sources }) => sources),
       ]),
     ]),
   );
@@ -83,7 +85,8 @@ export function successorsOf(receiver: Receiver, { old, next }: Route): readonly
   const alike = next.filter(({ isStart }) => isStart === receiver.isStart);
   const own = alike.filter(({ process }) => process.id === receiver.process.id);
   const candidates = own.length > 0 ? own : alike;
-  const unchanged = candidates.find((each) => formOf(each) === formOf(receiver));
+  const twins = candidates.filter((each) => formOf(each) === formOf(receiver));
+  const unchanged = twins.find((each) => !changesOf(receiver, each).some(Boolean)) ?? twins[0];
   if (unchanged !== undefined) return [unchanged];
   if (receiver.isStart || next.length >= old.length) return candidates;
   const known = new Set(old.map(formOf));
@@ -99,12 +102,12 @@ export function oneSidedKeys(
 ): readonly string[] {
   // The wait for a start's key may be in a called flow.
   const lookupsOf = ({ processes }: PackageModel, receiver: Receiver, name: string): readonly string[] =>
-    (receiver.isStart ? [...processes.values()].flatMap(receiversOf) : [receiver])
+    (receiver.isStart ? [...processes.values()].flatMap((each) => receiversOf(each)) : [receiver])
       .filter(({ isStart }) => !isStart)
       .flatMap(keysOf)
       .flatMap((key) => (key.name === name ? key.lookup : []));
   return keysOf(old)
-    .filter(({ name, value }) => keysOf(next).some((key) => key.name === name && key.value !== value))
+    .filter((key) => keysOf(next).some((each) => each.name === key.name && hasOtherValue(key, each)))
     .map(({ name }) => name)
     .filter((name) => {
       const known = new Set(lookupsOf(before, old, name));
@@ -185,7 +188,7 @@ function changesOf(old: Receiver, next: Receiver): readonly (string | false)[] {
 }
 
 function changeOf(old: Key, next: Key): string | null {
-  if (old.value !== next.value || old.lookup !== next.lookup) {
+  if (hasOtherValue(old, next) || old.lookup !== next.lookup) {
     const [was = '', is = ''] = [old, next].map(({ expression, messageExpression }) =>
       quoteText((old.lookup === next.lookup ? expression : (messageExpression ?? expression)).text),
     );
@@ -199,9 +202,14 @@ function changeOf(old: Key, next: Key): string | null {
     : null;
 }
 
+function hasOtherValue(old: Key, next: Key): boolean {
+  return old.value !== next.value || hasChangedSource(old.sources, next.sources);
+}
+
 interface Key extends AliasDefinition {
   /** The normal form of the instance's value. */
   readonly value: string;
+  readonly sources: KeySources;
   /** The normal form of the name and value by which a message looks for the instance. */
   readonly lookup: string;
 }
@@ -214,6 +222,7 @@ function keysOf(receiver: Receiver): readonly Key[] {
     receiver.aliases.map((alias) => ({
       ...alias,
       value: formOfKey(receiver, alias.expression),
+      sources: sourcesOfKey(receiver, alias.expression),
       lookup: normalForm(
         [alias.name, alias.messageExpression ?? alias.expression],
         messageNamesOf(receiver, alias),

@@ -68,6 +68,36 @@ export function formOfVariable(process: ProcessDefinition, ...path: Path): strin
   });
 }
 
+/** Lists the paths, and all those from which their values are computed. */
+export function pathsBehind(process: ProcessDefinition, paths: readonly Path[]): readonly Path[] {
+  const { setters } = variablesOf(process);
+  const found = new Set(
+    paths.flatMap((path) => settersBehind(setters, path) ?? [...setters.values()].flat()),
+  );
+  return [...paths, ...[...found].flatMap(({ expression }) => readsIn(expression)).map(({ path }) => path)];
+}
+
+/** Describes the value at `path`, whose variable is given an expression, the variable of the `same` name, or nothing. */
+export function passedValue(
+  process: ProcessDefinition,
+  given: CompiledExpression | 'same' | null,
+  path: Path,
+): { form: string; reads: readonly Path[] } {
+  if (given === null) return { form: '', reads: [] };
+  const rename: Rename = (name) => variablesOf(process).roles.get(name) ?? name;
+  const whole = given === 'same' ? path : pathOf(given.tree)?.concat(path.slice(1));
+  const part = given === 'same' ? null : fieldOf(given, path.slice(1));
+  const reads = whole ? [whole] : readsIn(part).map((read) => read.path);
+  const form = normalForm(whole?.with(0, rename(whole[0] ?? '')) ?? part, rename);
+  return { form: form + reads.map((read) => formOfVariable(process, ...read)).join(''), reads };
+}
+
+/** Returns the path of an expression that is nothing else, such as `order.id`. */
+export function pathOf(tree: Expression): Path | undefined {
+  if (tree.kind === 'path') return pathOf(tree.source)?.concat(tree.property.name);
+  return tree.kind === 'name' ? [tree.name] : undefined;
+}
+
 /** Returns null if there are too many to follow. */
 function settersBehind(setters: Variables['setters'], first: Path): readonly Setter[] | null {
   const found: Setter[] = [];

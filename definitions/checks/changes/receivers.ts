@@ -15,6 +15,8 @@ import { transportKindOf } from '../../notations/channels/transports.ts';
 
 export interface Receiver {
   readonly process: ProcessDefinition;
+  /** These processes may call the receiver's. */
+  readonly processes: PackageModel['processes'];
   readonly node: FlowNode;
   readonly isStart: boolean;
   /** This is null for a start by the process's id. */
@@ -43,14 +45,18 @@ export interface IncomingChannel {
 /** This allows 500 waits for the same messages. The number is a guess. */
 const MAX_PAIRS = 250_000;
 
-export function receiversOf(process: ProcessDefinition): readonly Receiver[] {
+export function receiversOf(
+  process: ProcessDefinition,
+  processes: Receiver['processes'] = new Map(),
+): readonly Receiver[] {
   const startIds = new Set(startPointsOf(process).map(({ nodeId }) => nodeId));
   return [...process.nodes.values()].flatMap((node): readonly Receiver[] => {
     if (node.kind === 'startEvent' && process.start.includes(node.id))
-      return [{ process, node, isStart: true, source: null, aliases: node.aliases }];
+      return [{ process, processes, node, isStart: true, source: null, aliases: node.aliases }];
     const isStart = startIds.has(node.id);
     return messageTriggersOf(node).map(({ source, aliases }) => ({
       process,
+      processes,
       node,
       isStart,
       source,
@@ -91,7 +97,7 @@ function isIncoming(channel: ChannelDefinition): boolean {
 
 function byChannel({ processes }: PackageModel): ReadonlyMap<string, readonly Receiver[]> {
   const receivers = new Map<string, Receiver[]>();
-  for (const each of [...processes.values()].flatMap(receiversOf))
+  for (const each of [...processes.values()].flatMap((process) => receiversOf(process, processes)))
     if (each.source !== null) getOrAdd(receivers, each.source.channel, () => []).push(each);
   return receivers;
 }

@@ -14,9 +14,11 @@ import { ChannelSteps } from './channel-steps.ts';
 import { mismatch, SchemaComparison, type Mismatch } from './compare-schemas.ts';
 import { differences, type Conflict, type ConflictKind } from './conflict.ts';
 import { oneSidedKeys, successorsOf } from './key-conflicts.ts';
+import { unfitKeys } from './key-values.ts';
 import { formOfXml, messageNamesOf } from './normal-forms.ts';
 import { ReceivedValue } from './received-values.ts';
 import { incomingChannels, sampleTypeOf, type Receiver, type Route } from './receivers.ts';
+import type { Part } from './schema-shapes.ts';
 
 export function* conflictsOfSenders(before: PackageModel, after: PackageModel): Steps<readonly Conflict[]> {
   const conflicts: Conflict[] = [];
@@ -57,10 +59,7 @@ export function* conflictsOfSenders(before: PackageModel, after: PackageModel): 
       add('sender', ruleChanges(before, after, route));
       const schema = schemaIn(before, old.schemaName, route.messageType);
       const newSchema = schemaIn(after, next.schemaName, route.messageType);
-      add(
-        'sender',
-        startKeyChanges(route, (path) => mayLack(comparison, schema, path)),
-      );
+      add('sender', startKeyChanges(route, comparison, schema));
       add('sender', oneSidedChanges(before, after, route));
       if (old.schemaName === null && next.schemaName === null) add('sender', renamedWithoutSchema(route));
       const coveredBy = route.old[0]?.isStart ? [] : (['message', 'refused-message'] as const);
@@ -143,7 +142,8 @@ function hasReply({ process, isStart }: Receiver): boolean {
 
 function startKeyChanges(
   route: Route,
-  mayBeMissing: (path: readonly string[]) => boolean,
+  comparison: SchemaComparison,
+  schema: Part | null,
 ): readonly Mismatch[] {
   return route.old.flatMap((old) => {
     const [next] = old.isStart ? successorsOf(old, route) : [];
@@ -156,10 +156,10 @@ function startKeyChanges(
     );
     const lacking = fieldsOfKeys({ ...next, aliases })
       .flat()
-      .filter((field) => !sent.has(field) && mayBeMissing(field.split('.').slice(1)));
+      .filter((field) => !sent.has(field) && mayLack(comparison, schema, field.split('.').slice(1)));
     return differences(
       lacking.map((field) => `a correlation key now needs ${quoteText(field)}, which may be missing`),
-    );
+    ).concat(unfitKeys(old, next, (variable) => (variable === 'payload' ? schema : null)));
   });
 }
 

@@ -2,6 +2,7 @@
 import { numberLiteral } from '../../../definitions/data/values/number-literal.ts';
 import { isFeelNumber } from '../../../definitions/data/values/number.ts';
 import { ownProperty, type Value } from '../../../definitions/data/values/value.ts';
+import { MAX_ALIAS_LENGTH } from '../../../definitions/model/messaging.ts';
 import type { AliasDefinition } from '../../../definitions/model/model.ts';
 import { BUSINESS_KEY } from '../state/called-instance.ts';
 import { ElementFailure } from '../state/element-failure.ts';
@@ -10,8 +11,7 @@ import type { AliasValue } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { evaluateSoFar, kindOf, type Site } from './evaluate.ts';
 
-/** Keeps the alias table's index entries (at most 3 bytes a unit) far below PostgreSQL's limit of 2,704 bytes. */
-export const MAX_ALIAS_LENGTH = 512;
+export { MAX_ALIAS_LENGTH };
 
 /** An instance that a timer with `overlap: skip` has started holds this unique alias, whose value is the id of its process. */
 export const TIMER_ALIAS = 'startedOn:timer';

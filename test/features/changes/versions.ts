@@ -19,7 +19,8 @@ function schemaTrait(required, ...safe) {
   const fields = {
     ...Object.fromEntries(required.map((name) => [name, string])),
     amount: { type: 'number' },
-    note: string,
+    // This is the true length of the longest note in `HABITS`. Without it, the report takes a note to be short enough for a key.
+    note: { ...string, maxLength: 6000 },
   };
   const values = {
     plain: object(fields, required),

@@ -2,7 +2,11 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { prepareXsd } from '../../../../definitions/data/xsd/libxml.ts';
 import { compilePackage } from '../../../../definitions/package/package.ts';
-import { changeFindings, conflictFindings } from '../../../../definitions/package/report/changes.ts';
+import {
+  changeFindings,
+  conflictFindings,
+  formOfReceivers,
+} from '../../../../definitions/package/report/changes.ts';
 import { booking, filesOf, invoicing, number, object, pause, string } from './versions.ts';
 
 await prepareXsd([{ path: 'schemas/xml-invoice/invoice.xsd' }]);
@@ -244,6 +248,42 @@ const limited = (key, max = 1) => ({
 const byId = (inputs) => ({ steps: [pause], flow: { inputs } });
 const renamed = (steps) => ({ files: { 'flows/m.yaml': undefined, 'flows/other.yaml': { steps } } });
 const nightly = [{ start: { timer: 'R/P1D' }, overlap: 'skip' }, pause];
+const waitBy = (expression, id = 'paid') => ({
+  wait: 'payments',
+  id,
+  alias: { ref: { expression, message: '=payload.reference' } },
+});
+const collect = (ref, id = 'collect', more) => ({ flow: 'collect', id, input: { ref, ...more } });
+const calling = (before, steps = [waitBy('=ref')]) => ({
+  ...validated({ no: string }),
+  before,
+  wait: null,
+  files: { 'flows/collect.yaml': { steps }, 'flows/outer.yaml': { steps: [collect('=ref')] } },
+});
+const [withId, withNo] = [collect('=invoice.id'), collect('=invoice.no')];
+const passingOrder = (order) => calling([{ set: { order } }, collect('=order')], [waitBy('=ref.id')]);
+const recursive = (first) =>
+  calling(
+    [first],
+    [waitBy('=ref'), { choose: [{ when: '=ref.next != null', steps: [collect('=ref.next', 'again')] }] }],
+  );
+const loop = (list, step = waitBy('=line.id'), id = 'lines') => ({
+  'for-each': 'line',
+  id,
+  in: list,
+  steps: [step],
+});
+const looping = (...before) => ({ ...validated(), before, wait: null });
+const OTHER_SOURCE = /IDENTITY.*"ref" reads a variable.*their messages do not/s;
+const keyedBy = (by, expression = '=invoice.by') => [
+  validated({ 'by?': by }),
+  { ...validated({ 'by?': by }), start: { alias: { id: unique, by: expression } } },
+];
+const long = { ...string, maxLength: 513 };
+const keyedInput = (type) => [
+  byId({ a: type }),
+  { ...byId({ a: type }), steps: [{ start: null, alias: { a: '=a' } }, pause] },
+];
 
 /** Each row has the options of two versions of `invoicing`, and their findings or null. */
 const invoiceChanges = {
@@ -269,6 +309,57 @@ const invoiceChanges = {
   'another field that a key reads': [ordered('={n: 1, id: n}'), ordered('={n: 2, id: n}'), /"ref" reads/],
   'a field that is put beside a key': [ordered('=invoice'), amended('state'), null],
   'a field that is put over a key': [ordered('=invoice'), amended('id'), /"ref" reads/],
+  'another input that is a key': [calling([withId]), calling([withNo]), OTHER_SOURCE],
+  'another input beside a key': [
+    calling([collect('=invoice.id', 'a', { n: 1 })]),
+    calling([collect('=invoice.id', 'a', { n: 2 })]),
+    null,
+  ],
+  'a further caller': [calling([withId]), calling([{ ...withNo, id: 'b' }, withId]), null],
+  'a removed caller': [calling([{ ...withNo, id: 'b' }, withId]), calling([withId]), null],
+  'a renamed call': [calling([withId]), calling([{ ...withId, id: 'b' }]), null],
+  'a renamed call with another key': [calling([withId]), calling([{ ...withNo, id: 'b' }]), OTHER_SOURCE],
+  'a renamed variable of a caller': [
+    calling([withId]),
+    { ...calling([collect('=bill.id')]), variable: 'bill' },
+    null,
+  ],
+  'another key two calls away': [
+    calling([{ ...withId, flow: 'outer' }]),
+    calling([{ ...withNo, flow: 'outer' }]),
+    OTHER_SOURCE,
+  ],
+  'another key in a passed object': [passingOrder('={id: 1}'), passingOrder('={id: 2}'), OTHER_SOURCE],
+  'another field in a passed object': [passingOrder('={id: 1}'), passingOrder('={id: 1, n: 2}'), null],
+  'another key of a flow that calls itself': [recursive(withId), recursive(withNo), OTHER_SOURCE],
+  'an unchanged flow that calls itself': [recursive(withId), recursive(withId), null],
+  'another list of keys': [looping(loop('=invoice.a')), looping(loop('=invoice.b')), OTHER_SOURCE],
+  'another list around a call': [
+    calling([loop('=invoice.a', collect('=line'))]),
+    calling([loop('=invoice.b', collect('=line'))]),
+    OTHER_SOURCE,
+  ],
+  'another list of a loop without a key': [
+    looping(loop('=invoice.a'), loop('=[1]', { set: { n: '=line' } }, 'b')),
+    looping(loop('=invoice.a'), loop('=[2]', { set: { n: '=line' } }, 'b')),
+    null,
+  ],
+  'a further loop with the same wait': [
+    looping(loop('=invoice.a')),
+    looping(loop('=invoice.b', waitBy('=line.id', 'early'), 'b'), loop('=invoice.a')),
+    null,
+  ],
+  'a further key that may be too long': [...keyedBy(long), /SENDER.*"payload.by", which may be over 512/],
+  'a further key that is short enough': [...keyedBy({ ...string, maxLength: 512 }), null],
+  'a further key that ends in a long field': [...keyedBy(long, '="B" + invoice.by'), /over 512/],
+  'a further key that shortens a long field': [...keyedBy(long, '=substring(invoice.by, 1, 9)'), null],
+  'a further key that may be an object': [...keyedBy({ anyOf: [string, object({})] }), /may be an object/],
+  'a further key inside an object': [...keyedBy(object({ id: string }), '=invoice.by.id'), null],
+  'a further key that may be a list': [...keyedBy({ type: ['string', 'array'] }), /may be a list/],
+  'a key that changes to a long field': [keyedBy(long, '=invoice.id')[1], keyedBy(long)[1], /over 512/],
+  'a long key that stays': [keyedBy(long)[1], keyedBy(long)[1], null],
+  'a key of an input that is a list': [...keyedInput('list'), /"a", which may be a list/],
+  'a key of an input that is a string': [...keyedInput('string'), null],
   'another tenant': [{}, { tenant: 'u' }, /Module "m".*"tenant" is now "u"/],
   'a change 10 steps before a key': [chained(10, 1), chained(10, 2), /"ref" reads/],
   'a change 40 steps before a key': [chained(40, 1), chained(40, 2), /"ref" reads/],
@@ -439,6 +530,12 @@ for (const [name, [before, after, expected]] of Object.entries(invoiceChanges)) 
     assert.ok(findings.every(({ countsFrom }) => countsFrom === 6));
   });
 }
+
+test('the form by which an engine skips a comparison has only the inputs that are keys', () => {
+  const formOf = (step) => formOfReceivers(modelOf(invoicing(calling([step]))));
+  assert.notEqual(formOf(withId), formOf(withNo));
+  assert.equal(formOf(withId), formOf(collect('=invoice.id', 'collect', { n: 1 })));
+});
 
 test('new conflicts with an older code count from their edition, and neither hide nor crowd out an older one', () => {
   const conflict = (name, more) => ({
