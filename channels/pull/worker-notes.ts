@@ -27,7 +27,7 @@ export function storeNote<Done>(
     if (done !== null) return done;
     const task = await readHeldTask(database, claimant, false);
     if (task === null) return null;
-    const needsHiding = await secrets.needsHiding(task.deploymentId);
+    const needsHiding = task.hasSecrets || (await secrets.needsHiding(task.deploymentId));
     const shown = needsHiding ? await secrets.hiddenNote(claimant.taskId, json, form) : json;
     return write({ json: shown, onlyDeploymentIds: null });
   });

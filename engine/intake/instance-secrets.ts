@@ -12,6 +12,7 @@ import type { Snapshot } from '../core/state/snapshot.ts';
 import type { LiveModels } from '../deployments/plain-deployments.ts';
 import type { RemovedTenants } from '../deployments/removed-tenants.ts';
 import type { Database } from '../store/driver/database.ts';
+import { listUnseenDeployments } from '../store/instances/migrated-instances.ts';
 import { listInstanceParts, readInstance } from '../store/queries/instances.ts';
 import { wholeInstance } from '../store/queries/whole-instance.ts';
 import { hasParts } from '../turns/instance-parts.ts';
@@ -24,6 +25,17 @@ export interface SensitiveDeps {
     hasFormerSecrets(deploymentId: string): boolean;
     readonly removed: Pick<RemovedTenants, 'has' | 'isDeleting'>;
   };
+}
+
+/** Lists the deployments that are new to this replica, or whose former secrets are. They may have brought secrets to any package. */
+export function unknownDeploymentIds({ database, deployments }: SensitiveDeps): Promise<readonly string[]> {
+  const ids = deployments.live().map(({ model }) => model.deploymentId);
+  const markedIds = ids.filter((id) => deployments.hasFormerSecrets(id));
+  return listUnseenDeployments(database, ids, markedIds);
+}
+
+export async function hasUnknownDeployments(deps: SensitiveDeps): Promise<boolean> {
+  return (await unknownDeploymentIds(deps)).length > 0;
 }
 
 /** This equals the number of an instance's open parts that operators are shown at once. */

@@ -19,8 +19,9 @@ import type { FindSensitive, NoteHiding } from '../ports/task-completion.ts';
 import type { Delivery } from '../ports/transport.ts';
 import { isDamage } from '../store/encryption/open-rows.ts';
 import { readExternalTask } from '../store/queries/tasks.ts';
+import type { KnownTask } from '../tasks/refusals.ts';
 import { partOfKey } from '../turns/implicit-key.ts';
-import { readInstanceSecrets, type SensitiveDeps } from './instance-secrets.ts';
+import { hasUnknownDeployments, readInstanceSecrets, type SensitiveDeps } from './instance-secrets.ts';
 import { isNamedCode } from './named-codes.ts';
 import { addValuesOfRequest, type SentRequest } from './request-values.ts';
 
@@ -47,6 +48,7 @@ export class RequestSecrets implements NoteHiding {
   /** Whether this replica has handed the task out, and knows that its texts need no hiding. */
   isKnownPlain(taskId: string): boolean {
     const { deployments, remembered } = this.#deps;
+    if (remembered.hasSecrets(taskId)) return false;
     return plainDeploymentIds(deployments.live()).has(remembered.deploymentOf(taskId) ?? '');
   }
 
@@ -71,6 +73,15 @@ export class RequestSecrets implements NoteHiding {
     return model === null || !isPlainBeside(live, model);
   }
 
+  /** A task that has gone no longer tells whether it had secrets, so the replica must know all deployments to rule that out. */
+  async needsFinder({ task, receipts: [receipt] }: KnownTask): Promise<boolean> {
+    if (task !== undefined) return task.policy.hasSecrets ?? this.needsHiding(task.deploymentId);
+    const deploymentId = receipt?.deploymentId ?? null;
+    return (
+      deploymentId !== null && ((await this.needsHiding(deploymentId)) || hasUnknownDeployments(this.#deps))
+    );
+  }
+
   async finderFor(taskId: string): Promise<FindSensitive> {
     const secrets = await this.#ofTask(taskId).catch(nullIfDamaged);
     return (text, kind) => {
@@ -84,7 +95,7 @@ export class RequestSecrets implements NoteHiding {
   }
 
   async hiddenError(delivery: Delivery, error: string): Promise<string> {
-    if (!(await this.needsHiding(delivery.deploymentId))) return error;
+    if (!delivery.hasSecrets && !(await this.needsHiding(delivery.deploymentId))) return error;
     const secrets = await this.of(delivery).catch(nullIfDamaged);
     return secrets?.values.hide(error) ?? WITHHELD_TEXT;
   }

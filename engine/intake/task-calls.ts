@@ -161,9 +161,7 @@ export class TaskCalls implements TaskCallPort {
     const known = await withReceipts(database, rows, calls, mayRepeat);
     for (const call of calls) {
       if (!this.#lacksFinder(call)) continue;
-      const { task, receipts } = knownTask(known, call.taskId);
-      const deploymentId = (task ?? receipts[0])?.deploymentId ?? null;
-      const isSensitive = deploymentId !== null && (await this.secrets.needsHiding(deploymentId));
+      const isSensitive = await this.secrets.needsFinder(knownTask(known, call.taskId));
       this.#finders.set(call, isSensitive ? await this.secrets.finderFor(call.taskId) : undefined);
     }
     return { known, readMs: rows[0]?.readMs ?? NaN };
@@ -175,6 +173,7 @@ export class TaskCalls implements TaskCallPort {
     // An outcome needs no read of its own before its turn, so only a task that may have secrets gets one.
     const outcome = outcomeOf(call);
     if (outcome === null || outcome.kind === 'completed') return false;
+    if (this.#options.remembered.hasSecrets(call.taskId)) return true;
     return this.secrets.isInUse && !this.secrets.isKnownPlain(call.taskId);
   }
 

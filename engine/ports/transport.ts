@@ -65,6 +65,8 @@ export interface Delivery extends Omit<Sent, 'version' | 'processId'>, SentConte
   readonly retry?: DeliveryRetry | null;
   /** The body of a send quoted this many sensitive values when it was stored. */
   readonly quotedCount?: number | null;
+  /** The sending instance has sensitive values. */
+  readonly hasSecrets?: true | null;
   readonly terms?: DeliveryTerms | null;
   /** An earlier attempt may have had its effect. The first such attempt began this long before the claim. */
   readonly doubtMs?: number | null;

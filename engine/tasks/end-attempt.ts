@@ -16,6 +16,7 @@ import { decodeVariables } from '../codec/codec.ts';
 import { findSecret } from '../codec/contract-checks.ts';
 import {
   byNoWorker,
+  outcomeOf,
   type Ending,
   type Failed,
   type FindSensitive,
@@ -122,8 +123,9 @@ const REJECTIONS = {
   },
 } as const;
 
-export function endAttempt(known: KnownTask, call: TaskCall, rules: EndRules): Decision {
+export function endAttempt(known: KnownTask, given: TaskCall, rules: EndRules): Decision {
   const { task } = known;
+  const call = task?.policy.hasSecrets === true ? withHiding(given) : given;
   const { action, taskId } = call;
   const lockStatus = judgeLock(known, claimantOf(call), true);
   const refused = (refusal: TaskRefusal): Decision => ({
@@ -444,4 +446,12 @@ function attemptOf(
     endedAt: new Date(nowMs),
     ...noted,
   };
+}
+
+/** A replica that has not heard of the task's secrets has not looked for them in its error, which is then withheld whole. */
+function withHiding(call: TaskCall): TaskCall {
+  const hasError = (outcomeOf(call)?.kind ?? 'completed') !== 'completed';
+  return hasError && call.findSensitive === undefined
+    ? { ...call, findSensitive: (text) => [[0, text.length]] }
+    : call;
 }

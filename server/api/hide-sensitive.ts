@@ -8,7 +8,7 @@ import { type SensitiveDeps } from '../../engine/intake/instance-secrets.ts';
 import { valuesAt, type FreeText, type JsonRow } from './http/concerns.ts';
 import { isJsonObject } from './http/parse-request.ts';
 import type { Route } from './http/route.ts';
-import { hasSensitivePackage, readSensitiveData, type SensitiveData } from './views/sensitive-data.ts';
+import { readSensitiveData, secretsCheck, type SensitiveData } from './views/sensitive-data.ts';
 
 export function hideSensitive(deps: SensitiveDeps, route: Route): Route {
   const { freeText } = route.concerns;
@@ -18,14 +18,15 @@ export function hideSensitive(deps: SensitiveDeps, route: Route): Route {
     handle: async (call) => {
       const answer = await route.handle(call);
       if (answer.body.kind !== 'json') return answer;
+      const mayHaveSecrets = secretsCheck(deps);
       // The instances are read one at a time, so that the variables of a whole page are not in the heap together.
       for (const [instanceId, rows] of rowsWithText(answer.body.value, freeText)) {
         const named = rows[0]?.['deploymentId'];
         const deploymentId = typeof named === 'string' ? named : null;
         // Rows that name no deployment belong to live ones, so they need no masking unless a live package has sensitive data.
         const isList = Object.keys(call.params ?? {}).length === 0;
-        if (isList && deploymentId === null && !hasSensitivePackage(deps)) continue;
-        const data = await readSensitiveData(deps, instanceId, deploymentId);
+        if (isList && deploymentId === null && !(await mayHaveSecrets())) continue;
+        const data = await readSensitiveData(deps, instanceId, deploymentId, null, mayHaveSecrets);
         if (!data.isEmpty) for (const row of rows) maskRow(row, freeText, data);
       }
       return answer;

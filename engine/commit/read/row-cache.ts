@@ -94,6 +94,10 @@ export class RowCache {
     return this.#tasks.get(taskId)?.deploymentId;
   }
 
+  hasSecrets(taskId: string): boolean {
+    return this.#tasks.get(taskId)?.policy.hasSecrets === true;
+  }
+
   /** The caller's write must confirm the remembered row itself (`store/tasks/end-attempts.ts`). */
   takeTask(taskId: string): TaskRecord | undefined {
     const task = this.#tasks.get(taskId);

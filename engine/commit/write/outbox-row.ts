@@ -58,7 +58,7 @@ export function outboxRows(
     const agreed = terms === undefined ? delays : { contract: terms, ...delays };
     const keyed =
       send.fairnessKey === undefined ? agreed : { fairnessKey: keyHash(send.fairnessKey), ...agreed };
-    const counted = send.quotedCount === undefined ? keyed : { quotedCount: send.quotedCount, ...keyed };
+    const counted = send.hasSecrets ? { hasSecrets: true, quotedCount: send.quotedCount, ...keyed } : keyed;
     const ruled =
       transport === http.name ? { terms: deliveryTermsOf(send, channel, model), ...counted } : counted;
     const policy = send.isUndoable === true ? { isUndoable: true, ...ruled } : ruled;

@@ -64,7 +64,11 @@ export function withHiddenValues(result: Advanced, before: Snapshot, scopes: rea
     if (effect.kind === 'statusChanged') return { ...effect, failure };
     if (effect.kind === 'userTaskDone')
       return { ...effect, title: effect.title && values().hide(effect.title) };
-    if (effect.kind === 'send' && !effect.expectsAnswer) return withQuotedCount(effect, scopes, values());
+    if (effect.kind === 'send')
+      return {
+        hasSecrets: true,
+        ...(effect.expectsAnswer ? effect : withQuotedCount(effect, scopes, values())),
+      };
     if (effect.kind !== 'history') return effect;
     const entry = hasFreeText(effect) ? withHiddenDetails(effect, values()) : effect;
     // Auditing has looked only for the values that the element sees, and a caller does not see those of a called process.

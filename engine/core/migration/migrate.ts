@@ -107,8 +107,7 @@ export function migrate(
   rearm(next, events, reasons);
   const processes = pairs.all.map((pair) => new Progress(step, next, pairs, pair));
   warnings.push(...distinct([...ofKeys, ...changedWaits(step, next), ...skippedKeys(next, processes)]));
-  for (const { elementId, message, isCounted } of warnings)
-    if (isStrict && isCounted) reasons.add(elementId, null, message);
+  if (isStrict) reasons.addCounted(warnings);
   emitWarnings(next, warnings);
   emitNotes(step, next, processes);
   return reasons.isEmpty() ? continueMigrated(step, next) : refused(step, deploymentId, reasons);

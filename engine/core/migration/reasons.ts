@@ -37,6 +37,12 @@ export class MigrationReasons {
     return `${first?.message ?? ''}${others > 0 ? `, and ${others} more reasons` : ''}`;
   }
 
+  /** Turns the warnings that count into reasons, as a strict migration does. */
+  addCounted(warnings: readonly MigrationWarning[]): void {
+    for (const { elementId, message, isCounted } of warnings)
+      if (isCounted) this.add(elementId, null, message);
+  }
+
   /** Adds a reason to refuse the migration. `elementId` is from the old model, or null if no single element is concerned. */
   add(elementId: string | null, tokenId: number | null, message: string): void {
     this.#reasons.push({ elementId, tokenId, message });

@@ -113,6 +113,8 @@ export interface SendEffect {
   readonly deadlineMs: number | null;
   /** A send's body quotes this many sensitive values. It may outlive them, so a view that recognises fewer withholds all of it. */
   readonly quotedCount?: number;
+  /** The instance has sensitive values. The row says so, because a replica may not have heard of the package that declares them. */
+  readonly hasSecrets?: true;
   /** Compensation can undo the call, so its outcome matters even after an interruption. */
   readonly isUndoable?: true;
   /** The call heeds doubt, which the rules of a caller may demand although its own do not. */

@@ -184,3 +184,17 @@ WHERE has_former_secrets`,
 
 /** Returns the ids of the deployments that `markFormerSecrets` has marked, retired ones too. */
 export const listFormerSecrets = returningIds(LIST_FORMER_SECRETS);
+
+/** Scans the table, which has only one row for each deployment. */
+export const LIST_UNSEEN_DEPLOYMENTS = {
+  name: 'list_unseen_deployments',
+  text: `
+SELECT id
+FROM deployment
+WHERE state IN ('active', 'draining')
+  AND (id NOT IN (SELECT unnest($1::text[])) OR (has_former_secrets AND id <> ALL ($2::text[])))`,
+};
+
+/** Returns the live deployments that the caller does not know, or whose mark it does not know. */
+export const listUnseenDeployments =
+  returningIds<[knownIds: readonly string[], markedIds: readonly string[]]>(LIST_UNSEEN_DEPLOYMENTS);

@@ -33,7 +33,7 @@ export const COLUMNS = `id, deployment_id AS "deploymentId", tenant, module, cha
   element_id AS "elementId", idempotency_key AS "idempotencyKey", headers, content_type AS "contentType", body,
   expects_answer AS "expectsAnswer", ${undoableCallOf('outbox')} AS "undoableCall", ${RETRY} AS retry,
   (policy ->> 'quotedCount')::integer AS "quotedCount", policy -> 'terms' AS terms, free_attempts AS "freeAttempts",
-  (extract(epoch FROM now() - doubt_since) * 1000)::double precision AS "doubtMs"`;
+  (extract(epoch FROM now() - doubt_since) * 1000)::double precision AS "doubtMs", policy -> 'hasSecrets' AS "hasSecrets"`;
 
 export interface DueDelivery extends Delivery {
   /** The row has been due for this long. A claim gives all its rows the time of the oldest. */

@@ -29,6 +29,10 @@ const LOCKED = `t.id = $1::uuid
 export const HELD = `${LOCKED}
   AND NOT ${IS_INTERRUPTED}`;
 
+/** Builds the condition that the task `t` has no secrets and belongs to one of the deployments, unless that parameter is null. */
+export const isPlainAmong = (ids: string): string =>
+  `(${ids}::text[] IS NULL OR (t.deployment_id = ANY (${ids}::text[]) AND t.policy -> 'hasSecrets' IS NULL))`;
+
 const WANTED_LOCK_END = `now() + $4::double precision * interval '1 millisecond'`;
 
 /** With `$5`, an extension keeps a later end. */
@@ -129,7 +133,7 @@ export const NOTE_PROGRESS: Statement = {
 UPDATE external_task AS t
 SET progress = $4::text, progress_at = now()
 WHERE ${HELD}
-  AND COALESCE(t.deployment_id = ANY ($5::text[]), true)
+  AND ${isPlainAmong('$5')}
 RETURNING t.channel, t.instance_id AS "instanceId", t.visible_at AS "lockExpiresAt"`,
 };
 

@@ -50,7 +50,8 @@ SET channel = $2::text, task_type = $2::text, deployment_id = $3::text, version 
     jsonb_build_object(
       'terminalWaitId', policy -> 'terminalWaitId', 'terminalPartId', policy -> 'terminalPartId',
       'isUndoable', policy -> 'isUndoable', 'isInDoubt', policy -> 'isInDoubt', 'doubt', policy -> 'doubt',
-      'fairnessKey', policy -> 'fairnessKey', 'hidden', policy -> 'hidden', 'quotedCount', policy -> 'quotedCount'))
+      'fairnessKey', policy -> 'fairnessKey', 'hidden', policy -> 'hidden', 'quotedCount', policy -> 'quotedCount',
+      'hasSecrets', policy -> 'hasSecrets'))
 WHERE id = $1::uuid`,
 };
 

@@ -37,6 +37,8 @@ export interface StoredPolicy {
   readonly doubt?: Doubt;
   /** The engine has told the worker that the call was interrupted, by a cancel or by a refusal. */
   readonly wasToldToStop?: true;
+  /** The task's instance has sensitive values, perhaps by a package of which this replica has not heard. */
+  readonly hasSecrets?: true;
   /** The last error quotes sensitive values at these positions. */
   readonly hidden?: HiddenError;
   /** This many transfers of the task to a worker have broken since it last used an attempt or was asked to wait. */

@@ -15,6 +15,7 @@ export interface HeldTask {
   /** The body is empty unless it was asked for. */
   readonly body: Uint8Array;
   readonly generation: number;
+  readonly hasSecrets: boolean;
   /** If the channel has no duration of its own, this is null and the operator's default applies. */
   readonly lockDurationMs: number | null;
   readonly lockedAt: Date;
@@ -31,7 +32,7 @@ export const READ_HELD_TASK: Statement = {
   text: `
 SELECT t.tenant, t.module, t.channel, t.deployment_id AS "deploymentId", t.idempotency_key AS "idempotencyKey",
   t.content_type AS "contentType", CASE WHEN $4::boolean THEN t.body ELSE '' END AS body, t.generation,
-  t.instance_id AS "instanceId", t.value_bytes AS "valueBytes",
+  t.instance_id AS "instanceId", t.value_bytes AS "valueBytes", t.policy -> 'hasSecrets' IS NOT NULL AS "hasSecrets",
   (t.policy ->> 'lockDurationMs')::double precision AS "lockDurationMs", t.locked_at AS "lockedAt",
   t.visible_at AS "lockExpiresAt", LEAST(t.deadline, ${attemptEnd('t.locked_at')}) AS deadline, now() AS "readAt"
 FROM external_task AS t

@@ -98,6 +98,7 @@ export async function readTask(
 export async function withSafeName(
   services: Pick<Services, 'database' | 'deployments'>,
   task: UserTaskRow,
+  mayHaveSecrets?: () => Promise<boolean>,
 ): Promise<UserTaskRow> {
   const { name, instanceId, deploymentId, processId, elementId } = task;
   const node = (await services.deployments.model(deploymentId))?.processes
@@ -106,6 +107,8 @@ export async function withSafeName(
   if (name === null || name === node?.name) return task;
   return {
     ...task,
-    name: (await readSensitiveData(services, instanceId, deploymentId, task.partId)).text(name),
+    name: (await readSensitiveData(services, instanceId, deploymentId, task.partId, mayHaveSecrets)).text(
+      name,
+    ),
   };
 }

@@ -2,6 +2,7 @@
 import type { Page, PageRequest } from '../../../engine/store/queries/list.ts';
 import type { UserTaskRow } from '../../../engine/store/queries/user-tasks.ts';
 import type { Services } from '../services.ts';
+import { secretsCheck } from '../views/sensitive-data.ts';
 import { withSafeName } from './task-reading.ts';
 
 /** Titles are read in batches of this size, a guess at a few milliseconds. */
@@ -23,10 +24,11 @@ export async function shownWith(
   services: Pick<Services, 'database' | 'deployments'>,
   task: UserTaskRow,
   text: string | null,
+  mayHaveSecrets?: () => Promise<boolean>,
 ): Promise<UserTaskRow | null> {
   const matches = ({ name, elementId }: UserTaskRow): boolean =>
     text === null || folded(name ?? elementId).includes(folded(text));
-  const shown = matches(task) ? await withSafeName(services, task) : null;
+  const shown = matches(task) ? await withSafeName(services, task, mayHaveSecrets) : null;
   return shown !== null && matches(shown) ? shown : null;
 }
 
@@ -42,8 +44,9 @@ export async function readTitledPage(
   let leftCount = page.maxScannedRows ?? MAX_TITLES;
   do {
     const batch = await list.read({ ...page, cursor, limit: text === null ? page.limit : BATCH_ROWS });
+    const mayHaveSecrets = secretsCheck(services);
     for (const task of batch.rows) {
-      const shown = await shownWith(services, task, text);
+      const shown = await shownWith(services, task, text, mayHaveSecrets);
       if (shown === null) continue;
       const last = rows.at(page.limit - 1);
       if (last !== undefined) return { rows, nextCursor: list.cursorAfter(last) };

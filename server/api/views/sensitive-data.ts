@@ -6,8 +6,14 @@ import { countQuoted } from '../../../engine/core/hiding/quoted-values.ts';
 import { SensitiveValues } from '../../../engine/core/hiding/sensitive-values.ts';
 import { isCalledInstanceId } from '../../../engine/core/state/called-instance.ts';
 import { hasSecrets } from '../../../engine/deployments/plain-deployments.ts';
+import type { DeploymentRegistry } from '../../../engine/deployments/registry.ts';
 import { summaryOf } from '../../../engine/deployments/version-summary.ts';
-import { readInstanceSecrets, type SensitiveDeps } from '../../../engine/intake/instance-secrets.ts';
+import {
+  hasUnknownDeployments,
+  readInstanceSecrets,
+  unknownDeploymentIds,
+  type SensitiveDeps,
+} from '../../../engine/intake/instance-secrets.ts';
 import { covers, type Scope } from '../../../engine/ports/scope.ts';
 import { readCalledInstances } from '../../../engine/store/queries/called-instances.ts';
 
@@ -73,18 +79,20 @@ export class SensitiveData {
  * Reads an instance's sensitive data. It skips the read if no package that may run in the instance declares any.
  * @param deploymentId the deployment of the row that is shown, or null if it is unknown
  * @param partId the part of the instance that the row belongs to
+ * @param mayHaveSecrets the rows of one page share this check
  */
 export async function readSensitiveData(
   deps: SensitiveDeps,
   instanceId: string,
   deploymentId: string | null,
   partId: number | null = null,
+  mayHaveSecrets = secretsCheck(deps),
 ): Promise<SensitiveData> {
   const { database, deployments } = deps;
   const own = deploymentId === null ? [] : [await deployments.model(deploymentId)];
   const known = new SensitiveData(own);
   const isPlain = deploymentId !== null && known.isEmpty && !deployments.hasFormerSecrets(deploymentId);
-  if (isPlain && !hasSensitivePackage(deps)) return known;
+  if (isPlain && !(await mayHaveSecrets())) return known;
   const [called] = isCalledInstanceId(instanceId) ? await readCalledInstances(database, [instanceId]) : [];
   const found = await readInstanceSecrets(deps, called?.instanceId ?? instanceId, partId);
   return found === null
@@ -125,4 +133,17 @@ export function modelsHiddenFrom(
 /** The packages of a tenant that is being removed are not live, and count as sensitive. */
 export function hasSensitivePackage({ deployments }: SensitiveDeps): boolean {
   return deployments.removed.isDeleting || deployments.live().some(hasSecrets);
+}
+
+/** Returns a check of whether any live package may have secrets. It asks the database at most once, so read the rows first. */
+export function secretsCheck(deps: SensitiveDeps): () => Promise<boolean> {
+  let answer: Promise<boolean> | undefined;
+  return () => (answer ??= hasSensitivePackage(deps) ? Promise.resolve(true) : hasUnknownDeployments(deps));
+}
+
+/** Call this after reading rows that are hidden by the live packages, because another replica may just have deployed theirs. */
+export async function catchUpWithPackages(
+  deps: SensitiveDeps & { readonly deployments: Pick<DeploymentRegistry, 'catchUp'> },
+): Promise<void> {
+  await deps.deployments.catchUp(await unknownDeploymentIds(deps));
 }

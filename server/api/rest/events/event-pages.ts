@@ -67,7 +67,9 @@ export class EventPages {
   /** Sensitive values are found by the instance's variables. Once those are deleted, any value may be sensitive. */
   async #maskOf({ id, instanceId, deploymentId }: Followed): Promise<Mask> {
     if (id !== instanceId) return unmasked;
-    const data = await readSensitiveData(this.#deps, id, deploymentId);
+    // Published values are masked when they are stored, so a stream does not ask the database for new packages.
+    const check = (): Promise<boolean> => Promise.resolve(hasSensitivePackage(this.#deps));
+    const data = await readSensitiveData(this.#deps, id, deploymentId, null, check);
     if (data.isEmpty && (deploymentId !== null || !hasSensitivePackage(this.#deps))) return unmasked;
     if (!(await instancesExist(this.#deps.database, [id])).has(id)) return () => '[withheld]';
     return (value) => (typeof value === 'string' ? data.text(value) : data.value(value));

@@ -28,7 +28,7 @@ import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Call } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
 import { keptView } from '../../views/erasure-view.ts';
-import { hasSensitivePackage } from '../../views/sensitive-data.ts';
+import { secretsCheck } from '../../views/sensitive-data.ts';
 import * as about from '../concerns.ts';
 import { ADMIN_CODES } from '../openapi.ts';
 import { uuidOf } from '../path-parameters.ts';
@@ -124,7 +124,8 @@ export const operationRoutes: readonly RestRoute[] = [
       const { limit, cursor, ...filter } = call.query;
       const page = { limit, cursor };
       const { rows, nextCursor } = await listOperations(services.database, accessOf(call), filter, page);
-      return jsonAnswer(200, { operations: rows.map((row) => summaryOf(services, row)), nextCursor });
+      const hidesData = await secretsCheck(services)();
+      return jsonAnswer(200, { operations: rows.map((row) => summaryOf(row, hidesData)), nextCursor });
     },
   }),
   defineRoute({
@@ -330,7 +331,7 @@ async function steer(
 const meaningOf = (code: string): string =>
   codeRegistry.get(code)?.meaning ?? 'The instance has failed with this code.';
 
-function summaryOf(services: Services, operation: OperationRow): object {
+function summaryOf(operation: OperationRow, hidesData: boolean): object {
   const { id, action, state, matched, succeeded, failed, stopCode, createdAt, updatedAt } = operation;
   return {
     id,
@@ -342,7 +343,7 @@ function summaryOf(services: Services, operation: OperationRow): object {
     isSelecting: operation.nextCursor !== null,
     ...(action === 'erase' && { isOpen: operation.isOpenErasure }),
     pausedBy: stopCode === null ? null : { code: stopCode, meaning: meaningOf(stopCode) },
-    ...shownRequest(operation.request, !hasSensitivePackage(services)),
+    ...shownRequest(operation.request, !hidesData),
     actor: operation.actorName,
     createdAt,
     updatedAt,
@@ -360,7 +361,7 @@ async function viewOf(call: OperationCall, services: Services, id: string): Prom
     : null;
   const failures = operation.failed === 0 ? [] : await countItemFailures(services.database, operation.id);
   const reasons = failures.map(({ code, count }) => ({ code, count, meaning: meaningOf(code) }));
-  return { ...summaryOf(services, operation), reasons, ...(list && keptView(list)) };
+  return { ...summaryOf(operation, await secretsCheck(services)()), reasons, ...(list && keptView(list)) };
 }
 
 function itemView({ refusal, warnings, notes, ...item }: ItemRow): object {

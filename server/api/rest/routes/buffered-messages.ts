@@ -3,6 +3,7 @@ import * as lists from '../../../../base/operate/list-filters.ts';
 import { listBufferedMessages } from '../../../../engine/store/queries/buffered-messages.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import { messageKeyView } from '../../views/message-keys.ts';
+import { catchUpWithPackages } from '../../views/sensitive-data.ts';
 import * as about from '../concerns.ts';
 import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
@@ -27,6 +28,7 @@ export const bufferedMessageRoutes: readonly RestRoute[] = [
         { scope, ...filter },
         paging,
       );
+      await catchUpWithPackages(services);
       const shown = messageKeyView(services, caller.scope('admin'));
       const messages = rows.map((row) => ({
         ...row,

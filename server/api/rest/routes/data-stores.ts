@@ -25,7 +25,7 @@ import {
 } from '../../../../engine/store/queries/records.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
-import { sensitiveDataOfModule } from '../../views/sensitive-data.ts';
+import { catchUpWithPackages, sensitiveDataOfModule } from '../../views/sensitive-data.ts';
 import * as about from '../concerns.ts';
 import { nameOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
@@ -86,6 +86,7 @@ export const dataStoreRoutes: readonly RestRoute[] = [
       const name = { tenant, ...params };
       const record = await readDataRecord(services.database, name);
       if (record === null) throw recordNotFound(name);
+      await catchUpWithPackages(services);
       const sensitive = sensitiveDataOfModule(services, caller.scope('admin'), name.tenant, null);
       const value = sensitive.payload(parseWithValues(record.value) as Value, [`store:${name.store}`]);
       return jsonAnswer(200, { ...record, value });

@@ -15,7 +15,7 @@ import {
 import { jsonAnswer } from '../../http/answer.ts';
 import { bodyFormOf } from '../../http/media-type.ts';
 import { messageKeyView } from '../../views/message-keys.ts';
-import { sensitiveDataOfModule } from '../../views/sensitive-data.ts';
+import { catchUpWithPackages, sensitiveDataOfModule } from '../../views/sensitive-data.ts';
 import * as about from '../concerns.ts';
 import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
@@ -82,6 +82,7 @@ export const deadLetterRoutes: readonly RestRoute[] = [
     handle: async ({ query, scope, caller }, services) => {
       const [filter, paging] = q.splitPage(query);
       const page = await listDeadLetters(services.database, { scope, ...filter }, paging);
+      await catchUpWithPackages(services);
       const shown = messageKeyView(services, caller.scope('admin'));
       const deadLetters = page.rows.map((row) => ({ ...row, messageKey: shown(row, row.messageKey) }));
       return jsonAnswer(200, { deadLetters, nextCursor: page.nextCursor });
@@ -101,6 +102,7 @@ export const deadLetterRoutes: readonly RestRoute[] = [
     handle: async ({ params: { id: deadLetterId }, caller }, { database, deployments }) => {
       const letter = await readDeadLetter(database, deadLetterId);
       if (letter !== null) {
+        await catchUpWithPackages({ database, deployments });
         const sensitive = sensitiveDataOfModule(
           { database, deployments },
           caller.scope('admin'),

@@ -21,7 +21,7 @@ import {
   type RowSearch,
 } from '../../../../../engine/store/camunda/search.ts';
 import type { Services } from '../../../services.ts';
-import { readSensitiveData } from '../../../views/sensitive-data.ts';
+import { readSensitiveData, secretsCheck } from '../../../views/sensitive-data.ts';
 import { tooWide } from '../camunda-route.ts';
 import { readInstanceState, type InstanceReading } from '../instance-reading.ts';
 
@@ -250,13 +250,16 @@ function inDatabase<Row extends FoundInstance>(
     count: (services, search, limit) => listingFor(search).count(services, search, limit),
     find: async (services, search, offset, limit) => {
       const rows = [];
+      const check = secretsCheck(services);
       for (const row of await listingFor(search).find(services, search, offset, limit)) {
         const text = row[textField];
         if (typeof text !== 'string') rows.push(row);
         else
           rows.push({
             ...row,
-            [textField]: (await readSensitiveData(services, row.rootId, row.deploymentId)).text(text),
+            [textField]: (await readSensitiveData(services, row.rootId, row.deploymentId, null, check)).text(
+              text,
+            ),
           });
       }
       return rows;
