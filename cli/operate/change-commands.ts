@@ -59,7 +59,7 @@ const retryTask: ChangeCommand = {
 const requeueDelivery: ChangeCommand = {
   name: 'delivery requeue',
   description:
-    'Retry deliveries that are out of attempts. Given its id, or with --failing, one that waits for its next attempt is tried now. One whose key has expired is retried only by its id.',
+    'Retry deliveries that are out of attempts. Given its id, or with --failing, one that waits for its next attempt is tried now; under effect: once, only with --failing. One whose key has expired is retried only by its id.',
   noun: 'delivery',
   idField: 'deliveryId',
   // A delivery can fall into doubt between its listing and its retry.
