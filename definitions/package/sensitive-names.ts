@@ -139,7 +139,12 @@ function computedPartsOf(tree: Expression): readonly Expression[] {
   const isConversion =
     tree.kind === 'invocation' && tree.callee.kind === 'name' && tree.callee.name === 'string';
   const parts = isConversion ? argumentValues(tree.arguments) : [tree];
-  return parts.filter(({ kind }) => kind !== 'name' && kind !== 'path' && kind !== 'string');
+  return parts.filter((part) => part.kind !== 'string' && !isSelection(part));
+}
+
+/** `cards[1].number` selects a value that a variable holds, but `date(born).year` does not. */
+function isSelection(tree: Expression): boolean {
+  return tree.kind === 'path' || tree.kind === 'filter' ? isSelection(tree.source) : tree.kind === 'name';
 }
 
 interface PlacedDerivation extends Derivation {

@@ -2,6 +2,7 @@
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { messageTriggersOf, type ProcessDefinition } from '../../../definitions/model/model.ts';
 import { readsIn } from '../../../definitions/model/variables/accesses.ts';
+import { isPath } from '../../../definitions/package/derivations.ts';
 import { hidesComputedValues } from '../../../definitions/package/sensitive-names.ts';
 import type { AliasValue, NamedValue } from '../state/snapshot.ts';
 import { SensitiveValues } from './sensitive-values.ts';
@@ -32,7 +33,7 @@ function sourcesOf({ nodes }: ProcessDefinition): ReadonlyMap<string, readonly s
     const own = { aliases: 'aliases' in node ? node.aliases : [], source: null };
     for (const { aliases, source } of [own, ...messageTriggersOf(node)])
       for (const { name, expression } of aliases) {
-        if (expression.tree.kind === 'name' || expression.tree.kind === 'path') continue;
+        if (isPath(expression.tree)) continue;
         const names = readsIn(expression).flatMap(({ path }) => path);
         if (source !== null && names.includes('payload')) names.push(source.variable);
         getOrAdd(byKey, name, () => []).push(...names);

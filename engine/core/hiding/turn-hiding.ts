@@ -171,12 +171,22 @@ function candidatesIn(
   // A key outlives the called flow that has computed it, and a view may not read the part in which that flow runs.
   const unseen = scopes.filter(({ id, called, partId }) => called && (partId !== null || !stored.has(id)));
   return {
-    dropped: [...ordinary.secretsAmong(dropped.collected(shared)), ...computedKeysIn(unseen, after)],
+    dropped: [
+      ...ordinary.secretsAmong(dropped.collected(shared)),
+      ...unlisted(computedKeysIn(unseen, after), before),
+    ],
     droppedShared: ordinary.secretsAmong(droppedShared.collected(shared)),
     inParts: ordinary.secretsAmong(inParts.collected(shared)),
     // Former names do not count, so their values stay listed for a replica that does not know them.
     rootNames: scopes[0] === undefined ? NO_NAMES : namesOf(scopes[0].graph.process),
   };
+}
+
+/** Leaves out the keys that an earlier turn has listed, or each turn of a wide loop would index and search for them all. */
+function unlisted(keys: readonly NamedValue[], { quotedValues = [] }: Snapshot): readonly NamedValue[] {
+  if (keys.length === 0) return keys;
+  const listed = new Set(quotedValues.filter(([, , field]) => field === undefined).map(([text]) => text));
+  return keys.filter(([text]) => !listed.has(text));
 }
 
 export function computedKeysIn(scopes: Iterable<LiveScope>, { aliases }: Snapshot): readonly NamedValue[] {

@@ -82,12 +82,19 @@ test('lint gives advice at a user task whose shown settings are computed from a 
 });
 
 test('lint gives advice at a title that cuts or changes a hidden value, which no mask recognises', () => {
-  for (const part of ['substring(patient.name, 2)', 'string(patient.age + 1)']) {
+  for (const part of [
+    'substring(patient.name, 2)',
+    'string(patient.age + 1)',
+    'string(date(patient.born).year)',
+  ]) {
     const [finding, ...others] = lintUserTask(`title: '="See " + ${part}'`);
     assert.match(finding.message, /computes its title from the sensitive "patient"/);
     assert.deepEqual([finding.countsFrom, others], [6, []]);
   }
-  assert.deepEqual(lintUserTask(`title: '="patient" + string(patient.age) + upper case(ward)'`), []);
+  assert.deepEqual(
+    lintUserTask(`title: '="patient" + string(patient.age) + patient.names[1] + upper case(ward)'`),
+    [],
+  );
 });
 
 test('lint accepts a setting from an open variable, a literal, and a title, which is masked', () => {

@@ -40,6 +40,12 @@ test('a key that is cut from a secret is hidden, also after a migration has drop
   await assertHidden(id);
 });
 
+test('a key that is a field of a computed value is hidden', async () => {
+  const keys = KEYS.replace('substring(card, 6)', '{ tail: substring(card, 6) }.tail');
+  await deploy('field', { field: `${SECRET}\nsteps: [{ call: field, ${keys} }]` });
+  await assertHidden(await start('field'));
+});
+
 test("a called flow's key stays hidden after that flow has returned", async () => {
   await deploy('outer', {
     outer: `${SECRET}\nsteps: [{ flow: inner }, { wait: { timer: P1D } }]`,
@@ -49,4 +55,21 @@ test("a called flow's key stays hidden after that flow has returned", async () =
   await assertHidden(id);
   await engine.complete(await engine.fetchTask('outer'), {});
   await assertHidden(id);
+});
+
+test("the keys of a loop's called flows stay hidden from turn to turn", async () => {
+  const loop = `{ for-each: item, in: '=["a", "b", "c"]', steps: [{ flow: each }] }`;
+  await deploy('loop', {
+    loop: `${SECRET}\nsteps: [${loop}, { wait: { timer: P1D } }]`,
+    each: `steps: [{ call: loop, alias: { cut: '=substring(card, 6) + item' } }]`,
+  });
+  const id = await start('loop');
+  for (let turn = 0; turn < 3; turn += 1) {
+    await engine.complete(await engine.fetchTask('loop'), {});
+    const { aliases } = await engine.instance(id);
+    assert.deepEqual(
+      aliases.map(({ value }) => value),
+      Array(3).fill('[withheld]'),
+    );
+  }
 });
