@@ -49,6 +49,7 @@ for (const target of testDatabases()) {
           terms: null,
           doubtMs: null,
           freeAttempts: 0,
+          hasSecrets: null,
           lateMs: claimed.lateMs,
         },
       );
