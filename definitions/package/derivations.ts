@@ -186,7 +186,7 @@ function ofParam({ name, expression }: ParamDefinition): Derivation {
   return { reads: [...mentionsOf(expression)], names: [name], isCopy: isPath(expression.tree) };
 }
 
-export function isPath(node: Expression): boolean {
+function isPath(node: Expression): boolean {
   return node.kind === 'name' || (node.kind === 'path' && isPath(node.source));
 }
 

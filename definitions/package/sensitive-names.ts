@@ -142,8 +142,10 @@ function computedPartsOf(tree: Expression): readonly Expression[] {
   return parts.filter((part) => part.kind !== 'string' && !isSelection(part));
 }
 
-/** `cards[1].number` selects a value that a variable holds, but `date(born).year` does not. */
-function isSelection(tree: Expression): boolean {
+/** `cards[1].number` selects a value that a variable holds, but `born.year` may cut it from a date. */
+export function isSelection(tree: Expression): boolean {
+  if (tree.kind === 'path' && /^(?:year|month|day|weekday|hour|minute|second)s?$/.test(tree.property.name))
+    return false;
   return tree.kind === 'path' || tree.kind === 'filter' ? isSelection(tree.source) : tree.kind === 'name';
 }
 

@@ -18,7 +18,12 @@ export function taskCalls(database, submit = () => Promise.reject(new Error('no 
   };
   return new TaskCalls({
     database,
-    deployments: { compiledModel: () => undefined, model: () => Promise.resolve(null), live: () => live, hasFormerSecrets: () => false },
+    deployments: {
+      compiledModel: () => undefined,
+      model: () => Promise.resolve(null),
+      live: () => live,
+      hasFormerSecrets: () => false,
+    },
     remembered: new RowCache(),
     retryDefaults,
     submit,

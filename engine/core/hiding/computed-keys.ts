@@ -1,9 +1,11 @@
 /** A correlation key such as `substring(card, 7)` shows a secret although no variable has its value, so it is a secret itself. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { messageTriggersOf, type ProcessDefinition } from '../../../definitions/model/model.ts';
-import { readsIn } from '../../../definitions/model/variables/accesses.ts';
-import { isPath } from '../../../definitions/package/derivations.ts';
-import { hidesComputedValues } from '../../../definitions/package/sensitive-names.ts';
+import {
+  hidesComputedValues,
+  isSelection,
+  mentionsOf,
+} from '../../../definitions/package/sensitive-names.ts';
 import type { AliasValue, NamedValue } from '../state/snapshot.ts';
 import { SensitiveValues } from './sensitive-values.ts';
 
@@ -33,8 +35,8 @@ function sourcesOf({ nodes }: ProcessDefinition): ReadonlyMap<string, readonly s
     const own = { aliases: 'aliases' in node ? node.aliases : [], source: null };
     for (const { aliases, source } of [own, ...messageTriggersOf(node)])
       for (const { name, expression } of aliases) {
-        if (isPath(expression.tree)) continue;
-        const names = readsIn(expression).flatMap(({ path }) => path);
+        if (isSelection(expression.tree)) continue;
+        const names = [...mentionsOf(expression)];
         if (source !== null && names.includes('payload')) names.push(source.variable);
         getOrAdd(byKey, name, () => []).push(...names);
       }

@@ -6,7 +6,7 @@ export { nothing } from '../http/concerns.ts';
 
 const INSTANCE_TEXT = ['businessKey', 'failure.message'];
 const TASK_TEXT = ['lastError', 'progress'];
-const PREVIEW_TEXT = ['preview.failure.message', 'preview.signals.name'];
+const PREVIEW_TEXT = ['preview.failure.message', 'preview.signals.name', 'preview.notes.message'];
 
 export const instances: Concerns = {
   ids: ['query.deploymentId'],
@@ -19,7 +19,11 @@ export const instances: Concerns = {
 export const instance: Concerns = {
   guarded: { id: 'instance' },
   ids: ['params.id', 'answer.id', 'answer.instanceId', 'answer.deploymentId'],
-  freeText: { rows: ['answer'], instanceId: 'instanceId', fields: PREVIEW_TEXT },
+  freeText: {
+    rows: ['answer'],
+    instanceId: 'instanceId',
+    fields: [...PREVIEW_TEXT, 'notes.message', 'effects.message'],
+  },
 };
 
 export const instanceDetail: Concerns = {
@@ -148,9 +152,21 @@ export const operations: Concerns = {
   tenants: ['answer.filter.tenant'],
   plainParameters: ['state'],
   freeText: {
-    rows: ['answer.items', 'answer.check.reasons', 'answer.check.warnings'],
+    rows: [
+      'answer.items',
+      'answer.check.reasons',
+      'answer.check.warnings',
+      'answer.check.notes',
+      'answer.check.effects',
+    ],
     instanceId: 'instanceId',
-    fields: ['message', 'refusal.message', 'refusal.reasons.message', 'refusal.reasons.reason'],
+    fields: [
+      'message',
+      'notes.message',
+      'refusal.message',
+      'refusal.reasons.message',
+      'refusal.reasons.reason',
+    ],
   },
 };
 

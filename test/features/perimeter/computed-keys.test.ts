@@ -46,6 +46,18 @@ test('a key that is a field of a computed value is hidden', async () => {
   await assertHidden(await start('field'));
 });
 
+test('a key is hidden if it takes a part of a date, or names its secret in a string', async () => {
+  const set = `{ set: { born: '=if card != null then date("1987-05-06") else null', order: '={card: card}' } }`;
+  for (const [name, cut] of Object.entries({
+    year: 'born.year',
+    named: 'substring(get value(order, "card"), 6)',
+  })) {
+    const keys = KEYS.replace('substring(card, 6)', cut);
+    await deploy(name, { [name]: `${SECRET}\nsteps: [${set}, { call: ${name}, ${keys} }]` });
+    await assertHidden(await start(name));
+  }
+});
+
 test("a called flow's key stays hidden after that flow has returned", async () => {
   await deploy('outer', {
     outer: `${SECRET}\nsteps: [{ flow: inner }, { wait: { timer: P1D } }]`,
