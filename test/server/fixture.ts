@@ -141,6 +141,7 @@ export function testDeps(overrides: Partial<Services> = {}): Services {
       model: () => Promise.resolve(null),
       live: () => [],
       hasFormerSecrets: () => false,
+      catchUp: () => Promise.resolve(),
       removed: new RemovedTenants(null),
     },
     deadLetters: {

@@ -79,6 +79,8 @@ const model: PackageModel = {
   files: [],
 };
 
+const live = [1, 2, 3].map(deploymentId).map((id) => ({ id, model: { ...model, deploymentId: id } }));
+
 for (const target of testDatabases()) {
   describe(`operate routes on ${target.name}`, () => {
     let database: Database;
@@ -91,7 +93,7 @@ for (const target of testDatabases()) {
           deploy: () => Promise.reject(new Error('not asked')),
           drain: () => Promise.reject(new Error('not asked')),
           model: (id) => Promise.resolve(id === deploymentId(1) ? model : null),
-          live: () => [],
+          live: () => live,
           hasFormerSecrets: () => false,
           removed: new RemovedTenants(null),
         },
