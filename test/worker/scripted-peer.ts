@@ -57,7 +57,10 @@ export class ScriptedPeer {
   async #take(request: IncomingMessage, response: ServerResponse): Promise<void> {
     const parts = (request.url ?? '').split('/');
     const call = parts.at(-1) ?? '';
-    const body = JSON.parse(await text(request)) as Readonly<Record<string, unknown>>;
+    // A worker may hang up between its headers and its body, as when its lock ends. An engine takes no call then either.
+    const sent = await text(request).catch(() => null);
+    if (sent === null) return;
+    const body = JSON.parse(sent) as Readonly<Record<string, unknown>>;
     const closing = new AbortController();
     response.on('close', () => closing.abort());
     const made: PeerCall = {
