@@ -27,7 +27,10 @@ export interface SensitiveDeps {
   };
 }
 
-/** Lists the deployments that are new to this replica, or whose former secrets are. They may have brought secrets to any package. */
+/**
+ * Lists the live deployments that this replica has not loaded, and those to which a migration has brought secrets without its
+ * knowledge. While there are any, a package that declares no secrets may still handle some.
+ */
 export function unknownDeploymentIds({ database, deployments }: SensitiveDeps): Promise<readonly string[]> {
   const ids = deployments.live().map(({ model }) => model.deploymentId);
   const markedIds = ids.filter((id) => deployments.hasFormerSecrets(id));

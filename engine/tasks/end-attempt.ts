@@ -448,7 +448,7 @@ function attemptOf(
   };
 }
 
-/** A replica that has not heard of the task's secrets has not looked for them in its error, which is then withheld whole. */
+/** Withholds a worker's whole error if it was not searched for secrets, because this replica did not know that the task has any. */
 function withHiding(call: TaskCall): TaskCall {
   const hasError = (outcomeOf(call)?.kind ?? 'completed') !== 'completed';
   return hasError && call.findSensitive === undefined

@@ -141,7 +141,7 @@ export function secretsCheck(deps: SensitiveDeps): () => Promise<boolean> {
   return () => (answer ??= hasSensitivePackage(deps) ? Promise.resolve(true) : hasUnknownDeployments(deps));
 }
 
-/** Call this after reading rows that are hidden by the live packages, because another replica may just have deployed theirs. */
+/** Loads the packages that other replicas have just deployed. Call it between reading and masking rows that belong to no instance. */
 export async function catchUpWithPackages(
   deps: SensitiveDeps & { readonly deployments: Pick<DeploymentRegistry, 'catchUp'> },
 ): Promise<void> {
