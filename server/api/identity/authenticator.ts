@@ -95,6 +95,11 @@ export class Authenticator {
     return lookUp();
   }
 
+  /** Returns the id that a subject's tokens have while no principal is linked to it. */
+  idOfSubject(subject: string): string {
+    return v5(`${this.#oidc?.issuer ?? ''} ${subject}`, v5.URL);
+  }
+
   /** Ends the chosen sessions, which wakes their waiting requests and closes their streams. */
   endSessions(isChosen: (session: Session) => boolean): void {
     for (const [digest, { session }] of this.#sessions) if (isChosen(session)) this.#end(digest);
@@ -162,14 +167,14 @@ export class Authenticator {
 
   /** Builds a token's principal. Its grants come only from the linked principal and the mapped groups. */
   #principalOf({ issuerName = 'oidc', subject, name, groups }: TokenHolder): Principal | string {
-    const { issuer = '', groupGrants = [] } = this.#oidc ?? {};
+    const { groupGrants = [] } = this.#oidc ?? {};
     const grants = groupGrants.filter(({ group }) => groups.includes(group)).map(({ grant }) => grant);
     const stored = this.directory.linkedTo(subject);
     if (stored === undefined) {
       if (grants.length === 0)
         return `the token's subject ${JSON.stringify(subject)} is not linked to a principal`;
       // No stored principal's name has a colon, so this name cannot be mistaken for another user's in an assignment.
-      return { id: v5(`${issuer} ${subject}`, v5.URL), name: `${issuerName}:${name}`, groups, grants };
+      return { id: this.idOfSubject(subject), name: `${issuerName}:${name}`, groups, grants };
     }
     const linked = enabled(stored);
     if (typeof linked === 'string') return linked;

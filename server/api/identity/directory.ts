@@ -38,6 +38,7 @@ export class PrincipalDirectory {
   #keys: ReadonlyMap<string, StoredKey> = new Map();
   #subjects: ReadonlyMap<string, StoredPrincipal> = new Map();
   #names: ReadonlyMap<string, StoredPrincipal> = new Map();
+  #ids: ReadonlyMap<string, StoredPrincipal> = new Map();
   #hasPortal = false;
   /** The names of the principals that differ from another only in their capitals. */
   #lookalikeNames: ReadonlySet<string> = new Set();
@@ -81,6 +82,17 @@ export class PrincipalDirectory {
 
   linkedTo(subject: string): StoredPrincipal | undefined {
     return this.#subjects.get(subject);
+  }
+
+  withId(id: string): StoredPrincipal | undefined {
+    return this.#ids.get(id);
+  }
+
+  /** Lists the principals with a grant in the tenant, and the linked ones that have only the grants of their token's groups. */
+  membersOf(tenant: string): readonly StoredPrincipal[] {
+    return [...this.#ids.values()].filter(({ grants, subject }) =>
+      grants.length === 0 ? subject !== null : grants.some((grant) => (grant.tenant ?? tenant) === tenant),
+    );
   }
 
   /**
@@ -160,6 +172,7 @@ export class PrincipalDirectory {
     this.#keys = keys;
     this.#subjects = subjects;
     this.#names = new Map(principals.map((principal) => [principal.name, principal]));
+    this.#ids = new Map(principals.map((principal) => [principal.id, principal]));
     this.#hasPortal = principals.some(({ actsForUsers }) => actsForUsers);
     this.#lookalikeNames = lookalikesAmong(this.#names.keys());
   }
