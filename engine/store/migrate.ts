@@ -107,6 +107,7 @@ import * as shownCodes from './migrations/0076-shown-codes.ts';
 import * as oldTexts from './migrations/0077-old-texts.ts';
 import * as itemNotes from './migrations/0078-item-notes.ts';
 import * as reruns from './migrations/0079-reruns.ts';
+import * as firstRerun from './migrations/0080-first-rerun.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -197,6 +198,7 @@ export const migrations: readonly Migration[] = [
   oldTexts,
   itemNotes,
   reruns,
+  firstRerun,
 ];
 
 const TAKE_LOCK: Statement = {
