@@ -108,6 +108,7 @@ import * as oldTexts from './migrations/0077-old-texts.ts';
 import * as itemNotes from './migrations/0078-item-notes.ts';
 import * as reruns from './migrations/0079-reruns.ts';
 import * as firstRerun from './migrations/0080-first-rerun.ts';
+import * as teamFigures from './migrations/0081-team-figures.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -199,6 +200,7 @@ export const migrations: readonly Migration[] = [
   itemNotes,
   reruns,
   firstRerun,
+  teamFigures,
 ];
 
 const TAKE_LOCK: Statement = {
