@@ -144,7 +144,7 @@ function settingsOf(step: Step, wait: TaskWait): UserTaskFacts {
 /** Returns the wait of the user task that a command names, or a refusal if the task is gone, busy or assigned to somebody else. */
 function openTask(
   step: Step,
-  { tokenId, unlessOtherThan, listedAssignee }: UserTaskCommand,
+  { tokenId, unlessOtherThan, needsAssignee, listedAssignee }: UserTaskCommand,
 ): TaskWait | AdvanceResult {
   const wait = waitAt(step, tokenId, 'user-task');
   if (wait?.kind !== 'user-task') {
@@ -157,6 +157,8 @@ function openTask(
       `the task waits for a listener of the event ${wait.change.event}`,
     );
   const assignee = (wait.task === undefined ? listedAssignee : wait.task.assignee) ?? null;
+  if (assignee === null && needsAssignee === true)
+    return refusal('SUTRA.USER_TASK.NOT_ASSIGNED', 'the task has been given back to its candidates');
   if (assignee === null || unlessOtherThan === undefined || assignee === unlessOtherThan) return wait;
   return refusal('SUTRA.USER_TASK.ALREADY_ASSIGNED', `the task is assigned to ${JSON.stringify(assignee)}`);
 }

@@ -103,6 +103,12 @@ export const coreCodes = {
     remedy:
       'Nothing was changed. `sutra instance show` lists the interrupted calls with their numbers and states.',
   },
+  'SUTRA.USER_TASK.NOT_ASSIGNED': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning: "The user task was unclaimed while its assignee's tasks were being reassigned.",
+    remedy: 'Nothing was changed. A candidate can claim the task, and an operator can assign it.',
+  },
   'SUTRA.USER_TASK.ALREADY_ASSIGNED': {
     httpStatus: 409,
     retry: 'after-change',

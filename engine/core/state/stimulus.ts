@@ -211,6 +211,8 @@ export interface UserTaskCommand {
   readonly ignoresCase?: boolean;
   /** If this is set, the command is refused when the task is assigned to anybody else. */
   readonly unlessOtherThan?: string;
+  /** If this is set, the command is refused when the task has no assignee. */
+  readonly needsAssignee?: boolean;
   /** The assignee in the task's row. It is used for a wait that release 0.1.0 created, which records no assignee. */
   readonly listedAssignee?: string | null;
 }

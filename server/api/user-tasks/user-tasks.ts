@@ -175,6 +175,13 @@ export class UserTasks {
     return this.#assign(task, assignee, this.#actor(task, null));
   }
 
+  /** Assigns the task, or unclaims it if `to` is null, but only while `from` has it. */
+  async reassign(id: string, from: string, to: string | null): Promise<UserTaskRow> {
+    const task = await this.#findToChange(id, to);
+    if (!this.#holds('instances:write', task)) throw forbidden('only an operator can reassign this task');
+    return this.#assign(task, to, { ...this.#actor(task, null), unlessOtherThan: from, needsAssignee: true });
+  }
+
   async update(task: UserTaskRow, update: UserTaskUpdate): Promise<void> {
     if (!this.#holds('instances:write', task))
       throw forbidden("only an operator can change a task's settings");
@@ -258,7 +265,7 @@ export class UserTasks {
   async #assign(
     task: UserTaskRow,
     assignee: string | null,
-    actor: Pick<UserTaskCommand, 'user' | 'unlessOtherThan'>,
+    actor: Pick<UserTaskCommand, 'user' | 'unlessOtherThan' | 'needsAssignee'>,
   ): Promise<UserTaskRow> {
     await this.#send(task, { kind: 'assignUserTask', ...addressOf(task), assignee, ...actor });
     return { ...task, assignee };
