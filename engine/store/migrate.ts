@@ -109,6 +109,7 @@ import * as itemNotes from './migrations/0078-item-notes.ts';
 import * as reruns from './migrations/0079-reruns.ts';
 import * as firstRerun from './migrations/0080-first-rerun.ts';
 import * as teamFigures from './migrations/0081-team-figures.ts';
+import * as taskAnswers from './migrations/0082-task-answers.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -201,6 +202,7 @@ export const migrations: readonly Migration[] = [
   reruns,
   firstRerun,
   teamFigures,
+  taskAnswers,
 ];
 
 const TAKE_LOCK: Statement = {

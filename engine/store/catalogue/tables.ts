@@ -130,7 +130,7 @@ export const tables = {
     tenancy: { stage: 'tasks', countedAs: 'user tasks' },
   },
   ended_user_task: {
-    sealed: { key: { id: 'uuid' }, owner: 'instance_id', columns: { title: 'text' } },
+    sealed: { key: { id: 'uuid' }, owner: 'instance_id', columns: { title: 'text', summary: 'text' } },
     owned: { column: 'instance_id', isDispensable: true, mayOutlive: true },
     tenancy: { stage: 'rest' },
   },
