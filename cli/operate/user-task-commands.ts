@@ -4,6 +4,7 @@ import { parseExactJsonText } from '../../definitions/data/values/exact-json.ts'
 import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
 import { isRow, rowOf, rowsOf, shown, stringField, type Row } from '../client/row.ts';
 import {
+  noteWarnings,
   operateCommand,
   print,
   printJson,
@@ -59,7 +60,8 @@ function jsonObject(text: string): Row {
 function change(id: string, action: string, options: ChangeOptions, body: Row = {}): Promise<void> {
   return runAndShow(
     options,
-    (client) => client.post(`/sutra/user-tasks/${id}/${action}`, { user: options.user, ...body }),
+    (client) =>
+      client.post(`/sutra/user-tasks/${id}/${action}`, { user: options.user, ...body }).then(noteWarnings),
     (answer) =>
       action === 'complete'
         ? `completed; the instance ${shown(answer, 'instanceId')} is ${shown(answer, 'status')}`

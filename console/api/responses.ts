@@ -14,6 +14,7 @@ export type Page<Field extends string, Row> = Record<Field, readonly Row[]> & {
 };
 
 export type ValueSearch = api.ValueSearch;
+export type People = api.People;
 export type Timing = api.Timing;
 export type ElementTiming = Timings['elements'][number];
 export type Timings = api.Timings;

@@ -51,13 +51,17 @@ function attributesOf(id: string, { name, hint, isRequired, onChange }: FieldPro
   };
 }
 
-export function Field(props: FieldProps & { type?: 'text' | 'password' | 'number' | 'datetime-local' }) {
+export function Field(
+  props: FieldProps & { type?: 'text' | 'password' | 'number' | 'datetime-local'; list?: string },
+) {
   const [initial] = useState(props.initial);
   const type = (props.type ?? 'text') as 'text';
   return (
     <Labelled
       {...props}
-      control={(all) => <input {...all} type={type} defaultValue={initial} autocomplete="off" />}
+      control={(all) => (
+        <input {...all} type={type} list={props.list} defaultValue={initial} autocomplete="off" />
+      )}
     />
   );
 }

@@ -110,6 +110,7 @@ import * as reruns from './migrations/0079-reruns.ts';
 import * as firstRerun from './migrations/0080-first-rerun.ts';
 import * as teamFigures from './migrations/0081-team-figures.ts';
 import * as taskAnswers from './migrations/0082-task-answers.ts';
+import * as accounts from './migrations/0083-accounts.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -203,6 +204,7 @@ export const migrations: readonly Migration[] = [
   firstRerun,
   teamFigures,
   taskAnswers,
+  accounts,
 ];
 
 const TAKE_LOCK: Statement = {

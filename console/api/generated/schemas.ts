@@ -714,6 +714,10 @@ export type OperationItem = {
   }>;
 };
 
+export type People = {
+  people: ReadonlyArray<string>;
+};
+
 export type Principal = {
   id: string;
   name: string;
@@ -1241,6 +1245,7 @@ export type UserTask = {
   };
   completedBy?: string | null;
   completedAt?: string;
+  warnings?: ReadonlyArray<string>;
 };
 
 export type UserTaskDetail = {

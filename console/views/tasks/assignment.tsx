@@ -6,6 +6,7 @@ import { useCan, useName } from '../../api/session.ts';
 import { useLoad } from '../../api/use-api.ts';
 import { Action, CommandForm, Dialog } from '../../components/action.tsx';
 import { Field } from '../../components/fields.tsx';
+import { PersonField } from './person-field.tsx';
 import { TASKS } from './task-list.tsx';
 
 /** Without authentication the engine knows no users, so the console asks for a name and remembers it. */
@@ -74,7 +75,8 @@ export function Assignment({ task, hold }: { task: UserTask; hold: TaskHold }) {
   const name = useName();
   const [canWork, canAssign] = [useCan('user-tasks:work'), useCan('instances:write')];
   const [isAsking, setAsking] = useState(false);
-  const send = (verb: string, body: object) => post(path`/sutra/user-tasks/${task.id}/${verb}`, body);
+  const send = (verb: string, body: object) =>
+    post<UserTask>(path`/sutra/user-tasks/${task.id}/${verb}`, body);
   const isOpen = hold.lock === null && hold.assignee === null;
   return (
     <>
@@ -82,9 +84,11 @@ export function Assignment({ task, hold }: { task: UserTask; hold: TaskHold }) {
         <Action
           label="Assign"
           title="Assign this task"
-          run={({ assignee }) => send('assign', { assignee }).then(() => 'Assigned.')}
+          run={({ assignee }) =>
+            send('assign', { assignee }).then(({ warnings = [] }) => ['Assigned.', ...warnings].join(' '))
+          }
         >
-          <Field label="Assignee" name="assignee" isRequired />
+          <PersonField tenant={task.tenant} label="Assignee" name="assignee" />
         </Action>
       )}
       {canWork && hold.assignee !== null && (canAssign || hold.assignee === name) && (

@@ -340,6 +340,7 @@ export const tables = {
     },
     tenancy: STAYS.grants,
   },
+  account: { searched: { kind: 'account', erasable: 'true' }, tenancy: { stage: 'rest' } },
   contract: { notSearched: DEFINITIONS, tenancy: { stage: 'rest', refuses: true } },
   deployment: {
     notSearched: DEFINITIONS,

@@ -99,6 +99,8 @@ export const userTasks: Concerns = {
   plainParameters: ['processId', 'elementId'],
 };
 
+export const people: Concerns = { places: ['query'] };
+
 /** An assignment is an operator's command, and the schema of its answer allows a summary. */
 export const assignedUserTask: Concerns = {
   ...userTasks,

@@ -5,6 +5,7 @@ import * as lists from '../../../../base/operate/list-filters.ts';
 import { isStepPath } from '../../../../base/operate/step-names.ts';
 import { isUserName, MAX_USER_NAME_LENGTH } from '../../../../definitions/model/user-task.ts';
 import { requiredBooleansOf } from '../../../../definitions/notations/forms/schema-form.ts';
+import { isInScope } from '../../../../engine/ports/scope.ts';
 import type { PageRequest } from '../../../../engine/store/queries/list.ts';
 import {
   USER_TASK_ORDERS,
@@ -13,6 +14,7 @@ import {
   type UserTaskRow,
 } from '../../../../engine/store/queries/user-tasks.ts';
 import { jsonAnswer } from '../../http/answer.ts';
+import { knownPeople, unknownNameWarning } from '../../identity/known-people.ts';
 import { MAX_COUNTED, UserTasks } from '../../user-tasks/user-tasks.ts';
 import * as about from '../concerns.ts';
 import { uuidOf } from '../path-parameters.ts';
@@ -185,11 +187,30 @@ export const userTaskRoutes: readonly RestRoute[] = [
     summary: 'Assigns the task to a user, whoever has it now.',
     body: jsonBody('AssignUserTaskRequest', object({ assignee: userName })),
     answers: changed,
-    handle: async (call, services) =>
-      jsonAnswer(
-        200,
-        taskView(await new UserTasks(services, call).assign(call.params.id, call.body.assignee)),
-      ),
+    handle: async (call, services) => {
+      const task = await new UserTasks(services, call).assign(call.params.id, call.body.assignee);
+      const warning = isInScope(call.scope, task)
+        ? await unknownNameWarning(services, task.tenant, call.body.assignee)
+        : null;
+      return jsonAnswer(200, { ...taskView(task), ...(warning !== null && { warnings: [warning] }) });
+    },
+  }),
+  defineRoute({
+    method: 'GET',
+    path: '/sutra/people',
+    concerns: about.people,
+    grant: 'instances:write',
+    checksScope: true,
+    operationId: 'listPeople',
+    tag,
+    summary: "Lists the known people to whom a tenant's tasks can be assigned.",
+    query: { tenant: q.requiredText('The tenant.') },
+    answers: { 200: jsonDoc('Their names. The list is empty outside the scope of the caller.', 'People') },
+    handle: async ({ scope, query: { tenant } }, services) => {
+      const mayAssign =
+        scope?.some((entry) => (entry.tenant ?? tenant) === tenant && entry.channels === null) ?? true;
+      return jsonAnswer(200, { people: mayAssign ? await knownPeople(services, tenant) : [] });
+    },
   }),
   defineRoute({
     ...change,

@@ -45,7 +45,13 @@ const task = {
 };
 
 export const userTaskSchemas: Readonly<Record<string, Schema>> = {
-  UserTask: object({ ...task, 'completedBy?': orNull(text), 'completedAt?': instant }),
+  UserTask: object({
+    ...task,
+    'completedBy?': orNull(text),
+    'completedAt?': instant,
+    'warnings?': { ...listOf(text), description: 'An assignment warns of a name that is not known.' },
+  }),
+  People: object({ people: listOf(text) }),
   UserTaskPage: searchedPage('userTasks', 'UserTask', {
     ...stepWarnings,
     'count?': count,

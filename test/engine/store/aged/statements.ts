@@ -48,12 +48,14 @@ export const READ_NOTHING_AGED = names(`
   list_replicas_by_hold list_keeping_erasures lock_kept_lists replace_search
   advance_erasure close_erasure find_erasure lock_erasure_request read_erasure write_erasure begin_key_watch purge_key_watches
   list_stopped_services note_skipped_start read_skipped_starts
+  find_accounts list_accounts record_account
   forget_old_texts list_old_texts list_old_versions
 `);
 
 export const USUAL = names(`
   add_history_entry adjust_task block_instance check_audit_entries check_audit_links
   forget_messages mark_delivery_probe mark_task_probe
+  list_completers
   claim_gated_deliveries clear_delivery_doubt next_later_delivery
   claim_next_delivery close_audit_entry count_backlog count_buffered_messages
   find_parts_of_keys claim_camunda_keys keep_ended_user_tasks read_camunda_keys

@@ -15,6 +15,7 @@ const READABLE = {
   audit_link: 'request_hash outcome_hash previous_hash hash',
   broker_source: 'key endpoint',
   buffer_check: 'lookup_key',
+  account: 'subject spellings',
   buffered_message: 'lookup_keys correlation_keys may_start received_by',
   ceiling_use: 'caller',
   called_instance: 'business_key',

@@ -28,6 +28,7 @@ const ALLOWED: [RegExp, string][] = [
   [/\/(statistics|callers)$/, 'viewer operator'],
   [/\/history\/task\b/, 'viewer operator'],
   [/\/queries\//, 'viewer operator'],
+  [/^GET \/sutra\/people$/, 'operator'],
   [/^GET \/sutra\/streams$/, 'worker'],
   [
     /^GET \/(sutra\/(me|uploads\/\S+)|openapi.json|v2\/topology|engine-rest\/(version|engine))$/,

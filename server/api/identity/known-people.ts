@@ -1,0 +1,65 @@
+/** Lists the people to whom a tenant's tasks can be assigned, and warns of any other name. */
+import { foldName } from '../../../definitions/model/person-names.ts';
+import { listAccounts, listCompleters } from '../../../engine/store/identity/accounts.ts';
+import type { Services } from '../services.ts';
+
+/** Both limits are guesses. A person beyond them only causes a needless warning. */
+const MAX_ACCOUNTS = 10_000;
+const MAX_COMPLETED_TASKS = 5_000;
+
+const WORKING_ROLES = ['user', 'operator', 'admin'];
+
+type Reader = Pick<Services, 'database' | 'identity'>;
+
+/** Returns the sorted names of the principals that can do the tenant's tasks, and of the other people who have worked there. */
+export async function knownPeople(
+  { database, identity }: Reader,
+  tenant: string,
+): Promise<readonly string[]> {
+  const { directory } = identity.authenticator;
+  const accounts = await listAccounts(database, tenant, MAX_ACCOUNTS);
+  const names = new Set(
+    (await listCompleters(database, tenant, MAX_COMPLETED_TASKS)).map(({ name }) => name),
+  );
+  // A name that a principal or a subject has given up reaches nobody.
+  for (const { name, principalId, subject } of accounts)
+    if ((principalId ?? subject) !== null) names.delete(name);
+  for (const { name } of directory.membersOf(tenant)) names.delete(name);
+  const latest = new Map(accounts.toReversed().map((account) => [account.subject, account]));
+  for (const [subject, { name, principalId }] of latest) {
+    if (subject === null) continue;
+    const linked = directory.linkedTo(subject);
+    if (linked === undefined ? principalId === null : !linked.isDisabled) names.add(linked?.name ?? name);
+  }
+  return [...new Set([...workingPrincipals(identity, tenant), ...names])].sort();
+}
+
+/** Returns null if the name is known. Without authentication anybody may come, so only a similar name is a reason to warn. */
+export async function unknownNameWarning(
+  services: Reader,
+  tenant: string,
+  name: string,
+): Promise<string | null> {
+  if (workingPrincipals(services.identity, tenant).includes(name)) return null;
+  const known = await knownPeople(services, tenant);
+  if (known.includes(name)) return null;
+  const bare = (each: string): string => foldName(each).replace(/^[^:]*:/, '');
+  const similar = known.find((each) => bare(each) === bare(name));
+  if (similar === undefined && !services.identity.authenticator.isRequired) return null;
+  const advice =
+    similar === undefined
+      ? 'Check the name. A person without a principal is known only after their first task.'
+      : `Did you mean ${JSON.stringify(similar)}?`;
+  return `${JSON.stringify(name)} is not known in the tenant ${tenant}, so the task may be in nobody's inbox. ${advice}`;
+}
+
+function workingPrincipals({ authenticator }: Reader['identity'], tenant: string): readonly string[] {
+  if (!authenticator.isRequired) return [];
+  return authenticator.directory
+    .membersOf(tenant)
+    .filter(({ isDisabled, actsForUsers }) => !isDisabled && !actsForUsers)
+    .filter(({ grants }) =>
+      grants.some((grant) => WORKING_ROLES.includes(grant.role) && (grant.tenant ?? tenant) === tenant),
+    )
+    .map(({ name }) => name);
+}
