@@ -225,6 +225,18 @@ export const userTasks = {
   instanceId,
   tenant,
   module,
+  overdue: filter(
+    'flag',
+    'Overdue',
+    '--overdue',
+    'Only those whose due time has passed, or had passed at their completion.',
+  ),
+  ownerless: filter(
+    'flag',
+    'Ownerless',
+    '--ownerless',
+    'Only those with neither an assignee nor candidates.',
+  ),
   dueBefore: filter('instant', 'Due before', '--due-before <instant>', 'Only due before this instant.'),
   dueAfter: filter('instant', 'Due after', '--due-after <instant>', 'Only due after this instant.'),
   ids: filter('uuids', 'Ids', '--ids <id,id>', 'Only among these, with commas between the ids.'),

@@ -15,6 +15,9 @@ export type Page<Field extends string, Row> = Record<Field, readonly Row[]> & {
 
 export type ValueSearch = api.ValueSearch;
 export type People = api.People;
+export type Retention = api.Retention;
+export type TeamFigures = api.TeamFigures;
+export type Reassignment = api.Reassignment;
 export type Timing = api.Timing;
 export type ElementTiming = Timings['elements'][number];
 export type Timings = api.Timings;

@@ -34,6 +34,11 @@ export function formatDuration(ms: number): string {
   return `${Math.max(0, Math.floor(ms / size))} ${unit}`;
 }
 
+/** Formats a retention for a sentence. */
+export function formatPeriod(ms: number): string {
+  return ms % 86_400_000 === 0 ? plural(ms / 86_400_000, 'day') : formatMeasured(ms);
+}
+
 /** Formats a duration with a decimal place where it matters, so that measured times can be compared. */
 export function formatMeasured(ms: number): string {
   const [unit, size] = unitOf(ms);

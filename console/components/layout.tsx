@@ -92,12 +92,18 @@ export function Tabs(props: {
   name: string;
   label: string;
   tabs: readonly (readonly [value: string, label: string])[];
+  /** A change of tab removes these parameters, which could contradict the new tab. */
+  clears?: Readonly<Record<string, null>>;
 }) {
   const chosen = query()[props.name] ?? '';
   return (
     <nav class="tabs" aria-label={props.label}>
       {props.tabs.map(([value, label]) => (
-        <a key={value} href={linkWith({ [props.name]: value })} aria-current={value === chosen}>
+        <a
+          key={value}
+          href={linkWith({ ...props.clears, [props.name]: value })}
+          aria-current={value === chosen}
+        >
           {label}
         </a>
       ))}

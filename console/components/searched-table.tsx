@@ -7,6 +7,7 @@ import { query } from '../shell/location.ts';
 import { Field } from './fields.tsx';
 import { formatInstant, plural } from './format.ts';
 import { Problem } from './loaded.tsx';
+import { SearchReach } from './search-reach.tsx';
 import { FilterWarnings, PagedTable, Table, type Column } from './table.tsx';
 
 /** A search sends at most this many requests for one click. Each takes the engine up to half a second. */
@@ -102,7 +103,10 @@ function SearchResults<Row extends object>({ url, field, filter, columns, noun }
           <Table
             rows={rows}
             columns={columns}
-            empty={`No ${noun} matches${search.isComplete ? '' : ' so far'}.`}
+            empty={[
+              `No ${noun} matches${search.isComplete ? '' : ' so far'}.`,
+              <SearchReach url={url} filter={filter} />,
+            ]}
           />
         )
       )}

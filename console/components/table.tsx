@@ -8,6 +8,7 @@ import { linkWith, query } from '../shell/location.ts';
 import { Empty, Notice } from './layout.tsx';
 import { FilterBar, filterInAddress } from './list-filters.tsx';
 import { Loaded } from './loaded.tsx';
+import { SearchReach } from './search-reach.tsx';
 
 /** `number` and `actions` are aligned to the right. An `actions` column has no visible title. */
 export type Column<Row> = readonly [
@@ -61,10 +62,12 @@ export function FilteredTable<Row extends object>({
   filter = {},
   ...props
 }: PagedProps<Row> & { list: ListFilters }) {
+  const given = filterInAddress(list);
+  const empty = Object.keys(given).some((name) => !(name in filter)) ? 'Nothing matches.' : props.empty;
   return (
     <>
       <FilterBar list={list} except={Object.keys(filter)} />
-      <PagedTable {...props} filter={{ ...filterInAddress(list), ...filter }} />
+      <PagedTable {...props} filter={{ ...given, ...filter }} empty={empty} />
     </>
   );
 }
@@ -121,9 +124,14 @@ export function PagedTable<Row extends object>(props: PagedProps<Row>) {
             {...props}
             rows={data[props.field] ?? []}
             empty={
-              data.nextCursor === null
-                ? props.empty
-                : 'Nothing matches so far. The next page searches further.'
+              <>
+                <span>
+                  {data.nextCursor === null
+                    ? props.empty
+                    : 'Nothing matches so far. The next page searches further.'}
+                </span>
+                <SearchReach {...props} />
+              </>
             }
           />
           {(cursor !== undefined || data.nextCursor !== null) && (

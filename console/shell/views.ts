@@ -23,6 +23,7 @@ import { Services } from '../views/services.tsx';
 import { Settings } from '../views/settings.tsx';
 import { Start } from '../views/start.tsx';
 import { Inbox } from '../views/tasks/inbox.tsx';
+import { Team } from '../views/team/team.tsx';
 import { Workers } from '../views/workers.tsx';
 
 export interface View {
@@ -52,6 +53,7 @@ const all: readonly View[] = [
   { group: 'Work', segment: 'editor', label: 'Editor', icon: 'edit', needs: ['deploy'], List: Models, Detail: EditorPage },
   { group: 'Work', segment: 'tasks', label: 'My tasks', icon: 'inbox', needs: ['user-tasks:read'], List: Inbox, Detail: Inbox },
   { group: 'Work', segment: 'start', label: 'Start', icon: 'start', needs: ['read', 'messages:send'], List: Start },
+  { group: 'Work', segment: 'team', label: 'Team', icon: 'team', needs: ['read'], List: Team },
   { group: 'Manage', segment: 'deployments', label: 'Deployments', icon: 'package', needs: ['deployments:read'], List: Deployments, Detail: DeploymentPage },
   { group: 'Manage', segment: 'principals', label: 'Principals', icon: 'key', needs: ['admin'], List: Principals, Detail: PrincipalPage },
   { group: 'Manage', segment: 'audit', label: 'Audit log', icon: 'audit', needs: ['admin'], List: Audit },

@@ -1,11 +1,18 @@
 /** The overview page shows the problems that need a person now, and how the work flows. */
 import { withQuery } from '../api/client.ts';
 import { engineNowMs } from '../api/engine-time.ts';
-import type { IncidentSummary, ProcessList, QueueList, Service, Throughput } from '../api/responses.ts';
+import type {
+  IncidentSummary,
+  ProcessList,
+  QueueList,
+  Service,
+  Throughput,
+  UserTaskPage,
+} from '../api/responses.ts';
 import { useApi, type Resource } from '../api/use-api.ts';
 import { TimeChart } from '../components/charts.tsx';
-import { formatCount, formatDuration, sum } from '../components/format.ts';
-import { Card, CutNotice, Page, Tabs } from '../components/layout.tsx';
+import { formatCount, formatDuration, plural, sum } from '../components/format.ts';
+import { Card, CutNotice, Notice, Page, Tabs } from '../components/layout.tsx';
 import { Loaded } from '../components/loaded.tsx';
 import { query } from '../shell/location.ts';
 import { Connections } from './connections.tsx';
@@ -14,6 +21,7 @@ import { FailingChannels, SkippedTimes, useFailingWork } from './overview/failin
 import { QueueTable } from './queues.tsx';
 import { ServiceTable, useServices } from './services.tsx';
 import { TasksDueFirst } from './tasks/task-list.tsx';
+import { tasksAddress } from './team/tables.tsx';
 
 const PERIODS = [
   ['5', '5 min'],
@@ -22,6 +30,7 @@ const PERIODS = [
   ['1440', '24 h'],
 ] as const;
 const SHOWN_CAUSES = 5;
+const OVERDUE = { overdue: true, order: 'due' };
 /** A rate or a limit on concurrency only slows a service down. */
 const STOPPED: ReadonlySet<Service['status']> = new Set(['paused', 'circuit-open', 'half-open']);
 
@@ -34,14 +43,26 @@ export function Overview() {
   );
   const { failing, skipping } = useFailingWork();
   const stopped = useServices().data?.services.filter(({ status }) => STOPPED.has(status)) ?? [];
+  const { count: overdueCount = 0, isCountCut = false } =
+    useApi<UserTaskPage>(withQuery('/sutra/user-tasks', { ...OVERDUE, limit: 1, withCount: true })).data ??
+    {};
   // Without incidents, their card says that nothing needs attention.
   const hidesIncidents =
     incidents.data?.incidentCount === 0 &&
-    (failing?.channels.length ?? 0) + skipping.length + stopped.length > 0;
+    (failing?.channels.length ?? 0) + skipping.length + stopped.length + overdueCount > 0;
   return (
     <Page title="Overview" actions={<Tabs name="minutes" label="Period" tabs={PERIODS} />}>
       <CutNotice isCut={[processes, queues].some(({ data }) => data?.isCut)} />
       <Figures incidents={incidents.data} processes={processes.data} queues={queues.data} />
+      {overdueCount > 0 && (
+        <Notice tone="warn">
+          <p>
+            {isCountCut && 'More than '}
+            <a href={tasksAddress(OVERDUE)}>{plural(overdueCount, 'overdue user task')}</a>. The page{' '}
+            <a href="/console/team">Team</a> shows who has them.
+          </p>
+        </Notice>
+      )}
       {!hidesIncidents && (
         <Card title="Needs attention" actions={<a href="/console/incidents">All incidents</a>}>
           <Loaded of={incidents}>

@@ -62,7 +62,7 @@ const ROW_BATCH = 1_000;
 export const WORKER_RETENTION_MS = 7 * 86_400_000;
 
 /** An operation is kept for this long after its last change, so that an operator can read on Monday what ran the week before. */
-const OPERATION_RETENTION_MS = 7 * 86_400_000;
+export const OPERATION_RETENTION_MS = 7 * 86_400_000;
 
 /** A waiting replica reads a reply within a second. The rest is for a request that a broker delivers again after a crash. */
 const REPLY_NOTE_RETENTION_MS = 5 * 60_000;

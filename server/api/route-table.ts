@@ -48,6 +48,7 @@ import { outcomeRoutes } from './rest/tasks/outcome-routes.ts';
 import { timerStartRoutes } from './rest/timer-start-routes.ts';
 import { guardScope } from './scope-guard.ts';
 import type { Services } from './services.ts';
+import { teamRoutes } from './team/routes.ts';
 import { oldTextsRoute } from './tenants/old-texts-route.ts';
 import { removalRoutes } from './tenants/removal-routes.ts';
 import { weaveRoutes } from './weave/index.ts';
@@ -106,6 +107,7 @@ export function restRoutes(services: Services): readonly ServedRoute[] {
     ...deploymentRoutes,
     ...processRoutes,
     ...statisticsRoutes,
+    ...teamRoutes,
     ...adminRoutes(services),
     ...erasureRoutes,
     ...removalRoutes,

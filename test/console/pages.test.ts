@@ -359,7 +359,7 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       const principal = await principalWith(admin, [{ role: 'worker', tenant: 'acme' }]);
       const { page, go, checkAccessibility } = await tabOf(test);
       const pages = [
-        ...['services', 'workers', 'ceilings', 'runs', `runs/${runId}`, 'tasks', 'operations'],
+        ...['services', 'workers', 'ceilings', 'runs', `runs/${runId}`, 'tasks', 'team', 'operations'],
         ...['', 'processes', `processes/${shopId}/fulfilment`, 'instances', `instances/${id}`, 'incidents'],
         ...['dead-letters', `dead-letters/${deadLetterId}`, 'queues', 'queues/book-courier', 'start'],
         ...[

@@ -798,6 +798,21 @@ export type QueueList = {
   isCut: boolean;
 };
 
+export type Reassignment = {
+  movedIds: ReadonlyArray<string>;
+  notMoved: ReadonlyArray<{
+    id: string;
+    instanceId: string;
+    deploymentId: string;
+    name: string | null;
+    businessKey: string | null;
+    code: string;
+    message: string;
+  }>;
+  warnings: ReadonlyArray<string>;
+  nextCursor: string | null;
+};
+
 export type ReplayPreview = {
   taskId: string;
   instanceId: string;
@@ -864,6 +879,16 @@ export type RerunAnswer = {
   }>;
   notes?: ReadonlyArray<string>;
   warnings?: ReadonlyArray<string>;
+};
+
+export type Retention = {
+  instanceMs: number;
+  runMs: number;
+  idleRunMs: number;
+  operationMs: number;
+  workerMs: number;
+  deadLetterMs: number;
+  auditMs: number;
 };
 
 export type RunSummary = {
@@ -1099,6 +1124,58 @@ export type Task = {
   progressAt: string | null;
   failedAt: string | null;
   createdAt: string;
+};
+
+export type TeamFigures = {
+  tenant: string;
+  now: string;
+  since: string;
+  firstCompletedAt: string | null;
+  isPeriodCut: boolean;
+  isOpenCut: boolean;
+  isCompletedCut: boolean;
+  areRowsCut: boolean;
+  total: {
+    open: number;
+    overdue: number;
+    unassigned: number;
+    ownerless: number;
+    inTime: number;
+    late: number;
+    withoutDue: number;
+  };
+  processes: ReadonlyArray<{
+    module: string;
+    processId: string;
+    open: number;
+    overdue: number;
+    unassigned: number;
+    ownerless: number;
+    inTime: number;
+    late: number;
+    withoutDue: number;
+  }>;
+  groups: ReadonlyArray<{
+    name: string;
+    open: number;
+    overdue: number;
+    unassigned: number;
+    ownerless: number;
+    inTime: number;
+    late: number;
+    withoutDue: number;
+  }>;
+  people: ReadonlyArray<{
+    name: string;
+    isKnown: boolean | null;
+    open: number;
+    overdue: number;
+    unassigned: number;
+    ownerless: number;
+    inTime: number;
+    late: number;
+    withoutDue: number;
+  }>;
 };
 
 export type Throughput = {

@@ -17,17 +17,10 @@ const ORDERS = [
 ] as const;
 
 /** The page has controls of its own for these filters. */
-const OWN_CONTROLS = [
-  'title',
-  'value',
-  'variable',
-  'instanceId',
-  'assignee',
-  'assigned',
-  'mine',
-  'completed',
-  'ids',
-];
+const OWN_CONTROLS = ['title', 'value', 'variable', 'instanceId', 'assignee', 'mine', 'ids'];
+
+/** The other tabs set these filters themselves. */
+const OF_TABS = ['assigned', 'completed'];
 
 function useTabs(): Readonly<Record<string, readonly [label: string, filter: Query]>> {
   const name = useName();
@@ -45,7 +38,8 @@ function useTabs(): Readonly<Record<string, readonly [label: string, filter: Que
 /** @param id the opened task */
 export function Inbox({ id = '' }: { id?: string }) {
   const tabs = useTabs();
-  const { show = '', order, instanceId, title } = query();
+  const { show = '', order, instanceId } = query();
+  const showsAll = Object.keys(tabs[show]?.[1] ?? {}).length === 0;
   const filter = {
     ...filterInAddress(lists.userTasks),
     ...(instanceId === undefined ? tabs[show]?.[1] : { instanceId }),
@@ -57,6 +51,7 @@ export function Inbox({ id = '' }: { id?: string }) {
         <Tabs
           name="show"
           label="Tasks"
+          clears={{ assignee: null, assigned: null, completed: null }}
           tabs={Object.entries(tabs).map(([value, [label]]) => [value, label])}
         />
       ) : (
@@ -69,13 +64,13 @@ export function Inbox({ id = '' }: { id?: string }) {
   );
   if (id === '')
     return (
-      <Page title="My tasks" badge={<TaskCount filter={filter} />} actions={choices}>
+      <Page
+        title={show === 'all' ? 'All tasks' : 'My tasks'}
+        badge={<TaskCount filter={filter} />}
+        actions={choices}
+      >
         <Card>
-          <Filters>
-            <Field key={`title ${title ?? ''}`} label="Title" name="title" initial={title} />
-            <SearchFields />
-            <MoreFilters list={lists.userTasks} except={OWN_CONTROLS} />
-          </Filters>
+          <TaskFilters showsAll={showsAll} />
           <TaskTable filter={filter} openId="" />
         </Card>
       </Page>
@@ -94,5 +89,19 @@ export function Inbox({ id = '' }: { id?: string }) {
         <TaskTable filter={filter} openId={id} />
       </aside>
     </div>
+  );
+}
+
+function TaskFilters({ showsAll }: { showsAll: boolean }) {
+  const { title, assignee } = query();
+  return (
+    <Filters>
+      <Field key={`title ${title ?? ''}`} label="Title" name="title" initial={title} />
+      {(showsAll || assignee !== undefined) && (
+        <Field key={`assignee ${assignee ?? ''}`} label="Assignee" name="assignee" initial={assignee} />
+      )}
+      <SearchFields />
+      <MoreFilters list={lists.userTasks} except={showsAll ? OWN_CONTROLS : [...OWN_CONTROLS, ...OF_TABS]} />
+    </Filters>
   );
 }

@@ -85,6 +85,8 @@ const DUE = `COALESCE(due_at, 'infinity')`;
 /** Tests whether arrays overlap. Without the check for an empty array, the planner scans a table whose arrays are all empty. */
 const overlaps = (column: string): string => `(${column} <> '{}' AND ${column} && ?::text[])`;
 const IS_CANDIDATE = `(${overlaps('candidate_users')} OR ${overlaps('candidate_groups')})`;
+/** Such a task is in nobody's inbox. Other engines' models can make the assignee an empty string. */
+export const IS_OWNERLESS = `COALESCE(assignee = '', candidate_users = '{}' AND candidate_groups = '{}')`;
 
 const WITH_ENDED = `(
   SELECT ${KEPT_COLUMNS}, title, NULL AS completed_by, 'open' AS outcome, 'infinity'::timestamptz AS ended_at FROM user_task
@@ -116,6 +118,10 @@ const CONDITIONS: Conditions<UserTaskFilter> = {
     [...groups],
     partsOfName(name),
   ],
+  overdue: (isOverdue, { outcomes }) => [
+    `${DUE} ${isOverdue ? '<' : '>='} ${outcomes ? 'LEAST(ended_at, now())' : 'now()'}`,
+  ],
+  ownerless: either(IS_OWNERLESS, `NOT ${IS_OWNERLESS}`),
   dueBefore: (at) => [`${DUE} < ?`, at],
   dueAfter: (at) => [`${DUE} > ? AND ${DUE} < 'infinity'`, at],
   lookup: (lookup) => isIndexedSql(lookup),
@@ -130,7 +136,8 @@ const CONDITIONS: Conditions<UserTaskFilter> = {
 /** Lists the given filters that no index serves in this order. Only they can end a page early. */
 function unindexedFilters(filter: UserTaskFilter, { order }: UserTaskPageRequest): readonly string[] {
   const byTime = order === 'due' ? [] : (['dueBefore', 'dueAfter'] as const);
-  return (['elementId', 'module', 'assigned', ...byTime] as const).filter(
+  const byClock = order === 'due' && !filter.outcomes ? [] : (['overdue'] as const);
+  return (['elementId', 'module', 'assigned', 'ownerless', ...byTime, ...byClock] as const).filter(
     (name) => (filter[name] ?? null) !== null,
   );
 }

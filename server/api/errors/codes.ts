@@ -14,6 +14,13 @@ export const serverCodes = {
     meaning: 'This replica is stopping and takes no more requests. Nothing of this one was kept.',
     remedy: 'Repeat the request; another replica, or this one after its restart, answers it.',
   },
+  'SUTRA.USER_TASK.NO_CANDIDATES': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning:
+      "A reassignment cannot give the task back to its candidates, because it would be in nobody else's inbox.",
+    remedy: 'The task keeps its assignee. Reassign it to a person.',
+  },
   'SUTRA.USER_TASK.NOT_FOUND': {
     httpStatus: 404,
     retry: 'never',

@@ -107,6 +107,12 @@ export const assignedUserTask: Concerns = {
   freeText: { rows: ['answer'], instanceId: 'instanceId', fields: ['summary.businessKey'] },
 };
 
+export const reassignment: Concerns = {
+  tenants: ['body.tenant'],
+  auditedFields: ['movedIds'],
+  freeText: { rows: ['answer.notMoved'], instanceId: 'instanceId', fields: ['businessKey', 'message'] },
+};
+
 export const deliveries: Concerns = {
   guarded: { id: 'delivery' },
   ids: ['params.id', 'query.instanceId', 'answer.instanceId'],

@@ -2,6 +2,7 @@
 import { EngineError } from '../../../../base/engine-error.ts';
 import * as lists from '../../../../base/operate/list-filters.ts';
 import { tagOf } from '../../../../engine/deployments/version-summary.ts';
+import { OPERATION_RETENTION_MS, WORKER_RETENTION_MS } from '../../../../engine/scheduler/retention.ts';
 import {
   countQueues,
   countThroughput,
@@ -107,5 +108,28 @@ export const statisticsRoutes: readonly RestRoute[] = [
         `no deployment that the filters match has a process ${JSON.stringify(processId.slice(0, 100))}`,
       );
     },
+  }),
+  defineRoute({
+    method: 'GET',
+    path: '/sutra/retention',
+    concerns: about.nothing,
+    showsNoPayloads: true,
+    grant: 'user-tasks:read',
+    operationId: 'getRetention',
+    tag: 'statistics',
+    summary: 'How long ended work is kept, which is how far back the lists look.',
+    answers: { 200: jsonDoc('The retentions. A package can give a process another one.', 'Retention') },
+    handle: (_, { settings }) =>
+      Promise.resolve(
+        jsonAnswer(200, {
+          instanceMs: settings.instance.retentionMs,
+          runMs: settings.run.retentionMs,
+          idleRunMs: settings.run.idleRetentionMs,
+          operationMs: OPERATION_RETENTION_MS,
+          workerMs: WORKER_RETENTION_MS,
+          deadLetterMs: settings.deadLetter.retentionMs,
+          auditMs: settings.audit.retentionMs,
+        }),
+      ),
   }),
 ];

@@ -38,7 +38,10 @@ const codes = [
 const change = { method: 'POST', grant: 'user-tasks:work', checksScope: true, tag, params, codes } as const;
 const changed = { 200: jsonDoc('The task as it is now.', 'UserTask') };
 
-const userName = text(MAX_USER_NAME_LENGTH).refine(isUserName, 'must be printable, without spaces around it');
+export const userName = text(MAX_USER_NAME_LENGTH).refine(
+  isUserName,
+  'must be printable, without spaces around it',
+);
 const user = orNull(userName).describe(
   "Who does it. Default: the principal's name. Only an operator can name another user, and only with `actsForUsers` is a completion recorded as that user's.",
 );

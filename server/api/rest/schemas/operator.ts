@@ -39,6 +39,7 @@ import { runSchemas } from './runs.ts';
 import { serviceSchemas } from './services.ts';
 import { startSchemas } from './starts.ts';
 import { statisticsSchemas } from './statistics.ts';
+import { teamSchemas } from './team.ts';
 import { userTaskSchemas } from './user-tasks.ts';
 import { workerSchemas } from './worker.ts';
 
@@ -530,6 +531,7 @@ export const answerSchemas: Readonly<Record<string, Schema>> = {
   ...serviceSchemas,
   ...operationSchemas,
   ...decisionSchemas,
+  ...teamSchemas,
   ...userTaskSchemas,
   ...deliverySchemas,
   ...deadLetters,

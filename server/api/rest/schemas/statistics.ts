@@ -164,6 +164,15 @@ export const statisticsSchemas: Readonly<Record<string, Schema>> = {
     },
     'What a search by value has covered.',
   ),
+  Retention: object({
+    instanceMs: largeCount,
+    runMs: largeCount,
+    idleRunMs: largeCount,
+    operationMs: largeCount,
+    workerMs: largeCount,
+    deadLetterMs: largeCount,
+    auditMs: largeCount,
+  }),
   QueueList: object({
     queues: listOf(
       object({

@@ -15,6 +15,7 @@ import { listInstances } from '../../../../engine/store/queries/instances.ts';
 import { listDataRecords } from '../../../../engine/store/queries/records.ts';
 import { listRuns } from '../../../../engine/store/queries/runs.ts';
 import { listExternalTasks } from '../../../../engine/store/queries/tasks.ts';
+import { countTeamTasks } from '../../../../engine/store/queries/team.ts';
 import { listUserTasks } from '../../../../engine/store/queries/user-tasks.ts';
 import { listSchedules } from '../../../../engine/store/runs/schedules.ts';
 import type { Probe, Scan } from './meter.ts';
@@ -179,6 +180,11 @@ function combinedProbes(size: number): Probe[] {
           PAGE,
         ),
     })),
+    ...['a', 'old', 'rare'].map((tenant) => ({
+      name: `figures of a team: ${tenant}`,
+      read: (database) =>
+        countTeamTasks(database, { scope: null, tenant, since: timeOf(size) }, { tasks: 20, rows: 5 }),
+    })),
     { name: 'incidents of callers', read: (database) => readIncidentsIn(database, [idOf(3)], 'a') },
     ...['RUNNING', 'SUCCEEDED', 'FAILED'].map((status) => ({
       name: `runs: whole page of ${status}`,
@@ -189,7 +195,7 @@ function combinedProbes(size: number): Probe[] {
           : undefined,
     })),
     ...['due', 'priority'].flatMap((order) =>
-      [{}, { elementId: 'rare' }, { dueBefore: middle }].map((filter) => ({
+      [{}, { elementId: 'rare' }, { dueBefore: middle }, { overdue: true }].map((filter) => ({
         name: `userTasks: by ${order} ${Object.keys(filter).join()}`,
         read: (database) => listUserTasks(database, EVERYONE, filter, { order, ...PARTIAL_PAGE }),
       })),

@@ -26,6 +26,8 @@ const ALLOWED: [RegExp, string][] = [
   [/\/v2\/process-definitions\//, 'viewer operator deployer'],
   [/\/v2\/resources\//, 'deployer'],
   [/\/(statistics|callers)$/, 'viewer operator'],
+  [/\/team\/reassign$/, 'operator'],
+  [/\/sutra\/retention$/, 'viewer user operator'],
   [/\/history\/task\b/, 'viewer operator'],
   [/\/queries\//, 'viewer operator'],
   [/^GET \/sutra\/people$/, 'operator'],

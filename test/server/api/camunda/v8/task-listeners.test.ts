@@ -72,6 +72,16 @@ for (const target of testDatabases()) {
       assert.deepEqual([task.assignee, task.priority, task.dueDate ?? null], ['ann', 80, null]);
     });
 
+    test('keep a reassignment from reporting a task as moved before they have agreed', async () => {
+      await start(modelOf('ill', [['assigning', 'agree']], '<zeebe:assignmentDefinition assignee="ida"/>'));
+      await finish(await activate('agree'));
+      const [{ tenant }] = (await engine.get('/sutra/user-tasks?assignee=ida')).body.userTasks;
+      const { body } = await engine.post('/sutra/team/reassign', { tenant, from: 'ida', to: 'joe' });
+      assert.deepEqual([body.movedIds, body.notMoved[0].code], [[], 'SUTRA.USER_TASK.LISTENER_RUNNING']);
+      await finish(await activate('agree'));
+      assert.equal((await engine.get('/sutra/user-tasks?assignee=joe')).body.userTasks.length, 1);
+    });
+
     test('can deny an assignment and a completion, which leaves the task as it was', async () => {
       const assigned = '<zeebe:assignmentDefinition assignee="ann"/>';
       await start(

@@ -1,0 +1,61 @@
+/** Tells a person whose search has found nothing how the list compares values, and how far back it looks. */
+import * as lists from '../../base/operate/list-filters.ts';
+import type { Query } from '../api/client.ts';
+import type { Retention } from '../api/responses.ts';
+import { useApi } from '../api/use-api.ts';
+import { query } from '../shell/location.ts';
+import { formatPeriod } from './format.ts';
+
+type Reach = (kept: (name: keyof Retention) => string, filter: Query) => string;
+
+/** The other lists lose no rows with time. */
+const REACH: Readonly<Record<string, Reach>> = {
+  '/sutra/instances': (kept) =>
+    `An instance is kept for ${kept('instanceMs')} after its end, unless its process has a retention of its own.`,
+  '/sutra/user-tasks': (kept, { completed, completedBy, value }) => {
+    if (String(completed) !== 'true' && !completedBy) return 'This list has only open tasks, however old.';
+    return value
+      ? `A value is found only while its case is kept, which is usually for ${kept('instanceMs')} after its end.`
+      : `A completed task is kept for ${kept('instanceMs')}, or as long as its case.`;
+  },
+  '/sutra/runs': (kept) =>
+    `A run is kept for ${kept('runMs')} after it has succeeded, and a failed one for ${kept('idleRunMs')} after its last change.`,
+  '/sutra/external-tasks': () => 'This list has no completed tasks.',
+  '/sutra/incidents': () => 'This list has only open incidents, however old.',
+  '/sutra/operations': (kept) => `An operation is kept for ${kept('operationMs')} after its end.`,
+  '/sutra/workers': (kept) =>
+    `A worker is listed for a minute after its last request, and a registered one for ${kept('workerMs')}.`,
+  '/admin/dead-letters': (kept) =>
+    `A dead letter is kept for ${kept('deadLetterMs')} after its last refusal.`,
+  '/admin/audit': (kept) => `An entry is kept for ${kept('auditMs')}.`,
+};
+
+/** These filters do not compare a whole value exactly. */
+const OWN_RULES: Readonly<Record<string, string>> = {
+  title: 'Any part of a title matches.',
+  target: 'Any part of a target matches.',
+  ends: 'An end matches by its whole name, code or id.',
+  idSuffix: 'A short id matches the end of an id.',
+};
+
+const TEXT_FILTERS = new Set(
+  Object.values<lists.ListFilters>(lists).flatMap((list) =>
+    Object.keys(list).filter((name) => list[name]?.type === 'text'),
+  ),
+);
+
+export function SearchReach({ url, filter = {} }: { url: string; filter?: Query }) {
+  // The person's own filters are in the address, unlike those that the page sets.
+  const given = Object.keys(query()).filter((name) => filter[name] && name !== 'order');
+  const hasPeriod = Boolean(filter['createdAfter'] ?? filter['createdBefore']);
+  const reach = given.length > 0 || hasPeriod ? REACH[url] : undefined;
+  const retention = useApi<Retention>(reach ? '/sutra/retention' : null, 'never').data;
+  const ownRules = given.flatMap((name) => OWN_RULES[name] ?? []);
+  const sentences = [
+    ...ownRules,
+    given.some((name) => TEXT_FILTERS.has(name) && !(name in OWN_RULES)) &&
+      `${ownRules.length > 0 ? 'In the other fields, only' : 'Only'} whole values match, with the same capitals.`,
+    retention && reach?.((name) => formatPeriod(retention[name]), filter),
+  ];
+  return <small class="search-reach">{sentences.filter(Boolean).join(' ')}</small>;
+}

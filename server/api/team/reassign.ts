@@ -1,0 +1,67 @@
+/**
+ * Moves a page of one person's user tasks to another person, or back to their candidates.
+ *
+ * R1 Each task gets an ordinary assignment, so its excluded users, its listeners and its history apply.
+ * R2 The core checks under the instance's lock that the task is still that person's. So a request can be repeated.
+ * R3 The answer names each task of the page, as moved or with the reason why it is not.
+ */
+import { EngineError } from '../../../base/engine-error.ts';
+import type { UserTaskRow } from '../../../engine/store/queries/user-tasks.ts';
+import type { UserTasks } from '../user-tasks/user-tasks.ts';
+
+/** The tasks are moved one after the other, and this many are a guess at a second. */
+export const MAX_REASSIGNED = 100;
+
+interface Reassignment {
+  readonly tenant: string;
+  readonly from: string;
+  readonly to: string | null;
+  readonly cursor: string | null;
+}
+
+export async function reassignTasks(
+  tasks: UserTasks,
+  request: Reassignment,
+): Promise<{ movedIds: string[]; notMoved: object[]; nextCursor: string | null }> {
+  const { tenant, from, cursor } = request;
+  const page = await tasks.list(
+    { tenant, assignee: from },
+    { order: 'created', limit: MAX_REASSIGNED, cursor },
+  );
+  const movedIds = [];
+  const notMoved = [];
+  for (const task of page.rows) {
+    const { id, instanceId, deploymentId, name } = task;
+    try {
+      await move(tasks, task, request);
+      movedIds.push(id);
+    } catch (error) {
+      if (!(error instanceof EngineError)) throw error;
+      const { businessKey } = await tasks.summary(task);
+      notMoved.push({
+        id,
+        instanceId,
+        deploymentId,
+        name,
+        businessKey,
+        code: error.code,
+        message: error.message,
+      });
+    }
+  }
+  return { movedIds, notMoved, nextCursor: page.nextCursor };
+}
+
+async function move(tasks: UserTasks, task: UserTaskRow, { from, to }: Reassignment): Promise<void> {
+  if (to === null && task.candidateUsers.every((name) => name === from) && task.candidateGroups.length === 0)
+    throw new EngineError(
+      'SUTRA.USER_TASK.NO_CANDIDATES',
+      'the task has no other candidates, so it must go to a person',
+    );
+  await tasks.reassign(task.id, from, to);
+  if ((await tasks.count({ ids: [task.id], assignee: from }, 1)) > 0)
+    throw new EngineError(
+      'SUTRA.USER_TASK.LISTENER_RUNNING',
+      'the task moves only once its listener has agreed',
+    );
+}
