@@ -120,7 +120,7 @@ export function Due({ at }: { at: string | null }) {
 }
 
 export function isOfCompleted(filter: Query): boolean {
-  return Boolean(filter['completed'] ?? filter['completedBy']);
+  return String(filter['completed']) === 'true' || Boolean(filter['completedBy']);
 }
 
 /** @param openId the task whose form stands beside the list, or '' */
@@ -155,7 +155,10 @@ export function TasksDueFirst() {
   const tasks = useApi<UserTaskPage>(`${TASKS}?order=due&limit=3`).data?.userTasks ?? [];
   if (tasks.length === 0) return null;
   return (
-    <Card title="User tasks that are due first" actions={<a href="/console/tasks">All user tasks</a>}>
+    <Card
+      title="User tasks that are due first"
+      actions={<a href="/console/tasks?show=all">All user tasks</a>}
+    >
       <Table rows={tasks} columns={COLUMNS} empty="" />
     </Card>
   );
