@@ -1,6 +1,7 @@
 /** Checks the operand types of `+`, `-`, `*`, `/`, `**` and negation, and infers their results (compile/arithmetic.ts). */
 import type { Arithmetic, ArithmeticOperator, Negation } from '../ast.ts';
 import type { Checker } from './checker.ts';
+import { DATE_HINT } from './findings.ts';
 import { anyType, describe, kindsOf, simple, unionOf, type StaticType } from './static-type.ts';
 
 type Operand =
@@ -79,7 +80,18 @@ export function typeOfArithmetic(node: Arithmetic, checker: Checker): StaticType
 function hint({ operator }: Arithmetic, left: StaticType, right: StaticType): string {
   const kinds = [left.kind, right.kind];
   if (kinds.includes('list')) return '; choose one of the list, as in list[1]';
-  if (operator === '+' && kinds.includes('string')) return '; make a string of the other with string()';
+  if (operator === '+' && kinds.includes('string')) {
+    const mayBeDate = (kindsOf(left.kind === 'string' ? right : left) ?? []).some((kind) =>
+      kind.endsWith('duration'),
+    );
+    return mayBeDate ? DATE_HINT : '; make a string of the other with string()';
+  }
+  if (
+    operator === '-' &&
+    kinds.includes('string') &&
+    kinds.every((kind) => /string|date|duration/.test(kind))
+  )
+    return DATE_HINT;
   return kinds.includes('string') && kinds.includes('number')
     ? '; read the string with number(text, null, ".")'
     : '';

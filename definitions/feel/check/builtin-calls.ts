@@ -15,6 +15,7 @@ import type { FeelFunction } from '../runtime.ts';
 import { itemsError, resultOf } from './builtin-types.ts';
 import type { Checker } from './checker.ts';
 import { resultOfConstants, type Fit } from './constant-calls.ts';
+import { DATE_HINT } from './findings.ts';
 import { refuseArguments } from './refuse-arguments.ts';
 import { anyType, describe, kindsOf, mayBe, membersOf, type StaticType } from './static-type.ts';
 
@@ -77,7 +78,8 @@ function argumentError(
       const type = values[index] ?? anyType;
       if (parameter === undefined || mayBeTaken(type, parameter[1])) continue;
       const message = `"${parameter[0]}" of ${name}() must be ${parameter[1].what}, not ${describe(type)}`;
-      return { index, message };
+      const wantsDate = type.kind === 'string' && parameter[1].what.startsWith('a date');
+      return { index, message: wantsDate ? message + DATE_HINT : message };
     }
   }
   return itemsError(name, values);

@@ -20,3 +20,6 @@ export interface FeelFinding extends Span {
   /** One sentence without a full stop. It may mention names, types and a remedy. */
   readonly message: string;
 }
+
+/** JSON has no dates, so a field that an author has declared as a date surprises them as a string. */
+export const DATE_HINT = '; a date field holds a string, so read it with date(text) or date and time(text)';

@@ -2,6 +2,7 @@
 import type { Identifier, NameReference, Path } from '../ast.ts';
 import type { ValueKind } from '../value-kind.ts';
 import type { Checker } from './checker.ts';
+import { DATE_HINT } from './findings.ts';
 import {
   anyType,
   describe,
@@ -89,7 +90,8 @@ function ofKind(kind: ValueKind, name: string): Property {
 function noProperty(type: StaticType, property: Identifier, checker: Checker): string {
   const { name } = property;
   const known = knownProperties(type);
-  if (known.length === 0) return `${describe(innermost(type))} has no properties, so no '${name}'`;
+  const remedy = type.kind === 'string' && ofKind('date-time', name) !== 'impossible' ? DATE_HINT : '';
+  if (known.length === 0) return `${describe(innermost(type))} has no properties, so no '${name}'${remedy}`;
   return `${describe(innermost(type))} has no property '${name}'${hint(type, property, known, checker)}`;
 }
 

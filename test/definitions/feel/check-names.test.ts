@@ -56,6 +56,10 @@ describe('paths', () => {
     ['order.«zip»', 'error', 'PATH_UNKNOWN', /it has amount, country, customer, lines/],
     ['order.customer.«nam».length', 'error', 'PATH_UNKNOWN', /did you mean 'name'\?/],
     ['order.amount.«value» > 5', 'error', 'PATH_UNKNOWN', /a number has no properties/],
+    ['s.«year»', 'error', 'PATH_UNKNOWN', /read it with date\(text\)/],
+    ['«s - s»', 'error', 'TYPE_MISMATCH', /read it with date\(text\)/],
+    ['«s + duration("P1D")»', 'error', 'TYPE_MISMATCH', /read it with date\(text\)/],
+    ['day of week(«s»)', 'error', 'TYPE_MISMATCH', /read it with date\(text\)/],
     ['s.«length»', 'error', 'PATH_UNKNOWN', /a string has no properties/],
     ['b.«x»', 'error', 'PATH_UNKNOWN'],
     [
