@@ -12,3 +12,7 @@ export function checkNewId(id: string, taken: readonly string[]): void {
 export function fileIdOf(path: string): string {
   return /^schemas\/([^/]+)/i.exec(path)?.[1] ?? path.replace(/^.*\/|\.\w+$/g, '');
 }
+
+export function withFileId(path: string, id: string): string {
+  return path.replace(/(?<=^schemas\/)[^/]+|[^/]+(?=\.\w+$)/i, id);
+}

@@ -3,13 +3,13 @@ import type { ComponentType } from 'preact';
 import type { EditedPackage, FileKind } from '../../base/operate/editor.ts';
 import { BASE } from '../api/base.ts';
 import { path } from '../api/client.ts';
-import { editorStyle, listPackages } from '../api/editor.ts';
+import { callEditor, editorStyle, listPackages } from '../api/editor.ts';
 import { useLoad } from '../api/use-api.ts';
 import { Action } from '../components/action.tsx';
 import { Field, type FormValues } from '../components/fields.tsx';
 import { Card, Notice, Page } from '../components/layout.tsx';
 import { Loaded } from '../components/loaded.tsx';
-import { checkNewId, CREATED_LATER, fileIdOf } from '../editor/file-ids.ts';
+import { checkNewId, CREATED_LATER, fileIdOf, withFileId } from '../editor/file-ids.ts';
 import type { FileAddress } from '../editor/file-session.ts';
 import { navigate } from '../shell/location.ts';
 
@@ -91,9 +91,10 @@ function Files({ name, files, group }: Pick<EditedPackage, 'name' | 'files'> & {
     <section>
       <h3>{title}</h3>
       {paths.map((each) => (
-        <a key={each} href={path`/console/editor/${name}/${each}`}>
-          {each}
-        </a>
+        <div key={each} class="file">
+          <a href={path`/console/editor/${name}/${each}`}>{each}</a>
+          {!/^flows\//i.test(each) && <FileActions package={name} path={each} taken={paths.map(fileIdOf)} />}
+        </div>
       ))}
       <Action
         label={`New ${noun}`}
@@ -104,6 +105,39 @@ function Files({ name, files, group }: Pick<EditedPackage, 'name' | 'files'> & {
         <Field label="Id" name="id" hint={`Such as ${exampleId}. It also names the file.`} isRequired />
       </Action>
     </section>
+  );
+}
+
+function FileActions({ taken, ...file }: FileAddress & { taken: readonly string[] }) {
+  const move = async (to: string | null, { force }: FormValues): Promise<string> =>
+    (await callEditor<{ path: string }>('move', { ...file, to, force: force !== undefined })).path;
+  const rename = async ({ id = '', ...values }: FormValues): Promise<string> => {
+    checkNewId(id, taken);
+    return `Renamed to ${await move(withFileId(file.path, id), values)}.`;
+  };
+  const remove = async (values: FormValues): Promise<string> =>
+    `Deleted. A copy is in ${await move(null, values)}.`;
+  const force = (
+    <label class="row">
+      <input type="checkbox" name="force" /> Go on even if other files use it
+    </label>
+  );
+  return (
+    <div class="row">
+      <Action label="Rename" title={`Rename ${file.path}`} look="quiet" run={rename}>
+        <Field
+          label="New name"
+          name="id"
+          initial={fileIdOf(file.path)}
+          hint="A process or a decision inside the file keeps its id."
+          isRequired
+        />
+        {force}
+      </Action>
+      <Action label="Delete" title={`Delete ${file.path}`} look="quiet" isDanger run={remove}>
+        {force}
+      </Action>
+    </div>
   );
 }
 

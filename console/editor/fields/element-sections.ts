@@ -4,6 +4,7 @@ import type Modeler from 'bpmn-js/lib/Modeler';
 import type { QElement } from '../../../base/operate/editor.ts';
 import { nodesIn, tagOf, type ModdleNode } from '../moddle.ts';
 import { assignmentSections, bpmnSections, loopSection } from './bpmn-sections.ts';
+import { fourEyesSections } from './four-eyes.ts';
 import { qSections } from './q-sections.ts';
 import { hasValues, type Section } from './section.ts';
 import { slotOf, type Slot } from './slot.ts';
@@ -59,6 +60,7 @@ export function sectionsOf(
     ...assignmentSections(node, slot),
     ...ofDefinitions,
     ...settingsOf(node).filter((own) => hasValues(own) || ofDefinitions.every(({ id }) => id !== own.id)),
+    ...fourEyesSections(node, slot),
     ...(node.$instanceOf('bpmn:Activity') ? [loopSection(slot(node))] : []),
     ...nodesIn(node, 'loopCharacteristics').flatMap(settingsOf),
   ]);

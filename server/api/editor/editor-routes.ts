@@ -53,6 +53,7 @@ export function editorRoutes(services: Services, host: EditorHost): readonly Rou
     version: z.string().nullable(),
     keep: z.enum(['mine', 'disk']).optional(),
   });
+  const move = model.extend({ to: z.string().nullable(), force: z.boolean().optional() });
   const channel = z.union([
     z.strictObject({ name: z.string(), kind: z.enum(['pull', 'http-in']) }),
     z.strictObject({ name: z.string(), kind: z.literal('http-out'), url: z.string() }),
@@ -78,6 +79,7 @@ export function editorRoutes(services: Services, host: EditorHost): readonly Rou
       return tryTable(file, files, body, services.settings.feel);
     }),
     route('save', save, (body) => workspace.save(body)),
+    route('move', move, (body) => workspace.move(body)),
     route('add-channel', z.strictObject({ package: z.string(), channel }), (body) =>
       workspace.editChannels(body.package, (files) => addChannel(files, body.package, body.channel)),
     ),

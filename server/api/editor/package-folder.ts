@@ -46,18 +46,43 @@ export function writePackageFile(
       throw new EngineError('SUTRA.EDITOR.FILE_CHANGED', `${quoteText(path)} has changed on disk`);
     replaceFile(target, content);
   } catch (cause) {
-    if (cause instanceof EngineError) throw cause;
-    const message = `${quoteText(path)} cannot be written: ${asError(cause).message}`;
-    throw new EngineError('SUTRA.EDITOR.WRITE_FAILED', message, { cause });
+    throw writeError(path, cause);
   }
 }
 
-/** Writes a version of a file beside it, and returns that path. The leading dot keeps the copy from being deployed. */
-export function keepCopy(folder: string, { path, content }: PackageFile): string {
+/** Names a copy beside a file. The leading dot keeps the copy from being deployed. */
+export function copyPathOf(path: string, mark: string = randomUUID()): string {
   const { dir, name } = posix.parse(path);
-  const copy = `${dir}/.${name}.${versionOf(content)?.slice(0, 8) ?? ''}${posix.extname(standardPath(path))}`;
+  return `${dir}/.${name}.${mark.slice(0, 8)}${posix.extname(standardPath(path))}`;
+}
+
+/** Writes a version of a file beside it, and returns that path. */
+export function keepCopy(folder: string, { path, content }: PackageFile): string {
+  const copy = copyPathOf(path, versionOf(content) ?? '');
   writePackageFile(folder, { path: copy, content }, null);
   return copy;
+}
+
+/** Renames a file, and never replaces another. @throws EngineError SUTRA.EDITOR.PATH_REFUSED, WRITE_FAILED */
+export function movePackageFile(folder: string, from: string, to: string): void {
+  try {
+    const [source, target] = [targetOf(folder, from), targetOf(folder, to)];
+    if (fs.lstatSync(join(folder, from)).isSymbolicLink())
+      throw new EngineError('SUTRA.EDITOR.PATH_REFUSED', `${quoteText(from)} is a link`);
+    if (fs.existsSync(target))
+      throw new EngineError('SUTRA.EDITOR.PATH_REFUSED', `${quoteText(to)} exists already`);
+    fs.accessSync(source, fs.constants.W_OK);
+    fs.mkdirSync(dirname(target), { recursive: true });
+    fs.renameSync(source, target);
+  } catch (cause) {
+    throw writeError(from, cause);
+  }
+}
+
+function writeError(path: string, cause: unknown): EngineError {
+  if (cause instanceof EngineError) return cause;
+  const message = `${quoteText(path)} cannot be written: ${asError(cause).message}`;
+  return new EngineError('SUTRA.EDITOR.WRITE_FAILED', message, { cause });
 }
 
 function targetOf(folder: string, path: string): string {

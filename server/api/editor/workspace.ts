@@ -7,9 +7,16 @@ import type { PackageFile } from '../../../definitions/model/package-model.ts';
 import { checkModel } from '../../../definitions/package/editing/check-model.ts';
 import { fileFormats, fileKindOf } from '../../../definitions/package/editing/file-kinds.ts';
 import { folderNameOf, folderSignature, readPackageFolder } from '../../../definitions/package/folder.ts';
-import type { LintOptions } from '../../../definitions/package/report/lint.ts';
+import { lintFiles, type LintOptions } from '../../../definitions/package/report/lint.ts';
 import type { EditorHost } from './editor-host.ts';
-import { keepCopy, requireWrittenKind, versionOf, writePackageFile } from './package-folder.ts';
+import {
+  copyPathOf,
+  keepCopy,
+  movePackageFile,
+  requireWrittenKind,
+  versionOf,
+  writePackageFile,
+} from './package-folder.ts';
 
 interface ModelAddress {
   readonly package: string;
@@ -25,6 +32,13 @@ interface Save extends ModelAddress {
   readonly version: string | null;
   /** After a conflict, this says which version the file gets. The other is kept as a copy. */
   readonly keep?: 'mine' | 'disk' | undefined;
+}
+
+interface Move extends ModelAddress {
+  /** Null deletes the file, which leaves a hidden copy. */
+  readonly to: string | null;
+  /** Moves the file even if that gives the package new errors. */
+  readonly force?: boolean | undefined;
 }
 
 export class Workspace {
@@ -90,6 +104,33 @@ export class Workspace {
     const copy = keep === 'mine' && file !== undefined ? keepCopy(folder, file) : null;
     writePackageFile(folder, mine, keep === 'mine' ? onDisk : request.version);
     return { version: versionOf(mine.content), copy };
+  }
+
+  async move(request: Move): Promise<{ readonly path: string }> {
+    const { path, to, force = false } = request;
+    if (requireWrittenKind(path) !== requireWrittenKind(to ?? path))
+      throw new EngineError('SUTRA.EDITOR.PATH_REFUSED', `${quoteText(path)} must stay a file of its kind`);
+    const { folder, files, file } = await this.#find(request);
+    if (file === undefined)
+      throw new EngineError('SUTRA.EDITOR.PATH_REFUSED', `the package has no file ${quoteText(path)}`);
+    const errorsOf = (all: readonly PackageFile[]) =>
+      lintFiles(all, { ...this.#lint, folderName: folderNameOf(folder) }).filter(
+        ({ severity }) => severity === 'error',
+      );
+    const known = new Set(errorsOf(files).map(({ message }) => message));
+    const others = files.filter((each) => each !== file);
+    const findings = errorsOf(to === null ? others : [...others, { ...file, path: to }]).filter(
+      ({ message }) => !known.has(message),
+    );
+    if (findings.length > 0 && !force)
+      throw new EngineError(
+        'SUTRA.EDITOR.FILE_IN_USE',
+        `the package needs ${quoteText(path)}, and would have these errors`,
+        { attributes: { findings } },
+      );
+    const target = to ?? copyPathOf(path);
+    movePackageFile(folder, path, target);
+    return { path: target };
   }
 
   async editChannels(

@@ -313,6 +313,12 @@ export const serverCodes = {
     remedy:
       "Choose one of Sutra's own BPMN files, a decision table, a form or a message's schema, in a package that `sutra dev` watches.",
   },
+  'SUTRA.EDITOR.FILE_IN_USE': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning: 'Renaming or deleting the file would give its package new errors. Nothing was changed.',
+    remedy: 'Change the files that use it first, or choose to go on and correct them afterwards.',
+  },
   'SUTRA.EDITOR.FILE_CHANGED': {
     httpStatus: 409,
     retry: 'after-change',

@@ -56,6 +56,24 @@ if (hasBrowser)
       return author;
     }
 
+    it('sets four eyes by one choice, and renames the file', async () => {
+      const second = `<sequenceFlow id="on" sourceRef="step" targetRef="confirm" /><userTask id="confirm" />`;
+      const model = modelOf(APPROVAL + second).replace(
+        '"step" targetRef="done"',
+        '"confirm" targetRef="done"',
+      );
+      const author = await openPurchase('eyes', model);
+      await author.select('confirm');
+      await author.field('Four eyes', 'Not the person who did').selectOption('Approve');
+      await author.save();
+      await author.go('editor');
+      await author.page.getByTitle('Rename bpmn/purchase.bpmn').click();
+      await author.page.getByLabel('New name').fill('buying');
+      await author.confirm('Rename');
+      assert.match(await dev.read('eyes/bpmn/buying.bpmn'), /completedBy="(\w+)".*excludedUsers="=\1"/s);
+      await author.close();
+    });
+
     it('makes a form and a checked message from the model, and runs both', async () => {
       const author = await openPurchase('made');
       const { page, button } = author;

@@ -73,6 +73,7 @@ describe("the editor's routes", () => {
         'check',
         'try-table',
         'save',
+        'move',
         'add-channel',
         'answer-task',
       ])
@@ -81,6 +82,24 @@ describe("the editor's routes", () => {
           /(?:ORIGIN|HOST)_REFUSED$/,
           `${name} ${JSON.stringify(headers)}`,
         );
+  });
+
+  it('rename and delete a file, but replace none and ask before they break the package', async () => {
+    await dev.create('moved');
+    for (const id of ['used', 'spare']) await dev.write(`moved/forms/${id}.json`, '{"properties":{}}');
+    await dev.write('moved/flows/ask.yaml', 'steps: [{ user-task: Check, assignee: ann, form: used }]');
+    const move = (path, to, force) => call('move', { package: 'moved', path, to, force });
+    for (const to of ['forms/used.json', '../out.json', 'bpmn/spare.bpmn', 'forms/.hidden.json'])
+      assert.equal((await move('forms/spare.json', to, true)).code, 'SUTRA.EDITOR.PATH_REFUSED', to);
+    for (const path of ['package.yaml', 'flows/ask.yaml', 'forms/none.json'])
+      assert.equal((await move(path, null, true)).code, 'SUTRA.EDITOR.PATH_REFUSED', path);
+    assert.equal((await move('forms/spare.json', 'forms/other.json')).status, 200);
+    assert.equal((await move('forms/used.json', null)).code, 'SUTRA.EDITOR.FILE_IN_USE');
+    const { path } = await move('forms/used.json', null, true);
+    assert.deepEqual((await readdir(join(dev.root, 'moved/forms'))).sort(), [
+      path.slice('forms/'.length),
+      'other.json',
+    ]);
   });
 
   it('read and write no other path than that of a model in a watched package', async () => {
