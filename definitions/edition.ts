@@ -501,6 +501,11 @@ export const behaviours = {
     now: 'A user task whose computed assignee and candidates are all empty raises an incident, unless its model has another engine’s dialect.',
     before: 'The task is created, and is in nobody’s inbox. The log says so once.',
   },
+  'own-answers': {
+    since: 6,
+    now: 'A completion of a user task that leaves out an answer in an object or a row does not take it from an earlier task.',
+    before: 'The earlier answer stays, and in a row it satisfies `required`.',
+  },
   'default-stable-keys': {
     since: 6,
     now: 'An idempotency key follows from the place of its step, unless the package has `stable-keys: false`.',

@@ -24,6 +24,7 @@ import { DateField } from './date-field.tsx';
 import { restoreEntries, saveEntries } from './draft.ts';
 import { FileField, type FileRegistry } from './files.tsx';
 import { NumberField, numberError } from './number-field.tsx';
+import { KeyGuard } from './stray-keys.ts';
 import { prepare, submissionOf, type Submission } from './submission.ts';
 import { isMistake } from './typed-text.ts';
 import { withYesNoFields, YES_NO, YesNoField } from './yes-no-field.tsx';
@@ -80,6 +81,7 @@ export async function openForm(
   form.on('field.updated', () => {
     if (saveEntries(draft, schema, initial, dataNow())) onChange();
   });
+  const guard = new KeyGuard(container);
   return {
     draftNote: restored.note,
     async submission(readVariables) {
@@ -104,7 +106,10 @@ export async function openForm(
       return submission;
     },
     setReadOnly: (isReadOnly) => form.setProperty('readOnly', isReadOnly),
-    destroy: () => form.destroy(),
+    destroy() {
+      guard.stop();
+      form.destroy();
+    },
   };
 }
 

@@ -5,6 +5,7 @@ import { frameClass, type FieldProps } from './field-props.ts';
 
 export const YES_NO = 'yesno';
 
+/** `stray-keys.ts` handles the keys, and sends `reset` to take an answer back. */
 const ANSWERS = [
   { label: 'Yes', key: 'y', answer: true },
   { label: 'No', key: 'n', answer: false },
@@ -22,19 +23,13 @@ export function withYesNoFields(container: Component, paths: readonly string[], 
 
 export function YesNoField(props: FieldProps<{ label?: string }, boolean | null>) {
   const { field, value, domId, errors, disabled, readonly } = props;
-  const answerByKey = (event: KeyboardEvent): void => {
-    const chosen = ANSWERS.find(({ key }) => key === event.key.toLowerCase());
-    if (chosen === undefined || event.repeat || event.ctrlKey || event.metaKey || event.altKey) return;
-    const input = document.getElementById(`${domId}-${chosen.key}`);
-    input?.focus();
-    input?.dispatchEvent(new Event('input', { bubbles: true }));
-  };
   return (
     <div
       class={frameClass(YES_NO, props)}
       role="radiogroup"
       aria-labelledby={`${domId}-label`}
       aria-describedby={`${domId}-description ${domId}-error-message`}
+      onReset={() => props.onChange({ value: null })}
       aria-required
       aria-invalid={errors.length > 0}
     >
@@ -55,7 +50,6 @@ export function YesNoField(props: FieldProps<{ label?: string }, boolean | null>
               disabled={disabled || readonly}
               aria-keyshortcuts={key}
               onInput={() => props.onChange({ value: answer })}
-              onKeyDown={answerByKey}
             />
             {label}
           </label>

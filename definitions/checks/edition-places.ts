@@ -1,5 +1,6 @@
 /** Says where in a package each behaviour from edition 4 on can make a difference, and how to keep the earlier one. */
 import type { Place } from '../../base/engine-error.ts';
+import { CHOICE_TYPES, editableFieldsOf } from '../../base/operate/form-fields.ts';
 import { hasPlainReferences } from '../data/formats/plain-references.ts';
 import type { Behaviour, behaviours } from '../edition.ts';
 import { channelUsesOf, isUsedByProcess, sendsOf } from '../model/channel-uses.ts';
@@ -17,6 +18,7 @@ import { transportKindOf } from '../notations/channels/transports.ts';
 import { isCalledOverHttp, repeatsInDoubt } from './calls/doubtful-requests.ts';
 import { servicesWithCircuit } from './calls/spending-probes.ts';
 import { nodesSendingZones } from './omissions/sent-zones.ts';
+import { formOf } from './types/form-types.ts';
 
 /** @param moved the package under the later edition, or the same model if that edition refuses it */
 type FindPlaces = (model: PackageModel, moved: PackageModel) => readonly Place[];
@@ -177,6 +179,16 @@ export const editionPlaces: Readonly<Record<LaterBehaviour, EditionPlaces | null
   'sent-offsets': {
     find: ({ processes }) => [...processes.values()].flatMap(nodesSendingZones).map(({ place }) => place),
     edit: 'send the time as a text, which string() makes',
+  },
+  'own-answers': {
+    find: atNodes(
+      (node, _, { forms }) =>
+        node.kind === 'userTask' &&
+        editableFieldsOf(formOf(node, forms)?.schema ?? {}).some(
+          ({ type, path }) => CHOICE_TYPES.includes(type) && path.includes('.'),
+        ),
+    ),
+    edit: 'send every answer with the completion',
   },
   'tasks-for-somebody': {
     find: atNodes(

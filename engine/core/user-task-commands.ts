@@ -40,7 +40,7 @@ export function completeUserTask(step: Step, command: StimulusOf<'completeUserTa
     step.historyAt(token, 'userTaskCompleted', author);
   historyOfVariables(step, token.scope, node, variables);
   attempt(step, token, () => {
-    changeTask(step, token, wait, { ...author, ...change });
+    changeTask(step, token, wait, { ...author, ...change }, command.summary);
   });
   return run(step);
 }

@@ -25,6 +25,16 @@ const CHECKS = packageOf('checks', {
   'forms/note.json': JSON.stringify({ properties: { note: { type: 'string', title: 'Note' } } }),
   'flows/check.yaml':
     'variables: { pin: { sensitive: true } }\nsteps: [{ user-task: Check papers, candidate-groups: adjusters, form: checks }]',
+  'forms/verdict.json': JSON.stringify({
+    required: ['approved'],
+    properties: {
+      approved: flag('Pay'),
+      reason: { type: 'string', title: 'Reason' },
+      isUrgent: flag('Urgent'),
+      fund: { enum: ['main', 'spare'], title: 'Fund' },
+    },
+  }),
+  'flows/vote.yaml': `steps: [{ user-task: First vote, assignee: ann, form: verdict }, { user-task: Second vote, assignee: ann, form: verdict }]`,
   'flows/note.yaml': 'steps: [{ user-task: Take note, assignee: ann, form: note }]',
 });
 
@@ -107,7 +117,7 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       await tab.button('Next task').click();
       await page.locator('h1 + .case', { hasText: 'C-14' }).waitFor();
       await act(bob, { id: openId() }, 'complete', { variables: { approved: true } });
-      await tab.see('This task is no longer open');
+      await tab.see('bob has already completed this task.');
     });
 
     it('completes no further task for an Enter that is held down or repeated, or for a double click', async () => {
@@ -132,6 +142,43 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       assert.equal((await admin.instance(tasks[1].instanceId)).variables.note, 'seen too');
     });
 
+    it('lets no stray key change an answer, asks the next approver afresh, and shows what was decided', async () => {
+      const task = await open(admin, 'vote', { businessKey: 'V-1', amount: 12500.5, year: 2027 });
+      await tab.go(`tasks/${task.id}?title=vote`);
+      await isAt('V-1');
+      await tab.see('Amount 12,500.5 · Year 2027');
+      await page.keyboard.type('yesterday it was paid\n');
+      await tab.see('What you typed was not entered.');
+      assert.equal(await page.locator('input:checked').count(), 0);
+      await page.getByLabel('No', { exact: true }).click();
+      await page.keyboard.press('ArrowDown');
+      await page.keyboard.type('not covered by the policy\n');
+      await page.getByLabel('Urgent').click();
+      await page.keyboard.type(' it is late\n');
+      await page.getByLabel('Reason').fill('late');
+      await page.getByLabel('Fund').press('Control+Enter');
+      await tab.see('Completed: V-1. Pay: No · Urgent: Yes · Reason: late');
+      await page.getByRole('heading', { name: 'Second vote' }).waitFor();
+      await isAt('V-1');
+      assert.equal(await page.locator('[type=radio]:checked').count(), 0);
+      assert.equal(await page.getByLabel('Reason').inputValue(), '');
+      await tab.go('tasks?show=completed');
+      await page.getByRole('row', { name: /First vote V-1 Pay: No/ }).waitFor();
+    });
+
+    it('enters no text that runs on into the next task', async () => {
+      const [task] = await list(ann, 'title=note');
+      await open(admin, 'note', { businessKey: 'N-4' });
+      await tab.go(`tasks/${task.id}?title=note`);
+      await page.getByLabel('Note').click();
+      await page.keyboard.type('first line\n');
+      await eventually(() =>
+        page.keyboard.press('x').then(() => page.getByText('What you typed was not entered.').isVisible()),
+      );
+      await isAt('N-4');
+      assert.equal(await page.getByLabel('Note').inputValue(), '');
+    });
+
     it('asks for nested booleans, and shows facts as text, folded and without secrets, on a phone', async () => {
       const task = await open(admin, 'check', {
         customerName: MARKUP,
@@ -147,9 +194,10 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       assert.doesNotMatch(await page.content(), /sesame/);
       await page.getByRole('link', { name: 'Check' }).click();
       await page.getByLabel('Urgent').check();
-      // Without a business key, the row, the form and the message name the case by its short id.
-      const shortId = task.instanceId.slice(-8);
-      assert.equal(await page.locator('h1 + .case').innerText(), shortId);
+      assert.doesNotMatch(
+        await page.locator('main').innerText(),
+        new RegExp(`Module|${task.instanceId.slice(-8)}`),
+      );
       assert.doesNotMatch(await page.content(), /sesame|QUJD|<img/);
       await page.getByText('(500 characters)').click();
       await tab.see('word '.repeat(99));
@@ -161,7 +209,7 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       for (const name of ['Signed', 'Fine'])
         await page.getByRole('radiogroup', { name }).first().getByLabel('No').check();
       await tab.button('Complete').click();
-      await tab.see(`The task of ${shortId} is completed.`);
+      await tab.see('Completed: Check papers. Urgent: Yes · Signed: No');
       await tab.see('No task matches.');
       const { papers, lines, isUrgent } = (await admin.instance(task.instanceId)).variables;
       assert.deepEqual(

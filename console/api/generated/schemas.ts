@@ -1317,7 +1317,14 @@ export type UserTask = {
     businessKey: string | null;
     facts: ReadonlyArray<{
       name: string;
+      label?: string;
       value: unknown;
+    }>;
+    answer?: ReadonlyArray<{
+      name: string;
+      label?: string;
+      value: unknown;
+      choice?: string;
     }>;
   };
   completedBy?: string | null;
@@ -1347,7 +1354,14 @@ export type UserTaskDetail = {
     businessKey: string | null;
     facts: ReadonlyArray<{
       name: string;
+      label?: string;
       value: unknown;
+    }>;
+    answer?: ReadonlyArray<{
+      name: string;
+      label?: string;
+      value: unknown;
+      choice?: string;
     }>;
   };
   description: string | null;
@@ -1359,6 +1373,11 @@ export type UserTaskDetail = {
     source: "form" | "json-schema";
     schema: Readonly<Record<string, unknown>>;
   } | null;
+  labels?: Readonly<Record<string, string>>;
+  earlierEntries?: {
+    answers: ReadonlyArray<string>;
+    data: ReadonlyArray<string>;
+  };
   yesOrNoFields?: ReadonlyArray<string>;
 };
 

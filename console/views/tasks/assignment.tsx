@@ -20,6 +20,7 @@ export interface TaskHold {
   user: string | null;
   /** The reason why the person cannot fill in the form, or null if they can. */
   lock: string | null;
+  isGone: boolean;
   /** Claims the task unless the person has it. Callers share one request. @throws ApiError */
   claim: (name?: string) => Promise<void>;
 }
@@ -67,6 +68,7 @@ export function useHold(task: UserTaskDetail): TaskHold {
     person,
     user: name === null && person === localStorage.getItem(NAME) ? person : null,
     lock: lockOf(),
+    isGone: rows?.length === 0,
     claim: (given) => (assignee === null ? (claiming.current ??= send(given ?? person)) : Promise.resolve()),
   };
 }

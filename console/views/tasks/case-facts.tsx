@@ -5,7 +5,12 @@ import { exactTextOf } from '../../api/json.ts';
 import { download } from '../../components/download.ts';
 import { formatCount, plural } from '../../components/format.ts';
 
-type Entry = readonly [label: string, value: unknown];
+interface Place {
+  path: string;
+  labels: Readonly<Record<string, unknown>>;
+}
+
+type Entry = readonly [label: string, value: unknown, place: Place];
 
 const MAX_SHORT_TEXT = 200;
 /** More entries than this are folded, so that the form stays within reach. */
@@ -24,25 +29,66 @@ export function labelOf(name: string): string {
   return words.replace(/^./u, (letter) => letter.toUpperCase()) || name;
 }
 
+/** A number under such a name identifies something, so it gets no separators. */
+const IDENTIFIER = /\b(?:ids?|key|no|nr|number|code|zip|postcode|year|phone|account|pin|sku|reference)$/i;
+
+/** Writes every digit of a number, in the way of the browser's locale. */
+function numberText(digits: string, name: string): string {
+  const [match, part = ''] = /^-?\d{1,100}(?:\.(\d{1,20}))?$/.exec(digits) ?? [];
+  if (match === undefined || IDENTIFIER.test(labelOf(name))) return digits;
+  return new Intl.NumberFormat(undefined, { minimumFractionDigits: part.length }).format(
+    digits as `${number}`,
+  );
+}
+
 /** Returns null for a value that has parts. */
-export function factText(value: unknown): string | null {
+export function factText(value: unknown, name = ''): string | null {
   if (value === null || value === undefined || value === '') return '–';
   if (typeof value === 'boolean') return value ? 'Yes' : 'No';
-  if (typeof value === 'string' || typeof value === 'number') return String(value);
+  if (typeof value === 'string') return value;
+  const digits = typeof value === 'number' ? String(value) : exactTextOf(value);
+  if (digits !== null) return numberText(digits, name);
   if (Object.keys(value).length === 0) return '–';
-  return exactTextOf(value) ?? (Object.keys(value).join() === 'withheld' ? '[withheld]' : null);
+  return Object.keys(value).join() === 'withheld' ? '[withheld]' : null;
 }
 
-export function CaseFacts({ variables }: { variables: object }) {
-  return <Entries entries={entriesOf(variables)} depth={0} />;
+interface Fact {
+  name: string;
+  value: unknown;
+  label?: string | undefined;
+  choice?: string | undefined;
 }
 
-function entriesOf(value: object): readonly Entry[] {
-  if (Array.isArray(value)) return value.map((item: unknown, index) => [String(index + 1), item]);
+export function factLine(facts: readonly Fact[], separator = ' '): string {
+  const parts = facts.flatMap(({ name, value, label = labelOf(name), choice }) => {
+    const text = choice ?? factText(value, name);
+    if (text === null) return [];
+    return label + separator + (text.length > MAX_SHORT_TEXT ? `${text.slice(0, MAX_SHORT_TEXT)}…` : text);
+  });
+  return parts.join(' · ');
+}
+
+/** @param labels the titles of the variables, by their dotted paths without the positions of rows */
+export function CaseFacts({
+  variables,
+  labels = {},
+}: {
+  variables: object;
+  labels?: Place['labels'] | undefined;
+}) {
+  return <Entries entries={entriesOf(variables, { path: '', labels })} depth={0} />;
+}
+
+function entriesOf(value: object, place: Place): readonly Entry[] {
+  if (Array.isArray(value)) return value.map((item: unknown, index) => [String(index + 1), item, place]);
   // Plain values come first, because they fit on one line.
-  const rank = ([, part]: Entry): number => Number(factText(part) === null);
+  const rank = ([, part]: Entry): number => Number(typeof part === 'object' && factText(part) === null);
   return Object.entries(value)
-    .map(([name, part]): Entry => [labelOf(name), part])
+    .map(([name, part]): Entry => {
+      const path = place.path === '' ? name : `${place.path}.${name}`;
+      const title = place.labels[path];
+      return [typeof title === 'string' ? title : labelOf(name), part, { ...place, path }];
+    })
     .toSorted((one, other) => rank(one) - rank(other));
 }
 
@@ -52,11 +98,11 @@ function Entries(props: { entries: readonly Entry[]; depth: number; limit?: numb
   return (
     <>
       <dl class="case-facts">
-        {entries.slice(0, limit).map(([label, value]) => (
+        {entries.slice(0, limit).map(([label, value, place]) => (
           <div>
             <dt>{label}</dt>
             <dd>
-              <FactValue value={value} depth={depth} />
+              <FactValue value={value} place={place} depth={depth} />
             </dd>
           </div>
         ))}
@@ -70,16 +116,20 @@ function Entries(props: { entries: readonly Entry[]; depth: number; limit?: numb
   );
 }
 
-function FactValue({ value, depth }: { value: unknown; depth: number }) {
-  const text = factText(value);
+function FactValue({ value, place, depth }: { value: unknown; place: Place; depth: number }) {
+  const text = factText(value, place.path);
   if (text !== null) return <Text text={text} />;
   const { name, base64 } = value as Record<string, unknown>;
   if (typeof name === 'string' && typeof base64 === 'string' && /^[\w+/]*={0,2}$/.test(base64))
     return <StoredFile name={name} base64={base64} />;
   const isList = Array.isArray(value);
-  if (isList && value.length === 1) return <FactValue value={value[0] as unknown} depth={depth} />;
-  const entries = entriesOf(value as object);
-  const texts = isList ? entries.map(([, item]) => factText(item)) : [null];
+  if (isList && value.length === 1)
+    return <FactValue value={value[0] as unknown} place={place} depth={depth} />;
+  const entries = entriesOf(value as object, place);
+  const texts =
+    isList && entries.length <= MAX_SHORT_TEXT
+      ? entries.map(([, item]) => factText(item, place.path))
+      : [null];
   if (!texts.includes(null) && texts.join(', ').length <= MAX_SHORT_TEXT) return <>{texts.join(', ')}</>;
   if (depth < OPEN_DEPTH && (!isList || entries.length <= 3))
     return <Entries entries={entries} depth={depth + 1} />;

@@ -6,18 +6,19 @@
  *    neither a key that is held down nor the second click of a double click completes anything.
  */
 import { useEffect, useRef, useState } from 'preact/hooks';
+import { answersIn, editableFieldsOf, withoutFields } from '../../../base/operate/form-fields.ts';
 import { get, path, post } from '../../api/client.ts';
-import { draftOf } from '../../api/drafts.ts';
+import { draftOf, type Draft } from '../../api/drafts.ts';
 import type { UserTaskDetail } from '../../api/responses.ts';
-import { useName } from '../../api/session.ts';
 import { asError } from '../../api/use-api.ts';
 import { CommandForm } from '../../components/action.tsx';
 import { jsonOf, TextArea, type FormValues } from '../../components/fields.tsx';
 import { Notice } from '../../components/layout.tsx';
 import { Problem } from '../../components/loaded.tsx';
 import { AskName, type TaskHold } from './assignment.tsx';
+import { factLine, labelOf } from './case-facts.tsx';
+import { GoneTask, isTaskGone } from './gone-task.tsx';
 import { useTaskForm } from './task-form.ts';
-import { caseOf } from './task-list.tsx';
 
 const FIELDS = ':is(input, textarea):enabled:not([readonly], [tabindex="-1"], [type=file])';
 const BUTTON = '.completion > form [type=submit]';
@@ -31,13 +32,17 @@ interface Props {
 }
 
 export function Completion({ task, hold, takesFocus = false, onDone }: Props) {
-  const name = useName();
-  const [draft, url] = [draftOf(name, task.id), path`/sutra/user-tasks/${task.id}`];
+  const draft = useOwnDraft(hold.person, task.id);
   const [isSending, setSending] = useState(false);
   // The task leaves its list before the next one opens, which is no reason for a warning.
   const lock = isSending ? null : hold.lock;
   const entries = useEntries(hold);
-  const { container, form, error } = useTaskForm(task, draft, lock !== null, entries.noteChange);
+  const { container, form, error } = useTaskForm(
+    { ...task, variables: withoutAnswers(task, task.variables) },
+    draft,
+    lock !== null,
+    entries.noteChange,
+  );
   const frame = useRef<HTMLDivElement>(null);
   const isReady = task.form === null || form !== undefined;
   useEffect(() => {
@@ -45,10 +50,11 @@ export function Completion({ task, hold, takesFocus = false, onDone }: Props) {
   }, [isReady, lock, hold.assignee]);
 
   const complete = async ({ variables }: FormValues): Promise<string> => {
+    const url = path`/sutra/user-tasks/${task.id}`;
     const submission =
       form === undefined
         ? { variables: jsonOf('Variables', variables) }
-        : await form.submission(async () => (await get<UserTaskDetail>(url)).variables);
+        : await form.submission(async () => withoutAnswers(task, (await get<UserTaskDetail>(url)).variables));
     entries.forgetError();
     await hold.claim();
     setSending(true);
@@ -60,30 +66,73 @@ export function Completion({ task, hold, takesFocus = false, onDone }: Props) {
     }
     draft.write(null);
     await onDone();
-    return `The task of ${caseOf(task, task.summary)} is completed.`;
+    return confirmationOf(task, submission.variables);
   };
   if (error) return <Problem error={error} note="The form could not be shown." />;
   const isClaimed = hold.assignee !== null || (entries.hasEntry && hold.person !== null);
   return (
     <div ref={frame} class="stack completion" {...entries.listeners}>
       {form?.draftNote && <Notice tone="warn">{form.draftNote}</Notice>}
-      {lock !== null && <Notice tone="warn">{lock}</Notice>}
-      {lock === null && entries.error && <Problem error={entries.error} />}
+      {lock !== null && (hold.isGone ? <GoneTask id={task.id} /> : <Notice tone="warn">{lock}</Notice>)}
+      {lock === null && <EarlierData task={task} />}
+      {lock === null && entries.error && !isTaskGone(entries.error) && <Problem error={entries.error} />}
       {task.form !== null && <div ref={container} class={form ? 'task-form' : 'task-form loading'} />}
-      <CommandForm submit="Complete" isDisabled={lock !== null || !isReady || !isClaimed} run={complete}>
-        {task.form === null && (
-          <div onInput={({ target }) => draft.write((target as HTMLTextAreaElement).value)}>
-            <TextArea
-              label="Variables to set"
-              name="variables"
-              initial={draft.read() ?? '{}'}
-              hint="This task has no form. Give a JSON object."
-            />
-          </div>
-        )}
+      <CommandForm
+        submit="Complete"
+        isDisabled={lock !== null || !isReady || !isClaimed}
+        run={(values) => complete(values).catch(explainGone)}
+      >
+        {task.form === null && <VariablesField draft={draft} />}
         {lock === null && <Hints task={task} user={hold.user} isClaimed={isClaimed} />}
       </CommandForm>
       {entries.isAskingName && <AskName hold={hold} onClose={entries.stopAsking} />}
+    </div>
+  );
+}
+
+function withoutAnswers({ earlierEntries }: UserTaskDetail, variables: UserTaskDetail['variables']) {
+  return withoutFields(variables, earlierEntries?.answers ?? []);
+}
+
+/** Without authentication, people who share a browser differ only by the name that they give after the form has opened. */
+function useOwnDraft(person: string | null, taskId: string): Draft {
+  const own = useRef<Draft | null>(null);
+  own.current = person === null ? null : draftOf(person, taskId);
+  return { read: () => own.current?.read() ?? null, write: (text) => own.current?.write(text) };
+}
+
+function explainGone(error: unknown): never {
+  throw isTaskGone(error)
+    ? new Error('This answer was not saved, because the task is no longer open.')
+    : error;
+}
+
+function confirmationOf({ name, elementId, summary, form }: UserTaskDetail, variables: unknown): string {
+  const answer = answersIn(form?.schema ?? {}, variables).map((field) => ({ ...field, name: field.path }));
+  return `Completed: ${summary?.businessKey ?? name ?? elementId}. ${factLine(answer.slice(0, 3), ': ')}`;
+}
+
+function EarlierData({ task: { form, earlierEntries } }: { task: UserTaskDetail }) {
+  const labels = editableFieldsOf(form?.schema ?? {})
+    .filter((field) => earlierEntries?.data.includes(field.path))
+    .map((field) => field.label ?? labelOf(field.path));
+  if (labels.length === 0) return null;
+  return (
+    <Notice tone="warn">
+      Check what was filled in earlier, because you submit it as your own: {labels.join(', ')}.
+    </Notice>
+  );
+}
+
+function VariablesField({ draft }: { draft: Draft }) {
+  return (
+    <div onInput={({ target }) => draft.write((target as HTMLTextAreaElement).value)}>
+      <TextArea
+        label="Variables to set"
+        name="variables"
+        initial={draft.read() ?? '{}'}
+        hint="This task has no form. Leave this as it is, or give a JSON object."
+      />
     </div>
   );
 }
@@ -123,6 +172,8 @@ function useEntries(hold: TaskHold) {
     },
     onClickCapture: (event: MouseEvent) => {
       hasActed.current = true;
+      // A click on the option that is chosen already fires no `input` event.
+      if ((event.target as Element).matches('[type=radio]')) setTimeout(noteEntry);
       if (event.detail > 1 && (event.target as Element).matches(BUTTON)) event.preventDefault();
     },
     onKeyDownCapture: (event: KeyboardEvent) => {

@@ -3,19 +3,21 @@ import { useEffect, useRef } from 'preact/hooks';
 import { get, path, withQuery, type Query } from '../../api/client.ts';
 import { engineNowMs } from '../../api/engine-time.ts';
 import type { UserTask, UserTaskPage } from '../../api/responses.ts';
+import { useCan } from '../../api/session.ts';
 import { useApi, useLoad } from '../../api/use-api.ts';
 import { formatCount, plural, shortId } from '../../components/format.ts';
 import { Card } from '../../components/layout.tsx';
 import { SearchableTable } from '../../components/searched-table.tsx';
 import { Table, type Column } from '../../components/table.tsx';
 import { ownerOf, Status, Time, TwoLines } from '../../components/values.tsx';
-import { factText, labelOf } from './case-facts.tsx';
+import { factLine } from './case-facts.tsx';
 
 export const TASKS = '/sutra/user-tasks';
 
-/** Names the case of a task. Without a business key, that is the end of its instance's id. */
-export function caseOf({ instanceId }: UserTask, summary: UserTask['summary'] | null): string {
-  return summary?.businessKey ?? shortId(instanceId);
+/** Names the case of a task. Without a business key, a person who can look up instances gets the end of the instance's id. */
+export function useCaseName({ instanceId }: UserTask, summary: UserTask['summary'] | null): string {
+  const canRead = useCan('read');
+  return summary?.businessKey ?? (canRead ? shortId(instanceId) : '');
 }
 
 /** The address of a task keeps the list's filter, order and page. */
@@ -51,21 +53,24 @@ function TaskName({ task, isOpen = false }: { task: UserTask; isOpen?: boolean }
     if (isOpen && row && list) list.scrollTop = row.offsetTop - list.clientHeight / 3;
   }, [isOpen]);
   const isLoading = data === undefined && error === undefined;
-  const facts = (data?.facts ?? []).map(({ name, value }) => `${labelOf(name)} ${factText(value) ?? ''}`);
-  const [title, key] = [task.name ?? task.elementId, caseOf(task, data)];
+  const canRead = useCan('read');
+  const [title, key] = [task.name ?? task.elementId, useCaseName(task, data)];
   const name = (
     <>
       {title} {!isLoading && !title.split(' ').includes(key) && <span class="case">{key}</span>}
     </>
   );
   return (
-    <TwoLines below={facts.join(' · ') || ownerOf(task)}>
+    <TwoLines below={factLine(data?.facts ?? []) || (canRead ? ownerOf(task) : null)}>
       {task.completedAt === undefined ? (
         <a ref={link} class="strong" href={taskAddress(task.id)} aria-current={isOpen ? 'page' : undefined}>
           {name}
         </a>
       ) : (
-        <span class="strong">{name}</span>
+        <>
+          <span class="strong">{name}</span>
+          <div>{factLine(data?.answer ?? [], ': ')}</div>
+        </>
       )}
     </TwoLines>
   );
@@ -126,7 +131,11 @@ export function isOfCompleted(filter: Query): boolean {
 /** @param openId the task whose form stands beside the list, or '' */
 export function TaskTable({ filter, openId }: { filter: Query; openId: string }) {
   const isCompleted = isOfCompleted(filter);
-  const columns = isCompleted ? COMPLETED_COLUMNS : COLUMNS;
+  const canRead = useCan('read');
+  const needless = [!canRead && 'Module', Boolean(filter['completedBy']) && 'Completed by'];
+  const columns = (isCompleted ? COMPLETED_COLUMNS : COLUMNS).filter(
+    ([title]) => !needless.some((each) => each === title),
+  );
   const isCompact = openId !== '' || (!isCompleted && matchMedia('(max-width: 800px)').matches);
   return (
     <div class={isCompact ? 'task-rows is-compact' : 'task-rows'}>

@@ -10,16 +10,24 @@ import { query } from '../../shell/location.ts';
 import { Assignment, useHold } from './assignment.tsx';
 import { CaseFacts } from './case-facts.tsx';
 import { Completion } from './completion.tsx';
+import { GoneTask, isTaskGone } from './gone-task.tsx';
 import { useNextTask } from './next-task.ts';
-import { candidatesOf, caseOf, Due } from './task-list.tsx';
+import { candidatesOf, Due, useCaseName } from './task-list.tsx';
 
 /** @param filter the filter and the order of the list from which the task was opened */
 export function OpenTask({ id, filter }: { id: string; filter: Query }) {
   const loaded = useApi<UserTaskDetail>(path`/sutra/user-tasks/${id}`, 'after-commands');
   const openNext = useNextTask(id, filter);
+  const isGone = isTaskGone(loaded.error);
   return (
     <div class="stack">
-      <Loaded of={loaded}>{(task) => <TaskPage task={task} openNext={openNext} />}</Loaded>
+      {isGone && loaded.data === undefined ? (
+        <GoneTask id={id} />
+      ) : (
+        <Loaded of={isGone ? { ...loaded, error: undefined } : loaded}>
+          {(task) => <TaskPage task={task} openNext={openNext} />}
+        </Loaded>
+      )}
       {loaded.data === undefined && loaded.error && <a href={listAddress()}>Back to my tasks</a>}
     </div>
   );
@@ -32,7 +40,7 @@ function listAddress(): string {
 function TaskPage({ task, openNext }: { task: UserTaskDetail; openNext: ReturnType<typeof useNextTask> }) {
   const canRead = useCan('read');
   const hold = useHold(task);
-  const key = caseOf(task, task.summary);
+  const key = useCaseName(task, task.summary);
   return (
     <Page
       title={task.name ?? task.elementId}
@@ -50,7 +58,7 @@ function TaskPage({ task, openNext }: { task: UserTaskDetail; openNext: ReturnTy
     >
       {Object.keys(task.variables).length > 0 && (
         <section class="card boxed" aria-label="Facts">
-          <CaseFacts variables={task.variables} />
+          <CaseFacts variables={task.variables} labels={task.labels} />
         </section>
       )}
       <section
@@ -67,7 +75,7 @@ function TaskPage({ task, openNext }: { task: UserTaskDetail; openNext: ReturnTy
             Due: task.dueAt && <Due at={task.dueAt} />,
             Priority: task.priority,
             Created: <Time at={task.createdAt} />,
-            Module: ownerOf(task),
+            Module: canRead && ownerOf(task),
             Instance: canRead && <InstanceLink id={task.instanceId} />,
           }}
         />

@@ -148,6 +148,7 @@ class SchemaReader {
       required,
       nullable,
       optional,
+      titles: titlesOf(schema),
     };
     const isAlone = names.length === 1 && !hasParts(schema);
     if (isAlone && names[0] === 'object') this.#known.set(schema, object);
@@ -192,6 +193,12 @@ class SchemaReader {
     if (!this.#isFull) return simple(kind);
     return values.length > 0 ? { kind, values } : { kind, ...(limits && { limits }) };
   }
+}
+
+export function titlesOf({ properties }: SchemaObject): NonNullable<ContextType['titles']> {
+  return Object.entries(isObject(properties) ? properties : {}).flatMap(([name, property]) =>
+    isObject(property) && typeof property['title'] === 'string' ? [[name, property['title']] as const] : [],
+  );
 }
 
 function boundsOf({ minimum, exclusiveMinimum, maximum, exclusiveMaximum }: SchemaObject): string | null {
@@ -287,6 +294,7 @@ function bothContexts(one: ContextType, other: ContextType): ContextType {
     entries,
     others: others ?? openContext.others,
     required: [...required],
+    titles: [...new Map([...(one.titles ?? []), ...(other.titles ?? [])])],
     optional,
   };
 }

@@ -421,7 +421,7 @@ function orUnknown(variable: Variable): Known {
   return typeof variable === 'string' ? unknown : variable;
 }
 
-function passesAll({ params, paramsUnderAll }: CallActivity): boolean {
+export function passesAll({ params, paramsUnderAll }: CallActivity): boolean {
   return params === null || paramsUnderAll !== undefined;
 }
 

@@ -45,6 +45,8 @@ export interface ContextType {
   readonly nullable?: readonly string[];
   /** A schema lets these entries be missing or null. Nothing follows for the others. */
   readonly optional?: readonly string[];
+  /** A schema gives entries these titles, under which people see them. */
+  readonly titles?: readonly (readonly [name: string, title: string])[];
 }
 
 export interface FunctionType {

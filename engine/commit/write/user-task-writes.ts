@@ -1,6 +1,7 @@
 /** Keeps the rows of user tasks equal to the waits of a batch's instances, by comparing the waits before and after. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { newId } from '../../../base/new-id.ts';
+import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
 import { hasUserTasks, type PackageModel } from '../../../definitions/model/package-model.ts';
 import { DEFAULT_PRIORITY } from '../../../definitions/model/user-task.ts';
 import type { Part, Scope, Snapshot, Wait } from '../../core/state/snapshot.ts';
@@ -82,11 +83,12 @@ function completedTasks(
   { origin, completedUserTasks }: InstanceWork,
   hasFormat5: boolean,
 ): readonly UserTaskCompletion[] {
-  return (completedUserTasks ?? []).map(({ tokenId, user, title }) => ({
+  return (completedUserTasks ?? []).map(({ tokenId, user, title, summary }) => ({
     instanceId: origin.id,
     tokenId,
     user,
     title: hasFormat5 ? title : null,
+    summary: summary === undefined ? null : toPlainJson(summary),
   }));
 }
 

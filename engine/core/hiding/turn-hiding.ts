@@ -63,7 +63,11 @@ export function withHiddenValues(result: Advanced, before: Snapshot, scopes: rea
   const effects = result.effects.map((effect): Effect => {
     if (effect.kind === 'statusChanged') return { ...effect, failure };
     if (effect.kind === 'userTaskDone')
-      return { ...effect, title: effect.title && values().hide(effect.title) };
+      return {
+        ...effect,
+        title: effect.title && values().hide(effect.title),
+        ...(effect.summary !== undefined && { summary: withHiddenScalars(effect.summary, values()) }),
+      };
     if (effect.kind === 'send')
       return {
         hasSecrets: true,

@@ -46,12 +46,21 @@ export function createWithListeners(step: Step, token: LiveToken): void {
   changeTask(step, token, { ...wait, task, taskId: taskIdAt(step, token) }, change);
 }
 
-/** Starts the job of the listener at the change's index, or makes the change if there is none. @throws ElementFailure */
-export function changeTask(step: Step, token: LiveToken, wait: TaskWait, change: TaskChange): void {
+/**
+ * Starts the job of the listener at the change's index, or makes the change if there is none. @throws ElementFailure
+ * @param summary of a completion. It is dropped if a listener runs, because the snapshot does not hold it.
+ */
+export function changeTask(
+  step: Step,
+  token: LiveToken,
+  wait: TaskWait,
+  change: TaskChange,
+  summary?: Context,
+): void {
   const listener = listenersFor(token, wait, change)[change.index];
   const target = listener === undefined ? null : callTarget(listener);
   if (listener === undefined || target === null) {
-    makeChange(step, token, settled(wait), change);
+    makeChange(step, token, settled(wait), change, summary);
     return;
   }
   const job = listenerJob(listener, wait, change);
@@ -62,7 +71,13 @@ export function changeTask(step: Step, token: LiveToken, wait: TaskWait, change:
   startCall(step, token, { ...listener, job }, target, null, pending.variables);
 }
 
-function makeChange(step: Step, token: LiveToken, earlier: TaskWait, change: TaskChange): void {
+function makeChange(
+  step: Step,
+  token: LiveToken,
+  earlier: TaskWait,
+  change: TaskChange,
+  summary?: Context,
+): void {
   const { event, task, user, via, assignee } = change;
   const variables = withoutLocals(earlier, change.variables ?? {});
   const wait = { ...earlier, task };
@@ -85,7 +100,13 @@ function makeChange(step: Step, token: LiveToken, earlier: TaskWait, change: Tas
     if (user !== undefined && change.index > 0)
       step.historyAt(token, 'userTaskCompleted', { user, ...(via !== undefined && { via }) });
     if (user !== undefined)
-      step.effects.push({ kind: 'userTaskDone', tokenId: token.id, user, title: task.title ?? null });
+      step.effects.push({
+        kind: 'userTaskDone',
+        tokenId: token.id,
+        user,
+        title: task.title ?? null,
+        ...(summary && { summary }),
+      });
     step.satisfyWait(wait);
     step.complete(token);
     const node = token.scope.graph.node(wait.elementId);

@@ -13,12 +13,13 @@ export type Effect =
   | { readonly kind: 'callWithdrawn'; readonly idempotencyKey: string; readonly elementId: string }
   /** The request gets no further attempt and its worker is told to stop, but its report is still taken. */
   | { readonly kind: 'callInterrupted'; readonly idempotencyKey: string; readonly waitId: number }
-  /** A person has completed a user task. The title has no sensitive value. */
+  /** A person has completed a user task. The title and the summary have no sensitive value. */
   | {
       readonly kind: 'userTaskDone';
       readonly tokenId: number;
       readonly user: string | null;
       readonly title: string | null;
+      readonly summary?: Value;
     }
   /** The incident of an interrupted call is raised or closed. It may stay open after the call has left the snapshot. */
   | {

@@ -113,6 +113,8 @@ export type Stimulus =
       readonly variables: Context;
       /** These note the types that the client has given the variables. The fields of an `output` have none. */
       readonly notes?: Context;
+      /** The list of completed tasks shows this. The core only hides its sensitive values. */
+      readonly summary?: Context;
     })
   /** A null assignee leaves the task unassigned. */
   | (UserTaskCommand & { readonly kind: 'assignUserTask'; readonly assignee: string | null })

@@ -1,6 +1,8 @@
 /** Writes the rows by which user tasks are listed. `queries/user-tasks.ts` reads them. */
 import { newId } from '../../../base/new-id.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { returningFirst } from '../driver/returning.ts';
+import { opening } from '../encryption/open-rows.ts';
 
 export interface UserTaskKey {
   readonly instanceId: string;
@@ -117,16 +119,17 @@ export const KEEP_ENDED_USER_TASKS = {
   text: `
 WITH ending AS MATERIALIZED (
   SELECT ${KEPT_COLUMNS}, ($5::text[])[done.place] AS title, ($6::text[])[done.place] AS completed_by,
+    ($7::text[])[done.place] AS summary,
     CASE WHEN done.place IS NULL THEN 'canceled' ELSE 'completed' END AS outcome, date_trunc('milliseconds', now()) AS ended_at
   FROM user_task, LATERAL (SELECT array_position($4::text[], instance_id || ' ' || token_id) AS place) AS done
   WHERE ${IS_ENDING} AND (done.place IS NOT NULL OR deployment_id = ANY ($3::text[])) IS TRUE
 ), again AS (
   UPDATE ended_user_task AS earlier
-  SET (title, completed_by, outcome, ended_at) = (SELECT title, completed_by, outcome, ended_at FROM ending WHERE id = earlier.id)
+  SET (title, summary, completed_by, outcome, ended_at) = (SELECT title, summary, completed_by, outcome, ended_at FROM ending WHERE id = earlier.id)
   WHERE id = ANY (ARRAY(SELECT id FROM ending WHERE outcome = 'completed'))
 )
-INSERT INTO ended_user_task (${KEPT_COLUMNS}, title, completed_by, outcome, ended_at)
-SELECT ${KEPT_COLUMNS}, title, completed_by, outcome, ended_at
+INSERT INTO ended_user_task (${KEPT_COLUMNS}, title, summary, completed_by, outcome, ended_at)
+SELECT ${KEPT_COLUMNS}, title, summary, completed_by, outcome, ended_at
 FROM ending
 ON CONFLICT DO NOTHING`,
 };
@@ -134,6 +137,7 @@ ON CONFLICT DO NOTHING`,
 export interface UserTaskCompletion extends UserTaskKey {
   readonly user: string | null;
   readonly title: string | null;
+  readonly summary: string | null;
 }
 
 /** Copies the completed tasks, and the cancelled ones of these deployments, before `deleteUserTasks` deletes them. */
@@ -151,8 +155,26 @@ export async function keepEndedUserTasks(
     completed.map((task) => `${task.instanceId} ${task.tokenId}`),
     completed.map((task) => runner.cipher.seal(task.title, task.instanceId)),
     completed.map((task) => task.user),
+    completed.map((task) => runner.cipher.seal(task.summary, task.instanceId)),
   ]);
 }
+
+export const READ_KEPT_SUMMARY = {
+  name: 'read_kept_summary',
+  text: `
+SELECT instance_id AS "instanceId", summary
+FROM ended_user_task
+WHERE instance_id = $1::uuid AND token_id = $2::integer`,
+};
+
+type KeptSummary = Pick<UserTaskCompletion, 'instanceId' | 'summary'>;
+
+export const readKeptSummary = returningFirst<KeptSummary, [instanceId: string, tokenId: number]>(
+  READ_KEPT_SUMMARY,
+  {
+    open: opening<KeptSummary>((row) => row.instanceId, ['summary']),
+  },
+);
 
 export interface UserTaskDeletion {
   readonly instanceId: string;

@@ -3,6 +3,7 @@ import type { Context } from '../../../definitions/data/values/value.ts';
 import type { Edition } from '../../../definitions/edition.ts';
 import { withSentTimes } from '../../../definitions/model/time/sent-times.ts';
 import type { Form } from '../../../definitions/model/user-task.ts';
+import type { TaskPlace } from '../../../definitions/package/user-tasks/earlier-entries.ts';
 import type { FormData } from '../../../engine/codec/form-components.ts';
 import { scopesIn, sensitiveValuesOf } from '../../../engine/core/hiding/snapshot-values.ts';
 import { decodePart } from '../../../engine/core/state/snapshot-codec.ts';
@@ -24,6 +25,7 @@ export interface TaskReading extends FormData {
   readonly excludedUsers: readonly string[] | undefined;
   readonly form: Form | null;
   readonly edition: Edition;
+  readonly place: TaskPlace;
   /** The loop's counter and counts, which Camunda 7 clients get in addition to `shown`. */
   readonly loopVariables: Context;
   /** The scopes whose variables the task sees, the innermost first. */
@@ -53,16 +55,13 @@ export async function readTask(
   if (wait?.kind !== 'user-task' || token === undefined) return null;
 
   const model = await deployments.model(deploymentId);
-  const node = model?.processes.get(processId)?.nodes.get(elementId);
+  const process = model?.processes.get(processId);
+  const node = process?.nodes.get(elementId);
   // Without the model its form is unknown, and a completion would go unchecked.
-  if (!model || node?.kind !== 'userTask')
+  if (!model || !process || node?.kind !== 'userTask')
     throw new Error(`the model of the user task ${elementId} cannot be read`);
   const processOf = await processesOf({ database, deployments }, snapshot);
-  const view = snapshotView(snapshot, processOf);
-  const shownIn = new Map([
-    [0, view.variables],
-    ...view.scopes.map(({ id, variables }) => [id, variables] as const),
-  ]);
+  const shownIn = variablesByScope(snapshotView(snapshot, processOf));
   const scopes = new Map(all.flatMap(scopesIn).map((scope) => [scope.id, scope]));
   let shown: Context = {};
   let stored: Context = {};
@@ -82,16 +81,21 @@ export async function readTask(
   return {
     businessKey: whole.summary.businessKey,
     edition: model.edition,
+    place: { model, process, node },
     description: description === undefined ? (node.details?.description ?? null) : values.redact(description),
     excludedUsers: excludedUsers?.map((user) => values.hide(user)),
     form:
       inlineFormOf(node.details, task) ?? (await findTaskForm({ database, deployments }, task))?.form ?? null,
-    shown: withSentTimes(model.processes.get(processId)?.rules, shown),
+    shown: withSentTimes(process.rules, shown),
     stored,
     scopes: around,
     snapshot,
-    loopVariables: loopVariablesOf(model.processes.get(processId), around, tokens),
+    loopVariables: loopVariablesOf(process, around, tokens),
   };
+}
+
+function variablesByScope(view: ReturnType<typeof snapshotView>): ReadonlyMap<number, Context | null> {
+  return new Map([[0, view.variables], ...view.scopes.map(({ id, variables }) => [id, variables] as const)]);
 }
 
 /** Masks sensitive values in a task's computed title. A fixed title needs no query. */

@@ -1,27 +1,39 @@
-/** Says which case a user task belongs to, so that the rows of an inbox differ. It shows nothing that the caller cannot read elsewhere. */
+/**
+ * Says which case a user task belongs to, so that the rows of an inbox differ. It shows nothing that the caller could not read elsewhere.
+ * A completed task keeps the summary that its clerk saw, with their answer.
+ */
+import { answersIn } from '../../../base/operate/form-fields.ts';
+import { parseExactJsonText } from '../../../definitions/data/values/exact-json.ts';
 import { isFeelNumber } from '../../../definitions/data/values/number.ts';
-import { isContext, type Value } from '../../../definitions/data/values/value.ts';
+import { isContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
+import { variableLabelsAt } from '../../../definitions/package/user-tasks/variable-labels.ts';
+import { knownFormat } from '../../../engine/store/format/format.ts';
+import { readKeptSummary } from '../../../engine/store/instances/user-tasks.ts';
 import { readInstance } from '../../../engine/store/queries/instances.ts';
 import type { UserTaskRow } from '../../../engine/store/queries/user-tasks.ts';
 import type { Services } from '../services.ts';
-import { readSensitiveData } from '../views/sensitive-data.ts';
+import { readSensitiveData, type SensitiveData } from '../views/sensitive-data.ts';
 import { hasValue } from '../views/value-search.ts';
 import { readTask, type TaskReading } from './task-reading.ts';
 
 const MAX_FACTS = 3;
 const MAX_FACT_LENGTH = 60;
+const MAX_ANSWERS = 6;
+/** A longer text is left out and not cut, because half of a secret may no longer look like one. */
+const MAX_ANSWER_LENGTH = 500;
 /** A fact is a variable, or a property at most this far below one. */
 const MAX_DEPTH = 2;
 
-interface Fact {
-  readonly name: string;
-  readonly value: Value;
-}
+type Labelled = { readonly value: Value; readonly label?: string; readonly choice?: string };
+type Fact = Labelled & { readonly name: string };
+/** The path lets a reader hide a fact whose variable has become sensitive since. */
+type PlacedFact = Labelled & { readonly path: readonly string[] };
 
-export interface TaskSummary {
+export type TaskSummary<Each = Fact> = {
   readonly businessKey: string | null;
-  readonly facts: readonly Fact[];
-}
+  readonly facts: readonly Each[];
+  readonly answer?: readonly Each[];
+};
 
 type Reader = Pick<Services, 'database' | 'deployments'>;
 
@@ -30,47 +42,104 @@ export async function readSummary(
   services: Reader,
   task: UserTaskRow,
   readsInstance: boolean,
+  isCompleter: boolean,
 ): Promise<TaskSummary> {
+  const { database } = services;
   const reading = (task.outcome ?? 'open') === 'open' ? await readTask(services, task) : null;
   if (reading !== null) return summaryOf(services, task, reading, readsInstance);
-  const instance = readsInstance ? await readInstance(services.database, task.instanceId) : null;
-  return { businessKey: await masked(services, task, instance?.businessKey ?? null), facts: [] };
+  if (!readsInstance && !isCompleter) return { businessKey: null, facts: [] };
+  const row = await readKeptSummary(database, task.instanceId, task.tokenId);
+  const parsed = parseExactJsonText(row?.summary ?? 'null');
+  const kept = ('value' in parsed ? parsed.value : null) as TaskSummary<PlacedFact> | null;
+  const key = (readsInstance ? await readInstance(database, task.instanceId) : kept)?.businessKey ?? null;
+  const sensitive = await sensitiveDataOf(services, task);
+  return {
+    businessKey: key && sensitive.text(key),
+    facts: withoutHidden(kept?.facts ?? [], sensitive).map(named),
+    ...(kept?.answer && { answer: withoutHidden(kept.answer, sensitive).map(named) }),
+  };
 }
 
-/** A task in a called process may be there to hide its caller's data. So a clerk gets the key only if the task shows that value. */
 export async function summaryOf(
   services: Reader,
   task: UserTaskRow,
-  { businessKey: key, shown, scopes }: TaskReading,
+  reading: TaskReading,
   readsInstance: boolean,
 ): Promise<TaskSummary> {
-  const isShown = key !== null && hasValue(shown, { variable: null, value: key });
-  const businessKey = isShown ? key : readsInstance ? await masked(services, task, key) : null;
+  const { businessKey, facts } = caseOf(reading);
+  const key = readsInstance ? reading.businessKey : null;
+  return {
+    businessKey: businessKey ?? (key && (await sensitiveDataOf(services, task)).text(key)),
+    facts: facts.map(named),
+  };
+}
+
+/** Returns null while the database's format has no place for a summary. */
+export async function summaryToKeep(
+  services: Reader,
+  task: UserTaskRow,
+  reading: TaskReading,
+  submitted: Context,
+): Promise<Context | null> {
+  if (knownFormat(services.database) < 8) return null;
+  const { node, process } = reading.place;
+  const declarations = [process, ...process.nodes.values()].flatMap((scope) =>
+    'variables' in scope ? [...scope.variables.values()] : [],
+  );
+  const answer = answersIn(reading.form?.schema ?? {}, submitted)
+    .map(({ path, value, label, choice }): PlacedFact => ({
+      path: [node.details?.output ?? [], path.split('.')].flat(),
+      value: value as Value,
+      ...(label !== undefined && { label }),
+      ...(choice !== undefined && { choice }),
+    }))
+    .filter(({ path }) => !declarations.some(({ name, isTransient }) => isTransient && name === path[0]));
+  const sensitive = await sensitiveDataOf(services, task);
+  return { ...caseOf(reading), answer: withoutHidden(answer, sensitive).slice(0, MAX_ANSWERS) };
+}
+
+/** A task in a called process may be there to hide its caller's data. So a clerk gets the key only if the task shows that value. */
+function caseOf({ businessKey: key, shown, scopes, place }: TaskReading): TaskSummary<PlacedFact> {
+  const businessKey = key !== null && hasValue(shown, { variable: null, value: key }) ? key : null;
   // The innermost variables come first, because a loop's item tells its tasks apart.
   const names = new Set(scopes.flatMap(({ variables }) => Object.keys(variables)));
-  const facts: Fact[] = [];
+  const facts: PlacedFact[] = [];
   for (const name of names) {
-    for (const fact of factsIn(name, Object.hasOwn(shown, name) ? shown[name] : null, MAX_DEPTH)) {
+    for (const fact of factsIn([], name, Object.hasOwn(shown, name) ? shown[name] : null)) {
+      const label = variableLabelsAt(place).get(fact.path.join('.'));
       if (fact.value !== key && !facts.some(({ value }) => value === fact.value && typeof value === 'string'))
-        facts.push(fact);
+        facts.push(label === undefined ? fact : { ...fact, label });
       if (facts.length === MAX_FACTS) return { businessKey, facts };
     }
   }
   return { businessKey, facts };
 }
 
-async function masked(services: Reader, task: UserTaskRow, key: string | null): Promise<string | null> {
-  if (key === null) return null;
-  return (await readSensitiveData(services, task.instanceId, task.deploymentId, task.partId)).text(key);
+function sensitiveDataOf(services: Reader, task: UserTaskRow): Promise<SensitiveData> {
+  return readSensitiveData(services, task.instanceId, task.deploymentId, task.partId);
 }
 
-/** Yields the numbers and short strings of a value. The placeholder of a hidden value says nothing about the case. */
-function* factsIn(name: string, value: Value | undefined, depth: number): Generator<Fact> {
+function withoutHidden(facts: readonly PlacedFact[], sensitive: SensitiveData): readonly PlacedFact[] {
+  return facts
+    .map((fact) => ({ ...fact, value: sensitive.payload(fact.value, fact.path) }))
+    .filter(({ value }) => typeof value === 'boolean' || isShort(value, MAX_ANSWER_LENGTH));
+}
+
+function named({ path, ...fact }: PlacedFact): Fact {
+  return { name: path.at(-1) ?? '', ...fact };
+}
+
+/** The placeholder of a hidden value says nothing about the case. */
+function isShort(value: Value, maxLength: number): boolean {
+  if (typeof value !== 'string') return isFeelNumber(value);
+  return value !== '' && value.length <= maxLength && !value.includes('[withheld]');
+}
+
+/** Yields the numbers and short strings of a value. */
+function* factsIn(around: readonly string[], name: string, value: Value | undefined): Generator<PlacedFact> {
   if (value === undefined || name === 'withheld' || name.length > MAX_FACT_LENGTH) return;
-  if (isContext(value)) {
-    if (depth > 0) for (const [key, part] of Object.entries(value)) yield* factsIn(key, part, depth - 1);
-  } else if (typeof value === 'string') {
-    if (value !== '' && value.length <= MAX_FACT_LENGTH && !value.includes('[withheld]'))
-      yield { name, value };
-  } else if (isFeelNumber(value)) yield { name, value };
+  const path = [...around, name];
+  if (isShort(value, MAX_FACT_LENGTH)) yield { path, value };
+  else if (isContext(value) && around.length < MAX_DEPTH)
+    for (const [key, part] of Object.entries(value)) yield* factsIn(path, key, part);
 }

@@ -8,7 +8,10 @@
  * U3 While authentication is off every caller has all grants, and may say who they are.
  */
 import { EngineError } from '../../../base/engine-error.ts';
+import { withoutFields } from '../../../base/operate/form-fields.ts';
 import type { Context } from '../../../definitions/data/values/value.ts';
+import { hasBehaviour } from '../../../definitions/edition.ts';
+import { earlierEntriesOf } from '../../../definitions/package/user-tasks/earlier-entries.ts';
 import { checkForm } from '../../../engine/codec/form-check.ts';
 import { MAX_FIELD_ERRORS } from '../../../engine/codec/form-components.ts';
 import type { RowOrigins } from '../../../engine/codec/form-rows.ts';
@@ -45,7 +48,7 @@ import {
 } from '../views/value-search.ts';
 import { completerOf, warnOfNamedUser } from './acting.ts';
 import { readTask, withSafeName, type TaskReading } from './task-reading.ts';
-import { readSummary, summaryOf, type TaskSummary } from './task-summary.ts';
+import { readSummary, summaryOf, summaryToKeep, type TaskSummary } from './task-summary.ts';
 import { readTitledPage, shownWith, type TitledList } from './titles.ts';
 
 export type UserTaskServices = Pick<Services, 'database' | 'deployments' | 'instances' | 'identity' | 'log'>;
@@ -138,7 +141,12 @@ export class UserTasks {
   summary(task: UserTaskRow, reading?: TaskReading): Promise<TaskSummary> {
     const readsInstance = this.#holds('read', task);
     return reading === undefined
-      ? readSummary(this.#services, task, readsInstance)
+      ? readSummary(
+          this.#services,
+          task,
+          readsInstance,
+          task.completedBy === (this.#caller.principal?.name ?? ''),
+        )
       : summaryOf(this.#services, task, reading, readsInstance);
   }
 
@@ -205,12 +213,15 @@ export class UserTasks {
     const person = user ?? (isPortal ? task.assignee || null : null);
     await this.#noteNamed(task, person);
     const isChecked = !(isFormOptional && this.#holds('instances:write', task));
-    const written = isChecked ? checked(await this.read(task), variables, rows) : variables;
+    const reading = isChecked ? await this.read(task) : null;
+    const written = reading === null ? variables : checked(reading, variables, rows);
+    const summary = reading && (await summaryToKeep(this.#services, task, reading, variables));
     return this.#send(task, {
       kind: 'completeUserTask',
       ...addressOf(task),
       variables: written,
       ...(notes && { notes }),
+      ...(summary && { summary }),
       ...this.#actor(task, person),
       ...(principal && completerOf(this.#services.identity, principal, isPortal ? person : principal.name)),
     });
@@ -293,7 +304,11 @@ function addressOf({ tokenId, partId, assignee }: UserTaskRow): UserTaskCommand 
 
 function checked({ form, edition, ...data }: TaskReading, submitted: Context, origins: RowOrigins): Context {
   if (form === null) return submitted;
-  const { variables, errors } = checkForm(form, submitted, { ...data, origins }, edition);
+  const earlier = hasBehaviour({ edition }, 'own-answers')
+    ? earlierEntriesOf(data.place, form, data.shown).answers
+    : [];
+  const stored = withoutFields(data.stored, earlier);
+  const { variables, errors } = checkForm(form, submitted, { ...data, stored, origins }, edition);
   if (errors.length === 0) return variables;
   const named = errors
     .slice(0, 5)

@@ -6,6 +6,8 @@ import { isStepPath } from '../../../../base/operate/step-names.ts';
 import { isUserName, MAX_USER_NAME_LENGTH } from '../../../../definitions/model/user-task.ts';
 import { requiredBooleansOf } from '../../../../definitions/notations/forms/schema-form.ts';
 import { isInScope } from '../../../../engine/ports/scope.ts';
+import { earlierEntriesOf } from '../../../../definitions/package/user-tasks/earlier-entries.ts';
+import { variableLabelsAt } from '../../../../definitions/package/user-tasks/variable-labels.ts';
 import type { PageRequest } from '../../../../engine/store/queries/list.ts';
 import {
   USER_TASK_ORDERS,
@@ -138,7 +140,11 @@ export const userTaskRoutes: readonly RestRoute[] = [
       const tasks = new UserTasks(services, call);
       const task = await tasks.find(call.params.id);
       const reading = await tasks.read(task);
-      const { description, excludedUsers, shown, stored, form } = reading;
+      const { description, excludedUsers, shown, stored, form, place } = reading;
+      const earlierEntries = earlierEntriesOf(place, form, shown);
+      const labels = [...variableLabelsAt(place)].filter(([path]) =>
+        Object.hasOwn(shown, path.split('.')[0] ?? ''),
+      );
       const yesOrNoFields = requiredBooleansOf(form?.jsonSchema ?? {});
       const source = form?.jsonSchema === null ? 'form' : 'json-schema';
       return jsonAnswer(200, {
@@ -150,6 +156,8 @@ export const userTaskRoutes: readonly RestRoute[] = [
         hiddenVariables: Object.keys(stored).filter((name) => !Object.hasOwn(shown, name)),
         form: form && { id: form.id, source, schema: form.schema },
         ...(yesOrNoFields.length > 0 && { yesOrNoFields }),
+        ...(earlierEntries.answers.length + earlierEntries.data.length > 0 && { earlierEntries }),
+        ...(labels.length > 0 && { labels: Object.fromEntries(labels) }),
       });
     },
   }),

@@ -38,7 +38,15 @@ const task = {
   'summary?': object(
     {
       businessKey: orNull(text),
-      facts: listOf(object({ name: text, value: { description: 'A string or a number.' } })),
+      facts: listOf(object({ name: text, 'label?': text, value: { description: 'A string or a number.' } })),
+      'answer?': listOf(
+        object({
+          name: text,
+          'label?': text,
+          value: { description: 'A string, a number or a boolean that the completion has submitted.' },
+          'choice?': { ...text, description: 'The label of the chosen option.' },
+        }),
+      ),
     },
     "Tells cases apart: the instance's key if the caller can see it, and the first three short values that the task sees.",
   ),
@@ -69,6 +77,15 @@ export const userTaskSchemas: Readonly<Record<string, Schema>> = {
         source: oneOf(['form', 'json-schema']),
         schema: { type: 'object', description: 'For form-js.' },
       }),
+    ),
+    'labels?': {
+      type: 'object',
+      additionalProperties: text,
+      description: 'The titles of the variables, by their dotted paths without the positions of rows.',
+    },
+    'earlierEntries?': object(
+      { answers: listOf(text), data: listOf(text) },
+      'The dotted paths of the fields that an earlier task may have filled in. Show the answers empty, and the data for revision.',
     ),
     'yesOrNoFields?': {
       ...listOf(text),

@@ -58,7 +58,7 @@ export const USUAL = names(`
   list_completers
   claim_gated_deliveries clear_delivery_doubt next_later_delivery
   claim_next_delivery close_audit_entry count_backlog count_buffered_messages
-  find_parts_of_keys claim_camunda_keys keep_ended_user_tasks read_camunda_keys
+  find_parts_of_keys claim_camunda_keys keep_ended_user_tasks read_kept_summary read_camunda_keys
   count_channel_places count_current_attempts count_instance_parts count_instance_rows count_item_failures
   count_open_incidents count_open_tasks count_other_schedules count_tenant_instances count_terminal_tasks
   count_terminal_tasks_in_scope count_version_work count_waiting count_worker_locks dead_letters_exist debit_keys delay_jobs

@@ -1,0 +1,121 @@
+/** An answer belongs to the person who gave it. */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { anyDatabase } from '../../../support/database.ts';
+import { principalWith, startSecured } from '../../../support/principals.ts';
+import { act, list, open, outcomeOf, TASKS } from './fixture.ts';
+
+const objectOf = (required, properties) => ({ type: 'object', required, properties });
+const [flag, text] = [{ type: 'boolean', title: 'Pay' }, { type: 'string' }];
+const VERDICT = objectOf(['approved'], { approved: flag, reason: text });
+const step = (name, form = 'verdict', more = '') =>
+  `{ user-task: ${name}, candidate-groups: staff, form: ${form}${more} }`;
+const FILES = {
+  'forms/verdict.json': JSON.stringify(VERDICT),
+  'forms/request.json': JSON.stringify(objectOf(['approved'], { approved: flag, reason: text, city: text })),
+  'forms/lines.json': JSON.stringify(objectOf([], { lines: { type: 'array', items: VERDICT } })),
+  'flows/twice.yaml': `steps: [${step('A')}, ${step('B')}]`,
+  'flows/loop.yaml': `steps: [{ repeat: { until: =not(approved), at-most: 3 }, steps: [${step('A')}] }]`,
+  'flows/apart.yaml': `steps: [${step('A', 'verdict', ', output: one')}, ${step('B', 'verdict', ', output: two')}]`,
+  'flows/proposed.yaml': `steps: [${step('A')}, { set: { approved: false, reason: '="late"' } }, ${step('B')}]`,
+  'flows/revise.yaml': `steps: [${step('A', 'request')}, ${step('B', 'request')}]`,
+  'flows/rows.yaml': `steps: [${step('A', 'lines')}, ${step('B', 'lines')}]`,
+  'flows/outer.yaml': 'steps: [{ flow: inner, input: { approved: true } }]',
+  'flows/inner.yaml': `inputs: { approved: boolean }\nsteps: [${step('A')}]`,
+};
+const SECRET = {
+  'forms/request.json': FILES['forms/request.json'],
+  'flows/caller.yaml': 'steps: [{ flow: secret }]',
+  'flows/secret.yaml': `variables: { city: { sensitive: true } }\nsteps: [${step('A', 'request')}]`,
+  'flows/ballot.yaml': `variables: { vote: { sensitive: true } }\nsteps: [${step('A', 'request', ', output: vote')}]`,
+};
+const YES = { approved: true, reason: 'The photos match' };
+
+for (const target of anyDatabase()) {
+  describe(`answers of user tasks on ${target.name}`, () => {
+    let admin, database, ann, bob;
+    before(async () => {
+      database = await target.open();
+      admin = await startSecured({ database });
+      for (const [files, edition, tenant] of [
+        [FILES, 6, 'acme'],
+        [FILES, 5, 'old'],
+        [SECRET, 6, 'bank'],
+      ])
+        await admin.deploy({
+          ...files,
+          'package.yaml': `edition: ${edition}\nlabels: { tenant: ${tenant}, module: cases, version: '1' }`,
+        });
+      const clerk = (name) => principalWith(admin, [{ role: 'user' }], { name, groups: ['staff'] });
+      [ann, bob] = [await clerk('ann'), await clerk('bob')];
+    });
+    after(() => admin.stop());
+    const read = async ({ id }) => (await bob.get(`${TASKS}/${id}`)).body;
+    const summaryOf = async (caller, { id }) =>
+      (await list(caller, `ids=${id}&completed=true&withSummaries=true`))[0].summary;
+    async function answer(task, variables) {
+      assert.equal(await outcomeOf(act(ann, task, 'complete', { variables })), 200);
+      return (await list(bob, `instanceId=${task.instanceId}`))[0];
+    }
+
+    const fields = Object.keys(YES);
+    for (const [flow, expected] of Object.entries({
+      twice: { answers: fields, data: [] },
+      loop: { answers: fields, data: [] },
+      revise: { answers: [], data: fields },
+      apart: undefined,
+      proposed: undefined,
+    }))
+      it(`tells earlier answers from data in the flow "${flow}"`, async () => {
+        const second = await answer(await open(admin, flow), YES);
+        assert.deepEqual((await read(second)).earlierEntries, expected);
+      });
+
+    it('takes the values of a start and of an input for data', async () => {
+      for (const flow of ['twice', 'outer']) {
+        const { earlierEntries, labels } = await read(await open(admin, flow, YES));
+        assert.deepEqual([earlierEntries, labels], [undefined, { approved: 'Pay' }]);
+      }
+    });
+
+    it('fills no required answer of a row from the stored row in edition 6', async () => {
+      for (const [tenant, outcome] of [
+        ['acme', 'SUTRA.USER_TASK.FORM_INVALID'],
+        ['old', 200],
+      ]) {
+        const second = await answer(await open(admin, 'rows', {}, tenant), { lines: [YES] });
+        const body = { variables: { lines: [{}] }, rows: { lines: [0] } };
+        assert.equal(await outcomeOf(act(bob, second, 'complete', body)), outcome);
+      }
+    });
+
+    it('keeps the case and the answer for their clerk, and not for a colleague', async () => {
+      const first = await open(admin, 'twice', { businessKey: 'C-1', amount: 5 });
+      await act(bob, await answer(first, YES), 'complete', { variables: { approved: false } });
+      assert.deepEqual(await summaryOf(ann, first), {
+        businessKey: 'C-1',
+        facts: [{ name: 'amount', value: 5 }],
+        answer: [
+          { name: 'approved', label: 'Pay', value: true },
+          { name: 'reason', value: YES.reason },
+        ],
+      });
+      assert.deepEqual(await summaryOf(bob, first), { businessKey: null, facts: [] });
+    });
+
+    it('keeps no sensitive answer, nor a copy of one', async () => {
+      for (const [flow, names] of [
+        ['caller', ['approved']],
+        ['ballot', []],
+      ]) {
+        const task = await open(admin, flow, {}, 'bank');
+        await answer(task, { approved: true, city: 'Llandudno', reason: 'lives in Llandudno' });
+        assert.deepEqual(
+          (await summaryOf(ann, task)).answer.map(({ name }) => name),
+          names,
+        );
+      }
+      assert.doesNotMatch(JSON.stringify(await database.knex('ended_user_task')), /Llandudno/);
+    });
+  });
+}
