@@ -410,12 +410,22 @@ function intakeServices(
   addJob: AddJob,
 ): Pick<
   Services,
-  'instances' | 'starts' | 'reruns' | 'deadLetters' | 'buffer' | 'erasure' | 'inbound' | 'rate' | 'followers'
+  | 'instances'
+  | 'starts'
+  | 'reruns'
+  | 'requests'
+  | 'deadLetters'
+  | 'buffer'
+  | 'erasure'
+  | 'inbound'
+  | 'rate'
+  | 'followers'
 > {
   return {
     followers: intake.followers,
     instances: intake.commands,
     reruns: intake.reruns,
+    requests: intake.requests,
     starts: new StartCommands({ starts: intake.starts, rate: intake.rate, ...starts }),
     deadLetters: {
       replay: (id, correction, actor) => intake.deadLetters.replay(id, correction, actor, addJob),

@@ -24,7 +24,7 @@ import { OpenWork } from '../views/instance/open-work.tsx';
 import { Repairs } from '../views/instance/repairs.tsx';
 import { Variables } from '../views/instance/variables.tsx';
 import { InstanceStatus } from '../views/instances.tsx';
-import { MessageForm, StartForm, type Samples } from '../views/start.tsx';
+import { MessageForm, StartForm, StartForms, type Samples } from '../views/start.tsx';
 import { TaskCard } from '../views/tasks/user-task.tsx';
 import type { FileAddress } from './file-session.ts';
 import { rememberTrial, useFreshStart, type FreshStart } from './fresh-start.tsx';
@@ -188,10 +188,12 @@ function Begin(props: BeginProps) {
           />
         )}
         {(hasMessage || process.startsById) && props.fresh.view}
-        {hasMessage && (
-          <MessageForm process={process} only={process.startChannels} samples={samples} {...sending} />
-        )}
-        {process.startsById && <StartForm process={process} {...sending} />}
+        <StartForms process={process} {...sending}>
+          {hasMessage && (
+            <MessageForm process={process} only={process.startChannels} samples={samples} {...sending} />
+          )}
+          {process.startsById && <StartForm process={process} {...sending} />}
+        </StartForms>
         {!hasMessage && !process.startsById && (
           <Notice>
             <p>

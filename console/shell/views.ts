@@ -1,4 +1,3 @@
-/** The console's views, in the order of the menu. A view's address is `/console/<segment>/<id>/<part>`. */
 import type { ComponentType } from 'preact';
 import { hasEditor } from '../api/editor.ts';
 import type { Permission } from '../api/session.ts';
@@ -17,6 +16,8 @@ import { PrincipalPage, Principals } from '../views/principals.tsx';
 import { ProcessPage } from '../views/process/process.tsx';
 import { Processes } from '../views/processes.tsx';
 import { QueuePage, Queues } from '../views/queues.tsx';
+/** The console's views, in the order of the menu. A view's address is `/console/<segment>/<id>/<part>`. */
+import { RequestPage, Requests } from '../views/requests/requests.tsx';
 import { RunPage, Runs } from '../views/runs.tsx';
 import { Schedules } from '../views/schedules.tsx';
 import { Services } from '../views/services.tsx';
@@ -52,6 +53,7 @@ const all: readonly View[] = [
   { group: 'Monitor', segment: 'workers', label: 'Workers', icon: 'worker', needs: ['read'], List: Workers },
   { group: 'Work', segment: 'editor', label: 'Editor', icon: 'edit', needs: ['deploy'], List: Models, Detail: EditorPage },
   { group: 'Work', segment: 'tasks', label: 'My tasks', icon: 'inbox', needs: ['user-tasks:read'], List: Inbox, Detail: Inbox },
+  { group: 'Work', segment: 'requests', label: 'My requests', icon: 'letter', needs: ['user-tasks:work'], List: Requests, Detail: RequestPage },
   { group: 'Work', segment: 'start', label: 'Start', icon: 'start', needs: ['read', 'messages:send'], List: Start },
   { group: 'Work', segment: 'team', label: 'Team', icon: 'team', needs: ['read'], List: Team },
   { group: 'Manage', segment: 'deployments', label: 'Deployments', icon: 'package', needs: ['deployments:read'], List: Deployments, Detail: DeploymentPage },

@@ -1,14 +1,17 @@
-/** This page starts a process by its id, or sends a message to an HTTP channel. */
-import { useRef, useState } from 'preact/hooks';
-import { ApiError, path, randomText, request, withQuery } from '../api/client.ts';
-import type { DeploymentDetail, Process, ProcessList } from '../api/responses.ts';
-import { useApi } from '../api/use-api.ts';
+import type { ComponentChildren } from 'preact';
+import { useState } from 'preact/hooks';
+import { get, path, withQuery } from '../api/client.ts';
+import type { DeploymentDetail, Process, ProcessList, RequestFormList } from '../api/responses.ts';
+import { useApi, useLoad } from '../api/use-api.ts';
 import { CommandForm } from '../components/action.tsx';
 import { Field, jsonOf, Select, TextArea, type FormValues } from '../components/fields.tsx';
 import { Card, Empty, Page } from '../components/layout.tsx';
 import { Loaded } from '../components/loaded.tsx';
 import { ownerOf } from '../components/values.tsx';
 import { linkWith, navigate, query } from '../shell/location.ts';
+/** This page starts a process with its form or by its id, or sends a message to an HTTP channel. */
+import { RequestCard } from './requests/request-card.tsx';
+import { useSend, type Sending } from './requests/use-send.ts';
 
 export function Start() {
   return (
@@ -41,21 +44,18 @@ function Forms({ processes }: { processes: readonly Process[] }) {
           onChange={(link) => navigate(link, true)}
         />
       </div>
-      <div class="columns" key={linkOf(process)}>
-        {process.startsById && <StartForm process={process} />}
-        <MessageForm process={process} />
-      </div>
+      <StartForms key={linkOf(process)} process={process}>
+        <div class="columns">
+          {process.startsById && <StartForm process={process} />}
+          <MessageForm process={process} />
+        </div>
+      </StartForms>
     </>
   );
 }
 
-interface FormProps {
+interface FormProps extends Sending {
   process: Process;
-  /** By default, the console goes to the instance's page. */
-  onStarted?: (instanceId: string) => void;
-  /** If this rejects, the form shows the error and sends nothing. */
-  beforeSend?: () => Promise<void>;
-  onFailed?: () => void;
 }
 
 /** Holds the body with which the form begins, for each channel. */
@@ -64,34 +64,24 @@ export interface Samples {
   set(channel: string, body: string): void;
 }
 
-function showInstance(id: string): void {
-  navigate(path`/console/instances/${id}`);
-}
-
-/** Sends with an idempotency key, which stays the same until the engine has answered. A second click then starts nothing twice. */
-function useSend({
-  onStarted = showInstance,
-  beforeSend,
-  onFailed,
-}: FormProps): (url: string, body: unknown, headers?: Record<string, string>) => Promise<void> {
-  const key = useRef(randomText());
-  return async (url, body, headers) => {
-    await beforeSend?.();
-    try {
-      const { instanceId } = await request<{ instanceId?: string }>('POST', url, {
-        body,
-        headers: { 'idempotency-key': key.current, ...headers },
-      });
-      key.current = randomText();
-      if (typeof instanceId === 'string') onStarted(instanceId);
-    } catch (error) {
-      // A 401 does not tell whether an earlier, unanswered try has started an instance.
-      const status = error instanceof ApiError ? error.status : 0;
-      if (status >= 400 && status < 500 && status !== 401) key.current = randomText();
-      onFailed?.();
-      throw error;
-    }
-  };
+/** Shows the forms of the process's starts. If it has any, the other ways to start it, which are the children, are folded. */
+export function StartForms({ process, children, ...sending }: FormProps & { children: ComponentChildren }) {
+  const { tenant, module, id: processId, deploymentId } = process;
+  const url = withQuery('/sutra/request-forms', { tenant, module, processId });
+  const starts =
+    useLoad(`${url} ${deploymentId}`, () => get<RequestFormList>(url), 'never').data?.requestForms ?? [];
+  if (starts.length === 0) return <>{children}</>;
+  return (
+    <>
+      {starts.map((start) => (
+        <RequestCard key={start.startEventId} start={start} {...sending} />
+      ))}
+      <details>
+        <summary>Send raw data instead</summary>
+        {children}
+      </details>
+    </>
+  );
 }
 
 export function StartForm(props: FormProps) {

@@ -28,7 +28,7 @@ import type {
 import type { RetrySettings } from './retry.ts';
 import type { Rules } from './rules.ts';
 import type { TimerDefinition } from './timer-definition.ts';
-import type { TaskListenerEvent, UserTaskDetails } from './user-task.ts';
+import type { RequestSettings, TaskListenerEvent, UserTaskDetails } from './user-task.ts';
 import type { Signature } from './variables/signature.ts';
 import type { CodeOptions, JobDefinition, SignalOptions, SignalThrowOptions } from './vendor-model.ts';
 
@@ -259,6 +259,7 @@ export interface StartEvent extends CatchEventBase {
   readonly isInterrupting: boolean;
   /** The none start event of a process registers these from the variables of a start by id. */
   readonly aliases: readonly AliasDefinition[];
+  readonly request?: RequestSettings;
 }
 
 export interface EndEvent extends NodeBase {

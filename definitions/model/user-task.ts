@@ -54,6 +54,16 @@ export interface UserTaskDetails {
   readonly isLenient: boolean;
 }
 
+/** With these settings on a start event, people can start the process by a request. */
+export interface RequestSettings {
+  /** Without a form, a request has no fields. */
+  readonly formId: string | null;
+  /** Operators need none of these groups. */
+  readonly candidateGroups: readonly string[];
+  /** This variable takes the requester's name. */
+  readonly startedBy: string | null;
+}
+
 /** This module of each tenant holds the forms that were uploaded to a Camunda API without a model. */
 export const SHARED_FORMS_MODULE = 'camunda-forms';
 

@@ -17,7 +17,7 @@ import { correctUndoSteps } from './compensation/undo-corrections.ts';
 import { auditVariables } from './data/audit.ts';
 import { findCall } from './data/correlation.ts';
 import { correctKeptMessages } from './data/kept-message.ts';
-import { assignAll, lookUp } from './data/scope-variables.ts';
+import { assignAll, defineAny, lookUp, processScopeOf } from './data/scope-variables.ts';
 import { lostTypes, lostTypeWarnings, withNamedTypes, withTypesOf } from './keep-types.ts';
 import { setLocals, setNearest } from './local-variables.ts';
 import { scopeSeenBy, seeTheSame, tokensAt, warnCaller, warnOfUnseen } from './seen-from.ts';
@@ -53,6 +53,8 @@ function setAtToken(step: Step, command: Command): AdvanceResult | null {
   if (scope === undefined) return calledInstanceGone(step, callId);
   const variables = typedVariables(scope, command);
   if (variables instanceof ElementFailure) return refusal(variables.code, variables.message);
+  const refused = nameRequester(scope, variables);
+  if (refused !== null) return refused;
   if (command.keepsTypes !== true) warnOfLostTypes(step, scope, variables);
   recordNames(step, scope, scope === token?.scope ? token : null, variables);
   if (token === null || reach === undefined) assignAll(scope, variables);
@@ -62,6 +64,20 @@ function setAtToken(step: Step, command: Command): AdvanceResult | null {
   if (reach === undefined || reach === 'nearest') correctUndoSteps(step, scope, variables);
   correctKeptMessages(step, scope, variables);
   if (token === null && command.callId === undefined) warnOfUnseen(step, variables);
+  return null;
+}
+
+/** An operator may name the requester of an instance that has none, to repair a task that must exclude somebody. */
+function nameRequester(scope: LiveScope, variables: Context): AdvanceResult | null {
+  for (const name of scope.graph.startedByNames.filter((each) => Object.hasOwn(variables, each))) {
+    const recorded = lookUp(scope, name) ?? null;
+    if (recorded === variables[name]) continue;
+    if (recorded !== null || typeof variables[name] !== 'string') {
+      const message = `${name} names the person who started the instance; it can be set only to a name, and only while it is null`;
+      return refusal('SUTRA.CORE.ASSIGNMENT_TARGET_INVALID', message);
+    }
+    defineAny(processScopeOf(scope), name, variables[name]);
+  }
   return null;
 }
 

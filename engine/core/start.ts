@@ -1,4 +1,3 @@
-/** The first turn of an instance: its root scope, its variables, and where its tokens begin. */
 import { InvariantError } from '../../base/invariant-error.ts';
 import { memorySize } from '../../definitions/data/values/memory-size.ts';
 import { isContext, mergeContext, setProperty, type Context } from '../../definitions/data/values/value.ts';
@@ -9,6 +8,8 @@ import {
   type ProcessDefinition,
   type StartEvent,
 } from '../../definitions/model/model.ts';
+/** The first turn of an instance: its root scope, its variables, and where its tokens begin. */
+import { startedByNamesOf } from '../../definitions/model/variables/started-by.ts';
 import { refusal, run, type StimulusOf } from './apply-stimulus.ts';
 import { checkedInputs, onlyInputs } from './calls/process-inputs.ts';
 import { withoutPaths } from './calls/start-paths.ts';
@@ -266,6 +267,7 @@ function unstarted(
   context: AdvanceContext,
 ): Snapshot {
   const variables = firstVariables(process, node, stimulus, process.variables.keys());
+  for (const name of startedByNamesOf(process)) setProperty(variables, name, stimulus.startedBy ?? null);
   return {
     formatVersion: 1,
     instanceId: context.instanceId,

@@ -151,6 +151,14 @@ export const deploymentCodes = {
     meaning: 'Several modules have an active process of that id; nothing was started.',
     remedy: 'Name one of attributes.modules with the query parameters module and tenant.',
   },
+  'SUTRA.PROCESS.REQUEST_CONFLICT': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning:
+      "The dedup key, idempotency key or unique alias of a person's request is taken, and the request is not known to be a repeat.",
+    remedy:
+      'Nothing was started. Look for the earlier one in "My requests", or enter another value in the field that identifies the request.',
+  },
   'SUTRA.PROCESS.NO_START': {
     httpStatus: 422,
     retry: 'never',

@@ -1,10 +1,3 @@
-/**
- * The single entry point for messages, completions, timers, local deliveries and operators' commands.
- *
- * N1 Every change to an instance is a turn of the queue.
- * N2 A refused message leaves only a dead letter, if its channel keeps them. A duplicate runs nothing, and gets the same answer
- * as the first message.
- */
 import { databaseNowMs } from '../../base/database-time.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import { heapLimits } from '../../base/heap-limits.ts';
@@ -77,6 +70,14 @@ import { ProcessStarts } from './process-starts.ts';
 import { publicationRequest, withChecked, type PublicationDeps } from './publications.ts';
 import { QueuedMessages, type PreparedMessage } from './queued-messages.ts';
 import { acceptRequest, failRequest } from './request-endings.ts';
+/**
+ * The single entry point for messages, completions, timers, local deliveries and operators' commands.
+ *
+ * N1 Every change to an instance is a turn of the queue.
+ * N2 A refused message leaves only a dead letter, if its channel keeps them. A duplicate runs nothing, and gets the same answer
+ * as the first message.
+ */
+import { StartRequests } from './requests/start-requests.ts';
 import { Reruns } from './rerun/reruns.ts';
 import { SentMessages } from './sent-messages.ts';
 import { TaskCalls } from './task-calls.ts';
@@ -127,6 +128,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   readonly tasks: TaskCalls;
   readonly starts: ProcessStarts;
   readonly reruns: Reruns;
+  readonly requests: StartRequests;
   readonly deadLetters: DeadLetters;
   readonly buffer: MessageBuffer;
   readonly sent: SentMessages;
@@ -197,6 +199,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     });
     this.starts = new ProcessStarts(submit, options.database, options.settings.feel);
     this.reruns = new Reruns(submit, options);
+    this.requests = new StartRequests({ ...options, ...this.#publicationDeps(), submit });
     this.deadLetters = this.#createDeadLetters(submit);
     this.buffer = this.#createBuffer(submit);
     this.erasure = new Erasure({ budget: () => this.#budget(), ...options });

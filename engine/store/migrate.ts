@@ -111,6 +111,7 @@ import * as firstRerun from './migrations/0080-first-rerun.ts';
 import * as teamFigures from './migrations/0081-team-figures.ts';
 import * as taskAnswers from './migrations/0082-task-answers.ts';
 import * as accounts from './migrations/0083-accounts.ts';
+import * as startRequests from './migrations/0084-start-requests.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -205,6 +206,7 @@ export const migrations: readonly Migration[] = [
   teamFigures,
   taskAnswers,
   accounts,
+  startRequests,
 ];
 
 const TAKE_LOCK: Statement = {

@@ -1,7 +1,3 @@
-/**
- * The services that the APIs use, as one interface that the composition root implements. Every method rejects with an
- * `EngineError` whose code is in a `codes.ts` table. None of them writes an HTTP response.
- */
 import type { HttpIntake } from '../../channels/http/intake.ts';
 import type { Backlog } from '../../channels/pull/monitoring/backlog.ts';
 import type { CeilingUse } from '../../channels/pull/monitoring/ceiling-use.ts';
@@ -19,6 +15,11 @@ import type { Erasure } from '../../engine/intake/erasure/erasure.ts';
 import type { Followers } from '../../engine/intake/followers.ts';
 import type { InstanceCommands } from '../../engine/intake/instance-commands.ts';
 import type { MessageBuffer } from '../../engine/intake/message-buffer.ts';
+/**
+ * The services that the APIs use, as one interface that the composition root implements. Every method rejects with an
+ * `EngineError` whose code is in a `codes.ts` table. None of them writes an HTTP response.
+ */
+import type { StartRequests } from '../../engine/intake/requests/start-requests.ts';
 import type { Reruns } from '../../engine/intake/rerun/reruns.ts';
 import type { StartCommands } from '../../engine/intake/start-commands.ts';
 import type { FetchPlaces } from '../../engine/intake/tenants/fetch-places.ts';
@@ -65,6 +66,7 @@ export interface Services {
   readonly replays: Replays;
   readonly starts: StartCommands;
   readonly reruns: Reruns;
+  readonly requests: StartRequests;
   readonly deployments: Pick<Deployer, 'deploy' | 'report' | 'drain' | 'revive' | 'published'> &
     Pick<
       DeploymentRegistry,

@@ -1,4 +1,3 @@
-/** Runs the steps of one scenario in order. The engine comes to rest after each step, and time passes only by `after`. */
 import { EngineError } from '../../base/engine-error.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
@@ -20,6 +19,8 @@ import { findInstances, findUserTask } from './found-instances.ts';
 import { HttpSender, refusalReply } from './http-sender.ts';
 import type { Found, FoundReply } from './judge.ts';
 import { mismatch, type Mismatch } from './mismatch.ts';
+/** Runs the steps of one scenario in order. The engine comes to rest after each step, and time passes only by `after`. */
+import { playRequest } from './play-request.ts';
 import { ScenarioEngine } from './scenario-engine.ts';
 import { scriptedServices } from './scripted-services.ts';
 import { ScriptedWorkers } from './scripted-workers.ts';
@@ -136,6 +137,7 @@ export class ScenarioRun {
         return this.#send(step);
       case 'start':
         return this.#attempt(step, `the start of ${step.process}`, async () => {
+          if (step.user !== undefined) return playRequest(this.#engine.parts.intake, model, step, step.user);
           const request = { processId: step.process, tenant: null, module: null };
           const process = processToStart(this.#engine.parts.registry.live(), request);
           await this.#engine.parts.intake.starts.startProcess(process, step.variables, null);

@@ -231,7 +231,7 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       const { page, button, see, checkAccessibility } = await tabOf(test, manager.key);
       assert.deepEqual(
         await page.getByRole('navigation', { name: 'Main' }).getByRole('link').allInnerTexts(),
-        ['My tasks'],
+        ['My tasks', 'My requests'],
       );
       await page.getByRole('link', { name: 'for Ben' }).click();
       await page.locator('.task-form strong').getByText(expense.purpose, { exact: true }).waitFor();
@@ -359,7 +359,17 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       const principal = await principalWith(admin, [{ role: 'worker', tenant: 'acme' }]);
       const { page, go, checkAccessibility } = await tabOf(test);
       const pages = [
-        ...['services', 'workers', 'ceilings', 'runs', `runs/${runId}`, 'tasks', 'team', 'operations'],
+        ...[
+          'services',
+          'workers',
+          'ceilings',
+          'runs',
+          `runs/${runId}`,
+          'tasks',
+          'requests',
+          'team',
+          'operations',
+        ],
         ...['', 'processes', `processes/${shopId}/fulfilment`, 'instances', `instances/${id}`, 'incidents'],
         ...['dead-letters', `dead-letters/${deadLetterId}`, 'queues', 'queues/book-courier', 'start'],
         ...[

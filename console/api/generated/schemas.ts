@@ -714,6 +714,42 @@ export type OperationItem = {
   }>;
 };
 
+export type OwnRequest = {
+  id: string;
+  instanceId: string;
+  tenant: string;
+  module: string;
+  processId: string;
+  name: string;
+  summary: ReadonlyArray<unknown>;
+  status: "running" | "completed" | "terminated" | "failed";
+  steps: ReadonlyArray<string>;
+  ends: ReadonlyArray<string>;
+  createdAt: string;
+  endedAt: string | null;
+};
+
+export type OwnRequestDetail = {
+  id: string;
+  instanceId: string;
+  tenant: string;
+  module: string;
+  processId: string;
+  name: string;
+  summary: ReadonlyArray<unknown>;
+  status: "running" | "completed" | "terminated" | "failed";
+  steps: ReadonlyArray<string>;
+  ends: ReadonlyArray<string>;
+  createdAt: string;
+  endedAt: string | null;
+  entered: Readonly<Record<string, unknown>>;
+  form: {
+    id: string;
+    source: "form" | "json-schema";
+    schema: Readonly<Record<string, unknown>>;
+  } | null;
+};
+
 export type People = {
   people: ReadonlyArray<string>;
 };
@@ -859,6 +895,26 @@ export type ReplayPreview = {
     isSelectable: boolean;
     changes: ReadonlyArray<string>;
   }>;
+};
+
+export type RequestForm = {
+  tenant: string;
+  module: string;
+  processId: string;
+  name: string;
+  startEventId: string;
+  startName: string | null;
+  candidateGroups: ReadonlyArray<string>;
+  form: {
+    id: string;
+    source: "form" | "json-schema";
+    schema: Readonly<Record<string, unknown>>;
+  } | null;
+  yesOrNoFields: ReadonlyArray<string>;
+};
+
+export type RequestFormList = {
+  requestForms: ReadonlyArray<RequestForm>;
 };
 
 export type RerunAnswer = {

@@ -62,6 +62,18 @@ export const WORDS: Readonly<Record<string, ElementWords>> = {
       due: { label: 'Due', hint: 'A date, or a duration such as P2D.' },
     },
   },
+  request: {
+    label: 'Started by a person',
+    usualOn: ANYWHERE,
+    attributes: {
+      form: { label: 'Form', offers: 'forms' },
+      candidateGroups: {
+        label: 'Candidate groups',
+        hint: 'Who may ask. Without a group, only operators may.',
+      },
+      startedBy: { label: 'Started by', hint: "The variable that takes the person's name." },
+    },
+  },
   loop: {
     label: 'For each',
     usualOn: ANYWHERE,

@@ -10,7 +10,7 @@ import { PersonField } from './person-field.tsx';
 import { TASKS } from './task-list.tsx';
 
 /** Without authentication the engine knows no users, so the console asks for a name and remembers it. */
-const NAME = 'sutra.name';
+export const NAME = 'sutra.name';
 
 export interface TaskHold {
   assignee: string | null;

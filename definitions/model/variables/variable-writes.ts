@@ -148,6 +148,8 @@ function writesOfWork(node: FlowNode): readonly Write[] {
       const user = completedBy === undefined ? [] : [write(completedBy, { kind: 'string' })];
       return [write(output, { kind: 'person', task: node }), ...user];
     }
+    case 'startEvent':
+      return node.request?.startedBy ? [write(node.request.startedBy, { kind: 'string' })] : [];
     case 'subProcess':
       return node.variant.kind === 'adHoc' ? [write(null, { kind: 'unknown' })] : [];
     default:

@@ -249,6 +249,16 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
   },
   noInput: { ...ROW, format: 6, owners: ['serviceTask'] },
   schedule: { ...ROW, format: 6, owners: ['startEvent'], attributes: { overlap: required('overlap') } },
+  request: {
+    ...ROW,
+    format: 8,
+    owners: ['startEvent'],
+    attributes: {
+      form: optional('text'),
+      candidateGroups: optional('text'),
+      startedBy: optional('variable'),
+    },
+  },
   noOutput: { ...ROW, format: 5, owners: [...CALLS, 'callActivity'] },
   call: {
     ...ROW,

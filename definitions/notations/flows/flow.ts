@@ -102,7 +102,16 @@ export interface Start {
   readonly trigger: Trigger | null;
   /** These belong to a start without a trigger. The aliases of a message are in its trigger. */
   readonly aliases: readonly FlowAlias[];
+  /** The attributes of `q:request`. */
+  readonly request?: Readonly<Record<string, Written | null>>;
 }
+
+/** This maps each attribute of `q:request` to its key in a start. */
+export const REQUEST_KEYS = {
+  form: 'form',
+  candidateGroups: 'candidate-groups',
+  startedBy: 'started-by',
+} as const;
 
 export interface StepBase {
   readonly id: Written;

@@ -87,7 +87,8 @@ function checkFormIds(processes: Iterable<ProcessDefinition>, forms: Forms): rea
         const message = `${quoteText(node.id)} is created without its form ${quoteText(linkedId)}, which was not uploaded with it${unless}; Camunda 8 takes the latest form of that id, or raises the incident FORM_NOT_FOUND`;
         return [{ code: 'SUTRA.DIALECT.BEHAVIOUR_DIFFERS', severity: 'warning', message, place: node.place }];
       }
-      const id = node.kind === 'userTask' ? (node.details?.formId ?? null) : null;
+      const request = node.kind === 'startEvent' ? node.request : undefined;
+      const id = (node.kind === 'userTask' ? node.details : request)?.formId ?? null;
       if (id === null || forms.has(id)) return [];
       const known =
         forms.size === 0

@@ -60,10 +60,15 @@ const start = mapped(
     process: required(text, 'The id of the process.'),
     variables: optional(context, 'The variables of the new instance.'),
     'business-key': optional(text, 'The business key of the new instance.'),
+    user: optional(
+      text,
+      "The person who makes a request. `variables` are then the fields of the start's form.",
+    ),
   }),
-  ({ process, variables, 'business-key': businessKey }, { place }): ScenarioStep => ({
+  ({ process, variables, user, 'business-key': businessKey }, { place }): ScenarioStep => ({
     kind: 'start',
     process,
+    ...(user !== null && { user }),
     // The business key becomes a variable, as in POST /sutra/processes/{id}/start.
     variables: { ...variables, ...withoutNulls({ businessKey }) },
     place: place(),

@@ -33,6 +33,8 @@ export interface SendStep {
 
 export interface StartStep {
   readonly kind: 'start';
+  /** This person makes a request, and the variables are its fields. */
+  readonly user?: string;
   readonly process: string;
   readonly variables: Context;
   readonly place: Place;

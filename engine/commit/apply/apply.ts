@@ -345,7 +345,8 @@ class ApplyPass implements TurnSteps {
     turn: ReadyTurn,
   ): Attempt {
     if (effect.name === TIMER_ALIAS) return { kind: 'refused', error: stillRunning(effect.value, holder) };
-    if (effect.onConflict === 'correlate' && target.kind === 'start') {
+    // A person may start an instance, but not write into one that may be somebody else's.
+    if (effect.onConflict === 'correlate' && target.kind === 'start' && target.request === undefined) {
       const instead = this.#correlateInstead(target, effect, holder, turn);
       if (instead !== null) return instead;
     }
@@ -413,6 +414,7 @@ class ApplyPass implements TurnSteps {
     deploymentId,
     processId,
     rerun,
+    request,
   }: StartTarget): InstanceWork | 'busy' | null {
     // The lock on the original keeps an erasure from missing the copy.
     const original = rerun && this.#workOf(rerun.original.id);
@@ -420,6 +422,7 @@ class ApplyPass implements TurnSteps {
     const start = { createdAtMs: databaseNowMs(), sortId: sortId ?? null };
     const work = new InstanceWork({ id, tenant, module, deploymentId, processId, ...start }, null, 0, null);
     work.rerun = rerun ?? null;
+    work.startRequest = request ?? null;
     return work;
   }
 

@@ -1,7 +1,3 @@
-/**
- * Writes a batch, with one statement for each table that has changes. The tables are always written in the same order, so
- * commits that compete for a key wait for each other and never deadlock.
- */
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { Buffering } from '../../deployments/buffering.ts';
@@ -20,6 +16,11 @@ import { deleteInstances } from '../../store/instances/instances.ts';
 import { insertHistoryEnds } from '../../store/instances/journal.ts';
 import { endNote, replyNotes, type Note } from '../../store/instances/outcomes.ts';
 import { historyDictionary, snapshotDictionary } from '../../store/instances/packed-text.ts';
+/**
+ * Writes a batch, with one statement for each table that has changes. The tables are always written in the same order, so
+ * commits that compete for a key wait for each other and never deadlock.
+ */
+import { insertStartRequests } from '../../store/instances/start-requests.ts';
 import {
   deletePages,
   deleteValues,
@@ -259,6 +260,8 @@ function writeMain(
   if (oldValues.length > 0) writes.push(deleteValues(runner, oldValues));
   if (oldPages.length > 0) writes.push(deletePages(runner, oldPages));
   writes.push(...writeTerms(runner, kept, options.models), ...writeCalledInstances(runner, kept));
+  const requests = kept.map((work) => work.startRequest).filter((request) => request !== null);
+  if (requests.length > 0) writes.push(insertStartRequests(runner, requests));
   writes.push(...writeReruns(runner, works, gone));
   writes.push(...writeSubjects(runner, works, gone, options.models));
   writes.push(...writeKeyPrints(runner, works, gone, options.models));

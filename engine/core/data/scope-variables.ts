@@ -8,6 +8,7 @@
  * - The run of a loop with `scope="run"` also keeps the names that are first written inside it.
  * - Under `showsOutputsInLoop`, a run sees its loop's output collection, which is built when it is read. A write to that name
  *   stays in the run.
+ * - The variable of `started-by` is neither overwritten nor shadowed by a field of a message, a result or a form.
  * - A context that was handed out is never changed. The next write copies it first.
  */
 import { contentOf, isJavaObject, TYPE_TAG } from '../../../definitions/data/values/java-object.ts';
@@ -26,7 +27,8 @@ import { isSequential, outputsInOrder } from '../state/loop-facts.ts';
 import { equalValues } from './value-equality.ts';
 
 export function lookUp(from: LiveScope, name: string): Value | undefined {
-  for (let scope: LiveScope | null = from; scope !== null; scope = outerScope(scope)) {
+  const first = from.graph.startedByNames.includes(name) ? processScopeOf(from) : from;
+  for (let scope: LiveScope | null = first; scope !== null; scope = outerScope(scope)) {
     const value = ownProperty(scope.variables, name);
     if (value !== undefined) return value;
     if (shownListOf(scope) === name) return outputsSoFar(scope);
@@ -101,6 +103,11 @@ function setsLoopCount(from: LiveScope, name: string, value: Value): boolean {
 
 /** Creates or overwrites a variable in exactly this scope. */
 export function define(scope: LiveScope, name: string, value: Value): void {
+  if (!scope.graph.startedByNames.includes(name)) defineAny(scope, name, value);
+}
+
+/** Works like `define`, but also writes the variable of `started-by`. */
+export function defineAny(scope: LiveScope, name: string, value: Value): void {
   scope.writes.count += 1;
   if (scope.writes.overwrites !== null && Object.hasOwn(scope.variables, name))
     scope.writes.overwrites.note(name);

@@ -1,3 +1,4 @@
+import { InvariantError } from '../../../base/invariant-error.ts';
 /**
  * Migrates an instance to the process with the same id in another deployment.
  *
@@ -12,7 +13,7 @@
  * M7 Data that may not suit the new model gets a warning. A strict migration is refused instead.
  * M8 A change that does not apply to the instance gets a note, which refuses nothing (notes/).
  */
-import { InvariantError } from '../../../base/invariant-error.ts';
+import { ownProperty } from '../../../definitions/data/values/value.ts';
 import { endedRefusal, isEnded, refusal, run } from '../apply-stimulus.ts';
 import { noteHeedingCall } from '../calls/overtaken-calls.ts';
 import { setCommandIn } from '../seen-from.ts';
@@ -122,11 +123,24 @@ function overtakeCalls(step: Step, next: Step): void {
 }
 
 function checkVariables(step: Step, next: Step, reasons: MigrationReasons, isStrict: boolean): void {
+  checkRequester(step, next, reasons);
   for (const { scope, name, elementId } of newlyMissingVariables(step, next)) {
     if (isStrict || scope.graph.rules.checksMigratedVariables) {
       const message = `${elementId} reads the variable ${name}, which the instance lacks and no step before it will set; set it first, if only to null, with ${setCommandIn(step.scopes.get(scope.id) ?? scope, name)}`;
       reasons.add(null, null, message);
     } else next.historyIn(scope, 'variableMissing', elementId, { name });
+  }
+}
+
+/** A message may have written an ordinary variable, so its value must not become that of `started-by`. */
+function checkRequester(step: Step, next: Step, reasons: MigrationReasons): void {
+  for (const scope of step.scopes.values()) {
+    for (const name of next.scopes.get(scope.id)?.graph.startedByNames ?? []) {
+      if (scope.graph.startedByNames.includes(name) || (ownProperty(scope.variables, name) ?? null) === null)
+        continue;
+      const message = `the variable ${name} would name the requester, but started-by has not set it; set it to null first, with ${setCommandIn(scope, name)}`;
+      reasons.add(null, null, message);
+    }
   }
 }
 

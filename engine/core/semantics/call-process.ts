@@ -39,10 +39,11 @@ export function startCalledProcess(step: Step, token: LiveToken, node: CallActiv
   const given = givenVariables(step, token, node, process, deploymentId);
   const declared = Object.fromEntries([...process.variables.keys()].map((name) => [name, null]));
   const graph = graphOf(process);
+  const withoutRequester = Object.fromEntries(graph.startedByNames.map((name) => [name, null]));
   const position = step.placement?.takeInside(token);
   const scope = step.newScope(
     token,
-    { ...declared, ...given, ...position?.variables },
+    { ...declared, ...given, ...position?.variables, ...withoutRequester },
     {
       kind: 'called',
       called: { deploymentId, graph, isInstance: node.isInstance === true },

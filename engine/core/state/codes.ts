@@ -126,9 +126,9 @@ export const coreCodes = {
     httpStatus: 422,
     retry: 'after-change',
     meaning:
-      'The completion names no user, although the task has `excluded-users`, or has `completed-by` and the caller acts for users.',
+      'The completion names no user, although the task has `excluded-users`, or has `completed-by` and the caller acts for users. Or a request names no person.',
     remedy:
-      'Nothing was changed. Authenticate as the user, or send `user` to `POST /sutra/user-tasks/{id}/complete`.',
+      'Nothing was changed. Authenticate as the user, or send `user` to `POST /sutra/user-tasks/{id}/complete` or `/sutra/requests`.',
   },
   'SUTRA.USER_TASK.LISTENER_RUNNING': {
     httpStatus: 409,

@@ -1,4 +1,3 @@
-/** Derives look-up tables from a process definition once, and caches them for as long as the definition lives. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { InvariantError } from '../../../base/invariant-error.ts';
 import type { CompensationThrow } from '../../../definitions/model/compensation.ts';
@@ -27,6 +26,8 @@ import {
 } from '../../../definitions/model/undoable-calls.ts';
 import { readsAndWrites } from '../../../definitions/model/variables/reads-and-writes.ts';
 import { runScopesOf, type RunScope } from '../../../definitions/model/variables/run-scopes.ts';
+/** Derives look-up tables from a process definition once, and caches them for as long as the definition lives. */
+import { startedByNamesOf } from '../../../definitions/model/variables/started-by.ts';
 import { undoVariablesOf, type UndoVariables } from '../../../definitions/model/variables/undo-variables.ts';
 
 export interface NodeFacts {
@@ -72,6 +73,7 @@ export class Graph {
   readonly marks: ElementMarks;
   readonly root: ScopeFacts;
   readonly transientVariables: readonly string[];
+  readonly startedByNames: readonly string[];
   /** Whether a write of a variable must be noted for the conditional events (`condition-changes.ts`). */
   readonly notesChanges: boolean;
   /** The variables whose updates matter to a conditional event, under `checksConditionsAtEachUpdate`. */
@@ -105,6 +107,7 @@ export class Graph {
   constructor(process: ProcessDefinition) {
     this.process = process;
     this.rules = process.rules;
+    this.startedByNames = startedByNamesOf(process);
     this.marks = process.marks ?? NO_MARKS;
     const nodes = [...process.nodes.values()];
     this.notesChanges = this.rules.checksConditionsAtEachChange && nodes.some(isConditional);

@@ -42,6 +42,8 @@ export type Stimulus =
       readonly position?: Position;
       /** With a position, the instance gets the aliases of this start, as if the payload had come there. */
       readonly skippedStart?: { readonly nodeId: string; readonly trigger: number; readonly payload: Value };
+      /** The person whose request starts the instance. */
+      readonly startedBy?: string | null;
       /** The variables come from another instance, which hid these. */
       readonly secrets?: Pick<Snapshot, 'formerNames' | 'quotedValues'>;
     }

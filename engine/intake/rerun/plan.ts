@@ -1,4 +1,3 @@
-/** Turns an ended instance into a start at a position of the active version. */
 import { EngineError } from '../../../base/engine-error.ts';
 import { nearestHint } from '../../../base/nearest-name.ts';
 import { idNextTo } from '../../../base/new-id.ts';
@@ -12,6 +11,8 @@ import {
   type StartPoint,
 } from '../../../definitions/model/model.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
+/** Turns an ended instance into a start at a position of the active version. */
+import { startedByNamesOf } from '../../../definitions/model/variables/started-by.ts';
 import { CallTargets } from '../../commit/apply/call-targets.ts';
 import { findSteps, fixedBindingOf } from '../../core/calls/find-steps.ts';
 import { TIMER_ALIAS } from '../../core/data/aliases.ts';
@@ -170,12 +171,14 @@ function targetOf(
   const payload =
     source?.mergesPayload === false ? (ownProperty(variables, source.variable) ?? null) : variables;
   const skipsOverlap = start?.event.kind === 'timer' && start.event.skipsOverlap === true;
+  const [requester] = startedByNamesOf(original.process).map((name) => ownProperty(variables, name));
   const fresh = startTarget(
     { ...summary, deploymentId: model.deploymentId },
     {
       ...startOf(null, { variables, position: { elementIds } }),
       ...(start && { skippedStart: { nodeId: start.nodeId, trigger: start.trigger, payload } }),
       ...(skipsOverlap && { startKey: { name: TIMER_ALIAS, value: process.id } }),
+      ...(typeof requester === 'string' && { startedBy: requester }),
       secrets: secretsFor(original, process, model.processes),
     },
   );

@@ -79,6 +79,11 @@ export const tables = {
     owned: { column: 'instance_id' },
     tenancy: { stage: 'rest' },
   },
+  start_request: {
+    sealed: { key: { id: 'uuid' }, owner: 'id', columns: { data: 'text' } },
+    owned: { column: 'instance_id', isDispensable: true },
+    tenancy: 'with-owner',
+  },
   worker_query: {
     sealed: { key: { id: 'uuid' }, owner: 'instance_id', columns: { request: 'text', response: 'text' } },
     owned: { column: 'instance_id', isDispensable: true },

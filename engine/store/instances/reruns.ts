@@ -45,7 +45,7 @@ export const readErasureKeys = returningRows<ErasureKey, [instanceId: string]>(R
   open: opening<ErasureKey>((row) => row.tenant, ['data']),
 });
 
-/** Fails the commit if an original already has a copy. Uses the primary key. */
+/** Fails the commit if an original already has a copy. A person's request follows the copy. Uses the tables' unique keys. */
 export const LINK_RERUNS: Statement = {
   name: 'link_reruns',
   text: `
@@ -56,6 +56,10 @@ WITH originals AS (
   RETURNING id
 ), copies AS (
   UPDATE instance SET rerun_of = ($1::uuid[])[array_position($2::uuid[], id)] WHERE id = ANY ($2::uuid[])
+  RETURNING rerun_of
+), requests AS (
+  UPDATE start_request SET instance_id = ($2::uuid[])[array_position($1::uuid[], instance_id)]
+  WHERE instance_id = ANY (ARRAY(SELECT rerun_of FROM copies))
 )
 SELECT ${guard('(SELECT count(*) FROM originals) = cardinality($1::uuid[])')} AS guard`,
 };

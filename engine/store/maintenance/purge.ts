@@ -173,6 +173,9 @@ const afterInstances = (
 ),${dropValues('WHERE instance_id = ANY(ARRAY(SELECT id FROM gone))')}, terms AS (
   DELETE FROM instance_term
   WHERE instance_id = ANY(ARRAY(SELECT id FROM gone))
+), requests AS (
+  DELETE FROM start_request
+  WHERE instance_id = ANY(ARRAY(SELECT id FROM gone))
 ), parts AS (
   DELETE FROM instance_part
   WHERE instance_id = ANY(ARRAY(SELECT id FROM gone))

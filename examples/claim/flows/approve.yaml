@@ -2,13 +2,17 @@
 name: Approve a claim
 inputs:
   claim: urn:claim
+  requester: { type: string, optional: true }
 result: { approvers: =approvers }
 steps:
   - set: { approvers: '=[]' }
   - repeat: { until: '=count(approvers) = (if claim.amount > 10000 then 2 else 1)', at-most: 2 }
     steps:
       - flow: review
-        input: { claim: =claim, excluded: '=append(approvers, claim.claimant)' }
+        input:
+          claim: =claim
+          # A claim that came as a message has no requester.
+          excluded: '=append(approvers, claim.claimant, requester)[item != null]'
         output: review
       - choose:
           - when: =not(review.approved)

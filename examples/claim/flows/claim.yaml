@@ -3,6 +3,10 @@ name: Insurance claim
 steps:
   - start: claims
     variable: claim
+    # A claim comes as a message, or from an employee who fills in this form.
+    form: claim
+    candidate-groups: employees
+    started-by: requester
     dedup-key: =claim.id
     alias: { claimId: { expression: =claim.id, unique: true } }
   - id: handling
@@ -17,7 +21,7 @@ steps:
                   - call: release
                     input: { reservationId: =reservation.id }
               - flow: approve
-                input: { claim: =claim }
+                input: { claim: =claim, requester: =requester }
                 output: approval
               - flow: settle
                 input: { claim: =claim, approvers: =approval.approvers }

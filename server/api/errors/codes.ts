@@ -31,8 +31,9 @@ export const serverCodes = {
   'SUTRA.USER_TASK.FORM_INVALID': {
     httpStatus: 422,
     retry: 'after-change',
-    meaning: "The variables do not fit the task's form. `fields` says what is wrong with each.",
-    remedy: 'Nothing was changed, and the task is still open. Correct the values and complete it again.',
+    meaning:
+      'The variables do not fit the form of the task or request. `fields` says what is wrong with each.',
+    remedy: 'Nothing was changed, and a task is still open. Correct the values and send them again.',
   },
   'SUTRA.HTTP.LISTEN_FAILED': {
     httpStatus: 500,

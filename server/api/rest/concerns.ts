@@ -113,6 +113,13 @@ export const reassignment: Concerns = {
   freeText: { rows: ['answer.notMoved'], instanceId: 'instanceId', fields: ['businessKey', 'message'] },
 };
 
+/** A request's view masks the entered values itself, and has no other text of the instance. */
+export const requests: Concerns = {
+  ids: ['params.id', 'answer.instanceId'],
+  places: ['query', 'body', 'answer.requests', 'answer.requestForms'],
+  plainParameters: ['processId'],
+};
+
 export const deliveries: Concerns = {
   guarded: { id: 'delivery' },
   ids: ['params.id', 'query.instanceId', 'answer.instanceId'],

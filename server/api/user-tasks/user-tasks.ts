@@ -302,7 +302,12 @@ function addressOf({ tokenId, partId, assignee }: UserTaskRow): UserTaskCommand 
   return { tokenId, partId, listedAssignee: assignee };
 }
 
-function checked({ form, edition, ...data }: TaskReading, submitted: Context, origins: RowOrigins): Context {
+/** Returns the values that the form writes. @throws EngineError SUTRA.USER_TASK.FORM_INVALID */
+export function checked(
+  { form, edition, ...data }: Pick<TaskReading, 'form' | 'edition' | 'shown' | 'stored'>,
+  submitted: Context,
+  origins: RowOrigins,
+): Context {
   if (form === null) return submitted;
   const earlier = hasBehaviour({ edition }, 'own-answers')
     ? earlierEntriesOf(data.place, form, data.shown).answers

@@ -144,9 +144,9 @@ for (const target of anyDatabase()) {
     it('takes all filters of its list together', async () => {
       const samples = { uuid: unknownId, 'date-time': '2026-03-01T10:00:00Z', boolean: 'true', integer: '1' };
       for (const route of taking('limit').filter(({ path }) => !path.includes('{'))) {
-        // A cursor and an end must exist, so no sample fits them.
+        // A cursor and an end must exist, and only a portal may name a user, so no sample fits them.
         const filters = Object.entries(jsonSchemaOf(route.query).properties).filter(
-          ([name]) => name !== 'cursor' && name !== 'ends',
+          ([name]) => !['cursor', 'ends', 'user'].includes(name),
         );
         for (const given of [filters, filters.filter(([name]) => name !== 'value' && name !== 'variable')]) {
           const query = given.map(

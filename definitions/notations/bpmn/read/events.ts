@@ -1,4 +1,3 @@
-/** Reads BPMN events into the model. catch.ts reads their triggers, and throw.ts their results. */
 import { attributeOf } from '../../../data/xml/document.ts';
 import type {
   BoundaryEvent,
@@ -14,6 +13,8 @@ import { readTriggers, type Triggers } from './catch.ts';
 import { booleanOf, label, type ReadContext, withoutPrefix } from './context.ts';
 import { readEventOutputs } from './data.ts';
 import { readAliases, readReply, rejectQ } from './q.ts';
+/** Reads BPMN events into the model. catch.ts reads their triggers, and throw.ts their results. */
+import { readRequest } from './request.ts';
 import { readResults } from './throw.ts';
 
 export function readStartEvent(
@@ -33,15 +34,16 @@ export function readStartEvent(
   }
   checkInterrupting(context, draft, triggers, isInterrupting);
   const outputs = readEventOutputs(context, element);
+  const request = readRequest(context, element, triggers.triggers, draft.parentId === graph.processId);
   if (triggers.triggers.length > 0) {
-    return { ...base, kind: 'startEvent', ...triggers, outputs, isInterrupting, aliases: [] };
+    return { ...base, kind: 'startEvent', ...triggers, outputs, isInterrupting, aliases: [], ...request };
   }
   // A process's start event may have aliases, computed from the variables of the start. A sub-process gets no such variables.
   if (draft.parentId !== graph.processId) {
     rejectQ(context, element, ['alias'], 'a sub-process is started by no message');
   }
   const aliases = readAliases(context, element);
-  return { ...base, kind: 'startEvent', ...triggers, outputs, isInterrupting, aliases };
+  return { ...base, kind: 'startEvent', ...triggers, outputs, isInterrupting, aliases, ...request };
 }
 
 export function readIntermediateCatchEvent(

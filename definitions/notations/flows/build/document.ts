@@ -72,10 +72,12 @@ function buildProcess(context: BuildContext, flow: Flow): XmlElement {
 }
 
 function buildStart(site: Site, start: Start): Outcome {
-  const { trigger, aliases } = start;
-  const extras =
-    trigger === null ? { extensions: aliasesOf(site.context.make, aliases) } : catching(site, trigger);
-  return { open: site.scope.add(nodeOf(start, 'startEvent', extras), []), mayEnd: false };
+  const { trigger, aliases, request } = start;
+  const { make } = site.context;
+  const extras = trigger === null ? { extensions: aliasesOf(make, aliases) } : catching(site, trigger);
+  const settings = request === undefined ? [] : [make.q('request', generated(start.place), request)];
+  const extensions = [...(extras.extensions ?? []), ...settings];
+  return { open: site.scope.add(nodeOf(start, 'startEvent', { ...extras, extensions }), []), mayEnd: false };
 }
 
 /** Adds the final end event. If a bare `end` has taken its id, it gets another, which is safe as no token waits at an end. */

@@ -30,7 +30,7 @@ import type {
   TryStep,
   Verb,
 } from '../flow.ts';
-import { USER_TASK_KEYS } from '../flow.ts';
+import { REQUEST_KEYS, USER_TASK_KEYS } from '../flow.ts';
 import { isExit } from '../step-ids.ts';
 import { variableFlags } from '../variable-flags.ts';
 import { WrittenIds } from './write-ids.ts';
@@ -336,7 +336,7 @@ function triggerLayout([first, ...others]: readonly Entry[]): {
   return first[0] === 'channel'
     ? { main: first[1] ?? null, options: others }
     : first[0] === 'alias'
-      ? { main: null, options: [first] }
+      ? { main: null, options: [first, ...others] }
       : { main: mapping(first, ...others), options: [] };
 }
 
@@ -348,8 +348,14 @@ function named([first, ...others]: readonly Entry[], base: readonly Entry[]): Ya
   return mapping(...(first === undefined ? [] : [first]), ...base, ...others);
 }
 
-function startEntries({ trigger, aliases: own }: Start): readonly Entry[] {
-  return trigger === null ? [['alias', aliases(own)]] : triggerEntries(trigger);
+function startEntries({ trigger, aliases: own, request }: Start): readonly Entry[] {
+  const settings = Object.entries(REQUEST_KEYS).map(([attribute, key]): Entry => [
+    key,
+    text(request?.[attribute] ?? null),
+  ]);
+  return trigger === null
+    ? [['alias', aliases(own)], ...settings]
+    : [...triggerEntries(trigger), ...settings];
 }
 
 function triggerEntries(trigger: Trigger): readonly Entry[] {

@@ -1,12 +1,13 @@
-/** `wait`, for one thing or for the first of several, and `start`, which is read with the same fields. */
-import { optional, readForm } from '../../yaml/forms.ts';
+import { optional, readForm, type FieldValues } from '../../yaml/forms.ts';
 import type { Schema } from '../../yaml/schema.ts';
 import type { YamlMapping, YamlValue } from '../../yaml/value.ts';
-import type { Start, WaitFirstStep } from '../flow.ts';
-import { choice, expression, stepsOrNone, type Kind, type StepsReader } from './kinds.ts';
-import { list } from './lists.ts';
+import { REQUEST_KEYS, type Start, type WaitFirstStep } from '../flow.ts';
+import { choice, expression, name, stepsOrNone, variable, type Kind, type StepsReader } from './kinds.ts';
+import { list, oneOrMore } from './lists.ts';
 import { triggerFields, triggerOf, triggerRules } from './triggers.ts';
 import { undoable, undoField } from './try-verb.ts';
+/** `wait`, for one thing or for the first of several, and `start`, which is read with the same fields. */
+import { mapped } from '../../yaml/kinds.ts';
 import {
   BASE_KEYS,
   baseOf,
@@ -74,10 +75,32 @@ export const wait: VerbRow = {
   },
 };
 
+const groups = mapped(oneOrMore(name, 'name'), (names) =>
+  names[0] === undefined ? null : { ...names[0], text: names.map(({ text }) => text).join(', ') },
+);
+
+const requestFields = {
+  form: optional(name, 'The id of a form in forms/, which a person fills in to start the process.'),
+  'candidate-groups': optional(
+    groups,
+    'The groups whose members may start the process. Default: only operators.',
+  ),
+  'started-by': optional(
+    variable,
+    "The variable that takes that person's name. It is null after any other start.",
+  ),
+} as const;
+
+function requestOf(values: FieldValues<typeof requestFields>): Pick<Start, 'request'> {
+  const settings = Object.entries(REQUEST_KEYS).map(([attribute, key]) => [attribute, values[key]] as const);
+  return settings.every(([, value]) => value === null) ? {} : { request: Object.fromEntries(settings) };
+}
+
 /** A start has the fields of a trigger, and those that say when it starts no instance. */
 const startForm = {
   fields: {
     ...triggerFields,
+    ...requestFields,
     'dedup-key': optional(expression, 'A second message with the same key starts nothing.'),
     overlap: optional(
       choice('allow', 'skip'),
@@ -88,7 +111,7 @@ const startForm = {
 } as const;
 
 /** This is the form of a start by the process's id. */
-const bareStartForm = { fields: { alias: triggerFields.alias }, rules: {} } as const;
+const bareStartForm = { fields: { alias: triggerFields.alias, ...requestFields }, rules: {} } as const;
 
 function readStart(mapping: YamlMapping, reader: StepsReader): Start | null {
   const base = startBase(mapping, reader);
@@ -96,8 +119,9 @@ function readStart(mapping: YamlMapping, reader: StepsReader): Start | null {
   const trigger = values === null ? null : triggerOf(values, mapping, values['dedup-key']);
   if (values === null || trigger === null) return null;
   const { overlap } = values;
-  if (overlap === null) return { ...base, trigger, aliases: [] };
-  if (trigger.kind === 'timer') return { ...base, trigger: { overlap, ...trigger }, aliases: [] };
+  const start = { ...base, trigger, aliases: [], ...requestOf(values) };
+  if (overlap === null) return start;
+  if (trigger.kind === 'timer') return { ...start, trigger: { overlap, ...trigger } };
   const message = `"overlap" of ${mapping.what} applies only to a timer; remove it`;
   mapping.error('SUTRA.FLOWS.KEY_UNKNOWN', message, overlap.place());
   return null;
@@ -106,7 +130,9 @@ function readStart(mapping: YamlMapping, reader: StepsReader): Start | null {
 function readBareStart(mapping: YamlMapping, reader: StepsReader): Start | null {
   const base = startBase(mapping, reader);
   const values = readForm(mapping, bareStartForm, reader, BASE_KEYS);
-  return values === null ? null : { ...base, trigger: null, aliases: values.alias ?? [] };
+  return values === null
+    ? null
+    : { ...base, trigger: null, aliases: values.alias ?? [], ...requestOf(values) };
 }
 
 function startBase(mapping: YamlMapping, reader: StepsReader): Omit<Start, 'trigger' | 'aliases'> {
@@ -131,6 +157,7 @@ const START_ABOUT =
 export const startSchema: Schema = {
   anyOf: [
     formVerbSchema('start', START_ABOUT, 'channel', triggerFields.channel.kind.schema, startForm, true),
+    stepSchema('start', START_ABOUT, withBase(bareStartForm), bareStartForm.fields, {}),
     stepSchema('start', START_ABOUT, startItems.schema, {}, {}),
   ],
 };
@@ -143,7 +170,10 @@ export function readStarts(
 ): readonly Start[] | null {
   if (!value.isList) {
     const all = joinedForm(step.without('start'), value, 'channel', triggerRules);
-    const read = value.isNothing ? readBareStart : readStart;
+    const isOnlyRequest =
+      Object.values(REQUEST_KEYS).some((key) => value.hasKey(key)) &&
+      !triggerRules.oneOf.some((key) => value.hasKey(key));
+    const read = value.isNothing || isOnlyRequest ? readBareStart : readStart;
     const start = all === null ? null : read(all, reader);
     return start === null ? null : [start];
   }

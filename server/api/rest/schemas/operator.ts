@@ -1,4 +1,3 @@
-/** JSON Schemas of the routes' responses. Tests validate every response against them, so an undocumented field fails. */
 import { INTERRUPTED_CALL_STATES } from '../../../../engine/core/state/interrupted-call.ts';
 import { DEAD_LETTER_KINDS } from '../../../../engine/store/dead-letters.ts';
 import { DEPLOYMENT_STATES } from '../../../../engine/store/queries/deployments.ts';
@@ -35,6 +34,8 @@ import {
 } from './parts.ts';
 import { problemSchemas } from './problem.ts';
 import { releaseSchemas } from './releases.ts';
+/** JSON Schemas of the routes' responses. Tests validate every response against them, so an undocumented field fails. */
+import { requestSchemas } from './requests.ts';
 import { runSchemas } from './runs.ts';
 import { serviceSchemas } from './services.ts';
 import { startSchemas } from './starts.ts';
@@ -525,6 +526,7 @@ export const answerSchemas: Readonly<Record<string, Schema>> = {
   ...deployments,
   ...instances,
   ...startSchemas,
+  ...requestSchemas,
   ...tasks,
   ...workerSchemas,
   ...releaseSchemas,

@@ -71,6 +71,7 @@ export const USUAL = names(`
   due_timers_from_position end_lock end_worker_locks erase_instance_rows expire_lock extend_interrupted_lock
   extend_arriving_lock extend_lock fill_search_columns find_buffered_duplicates find_cancellable_jobs find_ended_locks find_inbox_rows
   find_instances_by_alias find_locked_tasks find_receipts find_runs find_jobs_by_key find_timer_instances
+  list_start_requests read_start_request
   find_relatives link_reruns read_erasure_keys find_subject_instances find_unique_conflicts finish_buffer_checks first_waiting_of_keys
   free_sticky_tasks grace_rejected_tasks has_sort_ids has_waiting_key hold_instances hold_signal_deliveries hold_jobs
   insert_missing_user_tasks insert_subjects instances_exist interrupt_requests is_signal_due link_old_audit_entries

@@ -54,6 +54,7 @@ const READABLE = {
   set_aside: 'table_name content',
   signal_delivery: 'trace',
   schema_migration: 'checksum',
+  start_request: 'owner',
   waiting_key: 'key',
   waiting_message: 'order_keys',
   worker: 'principal_id channels',

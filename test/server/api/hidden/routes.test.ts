@@ -41,6 +41,7 @@ const routes = routeTable(
 
 /** What the first parameter of a path stands for: makers of `marked.ts`. The first pattern that fits counts. */
 const SUBJECTS = [
+  [/\/requests\/\{/, ['ownRequest']],
   [/\/ad-hoc\//, ['adHoc']],
   [/\/element-instances\/\{/, ['userTask']],
   [/\/process-definitions\/\{/, ['definitionKey']],
@@ -93,12 +94,14 @@ const NAMES = [
 ];
 
 const card = { card: MARKER };
+const ASKED = { processId: 'ask', variables: { ...card, again: `my ${MARKER}` } };
 const typed = { card: { value: MARKER } };
 const dryAndReal = (body) => [{ ...body, dryRun: true }, body];
 const FILE = '--b\r\ncontent-disposition: form-data; name="data"\r\n\r\nx\r\n--b--\r\n';
 
 /** The bodies to send, or the queries if they begin with `?`. A function gets the subject's id and the deployments. */
 const REQUESTS = [
+  [/^POST \/sutra\/requests$/, [ASKED]],
   [/^GET \/sutra\/timings/, ['?processId=pay']],
   [/^GET \/sutra\/(instances|user-tasks)$/, ['', '?value=A-1', '?variable=order.id&value=A-1']],
   [/^(GET|DELETE) \S+\/data-stores\//, ['?tenant=test']],
@@ -233,13 +236,18 @@ describe('a sensitive value', { timeout: 180_000 }, () => {
     deployments.olderKey = (
       await admin.post('/v2/process-definitions/search', search)
     ).body.items[0].processDefinitionKey;
-    deployments.active = await admin.deploy(shop(url, '2.0.0'));
+    deployments.active = await admin.deploy({
+      ...shop(url, '2.0.0'),
+      'forms/ask.json': '{ "properties": { "card": { "type": "string" }, "again": { "type": "string" } } }',
+      'flows/ask.yaml': 'variables: { card: { sensitive: true } }\nsteps: [{ start: { form: ask } }, end]',
+    });
     make = {
       ...made,
       deployment: () => deployments.active,
       definition: async () => (await admin.get('/engine-rest/process-definition/key/free')).body.id,
       decision: async () => (await admin.get('/engine-rest/decision-definition/key/risk')).body.id,
       definitionKey: () => deployments.olderKey,
+      ownRequest: async () => (await callers.operator.post('/sutra/requests', ASKED)).body.instanceId,
       service: () => 'limited',
       timerStart: () => 'yearly',
       overdueStart: () => database.knex.raw('UPDATE start_timer SET due_at = now()').then(() => 'yearly'),

@@ -57,7 +57,7 @@ const ALLOWED: [RegExp, string][] = [
     'viewer operator deployer',
   ],
   [
-    /^GET \S+\/(user-tasks|task)\b|^POST \S+\/(task|task\/count|user-tasks\/.*search)$/,
+    /^GET \S+\/(user-tasks|task|requests|request-forms)\b|^POST \S+\/(task|task\/count|user-tasks\/.*search)$/,
     'viewer user operator',
   ],
   [
@@ -69,7 +69,7 @@ const ALLOWED: [RegExp, string][] = [
     'operator',
   ],
   [/\/sutra\/user-tasks\/\{id\}\/assign$|\/instances\/.*\/user-tasks\//, 'operator'],
-  [/\/(user-tasks|task)\//, 'user operator'],
+  [/\/(user-tasks|task)\/|\/requests$/, 'user operator'],
   [/^PUT \/engine-rest\/external-task\/.*(retries|priority)$/, 'operator'],
   [/\/(external-tasks?|jobs)\/|\/sutra\/workers/, 'worker'],
   [

@@ -5,7 +5,15 @@ import { isWrittenTime } from '../../../../model/time/timer-text.ts';
 import { isEventDefinition } from '../../../bpmn/elements.ts';
 import type { NodeDraft } from '../../../bpmn/graph.ts';
 import { eventKind, findEventDefinitions, label, qChild, withoutPrefix } from '../../../bpmn/read/context.ts';
-import { TIMER_KEYS, type FlowTimer, type Handler, type Start, type Step, type Trigger } from '../../flow.ts';
+import {
+  REQUEST_KEYS,
+  TIMER_KEYS,
+  type FlowTimer,
+  type Handler,
+  type Start,
+  type Step,
+  type Trigger,
+} from '../../flow.ts';
 import {
   readFlowAliases,
   readFlowMessage,
@@ -33,6 +41,8 @@ interface EventKind {
   readonly definition: XmlElement | null;
 }
 
+const REQUEST_ATTRIBUTES = Object.keys(REQUEST_KEYS);
+
 export function isCompensation(source: BpmnSource, { element }: NodeDraft): boolean {
   return findEventDefinitions(source.context, element).some((each) => eventKind(each) === 'compensate');
 }
@@ -41,9 +51,16 @@ export function isCompensation(source: BpmnSource, { element }: NodeDraft): bool
 export function readStart(source: BpmnSource, draft: NodeDraft): Start | null {
   const kind = kindOf(source, draft);
   if (kind === null) return null;
-  const head = headOf(source, draft);
+  const settings = qChild(draft.element, 'request');
+  const request =
+    settings &&
+    Object.fromEntries(REQUEST_ATTRIBUTES.map((name) => [name, attribute(source, settings, name)]));
+  const head = { ...headOf(source, draft), ...(request && { request }) };
   if (kind.kind === 'none') {
-    const isSupported = checkEvent(source, draft, kind, { alias: SUPPORTED_ATTRIBUTES.alias });
+    const isSupported = checkEvent(source, draft, kind, {
+      alias: SUPPORTED_ATTRIBUTES.alias,
+      request: REQUEST_ATTRIBUTES,
+    });
     return isSupported ? { ...head, trigger: null, aliases: readFlowAliases(source, draft.element) } : null;
   }
   const trigger = readTrigger(source, draft, kind);
@@ -261,6 +278,7 @@ function readTrigger(source: BpmnSource, draft: NodeDraft, kind: EventKind): Tri
         draft.kind === 'startEvent' ? SUPPORTED_ATTRIBUTES.source : SUPPORTED_ATTRIBUTES.answer;
       return checkEvent(source, draft, kind, {
         source: sourceAttributes,
+        request: REQUEST_ATTRIBUTES,
         alias: SUPPORTED_ATTRIBUTES.alias,
       }) && from !== null
         ? { kind: 'message', source: readFlowSource(source, from), aliases: readFlowAliases(source, holder) }

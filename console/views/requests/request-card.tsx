@@ -1,0 +1,59 @@
+/** The form of a start, with its button. */
+import { draftOf } from '../../api/drafts.ts';
+import type { RequestForm } from '../../api/responses.ts';
+import { useName } from '../../api/session.ts';
+import { CommandForm } from '../../components/action.tsx';
+import { Field, type FormValues } from '../../components/fields.tsx';
+import { Card } from '../../components/layout.tsx';
+import { Problem } from '../../components/loaded.tsx';
+import { NAME } from '../tasks/assignment.tsx';
+import { useTaskForm } from '../tasks/task-form.ts';
+import { useSend, type Sending } from './use-send.ts';
+
+export function keyOf({ tenant, module, processId, startEventId }: RequestForm): string {
+  return [tenant, module, processId, startEventId].join('/');
+}
+
+export function titleOf({ name, startName }: RequestForm): string {
+  return startName === null ? name : `${name}: ${startName}`;
+}
+
+export function RequestCard({ start, ...sending }: Sending & { start: RequestForm }) {
+  const name = useName();
+  const send = useSend(sending);
+  const draft = draftOf(name, keyOf(start));
+  const { container, form, error } = useTaskForm(
+    { ...start, variables: {}, hiddenVariables: [] },
+    draft,
+    false,
+    () => {},
+  );
+  const run = async ({ user = name ?? '' }: FormValues): Promise<string> => {
+    const { tenant, module, processId, startEventId } = start;
+    const submission = await form?.submission(() => Promise.resolve({}));
+    if (name === null) localStorage.setItem(NAME, user);
+    await send('/sutra/requests', {
+      tenant,
+      module,
+      processId,
+      startEventId,
+      user,
+      variables: submission?.variables ?? {},
+    });
+    draft.write(null);
+    return 'Your request was sent.';
+  };
+  if (error) return <Problem error={error} note="The form could not be shown." />;
+  return (
+    <Card title={titleOf(start)}>
+      <div class="boxed stack request-form">
+        {start.form !== null && <div ref={container} class={form ? 'task-form' : 'task-form loading'} />}
+        <CommandForm submit="Send request" isDisabled={start.form !== null && form === undefined} run={run}>
+          {name === null && (
+            <Field label="Your name" name="user" isRequired initial={localStorage.getItem(NAME) ?? ''} />
+          )}
+        </CommandForm>
+      </div>
+    </Card>
+  );
+}

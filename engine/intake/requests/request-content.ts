@@ -1,0 +1,51 @@
+/** Decides what is kept of a request. Values that nobody may be shown are not stored with it at all. */
+import { sha256 } from '../../../base/sha256.ts';
+import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
+import type { Context } from '../../../definitions/data/values/value.ts';
+import type { TurnBudget } from '../../../definitions/feel.ts';
+import { REDACTED_VALUES } from '../../../definitions/model/messaging.ts';
+import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
+import { SensitiveValues } from '../../core/hiding/sensitive-values.ts';
+import { redactionsOf } from '../../core/messages/redactions.ts';
+import { graphOf } from '../../core/state/graph.ts';
+import type { RequestContent } from '../../store/instances/start-requests.ts';
+import type { RequestStart } from './request-starts.ts';
+
+export function requestContentOf(
+  { model, process, node, source, formId }: RequestStart,
+  fields: Context,
+  budget: TurnBudget,
+): RequestContent {
+  const variable = source === null || source.mergesPayload ? null : source.variable;
+  const names = new Set([
+    ...declaredSensitiveNames(model.processes.values()),
+    ...graphOf(process).transientVariables,
+  ]);
+  const values = new SensitiveValues();
+  values.collect(fields, names);
+  values.collect(
+    { [REDACTED_VALUES]: redactionsOf(budget, source?.rules?.redactors ?? [], fields, undefined) },
+    names,
+  );
+  return {
+    deploymentId: model.deploymentId,
+    formId,
+    variable,
+    entered: maskedFields({ entered: fields, variable }, values, names),
+    fingerprint: sha256(toPlainJson([process.id, node.id, fields])).toString('base64url'),
+  };
+}
+
+/** If the variable that took the fields is hidden, each of them is. */
+export function maskedFields(
+  { entered, variable }: Pick<RequestContent, 'entered' | 'variable'>,
+  values: SensitiveValues,
+  names: ReadonlySet<string>,
+): Context {
+  return Object.fromEntries(
+    Object.entries(entered).map(([field, value]) => {
+      const hidden = [variable ?? field, field].find((name) => names.has(name));
+      return [field, hidden === undefined ? values.mask(value, names, field) : { withheld: hidden }];
+    }),
+  );
+}

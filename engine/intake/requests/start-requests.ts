@@ -1,0 +1,134 @@
+import { EngineError } from '../../../base/engine-error.ts';
+/**
+ * Starts an instance for a person who has filled in a form. See "Requests" in docs/reference/user-tasks.md.
+ *
+ * Q1 At a start with a channel, the fields are a message of that channel, so its codec, keys and limits apply. The message
+ *    reaches only that start, and is never buffered or kept as a dead letter.
+ * Q2 Only the same person's same submission is a repeat. Any other use of a taken key is refused, without naming its instance.
+ */
+import { InvariantError } from '../../../base/invariant-error.ts';
+import { sha256 } from '../../../base/sha256.ts';
+import { toPlainJsonBytes } from '../../../definitions/data/values/plain-json.ts';
+import { isContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
+import type { SourceDefinition } from '../../../definitions/model/model.ts';
+import { dedupKeyOf, withKey } from '../../codec/dedup.ts';
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import type { InboxKey } from '../../store/instances/inbox.ts';
+import { readStartRequest } from '../../store/instances/start-requests.ts';
+import { countedOn } from '../../turns/message-targets.ts';
+import { busyError } from '../../turns/turn-answers.ts';
+import { turnFor, type StartTarget, type SubmitTurn } from '../../turns/turn.ts';
+import { commandCause } from '../command-cause.ts';
+import { startOf, startTarget, type Requester, type StartedProcess } from '../process-starts.ts';
+import type { PublicationDeps } from '../publications.ts';
+import { requestContentOf } from './request-content.ts';
+import type { RequestStart } from './request-starts.ts';
+
+interface StartRequestOptions extends PublicationDeps {
+  readonly database: StatementRunner;
+  readonly submit: SubmitTurn;
+}
+
+export interface FilledForm {
+  /** The fields have passed the check of the form. */
+  readonly fields: Context;
+  readonly startedBy: string;
+  readonly owner: string;
+  readonly idempotencyKey: string | null;
+}
+
+interface PlannedStart {
+  readonly target: StartTarget;
+  /** The key that the model computes. It replaces the person's idempotency key, as it does a sender's. */
+  readonly modelKey: InboxKey | null;
+}
+
+export class StartRequests {
+  readonly #options: StartRequestOptions;
+
+  constructor(options: StartRequestOptions) {
+    this.#options = options;
+  }
+
+  /** @throws EngineError SUTRA.PROCESS.REQUEST_CONFLICT, and the refusals of a start */
+  async make(start: RequestStart, form: FilledForm, { actor, trace }: Requester): Promise<StartedProcess> {
+    const { database, submit, budget } = this.#options;
+    const { fields, startedBy, owner, idempotencyKey } = form;
+    const { model, process, source } = start;
+    const { tenant, module } = model.identity;
+    const byId = startTarget(
+      { tenant, module, deploymentId: model.deploymentId, processId: process.id },
+      { ...startOf(null, { variables: fields, ...(trace && { trace }) }), startedBy },
+    );
+    const ownKey = idempotencyKey && sha256(`${owner} ${idempotencyKey}`).toString('base64url');
+    const { target, modelKey } =
+      source === null
+        ? { target: byId, modelKey: null }
+        : await this.#asMessage(byId, start.node.id, source, ownKey);
+    const dedup =
+      modelKey ?? (ownKey === null ? null : { tenant, module, channel: '/sutra/requests', dedupKey: ownKey });
+    const content = requestContentOf(start, fields, budget());
+    const answer = await submit({
+      ...turnFor({ ...target, request: { id: target.instanceId, owner, content } }),
+      ...(dedup && { dedup, shardKey: dedup.dedupKey }),
+      cause: commandCause({ command: 'start', reason: null }, actor),
+    });
+    if (answer.kind === 'applied') return { instanceId: target.instanceId, isDuplicate: false };
+    if (answer.kind === 'refused')
+      throw answer.error.code === 'SUTRA.INBOUND.ALIAS_TAKEN' ? conflict() : answer.error;
+    if (answer.kind !== 'duplicate') throw busyError('');
+    // A key may outlive its request. Then nothing tells whether this is a repeat.
+    const first = await readStartRequest(database, answer.instanceId);
+    if (first?.owner !== owner || first.content.fingerprint !== content.fingerprint) throw conflict();
+    return { instanceId: first.id, isDuplicate: true };
+  }
+
+  /** Turns a start by id into one whose message has the same fields (Q1). */
+  async #asMessage(
+    byId: StartTarget,
+    startEventId: string,
+    source: SourceDefinition,
+    ownKey: string | null,
+  ): Promise<PlannedStart> {
+    const { deployments, decode, budget } = this.#options;
+    const { channel, messageType } = source;
+    const address = { tenant: byId.tenant, module: byId.module, channel };
+    const headers = {
+      ...(ownKey !== null && { 'idempotency-key': ownKey }),
+      ...(messageType.kind === 'exact' && { 'message-type': messageType.value }),
+    };
+    const body = toPlainJsonBytes(withoutEmpty(byId.stimulus.variables));
+    const delivery = { ...address, headers, contentType: 'application/json', body };
+    const route = deployments.route(byId.tenant, byId.module, channel);
+    if (route === undefined) throw new InvariantError('the channel of an active start has no route');
+    const decoded = await decode(route, delivery);
+    const expression = source.dedupKey ?? route.channel.dedupKey;
+    const dedupKey = expression && dedupKeyOf(route.channel, source, decoded, budget());
+    const message = withKey(decoded, dedupKey, expression);
+    const stimulus = {
+      ...byId.stimulus,
+      startEventId,
+      trigger: 0,
+      message,
+      variables: {},
+      replyTo: { channel, dedupKey },
+    };
+    return {
+      target: countedOn(route.channel, { ...byId, stimulus }),
+      modelKey: dedupKey === null ? null : { ...address, dedupKey },
+    };
+  }
+}
+
+/** A form gives null for an empty field, where a channel's schema expects an optional property to be absent. */
+function withoutEmpty(value: Value): Value {
+  if (Array.isArray(value)) return (value as readonly Value[]).map(withoutEmpty);
+  if (!isContext(value)) return value;
+  const filled = Object.entries(value).filter(([, inner]) => inner !== null);
+  return Object.fromEntries(filled.map(([name, inner]) => [name, withoutEmpty(inner)]));
+}
+
+function conflict(): EngineError {
+  const message = 'A request with the same number or key was made before, so this one has started nothing.';
+  return new EngineError('SUTRA.PROCESS.REQUEST_CONFLICT', message);
+}

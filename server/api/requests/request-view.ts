@@ -1,0 +1,97 @@
+/**
+ * A request as its owner sees it. Apart from the entered values, every text comes from the model, so no title, key or error
+ * message can show them a variable.
+ */
+import { positionsIn } from '../../../base/operate/positions.ts';
+import { isFeelNumber } from '../../../definitions/data/values/number.ts';
+import type { Context, Value } from '../../../definitions/data/values/value.ts';
+import type { PackageModel } from '../../../definitions/model/package-model.ts';
+import { stepWordsOf } from '../../../definitions/package/diagram/step-words.ts';
+import { listedEndsOf } from '../../../definitions/package/ends.ts';
+import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
+import { readInstanceSecrets, type InstanceSecrets } from '../../../engine/intake/instance-secrets.ts';
+import { maskedFields } from '../../../engine/intake/requests/request-content.ts';
+import type { RequestContent, StartRequestRow } from '../../../engine/store/instances/start-requests.ts';
+import type { InstanceSummary } from '../../../engine/store/queries/instances.ts';
+import type { Services } from '../services.ts';
+import { formView } from './request-form.ts';
+
+export interface RequestView {
+  readonly listed: object;
+  readonly entered: Context;
+  readonly form: object | null;
+}
+
+/** A list has this many short values of each request, which are enough to tell requests apart. */
+const SUMMARY_VALUES = 4;
+const MAX_SUMMARY_LENGTH = 80;
+
+/** Returns null if the instance has just been deleted. */
+export async function readRequestView(
+  services: Services,
+  { id, createdAt, content }: StartRequestRow,
+  instance: InstanceSummary,
+): Promise<RequestView | null> {
+  const { tenant, module, processId, status, endedAt } = instance;
+  const model = await services.deployments.model(instance.deploymentId);
+  const first = await services.deployments.model(content.deploymentId);
+  const found = await readInstanceSecrets(services, instance.id, null);
+  if (found === null) return null;
+  const entered = shownFields(content, found);
+  const listed = {
+    id,
+    instanceId: instance.id,
+    tenant,
+    module,
+    processId,
+    name: model?.processes.get(processId)?.name ?? processId,
+    summary: Object.values(entered).filter(isShort).slice(0, SUMMARY_VALUES),
+    status,
+    steps: endedAt === null ? stepLabels(found) : [],
+    ends: endNames(model, instance),
+    createdAt,
+    endedAt,
+  };
+  return { listed, entered, form: formView(first?.forms.get(content.formId ?? '') ?? null) };
+}
+
+function isShort(value: Value): boolean {
+  return (
+    isFeelNumber(value) || (typeof value === 'string' && value !== '' && value.length <= MAX_SUMMARY_LENGTH)
+  );
+}
+
+/** A step or a migration may have made a value sensitive since it was entered. Without a model, any field may be. */
+function shownFields(content: RequestContent, { models, values, formerNames }: InstanceSecrets): Context {
+  const names = models.flatMap((model) =>
+    model === null ? Object.keys(content.entered) : declaredSensitiveNames(model.processes.values()),
+  );
+  return maskedFields(content, values, new Set([...names, ...formerNames]));
+}
+
+/** Labels the innermost steps at which the instance waits, also those of called processes. Work comes before events. */
+function stepLabels({ snapshot, models }: InstanceSecrets): readonly string[] {
+  const scopes = [snapshot, ...(snapshot.parts ?? [])].flatMap((each) => each.scopes);
+  const tokens = [snapshot, ...(snapshot.parts ?? [])].flatMap((each) => each.tokens);
+  const outerIds = new Set(scopes.map(({ ownerTokenId }) => ownerTokenId));
+  const positionOf = positionsIn({ ...snapshot, scopes });
+  const steps = tokens.filter(({ id }) => !outerIds.has(id)).flatMap((token) => positionOf(token).slice(-1));
+  const work = new Set<string>();
+  const waits = new Set<string>();
+  for (const { deploymentId, processId, elementId } of steps) {
+    const model = models.find((each) => each?.deploymentId === deploymentId);
+    const process = model?.processes.get(processId);
+    const node = process?.nodes.get(elementId);
+    if (!model || process === undefined || node === undefined) continue;
+    const { label, isStep } = stepWordsOf(process, model.files, node);
+    if (isStep) (node.kind === 'intermediateCatchEvent' ? waits : work).add(label);
+  }
+  return [...work, ...waits];
+}
+
+function endNames(model: PackageModel | null, { processId, ends }: InstanceSummary): readonly string[] {
+  const process = model?.processes.get(processId);
+  if (model === null || process === undefined || ends === null) return [];
+  const reached = listedEndsOf(model, process).filter(({ listedId }) => ends.includes(listedId));
+  return [...new Set(reached.flatMap(({ names }) => names.slice(0, 1)))];
+}

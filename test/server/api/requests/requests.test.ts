@@ -1,0 +1,257 @@
+/** People start processes with a form, and follow their own requests. */
+import assert from 'node:assert/strict';
+import { after, before, describe, test } from 'node:test';
+import { testDatabases } from '../../../support/database.ts';
+import { keysEnv } from '../../../support/encryption.ts';
+import { eventually } from '../../../support/eventually.ts';
+import { principalWith, startSecured } from '../../../support/principals.ts';
+import { act, idsOf, list, outcomeOf } from '../user-tasks/fixture.ts';
+
+const REQUESTS = '/sutra/requests';
+const CONFLICT = 'SUTRA.PROCESS.REQUEST_CONFLICT';
+const string = { type: 'string' };
+const ASKING = 'form: leave, candidate-groups: staff, started-by: requester';
+const APPROVE = `{ user-task: Approve, candidate-groups: staff, excluded-users: =requester, title: '="For " + internal' }`;
+const filesOf = (tenant, version = 1, more = {}) => ({
+  'package.yaml': `edition: 6\nlabels: { tenant: ${tenant}, module: hr, version: '${version}' }`,
+  'forms/leave.json': JSON.stringify({
+    required: ['id'],
+    properties: { id: string, note: string, pin: string, code: string, requester: string },
+  }),
+  'schemas/leave/default.json': JSON.stringify({
+    type: 'object',
+    properties: { id: string, note: { ...string, maxLength: 20 } },
+  }),
+  'channels.yaml': `channels:
+  - { name: leaves, transport: http, bind: POST /${tenant}/leaves, codec: 'urn:leave', ack-mode: on-persist }
+  - { name: rooms, transport: http, bind: POST /${tenant}/rooms, max-concurrent-instances: 2 }`,
+  'flows/leave.yaml': `name: Leave
+variables: { pin: { sensitive: true }, code: { transient: true } }
+steps:
+  - start: { ${ASKING} }
+  - set: { note: ="changed later", internal: ="for clerks only" }
+  - { user-task: Check, candidate-groups: staff }
+  - ${APPROVE}
+  - end: granted`,
+  'flows/mailed.yaml': `steps:
+  - { start: leaves, merge: true, dedup-key: =payload.id, ${ASKING} }
+  - user-task: Check`,
+  'flows/room.yaml': `steps:
+  - { start: rooms, variable: room, alias: { room: { expression: =room.id, unique: true, on-conflict: correlate } }, ${ASKING} }
+  - { wait: rooms, alias: { room: =payload.id } }`,
+  'flows/caller.yaml': 'steps: [{ flow: leave, input: { requester: ="bob" } }]',
+  'flows/plain.yaml': 'steps: [{ user-task: Check }]',
+  ...more,
+});
+
+const ask = (person, processId, variables, key?, user?) =>
+  person.post(REQUESTS, { processId, variables, user }, key && { 'idempotency-key': key });
+async function made(...request) {
+  const { status, body } = await ask(...request);
+  assert.equal(status, 201, JSON.stringify(body));
+  return body.instanceId;
+}
+const read = async (person, id) => (await person.get(`${REQUESTS}/${id}`)).body;
+const mine = async (person, query = '') => idsOf((await person.get(`${REQUESTS}?${query}`)).body.requests);
+const staff = (admin, name, tenant = 'acme') =>
+  principalWith(admin, [{ role: 'user', tenant }], { name, groups: ['staff'] });
+
+for (const target of testDatabases()) {
+  describe(`requests on ${target.name}`, () => {
+    let database, admin, ann, bob;
+    const instance = async (id) => (await admin.get(`/sutra/instances/${id}`)).body;
+    const taskOf = async (id) => (await list(admin, `instanceId=${id}`))[0];
+    const complete = async (person, id, variables = {}) =>
+      outcomeOf(act(person, await taskOf(id), 'complete', { variables }));
+    const start = async (processId, variables) =>
+      (await admin.post(`/sutra/processes/${processId}/start?tenant=acme`, { variables })).body.instanceId;
+    const set = (id, variables) => outcomeOf(admin.post(`/sutra/instances/${id}/variables`, { variables }));
+    const rowsOf = (id) => database.knex('start_request').where({ id });
+    before(async () => {
+      database = await target.open();
+      admin = await startSecured({ database });
+      await admin.deploy(filesOf('acme'));
+      await admin.deploy(filesOf('other'));
+      [ann, bob] = [await staff(admin, 'ann'), await staff(admin, 'bob')];
+    });
+    after(async () => {
+      await admin.stop();
+      await database.close();
+    });
+
+    test("a person may use only their groups' starts in their tenant, and only the form's fields", async () => {
+      const forms = async (person) =>
+        (await person.get('/sutra/request-forms')).body.requestForms.map(
+          (each) => `${each.tenant}/${each.processId}`,
+        );
+      assert.deepEqual(await forms(ann), ['acme/leave', 'acme/mailed', 'acme/room']);
+      const outsider = await principalWith(admin, [{ role: 'user' }]);
+      assert.deepEqual(await forms(outsider), []);
+      assert.equal(await outcomeOf(ask(outsider, 'leave', { id: 'a' })), 'SUTRA.PROCESS.NOT_FOUND');
+      assert.equal(await outcomeOf(ask(ann, 'plain', {})), 'SUTRA.PROCESS.NOT_FOUND');
+      assert.equal(await outcomeOf(ask(admin, 'leave', { id: 'a' })), 'SUTRA.PROCESS.AMBIGUOUS');
+      for (const variables of [{}, { id: 'a', approved: true }])
+        assert.equal(await outcomeOf(ask(ann, 'leave', variables)), 'SUTRA.USER_TASK.FORM_INVALID');
+    });
+
+    test('a request shows what was entered, its step and its end, and only to its owner', async () => {
+      const id = await made(ann, 'leave', { id: 'a', note: 'as typed', pin: 'secret-pin', code: 'one-time' });
+      await complete(bob, id);
+      const request = await read(ann, id);
+      assert.deepEqual([request.summary, request.steps], [['a', 'as typed'], ['Approve']]);
+      assert.deepEqual(request.entered.pin, { withheld: 'pin' });
+      assert.doesNotMatch(
+        JSON.stringify([request, await rowsOf(id)]),
+        /secret-pin|one-time|clerks only|changed later/,
+      );
+      for (const other of [bob, admin]) {
+        assert.equal((await read(other, id)).code, 'SUTRA.INSTANCE.NOT_FOUND');
+        assert.deepEqual(await mine(other), []);
+        assert.equal((await other.get(`${REQUESTS}?user=ann`)).status, 403);
+      }
+      await complete(bob, id);
+      assert.deepEqual((await read(ann, id)).ends, ['granted']);
+    });
+
+    test('neither a field, a completion nor an operator replaces the requester', async () => {
+      const id = await made(ann, 'leave', { id: 'b', requester: 'bob' });
+      await complete(ann, id, { requester: 'bob' });
+      assert.equal(await set(id, { requester: 'bob' }), 'SUTRA.CORE.ASSIGNMENT_TARGET_INVALID');
+      assert.equal(await complete(ann, id), 'SUTRA.USER_TASK.USER_EXCLUDED');
+      assert.equal(await complete(bob, id), 200);
+    });
+
+    test('any other start has no requester, so a task that excludes one waits for an operator', async () => {
+      const sent = await admin.post('/acme/leaves', { id: 'sent', requester: 'bob' });
+      const id = await start('leave', { requester: 'bob' });
+      for (const each of [sent.body.instanceId, id, await start('caller', {})]) {
+        const task = await admin.get(`/sutra/user-tasks/${(await taskOf(each)).id}`);
+        assert.equal(task.body.variables.requester, null);
+      }
+      await complete(bob, id);
+      assert.equal((await instance(id)).failure.code, 'SUTRA.USER_TASK.SETTING_INVALID');
+      assert.equal(await set(id, { requester: 'ann' }), 200);
+      assert.equal((await instance(id)).variables.requester, 'ann');
+    });
+
+    test("a double click starts one instance, and one person's key never meets another's", async () => {
+      const answers = await Promise.all(
+        [ann, ann, bob].map((person) => ask(person, 'leave', { id: 'c' }, 'key')),
+      );
+      const [first, second, third] = answers.map(({ body }) => body.instanceId);
+      assert.deepEqual([first === second, first === third, answers[2].status], [true, false, 201]);
+      assert.equal(await outcomeOf(ask(ann, 'leave', { id: 'changed' }, 'key')), CONFLICT);
+    });
+
+    test("a channel's codec, dedup key, aliases and limit apply, and a conflict names no instance", async () => {
+      assert.match(
+        await outcomeOf(ask(ann, 'mailed', { id: 'd', note: 'x'.repeat(21) })),
+        /CODEC|VALIDATION/,
+      );
+      const id = await made(ann, 'mailed', { id: 'd', note: '' });
+      assert.deepEqual((await ask(ann, 'mailed', { id: 'd', note: '' })).body, {
+        instanceId: id,
+        duplicate: true,
+      });
+      assert.equal((await admin.post('/acme/leaves', { id: 'd' })).body.instanceId, id);
+      await made(ann, 'room', { id: 'd' });
+      for (const processId of ['mailed', 'room']) {
+        const { body } = await ask(bob, processId, { id: 'd', note: '' });
+        assert.deepEqual([body.code, JSON.stringify(body).includes('instanceId')], [CONFLICT, false]);
+      }
+      await made(ann, 'room', { id: 'e' });
+      assert.match(await outcomeOf(ask(ann, 'room', { id: 'f' })), /CAPACITY|FULL/);
+    });
+
+    test('a portal asks and lists for the person whom it names, page by page', async () => {
+      const portalOf = (tenant, role = 'operator') =>
+        principalWith(admin, [{ role, tenant }], { actsForUsers: true });
+      const portal = await portalOf('acme');
+      assert.equal(await outcomeOf(ask(portal, 'leave', { id: 'g' })), 'SUTRA.USER_TASK.USER_REQUIRED');
+      const ids = [];
+      for (const user of ['cy', 'cy', 'ann'])
+        ids.push(await made(portal, 'leave', { id: 'g' }, undefined, user));
+      assert.equal((await instance(ids[0])).variables.requester, 'cy');
+      const { requests, nextCursor } = (await portal.get(`${REQUESTS}?user=cy&limit=1`)).body;
+      assert.deepEqual(
+        [...idsOf(requests), ...(await mine(portal, `user=cy&cursor=${nextCursor}`))],
+        [ids[1], ids[0]],
+      );
+      assert.equal((await mine(ann))[0], ids[2]);
+      const foreign = await portalOf('other');
+      assert.deepEqual(await mine(foreign, 'user=cy&tenant=acme'), []);
+      assert.equal((await foreign.get(`${REQUESTS}/${ids[0]}?user=cy`)).status, 404);
+    });
+
+    test('a request follows the copy of a rerun, and is erased with it', async () => {
+      const id = await made(ann, 'leave', { id: 'h' });
+      await admin.post(`/sutra/instances/${id}/cancel`, {});
+      const { rerunAs } = (await admin.post(`/admin/instances/${id}/rerun`, {})).body;
+      const { instanceId, status } = await read(ann, id);
+      assert.deepEqual(
+        [instanceId, status, (await instance(rerunAs)).variables.requester],
+        [rerunAs, 'running', 'ann'],
+      );
+      await admin.post(`/sutra/instances/${rerunAs}/cancel`, {});
+      assert.equal(await outcomeOf(admin.post(`/admin/instances/${id}/erase`, {})), 200);
+      assert.deepEqual(await rowsOf(id), []);
+    });
+
+    test('a migration keeps a request, hides what becomes sensitive, and makes nobody a requester', async () => {
+      const [id, plainId] = [
+        await made(ann, 'leave', { id: 'i', note: 'private' }),
+        await start('plain', { requester: 'bob' }),
+      ];
+      await admin.deploy(
+        filesOf('acme', 2, {
+          'flows/leave.yaml': filesOf('acme')['flows/leave.yaml'].replace(
+            '{ pin',
+            '{ note: { sensitive: true }, pin',
+          ),
+          'flows/plain.yaml': `steps: [{ start: { ${ASKING} } }, { user-task: Check }]`,
+        }),
+      );
+      const { deploymentId } = await instance(await start('plain', {}));
+      const migrate = (each) => admin.post(`/admin/instances/${each}/migrate`, { deploymentId });
+      assert.equal(await outcomeOf(migrate(id)), 200);
+      assert.deepEqual((await read(ann, id)).entered, { id: 'i', note: { withheld: 'note' } });
+      assert.match(JSON.stringify((await migrate(plainId)).body), /started-by has not set it/);
+    });
+
+    test("a removed tenant's requests go, and the others stay", async () => {
+      const id = await made(await staff(admin, 'dee', 'other'), 'leave', { id: 'j' });
+      const kept = await mine(ann);
+      await admin.post('/admin/tenants/other/remove', { confirm: 'other' });
+      await eventually(
+        async () => (await rowsOf(id)).length === 0,
+        () => 'the request is kept',
+      );
+      assert.deepEqual(await mine(ann), kept);
+    });
+  });
+
+  for (const retention of ['PT0S', 'PT0.1S']) {
+    test(`a request is encrypted, and goes after a retention of ${retention} on ${target.name}`, async (context) => {
+      const database = await target.open();
+      const env = {
+        ...keysEnv('k1'),
+        SUTRA_INSTANCE_RETENTION: retention,
+        SUTRA_INSTANCE_RETENTION_SWEEP_INTERVAL: 'PT0.1S',
+      };
+      const admin = await startSecured({ database, env });
+      context.after(() => admin.stop().then(() => database.close()));
+      await admin.deploy(filesOf('acme'));
+      const [gone, kept] = [
+        await made(admin, 'leave', { id: 'a' }),
+        await made(admin, 'leave', { id: 'in clear' }),
+      ];
+      await admin.post(`/sutra/instances/${gone}/cancel`, {});
+      await eventually(
+        async () => (await database.knex('start_request')).length === 1,
+        () => 'the request is kept',
+      );
+      assert.doesNotMatch(JSON.stringify(await database.knex('start_request')), /in clear/);
+      assert.deepEqual((await read(admin, kept)).entered, { id: 'in clear' });
+    });
+  }
+}
