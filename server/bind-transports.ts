@@ -68,6 +68,7 @@ function endpointsOf(
         codec: channel.codec,
         keyHeader: channel.keyHeader,
         unresolved: channel.unresolved,
+        ...(channel.variables && { variables: channel.variables }),
         timeoutMs: channel.timeoutMs ?? serviceTimeoutOf(deployment.model, channel, services),
         service: channel.service,
         maxConcurrentRequests: channel.maxConcurrentRequests,

@@ -6,9 +6,11 @@
  * - An error may quote the beginning of a failed response, without the request's secrets. It never quotes the request.
  * - The destination and the secret are checked for each request, because the settings may have changed since the deployment.
  */
+import { addressDigestOf } from '../../base/http/address.ts';
 import {
   channelGatesOf,
   channelLimitsOf,
+  type Address,
   type ChannelEndpoint,
   type ChannelGates,
   type Delivery,
@@ -65,6 +67,16 @@ export class HttpSink implements NetworkSink {
 
   timeoutMsOf({ deploymentId, channel }: Pick<Delivery, 'deploymentId' | 'channel'>): number | undefined {
     return this.#services.get(destinationKey(deploymentId, channel))?.endpoint.timeoutMs;
+  }
+
+  addressOf({ deploymentId, channel, headers }: Delivery): Address | undefined {
+    const service = this.#services.get(destinationKey(deploymentId, channel));
+    if (service === undefined || service.endpoint.unresolved !== undefined) return undefined;
+    const { ':url': target, ':base': base } = headers;
+    const keepsUrl = target !== undefined && targetOf(service, target, base).href === new URL(target).href;
+    const bind = keepsUrl ? base : service.url.href;
+    if (bind === undefined) return undefined;
+    return { digest: addressDigestOf(bind), isVariable: service.endpoint.variables !== undefined };
   }
 
   async deliver(delivery: Delivery, signal: AbortSignal, onReceived?: OnReceived): Promise<DeliveryResult> {

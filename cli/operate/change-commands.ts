@@ -80,8 +80,10 @@ const requeueDelivery: ChangeCommand = {
   found: {
     route: deliveryList,
     state: ({ failing }) => [{ state: failing === true ? 'open' : 'poisoned' }],
-    isMeant: ({ state, effect, isKeyExpired }, { includeOnce }) =>
-      isKeyExpired !== true && (effect !== 'once' || state === 'open' || includeOnce === true),
+    // With --include-once, a retry would also allow a changed address.
+    isMeant: ({ state, effect, isKeyExpired, isAddressChanged }, { includeOnce }) =>
+      isKeyExpired !== true &&
+      (includeOnce === true ? isAddressChanged !== true : effect !== 'once' || state === 'open'),
     filters: filtersOf(lists.deliveries, 'state'),
     columns: deliveryColumns,
   },

@@ -98,6 +98,8 @@ export interface DeliveryTerms {
   readonly keyLifetimeMs?: number;
   /** An attempt that fails as the probe of an open circuit does not count. */
   readonly hasFreeProbes?: true;
+  /** The digest of the `bind` that the latest attempt went to. Null: a person has allowed another. Release 0.7.0 stored none. */
+  readonly address?: string | null;
 }
 
 export interface DeliveryRetry {
@@ -187,6 +189,13 @@ function byChannelKey<Value>(
 /** A sink reports each piece of a response that it keeps, and waits before it reads on. This bounds the memory of all responses. */
 export type OnReceived = (bytes: number) => Promise<void>;
 
+/** Where this replica would send a delivery. */
+export interface Address {
+  readonly digest: string;
+  /** The channel reads environment variables, so an earlier attempt may have gone elsewhere. */
+  readonly isVariable: boolean;
+}
+
 export interface NetworkSink {
   readonly kind: 'network';
   /** The receiver keeps the order of its messages, so a send waits for the earlier ones with its key. */
@@ -196,6 +205,8 @@ export interface NetworkSink {
   /** Returns the limits that channels set on their requests in flight, by `channelKey`. */
   channelLimits?(): ReadonlyMap<string, number> | undefined;
   channelGates?(): ChannelGates | undefined;
+  /** Returns undefined if the delivery's address cannot change, or if this replica does not know it. */
+  addressOf?(delivery: Delivery): Address | undefined;
   /** Returns the channel's timeout for one attempt, or undefined if it sets none. */
   timeoutMsOf?(delivery: Pick<Delivery, 'deploymentId' | 'channel'>): number | undefined;
 }
@@ -270,6 +281,8 @@ export interface ChannelEndpoint {
   readonly tls?: BrokerAddress['tls'] | undefined;
   /** The reason why this replica cannot resolve the channel's addresses. If it is set, the channel must not be used. */
   readonly unresolved?: string | undefined;
+  /** The channel reads these environment variables. */
+  readonly variables?: readonly string[] | undefined;
   /** The service that an HTTP channel names. Its requests pass the `gate` even while that has no limit. */
   readonly service?: string | undefined;
   readonly gate?: ServiceGate;

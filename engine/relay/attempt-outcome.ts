@@ -4,14 +4,14 @@
  * A1 A failed attempt is repeated with backoff and jitter, until the call's `retry` or the operator's ceiling allows no more.
  * A2 An attempt that this replica could not make counts towards no limit, and neither does a free probe of a circuit.
  * A3 With `effect: once`, an attempt in doubt is the last one.
- * A4 A request in doubt is not sent after the lifetime of its key.
+ * A4 A request in doubt is not sent after the lifetime of its key. If it heeds doubt, it is not sent to another address either.
  * A5 If a delivery heeds doubt, a refusal in doubt goes to a person, because a handler would take it for work not done.
  */
 import { backoffDelayMs } from '../../base/backoff.ts';
 import { formatDuration } from '../../base/iso8601.ts';
 import type { Settings } from '../../config/settings.ts';
 import { backoffMs } from '../../definitions/model/backoff.ts';
-import type { Delivery, DeliveryFailure, DeliveryResult } from '../ports/transport.ts';
+import type { Address, Delivery, DeliveryFailure, DeliveryResult } from '../ports/transport.ts';
 
 /**
  * - `completed`: the service has taken the request.
@@ -62,14 +62,24 @@ export interface GivingUp {
 export const OUTCOME_UNKNOWN = 'SUTRA.OUTBOX.OUTCOME_UNKNOWN';
 const LOST = 'its outcome was lost, as when a replica is killed';
 const UNJUDGED = 'an earlier attempt has failed in doubt, or its replica was lost';
+const REDIRECTED =
+  "an attempt may have had its effect, and the channel's bind may no longer lead to the service that knows its key, so a retry may do the work again";
+
+/** Tells whether an attempt in doubt may have gone to another address than the next one would. */
+export function isRedirected({ terms, doubtMs = null }: Delivery, address: Address | undefined): boolean {
+  if (doubtMs === null || address === undefined || terms?.address === null) return false;
+  return terms?.address === undefined ? address.isVariable : terms.address !== address.digest;
+}
 
 /** Returns the result of a claim that must send no request, or null if it may send one. */
-export function withheldResultOf(delivery: Delivery): DeliveryFailure | null {
+export function withheldResultOf(delivery: Delivery, address?: Address): DeliveryFailure | null {
   const { attempt, retry, terms, doubtMs = null } = delivery;
   const withheld = { kind: 'retry', retryAfterMs: null, isWithheld: true } as const;
   if (attempt > (retry?.maxAttempts ?? Infinity)) return { ...withheld, error: LOST, mayHaveArrived: true };
   if (terms?.isOnce === true && doubtMs !== null)
     return { ...withheld, error: UNJUDGED, mayHaveArrived: true };
+  if (terms?.heedsDoubt === true && isRedirected(delivery, address))
+    return { kind: 'refused', isWithheld: true, code: 'SUTRA.OUTBOX.ADDRESS_CHANGED', error: REDIRECTED };
   if (doubtMs === null || doubtMs < (terms?.keyLifetimeMs ?? Infinity)) return null;
   const lifetime = formatDuration(terms?.keyLifetimeMs ?? 0);
   const error = `an attempt may have had its effect, and the key-lifetime of ${lifetime} has passed since, so a retry may do the work again`;

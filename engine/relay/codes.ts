@@ -34,4 +34,12 @@ export const relayCodes = {
     remedy:
       'Look the request up at the service. Run `sutra delivery resolve` with what you found, or `sutra delivery retry` if nothing happened.',
   },
+  'SUTRA.OUTBOX.ADDRESS_CHANGED': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning:
+      "An incident: a request over HTTP may have had its effect, and the channel's bind has changed since, as by an environment variable. The new address may not know the request's key, so nothing is sent. If release 0.7.0 made the attempt, its address is not known, and any channel with variables counts as changed.",
+    remedy:
+      'If the new address is the same service, run `sutra delivery retry <id>`. Otherwise look the request up at the old one, and run `sutra delivery resolve` with what you found, or retry it if nothing happened.',
+  },
 } as const satisfies CodeTable;

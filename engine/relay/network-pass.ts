@@ -25,6 +25,7 @@ import { within } from '../../base/within.ts';
 import { withPublicKey } from '../core/keys/public-key.ts';
 import {
   channelKey,
+  type Address,
   type ChannelGates,
   type Delivery,
   type DeliveryResult,
@@ -40,7 +41,8 @@ import {
   type ClaimedDelivery,
   type ClaimRoom,
 } from '../store/outbox/delivery.ts';
-import { withheldResultOf } from './attempt-outcome.ts';
+import { noteDeliveryAddress } from '../store/outbox/doubt.ts';
+import { isRedirected, withheldResultOf } from './attempt-outcome.ts';
 import type { DeliveryPass, DeliveryPassOptions } from './delivery-pass.ts';
 import { withoutReservedHeaders } from './delivery-pass.ts';
 import { GatedClaims } from './gated-claims.ts';
@@ -219,8 +221,13 @@ export class NetworkPass implements DeliveryPass {
     const { timeoutMs, visibilityMs } = this.#timesOf(delivery);
     // A claim at a gate has hidden its rows for long enough.
     const needsLonger = gate === undefined && visibilityMs > this.#limits.visibilityMs;
-    if (needsLonger && !(await this.#prolong(delivery, visibilityMs))) return;
-    const withheld = withheldResultOf(delivery);
+    const { runner } = this.#options;
+    if (needsLonger && !(await this.#prepare(delivery, prolongDelivery(runner, delivery, visibilityMs))))
+      return;
+    const address = this.#sink.addressOf?.(delivery);
+    const withheld = withheldResultOf(delivery, address);
+    const isNewAddress = withheld === null && address && address.digest !== delivery.terms?.address;
+    if (isNewAddress && !(await this.#prepare(delivery, this.#noteAddress(delivery, address)))) return;
     const result = withheld ?? (await this.#send(delivery, timeoutMs, place));
     if (withheld === null && result.kind !== 'retry') this.#places.noteAnswer(place);
     if (gate !== undefined && withheld === null) await this.#gated.record(gate, delivery, result);
@@ -232,11 +239,19 @@ export class NetworkPass implements DeliveryPass {
     });
   }
 
-  /** Returns false if the delivery must not be sent now. If its row still exists, it becomes due again. */
-  async #prolong(delivery: Delivery, visibilityMs: number): Promise<boolean> {
-    const { runner, transport, log } = this.#options;
+  /** The address is stored before the request leaves, because this replica may die before it knows the outcome. */
+  async #noteAddress(delivery: Delivery, address: Address): Promise<boolean> {
+    const { runner, log } = this.#options;
+    const { id, attempt, channel } = delivery;
+    if (isRedirected(delivery, address)) log.warn('outbox.redirected-in-doubt', { deliveryId: id, channel });
+    return (await noteDeliveryAddress(runner, id, attempt, address.digest)) > 0;
+  }
+
+  /** Awaits a write that the request needs. Returns false if it must not be sent now. If its row still exists, it becomes due again. */
+  async #prepare(delivery: Delivery, write: Promise<boolean>): Promise<boolean> {
+    const { transport, log } = this.#options;
     try {
-      return await prolongDelivery(runner, delivery, visibilityMs);
+      return await write;
     } catch (error) {
       log.warn('outbox.attempt-skipped', { transport, deliveryId: delivery.id, obstacle: errorLabel(error) });
       return false;

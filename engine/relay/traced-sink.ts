@@ -8,6 +8,7 @@ export function tracedSink(sink: NetworkSink, transport: string, tracer: Tracer)
     kind: 'network',
     keepsOrder: sink.keepsOrder,
     timeoutMsOf: (delivery) => sink.timeoutMsOf?.(delivery),
+    addressOf: (delivery) => sink.addressOf?.(delivery),
     channelLimits: () => sink.channelLimits?.(),
     channelGates: () => sink.channelGates?.(),
     deliver: async (delivery, signal, onReceived) => {

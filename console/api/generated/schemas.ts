@@ -572,6 +572,7 @@ export type OpenDelivery = {
   effect: "once" | null;
   doubtSince: string | null;
   isKeyExpired: boolean;
+  isAddressChanged: boolean;
   createdAt: string;
 };
 

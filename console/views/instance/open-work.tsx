@@ -127,15 +127,16 @@ function DeliveryItem({ delivery, name }: { delivery: Delivery; name: string }) 
       {canRequeue && (
         <Action label="Retry delivery" title={`Send the delivery to ${delivery.channel} again`} run={requeue}>
           <p>It is sent at once, with the same idempotency key.</p>
-          {delivery.doubtSince !== null && (delivery.effect === 'once' || delivery.isKeyExpired) && (
-            <p>
-              <strong>
-                An earlier attempt may have had its effect, and the service may do the work again.
-              </strong>{' '}
-              Look the request up there first. If the work is done, run{' '}
-              <code>sutra delivery resolve {delivery.id}</code> instead.
-            </p>
-          )}
+          {delivery.doubtSince !== null &&
+            (delivery.effect === 'once' || delivery.isKeyExpired || delivery.isAddressChanged) && (
+              <p>
+                <strong>
+                  An earlier attempt may have had its effect, and the service may do the work again.
+                </strong>{' '}
+                Look the request up there first. If the work is done, run{' '}
+                <code>sutra delivery resolve {delivery.id}</code> instead.
+              </p>
+            )}
         </Action>
       )}
     </li>

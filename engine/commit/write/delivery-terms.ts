@@ -1,4 +1,5 @@
 /** Chooses the terms that a request over HTTP is stored with, and those that a migration adds. */
+import { addressDigestOf } from '../../../base/http/address.ts';
 import { hasBehaviour } from '../../../definitions/edition.ts';
 import {
   DEFAULT_KEY_LIFETIME_MS,
@@ -21,7 +22,8 @@ export function deliveryTermsOf(
 ): DeliveryTerms {
   const heedsDoubt =
     isGuarded === true || channel?.effect === 'once' || hasBehaviour(model, 'doubt-of-requests');
-  const terms = { ...probeTermsOf(model), ...(heedsDoubt && { heedsDoubt }) };
+  const address = channel && { address: addressDigestOf(channel.bind) };
+  const terms = { ...address, ...probeTermsOf(model), ...(heedsDoubt && { heedsDoubt }) };
   // Some services do work for a GET, which the author says with `effect: once`.
   if (channel?.effect === 'once') return { isOnce: true, ...terms };
   if (READING_METHODS.includes(headers[METHOD_HEADER] ?? '')) return { isReadOnly: true, ...terms };

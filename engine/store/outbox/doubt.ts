@@ -5,7 +5,7 @@
  * D2 Doubt outlasts later failures. It ends with the row, with a conclusive refusal, or with a person's retry under `effect: once`.
  * D3 A request that only reads is never in doubt.
  */
-import { returningNothing } from '../driver/returning.ts';
+import { returningCount, returningNothing } from '../driver/returning.ts';
 
 /** Builds SQL for the start of the first attempt of the outbox row that is in doubt, or null. */
 export const doubtSinceOf = (row: string): string => `COALESCE(${row}.doubt_since,
@@ -22,6 +22,13 @@ export const isOnce = (row: string): string => `${row}.policy @> '{"terms": {"is
 /** Builds the condition that the outbox row is in doubt, and that its service may have forgotten its key. */
 export const isKeyExpired = (row: string): string => `(extract(epoch FROM now() - ${row}.doubt_since) * 1000
     >= (${row}.policy -> 'terms' ->> 'keyLifetimeMs')::numeric) IS TRUE`;
+
+/** Builds the condition that the row `outbox` has an open incident with this code. Uses `incident_instance`. */
+export const hasIncident = (code: string): string => `EXISTS (
+    SELECT FROM (SELECT subject_id, code, resolved_at FROM incident WHERE instance_id = outbox.instance_id OFFSET 0) AS i
+    WHERE i.subject_id = outbox.id AND i.code = '${code}' AND i.resolved_at IS NULL)`;
+
+export const IS_ADDRESS_CHANGED = `(outbox.doubt_since IS NOT NULL AND ${hasIncident('SUTRA.OUTBOX.ADDRESS_CHANGED')})`;
 
 /** Builds the condition that another request of the outbox row could do its work twice, so that no bulk retry may send one. */
 export const needsDecision = (row: string): string =>
@@ -47,3 +54,17 @@ WHERE id = $1::uuid AND attempts = $2::integer`,
 
 /** Ends the doubt about the attempts before this one (D2). */
 export const clearDeliveryDoubt = returningNothing<[id: string, attempt: number]>(CLEAR_DELIVERY_DOUBT);
+
+/** Uses `outbox_pkey`. Release 0.7.0 stored no terms. */
+export const NOTE_DELIVERY_ADDRESS = {
+  name: 'note_delivery_address',
+  text: `
+UPDATE outbox
+SET policy = jsonb_set(policy, '{terms}', COALESCE(policy -> 'terms', '{}') || jsonb_build_object('address', $3::text))
+WHERE id = $1::uuid AND state <> 'poisoned' AND attempts = $2::integer
+RETURNING id`,
+};
+
+/** Returns 0 if the attempt no longer holds its claim. */
+export const noteDeliveryAddress =
+  returningCount<[id: string, attempt: number, digest: string]>(NOTE_DELIVERY_ADDRESS);

@@ -3,7 +3,7 @@
  * incident always has its row. An operator can also end the wait of a failing delivery for its next attempt.
  */
 import { returningFirst } from '../driver/returning.ts';
-import { doubtSinceOf, isOnce } from './doubt.ts';
+import { doubtSinceOf, hasIncident, IS_ADDRESS_CHANGED, isOnce } from './doubt.ts';
 
 /** The row that was requeued or discarded. */
 export interface RepairedDelivery {
@@ -30,15 +30,10 @@ WITH repaired AS (
 SELECT id, transport, channel, instance_id AS "instanceId"
 FROM repaired`;
 
-/** Uses `incident_instance`. */
-const hasIncident = (code: string): string => `EXISTS (
-    SELECT FROM (SELECT subject_id, code, resolved_at FROM incident WHERE instance_id = outbox.instance_id OFFSET 0) AS i
-    WHERE i.subject_id = outbox.id AND i.code = '${code}' AND i.resolved_at IS NULL)`;
-
 /**
  * Resets the attempt count, so that the delivery gets all its retries again. With `effect: once`, the retry says that nothing has
  * happened, unless the incident reports a plain failure, as one from before a migration may.
- * The lifetime of a key begins anew only if the incident has told the operator of its end.
+ * The lifetime of a key begins anew, and another address is allowed, only if the incident has told the operator of that risk.
  */
 export const REQUEUE_DELIVERY = {
   name: 'requeue_delivery',
@@ -46,6 +41,7 @@ export const REQUEUE_DELIVERY = {
     `UPDATE outbox
   SET state = 'open', visible_at = now(), attempts = 0, failed_attempt = NULL, judged_attempt = 0,
     retries = GREATEST(retries - free_attempts, 0), free_attempts = 0,
+    policy = CASE WHEN NOT $2::boolean AND ${IS_ADDRESS_CHANGED} THEN jsonb_set(policy, '{terms,address}', 'null') ELSE policy END,
     doubt_since = CASE
       WHEN $2::boolean THEN ${doubtSinceOf('outbox')}
       WHEN ${isOnce('outbox')}

@@ -5,7 +5,7 @@ import type { Sent } from '../../ports/transport.ts';
 import type { Database } from '../driver/database.ts';
 import { returningFirst } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
-import { isKeyExpired, isOnce, needsDecision } from '../outbox/doubt.ts';
+import { IS_ADDRESS_CHANGED, isKeyExpired, isOnce, needsDecision } from '../outbox/doubt.ts';
 import { either, stateIs, whereFiltered, type FilterOf } from './filters.ts';
 import { byIdText, readLargePage, runComposed, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
@@ -31,6 +31,7 @@ export interface DeliveryRow extends Sent {
   /** The start of the first attempt that has ended in doubt. */
   readonly doubtSince: Date | null;
   readonly isKeyExpired: boolean;
+  readonly isAddressChanged: boolean;
   readonly createdAt: Date;
 }
 
@@ -45,7 +46,7 @@ export const FAILING_SINCE = `CASE WHEN ${IS_FAILING} THEN ${FIRST_FAILURE} END 
 export const COUNTED_ATTEMPTS = 'GREATEST(attempts - free_attempts, 0) AS attempts';
 
 export const DOUBT_COLUMNS = `CASE WHEN ${isOnce('outbox')} THEN 'once' END AS effect, doubt_since AS "doubtSince",
-  ${isKeyExpired('outbox')} AS "isKeyExpired"`;
+  ${isKeyExpired('outbox')} AS "isKeyExpired", ${IS_ADDRESS_CHANGED} AS "isAddressChanged"`;
 
 const COLUMNS = `id, tenant, module, version, channel, transport, state, ${COUNTED_ATTEMPTS}, deadline,
   deployment_id AS "deploymentId", process_id AS "processId", instance_id AS "instanceId", element_id AS "elementId",

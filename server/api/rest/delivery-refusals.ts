@@ -38,3 +38,11 @@ export function expiryWarning(isSent: boolean): string {
     ? `${risk}, so the service may do the work again`
     : `${risk}, so it is not sent, and raises the incident SUTRA.OUTBOX.KEY_EXPIRED`;
 }
+
+/** Returns the warning for the retry of a delivery that a changed `bind` has stopped. */
+export function addressWarning(isAllowed: boolean): string {
+  const risk = 'the request may have had its effect at another address';
+  return isAllowed
+    ? `${risk}, so a service that does not know its key may do the work again`
+    : `${risk}, so it is sent only if the channel has that bind again`;
+}

@@ -4,7 +4,14 @@ import { readDeliveryState } from '../../../../engine/store/queries/deliveries.t
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import * as about from '../concerns.ts';
-import { deliveryCodes, expiryWarning, hasteRefusal, readHeld, refuse } from '../delivery-refusals.ts';
+import {
+  deliveryCodes,
+  addressWarning,
+  expiryWarning,
+  hasteRefusal,
+  readHeld,
+  refuse,
+} from '../delivery-refusals.ts';
 import { retryDelivery, retryRoute } from '../instance-retry.ts';
 import { packageBody, packageOf } from '../package-upload.ts';
 import { deploymentParams, uuidOf } from '../path-parameters.ts';
@@ -106,7 +113,7 @@ const deliveryRoutes: readonly RestRoute[] = [
     params: { id: uuidOf('a delivery id') },
     query: {
       keepDoubt: q.flag(
-        'A request in doubt with `effect: once` or an expired key is not sent, and raises its incident again. Use it for retries of many.',
+        'A request in doubt with `effect: once`, an expired key or a changed address is not sent, and raises its incident again. Use it for retries of many.',
       ),
     },
     answers: { 200: jsonDoc('On its way again.', 'RequeueDeliveryAnswer') },
@@ -119,13 +126,16 @@ const deliveryRoutes: readonly RestRoute[] = [
         (await retryDelivery(services, params.id, isOpen || query.keepDoubt === true)) ??
         (await refuse(services, params.id, true));
       const { heldBy, isKeyExpired = false } = (await readHeld(services, id)) ?? {};
-      const warned = before?.isKeyExpired === true && { warnings: [expiryWarning(!isKeyExpired)] };
+      const warnings = [
+        ...(before?.isKeyExpired === true ? [expiryWarning(!isKeyExpired)] : []),
+        ...(before?.isAddressChanged === true ? [addressWarning(query.keepDoubt !== true)] : []),
+      ];
       return jsonAnswer(200, {
         deliveryId: id,
         ...rest,
         status: 'OPEN',
         ...(heldBy && { heldBy }),
-        ...warned,
+        ...(warnings.length > 0 && { warnings }),
       });
     },
   }),

@@ -28,6 +28,10 @@ const doubt = {
     description: 'The start of the first attempt that may have had its effect.',
   },
   isKeyExpired: { ...flag, description: "The channel's key-lifetime has passed since then." },
+  isAddressChanged: {
+    ...flag,
+    description: "It has an incident because the channel's bind has changed since then.",
+  },
 };
 
 const repaired = { deliveryId: uuid, channel: text, transport: text, instanceId: uuid };

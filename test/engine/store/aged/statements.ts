@@ -85,7 +85,7 @@ export const USUAL = names(`
   adopt_channel_terms guard_deliveries
   move_instance_incidents move_schedule next_key_opening next_lock_expiry next_outbox_due next_schedule_due
   next_timer_due next_timer_from_position next_visible_at note_progress outbox_rows_exist park_tasks
-  peek_sent prefer_workers probe_database prolong_delivery purge_audit_links
+  peek_sent prefer_workers probe_database prolong_delivery note_delivery_address purge_audit_links
   raise_call_incidents read_all_parts read_buffer_heads read_buffer_queues read_buffer_room read_buffered_message
   read_business_keys read_call_incidents read_called_instances read_calls read_data_record read_dead_letter
   read_delivery_state read_deployment_load read_due_schedule read_schedules_after read_external_task read_first_incidents read_gates
