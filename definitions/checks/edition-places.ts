@@ -233,6 +233,7 @@ export const editionPlaces: Readonly<Record<LaterBehaviour, EditionPlaces | null
   'newer-findings-count': null,
   'newest-findings-count': null,
   'computed-values-hidden': null,
+  'unrecognised-secrets': null,
   // These refuse a message or a command, and name the cause.
   'exact-schema-numbers': null,
   'xsd-exact-numbers': null,

@@ -297,6 +297,7 @@ const editionRules = {
   checksMigratedVariables: 'migrations-check-variables',
   countsNewestWarnings: 'newest-findings-count',
   doubtsUnansweredAttempts: 'unanswered-attempts',
+  hidesUnrecognisedSecrets: 'unrecognised-secrets',
   keepsDeadlinesOfFailures: 'deadlines-outlive-failures',
   keepsKeysInDoubt: 'doubt-of-requests',
   limitsEveryList: 'every-list-limited',

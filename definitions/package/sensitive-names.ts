@@ -14,6 +14,7 @@ import { getOrAdd } from '../../base/get-or-add.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { warning } from '../checks/lint/lint-check.ts';
 import { hasBehaviour } from '../edition.ts';
+import type { CompiledExpression } from '../feel.ts';
 import { argumentValues, type Expression } from '../feel/ast.ts';
 import { REDACTED_VALUES } from '../model/messaging.ts';
 import {
@@ -116,15 +117,16 @@ export function* checkShownSettings(processes: Processes): Generator<Finding> {
         const isMasked = setting === 'title' || setting === 'description';
         const label = isMasked ? setting : SHOWN_SETTINGS[setting];
         if (label === undefined || typeof value === 'string') continue;
-        const shown = isMasked ? computedPartsOf(value.tree).map((tree) => ({ ...value, tree })) : [value];
-        const source = sensitive.find(
-          (name) => shown.some((part) => mentionsOf(part).has(name)) && !open.includes(name),
-        );
+        const shown = isMasked ? namesChangedIn(value) : [...mentionsOf(value)];
+        const source = sensitive.find((name) => shown.includes(name) && !open.includes(name));
         if (source === undefined) continue;
+        const outcome =
+          isMasked && process.rules.hidesUnrecognisedSecrets
+            ? 'so it is withheld'
+            : 'and everybody who sees the task is shown the result';
         const message =
-          `${quoteText(node.id)} computes its ${label} from the sensitive ${quoteText(source)}, and everybody who ` +
-          'sees the task is shown the result; use another value, or if the result may be seen, put it into a ' +
-          'variable with sensitive: false and use that';
+          `${quoteText(node.id)} computes its ${label} from the sensitive ${quoteText(source)}, ${outcome}; ` +
+          'use another value, or if the result may be seen, put it into a variable with sensitive: false and use that';
         const finding = asAdvice(warning('SUTRA.LINT.SENSITIVE_VALUE_SHOWN', node.place, message));
         yield isMasked ? { ...finding, countsFrom: 6 } : finding;
       }
@@ -132,7 +134,11 @@ export function* checkShownSettings(processes: Processes): Generator<Finding> {
   }
 }
 
-/** A text is masked where it quotes a hidden value whole. This lists its other parts, such as `substring(card, 7)`. */
+/** A text is masked where it quotes a hidden value whole. This lists the names in its other parts, such as `substring(card, 7)`. */
+export function namesChangedIn(text: CompiledExpression): readonly string[] {
+  return computedPartsOf(text.tree).flatMap((tree) => [...mentionsOf({ ...text, tree })]);
+}
+
 function computedPartsOf(tree: Expression): readonly Expression[] {
   if (tree.kind === 'arithmetic' && tree.operator === '+')
     return [tree.left, tree.right].flatMap(computedPartsOf);

@@ -7,6 +7,7 @@ import { readSources, visitNodes } from './source-files.ts';
 
 const CHECKED = /^(?:base|config|definitions|engine|channels|server|cli)\//;
 const TABLE = 'definitions/edition.ts';
+const RELEASED_ROWS = 'definitions/released-behaviours.ts';
 const COMPARISON = /^(?:[!=]==?|[<>]=?)$/;
 const EDITION = /^[\w.?#]*edition$/i;
 
@@ -35,7 +36,9 @@ test('no code outside the table compares editions; it asks hasBehaviour', () => 
 });
 
 test('every behaviour of the table is asked for', () => {
-  const texts = [...sources].flatMap(([path, text]) => (CHECKED.test(path) && path !== TABLE ? [text] : []));
+  const texts = [...sources].flatMap(([path, text]) =>
+    CHECKED.test(path) && path !== TABLE && path !== RELEASED_ROWS ? [text] : [],
+  );
   const isAsked = (name: string) => texts.some((text) => text.includes(`'${name}'`));
   assert.deepEqual(
     Object.keys(behaviours).filter((name) => !isAsked(name)),

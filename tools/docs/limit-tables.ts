@@ -178,7 +178,7 @@ export const LIMITS: Rows = [
   [
     'Characters of the former sensitive values that variables still quote',
     count(MAX_QUOTED_CHARACTERS),
-    'Further ones show in those variables.',
+    "Readers see none of the instance's texts. Before edition 6, further values show in those variables.",
   ],
   [
     'Memory for a history page; its text counts twice (_heap_)',

@@ -94,7 +94,8 @@ function strictKey(value: Value): AliasText {
 }
 
 function registeredLast(step: Step, name: string): AliasValue | undefined {
-  return step.aliases.findLast((alias) => alias.name === name);
+  const last = step.aliases.findLast((alias) => alias.name === name);
+  return last && { name, value: last.value };
 }
 
 /**

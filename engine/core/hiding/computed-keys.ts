@@ -9,36 +9,58 @@ import {
 import type { AliasValue, NamedValue } from '../state/snapshot.ts';
 import { SensitiveValues } from './sensitive-values.ts';
 
-const sources = new WeakMap<ProcessDefinition, ReadonlyMap<string, readonly string[]>>();
+/** A variable or field that a key is made from. */
+interface Source {
+  readonly name: string;
+  readonly isCopied: boolean;
+}
 
-/** Lists the values among the aliases that the process computes from one of the hidden names. */
+/** The hidden names of each process that runs in an instance. */
+export type NamesByProcess = ReadonlyMap<ProcessDefinition, ReadonlySet<string>>;
+
+const sources = new WeakMap<ProcessDefinition, ReadonlyMap<string, readonly Source[]>>();
+
+/** Lists the values of the keys that are computed from a secret. A plain copy is left out, because views recognise its value. */
 export function computedKeysOf(
   aliases: readonly AliasValue[],
-  process: ProcessDefinition,
-  hiddenNames: ReadonlySet<string>,
+  hidden: NamesByProcess,
 ): readonly NamedValue[] {
-  if (hiddenNames.size === 0 || !hidesComputedValues(process)) return [];
-  const byKey = getOrAdd(sources, process, () => sourcesOf(process));
-  if (byKey.size === 0) return [];
   const values = new SensitiveValues();
   for (const { name, value } of aliases) {
-    const secret = byKey.get(name)?.find((each) => hiddenNames.has(each));
-    if (secret !== undefined) values.collect(value, hiddenNames, secret);
+    const secret = secretSourcesOf(name, hidden).find(({ isCopied }) => !isCopied);
+    if (secret !== undefined) values.collect(value, new Set(), secret.name);
   }
   return values.collected();
 }
 
-/** Maps each key to the variables and fields that it is computed from. A plain copy is left out, because views recognise its value. */
-function sourcesOf({ nodes }: ProcessDefinition): ReadonlyMap<string, readonly string[]> {
-  const byKey = new Map<string, string[]>();
+/** Marks the keys that are made from a secret. A search for values misses the short ones, and those beyond its limit. */
+export function withSecretMarks(
+  aliases: readonly AliasValue[],
+  hidden: NamesByProcess,
+): readonly AliasValue[] {
+  return aliases.map((alias) =>
+    alias.isSecret || secretSourcesOf(alias.name, hidden).length === 0 ? alias : { ...alias, isSecret: true },
+  );
+}
+
+function secretSourcesOf(key: string, hidden: NamesByProcess): readonly Source[] {
+  return [...hidden].flatMap(([process, names]) => {
+    if (names.size === 0 || !hidesComputedValues(process)) return [];
+    const byKey = getOrAdd(sources, process, () => sourcesOf(process));
+    return byKey.get(key)?.filter(({ name }) => names.has(name)) ?? [];
+  });
+}
+
+function sourcesOf({ nodes }: ProcessDefinition): ReadonlyMap<string, readonly Source[]> {
+  const byKey = new Map<string, Source[]>();
   for (const node of nodes.values()) {
     const own = { aliases: 'aliases' in node ? node.aliases : [], source: null };
     for (const { aliases, source } of [own, ...messageTriggersOf(node)])
-      for (const { name, expression } of aliases) {
-        if (isSelection(expression.tree)) continue;
+      for (const { name: key, expression } of aliases) {
+        const isCopied = isSelection(expression.tree);
         const names = [...mentionsOf(expression)];
         if (source !== null && names.includes('payload')) names.push(source.variable);
-        getOrAdd(byKey, name, () => []).push(...names);
+        getOrAdd(byKey, key, () => []).push(...names.map((name) => ({ name, isCopied })));
       }
   }
   return byKey;

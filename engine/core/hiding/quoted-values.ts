@@ -6,11 +6,14 @@
 import { LargeValueMemo } from '../../../definitions/data/values/large-value-memo.ts';
 import { isContext, type Value } from '../../../definitions/data/values/value.ts';
 import type { CompensationRecord, NamedValue, Part, Snapshot, Wait } from '../state/snapshot.ts';
-import { searchableText, SensitiveValues } from './sensitive-values.ts';
+import { searchableText, SensitiveValues, UNLISTED } from './sensitive-values.ts';
 import { ValueTable } from './value-table.ts';
 
 /** The listed values have at most this many characters together, because every turn parses them. */
 export const MAX_QUOTED_CHARACTERS = 256 * 1024;
+
+/** A document that does not fit is recognised by so many characters at its start. */
+const PREFIX_CHARACTERS = 4_096;
 
 export interface Candidates {
   /** The turn has removed or overwritten the variables of these values. */
@@ -27,6 +30,7 @@ export function quotedValuesOf(
   snapshot: Snapshot,
   { quotedValues: earlier = [], nextSequence }: Snapshot,
   { dropped, droppedShared, inParts, rootNames }: Candidates,
+  marksOverflow: boolean,
 ): readonly NamedValue[] {
   const { parts = [], aliases, agenda = [] } = snapshot;
   const search = (wanted: readonly NamedValue[], data: () => unknown): readonly NamedValue[] => {
@@ -51,7 +55,7 @@ export function quotedValuesOf(
   const isParted = snapshot.tokens.some(({ loop }) => loop?.isParted === true);
   const unchecked = isParted || awaitsOutcome ? droppedShared : [];
   const added = [...search(dropped, everything), ...search(inParts, outsideParts), ...unchecked];
-  return added.length === 0 ? kept : withinLimit([...kept, ...added]);
+  return added.length === 0 ? kept : withinLimit([...kept, ...added], marksOverflow);
 }
 
 /** Counts the values that a request's body quotes outside the properties with one of the names. */
@@ -59,13 +63,19 @@ export function countQuoted(body: Value, values: SensitiveValues, names: Readonl
   return values.isEmpty ? 0 : values.quotedIn(shownTextOf(body, names)).length;
 }
 
-export function withinLimit(values: Iterable<NamedValue>): readonly NamedValue[] {
+/** @param marksOverflow values that do not fit turn the list into `UNLISTED`, instead of being left out */
+export function withinLimit(values: Iterable<NamedValue>, marksOverflow = false): readonly NamedValue[] {
+  const listed: NamedValue[] = [];
   let room = MAX_QUOTED_CHARACTERS;
-  return [...new ValueTable(values).byText.values()].filter(([{ length }]) => {
-    if (length > room) return false;
-    room -= length;
-    return true;
-  });
+  for (const value of new ValueTable(values).byText.values()) {
+    const [whole, name] = value;
+    const text = whole.length > room ? whole.slice(0, PREFIX_CHARACTERS).replace(/\p{Cs}$/u, '') : whole;
+    if (text === UNLISTED || (text.length > room && marksOverflow)) return [[UNLISTED, name]];
+    if (text.length > room) continue;
+    room -= text.length;
+    listed.push(text === whole ? value : [text, name]);
+  }
+  return listed;
 }
 
 function dataIn({ scopes, tokens, waits, compensations = [] }: Snapshot | Part): unknown {

@@ -23,6 +23,9 @@ import { ValueTable, type Form } from './value-table.ts';
 /** If an instance holds more sensitive values than this, views withhold its free text completely. */
 export const MAX_SEARCHED = 100;
 
+/** This quoted value stands for more than could be listed, so any text may quote it. Real values are in lower case. */
+export const UNLISTED = 'UNLISTED';
+
 type Purpose = 'view' | 'store';
 
 /** Returns a collected value as it must be searched for, or null if it is no secret. */
@@ -46,6 +49,7 @@ export class SensitiveValues {
   readonly #redactions = new Redactions();
   readonly #narrow: Narrow;
   #unknown: UnknownValues | null = null;
+  #unlisted: NamedValue | undefined;
 
   constructor(narrow: Narrow = (value) => value) {
     this.#narrow = narrow;
@@ -72,6 +76,7 @@ export class SensitiveValues {
 
   /** Adds values that no variable at hand holds. They do not count for `MAX_SEARCHED`. */
   addQuoted(values: readonly NamedValue[]): void {
+    if (values[0]?.[0] === UNLISTED) this.#unlisted = values[0];
     if (values.length > 0) this.#quoted.push(getOrAdd(tablesOfLists, values, () => new ValueTable(values)));
   }
 
@@ -168,6 +173,7 @@ export class SensitiveValues {
 
   /** Finds the sensitive values in the text, including fragments that truncation has left. */
   spansIn(text: string, purpose: Purpose = 'store'): readonly Span[] {
+    if (this.#unlistedIn(text).length > 0) return [[0, text.length]];
     // A text may be searched again, and a word inside a placeholder is no secret.
     const lower = text.toLowerCase().replaceAll(WITHHELD_TEXT, '\0'.repeat(WITHHELD_TEXT.length));
     const found = this.#quotedInOne(lower, purpose);
@@ -208,7 +214,11 @@ export class SensitiveValues {
     if (found.some(([, , field]) => field !== undefined))
       for (const text of new Set(joined.split('\0')))
         for (const value of this.#quotedInOne(text, 'store')) quoted.add(value);
-    return [...quoted.byText.values()];
+    return [...quoted.byText.values(), ...this.#unlistedIn(joined)];
+  }
+
+  #unlistedIn(text: string): readonly NamedValue[] {
+    return this.#unlisted === undefined || text.length < MIN_CHARACTERS ? [] : [this.#unlisted];
   }
 
   /** Whether the variable's value is, as a whole, a sensitive one, or has a field that a redactor hides. */
@@ -246,7 +256,7 @@ export class SensitiveValues {
   #findAny(texts: readonly string[], purpose: Purpose): string | null {
     for (const text of texts.map((each) => each.toLowerCase())) {
       const found = this.#quotedInOne(text, purpose);
-      const best = found.find(([form]) => form === text) ?? found[0];
+      const best = found.find(([form]) => form === text) ?? found[0] ?? this.#unlistedIn(text)[0];
       if (best !== undefined) return best[1];
       if (this.#unknown !== null && this.#unknown.spansIn(text).length > 0) return this.#unknown.name;
     }

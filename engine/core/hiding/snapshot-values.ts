@@ -3,7 +3,7 @@ import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
 import type { ProcessReference } from '../state/interrupted-call.ts';
 import type { Part, Scope, Snapshot } from '../state/snapshot.ts';
-import { computedKeysOf } from './computed-keys.ts';
+import { computedKeysOf, withSecretMarks, type NamesByProcess } from './computed-keys.ts';
 import { withFormerNames } from './former-names.ts';
 import { OrdinaryData, type ScopeData } from './ordinary-data.ts';
 import { SensitiveValues } from './sensitive-values.ts';
@@ -65,9 +65,22 @@ export function secretsOf(snapshot: Snapshot, processOf: ProcessOf): Secrets {
   for (const scope of scopes)
     values.collectVariables(scope.variables, sensitive.of(scope) ?? new Set(Object.keys(scope.variables)));
   values.addQuoted(quotedValues);
-  for (const [process, names] of new Map(known.map((each) => [each.process, each.names])))
-    values.addQuoted(computedKeysOf(snapshot.aliases, process, names));
+  values.addQuoted(computedKeysOf(snapshot.aliases, namesByProcessOf(known)));
   return { values, ordinary };
+}
+
+/** Returns the values of the keys that no view may show. Release 0.7.0 has marked none, so the models are asked too. */
+export function secretKeysOf(snapshot: Snapshot, processOf: ProcessOf): ReadonlySet<string> {
+  const scopes = scopesOf(snapshot);
+  const sensitive = new SensitiveNames(snapshot, scopes, processOf);
+  const hidden = namesByProcessOf(scopes.flatMap((scope) => sensitive.dataOf(scope) ?? []));
+  return new Set(
+    withSecretMarks(snapshot.aliases, hidden).flatMap(({ value, isSecret }) => (isSecret ? value : [])),
+  );
+}
+
+function namesByProcessOf(scopes: readonly ScopeData[]): NamesByProcess {
+  return new Map(scopes.map(({ process, names }) => [process, names]));
 }
 
 /** Works out the sensitive names of each scope. */

@@ -10,7 +10,7 @@ import { mapLeaves } from '../messages/redactions.ts';
 import type { AdvanceResult, Effect, SendEffect } from '../state/effect.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { NamedValue, Snapshot } from '../state/snapshot.ts';
-import { computedKeysOf } from './computed-keys.ts';
+import { computedKeysOf, withSecretMarks, type NamesByProcess } from './computed-keys.ts';
 import { formerNamesAfter, hidingProcessOf } from './former-names.ts';
 import { WITHHELD_TEXT } from './hidden-spans.ts';
 import { OrdinaryData } from './ordinary-data.ts';
@@ -80,12 +80,14 @@ export function withHiddenValues(result: Advanced, before: Snapshot, scopes: rea
       ? entry
       : { ...entry, payload: withHiddenScalars(entry.payload, values()) };
   });
-  const quotedValues = quotedValuesOf(result.snapshot, before, candidates);
+  const marksOverflow = scopes.some(({ graph }) => graph.rules.hidesUnrecognisedSecrets);
+  const quotedValues = quotedValuesOf(result.snapshot, before, candidates, marksOverflow);
   const formerNames = scopes[0] && formerNamesAfter(before, result.snapshot, scopes[0].graph.process);
   const snapshot = {
     ...(quotedValues.length > 0 && { quotedValues }),
     ...(formerNames && { formerNames }),
     ...result.snapshot,
+    aliases: withSecretMarks(result.snapshot.aliases, namesByProcessIn(scopes)),
     failure,
   };
   return { formerValues, ...result, snapshot, effects };
@@ -177,7 +179,7 @@ function candidatesIn(
   return {
     dropped: [
       ...ordinary.secretsAmong(dropped.collected(shared)),
-      ...unlisted(computedKeysIn(unseen, after), before),
+      ...unlisted(computedKeysOf(after.aliases, namesByProcessIn(unseen)), before),
     ],
     droppedShared: ordinary.secretsAmong(droppedShared.collected(shared)),
     inParts: ordinary.secretsAmong(inParts.collected(shared)),
@@ -193,9 +195,9 @@ function unlisted(keys: readonly NamedValue[], { quotedValues = [] }: Snapshot):
   return keys.filter(([text]) => !listed.has(text));
 }
 
-export function computedKeysIn(scopes: Iterable<LiveScope>, { aliases }: Snapshot): readonly NamedValue[] {
+export function namesByProcessIn(scopes: Iterable<LiveScope>): NamesByProcess {
   const byProcess = new Map([...scopes].map((scope) => [scope.graph.process, scope]));
-  return [...byProcess].flatMap(([process, scope]) => computedKeysOf(aliases, process, namesIn(scope)));
+  return new Map([...byProcess].map(([process, scope]) => [process, namesIn(scope)]));
 }
 
 function variablesByScope(snapshot: Snapshot): ReadonlyMap<number, Context> {
@@ -209,7 +211,7 @@ function namesOf(process: ProcessDefinition): ReadonlySet<string> {
 }
 
 /** Returns the names that the scope's process and its callers declare as sensitive. */
-function namesIn(from: LiveScope | null): ReadonlySet<string> {
+export function namesIn(from: LiveScope | null): ReadonlySet<string> {
   let all = NO_NAMES;
   for (let scope = from; scope !== null; scope = scope.parent) {
     const own = namesOf(hidingProcessOf(scope));

@@ -1,9 +1,10 @@
 /** Keeps an instance's sensitive values hidden where the new model would show them (hiding/former-names.ts). */
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
+import { computedKeysOf, withSecretMarks } from '../hiding/computed-keys.ts';
 import { keysIn, lostNames, withFormerNames, withNamesInCalls } from '../hiding/former-names.ts';
 import { withinLimit } from '../hiding/quoted-values.ts';
 import { MAX_SEARCHED, SensitiveValues } from '../hiding/sensitive-values.ts';
-import { computedKeysIn, ordinaryDataIn } from '../hiding/turn-hiding.ts';
+import { namesByProcessIn, ordinaryDataIn } from '../hiding/turn-hiding.ts';
 import type { FormerName, NamedValue, Snapshot } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { endedFlowsOf, type ProcessPairs } from './processes.ts';
@@ -39,15 +40,18 @@ export function withFormerSecrets(
     ),
   ]);
   // The instance keeps its keys, which the new version may no longer compute.
-  const keys = computedKeysIn(step.scopes.values(), snapshot);
-  if (variables.length === 0 && names.size === 0 && keys.length === 0) return snapshot;
+  const hidden = namesByProcessIn(step.scopes.values());
+  const keys = computedKeysOf(snapshot.aliases, hidden);
+  const aliases = withSecretMarks(snapshot.aliases, hidden);
+  if (variables.length === 0 && names.size === 0 && keys.length === 0) return { ...snapshot, aliases };
   const requests = { names: [...names], beforeId: snapshot.nextSequence };
+  // The former names and the marks hide what does not fit.
   const quotedValues = withinLimit([
     ...(snapshot.quotedValues ?? []),
     ...keys,
     ...valuesUnder(variables, step),
   ]);
-  return { ...snapshot, formerNames: { variables, requests }, quotedValues };
+  return { ...snapshot, aliases, formerNames: { variables, requests }, quotedValues };
 }
 
 /** A replica of release 0.6.0 knows no former names, but it hides the listed values. Every turn parses those, so they are few. */

@@ -474,6 +474,8 @@ export interface FormerName {
 export interface AliasValue {
   readonly name: string;
   readonly value: string;
+  /** The instance has registered this key from a sensitive variable, so no view shows it. */
+  readonly isSecret?: true;
 }
 
 export interface ReplyAddress {

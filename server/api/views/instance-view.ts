@@ -14,6 +14,7 @@ import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
 import { repeatedInputs, repeatedSize } from '../../../engine/core/data/instance-size.ts';
 import { withFormerNames } from '../../../engine/core/hiding/former-names.ts';
+import { WITHHELD_TEXT } from '../../../engine/core/hiding/hidden-spans.ts';
 import type { SensitiveValues } from '../../../engine/core/hiding/sensitive-values.ts';
 import {
   hidingProcessesOf,
@@ -21,12 +22,13 @@ import {
   scopesOf,
   SensitiveNames,
   sensitiveNames,
+  secretKeysOf,
   sensitiveValuesOf,
   type ProcessOf,
 } from '../../../engine/core/hiding/snapshot-values.ts';
 import { publicKeyOf, withPublicKey } from '../../../engine/core/keys/public-key.ts';
 import { hasIncident, type InterruptedCall } from '../../../engine/core/state/interrupted-call.ts';
-import type { Scope, Snapshot, Token, Wait } from '../../../engine/core/state/snapshot.ts';
+import type { AliasValue, Scope, Snapshot, Token, Wait } from '../../../engine/core/state/snapshot.ts';
 import type { UndoableCall } from '../../../engine/ports/transport.ts';
 import type { FirstIncident } from '../../../engine/store/queries/incidents.ts';
 import type { InstanceSummary } from '../../../engine/store/queries/instances.ts';
@@ -78,6 +80,7 @@ export function snapshotView(
   const parts = snapshot.parts ?? [];
   const sensitive = new SensitiveNames(snapshot, scopesOf(snapshot), processOf);
   const values = copies === 'masked' ? sensitiveValuesOf(snapshot, processOf) : null;
+  const secretKeys = secretKeysOf(snapshot, processOf);
   const viewOf = (partId: number | null) => (scope: Scope) =>
     scopeView(scope, partId, sensitive.of(scope), values, omitted?.get(scope.id));
   const root = snapshot.scopes.filter((scope) => scope.parentId === null).map(viewOf(null))[0];
@@ -94,8 +97,8 @@ export function snapshotView(
     ],
     scopes: [...inner, ...parts.flatMap((part) => scopesIn(part).map(viewOf(part.id)))],
     waits: [
-      ...snapshot.waits.map((wait) => waitView(wait, null)),
-      ...parts.flatMap(({ id, waits }) => waits.map((wait) => waitView(wait, id))),
+      ...snapshot.waits.map((wait) => waitView(wait, null, secretKeys)),
+      ...parts.flatMap(({ id, waits }) => waits.map((wait) => waitView(wait, id, secretKeys))),
     ],
     ...(snapshot.interruptedCalls && {
       interruptedCalls: snapshot.interruptedCalls.map(interruptedCallView),
@@ -233,7 +236,18 @@ function interruptedCallView(call: InterruptedCall): Record<string, unknown> {
   };
 }
 
-function waitView(wait: Wait, partId: number | null): Record<string, unknown> {
+export function keysView<Key extends AliasValue>(
+  keys: readonly Key[],
+  secretKeys: ReadonlySet<string>,
+): Key[] {
+  return keys.map((key) => (secretKeys.has(key.value) ? { ...key, value: WITHHELD_TEXT } : key));
+}
+
+function waitView(
+  wait: Wait,
+  partId: number | null,
+  secretKeys: ReadonlySet<string>,
+): Record<string, unknown> {
   const { id, tokenId, scopeId = null, elementId, kind } = wait;
   const common = { id, tokenId, scopeId, elementId, partId, kind };
   switch (wait.kind) {
@@ -245,7 +259,7 @@ function waitView(wait: Wait, partId: number | null): Record<string, unknown> {
         cycle: wait.cycle ?? null,
       };
     case 'message':
-      return { ...common, channel: wait.channel, aliases: wait.aliases };
+      return { ...common, channel: wait.channel, aliases: keysView(wait.aliases, secretKeys) };
     case 'call':
       return {
         ...common,
@@ -256,7 +270,7 @@ function waitView(wait: Wait, partId: number | null): Record<string, unknown> {
         ...(wait.isSuspended === true ? { isSuspended: true } : {}),
         ...(wait.kept === undefined ? {} : { hasKeptOutcome: true }),
         ...(wait.acceptedWith === undefined ? {} : { acceptedWith: wait.acceptedWith }),
-        aliases: wait.aliases,
+        aliases: keysView(wait.aliases, secretKeys),
       };
     case 'signal':
       return { ...common, name: wait.name };

@@ -12,7 +12,7 @@ import { isFeelNumber } from '../../../definitions/data/values/number.ts';
 import { leafText, someLeafAt } from '../../../definitions/data/values/value-path.ts';
 import type { Context } from '../../../definitions/data/values/value.ts';
 import { sensitiveNameIn } from '../../../definitions/package/searchable.ts';
-import { sensitiveValuesOf } from '../../../engine/core/hiding/snapshot-values.ts';
+import { secretKeysOf, sensitiveValuesOf } from '../../../engine/core/hiding/snapshot-values.ts';
 import { summaryOf } from '../../../engine/deployments/version-summary.ts';
 import { processesOf, withParts, type SensitiveDeps } from '../../../engine/intake/instance-secrets.ts';
 import { isInScope, type Scope } from '../../../engine/ports/scope.ts';
@@ -292,7 +292,8 @@ async function matching(
   // The parts are not searched, but their sensitive values hide copies elsewhere.
   const snapshot = await withParts(deps, own);
   const processOf = await processesOf(deps, snapshot);
-  if (isKey && sensitiveValuesOf(snapshot, processOf).redact(query.value) === query.value) return summary;
+  const isOpenKey = isKey && !secretKeysOf(snapshot, processOf).has(query.value);
+  if (isOpenKey && sensitiveValuesOf(snapshot, processOf).redact(query.value) === query.value) return summary;
   const view = snapshotView(snapshot, processOf);
   const shown = [view, ...view.scopes.filter(({ partId }) => partId === null)];
   return shown.some(({ variables }) => hasValue(variables, query)) ? summary : null;

@@ -12,9 +12,9 @@ let engine;
 before(async () => (engine = await TestEngine.start({ database: await anyDatabase()[0].open() })));
 after(() => engine.stop());
 
-function deploy(name, flows, version = '1') {
+function deploy(name, flows, version = '1', edition = 5) {
   const files = flowPackage([`name: ${name}, transport: pull`], flows, name, version);
-  return engine.deploy({ ...files, 'package.yaml': `${files['package.yaml']}\nedition: 5` });
+  return engine.deploy({ ...files, 'package.yaml': `${files['package.yaml']}\nedition: ${edition}` });
 }
 
 async function start(name) {
@@ -83,5 +83,76 @@ test("the keys of a loop's called flows stay hidden from turn to turn", async ()
       aliases.map(({ value }) => value),
       Array(3).fill('[withheld]'),
     );
+  }
+});
+
+test('a key of under four characters is hidden, in a flow that has returned and after a migration', async () => {
+  const keys = `alias: { cut: '=substring(card, 6, 3)', copy: =pin, plain: '=substring(orderId, 7)' }`;
+  const outer = `${SECRET}\nsteps: [{ set: { pin: '=substring(card, 1, 2)' } }, { flow: brief }, { wait: { timer: P1D } }]`;
+  await deploy('short', { short: outer, brief: `steps: [{ call: short, ${keys} }]` });
+  const id = await start('short');
+  const check = async () => {
+    const instance = await engine.instance(id);
+    assert.doesNotMatch(JSON.stringify(instance), /"411"|"Ca"|isSecret/);
+    assert.deepEqual(
+      instance.aliases.map(({ value }) => value),
+      ['[withheld]', '[withheld]', '7'],
+    );
+    for (const [value, count] of [
+      [411, 0],
+      [7, 1],
+    ])
+      assert.equal(
+        (await engine.get(`/sutra/instances?processId=short&value=${value}`)).body.instances.length,
+        count,
+      );
+  };
+  await check();
+  await engine.complete(await engine.fetchTask('short'), {});
+  await check();
+  const deploymentId = await deploy('short', { short: outer, brief: 'steps: [{ call: short }]' }, '2');
+  assert.equal((await engine.post(`/admin/instances/${id}/migrate`, { deploymentId })).status, 200);
+  await check();
+});
+
+test('edition 6 withholds a title that is cut from a secret, and shows one from an open variable', async () => {
+  for (const [edition, expected] of [
+    [5, 'Card 1111'],
+    [6, '[withheld]'],
+  ]) {
+    const name = `titled${edition}`;
+    const task = (id, text) =>
+      `[{ user-task: ${id}, assignee: ann, title: '=${text}', description: '=${text}' }]`;
+    const flow = `variables: { card: { sensitive: true }, tail: { sensitive: false } }
+steps:
+  - set: { tail: '=substring(card, 11)' }
+  - parallel: [${task('cut', '"Card " + substring(card, 11)')}, ${task('open', '"Ends " + upper case(tail)')}]`;
+    await deploy(name, { [name]: flow }, '1', edition);
+    const { userTasks } = (await engine.get(`/sutra/user-tasks?instanceId=${await start(name)}`)).body;
+    const tasks = await Promise.all(
+      userTasks.map(async ({ id }) => (await engine.get(`/sutra/user-tasks/${id}`)).body),
+    );
+    assert.deepEqual(
+      new Set(tasks.flatMap((each) => [each.name, each.description])),
+      new Set([expected, 'Ends 1111']),
+    );
+  }
+});
+
+test('edition 6 shows no quotation when there are more than it can remember, and other data until then', async () => {
+  const flow = `${SECRET}\nsteps: [{ set: { card: null } }, { call: many, input: {} }, { wait: { timer: P1D } }]`;
+  await deploy('many', { many: flow }, '1', 6);
+  for (const [count, length, orderId] of [
+    [500, 500, 'order-7'],
+    [1, 300_000, 'order-7'],
+    [600, 500, undefined],
+  ]) {
+    const card = Array.from({ length: count }, (_, index) => `secret-${index}-`.padEnd(length, `${index}.`));
+    const variables = { card, notes: card.map((each) => `was ${each}`), orderId: 'order-7' };
+    const id = (await engine.post('/sutra/processes/many/start', { variables })).body.instanceId;
+    await engine.complete(await engine.fetchTask('many'), {});
+    const instance = await engine.instance(id);
+    assert.equal(JSON.stringify(instance).includes('secret-'), false);
+    assert.equal(instance.variables.orderId, orderId);
   }
 });

@@ -1,5 +1,6 @@
 /** Process instances: find them, look into one, see what happened to it, cancel it, complete its user tasks. */
 import { z } from 'zod';
+import { secretKeysOf } from '../../../../engine/core/hiding/snapshot-values.ts';
 import { withPublicKey } from '../../../../engine/core/keys/public-key.ts';
 import { decodePart } from '../../../../engine/core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../../../engine/core/state/snapshot.ts';
@@ -26,7 +27,13 @@ import type { Call } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
 import { completerOf } from '../../user-tasks/acting.ts';
 import { listedInstances } from '../../views/instance-tree.ts';
-import { snapshotView, withCallIncidents, inputsToOmit, summaryView } from '../../views/instance-view.ts';
+import {
+  snapshotView,
+  withCallIncidents,
+  inputsToOmit,
+  keysView,
+  summaryView,
+} from '../../views/instance-view.ts';
 import { taskSummaryView } from '../../views/task-view.ts';
 import * as about from '../concerns.ts';
 import { findInstances, instanceFilter } from '../instance-list.ts';
@@ -144,19 +151,18 @@ export const instanceRoutes: readonly RestRoute[] = [
       const found = row === null ? null : await wholeInstance(services.database, row);
       if (found === null) throw instanceNotFound(params.id);
       const { snapshot, parts } = await withParts(services, found.snapshot, partsAfter);
-      const view = snapshotView(
-        snapshot,
-        await processesOf(services, snapshot),
-        'masked',
-        inputsToOmit(snapshot),
-      );
+      const processOf = await processesOf(services, snapshot);
+      const view = snapshotView(snapshot, processOf, 'masked', inputsToOmit(snapshot));
+      // The snapshot cannot tell whether a key of a later turn is a secret.
+      const knownKeys = new Set(snapshot.aliases.map(({ value }) => value));
+      const keys = aliases.filter(({ value }) => knownKeys.has(value));
       return jsonAnswer(200, {
         ...summaryView(found.summary, incidents),
         version: (await services.deployments.model(found.summary.deploymentId))?.identity.version ?? null,
         ...withCallIncidents(view, callIncidents),
         ...(snapshot.isCancelling && found.summary.endedAt === null && { isCancelling: true }),
         parts,
-        aliases,
+        aliases: keysView(keys, secretKeysOf(snapshot, processOf)),
         openTasks: openTasks.map(taskSummaryView),
         deliveries: (await services.policies.withHolds(deliveries)).map(({ tenant, module, ...row }) =>
           withPublicKey(row),
