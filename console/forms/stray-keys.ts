@@ -115,6 +115,7 @@ export class KeyGuard {
     if (this.#shortcut !== null && event.timeStamp - this.#shortcut.at < PAUSE_MS) this.#shortcut.undo();
     this.#shortcut = null;
     if (!this.#warning.isConnected) this.#container.append(this.#warning);
+    this.#warning.scrollIntoView({ block: 'nearest' });
   }
 }
 

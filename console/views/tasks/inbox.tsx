@@ -94,14 +94,29 @@ export function Inbox({ id = '' }: { id?: string }) {
 
 function TaskFilters({ showsAll }: { showsAll: boolean }) {
   const { title, assignee } = query();
+  const canRead = useCan('read');
   return (
     <Filters>
       <Field key={`title ${title ?? ''}`} label="Title" name="title" initial={title} />
       {(showsAll || assignee !== undefined) && (
         <Field key={`assignee ${assignee ?? ''}`} label="Assignee" name="assignee" initial={assignee} />
       )}
-      <SearchFields />
-      <MoreFilters list={lists.userTasks} except={showsAll ? OWN_CONTROLS : [...OWN_CONTROLS, ...OF_TABS]} />
+      {canRead ? (
+        <SearchFields />
+      ) : (
+        <Field
+          key={`value ${query()['value'] ?? ''}`}
+          label="Number, name or other value"
+          name="value"
+          initial={query()['value']}
+        />
+      )}
+      {canRead && (
+        <MoreFilters
+          list={lists.userTasks}
+          except={showsAll ? OWN_CONTROLS : [...OWN_CONTROLS, ...OF_TABS]}
+        />
+      )}
     </Filters>
   );
 }

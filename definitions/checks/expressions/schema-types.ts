@@ -195,7 +195,7 @@ class SchemaReader {
   }
 }
 
-export function titlesOf({ properties }: SchemaObject): NonNullable<ContextType['titles']> {
+function titlesOf({ properties }: SchemaObject): NonNullable<ContextType['titles']> {
   return Object.entries(isObject(properties) ? properties : {}).flatMap(([name, property]) =>
     isObject(property) && typeof property['title'] === 'string' ? [[name, property['title']] as const] : [],
   );

@@ -304,14 +304,20 @@ function addressOf({ tokenId, partId, assignee }: UserTaskRow): UserTaskCommand 
 
 /** Returns the values that the form writes. @throws EngineError SUTRA.USER_TASK.FORM_INVALID */
 export function checked(
-  { form, edition, ...data }: Pick<TaskReading, 'form' | 'edition' | 'shown' | 'stored'>,
+  {
+    form,
+    edition,
+    place,
+    ...data
+  }: Pick<TaskReading, 'form' | 'edition' | 'shown' | 'stored'> & Partial<TaskReading>,
   submitted: Context,
   origins: RowOrigins,
 ): Context {
   if (form === null) return submitted;
-  const earlier = hasBehaviour({ edition }, 'own-answers')
-    ? earlierEntriesOf(data.place, form, data.shown).answers
-    : [];
+  const earlier =
+    place && hasBehaviour({ edition }, 'own-answers')
+      ? earlierEntriesOf(place, form, data.shown).answers
+      : [];
   const stored = withoutFields(data.stored, earlier);
   const { variables, errors } = checkForm(form, submitted, { ...data, stored, origins }, edition);
   if (errors.length === 0) return variables;
