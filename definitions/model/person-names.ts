@@ -11,14 +11,8 @@ export interface PersonNames {
   readonly others: readonly string[];
 }
 
-export interface Exclusion {
-  /** The name as the task has it. */
-  readonly name: string;
-  readonly isCertain: boolean;
-}
-
 /** Normalisation can make a name 18 times as long, which no index would take. */
-const MAX_FOLDED_LENGTH = 600;
+const MAX_FOLDED_LENGTH = 290;
 
 /** Removes the differences of capitals, Unicode form and invisible characters. */
 export function foldName(name: string): string {
@@ -27,16 +21,21 @@ export function foldName(name: string): string {
   return folded.trim().slice(0, MAX_FOLDED_LENGTH).toWellFormed();
 }
 
-export function exclusionOf(excludedUsers: readonly string[], person: PersonNames): Exclusion | null {
-  const own = person.own.find((name) => isExcluded({ excludedUsers }, name));
-  if (own !== undefined) return { name: own, isCertain: true };
-  const others = person.others.filter((name) => isExcluded({ excludedUsers }, name)).flatMap(partsOfName);
-  const entries = excludedUsers.map((name) => ({ name, parts: partsOfName(foldName(name)) }));
-  for (const spelling of person.spellings) {
-    const matches = partsOfName(spelling).map((part) => entries.filter(({ parts }) => parts.includes(part)));
-    if (matches.some((found) => found.length === 0)) continue;
-    const names = matches.flat().flatMap(({ name }) => (others.includes(name) ? [] : name));
-    if (names.length > 0) return { name: names.join(', '), isCertain: false };
-  }
-  return isExcluded({ excludedUsers }, person.name) ? { name: person.name, isCertain: false } : null;
+export function exclusionOf(
+  excludedUsers: readonly string[],
+  person: PersonNames,
+): 'certain' | 'possible' | null {
+  const isListed = (name: string): boolean => isExcluded({ excludedUsers }, name);
+  if (person.own.some(isListed)) return 'certain';
+  const others = person.others.filter(isListed).flatMap(partsOfName);
+  const foldedParts = (names: readonly string[]): string[] => names.map(foldName).flatMap(partsOfName);
+  const all = foldedParts(excludedUsers);
+  const unexplained = foldedParts(excludedUsers.filter((name) => !others.includes(name)));
+  const isSpelled = person.spellings
+    .map(partsOfName)
+    .some(
+      (parts) =>
+        parts.every((part) => all.includes(part)) && parts.some((part) => unexplained.includes(part)),
+    );
+  return isSpelled || isListed(person.name) ? 'possible' : null;
 }

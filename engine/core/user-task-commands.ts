@@ -1,5 +1,6 @@
 /** Applies people's commands to user tasks. The instance's row lock orders them, so only one of two claims wins. */
-import { isExcluded, MAX_CANDIDATES, type UserTaskFacts } from '../../definitions/model/user-task.ts';
+import { exclusionOf } from '../../definitions/model/person-names.ts';
+import { MAX_CANDIDATES, type UserTaskFacts } from '../../definitions/model/user-task.ts';
 import {
   failedRefusal,
   historyOfVariables,
@@ -53,7 +54,7 @@ export function assignUserTask(step: Step, command: StimulusOf<'assignUserTask'>
   const { assignee: _, ...others } = settingsOf(step, wait);
   const token = tokenOf(step, wait);
   const task = assignee === null ? others : { assignee, ...others };
-  return changeSettings(step, token, wait, { event: 'assigning', index: 0, task, user });
+  return changeSettings(step, token, wait, command, { event: 'assigning', index: 0, task, user });
 }
 
 /** Changes a user task's settings. This also works on a failed instance unless a listener must run. */
@@ -71,7 +72,7 @@ export function updateUserTask(step: Step, command: StimulusOf<'updateUserTask'>
     facts[setting] = isAdded ? [...others, name] : others;
   }
   const task = Object.fromEntries(Object.entries(facts).filter(([, value]) => value !== null));
-  return changeSettings(step, token, wait, { event: 'updating', index: 0, task, user });
+  return changeSettings(step, token, wait, command, { event: 'updating', index: 0, task, user });
 }
 
 /** A portal that has named nobody completes the task in its own name. */
@@ -83,9 +84,10 @@ function authorOf({ user, via }: UserTaskCommand): { user: string | null; via?: 
 /** @param isRecorded whether the task has `completed-by` */
 function completerRefusal(
   wait: TaskWait,
-  { user = null, via, otherNames = [], ignoresCase = false, unlessOtherThan }: UserTaskCommand,
+  command: UserTaskCommand,
   isRecorded: boolean,
 ): AdvanceResult | null {
+  const { user = null, via, unlessOtherThan } = command;
   const excludesUsers = wait.task?.excludedUsers !== undefined;
   if (user === null && (excludesUsers || (isRecorded && via !== undefined))) {
     const reason = excludesUsers ? 'excludes some users' : 'records who completes it';
@@ -97,23 +99,46 @@ function completerRefusal(
     via === undefined && holder !== user
       ? `. The completion would count as that of ${JSON.stringify(user)}, because this principal lacks actsForUsers`
       : '';
-  const folded = (name: string): string => (ignoresCase ? name.toLowerCase() : name);
-  const excludedUsers = (wait.task?.excludedUsers ?? []).map(folded);
   // An operator or a portal may act for another user. Neither of the two may be excluded.
-  const excluded = [user, ...otherNames, via, unlessOtherThan].find(
-    (name) => typeof name === 'string' && isExcluded({ excludedUsers }, folded(name)),
-  );
-  return typeof excluded === 'string' ? excludedRefusal(wait, excluded, advice) : null;
+  return excludedRefusal(wait, command, [user, via, unlessOtherThan], advice);
 }
 
-function excludedRefusal({ elementId }: TaskWait, user: string, advice = ''): AdvanceResult {
-  const text = `${JSON.stringify(user)} is excluded from the task ${elementId}, so somebody else must do it${advice}`;
-  return refusal('SUTRA.USER_TASK.USER_EXCLUDED', text);
+function excludedRefusal(
+  { elementId, task }: TaskWait,
+  { people = [] }: UserTaskCommand,
+  names: readonly (string | null | undefined)[],
+  advice = '',
+): AdvanceResult | null {
+  for (const name of names.filter((each) => typeof each === 'string')) {
+    const person = people.find((each) => each.name === name) ?? {
+      name,
+      own: [name],
+      spellings: [],
+      others: [],
+    };
+    const exclusion = exclusionOf(task?.excludedUsers ?? [], person);
+    if (exclusion === null) continue;
+    // The excluded name is not quoted, because it may be a sensitive value.
+    const doubt =
+      exclusion === 'certain'
+        ? ''
+        : '. The engine cannot tell this user from an excluded one with the same or a similar name. If they are two people, ' +
+          'give each a principal with a name that nobody else has had, and link it to their subject if they use OIDC';
+    const text = `${JSON.stringify(name)} is excluded from the task ${elementId}, so somebody else must do it`;
+    return refusal('SUTRA.USER_TASK.USER_EXCLUDED', text + doubt + advice);
+  }
+  return null;
 }
 
-function changeSettings(step: Step, token: LiveToken, wait: TaskWait, change: TaskChange): AdvanceResult {
-  const { assignee = null } = change.task;
-  if (assignee !== null && isExcluded(wait.task ?? {}, assignee)) return excludedRefusal(wait, assignee);
+function changeSettings(
+  step: Step,
+  token: LiveToken,
+  wait: TaskWait,
+  command: UserTaskCommand,
+  change: TaskChange,
+): AdvanceResult {
+  const refused = excludedRefusal(wait, command, [change.task.assignee]);
+  if (refused !== null) return refused;
   if (step.before.status === 'failed' && listenersFor(token, wait, change).length > 0)
     return failedRefusal(step.before);
   attempt(step, token, () => {

@@ -118,7 +118,7 @@ export const coreCodes = {
   'SUTRA.USER_TASK.USER_EXCLUDED': {
     httpStatus: 403,
     retry: 'never',
-    meaning: 'The user is one of the `excluded-users` of the task.',
+    meaning: 'The user is one of the `excluded-users` of the task, or cannot be told from one.',
     remedy:
       'Nothing was changed. Another user must do the task. A portal that completes tasks for people needs `actsForUsers`.',
   },

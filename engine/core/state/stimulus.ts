@@ -6,6 +6,7 @@ import type { CompiledExpression, CostLimits } from '../../../definitions/feel.t
 import type { CallBinding } from '../../../definitions/model/call-binding.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../../../definitions/model/package-model.ts';
+import type { PersonNames } from '../../../definitions/model/person-names.ts';
 import type { UserTaskFacts, UserTaskSetting } from '../../../definitions/model/user-task.ts';
 import type { HistorySummary } from '../migration/history-summary.ts';
 import type { RecordKey } from './effect.ts';
@@ -209,10 +210,8 @@ export interface UserTaskCommand {
   readonly user?: string | null;
   /** The principal that completes the task for `user`, such as a portal. `user` is null if it has named nobody. */
   readonly via?: string;
-  /** A completion is also refused if the task excludes one of these other names of `user`. */
-  readonly otherNames?: readonly string[];
-  /** A completion is also refused if the task excludes one of the names in other capitals. */
-  readonly ignoresCase?: boolean;
+  /** Says who is behind the names in this command. A name without an entry is compared exactly. */
+  readonly people?: readonly PersonNames[];
   /** If this is set, the command is refused when the task is assigned to anybody else. */
   readonly unlessOtherThan?: string;
   /** If this is set, the command is refused when the task has no assignee. */

@@ -1,6 +1,7 @@
 /** Stores who has worked under which name in a tenant. */
 import { v5 } from 'uuid';
 import { returningNothing, returningRows } from '../driver/returning.ts';
+import type { OpenRows } from '../encryption/open-rows.ts';
 
 export const ALL_TENANTS = '';
 
@@ -20,6 +21,12 @@ export interface AccountRow extends Account {
 
 const COLUMNS = `tenant, name, principal_id AS "principalId", subject, spellings, used_at AS "usedAt"`;
 
+/** Spellings are stored in ASCII, because folding can give a character that the database's encoding lacks. */
+const open: OpenRows<AccountRow> = (_, rows) => {
+  for (const row of rows) Object.assign(row, { spellings: row.spellings.map(decodeURIComponent) });
+  return rows;
+};
+
 export const RECORD_ACCOUNT = {
   name: 'record_account',
   text: `
@@ -30,7 +37,7 @@ ON CONFLICT (id) DO UPDATE SET used_at = now()`,
 
 export const recordAccount = returningNothing<[tenant: string, account: Account]>(RECORD_ACCOUNT, {
   bind: (tenant, { name, principalId, subject, spellings }) => {
-    const values = [tenant, name, principalId, subject, spellings];
+    const values = [tenant, name, principalId, subject, spellings.map(encodeURIComponent)];
     return [v5(JSON.stringify(values), v5.URL), ...values];
   },
 });
@@ -44,7 +51,10 @@ FROM account
 WHERE spellings && ARRAY(SELECT DISTINCT unnest(spellings) FROM account WHERE spellings && $1::text[])`,
 };
 
-export const findAccounts = returningRows<AccountRow, [spellings: readonly string[]]>(FIND_ACCOUNTS);
+export const findAccounts = returningRows<AccountRow, [spellings: readonly string[]]>(FIND_ACCOUNTS, {
+  bind: (spellings) => [spellings.map(encodeURIComponent)],
+  open,
+});
 
 export const LIST_ACCOUNTS = {
   name: 'list_accounts',
@@ -56,7 +66,9 @@ ORDER BY used_at DESC
 LIMIT $2::integer`,
 };
 
-export const listAccounts = returningRows<AccountRow, [tenant: string, limit: number]>(LIST_ACCOUNTS);
+export const listAccounts = returningRows<AccountRow, [tenant: string, limit: number]>(LIST_ACCOUNTS, {
+  open,
+});
 
 /** Lists who completed the tenant's latest tasks. The range and the order make the planner take the index on the tenant. */
 export const LIST_COMPLETERS = {

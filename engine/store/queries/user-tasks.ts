@@ -46,6 +46,9 @@ export interface UserTaskRow extends Omit<UserTaskWrite, 'excludedUsers'> {
   readonly endedAt?: Date | null;
 }
 
+/** A row has its excluded users only if the filter has `inboxOf`. They may be sensitive values. */
+export type ListedUserTask = UserTaskRow & Partial<Pick<UserTaskWrite, 'excludedUsers'>>;
+
 export type UserTaskOutcome = 'open' | 'completed' | 'canceled';
 
 /** A user, with the groups that they are in. */
@@ -190,7 +193,7 @@ export async function listUserTasks(
   access: UserTaskAccess,
   filter: UserTaskFilter,
   page: UserTaskPageRequest,
-): Promise<Page<UserTaskRow>> {
+): Promise<Page<ListedUserTask>> {
   const order = ORDERS[page.order];
   const [direction, after, upTo] =
     page.isReversed === true ? (['DESC', '<', '>='] as const) : (['ASC', '>', '<='] as const);
@@ -211,6 +214,7 @@ export async function listUserTasks(
             : COLUMNS,
         ),
       )
+      .select(given.inboxOf ? ['excluded_users AS excludedUsers'] : [])
       .whereRaw(start, key)
       .orderByRaw(order === null ? `id ${direction}` : `${order.sql} ${direction}, id ${direction}`);
   const unindexed = unindexedFilters(filter, page);

@@ -37,11 +37,7 @@ export class PrincipalDirectory {
   readonly #onRead: (hasChanged: boolean) => void;
   #keys: ReadonlyMap<string, StoredKey> = new Map();
   #subjects: ReadonlyMap<string, StoredPrincipal> = new Map();
-  #names: ReadonlyMap<string, StoredPrincipal> = new Map();
   #ids: ReadonlyMap<string, StoredPrincipal> = new Map();
-  #hasPortal = false;
-  /** The names of the principals that differ from another only in their capitals. */
-  #lookalikeNames: ReadonlySet<string> = new Set();
   #revision: string | null = null;
   /** The monotonic time at which the last successful read began. */
   #readAt = -Infinity;
@@ -93,25 +89,6 @@ export class PrincipalDirectory {
     return [...this.#ids.values()].filter(({ grants, subject }) =>
       grants.length === 0 ? subject !== null : grants.some((grant) => (grant.tenant ?? tenant) === tenant),
     );
-  }
-
-  /**
-   * Returns the other names under which this person may be recorded. A portal may know them as `ann`, while they sign in
-   * as `oidc:ann`, or as the principal that is linked to the subject `ann`. Without a portal, a person has only one name.
-   */
-  otherNamesOf(name: string): readonly string[] {
-    if (!this.#hasPortal) return [];
-    const bare = this.#names.has(name) ? this.#names.get(name)?.subject : name.replace(/^oidc:/, '');
-    if (bare === null || bare === undefined) return [];
-    const linkedName = (this.#subjects.get(bare) ?? this.#subjects.get(bare.toLowerCase()))?.name;
-    // Two principals are two people.
-    const spellings = this.#names.has(bare) && bare !== linkedName ? [] : [bare, `oidc:${bare}`];
-    return [...spellings, linkedName ?? name].filter((each) => each !== name);
-  }
-
-  /** A portal may pass on a name as the person typed it, so `Ann` is `ann`, unless these are two principals. */
-  ignoresCaseOf(name: string): boolean {
-    return this.#hasPortal && !this.#lookalikeNames.has(name);
   }
 
   /** Resolves after a read that began after this call. @throws EngineError SUTRA.PERSISTENCE_UNAVAILABLE */
@@ -171,20 +148,6 @@ export class PrincipalDirectory {
     }
     this.#keys = keys;
     this.#subjects = subjects;
-    this.#names = new Map(principals.map((principal) => [principal.name, principal]));
     this.#ids = new Map(principals.map((principal) => [principal.id, principal]));
-    this.#hasPortal = principals.some(({ actsForUsers }) => actsForUsers);
-    this.#lookalikeNames = lookalikesAmong(this.#names.keys());
   }
-}
-
-function lookalikesAmong(names: Iterable<string>): ReadonlySet<string> {
-  const firstSpellings = new Map<string, string>();
-  const found = new Set<string>();
-  for (const name of names) {
-    const first = firstSpellings.get(name.toLowerCase());
-    if (first === undefined) firstSpellings.set(name.toLowerCase(), name);
-    else found.add(first).add(name);
-  }
-  return found;
 }

@@ -8,6 +8,7 @@ import type { Log } from '../../../engine/telemetry/observe.ts';
 import { AuditLog } from '../audit/audit-log.ts';
 import { ADMIN_KEY_PRINCIPAL, Authenticator } from './authenticator.ts';
 import { OidcProviders, type BrowserLogin } from './oidc.ts';
+import { People } from './people.ts';
 import { Principals } from './principals.ts';
 
 export interface IdentityOptions {
@@ -23,6 +24,7 @@ export interface IdentityOptions {
 export class Identity implements Service {
   readonly authenticator: Authenticator;
   readonly principals: Principals;
+  readonly people: People;
   readonly audit: AuditLog;
   readonly #provider: OidcProviders | null;
   readonly #options: IdentityOptions;
@@ -33,7 +35,9 @@ export class Identity implements Service {
     this.#options = options;
     this.#provider = oidc === null ? null : new OidcProviders(oidc, options.fetch, log);
     this.authenticator = new Authenticator({ settings, database, provider: this.#provider, log });
-    this.principals = new Principals(database, this.authenticator.directory, oidc?.groupGrants ?? []);
+    const { directory } = this.authenticator;
+    this.people = new People(database, directory, oidc?.moreIssuers.flatMap(({ name }) => name ?? []) ?? []);
+    this.principals = new Principals(database, directory, this.people, oidc?.groupGrants ?? []);
     this.audit = new AuditLog({
       database,
       log,

@@ -25,6 +25,7 @@ import {
 import { ADMIN_KEY_PRINCIPAL } from './authenticator.ts';
 import { digestOf, newKey } from './credentials.ts';
 import type { PrincipalDirectory } from './directory.ts';
+import type { People } from './people.ts';
 
 /** Principals are limited because every replica holds all of them in memory, and reloads them after each change. */
 export const MAX_PRINCIPALS = 10_000;
@@ -36,12 +37,19 @@ type PrincipalRow = store.PrincipalRow<RoleGrant>;
 export class Principals {
   readonly #database: Database;
   readonly #directory: PrincipalDirectory;
+  readonly #people: People;
   readonly #groupGrants: readonly GroupGrant[];
 
-  constructor(database: Database, directory: PrincipalDirectory, groupGrants: readonly GroupGrant[]) {
+  constructor(
+    database: Database,
+    directory: PrincipalDirectory,
+    people: People,
+    groupGrants: readonly GroupGrant[],
+  ) {
     this.#groupGrants = groupGrants;
     this.#database = database;
     this.#directory = directory;
+    this.#people = people;
   }
 
   async list(scope: Scope, name: string | null, { limit, cursor }: PageRequest): Promise<Page<PrincipalRow>> {
@@ -70,6 +78,8 @@ export class Principals {
       const lent = ({ name, groups, isDisabled, actsForUsers }: PrincipalFields): string =>
         JSON.stringify([name, groups.toSorted(), isDisabled, actsForUsers]);
       if (lent(after) !== lent(before)) this.#requireWholeIdentity(scope, before);
+      if (after.name !== before.name || after.subject !== before.subject)
+        await this.#people.recordFormer(transaction, before);
       return write(transaction, scope, id, after, before.subject);
     });
   }

@@ -5,25 +5,38 @@
  * A2 A principal with `actsForUsers` completes it in the name of the person, and is recorded beside them.
  */
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
-import type { UserTaskCommand } from '../../../engine/core/state/stimulus.ts';
+import type { UserTaskCommand, UserTaskStimulus } from '../../../engine/core/state/stimulus.ts';
 import type { Log } from '../../../engine/telemetry/observe.ts';
-import type { Principal } from '../http/access.ts';
-import type { Services } from '../services.ts';
+import type { Caller, Principal } from '../http/access.ts';
+import type { People } from '../identity/people.ts';
 
 /** @param person the user for whom the request is made, if it has one */
 export function completerOf(
-  { authenticator }: Services['identity'],
   principal: Principal,
   person: string | null,
-): Pick<UserTaskCommand, 'user' | 'via' | 'otherNames' | 'ignoresCase'> {
+): Pick<UserTaskCommand, 'user' | 'via'> {
   const isForOther = principal.actsForUsers === true && person !== principal.name;
-  const user = isForOther ? person : principal.name;
-  return {
-    user,
-    ...(isForOther && { via: principal.name }),
-    otherNames: user === null ? [] : authenticator.directory.otherNamesOf(user),
-    ignoresCase: user !== null && authenticator.directory.ignoresCaseOf(user),
-  };
+  return isForOther ? { user: person, via: principal.name } : { user: principal.name };
+}
+
+/** Tells the core who is behind the names in a command, and records the person who claims or completes the task. */
+export async function withPeople(
+  people: People,
+  caller: Caller,
+  tenant: string,
+  command: UserTaskStimulus,
+): Promise<UserTaskStimulus> {
+  const { kind, user } = command;
+  const names = new Set(checkedNames(command).filter((name) => typeof name === 'string'));
+  const found = await Promise.all([...names].map((name) => people.namesOf(caller, tenant, name)));
+  if (kind !== 'updateUserTask' && typeof user === 'string' && names.has(user))
+    await people.record(caller, tenant, user);
+  return { ...command, people: found };
+}
+
+function checkedNames(command: UserTaskStimulus): readonly (string | null | undefined)[] {
+  if (command.kind === 'completeUserTask') return [command.user, command.via, command.unlessOtherThan];
+  return [command.kind === 'assignUserTask' ? command.assignee : command.settings.assignee];
 }
 
 /** The ids of the principals that were checked for each package, so that the log has one warning for each pair. */

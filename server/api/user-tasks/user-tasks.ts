@@ -46,7 +46,8 @@ import {
   type SearchPage,
   type ValueQuery,
 } from '../views/value-search.ts';
-import { completerOf, warnOfNamedUser } from './acting.ts';
+import { completerOf, warnOfNamedUser, withPeople } from './acting.ts';
+import { readPersonalPage } from './personal-page.ts';
 import { readTask, withSafeName, type TaskReading } from './task-reading.ts';
 import { readSummary, summaryOf, summaryToKeep, type TaskSummary } from './task-summary.ts';
 import { readTitledPage, shownWith, type TitledList } from './titles.ts';
@@ -83,7 +84,7 @@ export class UserTasks {
 
   list(filter: UserTaskFilter, page: UserTaskPageRequest): Promise<Page<UserTaskRow>> {
     const list: TitledList = {
-      read: (batch) => listUserTasks(this.#services.database, this.#access(), filter, { ...page, ...batch }),
+      read: (batch) => this.#page(filter, { ...page, ...batch }),
       cursorAfter: (task) => cursorAfterTask(page, task),
     };
     return readTitledPage(this.#services, list, filter.title ?? null, page);
@@ -101,10 +102,9 @@ export class UserTasks {
     const { tenant = null } = filter;
     const list: SearchedList<UserTaskRow, UserTaskRow> = {
       concerns: deploymentsWithin(scope, { tenant, module: filter.module ?? null, deploymentId: null }),
-      indexed: (lookup, batch) =>
-        listUserTasks(services.database, access, { ...filter, lookup }, { ...page, ...batch }),
+      indexed: (lookup, batch) => this.#page({ ...filter, lookup }, { ...page, ...batch }),
       scanned: (_, batch) =>
-        listUserTasks(services.database, access, filter, {
+        this.#page(filter, {
           ...page,
           ...batch,
           maxScannedRows: MAX_SCANNED_ROWS,
@@ -133,7 +133,7 @@ export class UserTasks {
     const { rows, nextCursor } = await (query !== null
       ? this.search(filter, query, page)
       : (filter.title ?? null) === null
-        ? listUserTasks(this.#services.database, this.#access(), filter, page)
+        ? this.#page(filter, page)
         : this.list(filter, page));
     return { count: rows.length, isCountCut: nextCursor !== null };
   }
@@ -223,7 +223,7 @@ export class UserTasks {
       ...(notes && { notes }),
       ...(summary && { summary }),
       ...this.#actor(task, person),
-      ...(principal && completerOf(this.#services.identity, principal, isPortal ? person : principal.name)),
+      ...(principal && completerOf(principal, isPortal ? person : principal.name)),
     });
   }
 
@@ -235,6 +235,13 @@ export class UserTasks {
     if (principal.actsForUsers === true) return identity.audit.noteUser(this.#call, named);
     const model = await deployments.model(task.deploymentId);
     if (model !== null) warnOfNamedUser(log, principal, model);
+  }
+
+  #page(filter: UserTaskFilter, page: UserTaskPageRequest): Promise<Page<UserTaskRow>> {
+    const { database, identity } = this.#services;
+    return readPersonalPage(identity.people, this.#caller, page, (batch) =>
+      listUserTasks(database, this.#access(), filter, batch),
+    );
   }
 
   #access(): UserTaskAccess {
@@ -283,8 +290,9 @@ export class UserTasks {
   }
 
   async #send(task: UserTaskRow, stimulus: UserTaskStimulus): Promise<InstanceAfterTurn> {
+    const command = await withPeople(this.#services.identity.people, this.#caller, task.tenant, stimulus);
     try {
-      return await this.#services.instances.onUserTask(task.instanceId, stimulus);
+      return await this.#services.instances.onUserTask(task.instanceId, command);
     } catch (error) {
       if (error instanceof EngineError && GONE.includes(error.code)) return this.#gone(task);
       throw error;

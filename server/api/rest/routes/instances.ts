@@ -25,7 +25,7 @@ import type { InstanceAfterTurn } from '../../../../engine/turns/turn.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Call } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
-import { completerOf } from '../../user-tasks/acting.ts';
+import { completerOf, withPeople } from '../../user-tasks/acting.ts';
 import { listedInstances } from '../../views/instance-tree.ts';
 import {
   snapshotView,
@@ -217,13 +217,17 @@ export const instanceRoutes: readonly RestRoute[] = [
     body: jsonBody('CompleteUserTaskRequest', object({ variables: variables.default({}) }), OPTIONAL),
     answers: { 200: jsonDoc('Completed.', 'CommandAnswer') },
     codes: [...COMMAND_CODES, 'SUTRA.USER_TASK.USER_EXCLUDED', 'SUTRA.USER_TASK.USER_REQUIRED'],
-    handle: (call, { instances, identity }) =>
-      answerCommand(instances, call, {
-        kind: 'completeUserTask',
-        tokenId: call.params.tokenId,
-        ...(call.caller.principal && completerOf(identity, call.caller.principal, null)),
-        ...call.body,
-      }),
+    handle: async (call, { database, instances, identity }) => {
+      const { caller, params, body } = call;
+      const completer = caller.principal && completerOf(caller.principal, null);
+      const command = { kind: 'completeUserTask', tokenId: params.tokenId, ...completer, ...body } as const;
+      const instance = completer && (await readInstance(database, params.id));
+      return answerCommand(
+        instances,
+        call,
+        instance ? await withPeople(identity.people, caller, instance.tenant, command) : command,
+      );
+    },
   }),
 ];
 

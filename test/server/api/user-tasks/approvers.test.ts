@@ -182,7 +182,7 @@ for (const target of testDatabases()) {
         [[carol], [portal, 'oidc:carol'], EXCLUDED],
         [[portal, 'dave'], [portal, 'oidc:dave'], EXCLUDED],
         [[portal, 'oidc:dave'], [portal, 'dave'], EXCLUDED],
-        [[ann], [portal, 'oidc:ann'], 200],
+        [[ann], [portal, 'oidc:ann'], EXCLUDED],
         [[portal, 'dave'], [carol], 200],
       ]) {
         const task = await open(admin, 'twice');
