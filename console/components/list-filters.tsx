@@ -25,24 +25,29 @@ interface Props {
   except: readonly string[];
 }
 
-/** The fields are hidden until the user asks for them, or the address sets one. */
+/** A field is hidden until the user asks for more filters, or the address sets it. */
 function useFields({ list, except }: Props) {
   const [isAsked, setAsked] = useState(false);
   const rows = Object.entries(list).filter(([name]) => !except.includes(name));
-  const isOpen = isAsked || rows.some(([name]) => query()[name] !== undefined);
-  const content = isOpen ? (
-    rows.map(([name, row]) => <FilterField key={`${name} ${query()[name] ?? ''}`} name={name} row={row} />)
-  ) : (
-    <button type="button" class="quiet" onClick={() => setAsked(true)}>
-      More filters
-    </button>
+  const shown = rows.filter(([name]) => isAsked || query()[name] !== undefined);
+  const content = (
+    <>
+      {shown.map(([name, row]) => (
+        <FilterField key={`${name} ${query()[name] ?? ''}`} name={name} row={row} />
+      ))}
+      {shown.length < rows.length && (
+        <button type="button" class="quiet" onClick={() => setAsked(true)}>
+          More filters
+        </button>
+      )}
+    </>
   );
-  return { isOpen, content };
+  return { isOpen: shown.length > 0, content };
 }
 
 /** Renders a list's remaining filters inside a page's own filter bar. */
 export function MoreFilters(props: Props) {
-  return <>{useFields(props).content}</>;
+  return useFields(props).content;
 }
 
 /** Renders a whole filter bar, for a page that has none of its own. */

@@ -59,7 +59,7 @@ export function Overview() {
           <p>
             {isCountCut && 'More than '}
             <a href={tasksAddress(OVERDUE)}>{plural(overdueCount, 'overdue user task')}</a>. The page{' '}
-            <a href="/console/team">Team</a> shows who has them.
+            <a href="/console/team">Team</a> shows who has what.
           </p>
         </Notice>
       )}

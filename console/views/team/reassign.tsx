@@ -24,8 +24,9 @@ export function Reassign({ tenant, from, onClose }: { tenant: string; from: stri
       pages.push(await post('/sutra/team/reassign', { ...request, cursor: pages.at(-1)?.nextCursor }));
       setAnswers([...pages]);
     } while (pages.at(-1)?.nextCursor !== null);
-    if (pages.every(({ notMoved }) => notMoved.length === 0)) onClose();
-    return `${movedText(pages)} to ${request.to ?? 'the candidates'}.`;
+    const isComplete = pages.every(({ notMoved }) => notMoved.length === 0);
+    if (isComplete) onClose();
+    return `${movedText(pages)} to ${request.to ?? 'the candidates'}${isComplete ? '' : ', but not all'}.`;
   };
   const notMoved = answers.flatMap((answer) => answer.notMoved);
   return (

@@ -6,6 +6,7 @@
  * R3 The answer names each task of the page, as moved or with the reason why it is not.
  */
 import { EngineError } from '../../../base/engine-error.ts';
+import { isExcluded } from '../../../definitions/model/user-task.ts';
 import type { UserTaskRow } from '../../../engine/store/queries/user-tasks.ts';
 import type { UserTasks } from '../user-tasks/user-tasks.ts';
 
@@ -53,7 +54,7 @@ export async function reassignTasks(
 }
 
 async function move(tasks: UserTasks, task: UserTaskRow, { from, to }: Reassignment): Promise<void> {
-  if (to === null && task.candidateUsers.every((name) => name === from) && task.candidateGroups.length === 0)
+  if (to === null && !(await hasOtherCandidates(tasks, task, from)))
     throw new EngineError(
       'SUTRA.USER_TASK.NO_CANDIDATES',
       'the task has no other candidates, so it must go to a person',
@@ -64,4 +65,10 @@ async function move(tasks: UserTasks, task: UserTaskRow, { from, to }: Reassignm
       'SUTRA.USER_TASK.LISTENER_RUNNING',
       'the task moves only once its listener has agreed',
     );
+}
+
+async function hasOtherCandidates(tasks: UserTasks, task: UserTaskRow, from: string): Promise<boolean> {
+  if (task.candidateGroups.length > 0) return true;
+  const { excludedUsers = [] } = await tasks.read(task);
+  return task.candidateUsers.some((name) => name !== from && !isExcluded({ excludedUsers }, name));
 }

@@ -9,7 +9,7 @@ import { act, ASK, idsOf, list, open, outcomeOf, packageOf } from './fixture.ts'
 const [PAST, FUTURE] = ['2020-01-01T00:00:00Z', '2999-01-01T00:00:00Z'];
 const NONE = { open: 0, overdue: 0, unassigned: 0, ownerless: 0, inTime: 0, late: 0, withoutDue: 0 };
 const CONFIRM = `variables: { pin: { sensitive: true } }
-steps: [{ user-task: Sign, title: '="Confirm " + pin', assignee: ann, excluded-users: bob }]`;
+steps: [{ user-task: Sign, title: '="Confirm " + pin', assignee: ann, candidate-users: [ann, bob], excluded-users: bob }]`;
 
 for (const target of testDatabases()) {
   describe(`a team on ${target.name}`, () => {
