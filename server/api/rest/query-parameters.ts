@@ -1,9 +1,11 @@
 /** The zod schemas of query parameters. One that is absent reaches the handler as null, an integer as its default. */
 import { z } from 'zod';
+import { EngineError } from '../../../base/engine-error.ts';
 import { normalizeInstant } from '../../../base/iso8601.ts';
 import { isUuid } from '../../../base/new-id.ts';
 import type { FilterValues, ListFilters } from '../../../base/operate/list-filters.ts';
 import { isValuePath, PATH_RULE } from '../../../definitions/data/values/value-path.ts';
+import { type Scope, theOnly } from '../../../engine/ports/scope.ts';
 import {
   MAX_CURSOR_CHARACTERS,
   MAX_SCANNED_ROWS,
@@ -41,6 +43,16 @@ export function requiredText(description: string, maxLength = MAX_CHARACTERS): z
 
 export function text(description: string, maxLength = MAX_CHARACTERS): z.ZodType<string | null> {
   return orNull(requiredText(description, maxLength));
+}
+
+/** Returns the tenant that the query names, or else the caller's only one. @throws EngineError SUTRA.HTTP.QUERY_INVALID */
+export function tenantOf(scope: Scope, given: string | null): string {
+  const tenant = given ?? theOnly(scope, 'tenant');
+  if (tenant === null)
+    throw new EngineError('SUTRA.HTTP.QUERY_INVALID', 'query parameter "tenant" is missing', {
+      attributes: { parameter: 'tenant' },
+    });
+  return tenant;
 }
 
 export function uuid(description: string): z.ZodType<string | null> {

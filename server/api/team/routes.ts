@@ -39,14 +39,15 @@ export const teamRoutes: readonly RestRoute[] = [
     tag,
     summary: "Counts a tenant's open, overdue and completed user tasks by process, group and person.",
     query: {
-      tenant: q.requiredText('The tenant.'),
+      tenant: q.text('The tenant. A caller with one tenant can leave it out.'),
       days: q.integer({ minimum: 1, maximum: 366, default: 7 }, 'How far to look back for completed tasks.'),
     },
     answers: { 200: jsonDoc('The figures.', 'TeamFigures') },
     codes,
     handle: async ({ scope, query }, services) => {
-      await requireTenant(services, scope, query.tenant);
-      return jsonAnswer(200, await teamFiguresOf(services, scope, query));
+      const tenant = q.tenantOf(scope, query.tenant);
+      await requireTenant(services, scope, tenant);
+      return jsonAnswer(200, await teamFiguresOf(services, scope, { ...query, tenant }));
     },
   }),
   defineRoute({

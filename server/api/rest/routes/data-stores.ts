@@ -144,11 +144,7 @@ export const dataStoreRoutes: readonly RestRoute[] = [
 
 /** A store of `datastores.yaml` has no records in the engine's table, and a write there would reach no process. */
 function tenantOfStore({ deployments }: Services, scope: Scope, given: string | null, store: string): string {
-  const tenant = given ?? theOnly(scope, 'tenant');
-  if (tenant === null)
-    throw new EngineError('SUTRA.HTTP.QUERY_INVALID', 'query parameter "tenant" is missing', {
-      attributes: { parameter: 'tenant' },
-    });
+  const tenant = q.tenantOf(scope, given);
   requireWholeTenant(scope, tenant);
   const models = deployments.live().flatMap(({ model }) => (model.identity.tenant === tenant ? model : []));
   if (!models.some((model) => summaryOf(model).usedStores.includes(store))) return tenant;

@@ -215,9 +215,10 @@ export const userTaskRoutes: readonly RestRoute[] = [
     operationId: 'listPeople',
     tag,
     summary: "Lists the known people to whom a tenant's tasks can be assigned.",
-    query: { tenant: q.requiredText('The tenant.') },
+    query: { tenant: q.text('The tenant. A caller with one tenant can leave it out.') },
     answers: { 200: jsonDoc('Their names. The list is empty outside the scope of the caller.', 'People') },
-    handle: async ({ scope, query: { tenant } }, services) => {
+    handle: async ({ scope, query }, services) => {
+      const tenant = q.tenantOf(scope, query.tenant);
       const mayAssign =
         scope?.some((entry) => (entry.tenant ?? tenant) === tenant && entry.channels === null) ?? true;
       return jsonAnswer(200, { people: mayAssign ? await knownPeople(services, tenant) : [] });

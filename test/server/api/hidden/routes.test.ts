@@ -103,7 +103,7 @@ const FILE = '--b\r\ncontent-disposition: form-data; name="data"\r\n\r\nx\r\n--b
 const REQUESTS = [
   [/^POST \/sutra\/requests$/, [ASKED]],
   [/^GET \/sutra\/timings/, ['?processId=pay']],
-  [/^GET \/sutra\/team$/, ['?tenant=test']],
+  [/^GET \/sutra\/(team|people)$/, ['?tenant=test']],
   [/\/team\/reassign$/, [{ tenant: 'test', from: 'ann', to: 'bob' }]],
   [/^GET \/sutra\/(instances|user-tasks)$/, ['', '?value=A-1', '?variable=order.id&value=A-1']],
   [/^(GET|DELETE) \S+\/data-stores\//, ['?tenant=test']],
