@@ -1,7 +1,7 @@
 /** Starts an operation on all instances that a list's filter matches. */
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
-import { FINAL_VARIABLES } from '../../base/operate/rerun-words.ts';
+import { RERUN_NOTES } from '../../base/operate/rerun-words.ts';
 import { path, post, type Query } from '../api/client.ts';
 import { NO_MOVE_TARGETS, useDiagram } from '../api/models.ts';
 import type { Deployment, OperationDryRun, ProcessDiagram } from '../api/responses.ts';
@@ -23,7 +23,7 @@ const EFFECTS: Readonly<Record<Exclude<ActionName, 'cancel'>, string>> = {
   retry:
     'Each failed instance runs its failed elements again. Remove the cause first. Stuck instances are left out; retry those from their incidents.',
   migrate: 'Each instance goes on with the other version. One that does not fit it stays as it is.',
-  rerun: `Each ended instance gets one copy on the active version. Copies are left out unless they are ticked. ${FINAL_VARIABLES}`,
+  rerun: `Each ended instance gets one copy on the active version. Copies are left out unless they are ticked and included. ${RERUN_NOTES.join(' ')}`,
   move: 'The token leaves its element, whose work is removed, and begins at the other.',
 };
 

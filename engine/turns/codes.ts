@@ -37,20 +37,28 @@ export const intakeCodes = {
     httpStatus: 409,
     retry: 'after-change',
     meaning: 'The instance already has a copy, which began at another step; nothing was started.',
-    remedy: 'Run that copy again once it has ended.',
+    remedy: 'Run that copy again once it has ended, with `includeCopies` (--include-copies).',
   },
   'SUTRA.RERUN.HAS_SENDER': {
     httpStatus: 409,
     retry: 'after-change',
     meaning:
-      'A signal or a local send started the instance, and the filter may match its sender too. Nothing was started.',
-    remedy: 'If its sender is not run again, name the instance by its id, or add its process to the filter.',
+      'A send or a signal may have started the instance, so a copy of its sender would repeat its work too. Nothing was started.',
+    remedy: 'If its sender is not run again, give `includeTriggered` (--include-triggered).',
   },
   'SUTRA.RERUN.IS_COPY': {
     httpStatus: 409,
     retry: 'after-change',
-    meaning: 'A filter has matched a copy. It is left alone, so that a repeated command repeats no work.',
-    remedy: 'Name the copy by its id to run it again.',
+    meaning: 'The instance is a copy. It is left alone, so that a repeated command repeats no work.',
+    remedy: 'Name the copy by its id, and give `includeCopies` (--include-copies).',
+  },
+  'SUTRA.RERUN.STARTED_AFTER_RERUN': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning:
+      'The instance is newer than a rerun in its tenant, so a copy may have started it. Nothing was started.',
+    remedy:
+      'If its work should be repeated, give `includeUntil` (--include-until) a past time that is not before its start.',
   },
   'SUTRA.RERUN.DATA_MISSING': {
     httpStatus: 409,

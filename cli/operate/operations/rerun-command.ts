@@ -1,7 +1,7 @@
 /** `sutra instance rerun` starts copies of ended instances. A dry run lists the effects that they may repeat. */
 import { Option, type Command } from 'commander';
 import * as lists from '../../../base/operate/list-filters.ts';
-import { FINAL_VARIABLES } from '../../../base/operate/rerun-words.ts';
+import { RERUN_NOTES } from '../../../base/operate/rerun-words.ts';
 import { rowsOf, shown, type Row } from '../../client/row.ts';
 import { changeCommand } from '../change-commands.ts';
 import { resultLine, type ChangeResult } from '../changes.ts';
@@ -17,8 +17,9 @@ const statusFilter: Filter = {
   query: (value) => ({ status: String(value) }),
 };
 
-function fieldsOf({ from, includeOnce, includeUnknown }: ChangeOptions): Row {
-  return { from, includeOnce, includeUnknown };
+function fieldsOf(options: ChangeOptions): Row {
+  const { from, includeOnce, includeUnknown, includeCopies, includeTriggered, includeUntil } = options;
+  return { from, includeOnce, includeUnknown, includeCopies, includeTriggered, includeUntil };
 }
 
 const send: ChangeCommand['send'] = (client, id, { dryRun, reason, ...options }) =>
@@ -33,7 +34,7 @@ const rerun: ChangeCommand = {
   operation: (options) => ({ action: 'rerun', ...fieldsOf(options) }),
   preview: {
     send,
-    format: (results) => [...results.flatMap(previewLines), FINAL_VARIABLES].join('\n'),
+    format: (results) => [...results.flatMap(previewLines), ...RERUN_NOTES].join('\n'),
     verb: 'run again',
   },
   found: {
@@ -48,8 +49,7 @@ const rerun: ChangeCommand = {
     columns: instanceColumns,
   },
   noteLeft: (_, { json }) => {
-    if (json !== true)
-      note('a filter leaves out copies, and instances that already have this copy; name a copy by its id');
+    if (json !== true) note('a filter leaves out copies, and instances that already have this copy');
     return Promise.resolve();
   },
 };
@@ -59,7 +59,17 @@ export function rerunCommand(): Command {
     .option('--from <step>', 'begin at this step, such as charge or review/check (default: the start)')
     .option('--include-once', 'let a copy repeat work that has effect: once')
     .option('--include-unknown', 'also run an instance again that has a call of unknown outcome')
-    .option('--reason <text>', "the reason, which the copy's history records");
+    .option('--include-copies', 'also run an instance again that is a copy; needs ids')
+    .option('--include-triggered', 'also run an instance again that a send or a signal has started')
+    .option(
+      '--include-until <instant>',
+      'also run an instance again that started after an earlier rerun, up to this past time',
+    )
+    .option('--reason <text>', "the reason, which the copy's history records")
+    .hook('preAction', (command) => {
+      if (command.getOptionValue('includeCopies') === true && command.args.length === 0)
+        command.error('error: --include-copies goes with ids, because a filter leaves out copies');
+    });
 }
 
 function previewLines(result: ChangeResult): readonly string[] {

@@ -1,7 +1,8 @@
 /** Runs an ended instance again, after showing what its copy may repeat. */
 import { useState } from 'preact/hooks';
-import { FINAL_VARIABLES } from '../../../base/operate/rerun-words.ts';
+import { RERUN_NOTES } from '../../../base/operate/rerun-words.ts';
 import { path, post } from '../../api/client.ts';
+import { engineNowMs, TOLERANCE_MS } from '../../api/engine-time.ts';
 import { NO_MOVE_TARGETS, useDiagram } from '../../api/models.ts';
 import type { InstanceDetail, RerunAnswer } from '../../api/responses.ts';
 import { useCan } from '../../api/session.ts';
@@ -45,7 +46,7 @@ function RerunForm({ instance, onClose }: { instance: InstanceDetail; onClose: (
       }}
     >
       {children}
-      <p>{FINAL_VARIABLES}</p>
+      <p>{RERUN_NOTES.join(' ')}</p>
       <Field label="Reason" name="reason" hint="Optional. It goes into the history of the copy." />
       {error && <Problem error={error} />}
       {data?.effects && (
@@ -66,28 +67,38 @@ function RerunForm({ instance, onClose }: { instance: InstanceDetail; onClose: (
   );
 }
 
+const CONSENTS = {
+  includeOnce: 'Repeat work that has effect: once',
+  includeUnknown: 'Go ahead although the outcome of a call is unknown',
+  includeCopies: 'Include copies',
+  includeTriggered: 'Include instances that a send or a signal has triggered',
+  includeUntil: 'Include instances until now, although an earlier rerun may have started them',
+};
+
 /** Returns the fields of a rerun's request, and their controls. The steps are those of the module's active version. */
 export function useRerunChoice(owner: Parameters<typeof useVersions>[0], processId: string) {
   const [from, setFrom] = useState('');
-  const [includeOnce, setOnce] = useState(false);
-  const [includeUnknown, setUnknown] = useState(false);
+  const [consents, setConsents] = useState<Readonly<Record<string, true | string | undefined>>>({});
+  const toggle = (field: string): void => {
+    // The engine refuses a time that is ahead of its clock.
+    const value = field === 'includeUntil' ? new Date(engineNowMs() - TOLERANCE_MS).toISOString() : true;
+    setConsents({ ...consents, [field]: consents[field] ? undefined : value });
+  };
   const active = useVersions(owner)?.find(({ state }) => state === 'active');
   const steps = (useDiagram(active?.id, processId).data?.elements ?? [])
     .filter(({ kind }) => !NO_MOVE_TARGETS.has(kind))
     .map(({ id, name }) => [id, name && name !== id ? `${name} (${id})` : id] as const);
   return {
-    fields: { from: from || undefined, includeOnce, includeUnknown },
+    fields: { from: from || undefined, ...consents },
     children: (
       <>
         <Select label="Begin at" value={from} options={[['', 'The start'], ...steps]} onChange={setFrom} />
-        <label class="row">
-          <input type="checkbox" checked={includeOnce} onChange={() => setOnce(!includeOnce)} />
-          Repeat work that has effect: once
-        </label>
-        <label class="row">
-          <input type="checkbox" checked={includeUnknown} onChange={() => setUnknown(!includeUnknown)} />
-          Go ahead although the outcome of a call is unknown
-        </label>
+        {Object.entries(CONSENTS).map(([field, label]) => (
+          <label class="row" key={field}>
+            <input type="checkbox" checked={consents[field] !== undefined} onChange={() => toggle(field)} />
+            {label}
+          </label>
+        ))}
       </>
     ),
   };

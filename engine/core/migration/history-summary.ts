@@ -52,6 +52,7 @@ export interface HistorySummary {
   /** The element at which the instance, or the original of a copy, was started. */
   startId: string | null;
   readonly sentChannels: Set<string>;
+  hasThrownSignal: boolean;
   /** The elements of the calls whose outcome has stayed unknown, by their keys. */
   readonly unknownOutcomes: Map<unknown, string | null>;
 }
@@ -103,6 +104,7 @@ export function emptySummary(): HistorySummary {
     calls: new Map(),
     startId: null,
     sentChannels: new Set(),
+    hasThrownSignal: false,
     unknownOutcomes: new Map(),
   };
 }
@@ -136,6 +138,7 @@ function addRerunFacts(
   if (event === 'commandReceived' && typeof startId === 'string') summary.startId = startId;
   if (event === 'started') summary.startId ??= elementId;
   if (event === 'sent') summary.sentChannels.add(String(channel));
+  if (event === 'signalThrown') summary.hasThrownSignal = true;
   if (event === 'leftInDoubt' || event === 'outcomeUnknown')
     summary.unknownOutcomes.set(idempotencyKey, elementId);
   if (event === 'lateSuccess' || event === 'lateFailure') summary.unknownOutcomes.delete(idempotencyKey);

@@ -55,12 +55,12 @@ async function judge(
   { name, value }: Person,
   instance: DescribedInstance,
 ): Promise<JudgedInstance> {
-  const { snapshot = null, rerunOf = null } = (await stateOf(database, instance.id)) ?? {};
-  const deploymentIds = new Set([instance.deploymentId, ...(snapshot === null ? [] : calledIn(snapshot))]);
-  // A copy has inherited the values of its original's subject keys, which its own version may not declare.
-  if (rerunOf !== null)
-    for (const original of await describeInstances(database, [rerunOf]))
-      deploymentIds.add(original.deploymentId);
+  const snapshot = await snapshotOf(database, instance.id);
+  const deploymentIds = new Set([
+    instance.deploymentId,
+    ...(instance.declaringIds ?? []),
+    ...(snapshot === null ? [] : calledIn(snapshot)),
+  ]);
   const models = await Promise.all([...deploymentIds].map((id) => deployments.model(id)));
   const declared = [...new Set(models.flatMap((model) => model?.subjectKeys ?? []))];
   const others = declared.filter((key) => key !== name);
@@ -77,18 +77,13 @@ async function judge(
 }
 
 /** Returns null if the instance's row is gone, or is damaged. It must then still be erasable. */
-async function stateOf(
-  database: Database,
-  id: string,
-): Promise<{ snapshot: Snapshot; rerunOf: string | null } | null> {
+async function snapshotOf(database: Database, id: string): Promise<Snapshot | null> {
   try {
     const row = await readInstance(database, id);
     const { snapshot = null } = (row && (await wholeInstance(database, row))) ?? {};
-    if (row === null || snapshot === null) return null;
-    const { rerunOf } = row;
-    if (!hasParts(snapshot)) return { snapshot, rerunOf };
+    if (snapshot === null || !hasParts(snapshot)) return snapshot;
     const parts = await listInstanceParts(database, id, 0, MAX_PARTS);
-    return { snapshot: { ...snapshot, parts: parts.map(({ data }) => decodePart(data, snapshot)) }, rerunOf };
+    return { ...snapshot, parts: parts.map(({ data }) => decodePart(data, snapshot)) };
   } catch (error) {
     if (isOutage(error)) throw error;
     return null;

@@ -4,7 +4,6 @@ import { getOrAdd } from '../../../base/get-or-add.ts';
 import { ownProperty } from '../../../definitions/data/values/value.ts';
 import {
   isActivity,
-  startPointsOf,
   type AliasDefinition,
   type FlowNode,
   type ProcessDefinition,
@@ -16,7 +15,6 @@ import {
   type Point,
   type WriteGraph,
 } from '../../../definitions/model/variables/write-graph.ts';
-import { local, transportKindOf } from '../../../definitions/notations/channels/transports.ts';
 import { namedCallees } from '../../core/compensation/called-versions.ts';
 import { readsOf } from '../../core/migration/missing-variables.ts';
 import { graphOf } from '../../core/state/graph.ts';
@@ -26,7 +24,7 @@ import { nodesAhead, type Stretch } from './effects.ts';
 import { dataMissing, firstPosition, hasEvent, stepName, type Original } from './original.ts';
 
 export function checkOutcomes(
-  { history, hasWholeHistory, undeliveredIds, summary }: Original,
+  { history, hasWholeHistory, undeliveredIds, otherModels }: Original,
   isAllowed: boolean,
 ): readonly string[] {
   const unknownIds = new Set(history.unknownOutcomes.values());
@@ -35,6 +33,10 @@ export function checkOutcomes(
   );
   if (!hasWholeHistory)
     doubts.push("the original's history is damaged or too long, so its calls are not known");
+  if (otherModels === null)
+    doubts.push(
+      'the versions that the original may have used are too many or cannot be read, so their effect: once is not known',
+    );
   if (doubts.length > 0 && !isAllowed)
     throw new EngineError(
       'SUTRA.RERUN.OUTCOME_UNKNOWN',
@@ -49,27 +51,7 @@ export function checkOutcomes(
   const undelivered = undeliveredIds.map(
     (id) => `the original's send at ${id} has not been delivered, and may still be`,
   );
-  const warnings = [...doubts, ...unanswered, ...undelivered];
-  if (summary.rerunOf !== null)
-    warnings.push(`the original is a copy of ${summary.rerunOf}, whose calls and undo steps are not checked`);
-  return warnings;
-}
-
-/** If both a sender and the instance that it has started are run again, the work of the second is repeated twice. */
-export function checkSender(
-  { model, process, history }: Original,
-  mayMatchSender: boolean,
-): readonly string[] {
-  const event = startPointsOf(process).find(({ nodeId }) => nodeId === history.startId)?.event;
-  const isLocal =
-    event?.kind === 'message' && transportKindOf(model.channels.get(event.source.channel)) === local;
-  if (!isLocal && event?.kind !== 'signal') return [];
-  const risk = `a ${isLocal ? 'local send' : 'signal'} started the original, so a copy of its sender may start this work again too`;
-  if (!mayMatchSender) return [risk];
-  throw new EngineError(
-    'SUTRA.RERUN.HAS_SENDER',
-    `${risk}; to run it again by itself, give processId (--process) ${process.id}`,
-  );
+  return [...doubts, ...unanswered, ...undelivered];
 }
 
 /** One token cannot pass the join of parallel branches if it begins on one of them. */

@@ -4,6 +4,7 @@ import { destinationOf, sendsOf } from '../../../definitions/model/channel-uses.
 import { enclosingIdsOf } from '../../../definitions/model/compensation.ts';
 import {
   isActivity,
+  startPointsOf,
   type CallActivity,
   type FlowNode,
   type ProcessDefinition,
@@ -12,6 +13,8 @@ import { channelOfTask, type PackageModel } from '../../../definitions/model/pac
 import { ANY_JOB_TYPE } from '../../../definitions/model/vendor-model.ts';
 import { callTarget } from '../../core/calls/call-target.ts';
 import { namedCallees } from '../../core/compensation/called-versions.ts';
+import { tagOf } from '../../deployments/version-summary.ts';
+import { isSentByInstances } from './causes.ts';
 import { hasEvent, stepName, type Original } from './original.ts';
 
 export interface Version {
@@ -56,21 +59,43 @@ function idsAfter(node: FlowNode): readonly string[] {
   ];
 }
 
+interface Visit extends Version {
+  readonly nodes: readonly FlowNode[];
+  /** The nodes run in an instance that the copy starts. Null means that the original may have started one too. */
+  readonly isRepeated?: false | null | undefined;
+}
+
+/** @param activeModels the active versions of the tenant, in which the copy's sends and signals may start instances */
 export function effectsAhead(
   original: Original,
   stretches: readonly Stretch[],
   callees: Callees,
+  activeModels: readonly PackageModel[],
 ): { readonly effects: readonly RerunEffect[]; readonly warnings: readonly string[] } {
   const effects = new Map<string, RerunEffect>();
   const warnings: string[] = [];
-  const followed = new Set<ProcessDefinition>();
-  const queue = stretches.toReversed().map(({ model, process, ahead, call }) => {
+  const followed = new Set<string>();
+  const queue = stretches.toReversed().map(({ model, process, ahead, call }): Visit => {
     const isCalledOnce = call !== null && !nodesAhead(process, idsAfter(call)).has(call);
     return { model, process, nodes: [...ahead].filter((node) => !isCalledOnce || node !== call) };
   });
-  for (const { nodes, ...version } of queue) {
+  const follow = ({ model, process }: Version, isRepeated: Visit['isRepeated']): void => {
+    const key = `${model.deploymentId} ${process.id} ${String(isRepeated)}`;
+    if (followed.has(key)) return;
+    followed.add(key);
+    queue.push({ model, process, nodes: [...nodesAhead(process, process.children)], isRepeated });
+  };
+  for (const { nodes, isRepeated, ...version } of queue) {
     for (const node of nodes) {
-      for (const effect of effectsAt(original, version, node)) effects.set(JSON.stringify(effect), effect);
+      for (const found of effectsAt(original, version, node)) {
+        const effect =
+          isRepeated === undefined
+            ? found
+            : { ...found, isRepeated: found.isRepeated === false ? isRepeated : null };
+        effects.set(JSON.stringify(effect), effect);
+        for (const started of startedBy(effect, version.model, activeModels))
+          follow(started, effect.isRepeated === false ? false : null);
+      }
       if (node.kind !== 'callActivity') continue;
       const named = namedCallees(node);
       const ids = named ?? [...original.history.trails.keys()].filter((id) => id !== null);
@@ -79,10 +104,7 @@ export function effectsAhead(
         warnings.push(
           `the process that ${node.id} will call is not known, so not all its effects are listed`,
         );
-      for (const { model, process } of called.filter((each) => !followed.has(each.process))) {
-        followed.add(process);
-        queue.push({ model, process, nodes: [...nodesAhead(process, process.children)] });
-      }
+      for (const each of called) follow(each, isRepeated);
     }
   }
   // A channel that no package has any more may have been renamed, and a copy's own original may have done more than it.
@@ -97,10 +119,42 @@ export function effectsAhead(
   };
 }
 
+/** A message stays in its module, and a signal in its tenant. A computed name may be any. */
+function startedBy(
+  { kind, target }: RerunEffect,
+  sender: PackageModel,
+  activeModels: readonly PackageModel[],
+): readonly Version[] {
+  if (kind === 'record' || kind === 'user-task') return [];
+  const isNamed = (name: string): boolean => target === null || target === name;
+  return activeModels
+    .filter(({ identity }) => kind === 'signal' || identity.module === sender.identity.module)
+    .flatMap((model) => [...model.processes.values()].map((process) => ({ model, process })))
+    .filter(({ model, process }) =>
+      startPointsOf(process).some(({ event }) =>
+        kind === 'signal'
+          ? event.kind === 'signal' && (event.computedName !== undefined || isNamed(event.name))
+          : event.kind === 'message' && isNamed(event.source.channel) && isSentByInstances(model, event),
+      ),
+    );
+}
+
+/** Lists the versions with an `effect: once` under which the work of a process may have been done before. */
+function formerModels(
+  { ownModels, otherModels, history, process }: Original,
+  processId: string,
+): readonly PackageModel[] {
+  const ids = [...history.trails.keys(), ...(processId === process.id ? [] : [processId])];
+  const others = (otherModels ?? []).filter((model) =>
+    ids.some((id) => id !== null && tagOf(model, 'process', id) !== null),
+  );
+  return [...ownModels, ...others].filter((model) => hasEffectOnce(model, [...model.channels.keys()]));
+}
+
 function effectsAt(original: Original, { model, process }: Version, node: FlowNode): readonly RerunEffect[] {
   const step = stepName(original, process, node.id);
   const hasRun = hasEvent(original, 'entered', process.id, node.id);
-  const { sentChannels } = original.history;
+  const { sentChannels, hasThrownSignal } = original.history;
   const isAllKnown = original.hasWholeHistory && original.summary.rerunOf === null;
   const repeatable = [...sentChannels, ...(isAllKnown ? [] : model.channels.keys())];
   const channelsOf = ([kind, name]: Target): readonly string[] => {
@@ -108,14 +162,23 @@ function effectsAt(original: Original, { model, process }: Version, node: FlowNo
     return name === null ? repeatable : [name];
   };
   // A new key repeats the original's work even if the repair has dropped `effect: once`, or has changed the step's channel.
-  const former = original.model.processes.get(process.id)?.nodes.get(node.id);
-  const formerChannels = former ? targetsOf(former).flatMap(channelsOf) : [];
+  const channelsIn = (former: PackageModel): readonly string[] => {
+    const nodes = former.processes.get(process.id)?.nodes;
+    const same = nodes?.get(node.id);
+    if (same) return targetsOf(same).flatMap(channelsOf);
+    // The step and its channel may both have been renamed.
+    return nodes ? [...sentChannels].filter((name) => !model.channels.has(name)) : [];
+  };
   return targetsOf(node).map(([kind, target]) => {
     const channels = channelsOf([kind, target]);
     const isOnce =
-      hasEffectOnce(model, channels) || hasEffectOnce(original.model, [...channels, ...formerChannels]);
-    // Another step has used the channel, and may be this one under an earlier name.
-    const isUnsure = !hasRun && channels.some((name) => sentChannels.has(name));
+      hasEffectOnce(model, channels) ||
+      formerModels(original, process.id).some((former) =>
+        hasEffectOnce(former, [...channels, ...channelsIn(former)]),
+      );
+    // Another step has used the channel or thrown a signal, and may be this one under an earlier name.
+    const isUnsure =
+      !hasRun && (kind === 'signal' ? hasThrownSignal : channels.some((name) => sentChannels.has(name)));
     return { kind, step, target, isOnce, isRepeated: isUnsure ? null : hasRun };
   });
 }
@@ -134,7 +197,8 @@ function targetsOf(node: FlowNode): readonly Target[] {
   if (call !== null) targets.push(['call', call.channel === ANY_JOB_TYPE ? null : call.channel]);
   if (node.kind === 'userTask') targets.push(['user-task', null]);
   if (node.kind === 'endEvent' || node.kind === 'intermediateThrowEvent')
-    for (const result of node.results) if (result.kind === 'signal') targets.push(['signal', result.name]);
+    for (const result of node.results)
+      if (result.kind === 'signal') targets.push(['signal', result.computedName ? null : result.name]);
   const outputs = isActivity(node) ? node.data.outputs : 'outputs' in node ? node.outputs : [];
   for (const { to } of outputs) if (to.kind === 'store') targets.push(['record', to.store.store]);
   return targets;

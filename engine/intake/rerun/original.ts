@@ -1,18 +1,27 @@
 /** Reads what a rerun needs of the ended instance, and works out what its copy must keep hidden. */
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Context } from '../../../definitions/data/values/value.ts';
+import { channelUsesOf } from '../../../definitions/model/channel-uses.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
+import { mayCall } from '../../commit/apply/call-targets.ts';
 import { summariseHistories, type ReadHistory } from '../../commit/read/histories.ts';
 import { keysIn, lostNames, withFormerNames, withNamesInCalls } from '../../core/hiding/former-names.ts';
 import { emptySummary, type HistorySummary } from '../../core/migration/history-summary.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
-import { readErasureKeys, type ErasureKey } from '../../store/instances/reruns.ts';
+import type { DeploymentRegistry } from '../../deployments/registry.ts';
+import { isOutage } from '../../scheduler/refusal.ts';
+import type { Database } from '../../store/driver/database.ts';
+import { readErasureKeys, readRerunFacts, type ErasureKey } from '../../store/instances/reruns.ts';
 import { listDeliveries } from '../../store/queries/deliveries.ts';
 import type { InstanceRow } from '../../store/queries/instances.ts';
 import { listExternalTasks } from '../../store/queries/tasks.ts';
 import { wholeInstance, type WholeInstance } from '../../store/queries/whole-instance.ts';
-import type { SensitiveDeps } from '../instance-secrets.ts';
+
+export interface RerunOptions {
+  readonly database: Database;
+  readonly deployments: DeploymentRegistry;
+}
 
 export interface Original extends WholeInstance {
   readonly model: PackageModel;
@@ -23,7 +32,16 @@ export interface Original extends WholeInstance {
   readonly keys: readonly ErasureKey[];
   /** The steps whose sends still wait in the outbox or for a worker. A send outlives its instance. */
   readonly undeliveredIds: readonly string[];
+  /** These are `model` and the versions from which the original was migrated. */
+  readonly ownModels: readonly PackageModel[];
+  /** Nothing records which versions an ended instance has called or started, so these are all that it could have. Null: unknown. */
+  readonly otherModels: readonly PackageModel[] | null;
+  /** The time of the first rerun in the tenant. */
+  readonly firstRerunAt: Date | null;
 }
+
+/** This is a guess at how many versions can be read for one rerun. */
+const MAX_MODELS = 200;
 
 /** A warning needs only some of the undelivered sends. */
 const SOME_SENDS = { limit: 100, cursor: null };
@@ -38,7 +56,7 @@ export function dataMissing(message: string): EngineError {
 }
 
 export async function readOriginal(
-  { database, deployments }: SensitiveDeps,
+  { database, deployments }: RerunOptions,
   row: InstanceRow,
 ): Promise<Original> {
   const model = await deployments.model(row.deploymentId);
@@ -57,7 +75,42 @@ export async function readOriginal(
   const tasks = await listExternalTasks(database, own, SOME_SENDS);
   const undeliveredIds = [...deliveries.rows, ...tasks.rows].map(({ elementId }) => elementId);
   const hasWholeHistory = turnCount >= row.turn;
-  return { ...whole, model, process, variables, history, hasWholeHistory, keys, undeliveredIds };
+  const { firstRerunAt, deploymentIds } = await readRerunFacts(database, row.tenant, row.createdAt);
+  const { receivedFrom } = channelUsesOf(model);
+  const mayHaveStarted =
+    history.hasThrownSignal || [...history.sentChannels].some((name) => receivedFrom.has(name));
+  const mayHaveUsedOthers = mayHaveStarted || mayCall(process) || history.migratedFrom.size > 0;
+  const otherModels = mayHaveUsedOthers ? await readModels(deployments, deploymentIds) : [];
+  const ownModels = [model, ...((await readModels(deployments, [...history.migratedFrom.keys()])) ?? [])];
+  return {
+    ...whole,
+    model,
+    process,
+    variables,
+    history,
+    hasWholeHistory,
+    keys,
+    undeliveredIds,
+    ownModels,
+    otherModels,
+    firstRerunAt,
+  };
+}
+
+/** Returns null unless all can be read. */
+async function readModels(
+  deployments: DeploymentRegistry,
+  ids: readonly string[],
+): Promise<readonly PackageModel[] | null> {
+  if (ids.length > MAX_MODELS) return null;
+  const models: (PackageModel | null)[] = [];
+  try {
+    for (const id of ids) models.push(await deployments.lazyModel(id));
+  } catch (error) {
+    if (isOutage(error)) throw error;
+    return null;
+  }
+  return models.every((model) => model !== null) ? models : null;
 }
 
 type ElementEvent = [event: 'entered' | 'completed', processId: string, elementId: string];

@@ -21,7 +21,8 @@ import { tagOf } from '../../deployments/version-summary.ts';
 import { countedOn } from '../../turns/message-targets.ts';
 import type { StartTarget } from '../../turns/turn.ts';
 import { startOf, startTarget } from '../process-starts.ts';
-import { checkOutcomes, checkSender, checkSkipped, checkVariables } from './checks.ts';
+import { checkCopy, checkSender, refuseLaterStart } from './causes.ts';
+import { checkOutcomes, checkSkipped, checkVariables } from './checks.ts';
 import { effectsAhead, nodesAhead, type Callees, type Stretch, type Version } from './effects.ts';
 import { dataMissing, secretsFor, type Original } from './original.ts';
 
@@ -29,11 +30,10 @@ export interface RerunRequest {
   readonly from?: string | undefined;
   readonly includeOnce?: boolean | undefined;
   readonly includeUnknown?: boolean | undefined;
+  readonly includeCopies?: boolean | undefined;
+  readonly includeTriggered?: boolean | undefined;
+  readonly includeUntil?: Date | null | undefined;
   readonly reason: string | null;
-  /** A filter has chosen the instance. A repeated command would match the copies that the first has started. */
-  readonly refusesCopy?: boolean;
-  /** That filter names no process, so it may also match the instance that has started this one. */
-  readonly mayMatchSender?: boolean;
 }
 
 export interface RerunPlan {
@@ -49,16 +49,22 @@ export function planRerun(
   original: Original,
   active: Version,
   live: readonly LiveDeployment[],
-  { from, includeOnce, includeUnknown, mayMatchSender }: RerunRequest,
+  { from, includeOnce, includeUnknown, includeCopies, includeTriggered, includeUntil = null }: RerunRequest,
 ): RerunPlan {
+  refuseLaterStart(original, includeUntil);
+  const causes = [
+    ...checkCopy(original, includeCopies === true),
+    ...checkSender(original, includeTriggered === true),
+  ];
   const start = startLike(original, active.process);
   const elementIds = from === undefined ? firstIdsOf(active.process, start) : [from];
   const models = new Map(live.map(({ id, model }) => [id, model]));
   const callees = calleesAmong(models, live);
   const stretches = stretchesOf(active, elementIds, models, callees);
-  const { effects, warnings: unlisted } = effectsAhead(original, stretches, callees);
+  const activeModels = live.filter(({ state }) => state === 'active').map(({ model }) => model);
+  const { effects, warnings: unlisted } = effectsAhead(original, stretches, callees, activeModels);
   const warnings = [
-    ...checkSender(original, mayMatchSender === true),
+    ...causes,
     ...checkOutcomes(original, includeUnknown === true),
     ...stretches.flatMap((stretch) => (from === undefined ? [] : checkSkipped(original, stretch))),
     ...stretches.flatMap((stretch, depth) => checkVariables(original, stretch, stretches[depth - 1])),
@@ -68,7 +74,7 @@ export function planRerun(
   if (once.length > 0 && includeOnce !== true)
     throw new EngineError(
       'SUTRA.RERUN.EFFECT_ONCE',
-      `the copy could repeat work with effect: once at ${once.map(({ step }) => step).join(', ')}; begin after it, or give includeOnce (--include-once)`,
+      `the copy could repeat work with effect: once at ${[...new Set(once.map(({ step }) => step))].join(', ')}; begin after it, or give includeOnce (--include-once)`,
     );
   const { id, deploymentId, businessKey } = original.summary;
   const rerun = { original: { id, deploymentId, businessKey }, from: from ?? null, keys: original.keys };

@@ -6,22 +6,16 @@
  * R3 A dry run makes the same checks as the start.
  */
 import { EngineError } from '../../../base/engine-error.ts';
-import { effectText, FINAL_VARIABLES, type RerunEffect } from '../../../base/operate/rerun-words.ts';
-import type { DeploymentRegistry } from '../../deployments/registry.ts';
-import type { Database } from '../../store/driver/database.ts';
+import { effectText, RERUN_NOTES, type RerunEffect } from '../../../base/operate/rerun-words.ts';
 import { withFormat } from '../../store/format/format.ts';
+import { markFirstRerun } from '../../store/instances/reruns.ts';
 import { readInstance, type InstanceRow } from '../../store/queries/instances.ts';
 import { busyError } from '../../turns/turn-answers.ts';
 import { turnFor, type SubmitTurn, type TurnAnswer } from '../../turns/turn.ts';
 import { commandCause, type Actor } from '../command-cause.ts';
 import { checkFirstTurn } from './checks.ts';
-import { notFound, readOriginal } from './original.ts';
+import { notFound, readOriginal, type RerunOptions } from './original.ts';
 import { planRerun, versionIn, type RerunPlan, type RerunRequest } from './plan.ts';
-
-interface RerunOptions {
-  readonly database: Database;
-  readonly deployments: DeploymentRegistry;
-}
 
 export interface RerunAnswer {
   readonly instanceId: string;
@@ -60,6 +54,8 @@ export class Reruns {
       const { target, start } = plan;
       // A replica of release 0.7.0 would erase only one of the two instances.
       await withFormat(this.#options.database, 8, 'a rerun', () => Promise.resolve());
+      // The mark comes first, so that it is older than anything that the copy starts.
+      await markFirstRerun(this.#options.database, target.deploymentId);
       const { reason, from: rerunFrom = null } = request;
       const command = { command: 'rerun', reason, rerunOf: id, rerunFrom, startId: start?.nodeId ?? null };
       const item = {
@@ -87,11 +83,6 @@ export class Reruns {
     const row = await this.#read(id);
     if (row.endedAt === null)
       throw new EngineError('SUTRA.RERUN.NOT_ENDED', `instance ${id} is ${row.status}, and has not ended`);
-    if (row.rerunOf !== null && request.refusesCopy === true)
-      throw new EngineError(
-        'SUTRA.RERUN.IS_COPY',
-        `instance ${id} is a copy of ${row.rerunOf}; name it by its id to run it again`,
-      );
     return (
       earlierAnswer(row, request) ??
       act(row).catch(async (error: unknown) => {
@@ -137,7 +128,7 @@ export class Reruns {
       deploymentId: active.model.deploymentId,
       version: active.model.identity.version,
       effects: plan.effects.map((effect) => ({ ...effect, message: effectText(effect) })),
-      notes: [FINAL_VARIABLES],
+      notes: RERUN_NOTES,
       warnings: [...plan.warnings, ...checkFirstTurn(original, aliases, dry.turn)],
     };
     return { plan, preview };
@@ -147,7 +138,7 @@ export class Reruns {
 function earlierAnswer({ id, rerunAs, rerunFrom }: InstanceRow, { from }: RerunRequest): RerunAnswer | null {
   if (rerunAs === null) return null;
   if (rerunFrom === (from ?? null)) return { instanceId: id, rerunAs, duplicate: true };
-  const message = `instance ${id} was already run again as ${rerunAs}, from ${rerunFrom ?? 'its start'}; to do the work a third time, run that copy again`;
+  const message = `instance ${id} was already run again as ${rerunAs}, from ${rerunFrom ?? 'its start'}; to do the work a third time, run that copy again with includeCopies (--include-copies)`;
   throw new EngineError('SUTRA.RERUN.ALREADY_COPIED', message, { attributes: { rerunAs, rerunFrom } });
 }
 

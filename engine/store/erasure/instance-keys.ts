@@ -120,6 +120,8 @@ export interface DescribedInstance {
   readonly hasKeyPrints: boolean | null;
   /** The number of different values that its subject keys have had. */
   readonly subjectCount: number;
+  /** For an original or a copy, these deployments have declared its subject keys. A copy's own version may declare none. */
+  readonly declaringIds: readonly string[] | null;
 }
 
 /** Reads no payload, so it works for a damaged instance. Uses the primary keys and `instance_subject_instance`. */
@@ -128,14 +130,16 @@ export const DESCRIBE_INSTANCES: Statement = {
   text: `
 SELECT k.id, COALESCE(i.tenant, s.tenant) AS tenant, COALESCE(i.deployment_id, s.deployment_id, '') AS "deploymentId",
   COALESCE(i.module, (SELECT module FROM deployment WHERE id = s.deployment_id)) AS module, i.process_id AS "processId",
-  i.business_key AS "businessKey", i.status, i.ended_at AS "endedAt", i.has_key_prints AS "hasKeyPrints", s.count AS "subjectCount"
+  i.business_key AS "businessKey", i.status, i.ended_at AS "endedAt", i.has_key_prints AS "hasKeyPrints", s.count AS "subjectCount",
+  s.declaring_ids AS "declaringIds"
 FROM unnest($1::uuid[]) AS k (id)
 LEFT JOIN LATERAL (
   SELECT tenant, module, deployment_id, process_id, business_key, status, ended_at, has_key_prints
   FROM instance WHERE id = k.id OFFSET 0
 ) AS i ON true
 CROSS JOIN LATERAL (
-  SELECT min(tenant) AS tenant, min(deployment_id) AS deployment_id, count(DISTINCT id) FILTER (WHERE process_id IS NULL) AS count
+  SELECT min(tenant) AS tenant, min(deployment_id) AS deployment_id, count(DISTINCT id) FILTER (WHERE process_id IS NULL) AS count,
+    CASE WHEN count(family_id) > 0 THEN json_agg(DISTINCT deployment_id) END AS declaring_ids
   FROM instance_subject WHERE instance_id = k.id
 ) AS s
 ORDER BY k.id`,

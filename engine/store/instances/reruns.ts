@@ -1,7 +1,7 @@
 /** Links an ended instance and its copy, for operators and for erasure (migration 79). */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
-import { returningIds, returningRows } from '../driver/returning.ts';
+import { returningIds, returningNothing, returningOne, returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { keyData, printOf } from '../erasure/instance-keys.ts';
 import { valueIdOf } from './values.ts';
@@ -10,6 +10,7 @@ import { guard } from './writes.ts';
 /** A row of `instance_subject`: a subject key if it names no process, and otherwise the fingerprint of a key. */
 export interface ErasureKey {
   readonly tenant: string;
+  readonly deploymentId: string;
   readonly processId: string | null;
   readonly familyId: string | null;
   readonly data: string;
@@ -36,7 +37,7 @@ interface Rerun extends RerunLink {
 export const READ_ERASURE_KEYS: Statement = {
   name: 'read_erasure_keys',
   text: `
-SELECT tenant, process_id AS "processId", family_id AS "familyId", data
+SELECT tenant, deployment_id AS "deploymentId", process_id AS "processId", family_id AS "familyId", data
 FROM instance_subject
 WHERE instance_id = $1::uuid`,
 };
@@ -44,6 +45,29 @@ WHERE instance_id = $1::uuid`,
 export const readErasureKeys = returningRows<ErasureKey, [instanceId: string]>(READ_ERASURE_KEYS, {
   open: opening<ErasureKey>((row) => row.tenant, ['data']),
 });
+
+/** Uses the primary key. Only the first rerun on a deployment changes and locks its row. */
+export const MARK_FIRST_RERUN: Statement = {
+  name: 'mark_first_rerun',
+  text: `UPDATE deployment SET first_rerun_at = now() WHERE id = $1::text AND first_rerun_at IS NULL`,
+};
+
+export const markFirstRerun = returningNothing<[deploymentId: string]>(MARK_FIRST_RERUN);
+
+/** The deployments are those that had not retired at $2. Later ones count too, because a rollback overwrites `deployed_at`. */
+export const READ_RERUN_FACTS: Statement = {
+  name: 'read_rerun_facts',
+  text: `
+SELECT min(first_rerun_at) AS "firstRerunAt",
+  COALESCE(json_agg(id) FILTER (WHERE retired_at IS NULL OR retired_at >= $2::timestamptz), '[]') AS "deploymentIds"
+FROM deployment
+WHERE tenant = $1::text`,
+};
+
+export const readRerunFacts = returningOne<
+  { readonly firstRerunAt: Date | null; readonly deploymentIds: readonly string[] },
+  [tenant: string, since: Date]
+>(READ_RERUN_FACTS);
 
 /** Fails the commit if an original already has a copy. A person's request follows the copy. Uses the tables' unique keys. */
 export const LINK_RERUNS: Statement = {
@@ -84,10 +108,10 @@ export function linkReruns(runner: StatementRunner, reruns: readonly Rerun[]): P
       reruns.map(({ from }) => from),
     ]),
     runner.run(INSERT_ERASURE_KEYS, [
-      rows.map(({ holder }) => holder.id),
+      rows.map(({ instanceId }) => instanceId),
       rows.map(({ data, tenant }) => cipher.keyedHashes(valueIdOf(data), tenant)[0]),
       rows.map(({ tenant }) => tenant),
-      rows.map(({ holder }) => holder.deploymentId),
+      rows.map(({ deploymentId }) => deploymentId),
       rows.map(({ processId }) => processId),
       rows.map(({ familyId }) => familyId),
       rows.map(({ data, tenant }) => cipher.seal(data, tenant)),
@@ -96,17 +120,26 @@ export function linkReruns(runner: StatementRunner, reruns: readonly Rerun[]): P
   ];
 }
 
-type NewKey = ErasureKey & { readonly holder: Rerun['original' | 'copy']; readonly isGone: boolean };
+type NewKey = ErasureKey & { readonly instanceId: string; readonly isGone: boolean };
 
 /** The copy inherits the subject keys, because it has the data even if its version declares none, and it outlives the original. */
 function newKeysOf({ original, copy, keys, isGone }: Rerun): readonly NewKey[] {
-  const { tenant, module, processId } = copy;
+  const { tenant, module, deploymentId, processId } = copy;
   const known = keys.find(({ familyId }) => familyId !== null);
   const data = keyData(tenant, { module, name: 'rerun:family', print: printOf(`rerun:${original.id}`) });
-  const family = known ?? { tenant, processId, familyId: original.id, data };
-  const inherited = [family, ...keys.filter((key) => key.processId === null)];
-  const ofCopy = inherited.map((key) => ({ ...key, holder: copy, isGone }));
-  return known === undefined ? [{ ...family, holder: original, isGone: false }, ...ofCopy] : ofCopy;
+  const family = known ?? {
+    tenant,
+    deploymentId: original.deploymentId,
+    processId,
+    familyId: original.id,
+    data,
+  };
+  const subjects = keys.filter((key) => key.processId === null);
+  const own = [family, ...subjects].map((key) => ({ ...key, deploymentId }));
+  // As after a migration, each key also stays under the deployment that has declared it.
+  const inherited = new Map([...own, ...subjects].map((key) => [`${key.deploymentId} ${key.data}`, key]));
+  const ofCopy = [...inherited.values()].map((key) => ({ ...key, instanceId: copy.id, isGone }));
+  return known === undefined ? [{ ...family, instanceId: original.id, isGone: false }, ...ofCopy] : ofCopy;
 }
 
 /** Uses `instance_subject_instance` and `instance_subject_family`. */

@@ -40,6 +40,21 @@ for (const target of postgresqlOnly())
       assert.equal((await eraseAnn('shared', { keepShared: true })).kept.length, 2);
     });
 
+    it('judges a copy of a copy alike, also when nothing is left of the others', async () => {
+      for (const [tenant, customer, count] of [
+        ['twice', 'ann', 1],
+        ['twice-shared', ['ann', 'bob'], 0],
+      ]) {
+        const { id, copyId } = await family(tenant, customer);
+        const { cancel, rerun } = shopOn(engine, tenant);
+        await cancel(copyId);
+        await rerun(copyId, { includeCopies: true });
+        await sql(engine, 'DELETE FROM instance WHERE id IN (?, ?)', [id, copyId]);
+        await sql(engine, 'DELETE FROM instance_subject WHERE instance_id IN (?, ?)', [id, copyId]);
+        assert.equal((await eraseAnn(tenant, { keepShared: true })).erasedCount, count);
+      }
+    });
+
     it('reaches the copy in another deployment, also among more matches than one request takes', async () => {
       const { id, deploymentId, list } = await family('many');
       await sql(

@@ -146,7 +146,7 @@ for (const target of anyDatabase())
       const { rerunAs, warnings } = await rerun(kept, { from: 'sign' });
       assert.match(warnings.join(), /skips charge.*, and will not run its undo steps/);
       await cancel(rerunAs);
-      assert.equal((await rerun(rerunAs)).code, 'SUTRA.RERUN.EFFECT_ONCE');
+      assert.equal((await rerun(rerunAs, { includeCopies: true })).code, 'SUTRA.RERUN.EFFECT_ONCE');
       assert.equal((await rerun(undone, { from: 'sign' })).code, 'SUTRA.RERUN.WORK_UNDONE');
       assert.equal((await rerun(undone, { includeOnce: true })).status, 'running');
     });
@@ -165,7 +165,10 @@ for (const target of anyDatabase())
       await finish();
       await cancel(rerunAs, { compensate: true });
       assert.equal((await finish()).elementId, 'unbook');
-      assert.match((await rerun(rerunAs)).warnings.join(), /is a copy of .* not checked/);
+      assert.match(
+        (await rerun(rerunAs, { includeCopies: true })).warnings.join(),
+        /is a copy of .* not checked/,
+      );
     });
 
     it("keeps the original's effect: once, and names undelivered sends and branches that are left out", async () => {
@@ -211,34 +214,6 @@ for (const target of anyDatabase())
         (await rerun(id, { from: 'inner/sign', includeOnce: true })).warnings.join(),
         /skips inner\/pay/,
       );
-    });
-
-    it('refuses a filter that matches what its originals or their copies have started', async () => {
-      const { deploy, start, list } = shopOn(engine, 'grown');
-      await deploy(['{ signal: ordered }'], { review: ['{ start: { signal: ordered } }', NOTE] });
-      await start();
-      await eventually(async () => (await list()).length === 2);
-      const line = 'instance rerun --tenant grown';
-      assert.match((await run(line)).stdout, /1 done, 1 refused/);
-      await eventually(async () => (await list()).length === 4);
-      const [, instant] = /--created-before\) (\S+)/.exec((await run(line)).stderr);
-      const { stdout, stderr } = await run(`${line} --created-before ${instant} --process review`);
-      assert.match(stdout, /1 instance: 1 done/);
-      assert.match(stderr, /a signal started the original/);
-    });
-
-    it('warns if a local send has started the original', async () => {
-      const { start, rerun, list } = shopOn(engine, 'sent');
-      await engine.deploy({
-        'package.yaml': 'edition: 6\nlabels: { tenant: sent, module: shop, version: "1" }',
-        'channels.yaml': 'channels: [{ name: next, transport: local }]',
-        'flows/order.yaml': 'steps: [{ send: next }]',
-        'flows/review.yaml': `steps: [{ start: next }, ${NOTE}]`,
-      });
-      await start();
-      await eventually(async () => (await list()).length === 2);
-      const { id } = (await list()).find(({ processId }) => processId === 'review');
-      assert.match((await rerun(id)).warnings.join(), /a local send started/);
     });
 
     it('waits for room, and pauses with the cause if none comes', async () => {
@@ -299,7 +274,7 @@ for (const target of anyDatabase())
       const ids = await Promise.all(['ann', 'bob', 'cy', 'di'].map((customer) => start({ customer })));
       await deploy([NOTE]);
       const copies = await Promise.all(ids.map(async (id) => (await rerun(id)).rerunAs));
-      await rerun(copies[0]);
+      await rerun(copies[0], { includeCopies: true });
       await deleteInstances(database, [copies[0], copies[1], ids[2]], true);
       await database.knex('instance_subject').where('instance_id', ids[2]).delete();
       for (const id of [ids[0], copies[1]]) await engine.post(`/admin/instances/${id}/erase`, {});

@@ -10,6 +10,8 @@ export function shopOn(engine, tenant) {
   const channels = `channels:
   - { name: $-in, transport: http, bind: POST /$, ack-mode: on-persist, max-concurrent-instances: 2 }
   - { name: $-work, transport: pull }
+  - { name: $-check, transport: pull }
+  - { name: $-next, transport: local }
   - { name: $-pay, transport: pull, task: { effect: once } }`;
   return {
     deploy: (steps, { variables = '', review, edition = 6 } = {}) => {

@@ -17,7 +17,7 @@ import { isJsonObject } from '../../http/parse-request.ts';
 import { instanceFilter } from '../instance-list.ts';
 import { migrateFields } from '../repair/migrate.ts';
 import { moveFields } from '../repair/move.ts';
-import { rerunFields } from '../repair/rerun.ts';
+import { rerunChoicesOf, rerunFields } from '../repair/rerun.ts';
 import { object, reason, refuse, whole } from '../request-fields.ts';
 import { jsonBody } from '../rest-route.ts';
 import { compensate, DEFAULT_REASON } from '../routes/instances.ts';
@@ -42,6 +42,9 @@ const OWN_FIELDS = {
   from: 'rerun',
   includeOnce: 'rerun',
   includeUnknown: 'rerun',
+  includeCopies: 'rerun',
+  includeTriggered: 'rerun',
+  includeUntil: 'rerun',
 } as const;
 
 /** Converts a JSON filter's numbers and booleans to strings, because the filter's schema expects query parameters. */
@@ -95,10 +98,13 @@ const fields = object({
 
 const schema = fields.transform((given, context) => {
   for (const [field, action] of Object.entries(OWN_FIELDS)) {
-    if (action !== given.action && Reflect.get(given, field) !== undefined)
+    if (action !== given.action && (Reflect.get(given, field) ?? null) !== null)
       return refuse(context, { reason: `belongs to the action ${action}` }, field);
   }
   if (given.check !== undefined && !given.dryRun) return refuse(context, { reason: 'needs dryRun' }, 'check');
+  // A repeated operation would otherwise match the copies that the first has started.
+  if (given.includeCopies === true && given.filter.ids === null)
+    return refuse(context, { reason: 'needs the ids of the copies, and not only a filter' }, 'includeCopies');
   for (const name of ['ends', 'endedAfter'] as const) {
     const why = 'matches only instances that have ended, which no operation can change';
     if (given.filter[name] !== null && given.action !== 'rerun')
@@ -114,18 +120,7 @@ type RerunCommand = RerunRequest & { readonly kind: 'rerun' };
 /** Builds the operation's command. If a required field is missing, it returns that field's name instead. */
 function commandOf(given: z.output<typeof fields>): CommandStimulus | RerunCommand | string {
   const { action: kind, deploymentId, elements = {}, useCurrent, strict, moves, variables = {} } = given;
-  if (kind === 'rerun') {
-    const { from, includeOnce, includeUnknown, filter } = given;
-    return {
-      kind,
-      from,
-      includeOnce,
-      includeUnknown,
-      reason: given.reason,
-      refusesCopy: filter.ids === null,
-      mayMatchSender: filter.ids === null && filter.processId === null,
-    };
-  }
+  if (kind === 'rerun') return { kind, ...rerunChoicesOf(given), reason: given.reason };
   if (kind === 'migrate')
     return deploymentId === undefined
       ? 'deploymentId'

@@ -33,6 +33,7 @@ import * as about from '../concerns.ts';
 import { ADMIN_CODES } from '../openapi.ts';
 import { uuidOf } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
+import { rerunChoicesOf } from '../repair/rerun.ts';
 import { object } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
 import { requireCompensation } from '../routes/instances.ts';
@@ -48,7 +49,7 @@ import {
   stopWhenFailing,
   type OperationRequest,
 } from './request.ts';
-import { FROM_START, refuseNewMatches, selectInstances } from './selection.ts';
+import { FROM_START, selectInstances } from './selection.ts';
 
 /** A dry run stops counting, and then checking, after these times, well before proxies and clients give up. */
 const MAX_COUNT_MS = 15_000;
@@ -86,16 +87,7 @@ export const operationRoutes: readonly RestRoute[] = [
     },
     codes: ['SUTRA.TENANT.NOT_FOUND', ...FORMAT_REFUSALS, ...ADMIN_CODES],
     auditDetail: ({ body }) => {
-      const {
-        action,
-        dryRun: isDryRun,
-        limit,
-        deploymentId,
-        moves,
-        from,
-        includeOnce,
-        includeUnknown,
-      } = body;
+      const { action, dryRun: isDryRun, limit, deploymentId, moves } = body;
       return {
         action,
         filter: shownRequest(body.json, false)['filter'],
@@ -103,9 +95,7 @@ export const operationRoutes: readonly RestRoute[] = [
         limit,
         deploymentId,
         moves,
-        from,
-        includeOnce,
-        includeUnknown,
+        ...rerunChoicesOf(body),
       };
     },
     handle: start,
@@ -208,7 +198,6 @@ async function start(
   const granted = caller.scope(grantOf(action));
   const scope = reachOf(granted, body);
   if (action === 'rerun') await services.reruns.catchUp();
-  await refuseNewMatches(services, scope, body);
   if (body.dryRun) return dryRun(services, granted, body, signal);
   const first = await selectInstances(services, scope, body, FROM_START);
   const checked = await checkInstanceSteps(services, granted, body.filter, first.ids.length > 0);

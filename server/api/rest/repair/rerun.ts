@@ -1,10 +1,12 @@
 /** The route that runs an ended instance again as a new one, or says what that would repeat. */
 import { z } from 'zod';
 import { MAX_NAME_LENGTH } from '../../../../channels/pull/task-limits.ts';
+import type { RerunRequest } from '../../../../engine/intake/rerun/plan.ts';
 import { FORMAT_REFUSALS } from '../../../../engine/store/format/format.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import * as about from '../concerns.ts';
 import { instanceParams } from '../path-parameters.ts';
+import { instant } from '../query-parameters.ts';
 import { dryRun, object, reason, text } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL } from '../rest-route.ts';
 import { TURN_CODES } from '../routes/starts.ts';
@@ -13,7 +15,24 @@ export const rerunFields = {
   from: text(MAX_NAME_LENGTH).optional().describe('The step at which the copy begins. Default: its start.'),
   includeOnce: z.boolean().optional().describe('The copy may repeat work that has `effect: once`.'),
   includeUnknown: z.boolean().optional().describe('The original may have calls whose outcome is unknown.'),
+  includeCopies: z.boolean().optional().describe('The original may be a copy itself.'),
+  includeTriggered: z.boolean().optional().describe('A send or a signal may have started the original.'),
+  includeUntil: instant(
+    'An original that started up to this past time may be newer than a rerun in its tenant.',
+  ),
 };
+
+export function rerunChoicesOf(request: RerunRequest): Omit<RerunRequest, 'reason'> {
+  const { from, includeOnce, includeUnknown, includeCopies, includeTriggered, includeUntil } = request;
+  return {
+    from,
+    includeOnce,
+    includeUnknown,
+    includeCopies,
+    includeTriggered,
+    includeUntil: includeUntil ?? undefined,
+  };
+}
 
 export const rerunRoute = defineRoute({
   method: 'POST',
@@ -47,6 +66,7 @@ export const rerunRoute = defineRoute({
     'SUTRA.RERUN.ALREADY_COPIED',
     'SUTRA.RERUN.IS_COPY',
     'SUTRA.RERUN.HAS_SENDER',
+    'SUTRA.RERUN.STARTED_AFTER_RERUN',
     'SUTRA.RERUN.DATA_MISSING',
     'SUTRA.RERUN.EFFECT_ONCE',
     'SUTRA.RERUN.OUTCOME_UNKNOWN',
@@ -55,10 +75,7 @@ export const rerunRoute = defineRoute({
     ...FORMAT_REFUSALS,
     ...TURN_CODES,
   ],
-  auditDetail: ({ body }) => {
-    const { from, includeOnce, includeUnknown, dryRun: isDryRun } = body;
-    return { from, includeOnce, includeUnknown, isDryRun };
-  },
+  auditDetail: ({ body }) => ({ ...rerunChoicesOf(body), isDryRun: body.dryRun }),
   handle: async ({ params: { id }, body, caller }, { reruns }) => {
     await reruns.catchUp();
     const answer = await (body.dryRun ? reruns.preview(id, body) : reruns.run(id, body, caller.principal));

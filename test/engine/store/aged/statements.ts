@@ -38,7 +38,7 @@ export const READ_NOTHING_AGED = names(`
   read_query read_queues_upkeep read_refused_callers read_run_channel_files read_start_timers read_store_tables
   read_stream_kinds read_tables_upkeep read_turn_time record_broker_sources record_failures record_heartbeat
   record_purge_progress record_successes resume_operation revise_principals revive_deployments revoke_workers
-  check_for_outage read_outage_grace record_shared_heartbeat
+  mark_first_rerun read_rerun_facts check_for_outage read_outage_grace record_shared_heartbeat
   set_settings spend_allowances start_timers_due stop_operation take_backfill take_operation take_query touch_worker
   try_lock_gates try_lock_workers unlock_broker_session update_service upsert_called_instances upsert_user_tasks
   withdraw_release workers_of_release write_first_turns write_gate write_key_state write_keyed_start write_principal

@@ -1,0 +1,69 @@
+/**
+ * Refuses an original whose work another rerun may repeat too. No check asks how the original was chosen, so a filter, its dry
+ * run and a script that names each id get the same answer.
+ */
+import { databaseNowMs } from '../../../base/database-time.ts';
+import { EngineError } from '../../../base/engine-error.ts';
+import { channelUsesOf, isUsedByProcess } from '../../../definitions/model/channel-uses.ts';
+import { startPointsOf, type CatchDefinition } from '../../../definitions/model/model.ts';
+import type { PackageModel } from '../../../definitions/model/package-model.ts';
+import { local, transportKindOf } from '../../../definitions/notations/channels/transports.ts';
+import type { Original } from './original.ts';
+
+export function checkCopy({ summary: { rerunOf } }: Original, isAllowed: boolean): readonly string[] {
+  if (rerunOf === null) return [];
+  const risk = `the instance is a copy of ${rerunOf}, whose calls, effect: once and undo steps are not checked`;
+  if (isAllowed) return [risk];
+  throw new EngineError(
+    'SUTRA.RERUN.IS_COPY',
+    `${risk}; to do the work yet again, name the instance by its id and give includeCopies (--include-copies)`,
+  );
+}
+
+/**
+ * A copy can start an instance through any other system and after any delay, so only the time can rule that out. The operator
+ * answers with a past time and not with a flag, because a repeated command then takes nothing that its own copies have started.
+ */
+export function refuseLaterStart({ summary, firstRerunAt }: Original, until: Date | null): void {
+  const { createdAt, rerunOf } = summary;
+  if (until !== null && until.getTime() > databaseNowMs())
+    throw new EngineError(
+      'SUTRA.RERUN.STARTED_AFTER_RERUN',
+      `includeUntil (--include-until) is ${until.toISOString()}, which would include the instances that the copies start; give a time in the past`,
+    );
+  if (rerunOf !== null || firstRerunAt === null || createdAt < firstRerunAt) return;
+  if (until !== null && createdAt <= until) return;
+  throw new EngineError(
+    'SUTRA.RERUN.STARTED_AFTER_RERUN',
+    `a copy may have started the instance, because its tenant has had reruns since ${firstRerunAt.toISOString()}; if its work should be repeated, give includeUntil (--include-until) ${createdAt.toISOString()} or a later time`,
+  );
+}
+
+/** If both a sender and the instance that it has started are run again, the work of the second is repeated twice. */
+export function checkSender(
+  { ownModels, summary, history }: Original,
+  isAllowed: boolean,
+): readonly string[] {
+  const hasSender = ownModels.some((model) => {
+    const process = model.processes.get(summary.processId);
+    const starts = process ? startPointsOf(process) : [];
+    return starts.some(({ nodeId, event }) => nodeId === history.startId && isSentByInstances(model, event));
+  });
+  if (!hasSender) return [];
+  const risk =
+    "another instance's send or signal may have started the original, so a copy of that sender would start this work again too";
+  if (isAllowed) return [risk];
+  throw new EngineError(
+    'SUTRA.RERUN.HAS_SENDER',
+    `${risk}; run only the sender again, or give includeTriggered (--include-triggered)`,
+  );
+}
+
+/** A worker's result of a send comes back as a message on the same channel, and so can start an instance too. */
+export function isSentByInstances(model: PackageModel, event: CatchDefinition): boolean {
+  if (event.kind !== 'message') return event.kind === 'signal';
+  const channel = model.channels.get(event.source.channel);
+  const transport = transportKindOf(channel);
+  if (transport === local || transport?.hasWorkers === true) return true;
+  return isUsedByProcess(channelUsesOf(model), event.source.channel);
+}

@@ -1,0 +1,151 @@
+/** A rerun repeats no more than the operator has allowed, however its instances are chosen. */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { deleteInstances } from '../../../engine/store/instances/instances.ts';
+import { OPERATIONS } from '../../server/api/operations/stock.ts';
+import { sutra } from '../../support/command.ts';
+import { anyDatabase } from '../../support/database.ts';
+import { eventually } from '../../support/eventually.ts';
+import { ADMIN_KEY, startSecured } from '../../support/principals.ts';
+import { ask, shopOn, work } from './shop.ts';
+
+const NOTE = '{ set: { seen: true }, id: note }';
+const PAY = '{ call: $-pay, id: charge }';
+const [LATER, ONCE] = ['SUTRA.RERUN.STARTED_AFTER_RERUN', 'SUTRA.RERUN.EFFECT_ONCE'];
+const TRIGGERS = {
+  signal: ['{ signal: ordered }', '{ start: { signal: ordered } }'],
+  local: ['{ send: $-next }', '{ start: $-next }'],
+  worker: ['{ send: $-work }', '{ start: $-work }'],
+};
+
+for (const target of anyDatabase())
+  describe(`work that a rerun could double on ${target.name}`, () => {
+    let engine, database;
+    before(async () => {
+      database = await target.open();
+      engine = await startSecured({ database });
+    });
+    after(() => engine.stop());
+    const run = (line) =>
+      sutra(`instance rerun ${line}`.split(' '), { ENGINE_URL: engine.url, ADMIN_API_KEY: ADMIN_KEY });
+
+    /** Returns the outcomes of a command, which must be those of its dry run. */
+    async function outcomesOf(line) {
+      const read = ({ stdout }) =>
+        JSON.parse(stdout)
+          .results.map(({ error }) => error?.code ?? 'done')
+          .sort();
+      const dry = read(await run(`${line} --json --dry-run`));
+      assert.deepEqual(read(await run(`${line} --json`)), dry);
+      return dry;
+    }
+
+    it('takes an instance that a copy may have started from outside only up to a past time', async () => {
+      const [{ deploy, start, rerun }, other] = [shopOn(engine, 'outside'), shopOn(engine, 'other')];
+      await deploy(['{ send: $-work }']);
+      await other.deploy([NOTE]);
+      const first = await start();
+      await rerun(first, { dryRun: true });
+      await start();
+      const { rerunAs } = await rerun(first);
+      const caused = await start();
+      await deleteInstances(database, [first, rerunAs], true);
+      await deploy([NOTE]);
+      assert.deepEqual(await outcomesOf('--tenant outside --process order'), [LATER, 'done']);
+      assert.ok((await other.rerun(await other.start())).rerunAs);
+      assert.match((await rerun(caused, { includeUntil: '2999-01-01T00:00:00Z' })).detail, /in the past/);
+      assert.equal((await rerun(caused, { includeUntil: 'soon' })).status, 400);
+      const [, until] = /--include-until\) (\S+)/.exec((await rerun(caused)).detail);
+      assert.deepEqual(await outcomesOf(`--tenant outside --include-until ${until}`), ['done']);
+      await start();
+      assert.deepEqual(await outcomesOf(`--tenant outside --include-until ${until}`), [LATER]);
+      await eventually(async () =>
+        JSON.stringify((await engine.get('/admin/audit')).body).includes(`"includeUntil":"${until}"`),
+      );
+    });
+
+    for (const [tenant, [send, trigger]] of Object.entries(TRIGGERS)) {
+      it(`repeats a sender's work once, however often a script runs: ${tenant}`, async () => {
+        const { deploy, start, finish, rerun, list } = shopOn(engine, tenant);
+        const delivered = async (count) => {
+          if (tenant === 'worker') await finish();
+          await eventually(async () => (await list()).length === count);
+        };
+        await deploy([send], { review: [trigger, NOTE] });
+        await start();
+        await delivered(2);
+        const { id } = (await list()).find(({ processId }) => processId === 'review');
+        assert.deepEqual(await outcomesOf(`--tenant ${tenant}`), ['SUTRA.RERUN.HAS_SENDER', 'done']);
+        await delivered(4);
+        for (const each of await list()) await rerun(each.id);
+        assert.equal((await list()).length, 4);
+        assert.ok((await rerun(id, { includeTriggered: true })).rerunAs);
+      });
+
+      it(`sees effect: once in the instance that the copy starts again: ${tenant}`, async () => {
+        const { deploy, start, finish, rerun, cancel } = shopOn(engine, `${tenant}-once`);
+        await deploy(['{ call: $-check }', send], { review: [trigger, PAY] });
+        const unsent = await start();
+        await cancel(unsent);
+        const sent = await start();
+        await finish('check');
+        assert.match((await rerun(sent)).detail, /effect: once at review\/charge/);
+        assert.ok((await rerun(unsent)).rerunAs);
+      });
+    }
+
+    it('copies a copy only when it is named and allowed', async () => {
+      const { deploy, start, rerun } = shopOn(engine, 'copies');
+      await deploy([NOTE]);
+      const { rerunAs } = await rerun(await start());
+      assert.equal((await rerun(rerunAs)).code, 'SUTRA.RERUN.IS_COPY');
+      assert.match((await run('--tenant copies --include-copies --dry-run')).stderr, /goes with ids/);
+      const request = { action: 'rerun', filter: { tenant: 'copies' }, includeCopies: true };
+      assert.equal((await engine.post(OPERATIONS, request)).status, 400);
+      assert.deepEqual(await outcomesOf(`${rerunAs} --include-copies`), ['done']);
+    });
+
+    it('sees effect: once in a retired version of a called package, unless that had retired before', async () => {
+      const { start, finish, rerun } = shopOn(engine, 'called');
+      const labels = (module, version) =>
+        `edition: 6\nlabels: { tenant: called, module: ${module}, version: "${version}" }`;
+      const bank = (version, name, more) =>
+        engine.deploy({
+          'package.yaml': labels('bank', version),
+          'channels.yaml': `channels: [{ name: called-${name}, transport: pull, ${more} }]`,
+          'flows/payment.yaml': `steps: [{ call: called-${name}, id: ${name} }]`,
+        });
+      const formerId = await bank(1, 'pay', 'task: { effect: once }');
+      await engine.deploy({
+        'package.yaml': labels('shop', 1),
+        'bpmn/order.bpmn': `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:z="http://camunda.org/schema/zeebe/1.0" id="d" targetNamespace="urn:t">
+          <process id="order" isExecutable="true"><startEvent id="s"/><sequenceFlow id="f" sourceRef="s" targetRef="call"/>
+          <callActivity id="call"><extensionElements><z:calledElement processId="payment"/></extensionElements></callActivity></process></definitions>`,
+      });
+      const old = await start();
+      await finish('pay');
+      await bank(2, 'pay', '');
+      await database
+        .knex('deployment')
+        .where({ id: formerId })
+        .update({ state: 'retired', retired_at: database.knex.fn.now() });
+      assert.equal((await rerun(old)).code, ONCE);
+      const recent = await start();
+      await finish('pay');
+      await bank(3, 'renamed', '');
+      assert.equal((await rerun(old)).code, ONCE);
+      assert.ok((await rerun(recent)).rerunAs);
+    });
+
+    it('sees effect: once in a version from which the original was migrated', async () => {
+      const { deploy, start, finish, rerun, cancel } = shopOn(engine, 'moved');
+      await deploy([PAY, ask('sign')]);
+      const id = await start();
+      await finish('pay');
+      const deploymentId = await deploy([work('charge'), ask('sign')]);
+      assert.equal((await engine.post(`/admin/instances/${id}/migrate`, { deploymentId })).status, 200);
+      await cancel(id);
+      assert.equal((await rerun(id)).code, ONCE);
+      assert.ok((await rerun(id, { from: 'sign' })).rerunAs);
+    });
+  });
