@@ -303,6 +303,11 @@ export const definitionsCodes = {
     'Keep the channel as it was, and add a second one. If no sender is affected, deploy without --strict.',
     { countsFrom: 6 },
   ),
+  'SUTRA.CHANGE.SENDERS_UNKNOWN': mistake(
+    'Advice: a start has a new key of unknown length, or a called flow is gone. Only an unusual sender would fail.',
+    'Check that you have no such sender. This advice does not stop `deploy --strict`.',
+    { countsFrom: 6 },
+  ),
   'SUTRA.CHANGE.OLD_REQUEST_KEPT': mistake(
     "A warning: an outgoing channel's request, address, effect or key-lifetime has changed, but running versions keep their own.",
     'Keep the old address working until their work has ended. A migration applies a stricter effect or key-lifetime.',

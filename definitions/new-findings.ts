@@ -23,6 +23,7 @@ export const NEW_CODES: Readonly<Record<string, 4 | 5>> = {
 
 /** Each warning with one of these codes is advice under every edition. `asAdvice` marks a single finding. */
 export const ADVICE_CODES: readonly string[] = [
+  'SUTRA.CHANGE.SENDERS_UNKNOWN',
   'SUTRA.CHANNELS.CODEC_MISSING',
   'SUTRA.CHANNELS.EFFECT_DROPPED',
   // `keptMeaning` reports this code.

@@ -362,6 +362,12 @@ export function argumentValues(args: Arguments): readonly Expression[] {
   return args.kind === 'positional' ? args.values : args.entries.map(({ value }) => value);
 }
 
+/** Returns the path of an expression that is nothing else, such as `order.id`. */
+export function pathOf(node: Expression): readonly string[] | null {
+  if (node.kind === 'path') return pathOf(node.source)?.concat(node.property.name) ?? null;
+  return node.kind === 'name' ? [node.name] : null;
+}
+
 function domainExpressions(iterations: readonly Iteration[]): readonly Expression[] {
   return iterations.flatMap(({ domain }) =>
     domain.kind === 'iteration-range' ? [domain.start, domain.end] : [domain],

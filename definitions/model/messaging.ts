@@ -33,6 +33,8 @@ export interface SourceDefinition {
 /** Keeps the alias table's index entries (at most 3 bytes a unit) far below PostgreSQL's limit of 2,704 bytes. */
 export const MAX_ALIAS_LENGTH = 512;
 
+export const MAX_DEDUP_KEY_LENGTH = 255;
+
 /**
  * `q:alias` is a named correlation key. The expression is evaluated over the instance's scope to register a value. It is also
  * evaluated over `{payload, header, event}` of a message to find the instance, unless there is a `messageExpression`.

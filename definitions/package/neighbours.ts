@@ -3,7 +3,7 @@
  * the two strings and the path `order.id` are neighbours of the secret.
  */
 import { getOrAdd } from '../../base/get-or-add.ts';
-import { argumentValues, childExpressions, type Expression } from '../feel/ast.ts';
+import { argumentValues, childExpressions, pathOf, type Expression } from '../feel/ast.ts';
 import type { Computed } from '../model/connector.ts';
 import type { ProcessDefinition } from '../model/model.ts';
 import { expressionsOf } from '../model/variables/reads-and-writes.ts';
@@ -98,11 +98,4 @@ function collectionOf(node: Expression): Expression | undefined {
   if (node.kind === 'filter') return node.source;
   if (node.kind !== 'invocation' || node.callee.kind !== 'name') return undefined;
   return READS_ITEMS.has(node.callee.name) ? argumentValues(node.arguments)[0] : undefined;
-}
-
-function pathOf(node: Expression): Path | null {
-  if (node.kind === 'name') return [node.name];
-  if (node.kind !== 'path') return null;
-  const outer = pathOf(node.source);
-  return outer && [...outer, node.property.name];
 }

@@ -7,12 +7,11 @@ import { newId } from '../../base/new-id.ts';
 import { sha256 } from '../../base/sha256.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
 import type { CompiledExpression, TurnBudget } from '../../definitions/feel.ts';
+import { MAX_DEDUP_KEY_LENGTH } from '../../definitions/model/messaging.ts';
 import type { SourceDefinition } from '../../definitions/model/model.ts';
 import type { ChannelDefinition } from '../../definitions/model/package-model.ts';
 import { keyText } from '../core/data/aliases.ts';
 import type { InboundMessage } from '../core/state/stimulus.ts';
-
-export const maxKeyLength = 255;
 
 /** Evaluates over `payload`, `header` and `event` of a message. @throws SUTRA.INBOUND.EXPRESSION_FAILED */
 export function evaluateOverMessage(
@@ -71,7 +70,7 @@ export function dedupKeyOf(
     const key = typeof source === 'string' ? `${source} ${id}` : id;
     // A long key is hashed, because CloudEvents limits the length of neither the source nor the id.
     return checkKey(
-      key.length > maxKeyLength ? `sha256:${sha256(key).toString('hex')}` : key,
+      key.length > MAX_DEDUP_KEY_LENGTH ? `sha256:${sha256(key).toString('hex')}` : key,
       "The CloudEvent's source and id",
     );
   }
@@ -114,7 +113,7 @@ export function headerKeyOf(
 export function idempotencyKeyOf(header: string | undefined, name = 'Idempotency-Key'): string | null {
   if (header === undefined) return null;
   // A header arrives with one character for each byte. Its length counts in characters, as that of a key in JSON does.
-  const isBytes = header.length > maxKeyLength && !/[\u0100-\uffff]/.test(header);
+  const isBytes = header.length > MAX_DEDUP_KEY_LENGTH && !/[\u0100-\uffff]/.test(header);
   checkKey(isBytes ? Buffer.from(header, 'latin1').toString() : header, `The ${name} header`);
   return header;
 }
@@ -127,9 +126,9 @@ function requireKeyText(value: Value, channel: string): string {
 
 function checkKey(key: string, what: string): string {
   if (key.length === 0 || key.trim() === '') throw invalid(`${what} is blank.`);
-  if (key.length > maxKeyLength) {
+  if (key.length > MAX_DEDUP_KEY_LENGTH) {
     throw invalid(
-      `${what} has ${String(key.length)} characters; at most ${String(maxKeyLength)} are allowed.`,
+      `${what} has ${String(key.length)} characters; at most ${String(MAX_DEDUP_KEY_LENGTH)} are allowed.`,
     );
   }
   if (key.includes('\u0000') || !key.isWellFormed()) {

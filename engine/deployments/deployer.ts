@@ -9,7 +9,7 @@
 import { asError } from '../../base/as-error.ts';
 import { databaseNowMs } from '../../base/database-time.ts';
 import { EngineError, type Finding } from '../../base/engine-error.ts';
-import { isAboutRunningSystem } from '../../base/operate/change-report.ts';
+import { stopsStrictDeployment } from '../../base/operate/change-report.ts';
 import { formatRaisedNotice } from '../../base/operate/format-notice.ts';
 import { runInSlices } from '../../base/steps.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
@@ -392,7 +392,7 @@ function invalid(findings: readonly Finding[], warnings: readonly Finding[] = []
 
 /** @throws EngineError SUTRA.DEPLOYMENT.UNSAFE */
 function refuseRisks(warnings: readonly Finding[]): void {
-  const findings = warnings.filter(isAboutRunningSystem).filter(isCounted);
+  const findings = warnings.filter(stopsStrictDeployment).filter(isCounted);
   if (findings.length === 0) return;
   const count = findings.length === 1 ? 'a warning' : `${findings.length} warnings`;
   throw new EngineError(

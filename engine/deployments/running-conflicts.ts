@@ -123,7 +123,7 @@ function isServedElsewhere(
 ): boolean {
   if (kind === 'channel-gone') return generatedFor !== null;
   return (
-    (kind === 'process-gone' || kind === 'start-gone') &&
+    (kind === 'process-gone' || kind === 'start-gone' || kind === 'called-gone') &&
     all.some(({ state, model }) => state === 'active' && model !== replaced && model.processes.has(name))
   );
 }

@@ -33,6 +33,7 @@ import * as feel from '../../definitions/feel/check-text.ts';
 import { MAX_EXPRESSIONS } from '../../definitions/feel/expression-count.ts';
 import { MAX_PATTERN_LENGTH } from '../../definitions/feel/pattern.ts';
 import { MAX_BACKOFF_ATTEMPTS, MAX_BACKOFF_MS } from '../../definitions/model/backoff.ts';
+import { MAX_DEDUP_KEY_LENGTH } from '../../definitions/model/messaging.ts';
 import { MAX_CONCURRENT, MAX_PER_MINUTE, MAX_PER_SECOND } from '../../definitions/model/service-policy.ts';
 import * as userTask from '../../definitions/model/user-task.ts';
 import { MAX_PREFETCH } from '../../definitions/notations/channels/channel-keys.ts';
@@ -45,7 +46,6 @@ import * as yamlFile from '../../definitions/notations/yaml/reader.ts';
 import { MAX_LAID_OUT_ELEMENTS } from '../../definitions/package/diagram/process-diagram.ts';
 import { packageLimits } from '../../definitions/package/layout.ts';
 import { MAX_SEARCHABLE_PATHS } from '../../definitions/package/searchable.ts';
-import { maxKeyLength } from '../../engine/codec/dedup.ts';
 import { MAX_FIELD_ERRORS } from '../../engine/codec/form-components.ts';
 import { MAX_FORM_ROWS } from '../../engine/codec/form-rows.ts';
 import * as yamlBody from '../../engine/codec/yaml-body.ts';
@@ -240,7 +240,7 @@ export const LIMITS: Rows = [
   ["Age of a webhook's signature, unless `auth.tolerance` is set", `${TIMESTAMP_TOLERANCE_SECONDS} s`, '401'],
   [
     'Characters of the idempotency key of a message',
-    count(maxKeyLength),
+    count(MAX_DEDUP_KEY_LENGTH),
     '`SUTRA.INBOUND.DEDUP_KEY_INVALID`',
   ],
   [

@@ -5,8 +5,7 @@ import {
   type ChannelAuth,
 } from '../../../base/http/channel-auth.ts';
 import { quoteText } from '../../../base/quote-text.ts';
-import { hasBehaviour } from '../../edition.ts';
-import { DEFAULT_KEY_LIFETIME_MS } from '../../model/connector.ts';
+import { defaultKeyLifetimeMs } from '../../model/connector.ts';
 import type { ChannelDefinition, PackageModel } from '../../model/package-model.ts';
 import { normalForm } from '../../model/variables/normal-form.ts';
 import { transportKindOf } from '../../notations/channels/transports.ts';
@@ -73,15 +72,13 @@ export function requestChanges(old: ChannelDefinition, next: ChannelDefinition):
   return differences(changed(REQUEST, old, next));
 }
 
-/** The terms are those of `engine/commit/write/delivery-terms.ts`. */
 export function repeatChanges(
   before: PackageModel,
   old: ChannelDefinition,
   next: ChannelDefinition,
   isCall: boolean,
 ): readonly Mismatch[] {
-  const hasDefault = isCall && hasBehaviour(before, 'default-key-lifetime');
-  const lifetimeMs = old.keyLifetimeMs ?? (hasDefault ? DEFAULT_KEY_LIFETIME_MS : Infinity);
+  const lifetimeMs = old.keyLifetimeMs ?? defaultKeyLifetimeMs(before, isCall) ?? Infinity;
   return differences([
     old.effect !== 'once' && next.effect === 'once' && '"effect: once" applies only to the new version',
     repeatsInDoubt(old) &&

@@ -1,6 +1,6 @@
 /**
  * Finds the starts by id, the signals and the jobs that one version takes from applications, and the next does not.
- * A process that its own package calls, or a channel that it calls, is taken to have no other clients.
+ * A channel that its own package calls is taken to have no other clients.
  */
 import { quoteText } from '../../../base/quote-text.ts';
 import type { Steps } from '../../../base/steps.ts';
@@ -12,7 +12,7 @@ import { schemaOfInput, unpinnedCallsIn } from './call-conflicts.ts';
 import { hasWorkers, inputOf, mayLack, refusalsOf } from './channel-conflicts.ts';
 import { mismatch, SchemaComparison, type Mismatch } from './compare-schemas.ts';
 import { differences, type Conflict, type ConflictKind } from './conflict.ts';
-import { unfitKeys } from './key-values.ts';
+import { newKeyValues } from './key-values.ts';
 import { receiversOf } from './receivers.ts';
 
 const OF_CLIENTS = { processId: null, isOfSenders: true } as const;
@@ -35,12 +35,14 @@ export function* conflictsOfClients(before: PackageModel, after: PackageModel): 
         ),
       ),
     );
-    if (old.start.length === 0 || calledIds.has(name)) continue;
-    if (next === undefined) add('start-gone', differences(['it is gone']), 'process-gone');
+    if (old.start.length === 0) continue;
+    const isCalled = calledIds.has(name);
+    if (next === undefined)
+      add(isCalled ? 'called-gone' : 'start-gone', differences(['it is gone']), 'process-gone');
     else if (firstNodesOf(next).length === 0)
       add('start', differences(['it can no longer be started by its id']));
-    else add('start', ofInputs(before, old, after, next), 'inputs');
-    if (next !== undefined) add('start', ofKeys(before, old, next));
+    else add(isCalled ? 'called-start' : 'start', ofInputs(before, old, after, next), 'inputs');
+    if (next !== undefined) conflicts.push(...ofKeys(before, old, next));
   }
   const uses = channelUsesOf(before);
   for (const [name, old] of before.channels) {
@@ -64,10 +66,10 @@ function startSignalsOf(process: ProcessDefinition): readonly string[] {
   return startPointsOf(process).flatMap(({ event }) => (event.kind === 'signal' ? event.name : []));
 }
 
-function ofKeys(before: PackageModel, old: ProcessDefinition, next: ProcessDefinition): readonly Mismatch[] {
+function ofKeys(before: PackageModel, old: ProcessDefinition, next: ProcessDefinition): readonly Conflict[] {
   const [was, is] = [old, next].map((each) => receiversOf(each).find(({ source }) => source === null));
   if (was === undefined || is === undefined) return [];
-  return unfitKeys(was, is, (variable) => {
+  return newKeyValues(was, is, (variable) => {
     const input = old.inputs?.get(variable);
     return input && schemaOfInput(before, input);
   });

@@ -1,56 +1,118 @@
 /** Finds the new keys of a start whose value, by the schema of what was sent, may be one that no key can have. */
 import { quoteText } from '../../../base/quote-text.ts';
-import type { Expression } from '../../feel/ast.ts';
+import type { CompiledExpression } from '../../feel.ts';
+import { pathOf, type Expression, type If } from '../../feel/ast.ts';
+import { checkExpression } from '../../feel/check/check-expression.ts';
+import { mayBe } from '../../feel/check/static-type.ts';
 import { MAX_ALIAS_LENGTH } from '../../model/messaging.ts';
-import { mismatch, type Mismatch } from './compare-schemas.ts';
-import { differences } from './conflict.ts';
-import { messageNamesOf, pathOf } from './normal-forms.ts';
+import { normalForm } from '../../model/variables/normal-form.ts';
+import { callOf } from '../nulls/guards.ts';
+import { differences, type Conflict } from './conflict.ts';
+import { messageNamesOf } from './normal-forms.ts';
 import type { Receiver } from './receivers.ts';
-import { fieldOf, kindsOf, SchemaShapes, TooComplex, type Part } from './schema-shapes.ts';
+import { fieldOf, kindsOf, SchemaShapes, TooComplex, valuesOf, type Part } from './schema-shapes.ts';
 
-/** @param schemaOf gives the old schema of a variable. The message is `payload`. */
-export function unfitKeys(
-  old: Receiver,
-  next: Receiver,
-  schemaOf: (variable: string) => Part | null | undefined,
-): readonly Mismatch[] {
-  const known = new Set(fieldsOf(old).map((path) => path.join('.')));
+/** Gives the old schema of a variable. The message is `payload`. */
+type SchemaOf = (variable: string) => Part | null | undefined;
+
+/** This is the greatest length of a value, or a kind that no key can have. Infinity means that no limit is known. */
+type Size = number | 'a list' | 'an object';
+
+/** A number or a date is taken to fit in this many characters. */
+const SCALAR_LENGTH = 64;
+
+export function newKeyValues(old: Receiver, next: Receiver, schemaOf: SchemaOf): readonly Conflict[] {
+  const known = new Set(old.aliases.map(({ expression }) => normalForm(expression, messageNamesOf(old))));
+  return next.aliases.flatMap(({ name, expression, place }): Conflict | [] => {
+    if (known.has(normalForm(expression, messageNamesOf(next)))) return [];
+    const size = sizeOfKey(expression, next, schemaOf);
+    const fault = faultOf(size, MAX_ALIAS_LENGTH);
+    const mismatches = differences([
+      fault &&
+        `the correlation key ${quoteText(name)} now takes ${quoteText(expression.text)}, which ${fault}`,
+    ]);
+    const kind = size === Infinity ? 'key-length' : 'key-value';
+    return { kind, name: next.process.id, processId: null, isOfSenders: true, mismatches, place };
+  });
+}
+
+export function faultOf(size: Size, maxLength: number): string | false {
+  if (typeof size === 'string') return `may be ${size}`;
+  if (size === Infinity) return `is not known to fit in ${maxLength} characters`;
+  return size > maxLength && `may be over ${maxLength} characters long`;
+}
+
+export function sizeOfKey({ tree }: CompiledExpression, receiver: Receiver, schemaOf: SchemaOf): Size {
   const shapes = new SchemaShapes(true);
   try {
-    return fieldsOf(next).flatMap(([variable = '', ...path]) => {
-      const [field, schema] = [[variable, ...path].join('.'), schemaOf(variable)];
-      const fault = schema && !known.has(field) && faultsOf(shapes, [schema], path)[0];
-      return fault
-        ? differences([`a correlation key now takes ${quoteText(field)}, which may be ${fault}`])
-        : [];
+    return sizeOf(tree, ([variable = '', ...path]) => {
+      const schema = schemaOf(messageNamesOf(receiver)(variable));
+      return schema ? sizeInSchema(shapes, [schema], path) : Infinity;
     });
   } catch (error) {
-    if (!(error instanceof TooComplex)) throw error;
-    return [mismatch('unknown', 'has a new correlation key, and a schema that is too complex')];
+    if (error instanceof TooComplex) return Infinity;
+    throw error;
   }
 }
 
-/** Lists the fields that go into a key whole. A function such as `count` may make a key of any value. */
-function fieldsOf(start: Receiver): readonly (readonly string[])[] {
-  const within = (tree: Expression): (readonly string[])[] => {
-    if (tree.kind === 'arithmetic') return [tree.left, tree.right].flatMap(within);
-    const [variable, ...fields] = pathOf(tree) ?? [];
-    return variable === undefined ? [] : [[messageNamesOf(start)(variable), ...fields]];
-  };
-  return start.aliases.flatMap(({ expression }) => within(expression.tree));
+function sizeOf(tree: Expression, sizeAt: (path: readonly string[]) => Size): Size {
+  const inner = (each: Expression): Size => sizeOf(each, sizeAt);
+  const path = pathOf(tree);
+  if (path !== null) return sizeAt(path);
+  if (tree.kind === 'null') return 0;
+  if (tree.kind === 'string') return tree.value.length;
+  if (tree.kind === 'if')
+    return larger(testedLength(tree) ?? inner(tree.consequent), inner(tree.alternative));
+  if (tree.kind === 'arithmetic') {
+    const [left, right] = [inner(tree.left), inner(tree.right)];
+    return typeof left === 'number' && typeof right === 'number' ? left + right : larger(left, right);
+  }
+  const [name, text, , length] = callOf(tree);
+  if (name === 'substring' && length?.kind === 'number') return Number(length.text);
+  if (text !== undefined && /^(?:string|(?:upper|lower) case|substring(?: before| after)?)$/.test(name)) {
+    const size = inner(text);
+    return typeof size === 'number' ? size : Infinity;
+  }
+  const { type } = checkExpression(tree, { names: new Map(), unknownNames: 'nothing' });
+  return (['string', 'list', 'context'] as const).some((kind) => mayBe(type, kind))
+    ? Infinity
+    : SCALAR_LENGTH;
 }
 
-function faultsOf(
+/** Returns 100 for `if string length(note) <= 100 then note else null`. */
+function testedLength({ condition, consequent }: If): number | null {
+  for (const test of condition.kind === 'conjunction' ? condition.operands : [condition]) {
+    if (test.kind !== 'comparison' || !test.operator.startsWith('<') || test.right.kind !== 'number')
+      continue;
+    const [name, text] = callOf(test.left);
+    if (name === 'string length' && normalForm(text) === normalForm(consequent))
+      return Number(test.right.text);
+  }
+  return null;
+}
+
+function sizeInSchema(
   shapes: SchemaShapes,
   parts: readonly Part[],
   [name, ...rest]: readonly string[],
-): string[] {
-  return shapes.of(parts).flatMap((shape) => {
-    const kinds = shape.some(({ schema }) => 'type' in schema) ? kindsOf(shape) : [];
-    if (kinds.includes('array')) return 'a list';
-    if (name !== undefined) return faultsOf(shapes, fieldOf(shape, name), rest);
-    if (kinds.includes('object')) return 'an object';
-    const length = Math.min(...shape.map(({ schema }) => Number(schema['maxLength'] ?? Infinity)));
-    return length > MAX_ALIAS_LENGTH && length < Infinity ? `over ${MAX_ALIAS_LENGTH} characters long` : [];
+): Size {
+  const sizes = shapes.of(parts).map((shape): Size => {
+    const values = valuesOf(shape);
+    const isTyped = values !== null || shape.some(({ schema }) => 'type' in schema);
+    const kinds = kindsOf(shape);
+    if (isTyped && kinds.includes('array')) return 'a list';
+    if (name !== undefined)
+      return kinds.includes('object') ? sizeInSchema(shapes, fieldOf(shape, name), rest) : 0;
+    if (kinds.includes('object')) return isTyped ? 'an object' : Infinity;
+    if (values !== null)
+      return [...values.values()].map((value): Size => String(value).length).reduce(larger, 0);
+    if (!kinds.includes('string')) return SCALAR_LENGTH;
+    return Math.min(...shape.map(({ schema }) => Number(schema['maxLength'] ?? Infinity)));
   });
+  return sizes.reduce(larger, 0);
+}
+
+function larger(one: Size, other: Size): Size {
+  if (typeof one === 'string') return one;
+  return typeof other === 'string' ? other : Math.max(one, other);
 }

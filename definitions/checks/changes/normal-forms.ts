@@ -2,7 +2,7 @@
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { sha256 } from '../../../base/sha256.ts';
 import type { CompiledExpression } from '../../feel.ts';
-import { childExpressions, type Expression } from '../../feel/ast.ts';
+import { childExpressions, pathOf, type Expression } from '../../feel/ast.ts';
 import type { AliasDefinition, ProcessDefinition } from '../../model/model.ts';
 import { overlap, readsIn } from '../../model/variables/accesses.ts';
 import { normalForm, type Rename } from '../../model/variables/normal-form.ts';
@@ -92,12 +92,6 @@ export function passedValue(
   return { form: form + reads.map((read) => formOfVariable(process, ...read)).join(''), reads };
 }
 
-/** Returns the path of an expression that is nothing else, such as `order.id`. */
-export function pathOf(tree: Expression): Path | undefined {
-  if (tree.kind === 'path') return pathOf(tree.source)?.concat(tree.property.name);
-  return tree.kind === 'name' ? [tree.name] : undefined;
-}
-
 /** Returns null if there are too many to follow. */
 function settersBehind(setters: Variables['setters'], first: Path): readonly Setter[] | null {
   const found: Setter[] = [];
@@ -123,14 +117,25 @@ function putsOtherField({ path, expression: { tree } }: Setter, [variable, field
   );
 }
 
+function fieldOf(expression: CompiledExpression, path: Path): CompiledExpression {
+  const tree = narrowed(expression.tree, path);
+  return tree === expression.tree ? expression : { ...expression, tree, names: [...new Set(namesIn(tree))] };
+}
+
 /** Narrows `{id: a, total: b}` to `a` for the field `id`, unless that entry reads another one. */
-function fieldOf(expression: CompiledExpression, [field, ...rest]: Path): CompiledExpression {
-  const entries = expression.tree.kind === 'context' ? expression.tree.entries : [];
-  const entry = entries.findLast(({ key }) => key.name === field);
-  if (entry === undefined) return expression;
+function narrowed(tree: Expression, path: Path): Expression {
+  if (path.length === 0) return tree;
+  const inner = (each: Expression): Expression => narrowed(each, path);
+  if (tree.kind === 'if')
+    return { ...tree, consequent: inner(tree.consequent), alternative: inner(tree.alternative) };
+  if (tree.kind === 'for') return { ...tree, body: inner(tree.body) };
+  if (tree.kind === 'list') return { ...tree, items: tree.items.map(inner) };
+  const entries = tree.kind === 'context' ? tree.entries : [];
+  const entry = entries.findLast(({ key }) => key.name === path[0]);
+  if (entry === undefined) return tree;
   const names = new Set(namesIn(entry.value));
-  if (entries.some((each) => each !== entry && names.has(each.key.name))) return expression;
-  return fieldOf({ ...expression, tree: entry.value, names: [...names] }, rest);
+  const readsOther = entries.slice(0, entries.indexOf(entry)).some(({ key }) => names.has(key.name));
+  return readsOther ? tree : narrowed(entry.value, path.slice(1));
 }
 
 function namesIn(tree: Expression): readonly string[] {

@@ -4,6 +4,7 @@
  */
 import { quoteText } from '../../../base/quote-text.ts';
 import type { Steps } from '../../../base/steps.ts';
+import { MAX_DEDUP_KEY_LENGTH } from '../../model/messaging.ts';
 import type { ChannelDefinition, PackageModel } from '../../model/package-model.ts';
 import { MESSAGE_NAMES, readsIn } from '../../model/variables/accesses.ts';
 import { normalForm } from '../../model/variables/normal-form.ts';
@@ -13,8 +14,9 @@ import { addressChanges, intakeChanges } from './channel-settings.ts';
 import { ChannelSteps } from './channel-steps.ts';
 import { mismatch, SchemaComparison, type Mismatch } from './compare-schemas.ts';
 import { differences, type Conflict, type ConflictKind } from './conflict.ts';
+import { FlowChanges } from './flow-changes.ts';
 import { oneSidedKeys, successorsOf } from './key-conflicts.ts';
-import { unfitKeys } from './key-values.ts';
+import { faultOf, newKeyValues, sizeOfKey } from './key-values.ts';
 import { formOfXml, messageNamesOf } from './normal-forms.ts';
 import { ReceivedValue } from './received-values.ts';
 import { incomingChannels, sampleTypeOf, type Receiver, type Route } from './receivers.ts';
@@ -23,6 +25,7 @@ import type { Part } from './schema-shapes.ts';
 export function* conflictsOfSenders(before: PackageModel, after: PackageModel): Steps<readonly Conflict[]> {
   const conflicts: Conflict[] = [];
   const steps = new ChannelSteps(before);
+  const flows = new FlowChanges(before, after);
   for (const { old, next, routes, isStillUsed, isTooLarge } of incomingChannels(before, after)) {
     const about = { name: old.name, processId: null, place: next?.place ?? {} };
     const add = (
@@ -51,15 +54,22 @@ export function* conflictsOfSenders(before: PackageModel, after: PackageModel): 
       const misrouted = differences([routingChange(route, isStillUsed, after)]);
       for (const { processId } of ownSenders)
         conflicts.push({ ...about, kind: 'sender', processId, mismatches: misrouted });
-      add('dedup', dedupChanges(old, next, route));
+      const schema = schemaIn(before, old.schemaName, route.messageType);
+      add('dedup', dedupChanges(old, next, route, schema));
       if (ownSenders.length > 0) continue;
       add('sender', misrouted);
       if (route.next.length === 0) continue;
       add('sender', receiverChanges(old, next, route));
       add('sender', ruleChanges(before, after, route));
-      const schema = schemaIn(before, old.schemaName, route.messageType);
       const newSchema = schemaIn(after, next.schemaName, route.messageType);
       add('sender', startKeyChanges(route, comparison, schema));
+      conflicts.push(...startKeyValues(route, schema));
+      add(
+        'needs',
+        flows.ofNeeds(route, (path) => mayLack(comparison, schema, path)),
+      );
+      if (holdsRequests(old, route.old) && holdsRequests(next, route.next))
+        add('reply', flows.ofReplies(route));
       add('sender', oneSidedChanges(before, after, route));
       if (old.schemaName === null && next.schemaName === null) add('sender', renamedWithoutSchema(route));
       const coveredBy = route.old[0]?.isStart ? [] : (['message', 'refused-message'] as const);
@@ -92,16 +102,11 @@ function routingChange({ old, next }: Route, isStillUsed: boolean, after: Packag
 }
 
 function receiverChanges(old: ChannelDefinition, next: ChannelDefinition, route: Route): readonly Mismatch[] {
-  const ackMode = startOf(route.old)?.source?.ack ?? old.ackMode;
-  const newAckMode = startOf(route.next)?.source?.ack ?? next.ackMode;
+  const [ackMode, newAckMode] = [ackModeOf(old, route.old), ackModeOf(next, route.next)];
   return differences([
     transportKindOf(old)?.canReply === true &&
       ackMode !== newAckMode &&
       `its ack-mode was ${ackMode}, and is now ${newAckMode}`,
-    ackMode === 'on-complete' &&
-      route.old.some(hasReply) &&
-      !route.next.some(hasReply) &&
-      'its flow no longer replies',
     ...route.old.flatMap((receiver) => {
       const successors = successorsOf(receiver, route);
       if (successors.length === 0) return [];
@@ -134,10 +139,23 @@ function messageOf({ process, source }: Receiver): ReceivedValue {
   );
 }
 
-function hasReply({ process, isStart }: Receiver): boolean {
-  return (
-    isStart && [...process.nodes.values()].some((node) => 'reply' in node && (node.reply ?? null) !== null)
-  );
+function ackModeOf(channel: ChannelDefinition, receivers: readonly Receiver[]): ChannelDefinition['ackMode'] {
+  return startOf(receivers)?.source?.ack ?? channel.ackMode;
+}
+
+function holdsRequests(channel: ChannelDefinition, receivers: readonly Receiver[]): boolean {
+  return transportKindOf(channel)?.canReply === true && ackModeOf(channel, receivers) === 'on-complete';
+}
+
+function startKeyValues(route: Route, schema: Part | null): readonly Conflict[] {
+  return route.old.flatMap((old) => {
+    const [next] = old.isStart ? successorsOf(old, route) : [];
+    return next === undefined ? [] : newKeyValues(old, next, ofPayload(schema));
+  });
+}
+
+function ofPayload(schema: Part | null): (variable: string) => Part | null {
+  return (variable) => (variable === 'payload' ? schema : null);
 }
 
 function startKeyChanges(
@@ -159,7 +177,7 @@ function startKeyChanges(
       .filter((field) => !sent.has(field) && mayLack(comparison, schema, field.split('.').slice(1)));
     return differences(
       lacking.map((field) => `a correlation key now needs ${quoteText(field)}, which may be missing`),
-    ).concat(unfitKeys(old, next, (variable) => (variable === 'payload' ? schema : null)));
+    );
   });
 }
 
@@ -247,11 +265,23 @@ function ruleChanges(before: PackageModel, after: PackageModel, { old, next }: R
   return areKnown ? [] : [mismatch('unknown', 'has a validator that is new or has changed')];
 }
 
-function dedupChanges(old: ChannelDefinition, next: ChannelDefinition, route: Route): readonly Mismatch[] {
+function dedupChanges(
+  old: ChannelDefinition,
+  next: ChannelDefinition,
+  route: Route,
+  schema: Part | null,
+): readonly Mismatch[] {
   const [was, is] = [dedupKeyOf(old, startOf(route.old)), dedupKeyOf(next, startOf(route.next))];
+  const [receiver] = route.next;
+  const key = startOf(route.next)?.source?.dedupKey ?? next.dedupKey;
+  const fault =
+    key !== null &&
+    receiver !== undefined &&
+    faultOf(sizeOfKey(key, receiver, ofPayload(schema)), MAX_DEDUP_KEY_LENGTH);
   const [broker, newBroker] = [old.broker, next.broker];
   return differences([
     was.form !== is.form && `its dedup-key was ${was.words}, and is now ${is.words}`,
+    was.form !== is.form && fault && `the new key ${fault}, so a message may be refused`,
     old.name !== next.name && `it is now named ${quoteText(next.name)}, and each name has its own dedup keys`,
     broker?.source === newBroker?.source &&
       broker?.consumer !== newBroker?.consumer &&

@@ -45,7 +45,11 @@ const tooLarge = asAdvice({
   place: {},
 });
 
-function* conditionsOf(node: FlowNode, graph: WriteGraph, guarded: GuardedGraph): Generator<PlacedCondition> {
+export function* conditionsOf(
+  node: FlowNode,
+  graph: WriteGraph,
+  guarded: GuardedGraph,
+): Generator<PlacedCondition> {
   const { entry, begun, ran, exit } = graph.at(node.id);
   for (const [{ condition, place }, guards] of guarded.choicesAt(node))
     yield { condition, place, points: [exit], guards };

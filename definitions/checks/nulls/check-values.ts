@@ -34,11 +34,7 @@ export const checkNullValues: LintCheck = (model) => {
   const nulls = new VariableNulls(facts);
   return [...model.processes.values()].flatMap((process) =>
     [...process.nodes.values()].flatMap((node) =>
-      [
-        ...inputNeedsOf(node, typesOf(process)),
-        ...ownNeedsOf(node),
-        ...thresholdNeedsOf(node, process.rules),
-      ].flatMap(({ what, expression, path = [], point }) => {
+      needsOf(node, typesOf(process)).flatMap(({ what, expression, path = [], point }) => {
         const site = { points: [facts.graphOf(process).at(node.id)[point ?? 'begun']], scopeId: node.id };
         const cause = nulls.causeOfPart(expression, path, process, site);
         if (cause === null) return [];
@@ -54,6 +50,14 @@ export const checkNullValues: LintCheck = (model) => {
     ),
   );
 };
+
+export function needsOf(node: FlowNode, types: VariableTypes): readonly Need[] {
+  return [
+    ...inputNeedsOf(node, types),
+    ...ownNeedsOf(node),
+    ...thresholdNeedsOf(node, types.graph.process.rules),
+  ];
+}
 
 function* inputNeedsOf(node: FlowNode, types: VariableTypes): Generator<Need> {
   const { facts } = types;

@@ -6,6 +6,7 @@ import {
   type CallActivity,
   type FlowNode,
   type ProcessDefinition,
+  type SourceDefinition,
   type UserTask,
 } from '../../model/model.ts';
 import { overlap } from '../../model/variables/accesses.ts';
@@ -40,6 +41,8 @@ interface Position {
   readonly call?: CallActivity;
 }
 
+type InMessage = (source: SourceDefinition, question: Question) => Cause | null;
+
 /** One step of the search costs as much as visiting this many points of a graph. */
 const STEP_WORK = 10;
 
@@ -49,9 +52,14 @@ export class VariableNulls {
   readonly #graphs = new Map<ProcessDefinition, GuardedGraph>();
   /** Holds the answers of the current search. An open question has the answer null, which ends a loop. */
   readonly #answers = new Map<Point, Map<string, Cause | null>>();
+  readonly #inMessage: InMessage;
   #depth = 0;
 
-  constructor(facts: PackageFacts) {
+  constructor(
+    facts: PackageFacts,
+    inMessage: InMessage = (source, question) => causeInType(facts.payloads.ofSource(source), question),
+  ) {
+    this.#inMessage = inMessage;
     this.#facts = facts;
     this.#typesOf = VariableTypes.ofPackage(facts);
   }
@@ -179,7 +187,7 @@ export class VariableNulls {
         return lack === 'empty' ? this.#inCollection(write.node, at) : null;
       }
       case 'message':
-        return causeInType(this.#facts.payloads.ofSource(origin.source), question);
+        return this.#inMessage(origin.source, question);
       case 'answer':
         return causeInType(this.#facts.typeOfAnswer(origin.task), question);
       case 'person': {

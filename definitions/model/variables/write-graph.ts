@@ -216,7 +216,7 @@ export function reachedFrom(starts: readonly Point[], direction: 'previous' | 'n
   return reached;
 }
 
-function undoes(node: FlowNode): boolean {
+export function undoes(node: FlowNode): boolean {
   if (node.kind === 'startEvent') return node.triggers.some(({ kind }) => kind === 'compensation');
   return isActivity(node) && node.isForCompensation;
 }

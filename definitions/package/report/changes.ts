@@ -12,6 +12,7 @@ import {
 import { callConflicts, versionConflicts } from '../../checks/changes/find-conflicts.ts';
 import { formOfReceivers } from '../../checks/changes/key-conflicts.ts';
 import { channelUsesOf, isUsedByProcess } from '../../model/channel-uses.ts';
+import { MAX_ALIAS_LENGTH } from '../../model/messaging.ts';
 import type { PackageModel } from '../../model/package-model.ts';
 import { isCounted } from '../../new-findings.ts';
 import { findingCodes } from './finding-codes.ts';
@@ -68,6 +69,16 @@ const ofStart = {
   harm: (versions: string) => `a start that ${versions} takes may fail as soon as this version is deployed`,
   remedy: () =>
     'Keep the process as it was until no application starts it so, and give the changed one a new id',
+} as const;
+const ofKeyValue = {
+  ...ofStart,
+  remedy: () =>
+    `Check that no sender has such a value, or leave the key out for it: \`if <value> != null and string length(string(<value>)) <= ${MAX_ALIAS_LENGTH} then string(<value>) else null\``,
+} as const;
+const ofCalled = {
+  ...ofStart,
+  harm: (versions: string) =>
+    `${versions} calls it itself, but an application that also starts it may fail as soon as this version is deployed`,
 } as const;
 
 const WORDINGS: Readonly<Record<ConflictKind, Wording>> = {
@@ -152,6 +163,19 @@ const WORDINGS: Readonly<Record<ConflictKind, Wording>> = {
     remedy: () =>
       'Check that every sender fits the change, or keep this as it was and add another channel for the new messages',
   },
+  reply: {
+    ...ofSender,
+    value: 'the reply',
+    harm: (versions) => `a sender that reads the responses of ${versions} may not understand the new ones`,
+    remedy: () => 'Keep the old reply and only add fields to it, or add another channel for the new reply',
+  },
+  needs: {
+    ...ofSender,
+    harm: (versions) => `a message that works with ${versions} may fail in this version`,
+    remedy: () => 'Write `if <field> = null then <default> else <field>` where a step reads the field',
+  },
+  'key-value': ofKeyValue,
+  'key-length': { ...ofKeyValue, code: 'SUTRA.CHANGE.SENDERS_UNKNOWN' },
   address: {
     ...ofSender,
     harm: (versions) =>
@@ -161,6 +185,12 @@ const WORDINGS: Readonly<Record<ConflictKind, Wording>> = {
   },
   start: ofStart,
   'start-gone': ofStart,
+  'called-start': {
+    ...ofCalled,
+    remedy: () =>
+      'Keep the old inputs and make each new one optional, unless no application starts the process',
+  },
+  'called-gone': { ...ofCalled, code: 'SUTRA.CHANGE.SENDERS_UNKNOWN' },
   job: {
     ...ofSender,
     value: 'the input',

@@ -3,6 +3,7 @@ import { addressDigestOf } from '../../../base/http/address.ts';
 import { hasBehaviour } from '../../../definitions/edition.ts';
 import {
   DEFAULT_KEY_LIFETIME_MS,
+  defaultKeyLifetimeMs,
   METHOD_HEADER,
   READING_METHODS,
 } from '../../../definitions/model/connector.ts';
@@ -27,8 +28,8 @@ export function deliveryTermsOf(
   // Some services do work for a GET, which the author says with `effect: once`.
   if (channel?.effect === 'once') return { isOnce: true, ...terms };
   if (READING_METHODS.includes(headers[METHOD_HEADER] ?? '')) return { isReadOnly: true, ...terms };
-  const hasDefault = isGuarded === true || (expectsAnswer && hasBehaviour(model, 'default-key-lifetime'));
-  const keyLifetimeMs = channel?.keyLifetimeMs ?? (hasDefault ? DEFAULT_KEY_LIFETIME_MS : undefined);
+  const defaultMs = isGuarded === true ? DEFAULT_KEY_LIFETIME_MS : defaultKeyLifetimeMs(model, expectsAnswer);
+  const keyLifetimeMs = channel?.keyLifetimeMs ?? defaultMs;
   return keyLifetimeMs === undefined ? terms : { keyLifetimeMs, ...terms };
 }
 

@@ -40,6 +40,20 @@ for (const target of anyDatabase()) {
       });
     });
 
+    it('reports a key that is too long, the input of a called flow, another reply and a further needed field', async () => {
+      const trials = [
+        ['secondKey: none > of an optional field', {}],
+        ['secondKey: none > of an optional field', { 'orders.schema': 'none' }],
+        ['secondKey: none > guarded', { 'orders.schema': 'none' }],
+        ['refundInputs: price > required', { refundCaller: 'own flow' }],
+        ['quoteBody: usual > renamed', {}],
+        ['quoteStep: none > computes', {}],
+      ].map(([title, others]) => plainTrial(changeOf(title), 'idle', [6, 6], others));
+      const { counts, reports } = await campaign(judge, trials);
+      assert.deepEqual(reports, []);
+      assert.deepEqual(counts, { 'reported and harmful': 5, 'silent and harmless': 1 });
+    });
+
     it('holds for random changes to random packages', async () => {
       const trials = Array.from({ length: hasFewerRuns ? 3 : 30 }, (_, index) => randomTrial(seed, index));
       assert.deepEqual((await campaign(judge, trials)).reports, []);

@@ -167,9 +167,13 @@ export class Shop {
   }
 
   async quote() {
-    const { status, body } = await this.engine.post(`/channels/${this.tenant}/shop/quotes`, {});
-    this.seen.set('quote', status < 400 ? 'accepted' : REFUSED);
-    this.seen.set('price', body.price ?? REFUSED);
+    const { status, body } = await this.engine.post(`/channels/${this.tenant}/shop/quotes`, {
+      item: 'hat',
+      size: 7,
+    });
+    this.seen.set('quote', status < 400 ? status : REFUSED);
+    for (const field of ['price', 'cost', 'item', 'tax', 'instanceId'])
+      this.seen.set(`${field} of the quote`, status < 400 && field in body ? typeof body[field] : REFUSED);
   }
 
   async recall() {

@@ -11,9 +11,16 @@ const EDITIONS = [
   [5, 6],
 ];
 
-/** Returns the trial of one change to a package that has the usual value of every other trait. */
-export function plainTrial({ name, from, to, title, isSafe }, course, editions = [6, 6]) {
-  return { title, isSafe, course, editions, before: { [name]: from }, after: { [name]: to } };
+/** Returns the trial of one change to a package that has the usual value of every trait that `others` does not name. */
+export function plainTrial({ name, from, to, title, isSafe }, course, editions = [6, 6], others = {}) {
+  return {
+    title,
+    isSafe,
+    course,
+    editions,
+    before: { ...others, [name]: from },
+    after: { ...others, [name]: to },
+  };
 }
 
 /** Returns a change to a random package. Safe changes come with it, because they must neither hide a finding nor cause one. */
@@ -34,9 +41,9 @@ export function randomTrial(seed, index, changes = CHANGES) {
     const value = random.pick(Object.keys(values));
     if (random.chance(0.2)) add({ name, from: value, to: value });
   }
-  // The report assumes that a field without a schema is short enough for a key, which the long notes are not.
-  if (trial.title.endsWith('> of an optional field') && trial.before['orders.schema'] === 'none')
-    for (const choices of [trial.before, trial.after]) choices['orders.schema'] = 'plain';
+  // Edition 6 stops at the missing count, so the change of the edition is not safe.
+  if (trial.editions[0] !== trial.editions[1] && ['computes', 'chooses'].includes(trial.after.quoteStep))
+    trial.isSafe = false;
   return trial;
 }
 

@@ -19,8 +19,7 @@ function schemaTrait(required, ...safe) {
   const fields = {
     ...Object.fromEntries(required.map((name) => [name, string])),
     amount: { type: 'number' },
-    // This is the true length of the longest note in `HABITS`. Without it, the report takes a note to be short enough for a key.
-    note: { ...string, maxLength: 6000 },
+    note: string,
   };
   const values = {
     plain: object(fields, required),
@@ -123,7 +122,7 @@ export const TRAITS = {
     'unique > reject',
     'reject > unique',
   ),
-  secondKey: trait(named('none', 'last', 'first', 'unique', 'of an optional field')),
+  secondKey: trait(named('none', 'last', 'first', 'unique', 'of an optional field', 'guarded')),
   startDedup: trait({ none: undefined, event: '=payload.eventId', number: '=payload.number' }),
   businessKey: trait({ none: undefined, id: '=order.id', number: '=order.number' }),
   paymentVariable: harmless(named('payment', 'paid')),
@@ -145,9 +144,38 @@ export const TRAITS = {
     'price > optional',
     'required > optional',
   ),
+  refundCaller: trait(named('none', 'own flow'), 'none > own flow'),
   signal: trait(named('recall', 'withdrawal')),
   quoteAck: trait({ default: undefined, ...named('on-complete', 'on-persist') }, 'default > on-complete'),
   quoteFlow: trait(named('replies', 'silent', 'gone')),
+  quoteBody: trait(
+    {
+      usual: '={price: 5, item: wish.item}',
+      dearer: '={item: wish.item, price: 2 * 3}',
+      longer: '={price: 5, item: wish.item, tax: 1}',
+      shorter: '={item: wish.item}',
+      renamed: '={cost: 5, item: wish.item}',
+      retyped: '={price: "5", item: wish.item}',
+      'other source': '={price: 5, item: wish.size}',
+    },
+    'usual > dearer',
+    'usual > longer',
+    'shorter > usual',
+  ),
+  quoteStep: trait(
+    {
+      none: [],
+      copies: [{ set: { total: '=wish.count' } }],
+      guards: [{ set: { total: '=if wish.count = null then 5 else wish.count * 5' } }],
+      computes: [{ set: { total: '=wish.count * 5' } }],
+      chooses: [{ choose: [{ when: '=wish.count > 9', steps: [{ set: { total: 0 } }] }] }],
+      'ends early': [{ choose: [{ when: '=wish.count = null', steps: [{ end: 'ignored' }] }] }],
+    },
+    'none > copies',
+    'none > guards',
+    'computes > none',
+    'computes > guards',
+  ),
   reportInput: schemaTrait(['id'], ...WIDER),
   concurrencyKey: trait(
     { customer: '=payload.customer', spaced: '= payload.customer', prefixed: '="c" + payload.customer' },
@@ -261,8 +289,14 @@ function receiversOf(version) {
     'on-validation': version[`${channel}.validators`]?.mode,
   });
   const own = keyPlace === 'wait' ? {} : { [keyName]: { expression, ...uniqueness } };
-  const field = secondKey === 'of an optional field' ? 'note' : 'customer';
-  const second = { [field]: { expression: `=order.${field}`, unique: secondKey === 'unique' } };
+  const ofNote = {
+    'of an optional field': '=order.note',
+    guarded:
+      '=if order.note != null and string length(string(order.note)) <= 512 then string(order.note) else null',
+  }[secondKey];
+  const second = ofNote
+    ? { note: ofNote }
+    : { customer: { expression: '=order.customer', unique: secondKey === 'unique' } };
   const keys = { none: own, first: { ...second, ...own } }[secondKey] ?? { ...own, ...second };
   const start = {
     start: version['orders.name'],
@@ -325,15 +359,28 @@ function flowsOf(version) {
     'own type': { start: start.start, type: 'gift' },
     'same type': { start: start.start, type: 'shop.sent' },
   }[version.newFlow];
-  const quote = { replies: { reply: '={price: 5}' }, silent: done }[version.quoteFlow];
   return {
     [version.orderProcess]: { name: version.title, steps },
     [version.refundProcess]: { inputs: version.refundInputs, steps: [done], ...version.refundStart },
     recall: { steps: [{ start: { signal: version.signal } }, done] },
-    ...(quote && { quote: { steps: [{ start: 'quotes' }, quote] } }),
+    ...quoteFlowOf(version),
+    ...refundCallerOf(version),
     ...(gift && { gift: { steps: [gift, done] } }),
     ...(isCalled && { collect: { steps: [wait] } }),
   };
+}
+
+function quoteFlowOf({ quoteFlow, quoteBody, quoteStep }) {
+  const last = { replies: { reply: quoteBody }, silent: { end: 'done' } }[quoteFlow];
+  return last && { quote: { steps: [{ start: 'quotes', variable: 'wish' }, ...quoteStep, last] } };
+}
+
+/** The package's own call changes with the inputs, which the applications' starts do not. */
+function refundCallerOf({ refundCaller, refundProcess, refundInputs = {} }) {
+  const input = Object.fromEntries(
+    Object.entries(refundInputs).map(([name, type]) => [name, type === 'number' ? 5 : 'five']),
+  );
+  return refundCaller === 'own flow' && { complaint: { steps: [{ flow: refundProcess, input }] } };
 }
 
 /** Returns the text of each file by its path. */

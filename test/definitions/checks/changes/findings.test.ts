@@ -1,25 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { prepareXsd } from '../../../../definitions/data/xsd/libxml.ts';
-import { compilePackage } from '../../../../definitions/package/package.ts';
 import {
   changeFindings,
   conflictFindings,
   formOfReceivers,
 } from '../../../../definitions/package/report/changes.ts';
-import { booking, filesOf, invoicing, number, object, pause, string } from './versions.ts';
+import { booking, invoicing, modelOf, number, object, pause, string } from './versions.ts';
 
 await prepareXsd([{ path: 'schemas/xml-invoice/invoice.xsd' }]);
-
-function modelOf(version) {
-  const files = Object.entries(filesOf(version)).map(([path, text]) => ({
-    path,
-    content: Buffer.from(text),
-  }));
-  const { model, findings } = compilePackage(files);
-  assert.ok(model, JSON.stringify(findings));
-  return model;
-}
 
 const amount = booking('amount');
 const call = (input) => ({ call: 'book', input, output: 'got' });
@@ -280,6 +269,8 @@ const keyedBy = (by, expression = '=invoice.by') => [
   { ...validated({ 'by?': by }), start: { alias: { id: unique, by: expression } } },
 ];
 const long = { ...string, maxLength: 513 };
+const short = { ...string, maxLength: 300 };
+const UNBOUNDED = /^SUTRA.CHANGE.SENDERS_UNKNOWN .*is not known to fit in 512 characters.*$/;
 const keyedInput = (type) => [
   byId({ a: type }),
   { ...byId({ a: type }), steps: [{ start: null, alias: { a: '=a' } }, pause] },
@@ -349,17 +340,33 @@ const invoiceChanges = {
     looping(loop('=invoice.b', waitBy('=line.id', 'early'), 'b'), loop('=invoice.a')),
     null,
   ],
-  'a further key that may be too long': [...keyedBy(long), /SENDER.*"payload.by", which may be over 512/],
+  'a further key that may be too long': [
+    ...keyedBy(long),
+    /SENDER_BROKEN.*"invoice.by", which may be over 512/,
+  ],
   'a further key that is short enough': [...keyedBy({ ...string, maxLength: 512 }), null],
   'a further key that ends in a long field': [...keyedBy(long, '="B" + invoice.by'), /over 512/],
   'a further key that shortens a long field': [...keyedBy(long, '=substring(invoice.by, 1, 9)'), null],
   'a further key that may be an object': [...keyedBy({ anyOf: [string, object({})] }), /may be an object/],
-  'a further key inside an object': [...keyedBy(object({ id: string }), '=invoice.by.id'), null],
+  'a further key inside an object': [...keyedBy(object({ id: short }), '=invoice.by.id'), null],
   'a further key that may be a list': [...keyedBy({ type: ['string', 'array'] }), /may be a list/],
   'a key that changes to a long field': [keyedBy(long, '=invoice.id')[1], keyedBy(long)[1], /over 512/],
   'a long key that stays': [keyedBy(long)[1], keyedBy(long)[1], null],
   'a key of an input that is a list': [...keyedInput('list'), /"a", which may be a list/],
-  'a key of an input that is a string': [...keyedInput('string'), null],
+  'a key of an input that is a string': [...keyedInput('string'), UNBOUNDED],
+  'a key of an input that is a number': [...keyedInput('number'), null],
+  'a further key without a maxLength': [...keyedBy(string), UNBOUNDED],
+  'a further key from a function': [...keyedBy(string, '=lower case(invoice.by)'), UNBOUNDED],
+  'a further key from a header': [...keyedBy(short, '=header.by'), UNBOUNDED],
+  'a further key from a function of a short field': [...keyedBy(short, '=lower case(invoice.by)'), null],
+  'a further key from two short fields': [...keyedBy(short, '=invoice.by + invoice.by'), /over 512/],
+  'a further key from listed values': [...keyedBy({ enum: ['a', 'b'] }), null],
+  'a further key that counts': [...keyedBy({ type: 'array' }, '=count(invoice.by)'), null],
+  'a dedup key that may be too long': [
+    validated({ by: short }),
+    { ...validated({ by: short }), start: { 'dedup-key': '=invoice.by' } },
+    /over 255 characters/,
+  ],
   'another tenant': [{}, { tenant: 'u' }, /Module "m".*"tenant" is now "u"/],
   'a change 10 steps before a key': [chained(10, 1), chained(10, 2), /"ref" reads/],
   'a change 40 steps before a key': [chained(40, 1), chained(40, 2), /"ref" reads/],
@@ -386,7 +393,7 @@ const invoiceChanges = {
     {},
     /on-conflict: reject.*SENDER/s,
   ],
-  'a further key that may be missing': [{}, { start: { alias: { id: unique, by: '=invoice.by' } } }, null],
+  'a further key without a schema': [{}, { start: { alias: { id: unique, by: '=invoice.by' } } }, UNBOUNDED],
   'a key that changes only at the start': [
     {},
     { alias: { expression: '="I" + invoice.id' } },
@@ -409,8 +416,8 @@ const invoiceChanges = {
   ],
   'a first business key': [{}, { before: [{ set: { businessKey: '=invoice.no' } }] }, /business key/],
   'a further key': [
-    validated({ by: string }),
-    { ...validated({ by: string }), start: { alias: { id: unique, by: '=invoice.by' } } },
+    validated({ by: short }),
+    { ...validated({ by: short }), start: { alias: { id: unique, by: '=invoice.by' } } },
     null,
   ],
   'another first key': [{}, { start: { alias: { by: '=invoice.by', id: unique } } }, /business key/],

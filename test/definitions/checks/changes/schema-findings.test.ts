@@ -43,7 +43,7 @@ const circle = (leaf, first) => ({
   },
 });
 
-/** Each row has the old version, its change, and its one finding or null. */
+/** Each row has the old version, its change, its findings or null, and their number if there are several. */
 const changes = {
   'unevaluatedProperties beside a pattern': [
     ...jobs(patterned, { unevaluatedProperties: false }),
@@ -77,12 +77,14 @@ const changes = {
   'requiring an optional field that is passed on': [
     passing(noted),
     { input: required },
-    /"note" is required, and the step passes on/,
+    /"note" is required, and the step passes on.*may lack "note"/s,
+    2,
   ],
   'requiring a copy of an optional field': [
     passing(noted, '=copy'),
     { input: required },
-    /"note" is required, and the step passes on/,
+    /"note" is required, and the step passes on.*may lack "note"/s,
+    2,
   ],
   'requiring a field that has a default': [
     passing(noted, '=if copy = null then "" else copy'),
@@ -133,13 +135,17 @@ const changes = {
   ],
 };
 
-for (const [name, [before, change, expected]] of Object.entries(changes)) {
+for (const [name, [before, change, expected, count = 1]] of Object.entries(changes)) {
   test(`${name} has ${expected === null ? 'no finding' : 'a finding that counts from edition 6'}`, () => {
     for (const edition of [5, 6]) {
       const findings = findingsOf(before, change, edition);
       const text = findings.map(({ code, message }) => `${code} ${message}`).join('\n');
       assert.match(text, expected ?? /^$/);
-      assert.deepEqual(findings.map(isCounted), expected === null ? [] : [edition === 6], text);
+      assert.deepEqual(
+        findings.map(isCounted),
+        expected === null ? [] : Array.from({ length: count }, () => edition === 6),
+        text,
+      );
     }
   });
 }

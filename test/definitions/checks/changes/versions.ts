@@ -1,4 +1,7 @@
 /** Small packages whose versions differ in one thing. JSON is YAML, so every file but a string is written as JSON. */
+import assert from 'node:assert/strict';
+import { compilePackage } from '../../../../definitions/package/package.ts';
+
 export const [number, string] = [{ type: 'number' }, { type: 'string' }];
 
 /** A name that ends in `?` is optional. */
@@ -50,6 +53,16 @@ export function filesOf({
       data === undefined ? [] : [[path, typeof data === 'string' ? data : JSON.stringify(data, null, 1)]],
     ),
   );
+}
+
+export function modelOf(version) {
+  const files = Object.entries(filesOf(version)).map(([path, text]) => ({
+    path,
+    content: Buffer.from(text),
+  }));
+  const { model, findings } = compilePackage(files);
+  assert.ok(model, JSON.stringify(findings));
+  return model;
 }
 
 /** A version that books the field of this name. */

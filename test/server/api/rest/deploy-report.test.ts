@@ -184,6 +184,14 @@ for (const target of testDatabases()) {
       assert.match(await dryRun(version('no', { version: '3' }), other), /"id" is gone/);
     });
 
+    it('gives advice on a further key of unknown length, which a strict deployment passes', async () => {
+      const version = (alias) => invoicing({ module: 'lengths', edition: 6, start: { alias } });
+      await deploy(version({ id: '=invoice.id' }));
+      const { status, body } = await send(version({ id: '=invoice.id', no: '=invoice.no' }), '?strict=true');
+      assert.equal(status, 201);
+      assert.match(reportOf(body.warnings).join(), /"invoice.no", which is not known to fit in 512/);
+    });
+
     it('says when an old path stops working, and it stops then', async () => {
       const post = (id) => engine.post('/channels/paths/invoices', { id });
       await deploy(invoicing({ module: 'paths' }));
@@ -215,7 +223,9 @@ for (const target of testDatabases()) {
         const files = part && { [`flows/${module}-part.yaml`]: { inputs: {}, steps: part } };
         await deploy(booking('amount', { module, steps, files }));
         await start(module);
-        assert.match(await dryRun(booking('cents', { module })), isReported ? /1 instance/ : /^$/, module);
+        const kept = part && { [`flows/${module}-part.yaml`]: { inputs: {}, steps: [pause] } };
+        const report = await dryRun(booking('cents', { module, files: kept }));
+        assert.match(report, isReported ? /1 instance/ : /^$/, module);
       }
     });
 

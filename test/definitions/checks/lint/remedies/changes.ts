@@ -68,6 +68,16 @@ remedy(
   },
 );
 
+remedy(
+  'leave the key out for it',
+  keyed('id: =o.id, note: =o.note'),
+  keyed(
+    'id: =o.id, note: =if o.note != null and string length(string(o.note)) <= 512 then string(o.note) else null',
+  ),
+  calls(receive, 'pay'),
+  { against: modelOf(keyed('id: =o.id')) },
+);
+
 const route = (name, path) => `{ name: ${name}, transport: http, bind: POST /${path} }`;
 const served = (path) => flow('{ start: in }, { call: pay }', { channels: [route('in', path)] });
 remedy(

@@ -1,0 +1,202 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { changeFindings } from '../../../../definitions/package/report/changes.ts';
+import { modelOf, number, object, pause } from './versions.ts';
+
+const inbound = { name: 'in', transport: 'http' };
+const flow = (...steps) => ({
+  edition: 6,
+  channels: [inbound, { name: 'more', transport: 'http' }],
+  steps: [{ start: 'in', variable: 'o', alias: { id: '=o.id' } }, ...steps],
+});
+const replying = (reply, more) => flow({ reply, ...more });
+const setting = (x) => flow({ set: { x } });
+const typed = (version, message) => ({ ...version, message, channels: [{ ...inbound, schema: 'message' }] });
+const withSub = (version, sub) => ({ ...version, files: { 'flows/sub.yaml': sub } });
+const called = (inputs, input) => withSub(flow({ flow: 'sub', input }), { inputs, steps: [pause] });
+const when = (condition, ...steps) => ({ choose: [{ when: condition, steps }] });
+const price = { reply: '={price: 5}' };
+const note = { set: { seen: true } };
+const wait = { wait: 'more', variable: 'm', alias: { id: '=m.id' } };
+const either = (reply) =>
+  flow(
+    { choose: [{ when: '=o.a = 1', steps: [{ reply }, { end: 'early' }] }] },
+    { reply: '={ok: false}', id: 'no' },
+  );
+const fromResult = (result) =>
+  withSub(flow({ flow: 'sub', input: { o: '=o' }, output: 'r' }, { reply: '=r' }), {
+    inputs: { o: 'Any' },
+    steps: [note],
+    result,
+  });
+const rendered = (text) => ({
+  ...flow({ render: 'a.hbs', reply: true }),
+  files: { 'templates/a.hbs': text },
+});
+const booking = (task) => ({
+  ...flow({ call: 'book', input: { who: '=o.a' } }),
+  channels: [inbound, { name: 'book', transport: 'pull', task }],
+});
+const inTime = (steps, late) => ({ try: steps, 'on-timeout': [{ after: 'PT1S', steps: [late] }] });
+const tree = object({ a: number, 'left?': { $ref: '#' }, 'right?': { $ref: '#' } });
+const plain = flow(note);
+const NEEDS_A = /^SUTRA.CHANGE.NOT_COMPARABLE .*may lack "a", which a step now needs.*$/;
+
+/** Each row has the old version, the new one, and their findings or null. */
+const changes = {
+  'a required input of a called flow': [
+    called({}, {}),
+    called({ a: 'number' }, { a: 1 }),
+    /SENDER_BROKEN.*also starts it.*"a" is now required/,
+  ],
+  'an optional input of a called flow': [
+    called({}, {}),
+    called({ a: { type: 'number', optional: true } }, { a: 1 }),
+    null,
+  ],
+  'a called flow that is gone': [called({}, {}), plain, /SENDERS_UNKNOWN.*it is gone/],
+  'a renamed field of a reply': [flow(price), replying('={cost: 5}'), /SENDER_BROKEN.*"price" is gone/],
+  'a retyped field': [
+    flow(price),
+    replying('={price: "5"}'),
+    /"price" had the type number, and now has string/,
+  ],
+  'another value and a further field': [flow(price), replying('={tax: o.tax, price: 6.5}'), null],
+  'a field without a known type': [
+    flow(price),
+    replying('={price: o.a}'),
+    /NOT_COMPARABLE.*"price" cannot be/,
+  ],
+  'a field that one branch lacks': [
+    flow(price),
+    replying('=if o.a = 1 then {price: 1} else {}'),
+    /"price" may now be missing/,
+  ],
+  'a field from an optional one': [
+    ...[flow(price), replying('={price: o.a}')].map((each) =>
+      typed(each, object({ id: number, 'a?': number })),
+    ),
+    /"price" may now be null/,
+  ],
+  'a further field of items': [
+    replying('=for l in o.lines return {a: l.a}'),
+    replying('=for l in o.lines return {a: l.a, b: 1}'),
+    null,
+  ],
+  'a lost field of items': [replying('=[{a: 1}]'), replying('=[{b: 1}]'), /"\*.a" is gone/],
+  'a further field of a variable': [
+    ...['={a: o.a}', '={a: o.a, b: 1}'].map((x) => flow({ set: { x } }, { reply: '=x' })),
+    null,
+  ],
+  'another source in a result': [
+    fromResult({ a: '=o.a' }),
+    fromResult({ a: '=o.b' }),
+    /"a" cannot be compared/,
+  ],
+  'a further field of a result': [fromResult({ a: '=o.a' }), fromResult({ a: '=o.a', b: '=o.b' }), null],
+  'a reply of a type that contains itself': [
+    typed(replying('=o'), tree),
+    typed(flow(note, { reply: '=o' }), tree),
+    null,
+  ],
+  'a lost field in one of two replies': [
+    either('={ok: true, price: 1}'),
+    either('={ok: true}'),
+    /"price" is gone/,
+  ],
+  'a further field in one of two replies': [either('={price: 1}'), either('={price: 1, tax: 1}'), null],
+  'another reply to an awaited message': [
+    flow(price, wait, { reply: '={a: 1}', id: 'b' }),
+    flow(price, wait, { reply: '={b: 1}', id: 'b' }),
+    /^\S+ Channel "more".*"a" is gone.*$/,
+  ],
+  'a reply that moves to a called flow': [
+    flow(price),
+    withSub(flow({ flow: 'sub' }), { steps: [price] }),
+    null,
+  ],
+  'a first reply': [plain, flow(price), /now replies/],
+  'a path without a reply': [
+    flow(price),
+    flow(when('=o.a = 1', { end: 'early' }), price),
+    /ends without a reply/,
+  ],
+  'a wait before a reply': [flow(price), flow(pause, price), /202/],
+  'a wait and an early end after a reply': [
+    flow(price),
+    flow(price, when('=o.a = 1', { end: 'early' }), pause),
+    null,
+  ],
+  'a branch beside a reply': [
+    flow(price),
+    flow({ parallel: [{ steps: [price] }, { steps: [pause] }] }),
+    null,
+  ],
+  'another reply after a join': [
+    ...[price, { reply: '={}' }].map((last) =>
+      flow({ parallel: [{ steps: [note] }, { steps: [pause] }] }, last),
+    ),
+    /"price" is gone/,
+  ],
+  'a deadline after a reply': [flow(price, pause), flow(inTime([price, pause], { end: 'late' })), null],
+  'another reply of a handler': [
+    flow(inTime([pause], price)),
+    flow(inTime([pause], { reply: '={}' })),
+    /"price" is gone/,
+  ],
+  'an undo step before a reply': [
+    flow(note, price),
+    flow({ ...note, compensate: [pause] }, price, { compensate: 'all' }),
+    null,
+  ],
+  'a lost header': [replying('=1', { headers: { 'x-a': 'b' } }), replying('=1'), /header "x-a" is gone/],
+  'another content type': [
+    replying('="a"'),
+    replying('="a"', { 'content-type': 'text/plain' }),
+    /content type/,
+  ],
+  'another template': [rendered('a {{o.a}}'), rendered('b {{o.a}}'), /another template/],
+  'another field in a template': [rendered('a {{o.a}}'), rendered('a {{o.b}}'), /another template/],
+  'a field in a sum': [plain, setting('={total: o.a + 1}'), NEEDS_A],
+  'a field in a sum that gives null': [
+    { ...plain, edition: 5 },
+    { ...setting('=o.a + 1'), edition: 5 },
+    null,
+  ],
+  'a field that was needed before': [setting('=o.a * 2'), setting('=o.a + 1'), null],
+  'a field that was only copied': [setting('=o.a'), setting('=o.a + 1'), NEEDS_A],
+  'an edition in which a sum fails': [{ ...setting('=o.a + 1'), edition: 5 }, setting('=o.a + 1'), NEEDS_A],
+  'a copied field': [plain, setting('=o.a'), null],
+  'a field with a default': [plain, setting('=(if o.a = null then 0 else o.a) + 1'), null],
+  'a field that "and" guards': [plain, setting('=o.a != null and o.a > 1'), null],
+  'a field that a step guards': [plain, flow(when('=o.a != null', { set: { x: '=o.a + 1' } })), null],
+  'a field in a condition': [plain, flow(when('=o.a > 1', note)), NEEDS_A],
+  'a field in a timer': [plain, flow({ wait: { timer: { after: '=o.a' } } }), NEEDS_A],
+  'a field that a called flow needs': [plain, called({ n: 'number' }, { n: '=o.a' }), NEEDS_A],
+  'a field of items': [
+    setting('=for l in o.lines return l.a'),
+    setting('=for l in o.lines return l.a + 1'),
+    /"lines.\*.a"/,
+  ],
+  'a field of an awaited message': [flow(wait), flow(wait, { set: { x: '=m.a + 1' } }), NEEDS_A],
+  'a field that becomes a concurrency key': [
+    booking({}),
+    booking({ 'concurrency-key': '=payload.who', 'max-concurrent-per-key': 1 }),
+    NEEDS_A,
+  ],
+  'a required field': [typed(plain, tree), typed(setting('=o.a + 1'), tree), null],
+  'an optional field': [
+    ...[plain, setting('=o.a + 1')].map((each) => typed(each, object({ id: number, 'a?': number }))),
+    NEEDS_A,
+  ],
+};
+
+for (const [name, [before, after, expected]] of Object.entries(changes)) {
+  test(`${name} ${expected === null ? 'is safe' : 'is reported'}`, () => {
+    const findings = changeFindings(modelOf(before), modelOf(after));
+    assert.match(findings.map(({ code, message }) => `${code} ${message}`).join('\n'), expected ?? /^$/);
+    assert.deepEqual(changeFindings(modelOf(after), modelOf(after)), []);
+    const inEdition5 = changeFindings(modelOf(before), { ...modelOf(after), edition: 5 });
+    assert.ok(inEdition5.every(({ countsFrom }) => countsFrom === 6));
+  });
+}
