@@ -14,7 +14,7 @@ import {
 import { ElementFailure } from '../../../../engine/core/state/element-failure.ts';
 import { requireWholeTenant } from '../../../../engine/deployments/scope-checks.ts';
 import { summaryOf } from '../../../../engine/deployments/version-summary.ts';
-import { type Scope, theOnly } from '../../../../engine/ports/scope.ts';
+import type { Scope } from '../../../../engine/ports/scope.ts';
 import type { RecordName } from '../../../../engine/store/instances/data-records.ts';
 import {
   listDataRecords,
