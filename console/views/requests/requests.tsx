@@ -27,6 +27,7 @@ const COLUMNS: readonly Column<OwnRequest>[] = [
       </TwoLines>
     ),
   ],
+  ['Sent', ({ createdAt }) => <Time at={createdAt} />],
   [
     'Status',
     (request) => (
@@ -35,7 +36,6 @@ const COLUMNS: readonly Column<OwnRequest>[] = [
       </TwoLines>
     ),
   ],
-  ['Sent', ({ createdAt }) => <Time at={createdAt} />],
 ];
 
 /** While authentication is off, the person is whoever last gave their name in this browser. */
