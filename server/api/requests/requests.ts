@@ -111,6 +111,7 @@ export class Requests {
     const [owner = ''] = this.#ownersIn(tenant);
     services.rate?.take(tenant);
     const form = { fields, startedBy: this.#personIn(tenant).name, owner, idempotencyKey };
+    await services.identity.people.record(call.caller, tenant, form.startedBy);
     return services.requests.make(start, form, requesterOf(call));
   }
 

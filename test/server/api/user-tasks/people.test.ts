@@ -15,6 +15,8 @@ const EXCLUDED = 'SUTRA.USER_TASK.USER_EXCLUDED';
 const CONFIRM = '{ user-task: Agree, candidate-groups: [sales, "more:sales"], excluded-users: =reviewer }';
 const FLOWS = {
   'flows/twice.yaml': `steps: [{ user-task: Review, candidate-groups: [sales, "more:sales"], completed-by: reviewer }, ${CONFIRM}]`,
+  'forms/empty.json': JSON.stringify({ properties: { note: { type: 'string' } } }),
+  'flows/ask.yaml': `steps: [{ start: { form: empty, candidate-groups: sales, started-by: reviewer } }, ${CONFIRM}]`,
   // An earlier release has left only the name in a variable, as a start of this flow does.
   'flows/confirm.yaml': `steps: [${CONFIRM}]`,
 };
@@ -123,6 +125,14 @@ for (const target of testDatabases()) {
       assert.equal((await list(one, 'mine=true&completed=true')).length, 1);
       assert.deepEqual(await list(two, 'mine=true&completed=true'), []);
       assert.match((await act(two, task, 'complete')).body.detail, /cannot tell/);
+    });
+
+    test('a requester cannot approve under a new name claim', async () => {
+      const { body } = await (
+        await token('s-4', 'rita')
+      ).post('/sutra/requests', { processId: 'ask', variables: {} });
+      const [task] = await list(admin, `instanceId=${body.instanceId}`);
+      assert.equal(await vote(task, await token('s-4', 'margaret')), EXCLUDED);
     });
 
     test('the pages and the count of an inbox leave out the tasks that exclude the person', async () => {
