@@ -86,6 +86,7 @@ const protocol = [
   'server/api/identity',
   'server/api/views',
   'server/api/user-tasks',
+  'server/api/requests',
   'server/api/tenants/refuse-removed.ts',
   'server/api/services.ts',
   'server/api/json-result.ts',

@@ -20,11 +20,8 @@ it('each route that lists takes exactly the filters of one table', () => {
     );
     return names.includes('limit') && !path.includes('{') && !known.has(filters.join());
   });
-  // Its `name` looks up one principal, and no command or view filters by it.
-  assert.deepEqual(
-    others.map(({ path }) => path),
-    ['/admin/principals'],
-  );
+  // Its `name` looks up one principal, and no command or view filters by it. The `user` of requests says who asks.
+  assert.deepEqual(others.map(({ path }) => path).sort(), ['/admin/principals', '/sutra/requests']);
 });
 
 it('each command that lists has its filters from the tables', () => {

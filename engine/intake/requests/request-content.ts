@@ -1,6 +1,7 @@
-/** Decides what is kept of a request. Values that nobody may be shown are not stored with it at all. */
 import { sha256 } from '../../../base/sha256.ts';
 import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
+/** Decides what is kept of a request. Values that nobody may be shown are not stored with it at all. */
+import { parseWithValues } from '../../../definitions/data/values/value-codec.ts';
 import type { Context } from '../../../definitions/data/values/value.ts';
 import type { TurnBudget } from '../../../definitions/feel.ts';
 import { REDACTED_VALUES } from '../../../definitions/model/messaging.ts';
@@ -8,8 +9,24 @@ import { declaredSensitiveNames } from '../../../definitions/package/sensitive-n
 import { SensitiveValues } from '../../core/hiding/sensitive-values.ts';
 import { redactionsOf } from '../../core/messages/redactions.ts';
 import { graphOf } from '../../core/state/graph.ts';
-import type { RequestContent } from '../../store/instances/start-requests.ts';
+import type { StartRequestRow } from '../../store/instances/start-requests.ts';
 import type { RequestStart } from './request-starts.ts';
+
+export interface RequestContent {
+  /** The form belongs to this deployment, even after a migration. */
+  readonly deploymentId: string;
+  readonly formId: string | null;
+  /** The variable that took the fields, or null if each became a variable. */
+  readonly variable: string | null;
+  /** The fields as they were submitted, without sensitive and transient values. */
+  readonly entered: Context;
+  /** A hash of the whole submission, which tells a repeat from another request with the same key. */
+  readonly fingerprint: string;
+}
+
+export function storedContentOf({ data }: StartRequestRow): RequestContent {
+  return parseWithValues(data) as RequestContent;
+}
 
 export function requestContentOf(
   { model, process, node, source, formId }: RequestStart,

@@ -1,4 +1,5 @@
 import { EngineError } from '../../../base/engine-error.ts';
+import { stringifyWithValues } from '../../../definitions/data/values/value-codec.ts';
 /**
  * Starts an instance for a person who has filled in a form. See "Requests" in docs/reference/user-tasks.md.
  *
@@ -21,7 +22,7 @@ import { turnFor, type StartTarget, type SubmitTurn } from '../../turns/turn.ts'
 import { commandCause } from '../command-cause.ts';
 import { startOf, startTarget, type Requester, type StartedProcess } from '../process-starts.ts';
 import type { PublicationDeps } from '../publications.ts';
-import { requestContentOf } from './request-content.ts';
+import { requestContentOf, storedContentOf } from './request-content.ts';
 import type { RequestStart } from './request-starts.ts';
 
 interface StartRequestOptions extends PublicationDeps {
@@ -69,7 +70,10 @@ export class StartRequests {
       modelKey ?? (ownKey === null ? null : { tenant, module, channel: '/sutra/requests', dedupKey: ownKey });
     const content = requestContentOf(start, fields, budget());
     const answer = await submit({
-      ...turnFor({ ...target, request: { id: target.instanceId, owner, content } }),
+      ...turnFor({
+        ...target,
+        request: { id: target.instanceId, owner, data: stringifyWithValues(content) },
+      }),
       ...(dedup && { dedup, shardKey: dedup.dedupKey }),
       cause: commandCause({ command: 'start', reason: null }, actor),
     });
@@ -79,7 +83,8 @@ export class StartRequests {
     if (answer.kind !== 'duplicate') throw busyError('');
     // A key may outlive its request. Then nothing tells whether this is a repeat.
     const first = await readStartRequest(database, answer.instanceId);
-    if (first?.owner !== owner || first.content.fingerprint !== content.fingerprint) throw conflict();
+    if (first?.owner !== owner || storedContentOf(first).fingerprint !== content.fingerprint)
+      throw conflict();
     return { instanceId: first.id, isDuplicate: true };
   }
 

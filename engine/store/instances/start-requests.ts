@@ -1,27 +1,14 @@
 /** Stores and lists the requests by which people have started instances. */
 import { sha256 } from '../../../base/sha256.ts';
-import { parseWithValues, stringifyWithValues } from '../../../definitions/data/values/value-codec.ts';
-import type { Context } from '../../../definitions/data/values/value.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
 import { returningIds } from '../driver/returning.ts';
 
-export interface RequestContent {
-  /** The form belongs to this deployment, even after a migration. */
-  readonly deploymentId: string;
-  readonly formId: string | null;
-  /** The variable that took the fields, or null if each became a variable. */
-  readonly variable: string | null;
-  /** The fields as they were submitted, without sensitive and transient values. */
-  readonly entered: Context;
-  /** A hash of the whole submission, which tells a repeat from another request with the same key. */
-  readonly fingerprint: string;
-}
-
 export interface NewStartRequest {
   readonly id: string;
   readonly owner: string;
-  readonly content: RequestContent;
+  /** The encoded content (`intake/requests/request-content.ts`). */
+  readonly data: string;
 }
 
 export interface StartRequestRow extends NewStartRequest {
@@ -48,7 +35,7 @@ export function insertStartRequests(
   return runner.run(INSERT_START_REQUESTS, [
     requests.map(({ id }) => id),
     requests.map(({ owner }) => owner),
-    requests.map(({ id, content }) => runner.cipher.seal(stringifyWithValues(content), id)),
+    requests.map(({ id, data }) => runner.cipher.seal(data, id)),
   ]);
 }
 
@@ -62,12 +49,8 @@ WHERE id = $1::uuid`,
 };
 
 export async function readStartRequest(runner: StatementRunner, id: string): Promise<StartRequestRow | null> {
-  const [found] = await runner.run<Omit<StartRequestRow, 'content'> & { data: string }>(READ_START_REQUEST, [
-    id,
-  ]);
-  if (found === undefined) return null;
-  const { data, ...row } = found;
-  return { ...row, content: parseWithValues(runner.cipher.open(data, row.id)) as RequestContent };
+  const [row] = await runner.run<StartRequestRow>(READ_START_REQUEST, [id]);
+  return row === undefined ? null : { ...row, data: runner.cipher.open(row.data, row.id) };
 }
 
 /** Uses `start_request_owner`. The rows are compared as pairs, so that the planner cannot walk the primary key instead. */

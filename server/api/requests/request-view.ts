@@ -10,8 +10,12 @@ import { stepWordsOf } from '../../../definitions/package/diagram/step-words.ts'
 import { listedEndsOf } from '../../../definitions/package/ends.ts';
 import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
 import { readInstanceSecrets, type InstanceSecrets } from '../../../engine/intake/instance-secrets.ts';
-import { maskedFields } from '../../../engine/intake/requests/request-content.ts';
-import type { RequestContent, StartRequestRow } from '../../../engine/store/instances/start-requests.ts';
+import {
+  maskedFields,
+  storedContentOf,
+  type RequestContent,
+} from '../../../engine/intake/requests/request-content.ts';
+import type { StartRequestRow } from '../../../engine/store/instances/start-requests.ts';
 import type { InstanceSummary } from '../../../engine/store/queries/instances.ts';
 import type { Services } from '../services.ts';
 import { formView } from './request-form.ts';
@@ -29,9 +33,11 @@ const MAX_SUMMARY_LENGTH = 80;
 /** Returns null if the instance has just been deleted. */
 export async function readRequestView(
   services: Services,
-  { id, createdAt, content }: StartRequestRow,
+  request: StartRequestRow,
   instance: InstanceSummary,
 ): Promise<RequestView | null> {
+  const { id, createdAt } = request;
+  const content = storedContentOf(request);
   const { tenant, module, processId, status, endedAt } = instance;
   const model = await services.deployments.model(instance.deploymentId);
   const first = await services.deployments.model(content.deploymentId);

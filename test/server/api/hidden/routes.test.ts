@@ -94,7 +94,7 @@ const NAMES = [
 ];
 
 const card = { card: MARKER };
-const ASKED = { processId: 'ask', variables: { ...card, again: `my ${MARKER}` } };
+const ASKED = { processId: 'apply', variables: { ...card, again: `my ${MARKER}` } };
 const typed = { card: { value: MARKER } };
 const dryAndReal = (body) => [{ ...body, dryRun: true }, body];
 const FILE = '--b\r\ncontent-disposition: form-data; name="data"\r\n\r\nx\r\n--b--\r\n';
@@ -241,7 +241,7 @@ describe('a sensitive value', { timeout: 180_000 }, () => {
     deployments.active = await admin.deploy({
       ...shop(url, '2.0.0'),
       'forms/ask.json': '{ "properties": { "card": { "type": "string" }, "again": { "type": "string" } } }',
-      'flows/ask.yaml': 'variables: { card: { sensitive: true } }\nsteps: [{ start: { form: ask } }, end]',
+      'flows/apply.yaml': 'variables: { card: { sensitive: true } }\nsteps: [{ start: { form: ask } }, end]',
     });
     make = {
       ...made,
