@@ -68,7 +68,7 @@ for (const target of hasBrowser ? anyDatabase() : []) {
 
     it('names each case, counts them, and takes ten approvals from the keyboard', async () => {
       await tab.see('14 tasks');
-      await tab.see('Claimant customer-1@example.com · Account DE01 · Amount 101');
+      await tab.see('Claimant customer-1@example.com · Bank account DE01 · Amount 101');
       await tab.checkAccessibility();
       await page.getByRole('link', { name: 'Decide the claim C-1', exact: true }).press('Enter');
       await isAt('C-1');
