@@ -1,5 +1,5 @@
 /** Stores who has worked under which name in a tenant. */
-import { v5 } from 'uuid';
+import { createHash } from 'node:crypto';
 import { returningNothing, returningRows } from '../driver/returning.ts';
 import type { OpenRows } from '../encryption/open-rows.ts';
 
@@ -38,7 +38,7 @@ ON CONFLICT (id) DO UPDATE SET used_at = now()`,
 export const recordAccount = returningNothing<[tenant: string, account: Account]>(RECORD_ACCOUNT, {
   bind: (tenant, { name, principalId, subject, spellings }) => {
     const values = [tenant, name, principalId, subject, spellings.map(encodeURIComponent)];
-    return [v5(JSON.stringify(values), v5.URL), ...values];
+    return [createHash('sha256').update(JSON.stringify(values)).digest('hex').slice(0, 32), ...values];
   },
 });
 

@@ -1,7 +1,8 @@
 /** Lists the people to whom a tenant's tasks can be assigned, and warns of any other name. */
 import { foldName } from '../../../definitions/model/person-names.ts';
+import type { Database } from '../../../engine/store/driver/database.ts';
 import { listAccounts, listCompleters } from '../../../engine/store/identity/accounts.ts';
-import type { Services } from '../services.ts';
+import type { Identity } from './identity.ts';
 
 /** Both limits are guesses. A person beyond them only causes a needless warning. */
 const MAX_ACCOUNTS = 10_000;
@@ -9,7 +10,10 @@ const MAX_COMPLETED_TASKS = 5_000;
 
 const WORKING_ROLES = ['user', 'operator', 'admin'];
 
-type Reader = Pick<Services, 'database' | 'identity'>;
+interface Reader {
+  readonly database: Database;
+  readonly identity: Identity;
+}
 
 /** Returns the sorted names of the principals that can do the tenant's tasks, and of the other people who have worked there. */
 export async function knownPeople(
@@ -53,7 +57,7 @@ export async function unknownNameWarning(
   return `${JSON.stringify(name)} is not known in the tenant ${tenant}, so the task may be in nobody's inbox. ${advice}`;
 }
 
-function workingPrincipals({ authenticator }: Reader['identity'], tenant: string): readonly string[] {
+function workingPrincipals({ authenticator }: Identity, tenant: string): readonly string[] {
   if (!authenticator.isRequired) return [];
   return authenticator.directory
     .membersOf(tenant)

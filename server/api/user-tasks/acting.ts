@@ -8,7 +8,7 @@ import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import type { UserTaskCommand, UserTaskStimulus } from '../../../engine/core/state/stimulus.ts';
 import type { Log } from '../../../engine/telemetry/observe.ts';
 import type { Caller, Principal } from '../http/access.ts';
-import type { People } from '../identity/people.ts';
+import type { Services } from '../services.ts';
 
 /** @param person the user for whom the request is made, if it has one */
 export function completerOf(
@@ -21,7 +21,7 @@ export function completerOf(
 
 /** Tells the core who is behind the names in a command, and records the person who claims or completes the task. */
 export async function withPeople(
-  people: People,
+  people: Services['identity']['people'],
   caller: Caller,
   tenant: string,
   command: UserTaskStimulus,

@@ -10,13 +10,13 @@ import {
   type UserTaskRow,
 } from '../../../engine/store/queries/user-tasks.ts';
 import type { Caller } from '../http/access.ts';
-import type { People } from '../identity/people.ts';
+import type { Services } from '../services.ts';
 
 /** A page that has lost tasks is filled up in batches of this size, which is a guess. */
 const BATCH_ROWS = 200;
 
 export async function readPersonalPage(
-  people: People,
+  people: Services['identity']['people'],
   caller: Caller,
   page: UserTaskPageRequest,
   read: (batch: UserTaskPageRequest) => Promise<Page<ListedUserTask>>,
