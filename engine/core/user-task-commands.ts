@@ -1,6 +1,5 @@
 /** Applies people's commands to user tasks. The instance's row lock orders them, so only one of two claims wins. */
-import { exclusionOf } from '../../definitions/model/person-names.ts';
-import { MAX_CANDIDATES, type UserTaskFacts } from '../../definitions/model/user-task.ts';
+import { exclusionOf, MAX_CANDIDATES, type UserTaskFacts } from '../../definitions/model/user-task.ts';
 import {
   failedRefusal,
   historyOfVariables,

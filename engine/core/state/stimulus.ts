@@ -6,8 +6,7 @@ import type { CompiledExpression, CostLimits } from '../../../definitions/feel.t
 import type { CallBinding } from '../../../definitions/model/call-binding.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../../../definitions/model/package-model.ts';
-import type { PersonNames } from '../../../definitions/model/person-names.ts';
-import type { UserTaskFacts, UserTaskSetting } from '../../../definitions/model/user-task.ts';
+import type { PersonNames, UserTaskFacts, UserTaskSetting } from '../../../definitions/model/user-task.ts';
 import type { HistorySummary } from '../migration/history-summary.ts';
 import type { RecordKey } from './effect.ts';
 import type { InboundMessage } from './inbound-message.ts';

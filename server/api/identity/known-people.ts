@@ -1,5 +1,5 @@
 /** Lists the people to whom a tenant's tasks can be assigned, and warns of any other name. */
-import { foldName } from '../../../definitions/model/person-names.ts';
+import { foldName } from '../../../definitions/model/user-task.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { listAccounts, listCompleters } from '../../../engine/store/identity/accounts.ts';
 import type { Identity } from './identity.ts';

@@ -7,7 +7,7 @@
  * W4 Only the tenant's own principals and records count.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
-import { foldName, type PersonNames } from '../../../definitions/model/person-names.ts';
+import { foldName, type PersonNames } from '../../../definitions/model/user-task.ts';
 import type { StatementRunner } from '../../../engine/ports/statement-runner.ts';
 import {
   ALL_TENANTS,

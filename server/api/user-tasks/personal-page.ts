@@ -1,6 +1,6 @@
 /** SQL compares only names. This file also takes out of a list the tasks that are not for the person behind the name. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
-import { exclusionOf, type PersonNames } from '../../../definitions/model/person-names.ts';
+import { exclusionOf, type PersonNames } from '../../../definitions/model/user-task.ts';
 import { isInScope } from '../../../engine/ports/scope.ts';
 import { MAX_SCANNED_ROWS, type Page } from '../../../engine/store/queries/list.ts';
 import {
