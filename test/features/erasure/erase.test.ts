@@ -110,6 +110,7 @@ for (const target of testDatabases()) {
             'run',
             'run_step',
             'set_aside',
+            'start_request',
             'sticky_instance',
             'worker_query',
           ],
