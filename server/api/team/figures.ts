@@ -1,7 +1,7 @@
 /** The figures of one tenant's user tasks, with the period that they cover. */
 import type { Scope } from '../../../engine/ports/scope.ts';
 import { readClock } from '../../../engine/store/queries/statistics.ts';
-import { countTeamTasks, type TaskCounts, type TeamRow } from '../../../engine/store/queries/team.ts';
+import { countTeamTasks, type TaskCounts, type TeamRow } from '../../../engine/store/team-counts.ts';
 import { knownPeople } from '../identity/known-people.ts';
 import type { Services } from '../services.ts';
 

@@ -2,7 +2,7 @@
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Scope } from '../../../engine/ports/scope.ts';
 import { MAX_CURSOR_CHARACTERS } from '../../../engine/store/queries/list.ts';
-import { hasDeploymentIn } from '../../../engine/store/queries/team.ts';
+import { hasDeploymentIn } from '../../../engine/store/team-counts.ts';
 import { jsonAnswer } from '../http/answer.ts';
 import { unknownNameWarning } from '../identity/known-people.ts';
 import * as about from '../rest/concerns.ts';

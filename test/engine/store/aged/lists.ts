@@ -15,9 +15,9 @@ import { listInstances } from '../../../../engine/store/queries/instances.ts';
 import { listDataRecords } from '../../../../engine/store/queries/records.ts';
 import { listRuns } from '../../../../engine/store/queries/runs.ts';
 import { listExternalTasks } from '../../../../engine/store/queries/tasks.ts';
-import { countTeamTasks } from '../../../../engine/store/queries/team.ts';
 import { listUserTasks } from '../../../../engine/store/queries/user-tasks.ts';
 import { listSchedules } from '../../../../engine/store/runs/schedules.ts';
+import { countTeamTasks } from '../../../../engine/store/team-counts.ts';
 import type { Probe, Scan } from './meter.ts';
 import { idOf, rareRow, timeOf } from './rows.ts';
 

@@ -1,7 +1,7 @@
 /** The figures of a team, and the reassignment of one person's tasks. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { countTeamTasks } from '../../../../engine/store/queries/team.ts';
+import { countTeamTasks } from '../../../../engine/store/team-counts.ts';
 import { testDatabases } from '../../../support/database.ts';
 import { principalWith, startSecured } from '../../../support/principals.ts';
 import { act, ASK, idsOf, list, open, outcomeOf, packageOf } from './fixture.ts';

@@ -1,11 +1,11 @@
 /** Counts one tenant's open and completed user tasks by process, group and person. */
-import type { Scope } from '../../ports/scope.ts';
-import type { Database } from '../driver/database.ts';
-import { onlyRow } from '../driver/returning.ts';
-import { runComposed } from './list.ts';
-import { inScopeSql, rowsInScope } from './scope.ts';
-import { IS_OWNERLESS } from './user-tasks.ts';
-import { withoutSorting } from './walks.ts';
+import type { Scope } from '../ports/scope.ts';
+import type { Database } from './driver/database.ts';
+import { onlyRow } from './driver/returning.ts';
+import { runComposed } from './queries/list.ts';
+import { inScopeSql, rowsInScope } from './queries/scope.ts';
+import { IS_OWNERLESS } from './queries/user-tasks.ts';
+import { withoutSorting } from './queries/walks.ts';
 
 /** So many open tasks and so many ended ones are read, which is a guess at half a second. Each table has at most `rows`. */
 export const TEAM_LIMITS = { tasks: 50_000, rows: 200 };
