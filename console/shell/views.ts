@@ -1,3 +1,4 @@
+/** The console's views, in the order of the menu. A view's address is `/console/<segment>/<id>/<part>`. */
 import type { ComponentType } from 'preact';
 import { hasEditor } from '../api/editor.ts';
 import type { Permission } from '../api/session.ts';
@@ -16,7 +17,6 @@ import { PrincipalPage, Principals } from '../views/principals.tsx';
 import { ProcessPage } from '../views/process/process.tsx';
 import { Processes } from '../views/processes.tsx';
 import { QueuePage, Queues } from '../views/queues.tsx';
-/** The console's views, in the order of the menu. A view's address is `/console/<segment>/<id>/<part>`. */
 import { RequestPage, Requests } from '../views/requests/requests.tsx';
 import { RunPage, Runs } from '../views/runs.tsx';
 import { Schedules } from '../views/schedules.tsx';

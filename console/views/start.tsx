@@ -1,3 +1,4 @@
+/** This page starts a process with its form or by its id, or sends a message to an HTTP channel. */
 import type { ComponentChildren } from 'preact';
 import { useState } from 'preact/hooks';
 import { get, path, withQuery } from '../api/client.ts';
@@ -9,7 +10,6 @@ import { Card, Empty, Page } from '../components/layout.tsx';
 import { Loaded } from '../components/loaded.tsx';
 import { ownerOf } from '../components/values.tsx';
 import { linkWith, navigate, query } from '../shell/location.ts';
-/** This page starts a process with its form or by its id, or sends a message to an HTTP channel. */
 import { RequestCard } from './requests/request-card.tsx';
 import { useSend, type Sending } from './requests/use-send.ts';
 

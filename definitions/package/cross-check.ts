@@ -1,3 +1,11 @@
+/**
+ * These checks need the whole package: they find models and channels that do not fit together.
+ *
+ * Every channel that a model names must exist and have the right direction; signals need none. Every schema that a channel names
+ * must exist. A message type may start only one process, unless its channel has `broadcast`. A call with `q:retry` must be able
+ * to fail in a way that is retried, and a model must keep to its channels' contracts. A called process that the package lacks is
+ * only a warning, because it may be in another package.
+ */
 import type { Finding, Place } from '../../base/engine-error.ts';
 import { nearestHint } from '../../base/nearest-name.ts';
 import { quoteText } from '../../base/quote-text.ts';
@@ -24,14 +32,6 @@ import { isQualifiedType } from '../model/qualified-type.ts';
 import { newFinding } from '../new-findings.ts';
 import { newKey } from '../new-keys.ts';
 import { http, transportKindOf } from '../notations/channels/transports.ts';
-/**
- * These checks need the whole package: they find models and channels that do not fit together.
- *
- * Every channel that a model names must exist and have the right direction; signals need none. Every schema that a channel names
- * must exist. A message type may start only one process, unless its channel has `broadcast`. A call with `q:retry` must be able
- * to fail in a way that is retried, and a model must keep to its channels' contracts. A called process that the package lacks is
- * only a warning, because it may be in another package.
- */
 import { checkRequests } from '../notations/forms/check-requests.ts';
 
 /** A call throws this error if its answer does not come in time. */

@@ -1,3 +1,4 @@
+/** The first turn of an instance: its root scope, its variables, and where its tokens begin. */
 import { InvariantError } from '../../base/invariant-error.ts';
 import { memorySize } from '../../definitions/data/values/memory-size.ts';
 import { isContext, mergeContext, setProperty, type Context } from '../../definitions/data/values/value.ts';
@@ -8,7 +9,6 @@ import {
   type ProcessDefinition,
   type StartEvent,
 } from '../../definitions/model/model.ts';
-/** The first turn of an instance: its root scope, its variables, and where its tokens begin. */
 import { startedByNamesOf } from '../../definitions/model/variables/started-by.ts';
 import { refusal, run, type StimulusOf } from './apply-stimulus.ts';
 import { checkedInputs, onlyInputs } from './calls/process-inputs.ts';

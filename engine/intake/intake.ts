@@ -1,3 +1,10 @@
+/**
+ * The single entry point for messages, completions, timers, local deliveries and operators' commands.
+ *
+ * N1 Every change to an instance is a turn of the queue.
+ * N2 A refused message leaves only a dead letter, if its channel keeps them. A duplicate runs nothing, and gets the same answer
+ * as the first message.
+ */
 import { databaseNowMs } from '../../base/database-time.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import { heapLimits } from '../../base/heap-limits.ts';
@@ -70,13 +77,6 @@ import { ProcessStarts } from './process-starts.ts';
 import { publicationRequest, withChecked, type PublicationDeps } from './publications.ts';
 import { QueuedMessages, type PreparedMessage } from './queued-messages.ts';
 import { acceptRequest, failRequest } from './request-endings.ts';
-/**
- * The single entry point for messages, completions, timers, local deliveries and operators' commands.
- *
- * N1 Every change to an instance is a turn of the queue.
- * N2 A refused message leaves only a dead letter, if its channel keeps them. A duplicate runs nothing, and gets the same answer
- * as the first message.
- */
 import { StartRequests } from './requests/start-requests.ts';
 import { Reruns } from './rerun/reruns.ts';
 import { SentMessages } from './sent-messages.ts';

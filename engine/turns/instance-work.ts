@@ -1,3 +1,12 @@
+/**
+ * The working state of one instance within a batch: its current snapshot, and the combined effects of its turns.
+ *
+ * W1 Effects that cancel out within the batch cause no write, such as a timer that is set and cleared, or a call that is
+ *    sent and withdrawn.
+ * W2 `snapshot` holds no parts. The parts that the batch has read or created are in `parts`, and each turn gets the ones
+ *    that it needs (S6 of `engine/core/state/snapshot.ts`).
+ * W3 Maps and sets are null until their first entry, because most instances need none of them.
+ */
 import { traceOf, type TraceContext } from '../../base/http/trace-context.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
 import { encodeBody } from '../codec/codec.ts';
@@ -17,15 +26,6 @@ import type { StoredReply } from '../store/instances/inbox.ts';
 import type { LockedInstance } from '../store/instances/instances.ts';
 import { UNKNOWN_REQUESTS } from '../store/instances/outcomes.ts';
 import type { RerunLink } from '../store/instances/reruns.ts';
-/**
- * The working state of one instance within a batch: its current snapshot, and the combined effects of its turns.
- *
- * W1 Effects that cancel out within the batch cause no write, such as a timer that is set and cleared, or a call that is
- *    sent and withdrawn.
- * W2 `snapshot` holds no parts. The parts that the batch has read or created are in `parts`, and each turn gets the ones
- *    that it needs (S6 of `engine/core/state/snapshot.ts`).
- * W3 Maps and sets are null until their first entry, because most instances need none of them.
- */
 import type { NewStartRequest } from '../store/instances/start-requests.ts';
 import { InstanceParts, type PartChoice, type PartsRead } from './instance-parts.ts';
 

@@ -1,3 +1,10 @@
+/**
+ * A turn is one stimulus for one instance, or for the few that a broadcast reaches, together with the row that it settles.
+ * Its receivers are determined inside the batch, under the row locks.
+ *
+ * U1 A turn is answered exactly once: applied, duplicate, refused or failed.
+ * U2 A turn that is not applied changes nothing, not even its inbox key.
+ */
 import type { EngineError } from '../../base/engine-error.ts';
 import type { HistoryEffect, WarningEffect } from '../core/state/effect.ts';
 import type { Stimulus } from '../core/state/stimulus.ts';
@@ -8,13 +15,6 @@ import type { LetterKey, LetterStart } from '../store/dead-letters.ts';
 import type { AliasKey } from '../store/instances/aliases.ts';
 import type { InboxKey, StoredReply } from '../store/instances/inbox.ts';
 import type { RerunLink } from '../store/instances/reruns.ts';
-/**
- * A turn is one stimulus for one instance, or for the few that a broadcast reaches, together with the row that it settles.
- * Its receivers are determined inside the batch, under the row locks.
- *
- * U1 A turn is answered exactly once: applied, duplicate, refused or failed.
- * U2 A turn that is not applied changes nothing, not even its inbox key.
- */
 import type { NewStartRequest } from '../store/instances/start-requests.ts';
 import type { ItemKey, SettledItem } from '../store/operations/items.ts';
 import type { ArmedTime } from '../store/triggers/start-timers.ts';

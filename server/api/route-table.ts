@@ -1,3 +1,4 @@
+/** Every route of every API. The paths of HTTP channels come and go with deployments: see `http/channel-route.ts`. */
 import { camunda7Routes } from './camunda/v7/index.ts';
 import { camunda8Routes } from './camunda/v8/index.ts';
 import { consoleRoutes } from './console/console-routes.ts';
@@ -28,7 +29,6 @@ import { loginRoutes } from './rest/routes/login.ts';
 import { principalRoutes } from './rest/routes/principals.ts';
 import { processRoutes } from './rest/routes/processes.ts';
 import { releaseRoutes } from './rest/routes/releases.ts';
-/** Every route of every API. The paths of HTTP channels come and go with deployments: see `http/channel-route.ts`. */
 import { requestRoutes } from './rest/routes/requests.ts';
 import { servicePolicyRoutes } from './rest/routes/service-policies.ts';
 import { serviceRoutes } from './rest/routes/service.ts';

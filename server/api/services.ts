@@ -1,3 +1,7 @@
+/**
+ * The services that the APIs use, as one interface that the composition root implements. Every method rejects with an
+ * `EngineError` whose code is in a `codes.ts` table. None of them writes an HTTP response.
+ */
 import type { HttpIntake } from '../../channels/http/intake.ts';
 import type { Backlog } from '../../channels/pull/monitoring/backlog.ts';
 import type { CeilingUse } from '../../channels/pull/monitoring/ceiling-use.ts';
@@ -15,10 +19,6 @@ import type { Erasure } from '../../engine/intake/erasure/erasure.ts';
 import type { Followers } from '../../engine/intake/followers.ts';
 import type { InstanceCommands } from '../../engine/intake/instance-commands.ts';
 import type { MessageBuffer } from '../../engine/intake/message-buffer.ts';
-/**
- * The services that the APIs use, as one interface that the composition root implements. Every method rejects with an
- * `EngineError` whose code is in a `codes.ts` table. None of them writes an HTTP response.
- */
 import type { StartRequests } from '../../engine/intake/requests/start-requests.ts';
 import type { Reruns } from '../../engine/intake/rerun/reruns.ts';
 import type { StartCommands } from '../../engine/intake/start-commands.ts';

@@ -1,3 +1,4 @@
+/** Runs the steps of one scenario in order. The engine comes to rest after each step, and time passes only by `after`. */
 import { EngineError } from '../../base/engine-error.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
@@ -19,7 +20,6 @@ import { findInstances, findUserTask } from './found-instances.ts';
 import { HttpSender, refusalReply } from './http-sender.ts';
 import type { Found, FoundReply } from './judge.ts';
 import { mismatch, type Mismatch } from './mismatch.ts';
-/** Runs the steps of one scenario in order. The engine comes to rest after each step, and time passes only by `after`. */
 import { playRequest } from './play-request.ts';
 import { ScenarioEngine } from './scenario-engine.ts';
 import { scriptedServices } from './scripted-services.ts';

@@ -85,7 +85,7 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       );
       const clerk = await principalWith(admin, [{ role: 'user' }], { groups: ['clerks'] });
       const { page, see, button, tabTo } = await tabOf(test, 'tasks', clerk.key);
-      await tabTo(page.getByLabel('Value, key or id'));
+      await tabTo(page.getByLabel('Number, name or other value'));
       await page.keyboard.type('Oslo\n');
       await see('50 tasks found so far; there may be more.');
       await tabTo(button('Search further'));

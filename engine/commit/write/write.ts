@@ -1,3 +1,7 @@
+/**
+ * Writes a batch, with one statement for each table that has changes. The tables are always written in the same order, so
+ * commits that compete for a key wait for each other and never deadlock.
+ */
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { Buffering } from '../../deployments/buffering.ts';
@@ -16,10 +20,6 @@ import { deleteInstances } from '../../store/instances/instances.ts';
 import { insertHistoryEnds } from '../../store/instances/journal.ts';
 import { endNote, replyNotes, type Note } from '../../store/instances/outcomes.ts';
 import { historyDictionary, snapshotDictionary } from '../../store/instances/packed-text.ts';
-/**
- * Writes a batch, with one statement for each table that has changes. The tables are always written in the same order, so
- * commits that compete for a key wait for each other and never deadlock.
- */
 import { insertStartRequests } from '../../store/instances/start-requests.ts';
 import {
   deletePages,

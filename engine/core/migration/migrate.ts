@@ -1,4 +1,3 @@
-import { InvariantError } from '../../../base/invariant-error.ts';
 /**
  * Migrates an instance to the process with the same id in another deployment.
  *
@@ -13,6 +12,7 @@ import { InvariantError } from '../../../base/invariant-error.ts';
  * M7 Data that may not suit the new model gets a warning. A strict migration is refused instead.
  * M8 A change that does not apply to the instance gets a note, which refuses nothing (notes/).
  */
+import { InvariantError } from '../../../base/invariant-error.ts';
 import { ownProperty } from '../../../definitions/data/values/value.ts';
 import { endedRefusal, isEnded, refusal, run } from '../apply-stimulus.ts';
 import { noteHeedingCall } from '../calls/overtaken-calls.ts';

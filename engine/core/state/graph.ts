@@ -1,3 +1,4 @@
+/** Derives look-up tables from a process definition once, and caches them for as long as the definition lives. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { InvariantError } from '../../../base/invariant-error.ts';
 import type { CompensationThrow } from '../../../definitions/model/compensation.ts';
@@ -26,7 +27,6 @@ import {
 } from '../../../definitions/model/undoable-calls.ts';
 import { readsAndWrites } from '../../../definitions/model/variables/reads-and-writes.ts';
 import { runScopesOf, type RunScope } from '../../../definitions/model/variables/run-scopes.ts';
-/** Derives look-up tables from a process definition once, and caches them for as long as the definition lives. */
 import { startedByNamesOf } from '../../../definitions/model/variables/started-by.ts';
 import { undoVariablesOf, type UndoVariables } from '../../../definitions/model/variables/undo-variables.ts';
 

@@ -1,6 +1,6 @@
+/** Decides what is kept of a request. Values that nobody may be shown are not stored with it at all. */
 import { sha256 } from '../../../base/sha256.ts';
 import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
-/** Decides what is kept of a request. Values that nobody may be shown are not stored with it at all. */
 import { parseWithValues } from '../../../definitions/data/values/value-codec.ts';
 import type { Context } from '../../../definitions/data/values/value.ts';
 import type { TurnBudget } from '../../../definitions/feel.ts';

@@ -1,5 +1,3 @@
-import { EngineError } from '../../../base/engine-error.ts';
-import { stringifyWithValues } from '../../../definitions/data/values/value-codec.ts';
 /**
  * Starts an instance for a person who has filled in a form. See "Requests" in docs/reference/user-tasks.md.
  *
@@ -7,6 +5,8 @@ import { stringifyWithValues } from '../../../definitions/data/values/value-code
  *    reaches only that start, and is never buffered or kept as a dead letter.
  * Q2 Only the same person's same submission is a repeat. Any other use of a taken key is refused, without naming its instance.
  */
+import { EngineError } from '../../../base/engine-error.ts';
+import { stringifyWithValues } from '../../../definitions/data/values/value-codec.ts';
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { sha256 } from '../../../base/sha256.ts';
 import { toPlainJsonBytes } from '../../../definitions/data/values/plain-json.ts';

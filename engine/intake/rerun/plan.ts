@@ -1,3 +1,4 @@
+/** Turns an ended instance into a start at a position of the active version. */
 import { EngineError } from '../../../base/engine-error.ts';
 import { nearestHint } from '../../../base/nearest-name.ts';
 import { idNextTo } from '../../../base/new-id.ts';
@@ -11,7 +12,6 @@ import {
   type StartPoint,
 } from '../../../definitions/model/model.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
-/** Turns an ended instance into a start at a position of the active version. */
 import { startedByNamesOf } from '../../../definitions/model/variables/started-by.ts';
 import { CallTargets } from '../../commit/apply/call-targets.ts';
 import { findSteps, fixedBindingOf } from '../../core/calls/find-steps.ts';

@@ -1,3 +1,9 @@
+/**
+ * Requests as one caller may make and see them.
+ *
+ * R1 With `user-tasks:work`, a caller may use the starts that name one of its groups. With `instances:write`, it may use all.
+ * R2 A caller makes and sees only its own requests. A portal names the person, and so does anybody while authentication is off.
+ */
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Context } from '../../../definitions/data/values/value.ts';
 import type { StartedProcess } from '../../../engine/intake/process-starts.ts';
@@ -25,12 +31,6 @@ import { requesterOf } from '../http/requester.ts';
 import type { Call } from '../http/route.ts';
 import { personOf, type Person } from '../identity/person.ts';
 import type { Services } from '../services.ts';
-/**
- * Requests as one caller may make and see them.
- *
- * R1 With `user-tasks:work`, a caller may use the starts that name one of its groups. With `instances:write`, it may use all.
- * R2 A caller makes and sees only its own requests. A portal names the person, and so does anybody while authentication is off.
- */
 import { catchUpWithPackages } from '../views/sensitive-data.ts';
 import { checkedFields } from './request-form.ts';
 import { readRequestView, type RequestView } from './request-view.ts';

@@ -1,3 +1,4 @@
+/** Reads BPMN events into the model. catch.ts reads their triggers, and throw.ts their results. */
 import { attributeOf } from '../../../data/xml/document.ts';
 import type {
   BoundaryEvent,
@@ -13,7 +14,6 @@ import { readTriggers, type Triggers } from './catch.ts';
 import { booleanOf, label, type ReadContext, withoutPrefix } from './context.ts';
 import { readEventOutputs } from './data.ts';
 import { readAliases, readReply, rejectQ } from './q.ts';
-/** Reads BPMN events into the model. catch.ts reads their triggers, and throw.ts their results. */
 import { readRequest } from './request.ts';
 import { readResults } from './throw.ts';
 

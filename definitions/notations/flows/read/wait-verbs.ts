@@ -1,3 +1,4 @@
+/** `wait`, for one thing or for the first of several, and `start`, which is read with the same fields. */
 import { optional, readForm, type FieldValues } from '../../yaml/forms.ts';
 import type { Schema } from '../../yaml/schema.ts';
 import type { YamlMapping, YamlValue } from '../../yaml/value.ts';
@@ -6,7 +7,6 @@ import { choice, expression, name, stepsOrNone, variable, type Kind, type StepsR
 import { list, oneOrMore } from './lists.ts';
 import { triggerFields, triggerOf, triggerRules } from './triggers.ts';
 import { undoable, undoField } from './try-verb.ts';
-/** `wait`, for one thing or for the first of several, and `start`, which is read with the same fields. */
 import { mapped } from '../../yaml/kinds.ts';
 import {
   BASE_KEYS,

@@ -1,3 +1,4 @@
+/** JSON Schemas of the routes' responses. Tests validate every response against them, so an undocumented field fails. */
 import { INTERRUPTED_CALL_STATES } from '../../../../engine/core/state/interrupted-call.ts';
 import { DEAD_LETTER_KINDS } from '../../../../engine/store/dead-letters.ts';
 import { DEPLOYMENT_STATES } from '../../../../engine/store/queries/deployments.ts';
@@ -34,7 +35,6 @@ import {
 } from './parts.ts';
 import { problemSchemas } from './problem.ts';
 import { releaseSchemas } from './releases.ts';
-/** JSON Schemas of the routes' responses. Tests validate every response against them, so an undocumented field fails. */
 import { requestSchemas } from './requests.ts';
 import { runSchemas } from './runs.ts';
 import { serviceSchemas } from './services.ts';
