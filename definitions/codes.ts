@@ -304,7 +304,7 @@ export const definitionsCodes = {
     { countsFrom: 6 },
   ),
   'SUTRA.CHANGE.SENDERS_UNKNOWN': mistake(
-    'Advice: a start has a new key of unknown length, or a called flow is gone. Only an unusual sender would fail.',
+    'Advice: an everyday change, such as a new key or a new input of a called flow. Only an unusual sender would fail.',
     'Check that you have no such sender. This advice does not stop `deploy --strict`.',
     { countsFrom: 6 },
   ),

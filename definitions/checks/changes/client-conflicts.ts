@@ -1,17 +1,16 @@
-/**
- * Finds the starts by id, the signals and the jobs that one version takes from applications, and the next does not.
- * A channel that its own package calls is taken to have no other clients.
- */
+/** Finds the starts by id, the signals and the jobs that one version takes from applications, and the next does not. */
 import { quoteText } from '../../../base/quote-text.ts';
 import type { Steps } from '../../../base/steps.ts';
 import { channelUsesOf, isUsedByProcess } from '../../model/channel-uses.ts';
 import { firstNodesOf, startPointsOf, type ProcessDefinition } from '../../model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../../model/package-model.ts';
 import { readsIn } from '../../model/variables/accesses.ts';
+import { ENGINE_NAMES } from '../names/unset-variables.ts';
 import { schemaOfInput, unpinnedCallsIn } from './call-conflicts.ts';
 import { hasWorkers, inputOf, mayLack, refusalsOf } from './channel-conflicts.ts';
 import { mismatch, SchemaComparison, type Mismatch } from './compare-schemas.ts';
 import { differences, type Conflict, type ConflictKind } from './conflict.ts';
+import { FlowChanges } from './flow-changes.ts';
 import { newKeyValues } from './key-values.ts';
 import { receiversOf } from './receivers.ts';
 
@@ -19,6 +18,7 @@ const OF_CLIENTS = { processId: null, isOfSenders: true } as const;
 
 export function* conflictsOfClients(before: PackageModel, after: PackageModel): Steps<readonly Conflict[]> {
   const conflicts: Conflict[] = [];
+  const flows = new FlowChanges(before, after);
   const calledIds = new Set([...unpinnedCallsIn(before)].map(({ name }) => name));
   const signals = new Set([...after.processes.values()].flatMap(startSignalsOf));
   for (const [name, old] of before.processes) {
@@ -42,17 +42,31 @@ export function* conflictsOfClients(before: PackageModel, after: PackageModel): 
     else if (firstNodesOf(next).length === 0)
       add('start', differences(['it can no longer be started by its id']));
     else add(isCalled ? 'called-start' : 'start', ofInputs(before, old, after, next), 'inputs');
-    if (next !== undefined) conflicts.push(...ofKeys(before, old, next));
+    if (next === undefined) continue;
+    conflicts.push(...ofKeys(before, old, next));
+    const needs = flows.ofNeeds([old], next, ([variable = '', ...path]) => {
+      const input = old.inputs?.get(variable);
+      if (input === undefined) return !ENGINE_NAMES.test(variable);
+      if (path.length === 0) return input.isOptional;
+      return mayLack(new SchemaComparison(), schemaOfInput(before, input), path);
+    });
+    add(
+      'start-needs',
+      needs.flatMap(([, found]) => found),
+      'start',
+      'called-start',
+      'inputs',
+    );
   }
   const uses = channelUsesOf(before);
   for (const [name, old] of before.channels) {
     yield;
     const next = after.channels.get(name);
-    if (next === undefined || !hasWorkers(old) || isUsedByProcess(uses, name)) continue;
+    if (next === undefined || !hasWorkers(old)) continue;
     const mismatches = ofJobs(before, old, after, next);
     conflicts.push({
       ...OF_CLIENTS,
-      kind: 'job',
+      kind: isUsedByProcess(uses, name) ? 'called-job' : 'job',
       name,
       mismatches,
       coveredBy: ['request', 'channel-gone'],

@@ -27,7 +27,10 @@ export type ConflictKind =
   | 'start-gone'
   | 'called-start'
   | 'called-gone'
+  | 'start-needs'
+  | 'branch'
   | 'job'
+  | 'called-job'
   | 'schedule'
   | 'connector'
   | 'repeat';

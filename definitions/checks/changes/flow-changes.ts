@@ -1,41 +1,62 @@
 /** Compares the part of a channel's contract that only its flows show: the fields that they need, and their replies. */
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { PackageModel } from '../../model/package-model.ts';
 import { normalForm } from '../../model/variables/normal-form.ts';
 import { expressionsOf } from '../../model/variables/reads-and-writes.ts';
-import { neededFields, type NeededFields } from '../nulls/needed-fields.ts';
+import { neededFields, type Need, type NeededFields, type Sent } from '../nulls/needed-fields.ts';
 import { causeInType } from '../nulls/null-search.ts';
 import { PackageFacts } from '../types/package-facts.ts';
 import { mismatch, type Mismatch } from './compare-schemas.ts';
 import type { Route } from './receivers.ts';
-import { replyChanges } from './reply-changes.ts';
+import { pathChanges, replyChanges } from './reply-changes.ts';
+import { Responses } from './responses.ts';
+import { StepConditions } from './step-conditions.ts';
+
+type MayLack = (path: readonly string[]) => boolean;
+type Change = readonly [kind: 'needs' | 'reply' | 'branch', found: readonly Mismatch[]];
 
 export class FlowChanges {
   readonly #facts: readonly [before: PackageFacts, after: PackageFacts];
+  readonly #conditions: StepConditions;
   #needs: readonly (NeededFields | null)[] | undefined;
   #forms: ReadonlySet<string> | undefined;
 
   constructor(before: PackageModel, after: PackageModel) {
     this.#facts = [new PackageFacts(before), new PackageFacts(after)];
+    this.#conditions = new StepConditions(before, after);
   }
 
-  ofReplies(route: Route): readonly Mismatch[] {
-    const found = replyChanges(...this.#facts, route);
-    return this.#facts.some(({ isExhausted }) => isExhausted) ? this.#tooLarge() : found;
+  ofReplies(route: Route): readonly Change[] {
+    const [before, after] = this.#facts;
+    const [was, is] = [new Responses(before, route.old), new Responses(after, route.next)];
+    const found = replyChanges(before, after, was, is);
+    if (before.isExhausted || after.isExhausted) return [['reply', this.#tooLarge()]];
+    return [found.length > 0 ? ['reply', found] : ['branch', pathChanges(was, is, this.#conditions)]];
   }
 
   /** @param mayLack tells whether an old message may lack the field */
-  ofNeeds({ old, next }: Route, mayLack: (path: readonly string[]) => boolean): readonly Mismatch[] {
-    const [, after] = this.#facts;
-    const [was, is] = (this.#needs ??= this.#facts.map(({ parts }) => neededFields(parts)));
-    if (!was || !is) return this.#tooLarge();
-    const known = new Set(old.flatMap(({ source }) => was.get(source) ?? []).map((path) => path.join('.')));
+  ofMessage({ old, next }: Route, mayLack: MayLack): readonly Change[] {
+    const olds = old.map(({ source }) => source);
     return next.flatMap(({ source }) => {
-      const type = source && after.payloads.ofSource(source);
-      return (is.get(source) ?? [])
-        .filter((path) => type !== null && (type.kind === 'any' || causeInType(type, { lack: 'null', path })))
-        .filter((path) => !known.has(path.join('.')) && mayLack(path))
-        .map((path) => mismatch('unknown', `may lack ${quoteText(path.join('.'))}, which a step now needs`));
+      const type = source && this.#facts[1].payloads.ofSource(source);
+      const isOptional: MayLack = (path) =>
+        type !== null && (type.kind === 'any' || causeInType(type, { lack: 'null', path }) !== null);
+      return this.ofNeeds(olds, source, (path) => isOptional(path) && mayLack(path));
+    });
+  }
+
+  ofNeeds(olds: readonly Sent[], next: Sent, mayLack: MayLack): readonly Change[] {
+    const [was, is] = (this.#needs ??= this.#facts.map(({ parts }) => neededFields(parts)));
+    if (!was || !is) return [['needs', this.#tooLarge()]];
+    const known = byField(olds.flatMap((old) => was.get(old) ?? []));
+    const needs = byField((is.get(next) ?? []).filter(({ path }) => mayLack(path)));
+    return [...needs].flatMap(([field, steps]): Change[] => {
+      const oldSteps = known.get(field);
+      if (oldSteps === undefined)
+        return [['needs', [mismatch('unknown', `may lack ${quoteText(field)}, which a step now needs`)]]];
+      const found = mismatch('invalid', 'may be missing, and is now needed under other conditions', field);
+      return this.#conditions.runsBeyond(steps, oldSteps) ? [['branch', [found]]] : [];
     });
   }
 
@@ -46,4 +67,10 @@ export class FlowChanges {
     );
     return this.#forms.size > 1 ? [mismatch('unknown', 'depends on flows that are too large to follow')] : [];
   }
+}
+
+function byField(needs: readonly Need[]): ReadonlyMap<string, readonly Need[]> {
+  const groups = new Map<string, Need[]>();
+  for (const need of needs) getOrAdd(groups, need.path.join('.'), () => []).push(need);
+  return groups;
 }

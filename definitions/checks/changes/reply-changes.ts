@@ -10,8 +10,8 @@ import { VariableTypes } from '../types/variable-types.ts';
 import { mismatch, type Mismatch } from './compare-schemas.ts';
 import { differences } from './conflict.ts';
 import { passedValue } from './normal-forms.ts';
-import type { Route } from './receivers.ts';
-import { Responses, type Reply } from './responses.ts';
+import type { Reply, Responses } from './responses.ts';
+import type { StepConditions } from './step-conditions.ts';
 
 type Path = readonly string[];
 
@@ -26,8 +26,12 @@ const FIELD_WORK = 200;
 const JSON_TYPE = 'application/json';
 
 /** The result is incomplete if it exhausts the facts. */
-export function replyChanges(before: PackageFacts, after: PackageFacts, route: Route): readonly Mismatch[] {
-  const [was, is] = [new Responses(before, route.old), new Responses(after, route.next)];
+export function replyChanges(
+  before: PackageFacts,
+  after: PackageFacts,
+  was: Responses,
+  is: Responses,
+): readonly Mismatch[] {
   if (was.replies.size === 0)
     return differences([
       is.replies.size > 0 && 'its flow now replies, in place of the "instanceId" and "status"',
@@ -44,6 +48,21 @@ export function replyChanges(before: PackageFacts, after: PackageFacts, route: R
       is.mayWait && !was.mayWait && 'a path now waits before its reply, so the status may be 202',
     ]),
   ];
+}
+
+/** Compares flows that could already end or wait before their reply. */
+export function pathChanges(was: Responses, is: Responses, steps: StepConditions): readonly Mismatch[] {
+  const [olds, news] = [[...was.replies.values()], [...is.replies.values()]];
+  const mayBothEnd = olds.length > 0 && was.mayEnd && is.mayEnd;
+  return differences([
+    mayBothEnd &&
+      (steps.runsBeyond(is.ends, was.ends) || steps.runsBeyond(olds, news)) &&
+      'the flow now ends without a reply under other conditions',
+    was.mayWait &&
+      is.mayWait &&
+      steps.runsBeyond(is.waits, was.waits) &&
+      'the flow now waits before its reply under other conditions, so the status may be 202',
+  ]);
 }
 
 function typed(facts: PackageFacts, { replies }: Responses): readonly TypedReply[] {

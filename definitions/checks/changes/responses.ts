@@ -5,9 +5,9 @@ import { reachedFrom, undoes, type Point, type WriteGraph } from '../../model/va
 import { mayWait, takesMessage } from '../lint/waiting-nodes.ts';
 import { MAX_DEPTH, type PackageFacts } from '../types/package-facts.ts';
 import type { Receiver } from './receivers.ts';
+import type { Step } from './step-conditions.ts';
 
-export interface Reply extends ReplyDefinition {
-  readonly process: ProcessDefinition;
+export interface Reply extends ReplyDefinition, Step {
   readonly node: FlowNode;
 }
 
@@ -26,6 +26,9 @@ export class Responses {
   mayEnd = false;
   /** A path waits for a person or an event before it replies. */
   mayWait = false;
+  /** A request can reach these ends and waits before it has a reply. */
+  readonly ends: Step[] = [];
+  readonly waits: Step[] = [];
   readonly #facts: PackageFacts;
   readonly #called = new Map<ProcessDefinition, Course>();
 
@@ -49,6 +52,8 @@ export class Responses {
       const course = this.#courseOf(process, node, depth);
       if (course.waits) waits.push(graph.at(node.id).exit);
       if (course.replies) replies.push(graph.at(node.id).entry);
+      if (depth === 0 && course.ends && graph.at(node.id).exit.next.includes(graph.at(process.id).worked))
+        this.ends.push({ process, id: node.id });
       return course.ends;
     });
     const late = reachedFrom(waits, 'next');
@@ -64,6 +69,7 @@ export class Responses {
   #courseOf(process: ProcessDefinition, node: FlowNode, depth: number): Course {
     const replies = this.#addReply(process, node);
     const own = { ends: !replies, waits: LONG_WAITS.includes(node.kind) && mayWait(node), replies };
+    if (own.waits) this.waits.push({ process, id: node.id });
     const called = node.kind === 'callActivity' && depth < MAX_DEPTH ? this.#facts.calledBy(node) : undefined;
     if (called === undefined) return own;
     return getOrAdd(this.#called, called, () => {
@@ -73,7 +79,7 @@ export class Responses {
   }
 
   #addReply(process: ProcessDefinition, node: FlowNode): boolean {
-    if ('reply' in node && node.reply) this.replies.set(node, { ...node.reply, process, node });
+    if ('reply' in node && node.reply) this.replies.set(node, { ...node.reply, process, node, id: node.id });
     return this.replies.has(node);
   }
 }

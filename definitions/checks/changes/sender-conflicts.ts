@@ -64,12 +64,10 @@ export function* conflictsOfSenders(before: PackageModel, after: PackageModel): 
       const newSchema = schemaIn(after, next.schemaName, route.messageType);
       add('sender', startKeyChanges(route, comparison, schema));
       conflicts.push(...startKeyValues(route, schema));
-      add(
-        'needs',
-        flows.ofNeeds(route, (path) => mayLack(comparison, schema, path)),
-      );
+      for (const change of flows.ofMessage(route, (path) => mayLack(comparison, schema, path)))
+        add(...change);
       if (holdsRequests(old, route.old) && holdsRequests(next, route.next))
-        add('reply', flows.ofReplies(route));
+        for (const change of flows.ofReplies(route)) add(...change);
       add('sender', oneSidedChanges(before, after, route));
       if (old.schemaName === null && next.schemaName === null) add('sender', renamedWithoutSchema(route));
       const coveredBy = route.old[0]?.isStart ? [] : (['message', 'refused-message'] as const);

@@ -16,7 +16,8 @@ import type { Suspect } from './suspect.ts';
 import { isLikelyTypo, isOneKeyApart } from './typos.ts';
 
 /** The engine gives these names a value where they are read. */
-const ENGINE_NAMES = /^(?:payload|header|event|loopCounter|activationCount|(?:number|nr)Of\w*Instances)$/;
+export const ENGINE_NAMES =
+  /^(?:payload|header|event|loopCounter|activationCount|(?:number|nr)Of\w*Instances)$/;
 const ENGINE_CODE = /^SUTRA\.\w/;
 
 export function* unsetVariablesOf(

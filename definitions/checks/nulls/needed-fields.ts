@@ -1,8 +1,8 @@
-/** Finds the fields of each message without which a step fails. The search for a null notes each field that it reaches unguarded. */
+/** Finds the fields of each message or start without which a step fails. The search for a null notes each field that it reaches unguarded. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { CompiledExpression } from '../../feel.ts';
 import { childExpressions, type Expression } from '../../feel/ast.ts';
-import type { FlowNode, SourceDefinition } from '../../model/model.ts';
+import type { FlowNode, ProcessDefinition, SourceDefinition } from '../../model/model.ts';
 import { stopsAtFailures } from '../../model/rules.ts';
 import { readsIn } from '../../model/variables/accesses.ts';
 import type { Site } from '../../model/variables/write-graph.ts';
@@ -15,31 +15,52 @@ import { guardsOf, type Guard } from './guards.ts';
 import { VariableNulls } from './variable-nulls.ts';
 
 type Path = readonly string[];
-export type NeededFields = ReadonlyMap<SourceDefinition | null, readonly Path[]>;
+
+/** The node or process `id` fails without the field at `path`. */
+export interface Need {
+  readonly path: Path;
+  readonly process: ProcessDefinition;
+  readonly id: string;
+}
+
+/** A process stands for the variables with which it is started. */
+export type Sent = SourceDefinition | ProcessDefinition | null;
+export type NeededFields = ReadonlyMap<Sent, readonly Need[]>;
 
 /** Returns null if the package is too large to search. */
 export function neededFields(parts: TypedParts): NeededFields | null {
   const facts = new PackageFacts(parts);
   const typesOf = VariableTypes.ofPackage(facts);
-  const needed = new Map<SourceDefinition, Path[]>();
+  const needed = new Map<Sent, Need[]>();
+  const heard: [Sent, Path][] = [];
   const nulls = new VariableNulls(facts, (source, { lack, path }) => {
-    if (lack === 'null' && path.length > 0) getOrAdd(needed, source, () => []).push(path);
-    return null;
+    if (lack === 'null' && path.length > 0) heard.push([source, path]);
   });
-  for (const process of parts.processes.values()) searchProcess(nulls, typesOf(process));
+  for (const process of parts.processes.values())
+    for (const id of searchProcess(nulls, typesOf(process)))
+      for (const [source, path] of heard.splice(0))
+        getOrAdd(needed, source, () => []).push({ path, process, id });
   return facts.isExhausted ? null : needed;
 }
 
-function searchProcess(nulls: VariableNulls, types: VariableTypes): void {
+/** Yields the id of the process, and of each node, when its expressions have been searched. */
+function* searchProcess(nulls: VariableNulls, types: VariableTypes): Generator<string> {
   const { graph } = types;
   const { process } = graph;
   const { rules } = process;
+  const takesAny = process.inputs === undefined && types.facts.callsOf(process).length === 0;
   const searchOperations = (expression: CompiledExpression, site: Site): void => {
     if (!stopsAtFailures(rules)) return;
     for (const [tree, guards] of operationsIn(expression.tree, expression.text, []))
-      nulls.causeOf({ ...expression, tree }, process, site, guards);
+      // Even a copy fails if its variable is missing.
+      if (
+        tree.kind !== 'name' ||
+        (takesAny && expression.names.includes(tree.name) && !graph.writesByName.has(tree.name))
+      )
+        nulls.causeOf({ ...expression, tree }, process, site, guards);
   };
   for (const { expression } of process.result ?? []) searchOperations(expression, types.end);
+  yield process.id;
   for (const node of process.nodes.values()) {
     const scopeId = node.id;
     for (const [expression, site] of graph.sitesIn(node)) searchOperations(expression, site);
@@ -49,9 +70,10 @@ function searchProcess(nulls: VariableNulls, types: VariableTypes): void {
         nulls.causeOfPart(expression, path, process, { points: [graph.at(scopeId)[point]], scopeId });
     for (const [expression, path] of taskKeysOf(node, types.facts.parts))
       nulls.causeOfPart(expression, path, process, graph.beginOf(node));
-    if (!rules.stopsAtNullConditions && !rules.hasStrictConditions) continue;
-    for (const { condition, points, guards } of conditionsOf(node, graph, nulls.graphOf(process)))
-      if (condition !== null) nulls.causeOf(condition, process, { points, scopeId }, guards);
+    if (rules.stopsAtNullConditions || rules.hasStrictConditions)
+      for (const { condition, points, guards } of conditionsOf(node, graph, nulls.graphOf(process)))
+        if (condition !== null) nulls.causeOf(condition, process, { points, scopeId }, guards);
+    yield scopeId;
   }
 }
 
@@ -84,14 +106,26 @@ function* operationsIn(
   text: string,
   guards: readonly Guard[],
 ): Generator<[Expression, readonly Guard[]]> {
-  if (OPERATIONS.includes(tree.kind)) yield [tree, guards];
+  if (tree.kind === 'comparison' && [tree.left, tree.right].some(({ kind }) => kind === 'null')) return;
+  if (tree.kind === 'name' || OPERATIONS.includes(tree.kind)) yield [tree, guards];
   for (const child of childExpressions(tree))
     for (const [inner, all] of operationsIn(child, text, [...guards, ...guardsAround(child, tree, text)]))
-      // An operation in a loop needs the loop's variables, and `some` is null whenever its condition is.
-      yield [
-        'iterations' in tree ? { ...tree, kind: 'quantified', quantifier: 'some', condition: inner } : inner,
-        all,
-      ];
+      // A name stands for a variable only outside a loop, filter or callee.
+      if (
+        inner.kind !== 'name' ||
+        !(
+          'iterations' in tree ||
+          tree.kind === 'filter' ||
+          (tree.kind === 'invocation' && child === tree.callee)
+        )
+      )
+        // An operation in a loop needs the loop's variables, and `some` is null whenever its condition is.
+        yield [
+          'iterations' in tree
+            ? { ...tree, kind: 'quantified', quantifier: 'some', condition: inner }
+            : inner,
+          all,
+        ];
 }
 
 function guardsAround(child: Expression, parent: Expression, text: string): readonly Guard[] {

@@ -41,7 +41,8 @@ interface Position {
   readonly call?: CallActivity;
 }
 
-type InMessage = (source: SourceDefinition, question: Question) => Cause | null;
+/** Hears each question that reaches a message, or the variables with which a process starts. */
+type Listener = (source: SourceDefinition | ProcessDefinition, question: Question) => void;
 
 /** One step of the search costs as much as visiting this many points of a graph. */
 const STEP_WORK = 10;
@@ -52,14 +53,12 @@ export class VariableNulls {
   readonly #graphs = new Map<ProcessDefinition, GuardedGraph>();
   /** Holds the answers of the current search. An open question has the answer null, which ends a loop. */
   readonly #answers = new Map<Point, Map<string, Cause | null>>();
-  readonly #inMessage: InMessage;
+  readonly #listener: Listener | undefined;
   #depth = 0;
 
-  constructor(
-    facts: PackageFacts,
-    inMessage: InMessage = (source, question) => causeInType(facts.payloads.ofSource(source), question),
-  ) {
-    this.#inMessage = inMessage;
+  /** With a listener, messages and optional inputs give no cause, so that the search goes on. */
+  constructor(facts: PackageFacts, listener?: Listener) {
+    this.#listener = listener;
     this.#facts = facts;
     this.#typesOf = VariableTypes.ofPackage(facts);
   }
@@ -187,7 +186,8 @@ export class VariableNulls {
         return lack === 'empty' ? this.#inCollection(write.node, at) : null;
       }
       case 'message':
-        return this.#inMessage(origin.source, question);
+        this.#listener?.(origin.source, question);
+        return this.#listener ? null : causeInType(this.#facts.payloads.ofSource(origin.source), question);
       case 'answer':
         return causeInType(this.#facts.typeOfAnswer(origin.task), question);
       case 'person': {
@@ -231,9 +231,10 @@ export class VariableNulls {
   #inInput(question: Question, { process, call: only }: Position): Cause | null {
     const [name = '', ...path] = question.path;
     const inner = { lack: question.lack, path };
+    if (only === undefined) this.#listener?.(process, question);
     const input = process.inputs?.get(name);
     if (input !== undefined && inner.lack === 'null' && path.length === 0)
-      return input.isOptional ? missing(name, 'input') : null;
+      return input.isOptional && !this.#listener ? missing(name, 'input') : null;
     const calls = this.#facts.callsOf(process).filter(([, call]) => call === (only ?? call));
     // A FEEL type cannot say that a list has items, so the callers tell more about such an input.
     if (input !== undefined && (input.type.kind === 'schema' || calls.length === 0))

@@ -37,6 +37,12 @@ interface Wording {
 const MAX_FINDINGS = 50;
 const MAX_MISMATCHES = 5;
 const MAX_VERSIONS = 5;
+const ADVICE = 'SUTRA.CHANGE.SENDERS_UNKNOWN';
+
+const giveDefault = (): string =>
+  'Write `if <field> = null then <default> else <field>` where a step reads the field';
+const checkSenders = (): string =>
+  'Check that every sender fits the change, or keep this as it was and add another channel for the new messages';
 
 const ofChannel = {
   code: 'SUTRA.CHANGE.CONTRACT_BROKEN',
@@ -77,6 +83,7 @@ const ofKeyValue = {
 } as const;
 const ofCalled = {
   ...ofStart,
+  code: ADVICE,
   harm: (versions: string) =>
     `${versions} calls it itself, but an application that also starts it may fail as soon as this version is deployed`,
 } as const;
@@ -160,8 +167,7 @@ const WORDINGS: Readonly<Record<ConflictKind, Wording>> = {
   sender: {
     ...ofSender,
     harm: (versions) => `a sender that works with ${versions} may fail as soon as this version is deployed`,
-    remedy: () =>
-      'Check that every sender fits the change, or keep this as it was and add another channel for the new messages',
+    remedy: checkSenders,
   },
   reply: {
     ...ofSender,
@@ -172,10 +178,10 @@ const WORDINGS: Readonly<Record<ConflictKind, Wording>> = {
   needs: {
     ...ofSender,
     harm: (versions) => `a message that works with ${versions} may fail in this version`,
-    remedy: () => 'Write `if <field> = null then <default> else <field>` where a step reads the field',
+    remedy: giveDefault,
   },
   'key-value': ofKeyValue,
-  'key-length': { ...ofKeyValue, code: 'SUTRA.CHANGE.SENDERS_UNKNOWN' },
+  'key-length': { ...ofKeyValue, code: ADVICE },
   address: {
     ...ofSender,
     harm: (versions) =>
@@ -190,7 +196,20 @@ const WORDINGS: Readonly<Record<ConflictKind, Wording>> = {
     remedy: () =>
       'Keep the old inputs and make each new one optional, unless no application starts the process',
   },
-  'called-gone': { ...ofCalled, code: 'SUTRA.CHANGE.SENDERS_UNKNOWN' },
+  'called-gone': ofCalled,
+  'start-needs': { ...ofStart, code: ADVICE, remedy: giveDefault },
+  branch: {
+    ...ofSender,
+    code: ADVICE,
+    harm: (versions) => `a sender that works with ${versions} may fail if it takes a changed branch`,
+    remedy: checkSenders,
+  },
+  'called-job': {
+    ...ofChannel,
+    code: ADVICE,
+    value: 'the input',
+    harm: (versions) => `${versions} calls it itself, but the jobs of an application may now be refused`,
+  },
   job: {
     ...ofSender,
     value: 'the input',
@@ -254,7 +273,8 @@ export function conflictFindings(
     ({ coveredBy = [], name }) => !coveredBy.some((kind) => reported.has(`${kind} ${name}`)),
   );
   const marked = markAdvice(after, groupConflicts(distinct).flatMap(findingOf));
-  const findings = [...marked.filter(isCounted), ...marked.filter((finding) => !isCounted(finding))];
+  const rankOf = (finding: Finding): number => (finding.code === ADVICE ? 2 : Number(!isCounted(finding)));
+  const findings = marked.toSorted((one, other) => rankOf(one) - rankOf(other));
   const next = findings[MAX_FINDINGS];
   if (next === undefined) return findings;
   const message = `Only ${MAX_FINDINGS} of ${findings.length} conflicts with running versions are listed.`;
@@ -285,7 +305,7 @@ function findingOf(group: readonly VersionConflict[]): readonly Finding[] {
     group.reduce((lowest, each) => Math.min(lowest, countsFromOf(each)), Infinity);
   return [
     {
-      code: isUnknown ? 'SUTRA.CHANGE.NOT_COMPARABLE' : code,
+      code: isUnknown && code !== ADVICE ? 'SUTRA.CHANGE.NOT_COMPARABLE' : code,
       severity: 'warning',
       message,
       place: first.place,

@@ -23,6 +23,7 @@ const passing = (field) => ({
 });
 const local = { channels: [{ name: 'next', transport: 'local', codec: 'urn:message' }] };
 const risk = object({ risk: number });
+const OF_JOBS = /^SUTRA.CHANGE.SENDERS_UNKNOWN .*the jobs of an application/;
 
 /** Each row has the old version, the new one, and its one finding or null. */
 const changes = {
@@ -89,9 +90,13 @@ const changes = {
   'requiring an input that every step sends': [
     { ...amount, input: object({ 'amount?': number }) },
     amount,
-    null,
+    OF_JOBS,
   ],
-  'a limit that the steps keep': [amount, { input: object({ amount: { ...number, maximum: 100 } }) }, null],
+  'a limit that the steps keep': [
+    amount,
+    { input: object({ amount: { ...number, maximum: 100 } }) },
+    OF_JOBS,
+  ],
   'a limit that a step breaks': [
     amount,
     { input: object({ amount: { ...number, maximum: 99 } }) },
@@ -100,7 +105,7 @@ const changes = {
   'a first schema that the steps keep': [
     passing('n'),
     { ...passing('n'), input: object({ n: number }) },
-    null,
+    OF_JOBS,
   ],
   'a first schema for a value that may be null': [
     passing('n?'),
@@ -565,4 +570,11 @@ test('new conflicts with an older code count from their edition, and neither hid
     /^Channel "c59"[^\n]*$/,
   );
   assert.equal(countedIn(6).length, 51);
+});
+
+test('advice does not crowd out a warning', () => {
+  const conflict = (kind, name) => ({ kind, name, mismatches: [], place: {}, version: 'version 1' });
+  const advice = Array.from({ length: 60 }, (_, index) => conflict('key-length', `p${index}`));
+  const [first] = conflictFindings([...advice, conflict('job', 'book')], modelOf({ edition: 6 }));
+  assert.equal(first.code, 'SUTRA.CHANGE.SENDER_BROKEN');
 });

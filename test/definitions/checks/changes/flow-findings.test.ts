@@ -41,13 +41,79 @@ const inTime = (steps, late) => ({ try: steps, 'on-timeout': [{ after: 'PT1S', s
 const tree = object({ a: number, 'left?': { $ref: '#' }, 'right?': { $ref: '#' } });
 const plain = flow(note);
 const NEEDS_A = /^SUTRA.CHANGE.NOT_COMPARABLE .*may lack "a", which a step now needs.*$/;
+const sum = (name) => ({ set: { [name]: '=o.a + 1' } });
+const ifKind = (kind, ...steps) => when(`=o.kind = ${kind}`, ...steps);
+const [stop, halt] = [{ end: 'early' }, { end: 'other' }];
+const byId = (x, inputs) => ({ edition: 6, flow: { inputs }, steps: [{ set: { x } }] });
+const jobs = (input) => ({ edition: 6, input, steps: [{ call: 'book', input: { a: 1 } }] });
+const advice = (text) => new RegExp(`^SUTRA.CHANGE.SENDERS_UNKNOWN .*${text}.*$`);
 
 /** Each row has the old version, the new one, and their findings or null. */
 const changes = {
+  'a required field of jobs that the own step sends': [
+    jobs(object({ 'a?': number })),
+    jobs(object({ a: number })),
+    advice('jobs of an application'),
+  ],
+  'an optional field of such jobs': [jobs(object({ a: number })), jobs(object({ 'a?': number })), null],
+  'a variable that a start by id now needs': [byId(1), byId('=a + 1'), advice('may lack "a"')],
+  'a variable that such a start only copies': [byId(1), byId('=a'), advice('may lack "a"')],
+  'a variable with a default': [byId(1), byId('=if a = null then 0 else a'), null],
+  'names that are no variables': [byId(1), byId('={a: now(), b: a, c: for i in [1] return i}'), null],
+  'a variable that it needed before': [byId('=a * 2'), byId('=a + 1'), null],
+  'a required input in a sum': [byId(1, { a: 'number' }), byId('=a + 1', { a: 'number' }), null],
+  'a field of an input of any type': [byId(1, { o: 'Any' }), byId('=o.a + 1', { o: 'Any' }), advice('"o.a"')],
+  'a field that a second branch needs': [
+    flow(ifKind(1, sum('x'))),
+    flow(ifKind(1, sum('x')), ifKind(2, sum('y'))),
+    advice('"a" may be missing'),
+  ],
+  'a field that a handler needed': [
+    flow(inTime([pause], sum('x'))),
+    flow(sum('x')),
+    advice('"a" may be missing'),
+  ],
+  'a field that an early end no longer guards': [
+    flow(ifKind(1, stop), sum('x')),
+    flow(sum('x')),
+    advice('"a" may be missing'),
+  ],
+  'a called flow that leaves its branch': [
+    ...[ifKind(1, { flow: 'sub' }), { flow: 'sub' }].map((step) =>
+      withSub(flow(step), { steps: [sum('x')] }),
+    ),
+    /SENDERS_UNKNOWN.*"a" may be missing/,
+  ],
+  'a field that its branch needs twice': [
+    flow(ifKind(1, sum('x'))),
+    flow(ifKind(2, note), ifKind(1, sum('x'), sum('y'))),
+    null,
+  ],
+  'a branch with a field that all paths needed': [flow(sum('x')), flow(ifKind(1, sum('y')), sum('x')), null],
+  'a second path without a reply': [
+    flow(ifKind(1, stop), price),
+    flow(ifKind(1, stop), ifKind(2, halt), price),
+    advice('ends without'),
+  ],
+  'one path fewer without a reply': [
+    flow(ifKind(1, stop), ifKind(2, halt), price),
+    flow(ifKind(1, note, stop), price),
+    null,
+  ],
+  'a second path that waits': [
+    flow(ifKind(1, pause), price),
+    flow(ifKind(1, pause), ifKind(2, { ...pause, id: 'b' }), price),
+    advice('202'),
+  ],
+  'a second wait on one path': [
+    flow(ifKind(1, pause), price),
+    flow(ifKind(1, pause, { ...pause, id: 'b' }), price),
+    null,
+  ],
   'a required input of a called flow': [
     called({}, {}),
     called({ a: 'number' }, { a: 1 }),
-    /SENDER_BROKEN.*also starts it.*"a" is now required/,
+    /SENDERS_UNKNOWN.*also starts it.*"a" is now required/,
   ],
   'an optional input of a called flow': [
     called({}, {}),
@@ -182,7 +248,7 @@ const changes = {
   'a field that becomes a concurrency key': [
     booking({}),
     booking({ 'concurrency-key': '=payload.who', 'max-concurrent-per-key': 1 }),
-    NEEDS_A,
+    /NOT_COMPARABLE.*may lack "a".*\n.*SENDERS_UNKNOWN.*"who" now gives/,
   ],
   'a required field': [typed(plain, tree), typed(setting('=o.a + 1'), tree), null],
   'an optional field': [

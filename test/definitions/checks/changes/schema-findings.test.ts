@@ -43,6 +43,8 @@ const circle = (leaf, first) => ({
   },
 });
 
+const OF_JOBS = /^SUTRA.CHANGE.SENDERS_UNKNOWN .*the jobs of an application/;
+
 /** Each row has the old version, its change, its findings or null, and their number if there are several. */
 const changes = {
   'unevaluatedProperties beside a pattern': [
@@ -89,12 +91,12 @@ const changes = {
   'requiring a field that has a default': [
     passing(noted, '=if copy = null then "" else copy'),
     { input: required },
-    null,
+    OF_JOBS,
   ],
   'requiring a field that may be null': [
     passing(noted),
     { input: object({ note: { type: ['string', 'null'] } }) },
-    null,
+    OF_JOBS,
   ],
   'a new field beside one that was always required': [
     passing(required),
@@ -110,7 +112,7 @@ const changes = {
   'moving a field that no step sends': [
     { input: beside, steps: [{ call: 'book', input: { n: 1 } }] },
     { input: nested },
-    null,
+    OF_JOBS,
   ],
   'a second field of the same name': [
     passing(beside),

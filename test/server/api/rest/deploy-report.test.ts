@@ -16,6 +16,7 @@ import { testDatabases } from '../../../support/database.ts';
 import { eventually } from '../../../support/eventually.ts';
 import { ADMIN_KEY, principalWith, startSecured } from '../../../support/principals.ts';
 
+const ONLY_ADVICE = /^Channel "book": .* the jobs of an application .*$/;
 const reportOf = (findings) =>
   findings.filter(({ code }) => /CHANGE\.|SECRET|VARIABLE_UNSET/.test(code)).map(({ message }) => message);
 
@@ -65,7 +66,7 @@ for (const target of testDatabases()) {
     it('is the same in a dry run, a refusal, the answer and the findings, until the last old instance has ended', async () => {
       const oldId = await deploy(booking('amount'));
       const next = booking('cents', { version: '2' });
-      assert.equal(await dryRun(next), '');
+      assert.match(await dryRun(next), ONLY_ADVICE);
       const instanceId = await start('m');
       const report = await dryRun(next, other);
       assert.match(report, new RegExp(`^Channel "book": version 1 \\(${oldId}, 1 instance\\).*"cents"`));
@@ -95,7 +96,7 @@ for (const target of testDatabases()) {
       };
       await deploy(booking('amount', { module: 'inner', files }));
       await start('apart');
-      assert.equal(await dryRun(booking('cents', { module: 'inner', files })), '');
+      assert.match(await dryRun(booking('cents', { module: 'inner', files })), ONLY_ADVICE);
       await start('outer');
       assert.match(await dryRun(booking('cents', { module: 'inner', files })), /, 1 instance\)/);
       assert.equal(await dryRun(booking('cents', { module: 'inner', tenant: 'another' })), '');
@@ -225,7 +226,7 @@ for (const target of testDatabases()) {
         await start(module);
         const kept = part && { [`flows/${module}-part.yaml`]: { inputs: {}, steps: [pause] } };
         const report = await dryRun(booking('cents', { module, files: kept }));
-        assert.match(report, isReported ? /1 instance/ : /^$/, module);
+        assert.match(report, isReported ? /1 instance/ : ONLY_ADVICE, module);
       }
     });
 
@@ -264,7 +265,7 @@ for (const target of testDatabases()) {
         await dryRun(version(closed)),
         /^(?!.*(?:hidden|fits-)).*the schedule "last" has a stored input/,
       );
-      assert.equal(await dryRun(version(object({ amount: number }))), '');
+      assert.match(await dryRun(version(object({ amount: number }))), ONLY_ADVICE);
       assert.equal(await dryRun(version(closed, { tenant: 'another' })), '');
       assert.match(
         await dryRun(version(undefined, { task: { 'fairness-key': '=payload.shop' } })),

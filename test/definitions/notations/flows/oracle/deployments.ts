@@ -58,7 +58,8 @@ export function judgeDeployment(flow, seed, edition, findingsOf = changeFindings
   const before = compileVersion(version, earlierEditionOf(edition, seed)).model;
   const after = compileVersion(next, edition).model;
   if (before === null || after === null) return 'refused';
-  const [finding] = findingsOf(before, after);
+  // Advice about outside senders must not excuse harm to an instance.
+  const finding = findingsOf(before, after).find(({ code }) => code !== 'SUTRA.CHANGE.SENDERS_UNKNOWN');
   const story = (text) => `${JSON.stringify(change)} of ${JSON.stringify(version.contract)}\n${text}`;
   if (isSafe && finding !== undefined)
     return { kind: 'a safe change has a finding', story: story(finding.message) };
