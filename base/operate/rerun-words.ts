@@ -1,8 +1,12 @@
 /** The words in which the API, the command and the console describe a rerun. */
 
+/** The engine cannot see such a link between two originals, so every rerun of several instances has this warning. */
+export const OUTSIDE_START_WARNING =
+  'If another system answers a call or a send by starting an instance, it may do so for the copy too. Do not run both instances again.';
+
 export const RERUN_NOTES = [
   'A copy begins with the final variables of its original, and not with those that the original had at that step.',
-  'If another system answers a call or a send by starting an instance, it may do so for the copy too. Do not run both instances again.',
+  OUTSIDE_START_WARNING,
 ];
 
 export const EFFECT_KINDS = ['call', 'send', 'signal', 'record', 'user-task'] as const;

@@ -1,14 +1,14 @@
 /** `sutra instance rerun` starts copies of ended instances. A dry run lists the effects that they may repeat. */
 import { Option, type Command } from 'commander';
 import * as lists from '../../../base/operate/list-filters.ts';
-import { RERUN_NOTES } from '../../../base/operate/rerun-words.ts';
+import { OUTSIDE_START_WARNING, RERUN_NOTES } from '../../../base/operate/rerun-words.ts';
 import { rowsOf, shown, type Row } from '../../client/row.ts';
 import { changeCommand } from '../change-commands.ts';
 import { resultLine, type ChangeResult } from '../changes.ts';
 import { instanceColumns } from '../columns.ts';
 import { note } from '../command.ts';
 import { filtersOf, type Filter } from '../filters.ts';
-import { instanceList } from '../pages.ts';
+import { instanceList, noteFilterWarnings } from '../pages.ts';
 import type { ChangeCommand, ChangeOptions } from '../run-change.ts';
 import { onOneLine } from '../table.ts';
 
@@ -32,6 +32,13 @@ const rerun: ChangeCommand = {
   idField: 'instanceId',
   send,
   operation: (options) => ({ action: 'rerun', ...fieldsOf(options) }),
+  prepare: (client, ids, options) => {
+    const maxCount = ids.length > 0 ? ids.length : (options.limit ?? Infinity);
+    // The engine's own warning comes only after the operation has begun, and is then not printed again.
+    if (maxCount > 1 && options.dryRun !== true)
+      noteFilterWarnings(client, {}, { warnings: [OUTSIDE_START_WARNING] });
+    return Promise.resolve(options);
+  },
   preview: {
     send,
     format: (results) => [...results.flatMap(previewLines), ...RERUN_NOTES].join('\n'),

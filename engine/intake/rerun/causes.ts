@@ -26,17 +26,21 @@ export function checkCopy({ summary: { rerunOf } }: Original, isAllowed: boolean
  */
 export function refuseLaterStart({ summary, firstRerunAt }: Original, until: Date | null): void {
   const { createdAt, rerunOf } = summary;
-  if (until !== null && until.getTime() > databaseNowMs())
-    throw new EngineError(
-      'SUTRA.RERUN.STARTED_AFTER_RERUN',
-      `includeUntil (--include-until) is ${until.toISOString()}, which would include the instances that the copies start; give a time in the past`,
-    );
+  refuseFutureTime(until);
   if (rerunOf !== null || firstRerunAt === null || createdAt < firstRerunAt) return;
   if (until !== null && createdAt <= until) return;
   throw new EngineError(
     'SUTRA.RERUN.STARTED_AFTER_RERUN',
     `a copy may have started the instance, because its tenant has had reruns since ${firstRerunAt.toISOString()}; if its work should be repeated, give includeUntil (--include-until) ${createdAt.toISOString()} or a later time`,
   );
+}
+
+export function refuseFutureTime(until: Date | null): void {
+  if (until !== null && until.getTime() > databaseNowMs())
+    throw new EngineError(
+      'SUTRA.RERUN.STARTED_AFTER_RERUN',
+      `includeUntil (--include-until) is ${until.toISOString()}, which would include the instances that the copies start; give a time in the past`,
+    );
 }
 
 /** If both a sender and the instance that it has started are run again, the work of the second is repeated twice. */

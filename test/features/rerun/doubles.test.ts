@@ -54,6 +54,8 @@ for (const target of anyDatabase())
       assert.deepEqual(await outcomesOf('--tenant outside --process order'), [LATER, 'done']);
       assert.ok((await other.rerun(await other.start())).rerunAs);
       assert.match((await rerun(caused, { includeUntil: '2999-01-01T00:00:00Z' })).detail, /in the past/);
+      const early = { action: 'rerun', filter: { tenant: 'outside' }, includeUntil: '2999-01-01T00:00:00Z' };
+      assert.equal((await engine.post(OPERATIONS, early)).body.code, LATER);
       assert.equal((await rerun(caused, { includeUntil: 'soon' })).status, 400);
       const [, until] = /--include-until\) (\S+)/.exec((await rerun(caused)).detail);
       assert.deepEqual(await outcomesOf(`--tenant outside --include-until ${until}`), ['done']);
@@ -62,6 +64,26 @@ for (const target of anyDatabase())
       await eventually(async () =>
         JSON.stringify((await engine.get('/admin/audit')).body).includes(`"includeUntil":"${until}"`),
       );
+    });
+
+    it('warns once of starts through other systems, unless only one instance is run again', async () => {
+      const { deploy, start } = shopOn(engine, 'several');
+      await deploy([NOTE]);
+      const ids = [await start(), await start()];
+      const countIn = (text) => text.split('Do not run both').length - 1;
+      const printed = async (line) => countIn((await run(line)).stderr);
+      assert.equal(await printed('--tenant several'), 1);
+      assert.equal(await printed(ids.join(' ')), 1);
+      assert.equal(await printed(ids[0]), 0);
+      assert.equal(await printed('--tenant several --limit 1'), 0);
+      for (const dryRun of [true, false]) {
+        const request = { action: 'rerun', filter: { tenant: 'several' }, dryRun };
+        const answered = async (more) =>
+          (await engine.post(OPERATIONS, { ...request, ...more })).body.warnings;
+        assert.equal(countIn((await answered({})).join()), 1);
+        assert.equal(await answered({ limit: 1 }), undefined);
+        assert.equal(await answered({ action: 'retry' }), undefined);
+      }
     });
 
     for (const [tenant, [send, trigger]] of Object.entries(TRIGGERS)) {

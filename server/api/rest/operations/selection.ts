@@ -1,8 +1,10 @@
 /** Selects an operation's instances by paging through the list of instances. */
+import { OUTSIDE_START_WARNING } from '../../../../base/operate/rerun-words.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';
 import type { Selection } from '../../../../engine/store/operations/operations.ts';
 import type { Services } from '../../services.ts';
 import { findInstances } from '../instance-list.ts';
+import { checkInstanceSteps } from '../steps/instances-at.ts';
 import { isApplicable, type OperationRequest } from './request.ts';
 
 /** One call ends after this many instances, or with the first page after `MAX_MS`. Both are guesses; a call takes some 100 ms. */
@@ -36,4 +38,17 @@ export async function selectInstances(
     cursor = page.nextCursor;
   } while (cursor !== null && ids.size < MAX_IDS && performance.now() < until);
   return { ids: [...ids], nextCursor: cursor };
+}
+
+/** Returns the warnings about the selected set, for the answer that begins an operation and for its dry run. */
+export async function checkSelection(
+  services: Services,
+  scope: Scope,
+  { action, filter }: OperationRequest,
+  { matched, nextCursor }: SelectionStart,
+): Promise<{ readonly warnings?: readonly string[] }> {
+  const checked = await checkInstanceSteps(services, scope, filter, matched > 0);
+  const mayBeSeveral = matched > 1 || nextCursor !== null;
+  if (action !== 'rerun' || !mayBeSeveral) return checked;
+  return { warnings: [...(checked.warnings ?? []), OUTSIDE_START_WARNING] };
 }
