@@ -22,6 +22,7 @@ export function useSend({
   onFailed,
 }: Sending): (url: string, body: unknown, headers?: Record<string, string>) => Promise<void> {
   const key = useRef(randomText());
+  const isInDoubt = useRef(false);
   return async (url, body, headers) => {
     await beforeSend?.();
     try {
@@ -30,11 +31,13 @@ export function useSend({
         headers: { 'idempotency-key': key.current, ...headers },
       });
       key.current = randomText();
+      isInDoubt.current = false;
       if (typeof instanceId === 'string') onStarted(instanceId);
     } catch (error) {
-      // A 401 does not tell whether an earlier, unanswered try has started an instance.
+      // A refusal does not tell whether an earlier, unanswered try has started an instance.
       const status = error instanceof ApiError ? error.status : 0;
-      if (status >= 400 && status < 500 && status !== 401) key.current = randomText();
+      isInDoubt.current ||= status < 400 || status >= 500;
+      if (!isInDoubt.current && status !== 401) key.current = randomText();
       onFailed?.();
       throw error;
     }
