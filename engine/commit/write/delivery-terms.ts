@@ -46,7 +46,7 @@ export function migratedTermsOf(model: PackageModel): MigratedTerms[] {
       })),
     ),
     ...strictestOf(model, writing).map((terms) => ({ ...ofGone, ...terms })),
-  ];
+  ].map((terms) => ({ heedsDoubt: hasBehaviour(model, 'doubt-of-requests'), ...terms }));
 }
 
 function strictestOf(

@@ -16,6 +16,8 @@ export interface ChannelTerms {
   readonly keyLifetimeMs: number | null;
   /** The lifetime is the edition's default, which a send does not get. */
   readonly isDefault: boolean;
+  /** Sends heed doubt from now on. Calls are left to `guardDeliveries`. */
+  readonly heedsDoubt: boolean;
 }
 
 /** Release 0.7.0 stored no terms. */
@@ -28,17 +30,18 @@ export const ADOPT_CHANNEL_TERMS = {
 UPDATE outbox AS o
 SET policy = o.policy || jsonb_build_object('terms', CASE
     WHEN c.lifetime_ms IS NULL THEN (${TERMS} - 'isReadOnly' - 'keyLifetimeMs') || '{"isOnce": true, "heedsDoubt": true}'
-    ELSE ${TERMS} || jsonb_build_object('keyLifetimeMs', LEAST((${TERMS} ->> 'keyLifetimeMs')::bigint, c.lifetime_ms)) END),
+    WHEN c.is_default AND NOT o.expects_answer THEN ${TERMS}
+    ELSE ${TERMS} || jsonb_build_object('keyLifetimeMs', LEAST((${TERMS} ->> 'keyLifetimeMs')::bigint, c.lifetime_ms)) END
+    || CASE WHEN c.heeds_doubt AND NOT o.expects_answer THEN '{"heedsDoubt": true}'::jsonb ELSE '{}' END),
   doubt_since = CASE
     WHEN c.lifetime_ms IS NULL AND ${TERMS} -> 'isReadOnly' IS NOT NULL AND o.attempts > 0 THEN o.created_at
     ELSE o.doubt_since END
-FROM unnest($1::uuid[], $2::text[], $3::text[], $4::bigint[], $5::boolean[], $6::jsonb[])
-  AS c (instance_id, module, channel, lifetime_ms, is_default, known_channels)
+FROM unnest($1::uuid[], $2::text[], $3::text[], $4::bigint[], $5::boolean[], $6::jsonb[], $7::boolean[])
+  AS c (instance_id, module, channel, lifetime_ms, is_default, known_channels, heeds_doubt)
 WHERE o.instance_id = c.instance_id
   AND o.instance_id = ANY ($1::uuid[])
   AND (o.transport, o.module) = ('http', c.module)
   AND (o.channel = c.channel OR NOT c.known_channels @> to_jsonb(o.channel))
-  AND (o.expects_answer OR NOT c.is_default)
   AND NOT ${isOnce('o')}`,
 };
 
@@ -51,6 +54,7 @@ export const adoptChannelTerms = returningNothing<[terms: readonly ChannelTerms[
     terms.map(({ keyLifetimeMs }) => keyLifetimeMs),
     terms.map(({ isDefault }) => isDefault),
     terms.map(({ knownChannels }) => knownChannels && JSON.stringify(knownChannels)),
+    terms.map(({ heedsDoubt }) => heedsDoubt),
   ],
 });
 

@@ -140,3 +140,31 @@ test('an attempt whose address was not stored counts as changed only if the chan
     assert.equal(await outcomeOf(id), expected);
   }
 });
+
+test('a send in doubt stays behind after a migration to edition 6', async () => {
+  const deploy = (edition, version) =>
+    engine.deploy({
+      'package.yaml': `edition: ${edition}\nenvironment: [BANK]\nlabels: { tenant: t, module: moved, version: '${version}' }`,
+      'channels.yaml': `channels: [{ name: plain, transport: http, bind: '\${BANK}', key-lifetime: P1D }, { name: bare, transport: http, bind: '\${BANK}' }]`,
+      'flows/timed.yaml': 'steps: [{ send: plain }, { wait: { timer: P1D } }]',
+      'flows/bare.yaml': 'steps: [{ send: bare }, { wait: { timer: P1D } }]',
+    });
+  const rows = [
+    ['bare', 500, 6, 'old ADDRESS_CHANGED'],
+    ['timed', 500, 6, 'old ADDRESS_CHANGED'],
+    ['bare', 503, 6, 'old new'],
+    ['timed', 500, 5, 'old new'],
+  ];
+  await deploy(5, 1);
+  const ids = [];
+  for (const [flow, answer] of rows) ids.push(await failedOnce(flow, answer));
+  for (const [index, id] of ids.entries()) {
+    const deploymentId = await deploy(rows[index][2], index + 2);
+    assert.equal((await engine.post(`/admin/instances/${id}/migrate`, { deploymentId })).status, 200);
+  }
+  await restartWith('new', 200);
+  for (const [index, id] of ids.entries()) {
+    await retry(id);
+    assert.equal(await outcomeOf(id), rows[index][3]);
+  }
+});
