@@ -8,13 +8,12 @@ import {
   type UserTaskFacts,
   type UserTaskSetting,
 } from '../../../definitions/model/user-task.ts';
-import { namesChangedIn } from '../../../definitions/package/sensitive-names.ts';
 import { WITHHELD_TEXT } from '../hiding/hidden-spans.ts';
-import { namesIn } from '../hiding/turn-hiding.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { Wait } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { evaluate, kindOf, shorten, type Site } from './evaluate.ts';
+import { showsSecret } from './secret-texts.ts';
 
 type StrictType = readonly [wanted: string, accepts: (value: Value) => boolean];
 
@@ -74,17 +73,12 @@ export function userTaskFacts(
       const fact = read(value, () => step.context.nowMs);
       if (fact === undefined) invalid(site, setting, wanted, value);
       const isText = (setting === 'title' || setting === 'description') && typeof source !== 'string';
-      facts[setting] = isText && changesSecret(site.scope, namesChangedIn(source)) ? WITHHELD_TEXT : fact;
+      facts[setting] = isText && showsSecret(site, source, value) ? WITHHELD_TEXT : fact;
     } catch (error) {
       if (!isLenient || !mayBeLeftOut || !(error instanceof ElementFailure)) throw error;
     }
   }
   return withAllowedAssignee(facts);
-}
-
-/** No view could recognise a part of a secret in a text, so it must not be stored. */
-function changesSecret(scope: Site['scope'], changedNames: readonly string[]): boolean {
-  return scope.graph.rules.hidesUnrecognisedSecrets && changedNames.some((name) => namesIn(scope).has(name));
 }
 
 /** A task for nobody is in no inbox, so its instance would look healthy and wait for ever. @throws ElementFailure */

@@ -6,14 +6,11 @@
 import { LargeValueMemo } from '../../../definitions/data/values/large-value-memo.ts';
 import { isContext, type Value } from '../../../definitions/data/values/value.ts';
 import type { CompensationRecord, NamedValue, Part, Snapshot, Wait } from '../state/snapshot.ts';
-import { searchableText, SensitiveValues, UNLISTED } from './sensitive-values.ts';
+import { PREFIX_CHARACTERS, searchableText, SensitiveValues, UNLISTED } from './sensitive-values.ts';
 import { ValueTable } from './value-table.ts';
 
 /** The listed values have at most this many characters together, because every turn parses them. */
 export const MAX_QUOTED_CHARACTERS = 256 * 1024;
-
-/** A document that does not fit is recognised by so many characters at its start. */
-const PREFIX_CHARACTERS = 4_096;
 
 export interface Candidates {
   /** The turn has removed or overwritten the variables of these values. */

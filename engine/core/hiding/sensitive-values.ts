@@ -26,6 +26,9 @@ export const MAX_SEARCHED = 100;
 /** This quoted value stands for more than could be listed, so any text may quote it. Real values are in lower case. */
 export const UNLISTED = 'UNLISTED';
 
+/** A document that does not fit into that list is recognised by so many characters at its start. */
+export const PREFIX_CHARACTERS = 4_096;
+
 type Purpose = 'view' | 'store';
 
 /** Returns a collected value as it must be searched for, or null if it is no secret. */
@@ -189,8 +192,12 @@ export class SensitiveValues {
     if (lower.length !== text.length) return [[0, text.length]];
     const isHidden = new Uint8Array(text.length + 1);
     for (const [from, to] of spans) isHidden.fill(1, from, to);
-    for (const secret of found)
-      for (const at of quotationsIn(lower, secret)) isHidden.fill(1, at, at + secret[0].length);
+    for (const secret of found) {
+      const [{ length }] = secret;
+      // The end of a document is not known from its prefix, which may have lost half of a surrogate pair.
+      const mayGoOn = length === PREFIX_CHARACTERS || length === PREFIX_CHARACTERS - 1;
+      for (const at of quotationsIn(lower, secret)) isHidden.fill(1, at, mayGoOn ? text.length : at + length);
+    }
     const joined: Span[] = [];
     let from = isHidden.indexOf(1);
     while (from !== -1) {

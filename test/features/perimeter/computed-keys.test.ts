@@ -156,3 +156,33 @@ test('edition 6 shows no quotation when there are more than it can remember, and
     assert.equal(instance.variables.orderId, orderId);
   }
 });
+
+async function taskOf(name, steps, variables) {
+  await deploy(name, { [name]: `${SECRET}\nsteps: [${steps}]` }, '1', 6);
+  const { instanceId } = (await engine.post(`/sutra/processes/${name}/start`, { variables })).body;
+  const [{ id }] = (await engine.get(`/sutra/user-tasks?instanceId=${instanceId}`)).body.userTasks;
+  return (await engine.get(`/sutra/user-tasks/${id}`)).body;
+}
+
+test('edition 6 withholds a title that adds to a secret, or quotes one that is too short for a search', async () => {
+  const card = { number: '4111-1111', cvc: '737', limit: 52_000, isStolen: true };
+  for (const [name, text, expected] of [
+    ['sum', 'card.limit + 1', '[withheld]'],
+    ['brief', '"Code " + card.cvc', '[withheld]'],
+    ['flag', '"Stolen: " + string(card.isStolen)', '[withheld]'],
+    ['item', '"Code " + orders[1].card.cvc', '[withheld]'],
+    ['whole', '"Room 737, " + shop + ": " + card.number', 'Room 737, B: [withheld]'],
+    ['other', 'count(orders) + 1', '2'],
+  ]) {
+    const step = `{ user-task: check, assignee: ann, title: '=${text}' }`;
+    const task = await taskOf(`title-${name}`, step, { card, orders: [{ card }], shop: 'B' });
+    assert.equal(task.name, expected, text);
+  }
+});
+
+test('a former secret of which only the start is remembered is hidden to its end', async () => {
+  const card = ['x'.repeat(256_000), Array.from({ length: 1_000 }, (_, index) => `line${index}`).join()];
+  const steps = `{ set: { card: null } }, { user-task: read, assignee: ann, description: '=notes[2]' }`;
+  const task = await taskOf('prefix', steps, { card, notes: card.map((each) => `was ${each}`) });
+  assert.equal(task.description.slice(0, 30), 'was [withheld]');
+});

@@ -1,0 +1,32 @@
+/** Finds the computed texts that show a secret which no view could recognise, and which therefore must not be stored. */
+import { leafText, type Leaf } from '../../../definitions/data/values/value-path.ts';
+import { isContext, type Value } from '../../../definitions/data/values/value.ts';
+import type { CompiledExpression } from '../../../definitions/feel.ts';
+import { readsIn } from '../../../definitions/model/variables/accesses.ts';
+import { mentionsOf, namesChangedIn } from '../../../definitions/package/sensitive-names.ts';
+import { MIN_CHARACTERS } from '../hiding/text-search.ts';
+import { namesIn } from '../hiding/turn-hiding.ts';
+import { resolve, type Site } from './evaluate.ts';
+
+export function showsSecret(site: Site, source: CompiledExpression, result: Value): boolean {
+  if (!site.scope.graph.rules.hidesUnrecognisedSecrets) return false;
+  const hidden = namesIn(site.scope);
+  if (![...mentionsOf(source)].some((name) => hidden.has(name))) return false;
+  // A `+` that gives no string has added its operands, and not quoted them.
+  if (typeof result !== 'string' || namesChangedIn(source).some((name) => hidden.has(name))) return true;
+  const isMissed = (value: Value, path: readonly string[], isSecret: boolean): boolean => {
+    if (Array.isArray(value))
+      return (value as readonly Value[]).some((item) => isMissed(item, path, isSecret));
+    if (isContext(value))
+      return Object.entries(value).some(
+        ([key, inner]) =>
+          key === (path[0] ?? key) && isMissed(inner, path.slice(1), isSecret || hidden.has(key)),
+      );
+    if (!isSecret || value === null || value === '') return false;
+    const text = leafText(value as Leaf);
+    return (typeof value === 'boolean' || text.length < MIN_CHARACTERS) && result.includes(text);
+  };
+  return readsIn(source).some(({ path: [name = '', ...fields] }) =>
+    isMissed(resolve(site, name) ?? null, fields, hidden.has(name)),
+  );
+}
