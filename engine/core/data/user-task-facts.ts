@@ -9,11 +9,11 @@ import {
   type UserTaskSetting,
 } from '../../../definitions/model/user-task.ts';
 import { WITHHELD_TEXT } from '../hiding/hidden-spans.ts';
+import { showsSecret } from '../hiding/secret-texts.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { Wait } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { evaluate, kindOf, shorten, type Site } from './evaluate.ts';
-import { showsSecret } from './secret-texts.ts';
 
 type StrictType = readonly [wanted: string, accepts: (value: Value) => boolean];
 

@@ -4,9 +4,9 @@ import { isContext, type Value } from '../../../definitions/data/values/value.ts
 import type { CompiledExpression } from '../../../definitions/feel.ts';
 import { readsIn } from '../../../definitions/model/variables/accesses.ts';
 import { mentionsOf, namesChangedIn } from '../../../definitions/package/sensitive-names.ts';
-import { MIN_CHARACTERS } from '../hiding/text-search.ts';
-import { namesIn } from '../hiding/turn-hiding.ts';
-import { resolve, type Site } from './evaluate.ts';
+import { resolve, type Site } from '../data/evaluate.ts';
+import { MIN_CHARACTERS } from './text-search.ts';
+import { namesIn } from './turn-hiding.ts';
 
 export function showsSecret(site: Site, source: CompiledExpression, result: Value): boolean {
   if (!site.scope.graph.rules.hidesUnrecognisedSecrets) return false;
