@@ -11,9 +11,10 @@ import { namesIn } from './turn-hiding.ts';
 export function showsSecret(site: Site, source: CompiledExpression, result: Value): boolean {
   if (!site.scope.graph.rules.hidesUnrecognisedSecrets) return false;
   const hidden = namesIn(site.scope);
-  if (![...mentionsOf(source)].some((name) => hidden.has(name))) return false;
+  if (hidden.size === 0) return false;
   // A `+` that gives no string has added its operands, and not quoted them.
-  if (typeof result !== 'string' || namesChangedIn(source).some((name) => hidden.has(name))) return true;
+  if (typeof result !== 'string') return [...mentionsOf(source)].some((name) => hidden.has(name));
+  if (namesChangedIn(source).some((name) => hidden.has(name))) return true;
   const isMissed = (value: Value, path: readonly string[], isSecret: boolean): boolean => {
     if (Array.isArray(value))
       return (value as readonly Value[]).some((item) => isMissed(item, path, isSecret));

@@ -186,3 +186,16 @@ test('a former secret of which only the start is remembered is hidden to its end
   const task = await taskOf('prefix', steps, { card, notes: card.map((each) => `was ${each}`) });
   assert.equal(task.description.slice(0, 30), 'was [withheld]');
 });
+
+test('edition 6 withholds a title that flattens an object with a short secret', async () => {
+  const flow = `${SECRET}\nsteps: [{ user-task: See, assignee: ann, title: =string(order) }]`;
+  await deploy('flat', { flat: flow }, '1', 6);
+  for (const [order, expected] of [
+    [{ card: '737' }, /^\[withheld\]$/],
+    [{ room: '737' }, /737/],
+  ]) {
+    const { instanceId } = (await engine.post('/sutra/processes/flat/start', { variables: { order } })).body;
+    const [task] = (await engine.get(`/sutra/user-tasks?instanceId=${instanceId}`)).body.userTasks;
+    assert.match(task.name, expected);
+  }
+});
