@@ -6,10 +6,10 @@
  * Q2 Only the same person's same submission is a repeat. Any other use of a taken key is refused, without naming its instance.
  */
 import { EngineError } from '../../../base/engine-error.ts';
-import { stringifyWithValues } from '../../../definitions/data/values/value-codec.ts';
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { sha256 } from '../../../base/sha256.ts';
 import { toPlainJsonBytes } from '../../../definitions/data/values/plain-json.ts';
+import { stringifyWithValues } from '../../../definitions/data/values/value-codec.ts';
 import { isContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import type { SourceDefinition } from '../../../definitions/model/model.ts';
 import { dedupKeyOf, withKey } from '../../codec/dedup.ts';

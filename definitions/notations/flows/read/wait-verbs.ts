@@ -1,5 +1,6 @@
 /** `wait`, for one thing or for the first of several, and `start`, which is read with the same fields. */
 import { optional, readForm, type FieldValues } from '../../yaml/forms.ts';
+import { mapped } from '../../yaml/kinds.ts';
 import type { Schema } from '../../yaml/schema.ts';
 import type { YamlMapping, YamlValue } from '../../yaml/value.ts';
 import { REQUEST_KEYS, type Start, type WaitFirstStep } from '../flow.ts';
@@ -7,7 +8,6 @@ import { choice, expression, name, stepsOrNone, variable, type Kind, type StepsR
 import { list, oneOrMore } from './lists.ts';
 import { triggerFields, triggerOf, triggerRules } from './triggers.ts';
 import { undoable, undoField } from './try-verb.ts';
-import { mapped } from '../../yaml/kinds.ts';
 import {
   BASE_KEYS,
   baseOf,

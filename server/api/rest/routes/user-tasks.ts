@@ -5,9 +5,9 @@ import * as lists from '../../../../base/operate/list-filters.ts';
 import { isStepPath } from '../../../../base/operate/step-names.ts';
 import { isUserName, MAX_USER_NAME_LENGTH } from '../../../../definitions/model/user-task.ts';
 import { requiredBooleansOf } from '../../../../definitions/notations/forms/schema-form.ts';
-import { isInScope } from '../../../../engine/ports/scope.ts';
 import { earlierEntriesOf } from '../../../../definitions/package/user-tasks/earlier-entries.ts';
 import { variableLabelsAt } from '../../../../definitions/package/user-tasks/variable-labels.ts';
+import { isInScope } from '../../../../engine/ports/scope.ts';
 import type { PageRequest } from '../../../../engine/store/queries/list.ts';
 import {
   USER_TASK_ORDERS,

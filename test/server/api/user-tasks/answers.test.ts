@@ -37,10 +37,10 @@ for (const target of anyDatabase()) {
     before(async () => {
       database = await target.open();
       admin = await startSecured({ database });
-      for (const [files, edition, tenant] of [
-        [FILES, 6, 'acme'],
-        [FILES, 5, 'old'],
-        [SECRET, 6, 'bank'],
+      for (const { files, edition, tenant } of [
+        { files: FILES, edition: 6, tenant: 'acme' },
+        { files: FILES, edition: 5, tenant: 'old' },
+        { files: SECRET, edition: 6, tenant: 'bank' },
       ])
         await admin.deploy({
           ...files,
