@@ -100,6 +100,24 @@ export async function countTeamTasks(
   return onlyRow(await withoutSorting(database, (runner) => runComposed<TeamCounts>(runner, builder)));
 }
 
+/** Lists who completed the tenant's latest tasks. Uses `ended_user_task_period`, as the counts do. */
+export async function listCompleters(
+  database: Database,
+  tenant: string,
+  limit: number,
+): Promise<Set<string>> {
+  const builder = database
+    .knex('ended_user_task')
+    .select('completed_by AS name')
+    .whereRaw('tenant = ANY (ARRAY[?])', [tenant])
+    .orderByRaw('tenant DESC, ended_at DESC')
+    .limit(limit);
+  const rows = await withoutSorting(database, (runner) =>
+    runComposed<{ name: string | null }>(runner, builder),
+  );
+  return new Set(rows.flatMap(({ name }) => name ?? []));
+}
+
 /** Whether the tenant has a deployment in the scope, in any state. Only such a tenant can have user tasks. */
 export async function hasDeploymentIn(database: Database, scope: Scope, tenant: string): Promise<boolean> {
   const builder = rowsInScope(database, 'deployment', scope).select('id').where({ tenant }).limit(1);

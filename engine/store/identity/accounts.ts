@@ -69,20 +69,3 @@ LIMIT $2::integer`,
 export const listAccounts = returningRows<AccountRow, [tenant: string, limit: number]>(LIST_ACCOUNTS, {
   open,
 });
-
-/** Lists who completed the tenant's latest tasks. The range and the order make the planner take the index on the tenant. */
-export const LIST_COMPLETERS = {
-  name: 'list_completers',
-  text: `
-SELECT DISTINCT completed_by AS name
-FROM (
-  SELECT completed_by FROM ended_user_task
-  WHERE tenant BETWEEN $1::text AND $1::text
-  ORDER BY tenant DESC, id DESC
-  LIMIT $2::integer) AS latest
-WHERE completed_by IS NOT NULL`,
-};
-
-export const listCompleters = returningRows<{ name: string }, [tenant: string, limit: number]>(
-  LIST_COMPLETERS,
-);

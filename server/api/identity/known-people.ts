@@ -1,7 +1,8 @@
 /** Lists the people to whom a tenant's tasks can be assigned, and warns of any other name. */
 import { foldName } from '../../../definitions/model/user-task.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
-import { listAccounts, listCompleters } from '../../../engine/store/identity/accounts.ts';
+import { listAccounts } from '../../../engine/store/identity/accounts.ts';
+import { listCompleters } from '../../../engine/store/team-counts.ts';
 import type { Identity } from './identity.ts';
 
 /** Both limits are guesses. A person beyond them only causes a needless warning. */
@@ -22,9 +23,7 @@ export async function knownPeople(
 ): Promise<readonly string[]> {
   const { directory } = identity.authenticator;
   const accounts = await listAccounts(database, tenant, MAX_ACCOUNTS);
-  const names = new Set(
-    (await listCompleters(database, tenant, MAX_COMPLETED_TASKS)).map(({ name }) => name),
-  );
+  const names = await listCompleters(database, tenant, MAX_COMPLETED_TASKS);
   // A name that a principal or a subject has given up reaches nobody.
   for (const { name, principalId, subject } of accounts)
     if ((principalId ?? subject) !== null) names.delete(name);

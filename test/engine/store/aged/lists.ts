@@ -17,7 +17,7 @@ import { listRuns } from '../../../../engine/store/queries/runs.ts';
 import { listExternalTasks } from '../../../../engine/store/queries/tasks.ts';
 import { listUserTasks } from '../../../../engine/store/queries/user-tasks.ts';
 import { listSchedules } from '../../../../engine/store/runs/schedules.ts';
-import { countTeamTasks } from '../../../../engine/store/team-counts.ts';
+import { countTeamTasks, listCompleters } from '../../../../engine/store/team-counts.ts';
 import type { Probe, Scan } from './meter.ts';
 import { idOf, rareRow, timeOf } from './rows.ts';
 
@@ -185,6 +185,7 @@ function combinedProbes(size: number): Probe[] {
       read: (database) =>
         countTeamTasks(database, { scope: null, tenant, since: timeOf(size) }, { tasks: 20, rows: 5 }),
     })),
+    { name: 'completers of a tenant', read: (database) => listCompleters(database, 'a', 20) },
     { name: 'incidents of callers', read: (database) => readIncidentsIn(database, [idOf(3)], 'a') },
     ...['RUNNING', 'SUCCEEDED', 'FAILED'].map((status) => ({
       name: `runs: whole page of ${status}`,
