@@ -55,6 +55,19 @@ export function completeSettings(given: object): Settings {
   return settings as Settings;
 }
 
+const FIELDS = [...rows.map(([, { field }]) => field), 'packages.ownReferences'];
+
+/** Lists the paths in a program's own settings that no row has, such as `port` for `http.port`. The engine ignores them. */
+export function unknownFieldsOf(given: object, prefix = ''): readonly string[] {
+  return Object.entries(given).flatMap(([name, value]: [string, unknown]) => {
+    const path = prefix + name;
+    if (name.includes('.')) return path;
+    if (FIELDS.includes(path)) return [];
+    if (!FIELDS.some((field) => field.startsWith(`${path}.`))) return path;
+    return typeof value === 'object' && value !== null ? unknownFieldsOf(value, `${path}.`) : [];
+  });
+}
+
 function defaultOf(row: SettingRow): unknown {
   if (row.default === null) return converted(row, null);
   const parsed = parseValue(row, row.default);

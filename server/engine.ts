@@ -31,7 +31,7 @@ import { beginHold, createHoldWatch, requireSameHold } from './hold.ts';
 import { Lifecycle, type ShutdownReport, type ShutdownStep } from './lifecycle.ts';
 import type { EngineHost } from './processes/engine-host.ts';
 import type { RegisteredFunction } from './registered-function.ts';
-import { warnOfLaggingSequences, warnOfOpenAdmin } from './start-warnings.ts';
+import { warnOfLaggingSequences, warnOfOpenAdmin, warnOfUnknownSettings } from './start-warnings.ts';
 
 export interface EngineOptions {
   readonly settings: PublicSettings;
@@ -82,6 +82,7 @@ type CompleteOptions = Omit<EngineOptions, 'settings'> & { readonly settings: Se
 export async function startEngine(given: GivenOptions): Promise<MountableEngine> {
   const options = { ...given, settings: completeSettings(given.settings) };
   const log = withLevel(options.log ?? createLog(), options.settings.log.level);
+  warnOfUnknownSettings(given.settings, log);
   const { datasource, dataDir } = options.settings;
   const { secrets, databasePassword } = options;
   const database =
