@@ -51,6 +51,7 @@ export interface HistorySummary {
   readonly calls: Map<string, CallsOfElement>;
   /** The element at which the instance, or the original of a copy, was started. */
   startId: string | null;
+  firstEnteredId: string | null;
   readonly sentChannels: Set<string>;
   hasThrownSignal: boolean;
   /** The elements of the calls whose outcome has stayed unknown, by their keys. */
@@ -103,6 +104,7 @@ export function emptySummary(): HistorySummary {
     hasMigrationWarning: false,
     calls: new Map(),
     startId: null,
+    firstEnteredId: null,
     sentChannels: new Set(),
     hasThrownSignal: false,
     unknownOutcomes: new Map(),
@@ -137,6 +139,7 @@ function addRerunFacts(
   const { startId, channel, idempotencyKey } = detail;
   if (event === 'commandReceived' && typeof startId === 'string') summary.startId = startId;
   if (event === 'started') summary.startId ??= elementId;
+  if (event === 'entered') summary.firstEnteredId ??= elementId;
   if (event === 'sent') summary.sentChannels.add(String(channel));
   if (event === 'signalThrown') summary.hasThrownSignal = true;
   if (event === 'leftInDoubt' || event === 'outcomeUnknown')

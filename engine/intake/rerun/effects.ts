@@ -13,7 +13,7 @@ import { channelOfTask, type PackageModel } from '../../../definitions/model/pac
 import { ANY_JOB_TYPE } from '../../../definitions/model/vendor-model.ts';
 import { callTarget } from '../../core/calls/call-target.ts';
 import { namedCallees } from '../../core/compensation/called-versions.ts';
-import { tagOf } from '../../deployments/version-summary.ts';
+import { summaryOf, tagOf } from '../../deployments/version-summary.ts';
 import { isSentByInstances } from './causes.ts';
 import { hasEvent, stepName, type Original } from './original.ts';
 
@@ -75,6 +75,7 @@ export function effectsAhead(
   const effects = new Map<string, RerunEffect>();
   const warnings: string[] = [];
   const followed = new Set<string>();
+  const former = formerWork(original);
   const queue = stretches.toReversed().map(({ model, process, ahead, call }): Visit => {
     const isCalledOnce = call !== null && !nodesAhead(process, idsAfter(call)).has(call);
     return { model, process, nodes: [...ahead].filter((node) => !isCalledOnce || node !== call) };
@@ -87,13 +88,13 @@ export function effectsAhead(
   };
   for (const { nodes, isRepeated, ...version } of queue) {
     for (const node of nodes) {
-      for (const found of effectsAt(original, version, node)) {
+      for (const found of effectsAt(original, former, version, node)) {
         const effect =
           isRepeated === undefined
             ? found
             : { ...found, isRepeated: found.isRepeated === false ? isRepeated : null };
         effects.set(JSON.stringify(effect), effect);
-        for (const started of startedBy(effect, version.model, activeModels))
+        for (const started of startedBy([effect.kind, effect.target], version.model, activeModels))
           follow(started, effect.isRepeated === false ? false : null);
       }
       if (node.kind !== 'callActivity') continue;
@@ -107,10 +108,11 @@ export function effectsAhead(
       for (const each of called) follow(each, isRepeated);
     }
   }
-  // A channel that no package has any more may have been renamed, and a copy's own original may have done more than it.
-  const isKnown = (name: string): boolean => queue.some(({ model }) => model.channels.has(name));
-  const { hasWholeHistory, summary, history } = original;
-  const isSure = hasWholeHistory && summary.rerunOf === null && [...history.sentChannels].every(isKnown);
+  // A channel that no package has any more may have been renamed.
+  const isKnown = (name: string): boolean =>
+    queue.some(({ model }) => model.channels.has(name)) ||
+    (!original.history.sentChannels.has(name) && activeModels.some(({ channels }) => channels.has(name)));
+  const isSure = original.showsAllWork && [...former.sentChannels].every(isKnown);
   return {
     warnings,
     effects: [...effects.values()].map((each) =>
@@ -121,14 +123,18 @@ export function effectsAhead(
 
 /** A message stays in its module, and a signal in its tenant. A computed name may be any. */
 function startedBy(
-  { kind, target }: RerunEffect,
+  [kind, target]: Target,
   sender: PackageModel,
-  activeModels: readonly PackageModel[],
+  models: readonly PackageModel[],
 ): readonly Version[] {
   if (kind === 'record' || kind === 'user-task') return [];
   const isNamed = (name: string): boolean => target === null || target === name;
-  return activeModels
-    .filter(({ identity }) => kind === 'signal' || identity.module === sender.identity.module)
+  // The summary spares compiling a version that cannot be started.
+  const mayTake = (model: PackageModel): boolean =>
+    model.identity.module === sender.identity.module &&
+    summaryOf(model).messageStarts.some(({ channel }) => isNamed(channel));
+  return models
+    .filter((model) => kind === 'signal' || mayTake(model))
     .flatMap((model) => [...model.processes.values()].map((process) => ({ model, process })))
     .filter(({ model, process }) =>
       startPointsOf(process).some(({ event }) =>
@@ -139,7 +145,43 @@ function startedBy(
     );
 }
 
-/** Lists the versions with an `effect: once` under which the work of a process may have been done before. */
+interface FormerWork {
+  readonly sentChannels: ReadonlySet<string>;
+  readonly hasThrownSignal: boolean;
+}
+
+/** Adds what the instances that the original has started may have sent, because a repair may have moved their steps. */
+function formerWork(original: Original): FormerWork {
+  const { ownModels, otherModels, history, process: own } = original;
+  const models = [...new Set([...ownModels, ...(otherModels ?? [])])];
+  const sentChannels = new Set(history.sentChannels);
+  let { hasThrownSignal } = history;
+  const started = new Map<ProcessDefinition, PackageModel>();
+  const follow = (target: Target, sender: PackageModel): void => {
+    for (const { model, process } of startedBy(target, sender, models)) started.set(process, model);
+  };
+  if (hasThrownSignal) follow(['signal', null], original.model);
+  for (const sender of formerModels(original, own.id))
+    for (const name of sentChannels) follow(['send', name], sender);
+  for (const [process, model] of started)
+    for (const node of nodesAhead(process, process.children)) {
+      for (const [kind, name] of targetsOf(node)) {
+        hasThrownSignal ||= kind === 'signal';
+        if (kind === 'call' || kind === 'send')
+          for (const each of name === null ? model.channels.keys() : [name]) sentChannels.add(each);
+        follow([kind, name], model);
+      }
+      if (node.kind !== 'callActivity') continue;
+      for (const id of namedCallees(node) ?? model.processes.keys())
+        for (const each of models) {
+          const called = tagOf(each, 'process', id) === null ? undefined : each.processes.get(id);
+          if (called) started.set(called, each);
+        }
+    }
+  return { sentChannels, hasThrownSignal };
+}
+
+/** Lists the versions under which the work of a process may have been done before. */
 function formerModels(
   { ownModels, otherModels, history, process }: Original,
   processId: string,
@@ -148,15 +190,18 @@ function formerModels(
   const others = (otherModels ?? []).filter((model) =>
     ids.some((id) => id !== null && tagOf(model, 'process', id) !== null),
   );
-  return [...ownModels, ...others].filter((model) => hasEffectOnce(model, [...model.channels.keys()]));
+  return [...ownModels, ...others];
 }
 
-function effectsAt(original: Original, { model, process }: Version, node: FlowNode): readonly RerunEffect[] {
+function effectsAt(
+  original: Original,
+  { sentChannels, hasThrownSignal }: FormerWork,
+  { model, process }: Version,
+  node: FlowNode,
+): readonly RerunEffect[] {
   const step = stepName(original, process, node.id);
   const hasRun = hasEvent(original, 'entered', process.id, node.id);
-  const { sentChannels, hasThrownSignal } = original.history;
-  const isAllKnown = original.hasWholeHistory && original.summary.rerunOf === null;
-  const repeatable = [...sentChannels, ...(isAllKnown ? [] : model.channels.keys())];
+  const repeatable = [...sentChannels, ...(original.showsAllWork ? [] : model.channels.keys())];
   const channelsOf = ([kind, name]: Target): readonly string[] => {
     if (kind !== 'call' && kind !== 'send') return [];
     return name === null ? repeatable : [name];
@@ -173,9 +218,9 @@ function effectsAt(original: Original, { model, process }: Version, node: FlowNo
     const channels = channelsOf([kind, target]);
     const isOnce =
       hasEffectOnce(model, channels) ||
-      formerModels(original, process.id).some((former) =>
-        hasEffectOnce(former, [...channels, ...channelsIn(former)]),
-      );
+      formerModels(original, process.id)
+        .filter((former) => hasEffectOnce(former, [...former.channels.keys()]))
+        .some((former) => hasEffectOnce(former, [...channels, ...channelsIn(former)]));
     // Another step has used the channel or thrown a signal, and may be this one under an earlier name.
     const isUnsure =
       !hasRun && (kind === 'signal' ? hasThrownSignal : channels.some((name) => sentChannels.has(name)));

@@ -29,6 +29,8 @@ export interface Original extends WholeInstance {
   readonly variables: Context;
   readonly history: HistorySummary;
   readonly hasWholeHistory: boolean;
+  /** The history shows all work since the start. That of a copy or an imported instance lacks what was done before it. */
+  readonly showsAllWork: boolean;
   readonly keys: readonly ErasureKey[];
   /** The steps whose sends still wait in the outbox or for a worker. A send outlives its instance. */
   readonly undeliveredIds: readonly string[];
@@ -82,6 +84,11 @@ export async function readOriginal(
   const mayHaveUsedOthers = mayHaveStarted || mayCall(process) || history.migratedFrom.size > 0;
   const otherModels = mayHaveUsedOthers ? await readModels(deployments, deploymentIds) : [];
   const ownModels = [model, ...((await readModels(deployments, [...history.migratedFrom.keys()])) ?? [])];
+  const isImported =
+    history.beganAtNoEvent &&
+    !ownModels.some(({ processes }) =>
+      processes.get(row.processId)?.start.includes(history.firstEnteredId ?? ''),
+    );
   return {
     ...whole,
     model,
@@ -89,6 +96,7 @@ export async function readOriginal(
     variables,
     history,
     hasWholeHistory,
+    showsAllWork: hasWholeHistory && whole.summary.rerunOf === null && !isImported,
     keys,
     undeliveredIds,
     ownModels,

@@ -116,6 +116,38 @@ for (const target of anyDatabase())
       });
     }
 
+    for (const [tenant, before, after] of [
+      ['inlined', 'local', [[PAY]]],
+      ['to-call', 'local', [['{ flow: review }'], { review: [PAY] }]],
+      ['to-send', 'signal', [[TRIGGERS.local[0]], { review: [TRIGGERS.local[1], PAY] }]],
+    ])
+      it(`sees effect: once in a step that a started instance has run before it moved: ${tenant}`, async () => {
+        const { deploy, start, finish, rerun, cancel } = shopOn(engine, tenant);
+        const [send, trigger] = TRIGGERS[before];
+        await deploy(['{ call: $-check }', send], { review: [trigger, PAY] });
+        const unsent = await start();
+        await cancel(unsent);
+        const sent = await start();
+        await finish('check');
+        await finish('pay');
+        await deploy(...after);
+        assert.equal((await rerun(sent)).code, ONCE);
+        assert.match((await rerun(unsent)).effects.at(-1).message, /for the first time/);
+      });
+
+    it('sees effect: once in a step that an imported instance had passed in its old engine', async () => {
+      const { deploy, start, rerun, cancel } = shopOn(engine, 'imported');
+      await deploy([ask('sign'), PAY, NOTE]);
+      const unpaid = await start();
+      await cancel(unpaid);
+      const request = { importId: '1', elements: ['note'] };
+      const { instanceId } = (await engine.post('/admin/processes/order/start?tenant=imported', request))
+        .body;
+      assert.equal((await rerun(instanceId)).code, ONCE);
+      assert.match((await rerun(instanceId, { includeOnce: true })).effects.at(-1).message, /perhaps again/);
+      assert.match((await rerun(unpaid)).effects.at(-1).message, /for the first time/);
+    });
+
     it('copies a copy only when it is named and allowed', async () => {
       const { deploy, start, rerun } = shopOn(engine, 'copies');
       await deploy([NOTE]);
