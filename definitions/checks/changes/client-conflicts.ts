@@ -89,7 +89,7 @@ function ofKeys(before: PackageModel, old: ProcessDefinition, next: ProcessDefin
   });
 }
 
-function ofInputs(
+export function ofInputs(
   before: PackageModel,
   { inputs: olds }: ProcessDefinition,
   after: PackageModel,

@@ -67,7 +67,7 @@ export function pathChanges(was: Responses, is: Responses, steps: StepConditions
 
 function typed(facts: PackageFacts, { replies }: Responses): readonly TypedReply[] {
   const typesOf = VariableTypes.ofPackage(facts);
-  const nulls = new VariableNulls(facts);
+  const nulls = new VariableNulls(facts, { countsLiterals: true });
   return [...replies.values()].map((reply) => {
     const { process, node, body } = reply;
     const site = { points: [facts.graphOf(process).at(node.id).ran], scopeId: node.id };

@@ -9,9 +9,11 @@ import type { ChannelDefinition, PackageModel } from '../../model/package-model.
 import { MESSAGE_NAMES, readsIn } from '../../model/variables/accesses.ts';
 import { normalForm } from '../../model/variables/normal-form.ts';
 import { transportKindOf } from '../../notations/channels/transports.ts';
+import { schemaOfInput } from './call-conflicts.ts';
 import { mayLack, refusalsOf, schemaIn, xsdTextOf } from './channel-conflicts.ts';
 import { addressChanges, intakeChanges } from './channel-settings.ts';
 import { ChannelSteps } from './channel-steps.ts';
+import { ofInputs } from './client-conflicts.ts';
 import { mismatch, SchemaComparison, type Mismatch } from './compare-schemas.ts';
 import { differences, type Conflict, type ConflictKind } from './conflict.ts';
 import { FlowChanges } from './flow-changes.ts';
@@ -19,7 +21,7 @@ import { oneSidedKeys, successorsOf } from './key-conflicts.ts';
 import { faultOf, newKeyValues, sizeOfKey } from './key-values.ts';
 import { formOfXml, messageNamesOf } from './normal-forms.ts';
 import { ReceivedValue } from './received-values.ts';
-import { incomingChannels, sampleTypeOf, type Receiver, type Route } from './receivers.ts';
+import { incomingChannels, receiversOf, sampleTypeOf, type Receiver, type Route } from './receivers.ts';
 import type { Part } from './schema-shapes.ts';
 
 export function* conflictsOfSenders(before: PackageModel, after: PackageModel): Steps<readonly Conflict[]> {
@@ -63,6 +65,7 @@ export function* conflictsOfSenders(before: PackageModel, after: PackageModel): 
       add('sender', ruleChanges(before, after, route));
       const newSchema = schemaIn(after, next.schemaName, route.messageType);
       add('sender', startKeyChanges(route, comparison, schema));
+      add('sender', startInputChanges(before, after, route, schema));
       conflicts.push(...startKeyValues(route, schema));
       for (const change of flows.ofMessage(route, (path) => mayLack(comparison, schema, path)))
         add(...change);
@@ -148,7 +151,40 @@ function holdsRequests(channel: ChannelDefinition, receivers: readonly Receiver[
 function startKeyValues(route: Route, schema: Part | null): readonly Conflict[] {
   return route.old.flatMap((old) => {
     const [next] = old.isStart ? successorsOf(old, route) : [];
-    return next === undefined ? [] : newKeyValues(old, next, ofPayload(schema));
+    return next === undefined ? [] : newKeyValues(withLaterKeys(old), withLaterKeys(next), ofPayload(schema));
+  });
+}
+
+/** Adds the keys that waits compute from the start's message. A value that is no key fails the instance there. */
+function withLaterKeys(start: Receiver): Receiver {
+  const later = receiversOf(start.process)
+    .flatMap(({ isStart, aliases }) => (isStart ? [] : aliases))
+    .filter(({ expression }) => {
+      const variables = readsIn(expression).map(({ path }) => path[0]);
+      return variables.length > 0 && variables.every((name) => name === start.source?.variable);
+    });
+  return { ...start, aliases: [...start.aliases, ...later] };
+}
+
+/** The `inputs` of a process check its start message too. An old message has passed the old inputs and the old schema. */
+function startInputChanges(
+  before: PackageModel,
+  after: PackageModel,
+  route: Route,
+  schema: Part | null,
+): readonly Mismatch[] {
+  const inputOf = (model: PackageModel, { process, source }: Receiver): Part | null => {
+    const input = source?.mergesPayload === false ? process.inputs?.get(source.variable) : undefined;
+    return input === undefined ? null : schemaOfInput(model, input);
+  };
+  return route.old.flatMap((old) => {
+    const [next] = old.isStart ? successorsOf(old, route) : [];
+    if (next === undefined) return [];
+    const input = inputOf(after, next);
+    if (input === null) return ofInputs(before, old.process, after, next.process);
+    const refusalsAfter = (passed: Part | null): readonly Mismatch[] =>
+      refusalsOf(new SchemaComparison(), passed, input);
+    return refusalsAfter(schema).length === 0 ? [] : refusalsAfter(inputOf(before, old) ?? schema);
   });
 }
 

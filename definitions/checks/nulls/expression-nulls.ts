@@ -29,6 +29,8 @@ export interface ExpressionScope {
   readonly ownerId: string;
   /** The surrounding operators have established these guards. */
   readonly guards: readonly Guard[];
+  /** Whether a `null` that the author has written is a cause. Lint takes it to be meant. */
+  readonly countsLiterals?: boolean;
   readonly definitionOf: (name: string) => CompiledExpression | undefined;
   /** Whether the search ends here, because earlier steps have established one of the guards or its work is spent. */
   readonly isSettled: (guards: readonly Guard[], variable: string | undefined) => boolean;
@@ -66,6 +68,8 @@ function blame(cause: Cause | null, node: Expression, scope: ExpressionScope, re
 
 function unguardedCause(node: Expression, question: Question, scope: ExpressionScope): Cause | null {
   switch (node.kind) {
+    case 'null':
+      return scope.countsLiterals === true && isOfWhole(question) ? { reason: 'that branch is taken' } : null;
     case 'name':
       return scope.causeInVariable(node.name, question, scope.guards);
     case 'path': {

@@ -33,8 +33,10 @@ export function neededFields(parts: TypedParts): NeededFields | null {
   const typesOf = VariableTypes.ofPackage(facts);
   const needed = new Map<Sent, Need[]>();
   const heard: [Sent, Path][] = [];
-  const nulls = new VariableNulls(facts, (source, { lack, path }) => {
-    if (lack === 'null' && path.length > 0) heard.push([source, path]);
+  const nulls = new VariableNulls(facts, {
+    listener: (source, { lack, path }) => {
+      if (lack === 'null' && path.length > 0) heard.push([source, path]);
+    },
   });
   for (const process of parts.processes.values())
     for (const id of searchProcess(nulls, typesOf(process)))

@@ -44,6 +44,12 @@ interface Position {
 /** Hears each question that reaches a message, or the variables with which a process starts. */
 type Listener = (source: SourceDefinition | ProcessDefinition, question: Question) => void;
 
+interface SearchOptions {
+  /** With a listener, messages and optional inputs give no cause, so that the search goes on. */
+  readonly listener?: Listener;
+  readonly countsLiterals?: boolean;
+}
+
 /** One step of the search costs as much as visiting this many points of a graph. */
 const STEP_WORK = 10;
 
@@ -54,10 +60,11 @@ export class VariableNulls {
   /** Holds the answers of the current search. An open question has the answer null, which ends a loop. */
   readonly #answers = new Map<Point, Map<string, Cause | null>>();
   readonly #listener: Listener | undefined;
+  readonly #countsLiterals: boolean;
   #depth = 0;
 
-  /** With a listener, messages and optional inputs give no cause, so that the search goes on. */
-  constructor(facts: PackageFacts, listener?: Listener) {
+  constructor(facts: PackageFacts, { listener, countsLiterals = false }: SearchOptions = {}) {
+    this.#countsLiterals = countsLiterals;
     this.#listener = listener;
     this.#facts = facts;
     this.#typesOf = VariableTypes.ofPackage(facts);
@@ -97,6 +104,7 @@ export class VariableNulls {
       text,
       ownerId: at.site.scopeId,
       guards: at.guards,
+      countsLiterals: this.#countsLiterals,
       definitionOf: graph.definitionOf,
       isSettled: (guards, variable) => {
         this.#facts.spend(STEP_WORK);

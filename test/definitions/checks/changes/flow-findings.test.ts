@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { changeFindings } from '../../../../definitions/package/report/changes.ts';
-import { modelOf, number, object, pause } from './versions.ts';
+import { modelOf, number, object, pause, string } from './versions.ts';
 
 const inbound = { name: 'in', transport: 'http' };
 const flow = (...steps) => ({
@@ -46,6 +46,20 @@ const ifKind = (kind, ...steps) => when(`=o.kind = ${kind}`, ...steps);
 const [stop, halt] = [{ end: 'early' }, { end: 'other' }];
 const byId = (x, inputs) => ({ edition: 6, flow: { inputs }, steps: [{ set: { x } }] });
 const jobs = (input) => ({ edition: 6, input, steps: [{ call: 'book', input: { a: 1 } }] });
+const taking = (inputs, start = { variable: 'o' }) => ({
+  ...plain,
+  flow: { inputs },
+  steps: [{ start: 'in', ...start }, note],
+});
+const merged = { merge: true };
+const keyed = (alias) => ({
+  ...flow({ ...wait, alias: { ...wait.alias, ...alias } }),
+  message: object({ id: number, long: string, short: { ...string, maxLength: 9 } }),
+  channels: [
+    { ...inbound, schema: 'message' },
+    { name: 'more', transport: 'http' },
+  ],
+});
 const advice = (text) => new RegExp(`^SUTRA.CHANGE.SENDERS_UNKNOWN .*${text}.*$`);
 
 /** Each row has the old version, the new one, and their findings or null. */
@@ -121,6 +135,61 @@ const changes = {
     null,
   ],
   'a called flow that is gone': [called({}, {}), plain, /SENDERS_UNKNOWN.*it is gone/],
+  'inputs that ask more of a start message': [
+    taking({ o: 'context<a: number>' }),
+    taking({ o: 'context<a: number, b: number>' }),
+    /SENDER_BROKEN Channel "in".*"b" is required/,
+  ],
+  'first inputs for a start message': [taking(), taking({ o: 'context<a: number>' }), /must be an object/],
+  'first inputs that the schema has ensured': [
+    ...[taking(), taking({ o: 'context<a: number>' })].map((each) => typed(each, object({ a: number }))),
+    null,
+  ],
+  'a renamed input for a start message': [
+    taking({ o: 'context<a: number>' }),
+    taking({ p: 'context<a: number>' }, { variable: 'p' }),
+    null,
+  ],
+  'a required input of a merged start message': [
+    taking({ a: 'number' }, merged),
+    taking({ a: 'number', b: 'number' }, merged),
+    /SENDER_BROKEN.*"b" is now required/,
+  ],
+  'an optional input of a merged start message': [
+    taking({ a: 'number' }, merged),
+    taking({ a: 'number', b: { type: 'number', optional: true } }, merged),
+    null,
+  ],
+  'a key of a wait from a long field of the start message': [
+    keyed(),
+    keyed({ more: { expression: '=o.long', message: '=m.more' } }),
+    advice('"more" now takes "o.long"'),
+  ],
+  'such a key from a short field': [
+    keyed(),
+    keyed({ more: { expression: '=o.short', message: '=m.more' } }),
+    null,
+  ],
+  'a field of a reply that one branch sets to null': [
+    flow(price),
+    replying('={price: if o.a = 1 then 5 else null}'),
+    /"price" may now be null/,
+  ],
+  'such a field from a variable': [
+    flow(price),
+    flow({ set: { x: '=if o.a = 1 then 5 else null' } }, { reply: '={price: x}' }),
+    /"price" may now be null/,
+  ],
+  'such a variable with a default': [
+    flow(price),
+    flow({ set: { x: '=if o.a = 1 then 5 else null' } }, { reply: '={price: if x = null then 0 else x}' }),
+    null,
+  ],
+  'a field that could be null before': [
+    replying('={price: if o.a = 1 then 5 else null}'),
+    replying('={price: if o.a = 2 then null else 6}'),
+    null,
+  ],
   'a renamed field of a reply': [flow(price), replying('={cost: 5}'), /SENDER_BROKEN.*"price" is gone/],
   'a retyped field': [
     flow(price),
