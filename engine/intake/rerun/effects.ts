@@ -148,6 +148,7 @@ function startedBy(
 interface FormerWork {
   readonly sentChannels: ReadonlySet<string>;
   readonly hasThrownSignal: boolean;
+  readonly startedModels: readonly PackageModel[];
 }
 
 /** Adds what the instances that the original has started may have sent, because a repair may have moved their steps. */
@@ -178,7 +179,7 @@ function formerWork(original: Original): FormerWork {
           if (called) started.set(called, each);
         }
     }
-  return { sentChannels, hasThrownSignal };
+  return { sentChannels, hasThrownSignal, startedModels: [...new Set(started.values())] };
 }
 
 /** Lists the versions under which the work of a process may have been done before. */
@@ -195,7 +196,7 @@ function formerModels(
 
 function effectsAt(
   original: Original,
-  { sentChannels, hasThrownSignal }: FormerWork,
+  { sentChannels, hasThrownSignal, startedModels }: FormerWork,
   { model, process }: Version,
   node: FlowNode,
 ): readonly RerunEffect[] {
@@ -218,7 +219,7 @@ function effectsAt(
     const channels = channelsOf([kind, target]);
     const isOnce =
       hasEffectOnce(model, channels) ||
-      formerModels(original, process.id)
+      [...formerModels(original, process.id), ...startedModels]
         .filter((former) => hasEffectOnce(former, [...former.channels.keys()]))
         .some((former) => hasEffectOnce(former, [...channels, ...channelsIn(former)]));
     // Another step has used the channel or thrown a signal, and may be this one under an earlier name.

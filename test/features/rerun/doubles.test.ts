@@ -17,6 +17,11 @@ const TRIGGERS = {
   local: ['{ send: $-next }', '{ start: $-next }'],
   worker: ['{ send: $-work }', '{ start: $-work }'],
 };
+const MOVES = {
+  inlined: { was: TRIGGERS.local, steps: [PAY], review: undefined },
+  'to-call': { was: TRIGGERS.local, steps: ['{ flow: review }'], review: [PAY] },
+  'to-send': { was: TRIGGERS.signal, steps: [TRIGGERS.local[0]], review: [TRIGGERS.local[1], PAY] },
+};
 
 for (const target of anyDatabase())
   describe(`work that a rerun could double on ${target.name}`, () => {
@@ -116,24 +121,38 @@ for (const target of anyDatabase())
       });
     }
 
-    for (const [tenant, before, after] of [
-      ['inlined', 'local', [[PAY]]],
-      ['to-call', 'local', [['{ flow: review }'], { review: [PAY] }]],
-      ['to-send', 'signal', [[TRIGGERS.local[0]], { review: [TRIGGERS.local[1], PAY] }]],
-    ])
+    for (const [tenant, { was, steps, review }] of Object.entries(MOVES))
       it(`sees effect: once in a step that a started instance has run before it moved: ${tenant}`, async () => {
         const { deploy, start, finish, rerun, cancel } = shopOn(engine, tenant);
-        const [send, trigger] = TRIGGERS[before];
+        const [send, trigger] = was;
         await deploy(['{ call: $-check }', send], { review: [trigger, PAY] });
         const unsent = await start();
         await cancel(unsent);
         const sent = await start();
         await finish('check');
         await finish('pay');
-        await deploy(...after);
+        await deploy(steps, { review });
         assert.equal((await rerun(sent)).code, ONCE);
         assert.match((await rerun(unsent)).effects.at(-1).message, /for the first time/);
       });
+
+    it('sees the effect: once of another module, from which a step has moved without it', async () => {
+      const { deploy, start, finish, rerun } = shopOn(engine, 'taken');
+      await engine.deploy({
+        'package.yaml': 'edition: 6\nlabels: { tenant: taken, module: bank, version: "1" }',
+        'channels.yaml': 'channels: [{ name: taken-bill, transport: pull, task: { effect: once } }]',
+        'flows/bill.yaml': `steps: [${TRIGGERS.signal[1]}, { call: taken-bill }]`,
+      });
+      await deploy([TRIGGERS.signal[0]]);
+      const id = await start();
+      await finish('bill');
+      await engine.deploy({
+        'package.yaml': 'edition: 6\nlabels: { tenant: taken, module: shop, version: "2" }',
+        'channels.yaml': 'channels: [{ name: taken-bill, transport: pull }]',
+        'flows/order.yaml': 'steps: [{ call: taken-bill }]',
+      });
+      assert.equal((await rerun(id)).code, ONCE);
+    });
 
     it('sees effect: once in a step that an imported instance had passed in its old engine', async () => {
       const { deploy, start, rerun, cancel } = shopOn(engine, 'imported');
