@@ -35,28 +35,30 @@ export function deliveryTermsOf(
 
 /** The work of a channel that the new version lacks may have gone to any other, so its sends take the strictest terms of all. */
 export function migratedTermsOf(model: PackageModel): MigratedTerms[] {
-  const writing = [...model.channels.values()].filter(mayHaveEffect);
+  const channels = [...model.channels.values()];
   const ofGone = { channel: null, knownChannels: [...model.channels.keys()] };
   return [
-    ...writing.flatMap((channel) =>
+    ...channels.flatMap((channel) =>
       strictestOf(model, [channel]).map((terms) => ({
         channel: channel.name,
         knownChannels: null,
         ...terms,
       })),
     ),
-    ...strictestOf(model, writing).map((terms) => ({ ...ofGone, ...terms })),
+    ...strictestOf(model, channels).map((terms) => ({ ...ofGone, ...terms })),
   ].map((terms) => ({ heedsDoubt: hasBehaviour(model, 'doubt-of-requests'), ...terms }));
 }
 
+/** The edition's terms apply even if no channel has an effect, because a pending request still takes its old one. */
 function strictestOf(
   model: PackageModel,
-  channels: readonly ChannelDefinition[],
+  given: readonly ChannelDefinition[],
 ): Pick<ChannelTerms, 'keyLifetimeMs' | 'isDefault'>[] {
+  const channels = given.filter(mayHaveEffect);
   if (channels.some(({ effect }) => effect === 'once')) return [{ keyLifetimeMs: null, isDefault: false }];
   const lifetimes = channels.flatMap(({ keyLifetimeMs }) => keyLifetimeMs ?? []);
   if (lifetimes.length > 0) return [{ keyLifetimeMs: Math.min(...lifetimes), isDefault: false }];
-  const hasDefault = channels.length > 0 && hasBehaviour(model, 'default-key-lifetime');
+  const hasDefault = hasBehaviour(model, 'default-key-lifetime');
   return hasDefault ? [{ keyLifetimeMs: DEFAULT_KEY_LIFETIME_MS, isDefault: true }] : [];
 }
 

@@ -168,3 +168,31 @@ test('a send in doubt stays behind after a migration to edition 6', async () => 
     assert.equal(await outcomeOf(id), rows[index][3]);
   }
 });
+
+test('a send in doubt stays behind if edition 6 drops its channel, or only reads with it', async () => {
+  const deploy = (edition, version, channels, steps = '') =>
+    engine.deploy({
+      'package.yaml': `edition: ${edition}\nenvironment: [BANK]\nlabels: { tenant: t, module: left, version: '${version}' }`,
+      'channels.yaml': `channels: [${channels}]`,
+      'flows/left.yaml': `steps: [${steps}{ wait: { timer: P1D } }]`,
+    });
+  const plain = "name: plain, transport: http, bind: '${BANK}'";
+  const rows = [
+    ['{ name: other, transport: pull }', 500, 'old ADDRESS_CHANGED'],
+    [`{ ${plain}, request: { method: GET } }`, 500, 'old ADDRESS_CHANGED'],
+    ['{ name: other, transport: pull }', 503, 'old new'],
+  ];
+  await restartWith('old', 200);
+  await deploy(5, 1, `{ ${plain} }`, '{ send: plain }, ');
+  const ids = [];
+  for (const [, answer] of rows) ids.push(await failedOnce('left', answer));
+  for (const [index, id] of ids.entries()) {
+    const deploymentId = await deploy(6, index + 2, rows[index][0]);
+    assert.equal((await engine.post(`/admin/instances/${id}/migrate`, { deploymentId })).status, 200);
+  }
+  await restartWith('new', 200);
+  for (const [index, id] of ids.entries()) {
+    await retry(id);
+    assert.equal(await outcomeOf(id), rows[index][2]);
+  }
+});
