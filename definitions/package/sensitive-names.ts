@@ -136,7 +136,12 @@ export function* checkShownSettings(processes: Processes): Generator<Finding> {
 
 /** A text is masked where it quotes a hidden value whole. This lists the names in its other parts, such as `substring(card, 7)`. */
 export function namesChangedIn(text: CompiledExpression): readonly string[] {
-  return computedPartsOf(text.tree).flatMap((tree) => [...mentionsOf({ ...text, tree })]);
+  return changingPartsOf(text).flatMap((part) => [...mentionsOf(part)]);
+}
+
+/** The parts of a text that do not just quote a value. They can be inspected, but not evaluated. */
+export function changingPartsOf(text: CompiledExpression): readonly CompiledExpression[] {
+  return computedPartsOf(text.tree).map((tree) => ({ ...text, tree }));
 }
 
 function computedPartsOf(tree: Expression): readonly Expression[] {

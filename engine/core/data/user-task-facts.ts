@@ -73,7 +73,7 @@ export function userTaskFacts(
       const fact = read(value, () => step.context.nowMs);
       if (fact === undefined) invalid(site, setting, wanted, value);
       const isText = (setting === 'title' || setting === 'description') && typeof source !== 'string';
-      facts[setting] = isText && showsSecret(site, source, value) ? WITHHELD_TEXT : fact;
+      facts[setting] = isText && showsSecret(step, site, source, value) ? WITHHELD_TEXT : fact;
     } catch (error) {
       if (!isLenient || !mayBeLeftOut || !(error instanceof ElementFailure)) throw error;
     }

@@ -194,8 +194,8 @@ export class SensitiveValues {
     for (const [from, to] of spans) isHidden.fill(1, from, to);
     for (const secret of found) {
       const [{ length }] = secret;
-      // The end of a document is not known from its prefix, which may have lost half of a surrogate pair.
-      const mayGoOn = length === PREFIX_CHARACTERS || length === PREFIX_CHARACTERS - 1;
+      // The end of a document is not known from its prefix, which may be escaped, or have lost half of a surrogate pair.
+      const mayGoOn = length >= PREFIX_CHARACTERS - 1;
       for (const at of quotationsIn(lower, secret)) isHidden.fill(1, at, mayGoOn ? text.length : at + length);
     }
     const joined: Span[] = [];

@@ -50,9 +50,12 @@ export class ValueTable {
   #indexed(): SearchIndex {
     if (this.#index !== null) return this.#index;
     const forms = new Map<string, NamedValue>();
-    // A message that quotes a value escapes its quotes and line breaks.
-    for (const [text, value] of this.#byText)
-      forms.set(text, value).set(JSON.stringify(text).slice(1, -1), value);
+    // A message that quotes a value escapes its quotes and line breaks. FEEL's `string` escapes no line breaks.
+    for (const [text, value] of this.#byText) {
+      const escaped = JSON.stringify(text).slice(1, -1);
+      forms.set(text, value).set(escaped, value);
+      if (escaped !== text) forms.set(text.replaceAll(/["\\]/g, '\\$&'), value);
+    }
     const fragmented = [...forms].slice(0, MAX_FRAGMENTED);
     return (this.#index = { forms, fragmented, search: new TextSearch(forms.keys()) });
   }

@@ -199,3 +199,41 @@ test('edition 6 withholds a title that flattens an object with a short secret', 
     assert.match(task.name, expected);
   }
 });
+
+test('edition 6 withholds a title that cuts a text or object with a secret in it', async () => {
+  const card = 'Visa-4539-1488-0343';
+  const order = { id: 'a-1488', card };
+  const note = `declined: ${card} is blocked`;
+  const variables = { card, order, orders: [{ ...order, note }], note };
+  for (const [name, text, expected, first = ''] of [
+    ['object', 'substring(string(order), 1, 32)', '[withheld]'],
+    ['replaced', 'replace(string(orders), "-", " ")', '[withheld]'],
+    ['note', 'substring(note, 1, 22)', '[withheld]'],
+    ['former', 'substring(note, 1, 22)', '[withheld]', '{ set: { card: null, order: null, orders: null } },'],
+    ['listed', 'substring(orders[1].note, 1, 22)', '[withheld]'],
+    ['quoted', 'upper case(string(order.id)) + " " + note', 'A-1488 declined: [withheld] is blocked'],
+    ['count', 'string(count(orders)) + " orders"', '1 orders'],
+    ['ids', 'string join(for each in orders return each.id, ",")', 'a-1488'],
+  ]) {
+    const steps = `${first} { user-task: check, assignee: ann, title: '=${text}' }`;
+    assert.equal((await taskOf(`part-${name}`, steps, variables)).name, expected, name);
+  }
+});
+
+test('a secret with a quote and a line break is hidden in a flattened object', async () => {
+  const steps = `{ set: { text: =string(order) } }, { user-task: read, assignee: ann, title: =text }`;
+  const task = await taskOf('escaped', steps, { order: { card: 'Mc"Donald\nStreet 5' } });
+  assert.equal(task.name, '{card: "[withheld]"}');
+  assert.doesNotMatch(JSON.stringify(await engine.instance(task.instanceId)), /Donald/);
+});
+
+test('a former secret of which only the start is remembered is hidden to its end if it is escaped', async () => {
+  const card = ['x'.repeat(256_000), Array.from({ length: 800 }, (_, index) => `"l${index}"`).join(', ')];
+  const steps = `{ set: { card: null } }, { user-task: first, assignee: ann },
+    { set: { text: '=string({ note: notes[2] })' } }, { user-task: read, assignee: ann, description: =text }`;
+  const { id, instanceId } = await taskOf('long', steps, { card, notes: card.map((each) => `was ${each}`) });
+  await engine.post(`/sutra/user-tasks/${id}/complete`, { user: 'ann' });
+  const [next] = (await engine.get(`/sutra/user-tasks?instanceId=${instanceId}`)).body.userTasks;
+  const { description } = (await engine.get(`/sutra/user-tasks/${next.id}`)).body;
+  assert.equal(description.slice(0, 40), '{note: "was [withheld]');
+});
