@@ -4,12 +4,24 @@ import { it } from 'node:test';
 import { act, list, outcomeOf } from '../server/api/user-tasks/fixture.ts';
 import { hasBrowser, launchBrowser } from '../support/browser.ts';
 import { anyDatabase } from '../support/database.ts';
-import { principalWith, startSecured } from '../support/principals.ts';
+import { ADMIN_KEY, principalWith, startSecured } from '../support/principals.ts';
 import { exampleFiles, work } from './shop.ts';
 import { openTab } from './tab.ts';
 
+const ROOMS = {
+  'package.yaml': "edition: 6\nlabels: { tenant: acme, module: rooms, version: '1' }",
+  'flows/room.yaml': 'steps: [{ start: { form: room } }, { user-task: Check, assignee: ann }]',
+  'forms/room.form': JSON.stringify({
+    id: 'room',
+    components: [
+      { type: 'radio', key: 'stay.room', label: 'Room', values: [{ value: 'r-17', label: 'Large hall' }] },
+      { type: 'number', key: 'year', label: 'Year' },
+    ],
+  }),
+};
+
 for (const target of hasBrowser ? anyDatabase() : []) {
-  it(`takes one claim for a lost answer and a double click, and shows how it goes, on ${target.name}`, async (test) => {
+  it(`takes one claim for a lost answer, a reload and a double click, and shows how it goes, on ${target.name}`, async (test) => {
     const [browser, admin] = [await launchBrowser(), await startSecured({ database: await target.open() })];
     test.after(() => Promise.all([browser.close(), admin.stop()]));
     await admin.deploy(exampleFiles('claim'));
@@ -39,6 +51,7 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       await button('Send request').click();
       await page.getByText(`gateway ${status}`).waitFor();
     }
+    await page.reload();
     await button('Send request').dblclick();
     await see('What you entered');
     assert.equal(new Set(keys).size, 1);
@@ -57,5 +70,30 @@ for (const target of hasBrowser ? anyDatabase() : []) {
     await see('Closed · Rejected');
     assert.equal(await page.locator('tbody tr').count(), 1);
     await close();
+  });
+
+  it(`says that a changed request was not sent after a lost answer, and then takes it, on ${target.name}`, async (test) => {
+    const [browser, admin] = [await launchBrowser(), await startSecured({ database: await target.open() })];
+    test.after(() => Promise.all([browser.close(), admin.stop()]));
+    await admin.deploy(ROOMS);
+    const { page, button, see, go } = await openTab(browser, `${admin.url}/console/requests`, ADMIN_KEY);
+    const send = async (year) => {
+      await page.getByLabel('Year').fill(year);
+      await button('Send request').click();
+    };
+    const count = async () => (await admin.get('/sutra/requests')).body.requests.length;
+    await page.getByRole('link', { name: 'room' }).click();
+    await page.getByLabel('Large hall').check();
+    await page.route('**/sutra/requests', (route) => route.fetch().then(() => route.abort()), { times: 1 });
+    await send('2030');
+    await see('did not answer');
+    await go('requests');
+    await page.locator('a.button', { hasText: 'room' }).click();
+    await send('2031');
+    await see('your earlier try may have arrived');
+    assert.equal(await count(), 1);
+    await send('2031');
+    await see('What you entered');
+    assert.equal(await count(), 2);
   });
 }

@@ -4,7 +4,7 @@ import type { RequestForm } from '../../api/responses.ts';
 import { useName } from '../../api/session.ts';
 import { CommandForm } from '../../components/action.tsx';
 import { Field, type FormValues } from '../../components/fields.tsx';
-import { Card } from '../../components/layout.tsx';
+import { Card, Notice } from '../../components/layout.tsx';
 import { Problem } from '../../components/loaded.tsx';
 import { NAME } from '../tasks/assignment.tsx';
 import { useTaskForm } from '../tasks/task-form.ts';
@@ -20,7 +20,7 @@ export function titleOf({ name, startName }: RequestForm): string {
 
 export function RequestCard({ start, ...sending }: Sending & { start: RequestForm }) {
   const name = useName();
-  const send = useSend(sending);
+  const send = useSend(sending, draftOf(name, `${keyOf(start)}/key`));
   const draft = draftOf(name, keyOf(start));
   const { container, form, error } = useTaskForm(
     { ...start, variables: {}, hiddenVariables: [] },
@@ -47,6 +47,7 @@ export function RequestCard({ start, ...sending }: Sending & { start: RequestFor
   return (
     <Card title={titleOf(start)}>
       <div class="boxed stack request-form">
+        {form?.draftNote && <Notice tone="warn">{form.draftNote}</Notice>}
         {start.form !== null && <div ref={container} class={form ? 'task-form' : 'task-form loading'} />}
         <CommandForm submit="Send request" isDisabled={start.form !== null && form === undefined} run={run}>
           {name === null && (

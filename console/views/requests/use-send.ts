@@ -1,6 +1,7 @@
 /** Sends whatever starts an instance: a start by id, a message or a person's request. */
 import { useRef } from 'preact/hooks';
 import { ApiError, path, randomText, request } from '../../api/client.ts';
+import type { Draft } from '../../api/drafts.ts';
 import { navigate } from '../../shell/location.ts';
 
 export interface Sending {
@@ -11,34 +12,50 @@ export interface Sending {
   onFailed?: () => void;
 }
 
+const EARLIER_TRY =
+  'This was not sent, because your earlier try may have arrived. Look under My requests before you send another request.';
+
 function showInstance(id: string): void {
   navigate(path`/console/instances/${id}`);
 }
 
-/** Sends with an idempotency key, which stays the same until the engine has answered. A second click then starts nothing twice. */
-export function useSend({
-  onStarted = showInstance,
-  beforeSend,
-  onFailed,
-}: Sending): (url: string, body: unknown, headers?: Record<string, string>) => Promise<void> {
-  const key = useRef(randomText());
-  const isInDoubt = useRef(false);
+/**
+ * Sends with an idempotency key, which stays the same until the engine has answered. A second click then starts nothing twice.
+ * @param unanswered keeps the key meanwhile. A form whose entries survive a reload needs it.
+ */
+export function useSend(
+  { onStarted = showInstance, beforeSend, onFailed }: Sending,
+  unanswered?: Draft,
+): (url: string, body: unknown, headers?: Record<string, string>) => Promise<void> {
+  const keyInDoubt = useRef(unanswered?.read() ?? null);
+  const nextKey = useRef(randomText());
+  const settle = (): void => {
+    keyInDoubt.current = null;
+    nextKey.current = randomText();
+    unanswered?.write(null);
+  };
   return async (url, body, headers) => {
     await beforeSend?.();
+    const key = keyInDoubt.current ?? nextKey.current;
+    unanswered?.write(key);
     try {
       const { instanceId } = await request<{ instanceId?: string }>('POST', url, {
         body,
-        headers: { 'idempotency-key': key.current, ...headers },
+        headers: { 'idempotency-key': key, ...headers },
       });
-      key.current = randomText();
-      isInDoubt.current = false;
+      settle();
       if (typeof instanceId === 'string') onStarted(instanceId);
     } catch (error) {
-      // A refusal does not tell whether an earlier, unanswered try has started an instance.
-      const status = error instanceof ApiError ? error.status : 0;
-      isInDoubt.current ||= status < 400 || status >= 500;
-      if (!isInDoubt.current && status !== 401) key.current = randomText();
       onFailed?.();
+      const { status = 0, code = null } = error instanceof ApiError ? error : {};
+      const wasInDoubt = keyInDoubt.current !== null;
+      // Any other refusal does not tell whether an earlier, unanswered try has started an instance.
+      if (wasInDoubt && code === 'SUTRA.PROCESS.REQUEST_CONFLICT') {
+        settle();
+        throw new Error(EARLIER_TRY, { cause: error });
+      }
+      if (status < 400 || status >= 500) keyInDoubt.current = key;
+      else if (!wasInDoubt) settle();
       throw error;
     }
   };
