@@ -39,6 +39,12 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       Amount: '1400',
     };
     for (const [label, value] of Object.entries(fields)) await page.getByLabel(label).fill(value);
+    await page.getByLabel('Claimant').fill('erin');
+    await button('Send request').click();
+    await see('Claimant must match format');
+    assert.equal(await page.getByText('SUTRA.').count(), 0);
+    assert.match(errors.pop(), /422/);
+    await page.getByLabel('Claimant').fill(fields.Claimant);
     // A gateway loses the first answer, and refuses the second try.
     const keys = [];
     await page.route('**/sutra/requests', async (route) => {
@@ -95,5 +101,8 @@ for (const target of hasBrowser ? anyDatabase() : []) {
     await send('2031');
     await see('What you entered');
     assert.equal(await count(), 2);
+    await see('Large hall');
+    await go('requests');
+    await see('Room: Large hall · Year: 2031');
   });
 }

@@ -722,7 +722,12 @@ export type OwnRequest = {
   module: string;
   processId: string;
   name: string;
-  summary: ReadonlyArray<unknown>;
+  summary: ReadonlyArray<{
+    name: string;
+    label?: string;
+    value: unknown;
+    choice?: string;
+  }>;
   status: "running" | "completed" | "terminated" | "failed";
   steps: ReadonlyArray<string>;
   ends: ReadonlyArray<string>;
@@ -737,7 +742,12 @@ export type OwnRequestDetail = {
   module: string;
   processId: string;
   name: string;
-  summary: ReadonlyArray<unknown>;
+  summary: ReadonlyArray<{
+    name: string;
+    label?: string;
+    value: unknown;
+    choice?: string;
+  }>;
   status: "running" | "completed" | "terminated" | "failed";
   steps: ReadonlyArray<string>;
   ends: ReadonlyArray<string>;

@@ -1,4 +1,6 @@
 /** The form of a start, with its button. */
+import { editableFieldsOf } from '../../../base/operate/form-fields.ts';
+import { ApiError } from '../../api/client.ts';
 import { draftOf } from '../../api/drafts.ts';
 import type { RequestForm } from '../../api/responses.ts';
 import { useName } from '../../api/session.ts';
@@ -16,6 +18,18 @@ export function keyOf({ tenant, module, processId, startEventId }: RequestForm):
 
 export function titleOf({ name, startName }: RequestForm): string {
   return startName === null ? name : `${name}: ${startName}`;
+}
+
+/** An employee knows a field by its label, and has no use for an error's code. */
+function inPlainWords(error: unknown, { form }: RequestForm): unknown {
+  if (!(error instanceof ApiError)) return error;
+  if (error.code === 'SUTRA.PROCESS.REQUEST_CONFLICT') return new Error(error.message);
+  if (error.code !== 'SUTRA.USER_TASK.FORM_INVALID') return error;
+  const labels = new Map(editableFieldsOf(form?.schema ?? {}).map((field) => [field.path, field.label]));
+  const faults = error.attributes['fields'] as readonly { field: string; message: string }[];
+  return new Error(
+    faults.map(({ field, message }) => `${labels.get(field) ?? (field || 'the form')} ${message}`).join('; '),
+  );
 }
 
 export function RequestCard({ start, ...sending }: Sending & { start: RequestForm }) {
@@ -39,6 +53,8 @@ export function RequestCard({ start, ...sending }: Sending & { start: RequestFor
       startEventId,
       user,
       variables: submission?.variables ?? {},
+    }).catch((thrown: unknown) => {
+      throw inPlainWords(thrown, start);
     });
     draft.write(null);
     return 'Your request was sent.';

@@ -1,5 +1,5 @@
 /** These pages let a person make a request, and follow their own. */
-import { editableFieldsOf } from '../../../base/operate/form-fields.ts';
+import { editableFieldsOf, type FormField } from '../../../base/operate/form-fields.ts';
 import { path, withQuery } from '../../api/client.ts';
 import type { OwnRequest, OwnRequestDetail, RequestFormList } from '../../api/responses.ts';
 import { useName } from '../../api/session.ts';
@@ -10,7 +10,7 @@ import { PagedTable, type Column } from '../../components/table.tsx';
 import { ownerOf, Status, Time, TwoLines } from '../../components/values.tsx';
 import { navigate, query } from '../../shell/location.ts';
 import { NAME } from '../tasks/assignment.tsx';
-import { CaseFacts, factText, labelOf } from '../tasks/case-facts.tsx';
+import { CaseFacts, factLine, factText, labelOf } from '../tasks/case-facts.tsx';
 import { keyOf, RequestCard, titleOf } from './request-card.tsx';
 
 const PARENT = ['My requests', '/console/requests'] as const;
@@ -20,7 +20,7 @@ const COLUMNS: readonly Column<OwnRequest>[] = [
   [
     'Request',
     ({ id, name, summary }) => (
-      <TwoLines below={summary.map((value) => factText(value)).join(' · ')}>
+      <TwoLines below={factLine(summary, ': ')}>
         <a class="strong" href={path`/console/requests/${id}`}>
           {name}
         </a>
@@ -116,8 +116,24 @@ function NewRequest() {
   );
 }
 
-function fieldLabels({ form }: OwnRequestDetail): Record<string, string | undefined> {
-  return Object.fromEntries(editableFieldsOf(form?.schema ?? {}).map((field) => [field.path, field.label]));
+function Entered({ request: { form, entered } }: { request: OwnRequestDetail }) {
+  const fields = editableFieldsOf(form?.schema ?? {});
+  const labels = Object.fromEntries(fields.map((field) => [field.path, field.label]));
+  return <CaseFacts variables={withOptionLabels(entered, fields, []) as object} labels={labels} />;
+}
+
+/** The person has chosen an option by its label, and has never seen its value. */
+function withOptionLabels(value: unknown, fields: readonly FormField[], names: readonly string[]): unknown {
+  if (Array.isArray(value)) return value.map((item: unknown) => withOptionLabels(item, fields, names));
+  const field = fields.find((each) => each.path === names.join('.'));
+  if (field !== undefined) return field.options.find((option) => option?.value === value)?.label ?? value;
+  if (factText(value) !== null) return value;
+  return Object.fromEntries(
+    Object.entries(value as object).map(([name, part]) => [
+      name,
+      withOptionLabels(part, fields, [...names, name]),
+    ]),
+  );
 }
 
 function SentRequest({ id }: { id: string }) {
@@ -142,7 +158,7 @@ function SentRequest({ id }: { id: string }) {
           </Card>
           <Card title="What you entered">
             <div class="boxed">
-              <CaseFacts variables={request.entered} labels={fieldLabels(request)} />
+              <Entered request={request} />
             </div>
           </Card>
         </Page>

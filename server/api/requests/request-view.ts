@@ -2,10 +2,12 @@
  * A request as its owner sees it. Apart from the entered values, every text comes from the model, so no title, key or error
  * message can show them a variable.
  */
+import { answersIn } from '../../../base/operate/form-fields.ts';
 import { positionsIn } from '../../../base/operate/positions.ts';
 import { isFeelNumber } from '../../../definitions/data/values/number.ts';
 import type { Context, Value } from '../../../definitions/data/values/value.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
+import type { Form } from '../../../definitions/model/user-task.ts';
 import { stepWordsOf } from '../../../definitions/package/diagram/step-words.ts';
 import { listedEndsOf } from '../../../definitions/package/ends.ts';
 import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
@@ -44,6 +46,7 @@ export async function readRequestView(
   const found = await readInstanceSecrets(services, instance.id, null);
   if (found === null) return null;
   const entered = shownFields(content, found);
+  const form = first?.forms.get(content.formId ?? '') ?? null;
   const listed = {
     id,
     instanceId: instance.id,
@@ -51,14 +54,27 @@ export async function readRequestView(
     module,
     processId,
     name: model?.processes.get(processId)?.name ?? processId,
-    summary: Object.values(entered).filter(isShort).slice(0, SUMMARY_VALUES),
+    summary: summaryOf(form, entered),
     status,
     steps: endedAt === null ? stepLabels(found) : [],
     ends: endNames(model, instance),
     createdAt,
     endedAt,
   };
-  return { listed, entered, form: formView(first?.forms.get(content.formId ?? '') ?? null) };
+  return { listed, entered, form: formView(form) };
+}
+
+/** The values have the words of their form, as in the summary of a user task. */
+function summaryOf(form: Form | null, entered: Context): readonly object[] {
+  return answersIn(form?.schema ?? {}, entered)
+    .filter(({ value }) => isShort(value as Value))
+    .slice(0, SUMMARY_VALUES)
+    .map(({ path, label, value, choice }) => ({
+      name: path.split('.').at(-1),
+      ...(label !== undefined && { label }),
+      value,
+      ...(choice !== undefined && { choice }),
+    }));
 }
 
 function isShort(value: Value): boolean {

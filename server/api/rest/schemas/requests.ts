@@ -1,18 +1,6 @@
 /** JSON Schemas of the responses about people's requests. */
 import { INSTANCE_STATUSES } from '../../../../engine/store/queries/instances.ts';
-import {
-  anyJson,
-  instant,
-  listOf,
-  object,
-  oneOf,
-  orNull,
-  page,
-  schemaRef,
-  text,
-  uuid,
-  type Schema,
-} from './parts.ts';
+import { instant, listOf, object, oneOf, orNull, page, schemaRef, text, uuid, type Schema } from './parts.ts';
 
 const processFields = {
   tenant: text,
@@ -33,7 +21,14 @@ const requestFields = {
   id: uuid,
   instanceId: { ...uuid, description: 'It differs from `id` once the instance has been run again.' },
   ...processFields,
-  summary: { ...listOf(anyJson), description: 'The first short strings and numbers that were entered.' },
+  summary: listOf(
+    object({
+      name: text,
+      'label?': text,
+      value: { description: 'One of the first short strings and numbers that were entered.' },
+      'choice?': { ...text, description: 'The label of the chosen option.' },
+    }),
+  ),
   status: oneOf(INSTANCE_STATUSES),
   steps: { ...listOf(text), description: "The diagram's labels of the steps at which the instance waits." },
   ends: { ...listOf(text), description: 'The names of the ends that it has reached, once it has ended.' },

@@ -98,7 +98,11 @@ for (const target of testDatabases()) {
       const id = await made(ann, 'leave', { id: 'a', note: 'as typed', pin: 'secret-pin', code: 'one-time' });
       await complete(bob, id);
       const request = await read(ann, id);
-      assert.deepEqual([request.summary, request.steps], [['a', 'as typed'], ['Approve']]);
+      assert.deepEqual(request.summary, [
+        { name: 'id', value: 'a' },
+        { name: 'note', value: 'as typed' },
+      ]);
+      assert.deepEqual(request.steps, ['Approve']);
       assert.deepEqual(request.entered.pin, { withheld: 'pin' });
       assert.doesNotMatch(
         JSON.stringify([request, await rowsOf(id)]),
