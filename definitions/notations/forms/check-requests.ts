@@ -1,5 +1,6 @@
 /** Refuses a start whose requests could never be taken, and a second source for the variable of `started-by`. */
 import type { Finding, Place } from '../../../base/engine-error.ts';
+import { editableFieldsOf } from '../../../base/operate/form-fields.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { messageTriggersOf, type FlowNode, type ProcessDefinition } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
@@ -48,6 +49,32 @@ function* checkWriters(
     if (writes.some(({ origin }) => node.kind !== 'startEvent' || !node.request || origin.kind !== 'string'))
       yield invalid(node.place, `${subject}, so nothing else may set it; use another variable here`);
   }
+}
+
+/** The engine would drop what a person types into a field that has the name of `started-by`. */
+export function* checkRequesterFields(
+  process: ProcessDefinition,
+  forms: PackageModel['forms'],
+): Generator<Finding> {
+  const names = startedByNamesOf(process);
+  for (const node of names.length === 0 ? [] : process.nodes.values()) {
+    const form = forms.get(mergedFormIdOf(node) ?? '');
+    const field = editableFieldsOf(form?.schema ?? {}).find(({ path }) =>
+      names.includes(path.split('.')[0] ?? ''),
+    );
+    if (form !== undefined && field !== undefined)
+      yield invalid(
+        node.place,
+        `the field ${quoteText(field.path)} of the form ${quoteText(form.id)} would be lost, because that variable takes the name of the person who starts the process; rename the field`,
+      );
+  }
+}
+
+/** Returns the id of the node's form if each of its fields becomes a variable. */
+function mergedFormIdOf(node: FlowNode): string | null | undefined {
+  if (node.kind === 'userTask') return node.details?.output === undefined ? node.details?.formId : null;
+  if (node.kind !== 'startEvent') return null;
+  return messageTriggersOf(node).every(({ source }) => source.mergesPayload) ? node.request?.formId : null;
 }
 
 function invalid(place: Place, message: string): Finding {

@@ -7,6 +7,7 @@ import type { PackageFile } from '../../data/package-file.ts';
 import { isContext } from '../../data/values/value.ts';
 import type { ProcessDefinition } from '../../model/model.ts';
 import { isSettingExpression, type Form, type Forms } from '../../model/user-task.ts';
+import { checkRequesterFields } from './check-requests.ts';
 import { parseForm, parseObject } from './parse-form.ts';
 import { formOfSchema } from './schema-form.ts';
 
@@ -45,7 +46,8 @@ export function checkForms(
 ): readonly Finding[] {
   const missing = checkFormIds(processes.values(), forms);
   const severity = missing.length === 0 ? 'warning' : 'error';
-  return [...problems.map((problem): Finding => ({ ...problem, severity })), ...missing];
+  const lost = [...processes.values()].flatMap((process) => [...checkRequesterFields(process, forms)]);
+  return [...problems.map((problem): Finding => ({ ...problem, severity })), ...missing, ...lost];
 }
 
 /** Reads a form's file. Returns an error message if it is invalid. */

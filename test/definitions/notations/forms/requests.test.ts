@@ -21,12 +21,27 @@ for (const [flow, expected] of [
   ['steps: [{ start: { candidate-groups: =team } }, end]', /no expression can run/],
   ['steps: [{ start: { started-by: who } }, { set: { who: ="bob" } }]', /nothing else may set it/],
   ['{ inputs: { who: string }, steps: [{ start: { started-by: who } }, end] }', /neither an input/],
+  ['steps: [{ start: { form: leave, started-by: days } }, end]', /"days" of the form "leave" would be lost/],
+  ['steps: [{ start: { started-by: days } }, { user-task: Check, form: leave }]', /would be lost/],
 ]) {
   test(`refuses ${flow}`, () => {
     const { findings } = compile({ 'flows/leave.yaml': flow });
     assert.match(findings.find(({ severity }) => severity === 'error').message, expected);
   });
 }
+
+test('a field may have the name of started-by if it goes into another variable', () => {
+  const { findings } = compile({
+    'channels.yaml': 'channels: [{ name: leaves, transport: http, bind: POST /leaves }]',
+    'flows/leave.yaml': `steps:
+      - { start: leaves, variable: leave, form: leave, started-by: days }
+      - { user-task: Check, form: leave, output: checked }`,
+  });
+  assert.deepEqual(
+    findings.filter(({ severity }) => severity === 'error'),
+    [],
+  );
+});
 
 test("Camunda's start form and candidate starters open a process to nobody", () => {
   const { model } = compile({

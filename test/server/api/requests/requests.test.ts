@@ -16,7 +16,7 @@ const filesOf = (tenant, version = 1, more = {}) => ({
   'package.yaml': `edition: 6\nlabels: { tenant: ${tenant}, module: hr, version: '${version}' }`,
   'forms/leave.json': JSON.stringify({
     required: ['id'],
-    properties: { id: string, note: string, pin: string, code: string, requester: string },
+    properties: { id: string, note: string, pin: string, code: string },
   }),
   'schemas/leave/default.json': JSON.stringify({
     type: 'object',
@@ -118,7 +118,12 @@ for (const target of testDatabases()) {
     });
 
     test('neither a field, a completion nor an operator replaces the requester', async () => {
-      const id = await made(ann, 'leave', { id: 'b', requester: 'bob' });
+      await admin.deploy({
+        'package.yaml': "edition: 6\nlabels: { tenant: acme, module: open, version: '1' }",
+        'forms/leave.json': JSON.stringify({ properties: { id: string }, additionalProperties: true }),
+        'flows/open.yaml': filesOf('acme')['flows/leave.yaml'],
+      });
+      const id = await made(ann, 'open', { id: 'b', requester: 'bob' });
       await complete(ann, id, { requester: 'bob' });
       assert.equal(await set(id, { requester: 'bob' }), 'SUTRA.CORE.ASSIGNMENT_TARGET_INVALID');
       assert.equal(await complete(ann, id), 'SUTRA.USER_TASK.USER_EXCLUDED');
