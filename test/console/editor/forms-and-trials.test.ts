@@ -74,6 +74,28 @@ if (hasBrowser)
       await author.close();
     });
 
+    it('offers the requester for four eyes, and says that copied tasks exclude only one person', async () => {
+      const copy = (id) =>
+        `<userTask id="${id}"><extensionElements><q:userTask completedBy="who" /></extensionElements></userTask>`;
+      const steps = `${copy('step')}<sequenceFlow id="on" sourceRef="step" targetRef="again" />${copy('again')}
+        <sequenceFlow id="last" sourceRef="again" targetRef="confirm" /><userTask id="confirm" />`;
+      const model = modelOf(steps)
+        .replace('"step" targetRef="done"', '"confirm" targetRef="done"')
+        .replace('<q:alias', '<q:request startedBy="requester" /><q:alias');
+      const author = await openPurchase('asked', model);
+      await author.select('confirm');
+      const choice = author.field('Four eyes', 'Not the person who did');
+      await choice.selectOption('Any of these');
+      assert.deepEqual((await choice.locator('option').allTextContents()).slice(1), [
+        'again or step (only the last to do it)',
+        'The request',
+        'Any of these',
+      ]);
+      await author.save();
+      assert.match(await dev.read('asked/bpmn/purchase.bpmn'), /excludedUsers="=\[who, requester\]"/);
+      await author.close();
+    });
+
     it('makes a form and a checked message from the model, and runs both', async () => {
       const author = await openPurchase('made');
       const { page, button } = author;
