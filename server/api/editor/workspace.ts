@@ -1,6 +1,6 @@
 /** Carries out the editor's requests on the packages that `sutra dev` watches. It keeps no state, and reads the files each time. */
 import { asError } from '../../../base/as-error.ts';
-import { EngineError } from '../../../base/engine-error.ts';
+import { EngineError, type Finding } from '../../../base/engine-error.ts';
 import type { Edit, EditedPackage, FileKind, ModelCheck, OpenedFile } from '../../../base/operate/editor.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { PackageFile } from '../../../definitions/model/package-model.ts';
@@ -113,14 +113,18 @@ export class Workspace {
     const { folder, files, file } = await this.#find(request);
     if (file === undefined)
       throw new EngineError('SUTRA.EDITOR.PATH_REFUSED', `the package has no file ${quoteText(path)}`);
+    // A call of a process that the package lacks is only a warning, because another package may have it.
     const errorsOf = (all: readonly PackageFile[]) =>
       lintFiles(all, { ...this.#lint, folderName: folderNameOf(folder) }).filter(
-        ({ severity }) => severity === 'error',
+        ({ severity, code }) => severity === 'error' || code === 'SUTRA.PACKAGE.CALLED_PROCESS_ELSEWHERE',
       );
-    const known = new Set(errorsOf(files).map(({ message }) => message));
+    // An error is known by its place, because its message may list the package's files.
+    const keyOf = ({ code, place }: Finding): string =>
+      [code, place.file === to ? path : place.file, place.line, place.column].join();
+    const known = new Set(errorsOf(files).map(keyOf));
     const others = files.filter((each) => each !== file);
     const findings = errorsOf(to === null ? others : [...others, { ...file, path: to }]).filter(
-      ({ message }) => !known.has(message),
+      (finding) => !known.has(keyOf(finding)),
     );
     if (findings.length > 0 && !force)
       throw new EngineError(

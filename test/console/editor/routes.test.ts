@@ -102,6 +102,22 @@ describe("the editor's routes", () => {
     ]);
   });
 
+  it('ask before they delete a called process, but not about an error that was there before', async () => {
+    await dev.create('called');
+    await dev.write('called/forms/spare.json', '{"properties":{}}');
+    await dev.write(
+      'called/bpmn/inner.bpmn',
+      `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" targetNamespace="urn:shop">
+        <process id="inner" isExecutable="true"><startEvent id="start" /></process>
+      </definitions>`,
+    );
+    await dev.write('called/flows/outer.yaml', 'steps: [{ flow: inner }]');
+    const remove = (path) => call('move', { package: 'called', path, to: null });
+    assert.equal((await remove('bpmn/inner.bpmn')).code, 'SUTRA.EDITOR.FILE_IN_USE');
+    await dev.write('called/flows/ask.yaml', 'steps: [{ user-task: Check, assignee: ann, form: missing }]');
+    assert.equal((await remove('forms/spare.json')).status, 200);
+  });
+
   it('read and write no other path than that of a model in a watched package', async () => {
     const files = await allFiles();
     const paths = [
