@@ -11,10 +11,11 @@ steps:
     alias: { claimId: { expression: =claim.id, unique: true } }
   - id: handling
     try:
-      # The claim can be withdrawn until it is paid.
+      # The claim can be withdrawn until it is paid. The employee sees the names of the steps at which it waits.
       - parallel:
           any:
             - - call: reserve
+                name: Reserve the money
                 input: { claimId: =claim.id, amount: =claim.amount }
                 output: reservation
                 compensate:
@@ -27,6 +28,7 @@ steps:
                 input: { claim: =claim, approvers: =approval.approvers }
                 output: settlement
             - - wait: withdrawals
+                name: Can be withdrawn
                 variable: withdrawal
                 alias: { claimId: =withdrawal.id }
               - fail: WITHDRAWN

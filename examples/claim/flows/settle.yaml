@@ -12,6 +12,7 @@ steps:
       - call: unbook
         input: { bookingId: =booking.id }
   - wait: { timer: P1D }
+    name: Payment follows in a day
   - try:
       - call: pay
         input: { account: =claim.account, amount: =claim.amount }
