@@ -266,11 +266,20 @@ const startTrigger: Made<Mapping> = fc.oneof(
   fc.constant(() => ({ channel: 'orders', 'type-pattern': 'order.*', merge: true })),
 );
 
+/** A start that takes requests has one channel or no trigger. Its `form` would need a package. */
+const requestStart: Made<Mapping> = fc
+  .tuple(
+    options({ channel: fc.constant('orders') }),
+    options({ 'candidate-groups': fc.constantFrom<unknown>('staff', ['staff', 'leads']) }),
+  )
+  .map(([to, groups]) => (name) => ({ id: name('start'), ...to, ...groups, 'started-by': 'requester' }));
+
 const starts: Made<readonly unknown[]> = fc.oneof(
   { weight: 6, arbitrary: fc.constant(() => []) },
   fc.tuple(startTrigger, options({ audit: fc.boolean() })).map(([make, own]) => (name: Namer) => [
     { start: { id: name('start'), ...own, ...make(name) } },
   ]),
+  requestStart.map((make) => (name: Namer) => [{ start: make(name) }]),
   fc
     .array(startTrigger, { minLength: 2, maxLength: 3 })
     .map((each) => (name: Namer) => [{ start: each.map((make) => ({ id: name('start'), ...make(name) })) }]),

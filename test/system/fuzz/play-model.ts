@@ -9,6 +9,7 @@
 import { deepFreeze } from '../../../base/deep-freeze.ts';
 import type { Value } from '../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
+import { startedByNamesOf } from '../../../definitions/model/variables/started-by.ts';
 import { advance } from '../../../engine/core/advance.ts';
 import type { AdvanceResult, RecordKey } from '../../../engine/core/state/effect.ts';
 import {
@@ -24,7 +25,7 @@ import { FuzzFailure } from './fuzz-failure.ts';
 import { randomValue } from './random-values.ts';
 import type { Random } from './random.ts';
 import { randomMigration, randomMove, type Versions } from './repairs.ts';
-import { startsOf } from './starts.ts';
+import { REQUESTER, startsOf } from './starts.ts';
 import { stimulusFor, strayStimulus, waitsOf } from './stimuli.ts';
 
 const INSTANCE_ID = 'inst-1';
@@ -94,6 +95,7 @@ class Instance {
   #nowMs = START_MS;
   #snapshot: Snapshot | null = null;
   #effectCount = 0;
+  #wasMutated = false;
 
   constructor(
     process: ProcessDefinition,
@@ -215,6 +217,7 @@ class Instance {
     }
     if (result.kind === 'incomplete') return;
     checkSnapshot(result.snapshot);
+    this.#checkRequester(result.snapshot);
     const text = textOf(result.snapshot);
     const effects = JSON.stringify(result.effects);
     this.#effectCount += result.effects.length;
@@ -233,6 +236,14 @@ class Instance {
       if (effect.kind === 'recordWritten') this.#records.set(recordName(effect), effect.value);
     }
     this.#snapshot = result.snapshot;
+  }
+
+  /** A mutated version may have another `started-by`, so the check ends with a migration to one. */
+  #checkRequester({ deploymentId, scopes }: Snapshot): void {
+    this.#wasMutated ||= deploymentId === OTHER_ID;
+    const isReplaced = (name: string): boolean => scopes[0]?.variables[name] !== REQUESTER;
+    if (!this.#wasMutated && startedByNamesOf(this.#start).some(isReplaced))
+      throw new FuzzFailure('started-by', 'its variable no longer names the requester');
   }
 
   /** Gives the records that the turn asks for. Null: `advance` knows no stimulus of that kind. */

@@ -11,6 +11,9 @@ import { randomMessage } from './stimuli.ts';
 
 type Start = Extract<Stimulus, { readonly kind: 'start' }>;
 
+/** Every instance is started by this person. */
+export const REQUESTER = 'erin';
+
 export function startsOf(process: ProcessDefinition, random: Random): readonly Start[] {
   const noneStarts = process.children.filter((id) => {
     const node = process.nodes.get(id);
@@ -33,5 +36,5 @@ function broughtBy({ kind }: CatchDefinition, random: Random): Partial<Start> {
 function start(startEventId: string | null, given: Partial<Start>, random: Random): Start {
   const replyTo = random.chance(0.3) ? { channel: 'in', dedupKey: random.pick(['1', null]) } : null;
   const variables = randomContext(random);
-  return { kind: 'start', startEventId, message: null, variables, replyTo, ...given };
+  return { kind: 'start', startEventId, message: null, variables, replyTo, startedBy: REQUESTER, ...given };
 }

@@ -43,6 +43,7 @@ const keys = [
   'any',
   'code',
   'expression',
+  'started-by',
   ...verbRows.keys(),
   ...[...verbRows.values()].flatMap(({ optionKeys }) => optionKeys),
 ];
