@@ -29,6 +29,8 @@ export type ConflictKind =
   | 'called-gone'
   | 'start-needs'
   | 'branch'
+  | 'early'
+  | 'slow-reply'
   | 'job'
   | 'called-job'
   | 'schedule'

@@ -4,27 +4,35 @@ import { quoteText } from '../../../base/quote-text.ts';
 import type { PackageModel } from '../../model/package-model.ts';
 import { normalForm } from '../../model/variables/normal-form.ts';
 import { expressionsOf } from '../../model/variables/reads-and-writes.ts';
+import { takesMessage } from '../lint/waiting-nodes.ts';
 import { neededFields, type Need, type NeededFields, type Sent } from '../nulls/needed-fields.ts';
 import { causeInType } from '../nulls/null-search.ts';
+import { FirstTurn, type PlacedNode } from '../types/first-turn.ts';
 import { PackageFacts } from '../types/package-facts.ts';
 import { mismatch, type Mismatch } from './compare-schemas.ts';
+import { differences } from './conflict.ts';
 import type { Route } from './receivers.ts';
 import { pathChanges, replyChanges } from './reply-changes.ts';
 import { Responses } from './responses.ts';
 import { StepConditions } from './step-conditions.ts';
 
 type MayLack = (path: readonly string[]) => boolean;
-type Change = readonly [kind: 'needs' | 'reply' | 'branch', found: readonly Mismatch[]];
+type Change = readonly [
+  kind: 'needs' | 'reply' | 'branch' | 'early' | 'slow-reply',
+  found: readonly Mismatch[],
+];
 
 export class FlowChanges {
   readonly #facts: readonly [before: PackageFacts, after: PackageFacts];
   readonly #conditions: StepConditions;
+  readonly #firstTurns: readonly [before: FirstTurn, after: FirstTurn];
   #needs: readonly (NeededFields | null)[] | undefined;
   #forms: ReadonlySet<string> | undefined;
 
   constructor(before: PackageModel, after: PackageModel) {
     this.#facts = [new PackageFacts(before), new PackageFacts(after)];
     this.#conditions = new StepConditions(before, after);
+    this.#firstTurns = [new FirstTurn(this.#facts[0]), new FirstTurn(this.#facts[1])];
   }
 
   ofReplies(route: Route): readonly Change[] {
@@ -32,7 +40,29 @@ export class FlowChanges {
     const [was, is] = [new Responses(before, route.old), new Responses(after, route.next)];
     const found = replyChanges(before, after, was, is);
     if (before.isExhausted || after.isExhausted) return [['reply', this.#tooLarge()]];
-    return [found.length > 0 ? ['reply', found] : ['branch', pathChanges(was, is, this.#conditions)]];
+    if (found.length > 0) return [['reply', found]];
+    const isSlower =
+      route.old[0]?.isStart === true && this.#isPutOff([...was.replies.values()], [...is.replies.values()]);
+    return [
+      ['branch', pathChanges(was, is, this.#conditions)],
+      ['slow-reply', differences([isSlower && 'its flow replied at once, and now first waits for a step'])],
+    ];
+  }
+
+  /** Finds a wait that was open as soon as its instance had started, and now opens later. */
+  ofEarlyMessages({ old, next }: Route): Change {
+    const waitsOf = (receivers: Route['old']) =>
+      receivers.filter(({ isStart, node }) => !isStart && takesMessage(node));
+    const isLater = waitsOf(next).length > 0 && this.#isPutOff(waitsOf(old), waitsOf(next));
+    return [
+      'early',
+      differences([isLater && 'its wait opened with the start, and now opens after a step that waits']),
+    ];
+  }
+
+  #isPutOff(olds: readonly PlacedNode[], news: readonly PlacedNode[]): boolean {
+    const [before, after] = this.#firstTurns;
+    return before.reachesAny(olds) && !after.reachesAny(news);
   }
 
   /** @param mayLack tells whether an old message may lack the field */

@@ -71,6 +71,7 @@ export function* conflictsOfSenders(before: PackageModel, after: PackageModel): 
         add(...change);
       if (holdsRequests(old, route.old) && holdsRequests(next, route.next))
         for (const change of flows.ofReplies(route)) add(...change);
+      if (next.bufferMs === undefined) add(...flows.ofEarlyMessages(route));
       add('sender', oneSidedChanges(before, after, route));
       if (old.schemaName === null && next.schemaName === null) add('sender', renamedWithoutSchema(route));
       const coveredBy = route.old[0]?.isStart ? [] : (['message', 'refused-message'] as const);

@@ -204,6 +204,18 @@ const WORDINGS: Readonly<Record<ConflictKind, Wording>> = {
     harm: (versions) => `a sender that works with ${versions} may fail if it takes a changed branch`,
     remedy: checkSenders,
   },
+  early: {
+    ...ofSender,
+    code: ADVICE,
+    harm: (versions) => `a prompt message that ${versions} takes may now come too early, and be refused`,
+    remedy: () => 'Give the channel a `buffer`, which keeps an early message until its wait opens',
+  },
+  'slow-reply': {
+    ...ofSender,
+    code: ADVICE,
+    harm: (versions) => `a sender that gets its reply from ${versions} may get a 202 if that step is slow`,
+    remedy: () => 'Put the step after the reply, unless the reply needs it',
+  },
   'called-job': {
     ...ofChannel,
     code: ADVICE,

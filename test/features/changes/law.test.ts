@@ -40,7 +40,7 @@ for (const target of anyDatabase()) {
       });
     });
 
-    it('reports a key that is too long, the input of a called flow, another reply and a further needed field', async () => {
+    it('reports a key that is too long, the input of a called flow, another reply, a needed field and a later wait', async () => {
       const trials = [
         ['secondKey: none > of an optional field', {}],
         ['secondKey: none > of an optional field', { 'orders.schema': 'none' }],
@@ -48,10 +48,11 @@ for (const target of anyDatabase()) {
         ['refundInputs: price > required', { refundCaller: 'own flow' }],
         ['quoteBody: usual > renamed', {}],
         ['quoteStep: none > computes', {}],
+        ['holdStep: none > waits', {}],
       ].map(([title, others]) => plainTrial(changeOf(title), 'idle', [6, 6], others));
       const { counts, reports } = await campaign(judge, trials);
       assert.deepEqual(reports, []);
-      assert.deepEqual(counts, { 'reported and harmful': 5, 'silent and harmless': 1 });
+      assert.deepEqual(counts, { 'reported and harmful': 6, 'silent and harmless': 1 });
     });
 
     it('holds for random changes to random packages', async () => {

@@ -176,6 +176,12 @@ export class Shop {
       this.seen.set(`${field} of the quote`, status < 400 && field in body ? typeof body[field] : REFUSED);
   }
 
+  async holdAndRelease() {
+    const send = (channel) => this.engine.post(`/channels/${this.tenant}/shop/${channel}`, { id: 'H' });
+    await send('holds');
+    this.seen.set('prompt release', (await send('releases')).status < 400 ? 'accepted' : REFUSED);
+  }
+
   async recall() {
     await this.engine.post(`/sutra/signals/${this.version.signal}?tenant=${this.tenant}`, {});
     this.seen.set(

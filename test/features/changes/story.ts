@@ -62,6 +62,7 @@ export async function future(shop) {
   await shop.schedule('new');
   await shop.quote();
   await shop.recall();
+  await shop.holdAndRelease();
   await shop.open('early');
   if (shop.seen.get('pay early') === 'buffered' && shop.ids.has('early')) {
     const isDelivered = async () =>

@@ -2,7 +2,7 @@
  * The versions of a shop's package. A version chooses one value of each trait, and a change gives one trait another value.
  *
  * An order starts by a message, waits for a review and a payment, and then calls a worker and a bank. A refund starts by its process id,
- * a recall by a signal, a quote gets a reply, and a schedule adds reports. `TENANT` and `BANK` stand for a run's tenant and bank.
+ * a recall by a signal, a hold is released at once, a quote gets a reply, and a schedule adds reports. `TENANT` and `BANK` stand for a run's tenant and bank.
  */
 import { stringify } from 'yaml';
 import { decisionModel, inputData, literal } from '../../support/decisions.ts';
@@ -146,6 +146,11 @@ export const TRAITS = {
   ),
   refundCaller: trait(named('none', 'own flow'), 'none > own flow'),
   signal: trait(named('recall', 'withdrawal')),
+  holdStep: trait(
+    { none: [], sets: [{ set: { isHeld: true } }], waits: [{ 'user-task': 'Check' }] },
+    'none > sets',
+    'waits > *',
+  ),
   quoteAck: trait({ default: undefined, ...named('on-complete', 'on-persist') }, 'default > on-complete'),
   quoteFlow: trait(named('replies', 'silent', 'gone')),
   quoteBody: trait(
@@ -266,6 +271,7 @@ function channelsOf(version) {
     inbound('orders'),
     { ...inbound('payments'), buffer: version.buffer },
     { name: 'quotes', transport: 'http', 'ack-mode': version.quoteAck },
+    ...['holds', 'releases'].map((name) => ({ name, transport: 'http', 'ack-mode': 'on-persist' })),
     { name: 'book-TENANT', transport: 'pull', task },
     { name: 'report-TENANT', transport: 'pull', task: { input: version.reportInput && 'urn:report' } },
     {
@@ -363,6 +369,13 @@ function flowsOf(version) {
     [version.orderProcess]: { name: version.title, steps },
     [version.refundProcess]: { inputs: version.refundInputs, steps: [done], ...version.refundStart },
     recall: { steps: [{ start: { signal: version.signal } }, done] },
+    hold: {
+      steps: [
+        { start: 'holds', variable: 'hold', alias: { hold: '=hold.id' } },
+        ...version.holdStep,
+        { wait: 'releases', variable: 'release', alias: { hold: '=release.id' } },
+      ],
+    },
     ...quoteFlowOf(version),
     ...refundCallerOf(version),
     ...(gift && { gift: { steps: [gift, done] } }),

@@ -60,10 +60,44 @@ const keyed = (alias) => ({
     { name: 'more', transport: 'http' },
   ],
 });
+const book = { call: 'book' };
+const working = (steps, more) => ({
+  ...flow(...steps),
+  channels: [inbound, { name: 'more', transport: 'http', ...more }, { name: 'book', transport: 'pull' }],
+});
 const advice = (text) => new RegExp(`^SUTRA.CHANGE.SENDERS_UNKNOWN .*${text}.*$`);
 
 /** Each row has the old version, the new one, and their findings or null. */
 const changes = {
+  'a call before a prompt wait': [working([wait]), working([book, wait]), advice('too early.*`buffer`')],
+  'a call before a wait in a block': [
+    working([inTime([wait], stop)]),
+    working([inTime([book, wait], stop)]),
+    advice('too early'),
+  ],
+  'a called flow that waits before a prompt wait': [
+    working([wait]),
+    withSub(working([{ flow: 'sub' }, wait]), { steps: [pause] }),
+    advice('too early'),
+  ],
+  'a call before the flow of a prompt wait': [
+    ...[[], [book]].map((first) => withSub(working([...first, { flow: 'sub' }]), { steps: [wait] })),
+    advice('too early'),
+  ],
+  'a called flow that does not wait before a prompt wait': [
+    working([wait]),
+    withSub(working([note, { flow: 'sub' }, wait]), { steps: [note] }),
+    null,
+  ],
+  'a call before a wait with a buffer': [working([wait]), working([book, wait], { buffer: 'PT1H' }), null],
+  'a call before a wait that opened late already': [
+    working([pause, wait]),
+    working([pause, book, wait]),
+    null,
+  ],
+  'a call after a wait': [working([wait]), working([wait, book]), null],
+  'a call before a prompt reply': [working([price]), working([book, price]), advice('202')],
+  'a call after a reply': [working([price]), working([price, book]), null],
   'a required field of jobs that the own step sends': [
     jobs(object({ 'a?': number })),
     jobs(object({ a: number })),
