@@ -51,6 +51,7 @@ export interface HistorySummary {
   readonly calls: Map<string, CallsOfElement>;
   /** The element at which the instance, or the original of a copy, was started. */
   startId: string | null;
+  /** For an imported instance this is no start, whereas a later start may be that of a called flow. */
   firstEnteredId: string | null;
   readonly sentChannels: Set<string>;
   hasThrownSignal: boolean;

@@ -34,6 +34,18 @@ for (const target of anyDatabase())
       return Math.round((Date.parse(dueAt) - Date.now()) / 3_600_000);
     };
 
+    it('name a new step before the place of an import, although a called flow has started since', async () => {
+      const [first, added] = ['first', 'added'].map((id) => ({ id, set: { [id]: 1 } }));
+      const rest = [{ flow: 'inner', id: 'sub' }, review('clerks', 'P3D')];
+      const inner = { 'flows/inner.yaml': 'steps: [{ set: { seen: true } }]' };
+      await deploy('imported', '1', [first, ...rest], inner);
+      const request = { importId: '1', elements: ['sub'] };
+      const { instanceId } = (await api.post('/admin/processes/imported/start', request)).body;
+      await deploy('imported', '2', [first, added, ...rest], inner);
+      const { stderr } = await run(`sutra instance migrate ${instanceId} --to latest --dry-run`);
+      assert.match(stderr, /passed the new step added/);
+    });
+
     it('name a new check, a shorter deadline and other approvers', async () => {
       await deploy('order', '1', [review('=group', 'P3D')]);
       const ids = [await start('order'), await start('order'), await start('order')];

@@ -85,8 +85,8 @@ export class Progress {
     );
   }
 
-  #hasStart({ firstCompleted }: HistorySummary): boolean {
-    return this.#step.root.graph.process.start.some((id) => firstCompleted.has(id));
+  #hasStart({ firstEnteredId }: HistorySummary): boolean {
+    return this.#step.root.graph.process.start.includes(firstEnteredId ?? '');
   }
 
   #had(event: 'entered' | 'completed', oldId: string): boolean {
