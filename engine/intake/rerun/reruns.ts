@@ -7,6 +7,7 @@
  */
 import { EngineError } from '../../../base/engine-error.ts';
 import { effectText, RERUN_NOTES, type RerunEffect } from '../../../base/operate/rerun-words.ts';
+import { isInScope, type Scope } from '../../ports/scope.ts';
 import { withFormat } from '../../store/format/format.ts';
 import { markFirstRerun } from '../../store/instances/reruns.ts';
 import { readInstance, type InstanceRow } from '../../store/queries/instances.ts';
@@ -41,6 +42,14 @@ export class Reruns {
   /** Call this first, because another replica may just have deployed the repair, and an instance gets only one copy. */
   catchUp(): Promise<void> {
     return this.#options.deployments.sync();
+  }
+
+  /** Marks each tenant that a filter covers, because a copy in one may start an instance in another that a repetition would match. */
+  async markTenants(scope: Scope): Promise<void> {
+    const { database, deployments } = this.#options;
+    const covered = deployments.live().filter(({ model }) => isInScope(scope, model.identity));
+    const idByTenant = new Map(covered.map(({ id, model }) => [model.identity.tenant, id]));
+    if (idByTenant.size > 1) for (const id of idByTenant.values()) await markFirstRerun(database, id);
   }
 
   preview(id: string, request: RerunRequest): Promise<RerunAnswer> {

@@ -221,4 +221,18 @@ for (const target of anyDatabase())
       assert.equal((await rerun(id)).code, ONCE);
       assert.ok((await rerun(id, { from: 'sign' })).rerunAs);
     });
+
+    it('takes no instance that a copy may have started in another tenant of the same filter', async () => {
+      const own = await startSecured({ database: await target.open() });
+      try {
+        const [east, west] = [shopOn(own, 'east'), shopOn(own, 'west')];
+        for (const shop of [east, west]) await shop.deploy([NOTE]);
+        await east.start();
+        await own.post(OPERATIONS, { action: 'rerun', filter: { processId: 'order' } });
+        await eventually(async () => (await east.list()).length === 2);
+        assert.equal((await west.rerun(await west.start())).code, LATER);
+      } finally {
+        await own.stop();
+      }
+    });
   });

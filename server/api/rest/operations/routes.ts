@@ -222,6 +222,8 @@ async function start(
     );
   if (action === 'rerun')
     await services.database.transaction((transaction) => requireFormat(transaction, 8, 'a rerun'));
+  if (action === 'rerun' && body.filter.ids === null && first.ids.length > 0)
+    await services.reruns.markTenants(scope);
   if (body.compensate !== undefined) await requireCompensation(services);
   const id = newId();
   const operation = { id, action, request, scope, stopWhenFailing: body.stopWhenFailing, ...ownerOf(caller) };
