@@ -37,6 +37,7 @@ import type { RetryDefaults } from '../tasks/next-attempt.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
 import type { Tracer } from '../telemetry/tracer.ts';
 import type { InstanceWork } from '../turns/instance-work.ts';
+import { requestNoteOf } from '../turns/request-note.ts';
 import type { InstanceAfterTurn, TurnAnswer, TurnRequest } from '../turns/turn.ts';
 import { applyTurns, type Applied } from './apply/apply.ts';
 import type { ReadyTurn } from './apply/ready-turn.ts';
@@ -416,10 +417,12 @@ async function applyUnderLocks(ready: readonly ReadyTurn[], state: BatchState): 
 /** Lists the dedup keys of the messages that would be refused or put into the buffer (B8). */
 function keysNotTaken(ready: readonly ReadyTurn[], { answers }: Applied): readonly InboxKey[] {
   const keys: InboxKey[] = [];
-  for (const { index, dedup, buffer } of ready) {
+  for (const { index, dedup, targets, buffer } of ready) {
     const answer = answers.get(index);
     if (answer?.kind !== 'refused' && (answer?.kind !== 'buffered' || answer.isDuplicate)) continue;
     keys.push(...(dedup === null ? (buffer?.inboxKeys ?? []) : [dedup]));
+    const note = requestNoteOf({ dedup, targets });
+    if (note !== null) keys.push(note);
   }
   return keys;
 }

@@ -18,6 +18,7 @@ import { knownTask } from '../tasks/known-tasks.ts';
 import { reportHash } from '../tasks/receipts.ts';
 import { rejectedOutcome } from '../tasks/refusals.ts';
 import type { InstanceWork } from '../turns/instance-work.ts';
+import { isRequest, requestNoteOf } from '../turns/request-note.ts';
 import {
   settledItem,
   type InstanceAfterTurn,
@@ -256,7 +257,7 @@ function isStoredMessage({ kind }: Settlement): boolean {
 
 function recordKey(inbox: InboxRow[], key: InboxKey, turn: TurnRequest, instanceId: string): void {
   inbox.push(inboxRowOf(key, instanceId));
-  const note = submissionNote(turn);
+  const note = isRequest(turn) ? requestNoteOf(turn) : submissionNote(turn);
   if (note !== null) inbox.push(inboxRowOf(note, instanceId));
 }
 

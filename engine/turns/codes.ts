@@ -27,6 +27,13 @@ export const intakeCodes = {
     remedy:
       'The work is already under way in attributes.instanceId. Use another value, or onConflict="correlate".',
   },
+  'SUTRA.INBOUND.KEY_OF_REQUEST': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning: "A person has entered the message's dedup key in a request; the message was refused.",
+    remedy:
+      'Compare the message with the instance in attributes.instanceId. If it is other work, send it under another key.',
+  },
   'SUTRA.RERUN.NOT_ENDED': {
     httpStatus: 409,
     retry: 'after-change',

@@ -40,6 +40,8 @@ export interface StartTarget {
   readonly rerun?: RerunLink;
   /** A person has asked for the start, and its commit stores this request. */
   readonly request?: NewStartRequest;
+  /** The start takes both requests and messages, under one `dedup-key` (`request-note.ts`). */
+  readonly sharesKey?: true;
 }
 
 /** This target gives the stimulus to an existing instance. */

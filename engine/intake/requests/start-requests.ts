@@ -119,7 +119,7 @@ export class StartRequests {
       replyTo: { channel, dedupKey },
     };
     return {
-      target: countedOn(route.channel, { ...byId, stimulus }),
+      target: countedOn(route.channel, { ...byId, stimulus, ...(dedupKey !== null && { sharesKey: true }) }),
       modelKey: dedupKey === null ? null : { ...address, dedupKey },
     };
   }

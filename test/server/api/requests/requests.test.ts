@@ -162,7 +162,6 @@ for (const target of testDatabases()) {
         instanceId: id,
         duplicate: true,
       });
-      assert.equal((await admin.post('/acme/leaves', { id: 'd' })).body.instanceId, id);
       await made(ann, 'room', { id: 'd' });
       for (const processId of ['mailed', 'room']) {
         const { body } = await ask(bob, processId, { id: 'd', note: '' });
@@ -170,6 +169,28 @@ for (const target of testDatabases()) {
       }
       await made(ann, 'room', { id: 'e' });
       assert.match(await outcomeOf(ask(ann, 'room', { id: 'f' })), /CAPACITY|FULL/);
+    });
+
+    test("a message is never taken for the repeat of a person's request", async () => {
+      const send = (id, tenant = 'acme') => admin.post(`/${tenant}/leaves`, { id, note: 'by mail' });
+      await made(ann, 'mailed', { id: 'typed' });
+      assert.equal(await outcomeOf(send('typed')), 'SUTRA.INBOUND.KEY_OF_REQUEST');
+      assert.equal((await send('typed', 'other')).body.duplicate, false);
+      const { instanceId } = (await send('sent')).body;
+      assert.equal(await outcomeOf(ask(ann, 'mailed', { id: 'sent' })), CONFLICT);
+      const { body } = await send('sent');
+      assert.deepEqual([body.instanceId, body.duplicate], [instanceId, true]);
+      for (const id of ['r1', 'r2', 'r3']) {
+        const answers = await Promise.all([ask(ann, 'mailed', { id }), send(id)]);
+        assert.equal(answers.filter(({ status }) => status < 400).length, 1);
+      }
+    });
+
+    test('a transient value leaves no trace in the fingerprint of a request', async () => {
+      const id = await made(ann, 'leave', { id: 't', code: '123456' }, 'with a code');
+      const again = await ask(ann, 'leave', { id: 't', code: '654321' }, 'with a code');
+      assert.deepEqual(again.body, { instanceId: id, duplicate: true });
+      assert.equal(await outcomeOf(ask(ann, 'leave', { id: 'u', code: '123456' }, 'with a code')), CONFLICT);
     });
 
     test('a portal asks and lists for the person whom it names, page by page', async () => {

@@ -1,0 +1,27 @@
+/**
+ * People's requests and messages share the `dedup-key` of their start. A person may have typed any key, so a message is not
+ * taken for the repeat of a request. The request leaves a note in the inbox beside its key, and a message that finds it is refused.
+ */
+import { EngineError } from '../../base/engine-error.ts';
+import type { InboxKey } from '../store/instances/inbox.ts';
+import type { TurnRequest } from './turn.ts';
+
+type KeyedTurn = Pick<TurnRequest, 'dedup' | 'targets'>;
+
+/** Returns null unless the turn's key may also be that of the other kind of start. */
+export function requestNoteOf({ dedup, targets }: KeyedTurn): InboxKey | null {
+  if (dedup === null || !targets.some((target) => target.kind === 'start' && target.sharesKey)) return null;
+  return { ...dedup, channel: `/sutra/requests/${dedup.channel}` };
+}
+
+export function isRequest({ targets: [target] }: KeyedTurn): boolean {
+  return target?.kind === 'start' && target.request !== undefined;
+}
+
+export function takenByRequest(instanceId: string): EngineError {
+  return new EngineError(
+    'SUTRA.INBOUND.KEY_OF_REQUEST',
+    `A person's request has started instance ${instanceId} with the dedup key of this message, which may be about something else.`,
+    { attributes: { instanceId, retryable: false } },
+  );
+}
