@@ -20,7 +20,7 @@ export interface RequestContent {
   readonly variable: string | null;
   /** The fields as they were submitted, without sensitive and transient values. */
   readonly entered: Context;
-  /** A hash of the whole submission, which tells a repeat from another request with the same key. */
+  /** A hash of the submission, which tells a repeat from another request with the same key. */
   readonly fingerprint: string;
 }
 
@@ -34,10 +34,10 @@ export function requestContentOf(
   budget: TurnBudget,
 ): RequestContent {
   const variable = source === null || source.mergesPayload ? null : source.variable;
-  const names = new Set([
-    ...declaredSensitiveNames(model.processes.values()),
-    ...graphOf(process).transientVariables,
-  ]);
+  const { transientVariables } = graphOf(process);
+  const names = new Set([...declaredSensitiveNames(model.processes.values()), ...transientVariables]);
+  // A short value can be guessed from its hash, and a transient one must leave no trace.
+  const lasting = Object.entries(fields).filter(([field]) => !transientVariables.includes(variable ?? field));
   const values = new SensitiveValues();
   values.collect(fields, names);
   values.collect(
@@ -49,7 +49,9 @@ export function requestContentOf(
     formId,
     variable,
     entered: maskedFields({ entered: fields, variable }, values, names),
-    fingerprint: sha256(toPlainJson([process.id, node.id, fields])).toString('base64url'),
+    fingerprint: sha256(toPlainJson([process.id, node.id, Object.fromEntries(lasting)])).toString(
+      'base64url',
+    ),
   };
 }
 
