@@ -159,12 +159,13 @@ export async function keepEndedUserTasks(
   ]);
 }
 
+/** A summary ends with its instance, which alone knows the values to hide. The row may wait for the next sweep. */
 export const READ_KEPT_SUMMARY = {
   name: 'read_kept_summary',
   text: `
 SELECT instance_id AS "instanceId", summary
 FROM ended_user_task
-WHERE instance_id = $1::uuid AND token_id = $2::integer`,
+WHERE instance_id = $1::uuid AND token_id = $2::integer AND EXISTS (SELECT FROM instance WHERE id = $1::uuid)`,
 };
 
 type KeptSummary = Pick<UserTaskCompletion, 'instanceId' | 'summary'>;

@@ -158,7 +158,7 @@ export const purgeBlocks = purgeOf(PURGE_BLOCKS);
  * primary keys of values, terms, parts and events. Ids are passed as arrays, because a join would scan the larger table. Open tasks,
  * failed tasks and deliveries stay, with their incidents, because that work is still to be done. Parts and calls were deleted
  * when the instance ended, but a cheap check removes any leftovers. PURGE_HISTORY deletes the history separately, because one
- * instance may have thousands of turns.
+ * instance may have thousands of turns. An ended user task stays for the figures of its team, but without the instance's data.
  */
 const afterInstances = (
   historyEnd: string,
@@ -176,6 +176,9 @@ const afterInstances = (
 ), requests AS (
   DELETE FROM start_request
   WHERE instance_id = ANY(ARRAY(SELECT id FROM gone))
+), summaries AS (
+  UPDATE ended_user_task SET summary = NULL
+  WHERE instance_id = ANY(ARRAY(SELECT id FROM gone)) AND summary IS NOT NULL
 ), parts AS (
   DELETE FROM instance_part
   WHERE instance_id = ANY(ARRAY(SELECT id FROM gone))

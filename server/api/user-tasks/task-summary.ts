@@ -13,7 +13,7 @@ import { readInstance } from '../../../engine/store/queries/instances.ts';
 import type { UserTaskRow } from '../../../engine/store/queries/user-tasks.ts';
 import type { Services } from '../services.ts';
 import { readSensitiveData, type SensitiveData } from '../views/sensitive-data.ts';
-import { hasValue } from '../views/value-search.ts';
+import { hasValue, type ValueQuery } from '../views/value-search.ts';
 import { readTask, type TaskReading } from './task-reading.ts';
 
 const MAX_FACTS = 3;
@@ -44,10 +44,33 @@ export async function readSummary(
   readsInstance: boolean,
   isCompleter: boolean,
 ): Promise<TaskSummary> {
-  const { database } = services;
   const reading = (task.outcome ?? 'open') === 'open' ? await readTask(services, task) : null;
   if (reading !== null) return summaryOf(services, task, reading, readsInstance);
   if (!readsInstance && !isCompleter) return { businessKey: null, facts: [] };
+  const { businessKey, facts, answer } = await keptSummaryOf(services, task, readsInstance);
+  return { businessKey, facts: facts.map(named), ...(answer && { answer: answer.map(named) }) };
+}
+
+/** Tells whether a completed task shows the value to its completer. */
+export async function keptSummaryHas(
+  services: Reader,
+  task: UserTaskRow,
+  query: ValueQuery,
+): Promise<boolean> {
+  const { businessKey, facts, answer = [] } = await keptSummaryOf(services, task, false);
+  const values = [...facts, ...answer]
+    .filter(({ path }) => query.variable === null || query.variable === path.join('.'))
+    .map(({ value }) => value);
+  const isKey = query.variable === null && query.value === businessKey;
+  return isKey || hasValue({ values }, { ...query, variable: null });
+}
+
+async function keptSummaryOf(
+  services: Reader,
+  task: UserTaskRow,
+  readsInstance: boolean,
+): Promise<TaskSummary<PlacedFact>> {
+  const { database } = services;
   const row = await readKeptSummary(database, task.instanceId, task.tokenId);
   const parsed = parseExactJsonText(row?.summary ?? 'null');
   const kept = ('value' in parsed ? parsed.value : null) as TaskSummary<PlacedFact> | null;
@@ -55,8 +78,8 @@ export async function readSummary(
   const sensitive = await sensitiveDataOf(services, task);
   return {
     businessKey: key && sensitive.text(key),
-    facts: withoutHidden(kept?.facts ?? [], sensitive).map(named),
-    ...(kept?.answer && { answer: withoutHidden(kept.answer, sensitive).map(named) }),
+    facts: withoutHidden(kept?.facts ?? [], sensitive),
+    ...(kept?.answer && { answer: withoutHidden(kept.answer, sensitive) }),
   };
 }
 

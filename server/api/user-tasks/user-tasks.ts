@@ -49,7 +49,7 @@ import {
 import { completerOf, warnOfNamedUser, withPeople } from './acting.ts';
 import { readPersonalPage } from './personal-page.ts';
 import { readTask, withSafeName, type TaskReading } from './task-reading.ts';
-import { readSummary, summaryOf, summaryToKeep, type TaskSummary } from './task-summary.ts';
+import { keptSummaryHas, readSummary, summaryOf, summaryToKeep, type TaskSummary } from './task-summary.ts';
 import { readTitledPage, shownWith, type TitledList } from './titles.ts';
 
 export type UserTaskServices = Pick<Services, 'database' | 'deployments' | 'instances' | 'identity' | 'log'>;
@@ -111,8 +111,7 @@ export class UserTasks {
         }),
       cursorAfter: (task) => cursorAfterTask(page, task),
       resultOf: async (task) => {
-        const isShown =
-          this.#holds('read', task) || hasValue((await readTask(services, task))?.shown ?? null, query);
+        const isShown = this.#holds('read', task) || (await this.#showsValue(task, query));
         return isShown ? shownWith(services, task, filter.title ?? null) : null;
       },
     };
@@ -141,12 +140,7 @@ export class UserTasks {
   summary(task: UserTaskRow, reading?: TaskReading): Promise<TaskSummary> {
     const readsInstance = this.#holds('read', task);
     return reading === undefined
-      ? readSummary(
-          this.#services,
-          task,
-          readsInstance,
-          task.completedBy === (this.#caller.principal?.name ?? ''),
-        )
+      ? readSummary(this.#services, task, readsInstance, this.#isCompleter(task))
       : summaryOf(this.#services, task, reading, readsInstance);
   }
 
@@ -235,6 +229,17 @@ export class UserTasks {
     if (principal.actsForUsers === true) return identity.audit.noteUser(this.#call, named);
     const model = await deployments.model(task.deploymentId);
     if (model !== null) warnOfNamedUser(log, principal, model);
+  }
+
+  /** A completed task shows only its summary, and that only to its completer. */
+  async #showsValue(task: UserTaskRow, query: ValueQuery): Promise<boolean> {
+    if ((task.outcome ?? 'open') === 'open')
+      return hasValue((await readTask(this.#services, task))?.shown ?? null, query);
+    return this.#isCompleter(task) && keptSummaryHas(this.#services, task, query);
+  }
+
+  #isCompleter({ completedBy }: UserTaskRow): boolean {
+    return completedBy === (this.#caller.principal?.name ?? '');
   }
 
   #page(filter: UserTaskFilter, page: UserTaskPageRequest): Promise<Page<UserTaskRow>> {

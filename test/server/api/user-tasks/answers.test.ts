@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { anyDatabase } from '../../../support/database.ts';
+import { eventually } from '../../../support/eventually.ts';
 import { principalWith, startSecured } from '../../../support/principals.ts';
-import { act, list, open, outcomeOf, TASKS } from './fixture.ts';
+import { act, idsOf, list, open, outcomeOf, packageOf, TASKS } from './fixture.ts';
 
 const objectOf = (required, properties) => ({ type: 'object', required, properties });
 const [flag, text] = [{ type: 'boolean', title: 'Pay' }, { type: 'string' }];
@@ -36,7 +37,7 @@ for (const target of anyDatabase()) {
     let admin, database, ann, bob;
     before(async () => {
       database = await target.open();
-      admin = await startSecured({ database });
+      admin = await startSecured({ database, env: { SUTRA_INSTANCE_RETENTION_SWEEP_INTERVAL: 'PT0.2S' } });
       for (const { files, edition, tenant } of [
         { files: FILES, edition: 6, tenant: 'acme' },
         { files: FILES, edition: 5, tenant: 'old' },
@@ -101,6 +102,50 @@ for (const target of anyDatabase()) {
         ],
       });
       assert.deepEqual(await summaryOf(bob, first), { businessKey: null, facts: [] });
+    });
+
+    it('finds a completed task by a value of its summary, and by nothing that its clerk has not seen', async () => {
+      const first = await open(admin, 'twice', { businessKey: 'C-2', amount: 7.5 });
+      const second = await answer(first, { approved: true, reason: 'seen' });
+      await act(bob, second, 'complete', { variables: { approved: true, reason: 'unseen' } });
+      const found = async (caller, query) => idsOf(await list(caller, `completed=true&${query}`));
+      for (const query of ['value=C-2', 'value=7.50', 'value=7.5&variable=amount'])
+        assert.deepEqual(await found(ann, query), [first.id], query);
+      assert.deepEqual(await found(ann, 'value=unseen'), []);
+      assert.deepEqual(await found(bob, 'value=unseen'), [second.id]);
+    });
+
+    it('keeps no summary after the retention of its process, but still counts the task', async () => {
+      const files = packageOf('brief', {
+        'forms/verdict.json': FILES['forms/verdict.json'],
+        'flows/short.yaml': `steps: [${step('A')}]`,
+        'flows/long.yaml': `steps: [${step('A')}]`,
+      });
+      await admin.deploy({
+        ...files,
+        'package.yaml': `retention: { short: PT0S }\n${files['package.yaml']}`,
+      });
+      const [kept, gone] = [await open(admin, 'long'), await open(admin, 'short', { patient: 'Jo' })];
+      for (const task of [kept, gone]) await answer(task, YES);
+      await eventually(async () => (await admin.get(`/sutra/instances/${gone.instanceId}`)).status === 404);
+      assert.deepEqual(await database.knex('ended_user_task').where({ id: gone.id }).pluck('summary'), [
+        null,
+      ]);
+      assert.deepEqual(await summaryOf(ann, gone), { businessKey: null, facts: [] });
+      assert.equal((await summaryOf(ann, kept)).answer.length, 2);
+    });
+
+    it('shows no summary between the deletion of an instance at its end and the next sweep', async (context) => {
+      const brief = await startSecured({
+        database: await target.open(),
+        env: { SUTRA_INSTANCE_RETENTION: 'PT0S' },
+      });
+      context.after(() => brief.stop());
+      await brief.deploy(
+        packageOf('brief', { 'flows/once.yaml': 'steps: [{ user-task: A, assignee: ann }]' }),
+      );
+      await act(brief, await open(brief, 'once', { patient: 'Jo' }), 'complete');
+      assert.doesNotMatch(JSON.stringify(await list(brief, 'completed=true&withSummaries=true')), /"Jo"/);
     });
 
     it('keeps no sensitive answer, nor a copy of one', async () => {
