@@ -26,7 +26,8 @@ export function Reassign({ tenant, from, onClose }: { tenant: string; from: stri
     } while (pages.at(-1)?.nextCursor !== null);
     const isComplete = pages.every(({ notMoved }) => notMoved.length === 0);
     if (isComplete) onClose();
-    return `${movedText(pages)} to ${request.to ?? 'the candidates'}${isComplete ? '' : ', but not all'}.`;
+    const result = `${movedText(pages)} to ${request.to ?? 'the candidates'}${isComplete ? '' : ', but not all'}.`;
+    return [result, ...new Set(pages.flatMap(({ warnings }) => warnings))].join(' ');
   };
   const notMoved = answers.flatMap((answer) => answer.notMoved);
   return (

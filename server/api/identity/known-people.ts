@@ -37,32 +37,52 @@ export async function knownPeople(
   return [...new Set([...workingPrincipals(identity, tenant), ...names])].sort();
 }
 
-/** Returns null if the name is known. Without authentication anybody may come, so only a similar name is a reason to warn. */
-export async function unknownNameWarning(
+/**
+ * Warns if tasks of these modules may not reach the assignee. Without authentication anybody may come, so only a similar name
+ * is a reason to warn.
+ */
+export async function assigneeWarnings(
   services: Reader,
   tenant: string,
   name: string,
-): Promise<string | null> {
-  if (workingPrincipals(services.identity, tenant).includes(name)) return null;
+  modules: readonly string[],
+): Promise<readonly string[]> {
+  const works = (module?: string): boolean =>
+    workingPrincipals(services.identity, tenant, module).includes(name);
+  if (works())
+    return modules
+      .filter((module) => !works(module))
+      .map(
+        (module) =>
+          `${JSON.stringify(name)} has no role for the tasks of the module ${module}, so they may be in nobody's inbox.`,
+      );
   const known = await knownPeople(services, tenant);
-  if (known.includes(name)) return null;
+  if (known.includes(name)) return [];
   const bare = (each: string): string => foldName(each).replace(/^[^:]*:/, '');
   const similar = known.find((each) => bare(each) === bare(name));
-  if (similar === undefined && !services.identity.authenticator.isRequired) return null;
+  if (similar === undefined && !services.identity.authenticator.isRequired) return [];
   const advice =
     similar === undefined
       ? 'Check the name. A person without a principal is known only after their first task.'
       : `Did you mean ${JSON.stringify(similar)}?`;
-  return `${JSON.stringify(name)} is not known in the tenant ${tenant}, so the task may be in nobody's inbox. ${advice}`;
+  return [
+    `${JSON.stringify(name)} is not known in the tenant ${tenant}, so the task may be in nobody's inbox. ${advice}`,
+  ];
 }
 
-function workingPrincipals({ authenticator }: Identity, tenant: string): readonly string[] {
+/** @param module without it, a role in any module counts */
+function workingPrincipals({ authenticator }: Identity, tenant: string, module?: string): readonly string[] {
   if (!authenticator.isRequired) return [];
   return authenticator.directory
     .membersOf(tenant)
     .filter(({ isDisabled, actsForUsers }) => !isDisabled && !actsForUsers)
     .filter(({ grants }) =>
-      grants.some((grant) => WORKING_ROLES.includes(grant.role) && (grant.tenant ?? tenant) === tenant),
+      grants.some(
+        (grant) =>
+          WORKING_ROLES.includes(grant.role) &&
+          (grant.tenant ?? tenant) === tenant &&
+          (module === undefined || (grant.module ?? module) === module),
+      ),
     )
     .map(({ name }) => name);
 }

@@ -20,10 +20,11 @@ interface Reassignment {
   readonly cursor: string | null;
 }
 
+/** `modules` are those of the tasks that have moved. */
 export async function reassignTasks(
   tasks: UserTasks,
   request: Reassignment,
-): Promise<{ movedIds: string[]; notMoved: object[]; nextCursor: string | null }> {
+): Promise<{ movedIds: string[]; notMoved: object[]; nextCursor: string | null; modules: string[] }> {
   const { tenant, from, cursor } = request;
   const page = await tasks.list(
     { tenant, assignee: from },
@@ -31,11 +32,13 @@ export async function reassignTasks(
   );
   const movedIds = [];
   const notMoved = [];
+  const modules = new Set<string>();
   for (const task of page.rows) {
     const { id, instanceId, deploymentId, name } = task;
     try {
       await move(tasks, task, request);
       movedIds.push(id);
+      modules.add(task.module);
     } catch (error) {
       if (!(error instanceof EngineError)) throw error;
       const { businessKey } = await tasks.summary(task);
@@ -50,7 +53,7 @@ export async function reassignTasks(
       });
     }
   }
-  return { movedIds, notMoved, nextCursor: page.nextCursor };
+  return { movedIds, notMoved, nextCursor: page.nextCursor, modules: [...modules] };
 }
 
 async function move(tasks: UserTasks, task: UserTaskRow, { from, to }: Reassignment): Promise<void> {

@@ -4,7 +4,7 @@ import type { Scope } from '../../../engine/ports/scope.ts';
 import { MAX_CURSOR_CHARACTERS } from '../../../engine/store/queries/list.ts';
 import { hasDeploymentIn } from '../../../engine/store/team-counts.ts';
 import { jsonAnswer } from '../http/answer.ts';
-import { unknownNameWarning } from '../identity/known-people.ts';
+import { assigneeWarnings } from '../identity/known-people.ts';
 import * as about from '../rest/concerns.ts';
 import * as q from '../rest/query-parameters.ts';
 import { nullish, object, text } from '../rest/request-fields.ts';
@@ -64,9 +64,8 @@ export const teamRoutes: readonly RestRoute[] = [
     handle: async (call, services) => {
       const { tenant, from, to } = call.body;
       await requireTenant(services, call.scope, tenant);
-      const warning = to === null ? null : await unknownNameWarning(services, tenant, to);
-      const answer = await reassignTasks(new UserTasks(services, call), call.body);
-      const warnings = warning === null ? [] : [warning];
+      const { modules, ...answer } = await reassignTasks(new UserTasks(services, call), call.body);
+      const warnings = to === null ? [] : [...(await assigneeWarnings(services, tenant, to, modules))];
       if (call.body.cursor === null && answer.movedIds.length + answer.notMoved.length === 0)
         warnings.push(`No open task has exactly the assignee ${JSON.stringify(from)}.`);
       return jsonAnswer(200, { ...answer, warnings });

@@ -16,7 +16,7 @@ import {
   type UserTaskRow,
 } from '../../../../engine/store/queries/user-tasks.ts';
 import { jsonAnswer } from '../../http/answer.ts';
-import { knownPeople, unknownNameWarning } from '../../identity/known-people.ts';
+import { assigneeWarnings, knownPeople } from '../../identity/known-people.ts';
 import { MAX_COUNTED, UserTasks } from '../../user-tasks/user-tasks.ts';
 import * as about from '../concerns.ts';
 import { uuidOf } from '../path-parameters.ts';
@@ -200,10 +200,10 @@ export const userTaskRoutes: readonly RestRoute[] = [
     answers: changed,
     handle: async (call, services) => {
       const task = await new UserTasks(services, call).assign(call.params.id, call.body.assignee);
-      const warning = isInScope(call.scope, task)
-        ? await unknownNameWarning(services, task.tenant, call.body.assignee)
-        : null;
-      return jsonAnswer(200, { ...taskView(task), ...(warning !== null && { warnings: [warning] }) });
+      const warnings = isInScope(call.scope, task)
+        ? await assigneeWarnings(services, task.tenant, call.body.assignee, [task.module])
+        : [];
+      return jsonAnswer(200, { ...taskView(task), ...(warnings.length > 0 && { warnings }) });
     },
   }),
   defineRoute({

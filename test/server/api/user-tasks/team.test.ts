@@ -146,6 +146,24 @@ for (const target of testDatabases()) {
       );
     });
 
+    it('warns of an assignee whose role is for another module', async () => {
+      const { lead, ask, reassign } = await teamOf('split');
+      for (const [name, module] of [
+        ['desk-clerk', 'desk'],
+        ['side-clerk', 'side'],
+      ])
+        await principalWith(admin, [{ role: 'user', tenant: 'split', module }], { name });
+      const task = await ask({ assignee: 'ann' });
+      const assign = async (assignee) => (await act(lead, task, 'assign', { assignee })).body.warnings;
+      assert.match(
+        (await assign('side-clerk'))[0],
+        /"side-clerk" has no role for the tasks of the module desk/,
+      );
+      assert.equal(await assign('desk-clerk'), undefined);
+      assert.match((await reassign({ from: 'desk-clerk', to: 'side-clerk' })).warnings[0], /module desk/);
+      assert.deepEqual((await reassign({ from: 'side-clerk', to: 'desk-clerk' })).warnings, []);
+    });
+
     it('leaves a task that was passed on or given back after it was listed', async () => {
       const { ask, reassign } = await teamOf('raced');
       await ask({ assignee: 'cem' });
