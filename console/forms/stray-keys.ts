@@ -5,6 +5,7 @@
  * K2 Y, N and the space bar may begin such a text, so their answer is taken back if text follows at once.
  * K3 Text that goes on from before the form opened is stray in every field, until the person pauses.
  * K4 The up and down arrows also scroll. They change only a field that the person has reached by Tab or has typed in.
+ *    So does the space bar at a radio button, whose answer could not be taken back.
  *
  * A click, Tab or Escape shows that the person has seen the warning, and ends K1 and K3.
  */
@@ -96,6 +97,7 @@ export class KeyGuard {
       `[aria-keyshortcuts="${CSS.escape(key.toLowerCase())}"]`,
     );
     if (key === ' ') {
+      if (!this.#isAimed && target.matches('[type=radio]:not(:checked)')) return this.#refuse(event);
       if (!target.matches('[type=checkbox]')) return;
       // The browser would tick the box when the key is released, which may be after the next letter.
       swallow(event);

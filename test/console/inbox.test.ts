@@ -148,6 +148,9 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       await isAt('V-1');
       await tab.see('Amount 12,500.5 · Year 2027');
       await page.keyboard.type('yesterday it was paid\n');
+      await page.keyboard.press('Space');
+      assert.equal(await page.locator('input:checked').count(), 0);
+      await page.keyboard.press('Escape');
       await tab.see('What you typed was not entered.');
       assert.equal(await page.locator('input:checked').count(), 0);
       await page.getByLabel('No', { exact: true }).click();
