@@ -2,20 +2,18 @@
 import * as lists from '../../base/operate/list-filters.ts';
 import type { Query } from '../api/client.ts';
 import type { Retention } from '../api/responses.ts';
-import { useCan } from '../api/session.ts';
 import { useApi } from '../api/use-api.ts';
 import { query } from '../shell/location.ts';
 import { formatPeriod } from './format.ts';
 
-type Reach = (kept: (name: keyof Retention) => string, filter: Query, canRead: boolean) => string;
+type Reach = (kept: (name: keyof Retention) => string, filter: Query) => string;
 
 /** The other lists lose no rows with time. */
 const REACH: Readonly<Record<string, Reach>> = {
   '/sutra/instances': (kept) =>
     `An instance is kept for ${kept('instanceMs')} after its end, unless its process has a retention of its own. Its correlation keys end with it.`,
-  '/sutra/user-tasks': (kept, { completed, completedBy, value }, canRead) => {
+  '/sutra/user-tasks': (kept, { completed, completedBy, value }) => {
     if (String(completed) !== 'true' && !completedBy) return 'This list has only open tasks, however old.';
-    if (value && !canRead) return 'A value finds only open tasks, so search completed ones by their title.';
     return value
       ? `A value is found only while its case is kept, which is usually for ${kept('instanceMs')} after its end.`
       : `A completed task is kept for ${kept('instanceMs')}, or as long as its case.`;
@@ -40,6 +38,9 @@ const OWN_RULES: Readonly<Record<string, string>> = {
   idSuffix: 'A short id matches the end of an id.',
 };
 
+/** Tasks show amounts in the way of the browser's locale, but a search takes them as they are stored. */
+const GROUPED_NUMBER = /^-?\d+(?:[,\s'’][\d.,\s'’]+|\.\d{3}(?:[.,]\d+)*)$/;
+
 const TEXT_FILTERS = new Set(
   Object.values<lists.ListFilters>(lists).flatMap((list) =>
     Object.keys(list).filter((name) => list[name]?.type === 'text'),
@@ -52,13 +53,13 @@ export function SearchReach({ url, filter = {} }: { url: string; filter?: Query 
   const hasPeriod = Boolean(filter['createdAfter'] ?? filter['createdBefore']);
   const reach = given.length > 0 || hasPeriod ? REACH[url] : undefined;
   const retention = useApi<Retention>(reach ? '/sutra/retention' : null, 'never').data;
-  const canRead = useCan('read');
   const ownRules = given.flatMap((name) => OWN_RULES[name] ?? []);
   const sentences = [
     ...ownRules,
     given.some((name) => TEXT_FILTERS.has(name) && !(name in OWN_RULES)) &&
       `${ownRules.length > 0 ? 'In the other fields, only' : 'Only'} whole values match, with the same capitals.`,
-    retention && reach?.((name) => formatPeriod(retention[name]), filter, canRead),
+    GROUPED_NUMBER.test(String(filter['value'])) && 'Write a number as in 1234.5, without separators.',
+    retention && reach?.((name) => formatPeriod(retention[name]), filter),
   ];
   return <small class="search-reach">{sentences.filter(Boolean).join(' ')}</small>;
 }

@@ -2,6 +2,7 @@
 import { useEffect, useState } from 'preact/hooks';
 import { get, withQuery, type Query } from '../api/client.ts';
 import type { Page, ValueSearch } from '../api/responses.ts';
+import { useCan } from '../api/session.ts';
 import { asError } from '../api/use-api.ts';
 import { query } from '../shell/location.ts';
 import { Field } from './fields.tsx';
@@ -88,7 +89,9 @@ function SearchResults<Row extends object>({ url, field, filter, columns, noun }
       <FilterWarnings warnings={progress.warnings} />
       {search && (
         <div class="row spread search-report">
-          <p role="status">{reportOf(search, rows.length, noun)}</p>
+          <p role="status">
+            <Report search={search} foundCount={rows.length} noun={noun} />
+          </p>
           {!search.isComplete && (
             <button type="button" aria-disabled={isBusy} onClick={goOn}>
               {isBusy ? 'Searching…' : 'Search further'}
@@ -114,7 +117,9 @@ function SearchResults<Row extends object>({ url, field, filter, columns, noun }
   );
 }
 
-function reportOf(search: ValueSearch, foundCount: number, noun: string) {
+/** Only a person who can read instances is told how the engine has searched them. */
+function Report({ search, foundCount, noun }: { search: ValueSearch; foundCount: number; noun: string }) {
+  const canRead = useCan('read');
   const { variable, value, indexedPaths, isHidden, scannedCount, reachedAt, isComplete } = search;
   const backTo = isComplete || reachedAt === null ? '' : `, as far as ${formatInstant(reachedAt)}`;
   const sentences = [
@@ -131,7 +136,7 @@ function reportOf(search: ValueSearch, foundCount: number, noun: string) {
       <strong>
         {plural(foundCount, noun)} found{isComplete ? '.' : ' so far; there may be more.'}
       </strong>{' '}
-      <span class="muted">{sentences.filter(Boolean).join(' ')}</span>
+      {canRead && <span class="muted">{sentences.filter(Boolean).join(' ')}</span>}
     </>
   );
 }

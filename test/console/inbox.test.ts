@@ -35,6 +35,7 @@ const CHECKS = packageOf('checks', {
     },
   }),
   'flows/vote.yaml': `steps: [{ user-task: First vote, assignee: ann, form: verdict }, { user-task: Second vote, assignee: ann, form: verdict }]`,
+  'flows/file.yaml': 'steps: [{ user-task: File it, candidate-groups: adjusters }]',
   'flows/note.yaml': 'steps: [{ user-task: Take note, assignee: ann, form: note }]',
 });
 
@@ -147,10 +148,10 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       await tab.go(`tasks/${task.id}?title=vote`);
       await isAt('V-1');
       await tab.see('Amount 12,500.5 · Year 2027');
-      await page.keyboard.type('yesterday it was paid\n');
       await page.keyboard.press('Space');
       assert.equal(await page.locator('input:checked').count(), 0);
       await page.keyboard.press('Escape');
+      await page.keyboard.type('yesterday it was paid\n');
       await tab.see('What you typed was not entered.');
       assert.equal(await page.locator('input:checked').count(), 0);
       await page.getByLabel('No', { exact: true }).click();
@@ -167,6 +168,31 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       assert.equal(await page.getByLabel('Reason').inputValue(), '');
       await tab.go('tasks?show=completed');
       await page.getByRole('row', { name: /First vote V-1 Pay: No/ }).waitFor();
+    });
+
+    it('takes the space bar at a choice that the person has reached by Tab', async () => {
+      const task = await open(admin, 'vote', { businessKey: 'V-2' });
+      await tab.go(`tasks/${task.id}?title=vote`);
+      await isAt('V-2');
+      for (const key of ['Shift+Tab', 'Tab', 'Space']) await page.keyboard.press(key);
+      assert.ok(await page.getByLabel('Yes', { exact: true }).isChecked());
+    });
+
+    it("uses no operator's words in a search, among the facts, or for a task without a form", async () => {
+      const assertPlain = async () =>
+        assert.doesNotMatch(await page.locator('main').innerText(), /\bkey|variable|JSON|one by one/i);
+      await tab.go('tasks?show=completed&value=V-1');
+      await page.getByRole('row', { name: /First vote V-1 Pay: No/ }).waitFor();
+      await assertPlain();
+      await tab.go('tasks?value=12,500.5');
+      await tab.see('Write a number as in 1234.5, without separators.');
+      const task = await open(admin, 'file', { businessKey: 'F-1' });
+      await tab.go(`tasks/${task.id}?title=file`);
+      await tab.see('Claim the task before you complete it.');
+      await assertPlain();
+      await tab.button('Claim').click();
+      await tab.button('Complete').click();
+      await tab.see('Completed: F-1.');
     });
 
     it('enters no text that runs on into the next task', async () => {

@@ -90,7 +90,7 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       await see('50 tasks found so far; there may be more.');
       await tabTo(button('Search further'));
       await page.keyboard.press('Enter');
-      await see('52 tasks found. Looked for “Oslo”');
+      await see(/^52 tasks found\.\s*$/);
       assert.equal(await page.getByRole('link', { name: 'Approve' }).count(), 52);
     });
 

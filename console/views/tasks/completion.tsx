@@ -10,6 +10,7 @@ import { answersIn, editableFieldsOf, withoutFields } from '../../../base/operat
 import { get, path, post } from '../../api/client.ts';
 import { draftOf, type Draft } from '../../api/drafts.ts';
 import type { UserTaskDetail } from '../../api/responses.ts';
+import { useCan } from '../../api/session.ts';
 import { asError } from '../../api/use-api.ts';
 import { CommandForm } from '../../components/action.tsx';
 import { jsonOf, TextArea, type FormValues } from '../../components/fields.tsx';
@@ -124,8 +125,11 @@ function EarlierData({ task: { form, earlierEntries } }: { task: UserTaskDetail 
   );
 }
 
+/** A clerk seldom needs this field, so it is folded for them unless it has a draft. */
 function VariablesField({ draft }: { draft: Draft }) {
-  return (
+  const canRead = useCan('read');
+  const [hadDraft] = useState(draft.read() !== null);
+  const field = (
     <div onInput={({ target }) => draft.write((target as HTMLTextAreaElement).value)}>
       <TextArea
         label="Variables to set"
@@ -135,9 +139,18 @@ function VariablesField({ draft }: { draft: Draft }) {
       />
     </div>
   );
+  if (canRead || hadDraft) return field;
+  return (
+    <details>
+      <summary>This task has no form. Add data anyway</summary>
+      {field}
+    </details>
+  );
 }
 
 function Hints({ task, user, isClaimed }: { task: UserTaskDetail; user: string | null; isClaimed: boolean }) {
+  if (task.form === null && !isClaimed)
+    return <small class="muted">Claim the task before you complete it.</small>;
   return (
     <small class="muted">
       {isClaimed ? '' : `Your first entry claims the task${user === null ? '' : ` for ${user}`}. `}

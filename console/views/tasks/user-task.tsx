@@ -41,6 +41,10 @@ function TaskPage({ task, openNext }: { task: UserTaskDetail; openNext: ReturnTy
   const canRead = useCan('read');
   const hold = useHold(task);
   const key = useCaseName(task, task.summary);
+  // The heading has this value already.
+  const facts = Object.entries(task.variables).filter(
+    ([name, value]) => name !== 'businessKey' || value !== key,
+  );
   return (
     <Page
       title={task.name ?? task.elementId}
@@ -56,9 +60,9 @@ function TaskPage({ task, openNext }: { task: UserTaskDetail; openNext: ReturnTy
         </>
       }
     >
-      {Object.keys(task.variables).length > 0 && (
+      {facts.length > 0 && (
         <section class="card boxed" aria-label="Facts">
-          <CaseFacts variables={task.variables} labels={task.labels} />
+          <CaseFacts variables={Object.fromEntries(facts)} labels={task.labels} />
         </section>
       )}
       <section
