@@ -132,8 +132,8 @@ export const behaviours = {
   },
   'unrecognised-secrets': {
     since: 6,
-    now: 'The title or description of a user task is withheld if it cuts or changes a sensitive value, or data that holds one. So is one that quotes a sensitive value that is a boolean or has under four characters. An instance that quotes more former sensitive values than it can remember has all its data withheld from readers.',
-    before: 'Readers see that text, and the quotations beyond the limit.',
+    now: 'The title or description of a user task is withheld if it cuts or changes a sensitive value, or data that holds one. So is one that quotes a sensitive value that is a boolean or has under four characters. A value is hidden if it is cut from a text or object with a sensitive value in it, and has a part of that. An instance that quotes more former sensitive values than it can remember has all its data withheld from readers.',
+    before: 'Readers see that text and that value, and the quotations beyond the limit.',
   },
   'schema-references': {
     since: 6,

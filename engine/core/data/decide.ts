@@ -12,6 +12,7 @@ import type { DecisionCall } from '../../../definitions/model/call-binding.ts';
 import type { ServiceTask } from '../../../definitions/model/model.ts';
 import { stopsAtFailures } from '../../../definitions/model/rules.ts';
 import { bindingAt, textAt, whichIsMissing } from '../calls/call-binding.ts';
+import { noteCutsOfDecision } from '../hiding/cut-secrets.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
@@ -73,6 +74,12 @@ export function decide(
       if (failures.areFatal) throw new ElementFailure('SUTRA.CORE.DECISION_FAILED', cause);
       reportFailure(step, token, cause);
     }
+    noteCutsOfDecision(
+      step,
+      token.scope,
+      [...readNames].map((name) => lookup(name) ?? null),
+      value,
+    );
     return (result = value);
   } finally {
     recordDecision(step, token, node, { decision, deploymentId, lookup, readNames, steps, result });

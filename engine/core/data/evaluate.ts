@@ -17,6 +17,7 @@ import { stopsAtFailures } from '../../../definitions/model/rules.ts';
 import { expressionsIn } from '../../../definitions/model/variables/variable-reads.ts';
 import { MAX_NAME_LENGTH } from '../../../definitions/notations/bpmn/q-values.ts';
 import { nullCauseOf, reportNullCondition } from '../conditions/null-conditions.ts';
+import { noteCutsOfExpression } from '../hiding/cut-secrets.ts';
 import { sentValue } from '../messages/sent-value.ts';
 import { calledInstanceId } from '../state/called-instance.ts';
 import { ElementFailure } from '../state/element-failure.ts';
@@ -93,7 +94,10 @@ export function evaluate(step: Step, site: Site, expression: CompiledExpression,
 
 /** Evaluates an expression whose data may come later, so that it gives null where `evaluate` would fail. @throws ElementFailure */
 export function evaluateSoFar(step: Step, site: Site, expression: CompiledExpression): Value {
-  return compute(step, expression, lookupAt(step, site, undefined));
+  const find = lookupAt(step, site, undefined);
+  const value = compute(step, expression, find);
+  noteCutsOfExpression(step, site.scope, expression, find, value);
+  return value;
 }
 
 /** Fails a step before its first effect if a later part of it cannot be computed, so that a retry repeats no effect. @throws ElementFailure */
@@ -127,6 +131,7 @@ export function evaluateOver(
   const failures = new Failures(stopsAtFailures(site.scope.graph.rules));
   const value = compute(step, expression, find, undefined, failures);
   judge(step, site, expression, failures);
+  noteCutsOfExpression(step, site.scope, expression, find, value);
   return value;
 }
 

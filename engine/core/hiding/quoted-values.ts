@@ -18,6 +18,8 @@ export interface Candidates {
   /** These dropped values were stored outside the parts, so a part that is not loaded may quote them. */
   readonly droppedShared: readonly NamedValue[];
   readonly inParts: readonly NamedValue[];
+  /** The turn has computed these texts from parts of secrets. */
+  readonly cut: readonly NamedValue[];
   /** These names are sensitive in the whole instance, so whatever stands under them is hidden anyway. */
   readonly rootNames: ReadonlySet<string>;
 }
@@ -26,7 +28,7 @@ export interface Candidates {
 export function quotedValuesOf(
   snapshot: Snapshot,
   { quotedValues: earlier = [], nextSequence }: Snapshot,
-  { dropped, droppedShared, inParts, rootNames }: Candidates,
+  { dropped, droppedShared, inParts, cut, rootNames }: Candidates,
   marksOverflow: boolean,
 ): readonly NamedValue[] {
   const { parts = [], aliases, agenda = [] } = snapshot;
@@ -51,7 +53,10 @@ export function quotedValuesOf(
   const kept = isLooping || awaitsOutcome ? earlier : search(earlier, everything);
   const isParted = snapshot.tokens.some(({ loop }) => loop?.isParted === true);
   const unchecked = isParted || awaitsOutcome ? droppedShared : [];
-  const added = [...search(dropped, everything), ...search(inParts, outsideParts), ...unchecked];
+  // A computed text may stand only in the request of a call.
+  const hasCall = isParted || snapshot.waits.some(({ kind }) => kind === 'call');
+  const computed = hasCall ? cut : search(cut, everything);
+  const added = [...search(dropped, everything), ...search(inParts, outsideParts), ...unchecked, ...computed];
   return added.length === 0 ? kept : withinLimit([...kept, ...added], marksOverflow);
 }
 

@@ -43,11 +43,16 @@ export function hasSensitiveScope(scopes: Iterable<LiveScope>): boolean {
 }
 
 /** @param scopes all scopes of the turn, including those that it has ended, the root first */
-export function withHiddenValues(result: Advanced, before: Snapshot, scopes: readonly LiveScope[]): Advanced {
+export function withHiddenValues(
+  result: Advanced,
+  before: Snapshot,
+  scopes: readonly LiveScope[],
+  cut: readonly NamedValue[],
+): Advanced {
   const earlier = before.quotedValues ?? [];
   const ordinary = ordinaryDataIn(scopes, before);
-  const candidates = candidatesIn(scopes, before, result.snapshot, ordinary);
-  const formerValues = [candidates.dropped, earlier].filter(({ length }) => length > 0);
+  const candidates = { cut, ...candidatesIn(scopes, before, result.snapshot, ordinary) };
+  const formerValues = [candidates.dropped, cut, earlier].filter(({ length }) => length > 0);
   const hasUnseenValues = formerValues.length > 0 || scopes.some(({ called }) => called !== undefined);
   let known: SensitiveValues | undefined;
   const values = (): SensitiveValues => {
@@ -151,7 +156,7 @@ function candidatesIn(
   before: Snapshot,
   after: Snapshot,
   ordinary: OrdinaryData,
-): Candidates {
+): Omit<Candidates, 'cut'> {
   const [earlier, stored] = [variablesByScope(before), variablesByScope(after)];
   const [dropped, inParts] = [new SensitiveValues(), new SensitiveValues()];
   const droppedShared = new SensitiveValues();

@@ -42,7 +42,16 @@ import {
 import { inheritRequests } from './open-requests.ts';
 import type { Placement } from './placement.ts';
 import { RecordBook } from './record-book.ts';
-import type { AliasValue, Failure, InstanceStatus, Scope, Snapshot, Wait, WaitOf } from './snapshot.ts';
+import type {
+  AliasValue,
+  Failure,
+  InstanceStatus,
+  NamedValue,
+  Scope,
+  Snapshot,
+  Wait,
+  WaitOf,
+} from './snapshot.ts';
 import type { AdvanceContext } from './stimulus.ts';
 import { TokenQueue } from './token-queue.ts';
 
@@ -126,6 +135,8 @@ export class Step {
   #unsentKeys: Set<string> | null = null;
   /** The scopes that this turn has ended. It is null unless the instance has sensitive data. */
   #endedScopes: LiveScope[] | null = null;
+  /** The turn has computed these texts, which show a part of a secret (hiding/cut-secrets.ts). */
+  cutSecrets: NamedValue[] | null = null;
   /** Whether the instance's own deployment has subject keys. It is null until a scope ends. */
   #hasSubjectKeys: boolean | null = null;
   #records: RecordBook | null = null;
@@ -529,7 +540,8 @@ export class Step {
     if (agenda !== undefined && agenda.length > 0) snapshot = { agenda, ...snapshot };
     const result = { kind: 'advanced', snapshot, effects: this.#netEffects(status, failure) } as const;
     if (this.#endedScopes === null) return result;
-    return withHiddenValues(result, this.before, [...this.scopes.values(), ...this.#endedScopes]);
+    const scopes = [...this.scopes.values(), ...this.#endedScopes];
+    return withHiddenValues(result, this.before, scopes, this.cutSecrets ?? []);
   }
 
   /** Returns the first failure that still needs repair. A failure whose token has since been interrupted does not. */

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { anyDatabase } from '../../support/database.ts';
+import { decisionModel, inputData, literal } from '../../support/decisions.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { flowPackage } from './packages.ts';
 
@@ -236,4 +237,86 @@ test('a former secret of which only the start is remembered is hidden to its end
   const [next] = (await engine.get(`/sutra/user-tasks?instanceId=${instanceId}`)).body.userTasks;
   const { description } = (await engine.get(`/sutra/user-tasks/${next.id}`)).body;
   assert.equal(description.slice(0, 40), '{note: "was [withheld]');
+});
+
+test('edition 6 hides a variable, key or input that is cut from data with a secret in it', async () => {
+  const card = 'Visa-4539-1488-0343';
+  const variables = {
+    order: { id: 'a-1488', card },
+    pin: { id: 'b', card: '737' },
+    note: `declined: ${card}`,
+  };
+  for (const [name, text, shown] of [
+    ['flat', 'substring(string(order), 1, 32)', null],
+    ['note', 'substring(note, 1, 22)', null],
+    ['spaced', 'replace(note, "-", " ")', null],
+    ['split', 'split(note, "Visa-")[2]', null],
+    ['short', 'string(pin)', null],
+    ['beside', 'substring(note, 1, 8)', 'declined'],
+    ['other', 'substring(order.id, 3)', '1488'],
+    ['copy', '[order.id, substring(note, 1, 22)][1]', 'a-1488'],
+  ]) {
+    const id = `cut-${name}`;
+    const steps = `{ set: { x: '=${text}' } }, { call: ${id}, input: { y: '=${text}' }, alias: { k: '=${text}' } }`;
+    await deploy(id, { [id]: `${SECRET}\nsteps: [${steps}, { user-task: last }]` }, '1', 6);
+    const { instanceId } = (await engine.post(`/sutra/processes/${id}/start`, { variables })).body;
+    const task = await engine.fetchTask(id);
+    const viewsOf = (paths) => Promise.all(paths.map(async (path) => (await engine.get(path)).body));
+    const paths = [`/sutra/instances/${instanceId}`, `/sutra/instances/${instanceId}/history`];
+    const open = await viewsOf([...paths, `/sutra/external-tasks/${task.id}`]);
+    await engine.complete(task, {});
+    const [instance, history] = await viewsOf(paths);
+    assert.deepEqual(
+      [instance.variables.x, instance.hiddenVariables.includes('x')],
+      [shown ?? undefined, !shown],
+      name,
+    );
+    assert.equal(instance.aliases[0].value, shown ?? '[withheld]', name);
+    assert.ok(
+      !JSON.stringify([open, instance, history]).includes(JSON.stringify(task.body.y)) === !shown,
+      name,
+    );
+  }
+});
+
+test('edition 6 hides a cut that stands only in a request, or that a decision has made', async () => {
+  const variables = { card: 'Visa-4539-1488-0343', note: 'declined: Visa-4539-1488-0343' };
+  const cut = (id, length) =>
+    decisionModel(inputData('note') + literal(id, `substring(note, 1, ${length})`, { inputs: ['note'] }), id);
+  const steps = `{ decide: long, output: long }, { decide: brief, output: brief },
+    { call: decided, input: { y: '=substring(note, 16, 9)' } }`;
+  const files = flowPackage(
+    ['name: decided, transport: pull'],
+    { decided: `${SECRET}\nsteps: [${steps}]` },
+    'decided',
+  );
+  await engine.deploy({
+    ...files,
+    'package.yaml': `${files['package.yaml']}\nedition: 6`,
+    'rules/long.dmn': cut('long', 18),
+    'rules/brief.dmn': cut('brief', 8),
+  });
+  const { instanceId } = (await engine.post('/sutra/processes/decided/start', { variables })).body;
+  const task = await engine.fetchTask('decided');
+  assert.deepEqual(task.body, { y: '4539-1488' });
+  assert.equal((await engine.instance(instanceId)).variables.brief, 'declined');
+  for (const path of [
+    `instances/${instanceId}`,
+    `instances/${instanceId}/history`,
+    `external-tasks/${task.id}`,
+  ])
+    assert.doesNotMatch(
+      JSON.stringify((await engine.get(`/sutra/${path}`)).body),
+      /Visa-453|4539-1488/,
+      path,
+    );
+});
+
+test('a cut that its author has declared open is shown', async () => {
+  const variables = 'variables: { card: { sensitive: true }, tail: { sensitive: false } }';
+  const steps = `{ set: { tail: '=substring(order.card, 16)' } }, { user-task: last }`;
+  await deploy('open', { open: `${variables}\nsteps: [${steps}]` }, '1', 6);
+  const order = { card: 'Visa-4539-1488-0343' };
+  const { instanceId } = (await engine.post('/sutra/processes/open/start', { variables: { order } })).body;
+  assert.equal((await engine.instance(instanceId)).variables.tail, '0343');
 });
