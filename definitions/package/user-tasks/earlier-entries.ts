@@ -1,5 +1,5 @@
 /**
- * Finds the fields of a task's form that an earlier task may have filled in, and tells answers from data to revise.
+ * Finds the fields of a task's form that a request or an earlier task may have filled in, and tells answers from data to revise.
  *
  * An instance does not record who wrote a variable, so this follows the model. There are three signs that a choice is an answer: it is a
  * required yes or no, a condition reads it, and the task excludes users. In a form with only choices and one other field, one sign is
@@ -15,7 +15,12 @@ import {
 import { formOf } from '../../checks/types/form-types.ts';
 import { passesAll } from '../../checks/types/variable-types.ts';
 import type { Context } from '../../data/values/value.ts';
-import type { FlowNode, ProcessDefinition, UserTask } from '../../model/model.ts';
+import {
+  messageTriggersOf,
+  type FlowNode,
+  type ProcessDefinition,
+  type UserTask,
+} from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
 import type { Form } from '../../model/user-task.ts';
 import { writeGraphOf } from '../../model/variables/write-graph.ts';
@@ -58,26 +63,32 @@ export function earlierEntriesOf(place: TaskPlace, form: Form | null, variables:
 
 const writtenFields = new WeakMap<FlowNode, ReadonlyMap<string, FormField>>();
 
-/** Returns the fields of a user task's form, by the paths of the variables that they write. */
+/** Returns the fields of the form of a user task or a start, by the paths of the variables that they write. */
 export function fieldsWrittenBy(node: FlowNode, { forms }: PackageModel): ReadonlyMap<string, FormField> {
   return getOrAdd(writtenFields, node, () => {
     const fields =
       node.kind === 'userTask'
         ? editableFieldsOf(formOf(node, forms)?.schema ?? {}, node.details?.output)
-        : [];
+        : requestFieldsOf(node, forms);
     return new Map(fields.map((field) => [field.path, field]));
   });
+}
+
+function requestFieldsOf(node: FlowNode, forms: PackageModel['forms']): readonly FormField[] {
+  const form = node.kind === 'startEvent' ? forms.get(node.request?.formId ?? '') : undefined;
+  if (form === undefined) return [];
+  const source = messageTriggersOf(node)[0]?.source;
+  return editableFieldsOf(form.schema, source?.mergesPayload === false ? source.variable : '');
 }
 
 /** Walks backwards from the task. A step that sets the value ends the walk, because the author wants the form to show it. */
 function mayBeEntered({ model, process, node }: TaskPlace, path: string): boolean {
   // A form whose key is computed, or that was uploaded alone, may have any field.
   const enters = (other: FlowNode): boolean =>
-    other.kind === 'userTask' &&
-    (formOf(other, model.forms) === null
+    other.kind === 'userTask' && formOf(other, model.forms) === null
       ? other.details?.output === undefined &&
         other.details?.settings.some(([name]) => name === 'formKey') === true
-      : fieldsWrittenBy(other, model).has(path));
+      : fieldsWrittenBy(other, model).has(path);
   const graph = writeGraphOf(process);
   const reached = new Set([graph.at(node.id).begun]);
   for (const { write, previous } of reached) {

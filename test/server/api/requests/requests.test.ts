@@ -186,6 +186,18 @@ for (const target of testDatabases()) {
       }
     });
 
+    test("a clerk's form tells which of its fields the requester has filled in", async () => {
+      await admin.deploy(
+        filesOf('revised', 1, {
+          'forms/check.json': JSON.stringify({ properties: { note: string, verdict: string } }),
+          'flows/leave.yaml': `steps: [{ start: { ${ASKING} } }, { user-task: Check, form: check }]`,
+        }),
+      );
+      const id = await made(await staff(admin, 'rita', 'revised'), 'leave', { id: 'a', note: 'my own' });
+      const { earlierEntries } = (await admin.get(`/sutra/user-tasks/${(await taskOf(id)).id}`)).body;
+      assert.deepEqual(earlierEntries, { answers: [], data: ['note'] });
+    });
+
     test('a transient value leaves no trace in the fingerprint of a request', async () => {
       const id = await made(ann, 'leave', { id: 't', code: '123456' }, 'with a code');
       const again = await ask(ann, 'leave', { id: 't', code: '654321' }, 'with a code');
