@@ -12,7 +12,7 @@ steps:
         input:
           claim: =claim
           # A claim that came as a message has no requester.
-          excluded: '=append(approvers, claim.claimant, requester)[item != null]'
+          mayNotApprove: '=append(approvers, claim.claimant, requester)[item != null]'
         output: review
       - choose:
           - when: =not(review.approved)

@@ -2,14 +2,14 @@
 name: Review a claim
 inputs:
   claim: urn:claim
-  excluded: list<string>
+  mayNotApprove: list<string>
 result: { approved: =verdict.approved, reviewer: =reviewer }
 steps:
   - try:
       - user-task: Decide the claim
         id: decide
         candidate-groups: adjusters
-        excluded-users: =excluded
+        excluded-users: =mayNotApprove
         form: verdict
         output: verdict
         completed-by: reviewer
