@@ -7,6 +7,11 @@ export const HTTP_METHODS = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE', 'HEAD'] as
 /** A request with one of these methods has no effect. Source: RFC 9110, 9.2.1. */
 export const READING_METHODS: readonly string[] = ['GET', 'HEAD'];
 
+/** A computed method may be any. */
+export function onlyReads(connector: Connector | undefined): boolean {
+  return READING_METHODS.some((each) => each === connector?.method);
+}
+
 /** Stripe promises to keep an idempotency key for this long, and many services follow it. */
 export const DEFAULT_KEY_LIFETIME_MS = 24 * 3_600_000;
 

@@ -5,6 +5,7 @@ import {
   DEFAULT_KEY_LIFETIME_MS,
   defaultKeyLifetimeMs,
   METHOD_HEADER,
+  onlyReads,
   READING_METHODS,
 } from '../../../definitions/model/connector.ts';
 import type { ChannelDefinition, PackageModel } from '../../../definitions/model/package-model.ts';
@@ -64,5 +65,5 @@ function strictestOf(
 
 function mayHaveEffect({ transport, direction, effect, connector }: ChannelDefinition): boolean {
   if (transport !== http.name || direction === 'inbound') return false;
-  return effect === 'once' || !READING_METHODS.some((each) => each === connector?.method);
+  return effect === 'once' || !onlyReads(connector);
 }

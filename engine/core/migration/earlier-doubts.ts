@@ -2,7 +2,7 @@
  * Puts into doubt the ended calls of an instance whose new model heeds doubt, and whose old one did not. Nothing has recorded
  * how their requests fared, so each call counts unless the history shows its response.
  */
-import { READING_METHODS, type Connector } from '../../../definitions/model/connector.ts';
+import { onlyReads, type Connector } from '../../../definitions/model/connector.ts';
 import type { ChannelDefinition } from '../../../definitions/model/package-model.ts';
 import { http, transportKindOf } from '../../../definitions/notations/channels/transports.ts';
 import { channelOf } from '../calls/call-target.ts';
@@ -50,7 +50,7 @@ export function willHeedDoubt(
   if (old === undefined || transportKindOf(old) !== http) return false;
   const name = channelOf(pair.node(elementId)) ?? old.name;
   if (context.calls?.channelsOf(deploymentId)?.outgoingOf?.(name)?.effect === 'once') return true;
-  return pair.to.rules.keepsKeysInDoubt && !onlyReads(old);
+  return pair.to.rules.keepsKeysInDoubt && !onlyReads(old.connector);
 }
 
 /** Called flows of other packages are not migrated, but the new model could repeat their calls. */
@@ -59,11 +59,7 @@ export function beginsToKeepKeys({ from, to }: ProcessPair): boolean {
 }
 
 function hasHeededDoubt({ from }: ProcessPair, old: ChannelDefinition): boolean {
-  return old.effect === 'once' || (from.rules.keepsKeysInDoubt && !onlyReads(old));
-}
-
-function onlyReads({ connector }: ChannelDefinition): boolean {
-  return READING_METHODS.some((each) => each === connector?.method);
+  return old.effect === 'once' || (from.rules.keepsKeysInDoubt && !onlyReads(old.connector));
 }
 
 /** Adds those calls to `next`, and returns a warning for each element that has any. @throws NeedsHistory, NeedsCalledDeployments */
@@ -194,7 +190,7 @@ class EarlierCalls {
     const [pair, { elementId, channel }] = [this.pairOf(caller), caller];
     if (transportKindOf(channel) !== http || hasHeededDoubt(pair, channel)) return false;
     // The work of a step that is gone may have moved to the channel with `effect: once`.
-    if (this.#gainsOnce && !onlyReads(channel) && this.losesStep(caller)) return true;
+    if (this.#gainsOnce && !onlyReads(channel.connector) && this.losesStep(caller)) return true;
     return willHeedDoubt(this.#step, this.#pairs.deploymentId, pair, elementId, channel);
   }
 
