@@ -74,12 +74,7 @@ export function decide(
       if (failures.areFatal) throw new ElementFailure('SUTRA.CORE.DECISION_FAILED', cause);
       reportFailure(step, token, cause);
     }
-    noteCutsOfDecision(
-      step,
-      token.scope,
-      [...readNames].map((name) => lookup(name) ?? null),
-      value,
-    );
+    noteCutsOfDecision(step, token.scope, readNames, lookup, value);
     return (result = value);
   } finally {
     recordDecision(step, token, node, { decision, deploymentId, lookup, readNames, steps, result });

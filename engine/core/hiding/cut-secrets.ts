@@ -17,12 +17,17 @@ import { namesIn } from './turn-hiding.ts';
 
 type Find = (name: string) => Value | undefined;
 
-/** A computation has read these texts, all in lower case. */
-interface Inputs {
+/** A computation has read these texts of one variable, all in lower case. */
+interface Input {
   /** These stood under a hidden name. */
   readonly fields: NamedValue[];
   readonly others: Set<string>;
+  joined?: string;
+  readonly quoted: WeakMap<SensitiveValues, readonly NamedValue[]>;
 }
+
+/** Holds each short secret, and each four characters in a row of a longer one, with the name of its variable. */
+type Parts = ReadonlyMap<string, string>;
 
 const CUTTING_FUNCTIONS = ['substring', 'substring before', 'substring after', 'replace', 'split', 'extract'];
 
@@ -33,7 +38,7 @@ export function readsSecret(
   find: Find,
 ): boolean {
   const inputs = inputsOf(scope, expression, find);
-  return inputs.fields.length > 0 || quotedIn(step, scope, inputs).length > 0;
+  return inputs.some(({ fields }) => fields.length > 0) || quotedIn(step, scope, inputs).length > 0;
 }
 
 export function noteCutsOfExpression(
@@ -52,8 +57,8 @@ export function noteCutsOfExpression(
   const inputs = inputsOf(scope, expression, find);
   // A flattened object has its secrets whole, so only the short ones escape a search.
   const secrets = isCutting
-    ? [...inputs.fields, ...quotedIn(step, scope, inputs)]
-    : inputs.fields.filter(([text]) => text.length < MIN_CHARACTERS);
+    ? [...inputs.map(({ fields }) => fields), ...quotedIn(step, scope, inputs)]
+    : inputs.map(({ fields }) => fields.filter(([text]) => text.length < MIN_CHARACTERS));
   noteParts(step, result, secrets, inputs);
 }
 
@@ -61,16 +66,18 @@ export function noteCutsOfExpression(
 export function noteCutsOfDecision(
   step: Step,
   scope: LiveScope,
-  read: readonly Value[],
+  readNames: Iterable<string>,
+  find: Find,
   result: Value,
 ): void {
   if (!mayHaveSecrets(scope)) return;
-  const inputs: Inputs = { fields: [], others: new Set() };
-  addInput(inputs, read, [], namesIn(scope), () => true);
-  const fields = spellsHiddenName(scope, result) ? inputs.fields : [];
-  // An input that is a secret as a whole has a hidden name, which the model follows.
-  const quoted = quotedIn(step, scope, inputs).filter(([text]) => !inputs.others.has(text));
-  noteParts(step, result, [...fields, ...quoted], inputs);
+  const hidden = namesIn(scope);
+  // The model follows an input with a hidden name.
+  const inputs = [...readNames]
+    .filter((name) => !hidden.has(name))
+    .map((name) => inputOf(find(name) ?? null, [], hidden, null));
+  const fields = spellsHiddenName(scope, result) ? inputs.map((input) => input.fields) : [];
+  noteParts(step, result, [...fields, ...quotedIn(step, scope, inputs)], inputs);
 }
 
 function mayHaveSecrets(scope: LiveScope): boolean {
@@ -82,57 +89,86 @@ function spellsHiddenName(scope: LiveScope, result: Value): boolean {
   return textsOf(result).some((text) => names.some((name) => text.includes(name)));
 }
 
-/** Lists each text of the result that has a short secret, or four characters in a row of a longer one. A plain copy has none. */
-function noteParts(step: Step, result: Value, secrets: readonly NamedValue[], { others }: Inputs): void {
-  if (secrets.length === 0) return;
-  const nameByPart = new Map<string, string>();
-  for (const [text, name] of secrets)
-    for (let at = 0; at === 0 || at + MIN_CHARACTERS <= text.length; at += 1)
-      nameByPart.set(text.slice(at, at + MIN_CHARACTERS), name);
-  nameByPart.delete('');
-  const lengths = new Set([...nameByPart.keys()].map(({ length }) => length));
-  const nameIn = (text: string): string | undefined => {
-    for (let at = 0; at < text.length; at += 1)
-      for (const length of lengths) {
-        const name = nameByPart.get(text.slice(at, at + length));
-        if (name !== undefined) return name;
-      }
-    return undefined;
-  };
-  for (const text of textsOf(result)) {
-    const name = text.length < MIN_CHARACTERS || others.has(text) ? undefined : nameIn(text);
-    if (name !== undefined) (step.cutSecrets ??= []).push([text, name]);
-  }
-}
-
-function inputsOf(scope: LiveScope, expression: CompiledExpression, find: Find): Inputs {
-  const [mentions, hidden] = [mentionsOf(expression), namesIn(scope)];
-  const isRead = (key: string): boolean => mentions.has(DISSOLVED) || mentions.has(key);
-  const inputs: Inputs = { fields: [], others: new Set() };
-  for (const { path } of readsIn(expression)) {
-    const [name = '', ...rest] = path;
-    if (mentions.has(name)) addInput(inputs, find(name) ?? null, rest, hidden, isRead);
-  }
-  return inputs;
-}
-
-/** @param isRead tells which fields beyond the path the computation can see */
-function addInput(
-  inputs: Inputs,
-  value: Value,
-  path: readonly string[],
-  hidden: ReadonlySet<string>,
-  isRead: (key: string) => boolean,
+/** Lists each text of the result that has a part of a secret. A plain copy has none. */
+function noteParts(
+  step: Step,
+  result: Value,
+  secrets: readonly (readonly NamedValue[])[],
+  inputs: readonly Input[],
 ): void {
-  if (Array.isArray(value))
-    for (const item of value as readonly Value[]) addInput(inputs, item, path, hidden, isRead);
-  else if (isContext(value))
-    for (const [key, inner] of Object.entries(value)) {
-      if (path.length > 0 ? key !== path[0] : !isRead(key)) continue;
-      if (hidden.has(key)) for (const text of textsOf(inner)) inputs.fields.push([text, key]);
-      else addInput(inputs, inner, path.slice(1), hidden, isRead);
+  const tables = secrets.filter(({ length }) => length > 0).map(partsOf);
+  // An earlier cut of this turn may be cut again, though it quotes no secret whole.
+  if (step.cutSecrets !== null) tables.push(step.cutSecrets.parts);
+  if (tables.length === 0) return;
+  for (const text of textsOf(result)) {
+    if (text.length < MIN_CHARACTERS || inputs.some(({ others }) => others.has(text))) continue;
+    const found = tables.flatMap((parts) => partsIn(text, parts));
+    if (found[0] === undefined) continue;
+    step.cutSecrets ??= { texts: [], parts: new Map() };
+    step.cutSecrets.texts.push([text, found[0][1]]);
+    for (const [part, name] of found) step.cutSecrets.parts.set(part, name);
+  }
+}
+
+const partsOfLists = new WeakMap<readonly NamedValue[], Parts>();
+
+function partsOf(secrets: readonly NamedValue[]): Parts {
+  return getOrAdd(partsOfLists, secrets, () => {
+    const parts = new Map<string, string>();
+    for (const [text, name] of secrets)
+      for (let at = 0; at === 0 || at + MIN_CHARACTERS <= text.length; at += 1)
+        parts.set(text.slice(at, at + MIN_CHARACTERS), name);
+    return parts;
+  });
+}
+
+function partsIn(text: string, parts: Parts): readonly (readonly [part: string, name: string])[] {
+  const found = new Map<string, string>();
+  for (let at = 0; at < text.length; at += 1)
+    for (let length = 1; length <= MIN_CHARACTERS; length += 1) {
+      const part = text.slice(at, at + length);
+      const name = parts.get(part);
+      if (name !== undefined) found.set(part, name);
     }
-  else inputs.others.add(searchableText(value));
+  return [...found];
+}
+
+function inputsOf(scope: LiveScope, expression: CompiledExpression, find: Find): readonly Input[] {
+  const [mentions, hidden] = [mentionsOf(expression), namesIn(scope)];
+  return readsIn(expression).flatMap(({ path: [name = '', ...rest] }) =>
+    mentions.has(name)
+      ? inputOf(find(name) ?? null, rest, hidden, mentions.has(DISSOLVED) ? null : mentions)
+      : [],
+  );
+}
+
+/** Each run of a loop may read the whole list, which is walked only once. */
+const inputsOfObjects = new WeakMap<object, Map<string, Input>>();
+
+/** @param keys the fields beyond the path that the computation can see, or null for all */
+function inputOf(
+  whole: Value,
+  wholePath: readonly string[],
+  hidden: ReadonlySet<string>,
+  keys: ReadonlySet<string> | null,
+): Input {
+  const input: Input = { fields: [], others: new Set(), quoted: new WeakMap() };
+  const add = (value: Value, path: readonly string[]): Input => {
+    if (Array.isArray(value)) for (const item of value as readonly Value[]) add(item, path);
+    else if (isContext(value))
+      for (const [key, inner] of Object.entries(value)) {
+        if (path.length > 0 ? key !== path[0] : keys?.has(key) === false) continue;
+        if (hidden.has(key)) for (const text of textsOf(inner)) input.fields.push([text, key]);
+        else add(inner, path.slice(1));
+      }
+    else input.others.add(searchableText(value));
+    return input;
+  };
+  if (!Array.isArray(whole) && !isContext(whole)) return add(whole, wholePath);
+  const known = getOrAdd(inputsOfObjects, whole, () => new Map<string, Input>());
+  return getOrAdd(known, JSON.stringify([wholePath, [...hidden], keys && [...keys]]), () =>
+    add(whole, wholePath),
+  );
 }
 
 function textsOf(value: Value): readonly string[] {
@@ -144,10 +180,22 @@ function textsOf(value: Value): readonly string[] {
   return texts;
 }
 
-function quotedIn(step: Step, scope: LiveScope, { others }: Inputs): readonly NamedValue[] {
-  if (others.size === 0) return [];
-  const joined = [...others].join('\0');
-  return [...secretsAround(step, scope)].flatMap((values) => values.quotedIn(joined));
+/** Returns lists of the secrets that the inputs quote. No list is empty. */
+function quotedIn(
+  step: Step,
+  scope: LiveScope,
+  inputs: readonly Input[],
+): readonly (readonly NamedValue[])[] {
+  const around = [...secretsAround(step, scope)].filter(({ isEmpty }) => !isEmpty);
+  return inputs
+    .flatMap((input) =>
+      around.map((values) =>
+        getOrAdd(input.quoted, values, () =>
+          values.quotedIn((input.joined ??= [...input.others].join('\0'))),
+        ),
+      ),
+    )
+    .filter(({ length }) => length > 0);
 }
 
 /** A loop evaluates many expressions in one turn, which index its list only once. */

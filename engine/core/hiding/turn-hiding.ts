@@ -3,9 +3,9 @@
  * This cannot wait until somebody reads them, because the variables by which a value is recognised may be gone by then.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
-import type { Context, Value } from '../../../definitions/data/values/value.ts';
+import { ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
-import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
+import { declaredSensitiveNames, openNamesOf } from '../../../definitions/package/sensitive-names.ts';
 import { mapLeaves } from '../messages/redactions.ts';
 import type { AdvanceResult, Effect, SendEffect } from '../state/effect.ts';
 import type { LiveScope } from '../state/live-state.ts';
@@ -14,7 +14,7 @@ import { computedKeysOf, withSecretMarks, type NamesByProcess } from './computed
 import { formerNamesAfter, hidingProcessOf } from './former-names.ts';
 import { WITHHELD_TEXT } from './hidden-spans.ts';
 import { OrdinaryData } from './ordinary-data.ts';
-import { countQuoted, quotedValuesOf, type Candidates } from './quoted-values.ts';
+import { countQuoted, quotedValuesOf, shownTextOf, type Candidates } from './quoted-values.ts';
 import { searchableText, SensitiveValues } from './sensitive-values.ts';
 import { scopesOf, sensitiveValuesOf, type ProcessOf } from './snapshot-values.ts';
 
@@ -47,21 +47,23 @@ export function withHiddenValues(
   result: Advanced,
   before: Snapshot,
   scopes: readonly LiveScope[],
-  cut: readonly NamedValue[],
+  allCut: readonly NamedValue[],
 ): Advanced {
   const earlier = before.quotedValues ?? [];
   const ordinary = ordinaryDataIn(scopes, before);
-  const candidates = { cut, ...candidatesIn(scopes, before, result.snapshot, ordinary) };
+  const found = candidatesIn(scopes, before, result.snapshot, ordinary);
+  const valuesWith = (lists: readonly (readonly NamedValue[])[]): SensitiveValues => {
+    const all = new SensitiveValues(ordinary.narrow);
+    for (const scope of scopes) all.collectVariables(scope.variables, namesIn(scope));
+    for (const list of lists) all.addQuoted(list);
+    return all;
+  };
+  const cut = withoutOpen(allCut, scopes, () => valuesWith([found.dropped, earlier]));
+  const candidates = { cut, ...found };
   const formerValues = [candidates.dropped, cut, earlier].filter(({ length }) => length > 0);
   const hasUnseenValues = formerValues.length > 0 || scopes.some(({ called }) => called !== undefined);
   let known: SensitiveValues | undefined;
-  const values = (): SensitiveValues => {
-    if (known !== undefined) return known;
-    known = new SensitiveValues(ordinary.narrow);
-    for (const scope of scopes) known.collectVariables(scope.variables, namesIn(scope));
-    for (const list of formerValues) known.addQuoted(list);
-    return known;
-  };
+  const values = (): SensitiveValues => (known ??= valuesWith(formerValues));
   let { failure } = result.snapshot;
   if (failure !== null && failure !== before.failure)
     failure = { ...failure, message: values().hide(failure.message) };
@@ -96,6 +98,27 @@ export function withHiddenValues(
     failure,
   };
   return { formerValues, ...result, snapshot, effects };
+}
+
+/** Leaves out the cuts that a variable with `sensitive: false` shows. A text that quotes a secret whole is not shown. */
+function withoutOpen(
+  cut: readonly NamedValue[],
+  scopes: readonly LiveScope[],
+  secrets: () => SensitiveValues,
+): readonly NamedValue[] {
+  if (cut.length === 0) return cut;
+  const namesByProcess = new Map<ProcessDefinition, readonly string[]>();
+  const texts = scopes.flatMap(({ graph: { process }, variables }) =>
+    getOrAdd(namesByProcess, process, () => openNamesOf(process)).flatMap((name) =>
+      shownTextOf(ownProperty(variables, name), NO_NAMES).split('\0'),
+    ),
+  );
+  if (texts.length === 0) return cut;
+  const [whole, parts] = [secrets(), new SensitiveValues()];
+  parts.addQuoted(cut);
+  const shown = texts.filter((text) => whole.quotedIn(text).length === 0).join('\0');
+  const open = new Set(parts.foundIn(shown).map(([text]) => text));
+  return cut.filter(([text]) => !open.has(text));
 }
 
 /** Hides the values of a turn in the entry that says what has caused it, which the core does not write. */

@@ -135,8 +135,8 @@ export class Step {
   #unsentKeys: Set<string> | null = null;
   /** The scopes that this turn has ended. It is null unless the instance has sensitive data. */
   #endedScopes: LiveScope[] | null = null;
-  /** The turn has computed these texts, which show a part of a secret (hiding/cut-secrets.ts). */
-  cutSecrets: NamedValue[] | null = null;
+  /** The turn has computed these texts, which show these parts of secrets (hiding/cut-secrets.ts). */
+  cutSecrets: { readonly texts: NamedValue[]; readonly parts: Map<string, string> } | null = null;
   /** Whether the instance's own deployment has subject keys. It is null until a scope ends. */
   #hasSubjectKeys: boolean | null = null;
   #records: RecordBook | null = null;
@@ -541,7 +541,7 @@ export class Step {
     const result = { kind: 'advanced', snapshot, effects: this.#netEffects(status, failure) } as const;
     if (this.#endedScopes === null) return result;
     const scopes = [...this.scopes.values(), ...this.#endedScopes];
-    return withHiddenValues(result, this.before, scopes, this.cutSecrets ?? []);
+    return withHiddenValues(result, this.before, scopes, this.cutSecrets?.texts ?? []);
   }
 
   /** Returns the first failure that still needs repair. A failure whose token has since been interrupted does not. */

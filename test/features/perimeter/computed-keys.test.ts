@@ -320,3 +320,36 @@ test('a cut that its author has declared open is shown', async () => {
   const { instanceId } = (await engine.post('/sutra/processes/open/start', { variables: { order } })).body;
   assert.equal((await engine.instance(instanceId)).variables.tail, '0343');
 });
+
+const NOTED = { card: 'Visa-4539-1488-0343', note: 'declined: Visa-4539-1488-0343' };
+
+async function variablesAfter(name, steps, files = {}) {
+  const variables = 'variables: { card: { sensitive: true }, tail: { sensitive: false } }';
+  const flows = { [name]: `${variables}\nsteps: [${steps}, { user-task: last }]` };
+  const own = flowPackage([`name: ${name}, transport: pull`], flows, name);
+  await engine.deploy({ ...own, ...files, 'package.yaml': `${own['package.yaml']}\nedition: 6` });
+  const { instanceId } = (await engine.post(`/sutra/processes/${name}/start`, { variables: NOTED })).body;
+  return (await engine.instance(instanceId)).variables;
+}
+
+test('a cut of a quotation is shown if its variable is declared open, and so is a part of that', async () => {
+  const steps = `{ set: { tail: '=substring(note, 21)' } }, { set: { part: '=substring(tail, 6)' } },
+    { set: { head: '=substring(note, 1, 19)' } }`;
+  assert.deepEqual(await variablesAfter('open-quote', steps), { tail: '1488-0343', part: '0343' });
+});
+
+test('an open variable that quotes the whole secret opens no cut of it', async () => {
+  const steps = `{ set: { tail: =note } }, { set: { head: '=substring(note, 1, 19)' } }`;
+  assert.doesNotMatch(JSON.stringify(await variablesAfter('open-whole', steps)), /4539/);
+});
+
+test('a cut of a cut is hidden, also in the same turn or by a decision', async () => {
+  const steps = `{ set: { head: '=substring(note, 1, 24)' } }, { set: { again: '=substring(head, 16)' } },
+    { set: { longer: '=head + "!"' } }, { set: { third: '=substring(longer, 11, 8)' } },
+    { decide: part, output: decided }, { set: { beside: '=substring(head, 1, 8)' } }`;
+  const part = literal('part', 'substring(head, 13, 10)', { inputs: ['head'] });
+  const files = { 'rules/part.dmn': decisionModel(inputData('head') + part, 'part') };
+  const shown = await variablesAfter('chain', steps, files);
+  assert.doesNotMatch(JSON.stringify(shown), /453/);
+  assert.equal(shown.beside, 'declined');
+});
