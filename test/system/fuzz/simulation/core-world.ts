@@ -94,7 +94,7 @@ class CoreWorld implements World {
     const budget = new TurnBudget(this.nowMs, settings.feel);
     const { targets } = planMessage(route, startsOf(route, message), message, budget, null);
     if (isHeld) this.#waiting.add(sent);
-    const isAccepted = this.#turn(targets[0].stimulus);
+    const isAccepted = this.#turn({ ...targets[0].stimulus, ...(sent.user && { startedBy: sent.user }) });
     if (!isAccepted) this.#waiting.delete(sent);
     else if (!isHeld) sent.answers.push({ instanceId: INSTANCE_ID });
     return isAccepted;
@@ -148,8 +148,8 @@ class CoreWorld implements World {
     return this.#turn({ kind: 'signal', name, payload });
   }
 
-  async completeUserTask(tokenId: number, variables: object): Promise<boolean> {
-    return this.#turn({ kind: 'completeUserTask', tokenId, variables });
+  async completeUserTask(tokenId: number, variables: object, user?: string): Promise<boolean> {
+    return this.#turn({ kind: 'completeUserTask', tokenId, variables, user });
   }
 
   async pass(durationMs: number): Promise<void> {

@@ -46,6 +46,7 @@ test(
       'garble',
       'respond',
       'block',
+      'request',
     ].filter((sight) => !sights.has(sight));
     assertEnoughRuns(missed.length === 0, `no story had ${missed.join(', ')}`);
     assertEnoughRuns(

@@ -1,6 +1,7 @@
 /** The ledger is what the world outside the engine knows: what was accepted, what was handed out, and what had an effect. */
 import { demand } from '../fuzz-failure.ts';
 import { allSteps, type PlacedStep, type Plan } from './plan.ts';
+import { otherRequester } from './requests.ts';
 import { TaskAccounts, type Period } from './task-accounts.ts';
 import type { Attempt, Message, Report, Request, View } from './world.ts';
 
@@ -139,6 +140,7 @@ export class Ledger {
   resultOf(channel: string, mark: string): object {
     return {
       [channel]: mark,
+      ...otherRequester(this.plan, 'result'),
       ...(this.plan.isWide && { receipt: mark.replace('mark', 'receipt'), risk: 1 }),
     };
   }

@@ -4,6 +4,9 @@ import type { Random } from '../random.ts';
 export const NOTATIONS = ['flow', 'bpmn', 'camunda7', 'camunda8'] as const;
 export type Notation = (typeof NOTATIONS)[number];
 
+export const INPUTS = ['result', 'message', 'completion'] as const;
+export type Input = (typeof INPUTS)[number];
+
 /** The task options of a channel, spelt as in `channels.yaml`. */
 export interface TaskOptions {
   readonly retry?: { readonly attempts: number; readonly delay: string; readonly multiplier?: number };
@@ -65,6 +68,7 @@ export interface PlanStep {
   readonly hasParcel?: boolean;
   /** A user task of a flow has no candidates until an operator sets a variable. */
   readonly isForNobody?: boolean;
+  readonly excludesRequester?: boolean;
   /** A loop has this many runs. Default: 2. */
   readonly runs?: number;
   readonly isSequential?: boolean;
@@ -101,6 +105,8 @@ export interface Plan {
   readonly twin?: 'tenant' | 'transport';
   /** The calls can go by HTTP too. So each has its `retry` on its step, and an attempt begins as soon as it can. */
   readonly isPortable?: boolean;
+  /** A person's request starts the instance. These inputs have a field with the name of the requester's variable. */
+  readonly request?: { readonly namedIn: readonly Input[] };
 }
 
 export const KEY_LIFETIME_MS = 60_000;
@@ -391,6 +397,7 @@ function smallerSteps(step: PlanStep): PlanStep[] {
     'isConnector',
     'hasCircuit',
     'hasShortKeys',
+    'excludesRequester',
   ].filter((key) => key in step && !(key === 'options' && step.options.retry?.multiplier));
   return [
     ...(blocks.length > 2 ? blocks.map((_, index) => ({ ...step, blocks: blocks.toSpliced(index, 1) })) : []),
@@ -410,12 +417,14 @@ export function planLines({
   movesFrom5,
   twin,
   isPortable,
+  request,
   steps,
   jobs,
 }: Plan): string[] {
   const jobLines = jobs.map(({ id, ...settings }) => `  ${id} ${JSON.stringify(settings)}`);
   return [
     `${notation}, edition ${movesFrom5 ? '5, then ' : ''}${edition ?? 'not named'}${isStrict ? ', strict' : ''}${hasFormat7 ? ', format 7' : ''}${isPortable ? ', portable' : ''}${twin ? `, twin by ${twin}` : ''}:`,
+    ...(request ? [`  request ${JSON.stringify(request)}`] : []),
     ...stepLines(steps, '  '),
     ...jobLines,
   ];

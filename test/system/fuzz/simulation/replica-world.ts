@@ -47,7 +47,7 @@ export class ReplicaWorld implements World {
     const request = (replica?: number) => this.#request(message, replica);
     await (isTwice ? this.#stage.atOnce(request) : request());
     await this.#rest();
-    return this.#isRecorded(message);
+    return message.user ? message.answers.some(({ instanceId }) => instanceId) : this.#isRecorded(message);
   }
 
   async enqueue({ id: channel, attempts }): Promise<void> {
@@ -122,7 +122,12 @@ export class ReplicaWorld implements World {
     );
   }
 
-  async completeUserTask(tokenId: number, variables: object): Promise<boolean> {
+  async completeUserTask(tokenId: number, variables: object, user?: string): Promise<boolean> {
+    if (user !== undefined) {
+      const { body } = await this.#stage.call('GET', `/sutra/user-tasks?instanceId=${this.#instanceId}`);
+      const { id } = body.userTasks.find((task) => task.tokenId === tokenId);
+      return (await this.#post(`/sutra/user-tasks/${id}/complete`, { variables, user })).status < 300;
+    }
     const path = `/sutra/instances/${this.#instanceId}/user-tasks/${tokenId}/complete`;
     return (await this.#post(path, { variables })).status < 300;
   }
@@ -229,8 +234,10 @@ export class ReplicaWorld implements World {
 
   /** Resolves when the message has been taken or refused. Its answer may come much later. */
   async #request(message: Message, replica?: number): Promise<void> {
-    const { channel, key, body, answers } = message;
-    const path = `/channels/${this.#stage.tenant}/${this.#module}/${channel}`;
+    const { channel, key, user, answers } = message;
+    const [path, body] = user
+      ? ['/sutra/requests', { processId: 'main', module: this.#module, user, variables: message.body }]
+      : [`/channels/${this.#stage.tenant}/${this.#module}/${channel}`, message.body];
     let isAnswered = false;
     const request = this.#stage
       .call('POST', path, body, { 'idempotency-key': key }, replica)

@@ -3,6 +3,7 @@ import { shorten } from '../../../../server/testing/shorten.ts';
 import { failureOf, type Failure } from '../fuzz-failure.ts';
 import { Random } from '../random.ts';
 import { planLines, smallerPlans, widePlan, withEdition6, type Plan } from './plan.ts';
+import { withRequest } from './requests.ts';
 import { withCards } from './secrets.ts';
 import { Story } from './story.ts';
 import type { World } from './world.ts';
@@ -39,7 +40,8 @@ export class Simulation {
   /** Plays the stories of the plan that seed and index decide, up to the first one that breaks a rule. */
   async run(seed: number, index: number): Promise<Finding | null> {
     const drawn = (this.#stage.planOf ?? widePlan)(new Random(seed, index, 'plan'));
-    const plan = withCards(withEdition6(drawn, new Random(seed, index, 'edition')));
+    const edited = withCards(withEdition6(drawn, new Random(seed, index, 'edition')));
+    const plan = withRequest(edited, new Random(seed, index, 'request'));
     const makeWorld = await this.#stage.worldsFor(plan);
     this.counts[makeWorld === null ? 'refusedPlans' : 'plans'] += 1;
     for (let number = 0; makeWorld !== null && number < this.#stage.storiesPerPlan; number += 1) {
@@ -82,14 +84,18 @@ export class Simulation {
     });
   }
 
-  #count({ notation }: Plan, { events, ledger }: Story): void {
+  #count({ notation, request }: Plan, { events, ledger }: Story): void {
     const { counts, sights } = this;
     counts.stories += 1;
     counts.events += ledger.eventCount;
     counts.inputs += ledger.inputs.length;
     counts.replies += ledger.messages.filter(({ answers }) => answers.some(({ reply }) => reply)).length;
     counts.undos += [...ledger.effects.values()].filter(({ channel }) => channel.startsWith('undo-')).length;
-    for (const sight of [notation, ...events.map((event) => event.split(' ')[0])])
+    for (const sight of [
+      notation,
+      ...(request ? ['request'] : []),
+      ...events.map((event) => event.split(' ')[0]),
+    ])
       sights.set(sight, (sights.get(sight) ?? 0) + 1);
   }
 }

@@ -12,6 +12,7 @@ import { checkIncidentsClose } from './incident-rules.ts';
 import { Ledger } from './ledger.ts';
 import { operate, otherRepairs, plainRepairs } from './operator.ts';
 import type { Plan } from './plan.ts';
+import { checkRequester, completeTask, otherRequester, REQUESTER } from './requests.ts';
 import { responseOf } from './responses.ts';
 import { checkAtEnd, checkAtRest, checkReplies } from './rules.ts';
 import { checkSecrets, quoteOf } from './secrets.ts';
@@ -78,6 +79,7 @@ export class Story {
     for (const job of this.#plan.jobs) await this.#world.enqueue(job);
     await this.surroundings.fetchAll();
     this.#view = await this.#world.view();
+    checkRequester(this.#plan, this.#view);
   }
 
   /** Returns the story that must see the same as this one has, if the plan asks for one. */
@@ -265,6 +267,7 @@ export class Story {
     this.ledger.saw(this.#view);
     checkReplies(this.ledger, this.#view);
     checkAnswers(this.ledger, this.#view);
+    checkRequester(this.#plan, this.#view);
     checkIncidentsClose(before, this.#view, this.ledger.settledKeys.splice(0));
     if (!this.#world.kill) this.ledger.accounts.checkSpent(this.#view, this.#world.nowMs);
     if (this.#plan.twin) this.ledger.accounts.checkLocks(this.#view, this.#world.nowMs);
@@ -355,8 +358,14 @@ export class Story {
 
   async #send(channel: string, isTwice: boolean): Promise<void> {
     const mark = this.ledger.newMark();
-    const body = { businessKey: BUSINESS_KEY, correlationKey: BUSINESS_KEY, [channel]: mark };
-    const message: Message = { channel, key: mark, body, answers: [] };
+    const body = {
+      businessKey: BUSINESS_KEY,
+      correlationKey: BUSINESS_KEY,
+      [channel]: mark,
+      ...otherRequester(this.#plan, 'message'),
+    };
+    const user = channel === 'begin' && this.#plan.request ? REQUESTER : undefined;
+    const message: Message = { channel, key: mark, body, user, answers: [] };
     if (await this.#world.send(message, isTwice)) this.ledger.accepted(channel, mark, message);
   }
 
@@ -365,9 +374,13 @@ export class Story {
     const wait = this.#view.waits.find(({ elementId }) => elementId === id);
     if (wait === undefined || this.#view.status !== 'running') return false;
     const mark = this.ledger.newMark();
+    const fields = {
+      [id]: mark,
+      ...otherRequester(this.#plan, verb === 'signal' ? 'message' : 'completion'),
+    };
     const isAccepted = await (verb === 'signal'
-      ? this.#world.signal(id, { [id]: mark })
-      : this.#world.completeUserTask(wait.tokenId, { [id]: mark }));
+      ? this.#world.signal(id, fields)
+      : completeTask(this.#world, this.ledger.steps.get(id).step, wait.tokenId, fields));
     if (isAccepted) this.ledger.accepted(id, mark);
     return isAccepted;
   }

@@ -50,6 +50,8 @@ export interface Message {
   readonly channel: string;
   readonly key: string;
   readonly body: object;
+  /** The message is this person's request. */
+  readonly user?: string;
   readonly answers: Answer[];
 }
 
@@ -119,7 +121,7 @@ export interface World {
   extend(attempt: Attempt, lockMs: number): Promise<boolean>;
   report(attempt: Attempt, report: Report): Promise<boolean>;
   signal(name: string, payload: object): Promise<boolean>;
-  completeUserTask(tokenId: number, variables: object): Promise<boolean>;
+  completeUserTask(tokenId: number, variables: object, user?: string): Promise<boolean>;
   pass(durationMs: number): Promise<void>;
   /** Sets the variables at each failed token, and retries the instance. */
   repair(tokenIds: readonly number[], variables: object): Promise<void>;

@@ -5,6 +5,9 @@ import { undoIdOf } from './versions.ts';
 export const ERROR_CODE = 'DECLINED';
 export const DURATIONS = { sleep: 'PT1M', timeout: 'PT3M', deadline: 'PT5M' };
 
+const REQUEST = '<q:request form="asking" candidateGroups="staff" startedBy="requester"/>';
+const EXCLUSION = '<q:userTask excludedUsers="=requester"/>';
+
 const extensions = (inside: string): string => inside && `<extensionElements>${inside}</extensionElements>`;
 const timer = (duration: string): string =>
   `<timerEventDefinition><timeDuration>${duration}</timeDuration></timerEventDefinition>`;
@@ -28,9 +31,9 @@ const DIALECTS = {
       attributes: `implementation="channel:${id}"`,
       inside: hasTimeout ? `<q:timeout duration="${DURATIONS.timeout}"/>` : '',
     }),
-    message: (id: string) =>
+    message: (id: string, more = '') =>
       extensions(
-        `<q:source channel="${id}" merge="true"/><q:alias name="${id}" expression="businessKey" ${id === 'begin' ? 'unique="true"' : 'message="payload.businessKey"'}/>`,
+        `${more}<q:source channel="${id}" merge="true"/><q:alias name="${id}" expression="businessKey" ${id === 'begin' ? 'unique="true"' : 'message="payload.businessKey"'}/>`,
       ) + named(id),
     subscription: '',
     child: (id: string) => `<callActivity id="${id}" calledElement="${id}"/>`,
@@ -63,12 +66,17 @@ const DIALECTS = {
   },
 };
 
-export function bpmnFile(notation: string, processId: string, steps: readonly PlanStep[]): string {
+export function bpmnFile(
+  notation: string,
+  processId: string,
+  steps: readonly PlanStep[],
+  request?: object,
+): string {
   const dialect = DIALECTS[notation];
   const all = allSteps(steps).map(({ step }) => step);
   const scope = new ScopeWriter(notation);
   const isMain = processId === 'main';
-  scope.write(scope.start(processId, isMain ? dialect.message('begin') : ''), steps);
+  scope.write(scope.start(processId, isMain ? dialect.message('begin', request && REQUEST) : ''), steps);
   return [
     `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" ${dialect.namespace} targetNamespace="urn:simulation">`,
     `<error id="declined" errorCode="${ERROR_CODE}"/>`,
@@ -114,7 +122,8 @@ class ScopeWriter {
     if (kind === 'signal') return catching(`<signalEventDefinition signalRef="signal-${id}"/>`);
     if (kind === 'sleep') return catching(timer(DURATIONS.sleep));
     if (kind === 'broken') return catching(timer(this.#dialect.pause));
-    if (kind === 'user') return this.#add([from], 'userTask', id);
+    if (kind === 'user')
+      return this.#add([from], 'userTask', id, extensions(step.excludesRequester ? EXCLUSION : ''));
     if (kind === 'ask') return this.#reply(this.write(catching(this.#dialect.message(id)), blocks[0]), id);
     if (kind === 'tell') return this.#reply(from, id);
     if (kind === 'guard') return this.#guard(from, step);

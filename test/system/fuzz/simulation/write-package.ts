@@ -12,6 +12,7 @@ import {
   type Plan,
   type PlanStep,
 } from './plan.ts';
+import { REQUEST_FORM } from './requests.ts';
 import { withSecrets } from './secrets.ts';
 import { planOfVersion, undoIdOf } from './versions.ts';
 import { bpmnFile, DURATIONS, ERROR_CODE } from './write-bpmn.ts';
@@ -49,7 +50,7 @@ export function packageOf(
   const plan = planOfVersion(first, version);
   const steps = allSteps(plan.steps).map(({ step }) => step);
   const processes = [
-    { id: 'main', steps: plan.steps },
+    { id: 'main', steps: plan.steps, request: plan.request },
     ...steps
       .filter(({ kind }) => kind === 'child')
       .map(({ id, blocks, hasInputs, hasParcel }) => ({ id, steps: blocks[0], hasInputs, hasParcel })),
@@ -72,7 +73,7 @@ export function packageOf(
             aliasDuplicateObjects: false,
           }),
         ]
-      : [`bpmn/${id}.bpmn`, bpmnFile(plan.notation, id, own)],
+      : [`bpmn/${id}.bpmn`, bpmnFile(plan.notation, id, own, form.request)],
   );
   for (const step of steps.filter(({ undoneAs }) => undoneAs === 'flow'))
     models.push([`flows/only-${step.id}.yaml`, stringify({ inputs: PAUSE_INPUT, steps: [bareCall(step)] })]);
@@ -85,6 +86,7 @@ export function packageOf(
       ...(services.length > 0 && { services: Object.fromEntries(services) }),
     }),
     ...Object.fromEntries(models),
+    ...(plan.request && { 'forms/asking.json': REQUEST_FORM }),
     ...(steps.some(({ hasSchema }) => hasSchema) && { 'schemas/answer/default.json': ANSWER_SCHEMA }),
     ...(steps.some(({ check }) => check === 'input') && { 'flows/judge.yaml': JUDGE_FLOW }),
   };
@@ -137,7 +139,7 @@ function portableChannel(
   };
 }
 
-function flowFile(id: string, steps: readonly PlanStep[], { hasInputs, hasParcel }): object {
+function flowFile(id: string, steps: readonly PlanStep[], { hasInputs, hasParcel, request }): object {
   if (hasInputs) {
     const answers = steps.filter(({ kind }) => kind === 'call').map((step) => [step.id, `=${step.id}`]);
     const result = { from: `="${id}"`, ...Object.fromEntries(answers) };
@@ -148,7 +150,8 @@ function flowFile(id: string, steps: readonly PlanStep[], { hasInputs, hasParcel
     };
   }
   const alias = { key: { expression: '=order.businessKey', unique: true } };
-  const start = id === 'main' ? [{ start: 'begin', variable: 'order', alias }] : [];
+  const asking = request && { form: 'asking', 'candidate-groups': 'staff', 'started-by': 'requester' };
+  const start = id === 'main' ? [{ start: 'begin', variable: 'order', alias, ...asking }] : [];
   return { variables: { pause: {} }, steps: [...start, ...flowSteps(steps)] };
 }
 
@@ -221,9 +224,10 @@ function callSteps(step: PlanStep): object[] {
 const FLOW_STEPS = {
   call: callSteps,
   signal: ({ id }) => ({ wait: { signal: id }, id, variable: id }),
-  user: ({ id, isForNobody }) => ({
+  user: ({ id, isForNobody, excludesRequester }) => ({
     'user-task': id,
     id,
+    ...(excludesRequester && { 'excluded-users': '=requester' }),
     ...(isForNobody && { 'candidate-groups': '=if pause = null then [] else ["leads"]' }),
   }),
   sleep: ({ id }) => ({ wait: { timer: DURATIONS.sleep }, id }),
