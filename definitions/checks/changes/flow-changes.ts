@@ -62,7 +62,11 @@ export class FlowChanges {
 
   #isPutOff(olds: readonly PlacedNode[], news: readonly PlacedNode[]): boolean {
     const [before, after] = this.#firstTurns;
-    return before.reachesAny(olds) && !after.reachesAny(news);
+    if (!before.reachesAny(olds)) return false;
+    if (!after.reachesAny(news)) return true;
+    // A further wait, reply or caller may come after a step without delaying the old ones.
+    const hasSamePlaces = before.placeCountOf(olds) === after.placeCountOf(news);
+    return hasSamePlaces && !before.mayMiss(olds) && after.mayMiss(news);
   }
 
   /** @param mayLack tells whether an old message may lack the field */

@@ -95,6 +95,22 @@ const changes = {
     working([pause, book, wait]),
     null,
   ],
+  'a call in one case before a prompt wait': [
+    working([wait]),
+    working([when('=o.id = 1', book), wait]),
+    advice('too early'),
+  ],
+  'a call in a case that ends before a prompt wait': [
+    working([wait]),
+    working([when('=o.id = 1', book, stop), wait]),
+    null,
+  ],
+  'a loop with a call around a prompt wait': [
+    working([wait]),
+    working([{ repeat: { until: '=true', 'at-most': 3 }, steps: [wait, book] }]),
+    null,
+  ],
+  'a second wait after a call': [working([wait]), working([wait, book, { ...wait, id: 'again' }]), null],
   'a call after a wait': [working([wait]), working([wait, book]), null],
   'a call before a prompt reply': [working([price]), working([book, price]), advice('202')],
   'a call after a reply': [working([price]), working([price, book]), null],
