@@ -28,6 +28,7 @@ export function createHttpServer(
     tenantRefusals,
     routes: routeTable(services, editor),
     channels: services.httpChannel,
+    isEngineKey: (value) => identity.isEngineKey(value),
     isRemovedPath: (path) => services.deployments.removed.hasPath(path),
     authenticate: (request, guard) => identity.authenticator.authenticate(request, guard),
     handle: (route, call, exchange) => {

@@ -23,6 +23,7 @@ export function hasOwnAuth(binding: PathBinding): boolean {
 export function channelRoute(
   channels: HttpIntake,
   grant: 'messages:send' | 'public',
+  isEngineKey: (value: string) => boolean,
 ): Route<{ path: string }> {
   return {
     method: 'POST',
@@ -37,9 +38,12 @@ export function channelRoute(
       const match = channels.match(call.params.path);
       if (match === null || !isVisible(match, call.scope))
         throw nativeProtocol.noRoute('POST', call.params.path, []);
-      // Headers become part of the message, so the one that may hold the principal's key is removed.
-      if (call.caller.principal !== null) return answerOf(await channels.handle(match, withoutKey(call)));
-      return answerOf(await channels.handle(match, call));
+      // Headers become part of the message, so one that may hold a key of the engine is removed. A channel removes its own.
+      const { 'x-api-key': key } = call.headers;
+      const isChannels = match.kind !== 'ambiguous' && match.credentials.headerName === 'x-api-key';
+      const hasKey =
+        call.caller.principal !== null || (typeof key === 'string' && !isChannels && isEngineKey(key));
+      return answerOf(await channels.handle(match, hasKey ? withoutKey(call) : call));
     },
   };
 }

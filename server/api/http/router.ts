@@ -29,6 +29,7 @@ export function isReservedPath(path: string): boolean {
 export interface RouterOptions extends Pipeline {
   readonly routes: readonly Route[];
   readonly channels: HttpIntake;
+  readonly isEngineKey: (value: string) => boolean;
   /** Whether a removed tenant had a channel at this path. */
   readonly isRemovedPath?: (path: string) => boolean;
 }
@@ -63,8 +64,8 @@ export class Router {
     this.#protocols = [...new Set(options.routes.map((route) => route.protocol))].filter(
       ({ prefix }) => prefix !== '',
     );
-    this.#channelRoute = channelRoute(options.channels, 'messages:send');
-    this.#guardedChannelRoute = channelRoute(options.channels, 'public');
+    this.#channelRoute = channelRoute(options.channels, 'messages:send', options.isEngineKey);
+    this.#guardedChannelRoute = channelRoute(options.channels, 'public', options.isEngineKey);
     for (const route of options.routes.toSorted((one, other) => literalCount(other) - literalCount(one))) {
       if (route.isHot === true) this.#addHot(route);
       // The route is registered for all methods, because Express would otherwise answer HEAD and OPTIONS itself.

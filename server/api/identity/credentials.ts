@@ -22,6 +22,12 @@ export function credentialsOf({ authorization = '', 'x-api-key': apiKey }: Incom
   return found;
 }
 
+/** Tells whether a header's value is the admin key, or has the form of a principal's key. */
+export function isEngineKey(value: string, adminKey: string | null): boolean {
+  if (adminKey !== null && digestOf(value) === digestOfSecret(adminKey)) return true;
+  return value.startsWith(KEY_PREFIX) && /^[\w-]{43}$/.test(value.slice(KEY_PREFIX.length));
+}
+
 /** The user name is ignored: clients insist on one, and the key alone says who calls. */
 function basicPassword(authorization: string): string {
   const encoded = /^basic +(\S+)$/i.exec(authorization)?.[1];

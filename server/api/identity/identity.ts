@@ -7,6 +7,7 @@ import { requireFormat } from '../../../engine/store/format/format.ts';
 import type { Log } from '../../../engine/telemetry/observe.ts';
 import { AuditLog } from '../audit/audit-log.ts';
 import { ADMIN_KEY_PRINCIPAL, Authenticator } from './authenticator.ts';
+import { isEngineKey } from './credentials.ts';
 import { OidcProviders, type BrowserLogin } from './oidc.ts';
 import { People } from './people.ts';
 import { Principals } from './principals.ts';
@@ -45,6 +46,10 @@ export class Identity implements Service {
       hasReads: settings.audit.hasReads,
       liveTenants: options.liveTenants ?? (() => []),
     });
+  }
+
+  isEngineKey(value: string): boolean {
+    return isEngineKey(value, this.#options.settings.admin.apiKey);
   }
 
   /** @throws EngineError SUTRA.STORE.OLD_REPLICA_RUNNING */

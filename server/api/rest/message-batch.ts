@@ -55,7 +55,9 @@ interface Batch {
 type BatchCall = Call<unknown, unknown, Batch>;
 
 export function messageBatchRoute(services: Services): RestRoute {
-  const single = channelRoute(services.httpChannel, 'messages:send');
+  const single = channelRoute(services.httpChannel, 'messages:send', (value) =>
+    services.identity.isEngineKey(value),
+  );
   const batch = object({ path: text(2_000), messages: list(batchEntry(orNull), MAX_MESSAGES) });
   return defineRoute({
     method: 'POST',
