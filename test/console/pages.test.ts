@@ -201,6 +201,8 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       assert.deepEqual(errors, []);
       await admin.call('DELETE', `/admin/principals/${viewer.id}/keys/${viewer.keyId}`);
       await button('Sign in').waitFor();
+      // The overview's other requests may still be on their way, and are refused too.
+      await page.close();
       for (const error of errors.splice(0)) assert.match(error, /status of 401/);
     });
 
