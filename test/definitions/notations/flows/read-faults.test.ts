@@ -150,7 +150,10 @@ table(
     ],
     [
       '- start:\n  ▮variable: b\n- end',
-      ['FLOWS.KEY_UNKNOWN', '"variable" is not a key of start; its keys are alias, id, name, audit.'],
+      [
+        'FLOWS.KEY_UNKNOWN',
+        '"variable" is not a key of start; its keys are alias, form, candidate-groups, started-by, id, name, audit.',
+      ],
     ],
     [
       '- start: [ { channel: a }, ▮b ]\n- end',
