@@ -51,7 +51,6 @@ export interface HistorySummary {
   readonly calls: Map<string, CallsOfElement>;
   /** The element at which the instance, or the original of a copy, was started. */
   startId: string | null;
-  /** For an imported instance this is no start, whereas a later start may be that of a called flow. */
   firstEnteredId: string | null;
   readonly sentChannels: Set<string>;
   hasThrownSignal: boolean;
@@ -83,6 +82,11 @@ export function summaryBefore(summary: HistorySummary, position: number): Histor
         getOrAdd(cut, id, (): Trail => new Map()).set(event, earlier);
       }
   return { ...summary, trails };
+}
+
+/** Tells whether the instance began in the middle of a process that has these starts. A later start may be that of a called flow. */
+export function isImported(history: HistorySummary, startIds: readonly string[]): boolean {
+  return history.beganAtNoEvent && !startIds.includes(history.firstEnteredId ?? '');
 }
 
 export function emptySummary(): HistorySummary {

@@ -7,7 +7,7 @@ import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { mayCall } from '../../commit/apply/call-targets.ts';
 import { summariseHistories, type ReadHistory } from '../../commit/read/histories.ts';
 import { keysIn, lostNames, withFormerNames, withNamesInCalls } from '../../core/hiding/former-names.ts';
-import { emptySummary, type HistorySummary } from '../../core/migration/history-summary.ts';
+import { emptySummary, isImported, type HistorySummary } from '../../core/migration/history-summary.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { DeploymentRegistry } from '../../deployments/registry.ts';
 import { isOutage } from '../../scheduler/refusal.ts';
@@ -84,11 +84,7 @@ export async function readOriginal(
   const mayHaveUsedOthers = mayHaveStarted || mayCall(process) || history.migratedFrom.size > 0;
   const otherModels = mayHaveUsedOthers ? await readModels(deployments, deploymentIds) : [];
   const ownModels = [model, ...((await readModels(deployments, [...history.migratedFrom.keys()])) ?? [])];
-  const isImported =
-    history.beganAtNoEvent &&
-    !ownModels.some(({ processes }) =>
-      processes.get(row.processId)?.start.includes(history.firstEnteredId ?? ''),
-    );
+  const startIds = ownModels.flatMap(({ processes }) => processes.get(row.processId)?.start ?? []);
   return {
     ...whole,
     model,
@@ -96,7 +92,7 @@ export async function readOriginal(
     variables,
     history,
     hasWholeHistory,
-    showsAllWork: hasWholeHistory && whole.summary.rerunOf === null && !isImported,
+    showsAllWork: hasWholeHistory && whole.summary.rerunOf === null && !isImported(history, startIds),
     keys,
     undeliveredIds,
     ownModels,

@@ -6,7 +6,7 @@ import { hasEffect } from '../../compensation/undo-steps.ts';
 import type { Graph } from '../../state/graph.ts';
 import type { LiveToken } from '../../state/live-state.ts';
 import type { Step } from '../../state/step.ts';
-import type { HistorySummary } from '../history-summary.ts';
+import { isImported } from '../history-summary.ts';
 import { pointOf } from '../missing-variables.ts';
 import { asWritten } from '../pending-requests.ts';
 import type { ProcessPair, ProcessPairs } from '../processes.ts';
@@ -80,13 +80,8 @@ export class Progress {
   /** The history lacks the steps before an import, and may have other ids before an earlier migration. @throws NeedsHistory */
   hasGaps(): boolean {
     const history = historyOf(this.#step);
-    return (
-      history === null || history.lastMigrated > 0 || (history.beganAtNoEvent && !this.#hasStart(history))
-    );
-  }
-
-  #hasStart({ firstEnteredId }: HistorySummary): boolean {
-    return this.#step.root.graph.process.start.includes(firstEnteredId ?? '');
+    const { start } = this.#step.root.graph.process;
+    return history === null || history.lastMigrated > 0 || isImported(history, start);
   }
 
   #had(event: 'entered' | 'completed', oldId: string): boolean {
