@@ -7,7 +7,7 @@ export const HTTP_METHODS = ['GET', 'POST', 'PUT', 'PATCH', 'DELETE', 'HEAD'] as
 /** A request with one of these methods has no effect. Source: RFC 9110, 9.2.1. */
 export const READING_METHODS: readonly string[] = ['GET', 'HEAD'];
 
-/** A computed method may be any. */
+/** A method that an expression computes may have an effect, so it does not count as reading. */
 export function onlyReads(connector: Connector | undefined): boolean {
   return READING_METHODS.some((each) => each === connector?.method);
 }

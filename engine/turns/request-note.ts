@@ -8,7 +8,7 @@ import type { TurnRequest } from './turn.ts';
 
 type KeyedTurn = Pick<TurnRequest, 'dedup' | 'targets'>;
 
-/** Returns null unless the turn's key may also be that of the other kind of start. */
+/** Returns null unless a person's request and a channel's message could both start with this key. */
 export function requestNoteOf({ dedup, targets }: KeyedTurn): InboxKey | null {
   if (dedup === null || !targets.some((target) => target.kind === 'start' && target.sharesKey)) return null;
   return { ...dedup, channel: `/sutra/requests/${dedup.channel}` };

@@ -53,7 +53,7 @@ export function quotedValuesOf(
   const kept = isLooping || awaitsOutcome ? earlier : search(earlier, everything);
   const isParted = snapshot.tokens.some(({ loop }) => loop?.isParted === true);
   const unchecked = isParted || awaitsOutcome ? droppedShared : [];
-  // A computed text may stand only in the request of a call.
+  // The snapshot lacks a call's request, which may be the only place that holds a computed text.
   const hasCall = isParted || snapshot.waits.some(({ kind }) => kind === 'call');
   const computed = hasCall ? cut : search(cut, everything);
   const added = [...search(dropped, everything), ...search(inParts, outsideParts), ...unchecked, ...computed];
