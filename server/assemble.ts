@@ -162,7 +162,7 @@ export function assembleParts(deps: EngineDeps): Parts {
   const { relay, startTimerLoop, signals } = loops;
   const deployer = createDeployer(deps, access, registry, transports, paths, () => startTimerLoop.wake());
   const scheduleLoop = createScheduleLoop({ fire: (id) => services.schedules.fire(id), ...intakeParts });
-  const addJob: AddJob = (job) => new SentJobs(services).add(job);
+  const addJob: AddJob = (job, refusedAt) => new SentJobs(services).add(job, refusedAt);
   const services: Services = {
     settings,
     database,

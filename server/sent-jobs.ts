@@ -1,21 +1,27 @@
 /**
- * Adds the jobs of `sutra_enqueue`. They have the same fields as the jobs that come over HTTP.
+ * Carries out `sutra_enqueue`, `sutra_move_job` and `sutra_cancel_job`. They take the same fields as the requests over HTTP.
  *
  * - A job gets a run of its own, as from the SDKs. Its row is deleted by a later commit, and its key, or else the row's id, makes
  *   the first safe to repeat.
  * - Jobs that are taken together reach the job writer in their order, and share its commits.
+ * - A move, a cancellation and a second replacement of one key wait for the rows before them, which may have to be tried again.
  */
 import { EngineError } from '../base/engine-error.ts';
 import { parseExactJson } from '../definitions/data/values/exact-json.ts';
 import type { ReplayedLetter, SentJob } from '../engine/intake/dead-letters.ts';
 import { takeWithinRate } from '../engine/intake/sent-messages.ts';
 import type { Scope } from '../engine/ports/scope.ts';
+import type { JobChange } from '../engine/runs/job-change.ts';
+import { storedKeyOf } from '../engine/runs/job-key.ts';
 import { MAX_BATCH_JOBS } from '../engine/runs/job-writer.ts';
 import type { JobRequest, SingleJob } from '../engine/runs/runs.ts';
+import { readKeyHolder } from '../engine/store/runs/debounce.ts';
 import { deleteSent, type SentRow } from '../engine/store/send-queue.ts';
 import type { SentOutcome, SentPort } from '../engine/turns/ports.ts';
 import { requireJson } from './api/http/json-body.ts';
+import { isJsonObject } from './api/http/parse-request.ts';
 import type { RestBody } from './api/rest/rest-route.ts';
+import { sentChanges } from './api/rest/runs/job-changes.ts';
 import { jobBody } from './api/rest/runs/job-fields.ts';
 import type { Services } from './api/services.ts';
 
@@ -39,9 +45,21 @@ export class SentJobs implements SentPort {
 
   async #take(rows: readonly SentRow[]): Promise<readonly SentOutcome[]> {
     const jobs: CheckedJob[] = [];
+    const keys = new Set<string>();
     for (const row of rows) {
       try {
-        jobs.push(await this.#check(row));
+        const checked = await this.#check(row);
+        if (!('job' in checked)) {
+          if (jobs.length === 0) return [await this.#change(row.id, checked)];
+          break;
+        }
+        const { debounce = null } = checked.job;
+        if (debounce !== null) {
+          const key = storedKeyOf(row, debounce.key);
+          if (debounce.maxWaitMs === null && keys.has(key)) break;
+          keys.add(key);
+        }
+        jobs.push(checked);
       } catch (error) {
         if (jobs.length === 0) return [{ error }];
         break;
@@ -57,20 +75,44 @@ export class SentJobs implements SentPort {
   }
 
   /** Adds the job of a dead letter that is replayed. @throws EngineError of the refusal */
-  async add(sent: SentJob): Promise<ReplayedLetter> {
-    const { runId, isDuplicate } = await this.#addJob(await this.#check(sent));
+  async add(sent: SentJob, refusedAt: Date): Promise<ReplayedLetter> {
+    const checked = await this.#check(sent);
+    if (!('job' in checked))
+      throw new EngineError('SUTRA.RUN.OUTDATED', 'a move or cancellation cannot be replayed; make it again');
+    const { debounce } = checked.job;
+    if (debounce?.maxWaitMs === null) {
+      const holder = await readKeyHolder(this.#services.database, storedKeyOf(sent, debounce.key));
+      if (holder !== null && holder.createdAt >= refusedAt)
+        throw new EngineError('SUTRA.RUN.OUTDATED', 'a later job has the key of this one');
+    }
+    const { runId, isDuplicate } = await this.#addJob(checked);
     return { instanceId: runId, isDuplicate };
   }
 
+  /** The transaction has had no answer, so the log says when a change came too late. */
+  async #change(rowId: string, change: JobChange): Promise<SentOutcome> {
+    const { runs, database, log } = this.#services;
+    const { outcome, job, isDuplicate } = await runs.change(change);
+    if (outcome === 'BEGUN' && job !== null && !isDuplicate) {
+      const { tenant, module, channel } = change;
+      log.warn('job.change-too-late', { tenant, module, channel, runId: job.runId, stepId: job.id });
+    }
+    return (await deleteSent(database, [rowId])).length > 0 ? 'done' : 'gone';
+  }
+
   /** Checks a job before any is added, so that later jobs do not overtake one whose refusal may be temporary. */
-  async #check({ id, tenant, module, channel, body }: SentJob): Promise<CheckedJob> {
+  async #check({ id, tenant, module, channel, body }: SentJob): Promise<CheckedJob | JobChange> {
     const { settings, runs, runChannels } = this.#services;
     const limit = settings.codec.maxPayloadBytes;
     if (body.length > limit) {
       const message = `The job has ${body.length} bytes; sutra.codec.max-payload-bytes is ${limit}.`;
       throw new EngineError('SUTRA.CODEC.PAYLOAD_TOO_LARGE', message, { attributes: { limit } });
     }
-    const job = this.#body.parse(requireJson(parseExactJson(body)));
+    const given = requireJson(parseExactJson(body));
+    const change = changeIn(given);
+    if (change !== null)
+      return { tenant, module, channel, ...change, idempotencyKey: change.idempotencyKey ?? id };
+    const job = this.#body.parse(given);
     if (job.after !== null) throw fieldInvalid('after', 'cannot be used: the job has a run of its own');
     if (job.channel !== channel) throw fieldInvalid('channel', 'is not that of the dead letter');
     const { served } = await runChannels.forNewJob({ tenant, module, channel }, this.#reachOf(tenant));
@@ -89,6 +131,13 @@ export class SentJobs implements SentPort {
       ? [{ tenant, module: null, channels: null }]
       : null;
   }
+}
+
+/** Returns null unless the row has exactly the form that `sutra_move_job` or `sutra_cancel_job` gives it. */
+function changeIn(given: unknown): Pick<JobChange, 'key' | 'time' | 'idempotencyKey'> | null {
+  if (!isJsonObject(given) || given['input'] !== null || Object.keys(given).length !== 3) return null;
+  const action = (['move', 'cancel'] as const).find((name) => isJsonObject(given[name]));
+  return action === undefined ? null : sentChanges[action].parse(given[action]);
 }
 
 function fieldInvalid(field: string, reason: string): EngineError {

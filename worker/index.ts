@@ -17,6 +17,7 @@ export type {
   CallOptions,
   CancelOptions,
   ChangedInstance,
+  ChangedJob,
   CompleteOptions,
   Debounce,
   DecideOptions,
@@ -26,8 +27,12 @@ export type {
   InstanceFilter,
   InstancePage,
   InstanceSummary,
+  JobChangeOptions,
   JobItem,
+  KeyOutcome,
   MessageItem,
+  MoveJobOptions,
+  Replace,
   Retry,
   Run,
   RunPage,
@@ -56,6 +61,7 @@ export {
   type InstanceListOptions,
   type ListedInstance,
 } from './client/list-instances.ts';
+export { cancelWaitingJob, moveWaitingJob } from './client/waiting-jobs.ts';
 export type { FollowOptions, StreamEvent } from './client/event-types.ts';
 export type { ChannelOptions, ClientOptions, WorkerOptions } from './options.ts';
 export type { AccessToken, Auth, ClientCredentials, TokenFunction } from './http/auth.ts';

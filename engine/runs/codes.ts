@@ -92,8 +92,20 @@ export const runCodes = {
     httpStatus: 422,
     retry: 'never',
     meaning:
-      'A job cannot wait for one that has debounce, because a job of another run may replace that one.',
-    remedy: "Nothing was changed. Let the debounced job's handler add the next job.",
+      'A job cannot wait for one that has debounce or replace, because a job of another run may replace that one.',
+    remedy: "Nothing was changed. Let that job's handler add the next job.",
+  },
+  'SUTRA.RUN.TIME_DIFFERS': {
+    httpStatus: 422,
+    retry: 'never',
+    meaning: 'An earlier move of this job has the same idempotency key, but another time.',
+    remedy: 'Nothing was changed. Give each move a key of its own.',
+  },
+  'SUTRA.RUN.OUTDATED': {
+    httpStatus: 409,
+    retry: 'never',
+    meaning: 'The replay of this dead letter could replace, move or cancel a job that was added after it.',
+    remedy: 'Nothing was changed. Discard the dead letter, and make the request again if it still applies.',
   },
   'SUTRA.RUN.TOO_MANY_CHANNELS': {
     httpStatus: 409,

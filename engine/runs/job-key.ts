@@ -5,12 +5,13 @@
  * send the same header with all requests of one operation. The first job that has a key is stored under that very text, as
  * release 0.3.0 stores and finds it. Another job with the same text is stored under a hash.
  */
-import { createHmac } from 'node:crypto';
+import { createHmac, hash } from 'node:crypto';
 import { sha256 } from '../../base/sha256.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
 import type { KnownJob, JobDependency } from '../store/runs/jobs.ts';
 import type { RunHead } from '../store/runs/runs.ts';
 import { canonicalJson } from './canonical-json.ts';
+import type { ChannelAddress } from './channel-package.ts';
 import type { JobSettings } from './job-task.ts';
 
 export interface KeyedRequest extends Pick<JobSettings, 'input' | 'delayMs' | 'runAtMs'> {
@@ -87,4 +88,13 @@ function derivedKey(run: RunHead, request: KeyedRequest): string {
 /** A plain hash would let a reader confirm a guess at the input. */
 function keyedHash({ keySecret }: RunHead, value: Value): string {
   return createHmac('sha256', keySecret).update(canonicalJson(value)).digest('hex');
+}
+
+/** Returns the stored form of the key of `debounce` or `replace`, which holds for one channel. */
+export function storedKeyOf({ tenant, module, channel }: ChannelAddress, key: string): string {
+  return hashOf(tenant, module, channel, key);
+}
+
+export function hashOf(...parts: readonly string[]): string {
+  return hash('sha256', JSON.stringify(parts));
 }

@@ -146,10 +146,12 @@ export class JobWriter {
         // Release 0.3.0 would let a job wait for one that is replaced, and would not show what replaced it.
         if (debounceKeys.length > 0 && knownFormat(database) < 4)
           await requireFormat(transaction, 4, 'a job with `debounce`');
+        if (knownFormat(database) < 8 && additions.some(({ debounce }) => debounce?.maxWaitMs === null))
+          await requireFormat(transaction, 8, 'a job with `replace`');
         if (knownFormat(database) < 2) await requireFormat(transaction, 2, 'a run');
         const placed = await storeNewRuns(transaction, additions);
-        const earlierRunIds =
-          debounceKeys.length === 0 ? [] : await lockDebounceKeys(transaction, debounceKeys);
+        const earlier = debounceKeys.length === 0 ? [] : await lockDebounceKeys(transaction, debounceKeys);
+        const earlierRunIds = earlier.map(({ runId }) => runId);
         const ledger = await readLedger(transaction, placed, earlierRunIds);
         const hasFormat5 = knownFormat(database) >= 5;
         const added = placed.flatMap((addition) => admit(addition, ledger, hasFormat5) ?? []);
@@ -266,7 +268,7 @@ function admit(addition: Addition, { runs, keys, before }: Ledger, hasFormat5: b
   else if (previous?.isDebounced === true)
     addition.answer = new EngineError(
       'SUTRA.RUN.AFTER_DEBOUNCED',
-      `step ${previous.id} has debounce, so no step can wait for it`,
+      `step ${previous.id} has debounce or replace, so no step can wait for it`,
     );
   else {
     const position = run.stepCount + 1;

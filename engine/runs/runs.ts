@@ -1,5 +1,4 @@
 /** Runs: groups of jobs that need no process model. See docs/reference/jobs.md. Callers check the scope. */
-import { hash } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
@@ -13,7 +12,7 @@ import { withFormat } from '../store/format/format.ts';
 import { isMarkedBy, markedBy } from '../store/instances/submissions.ts';
 import { readRun, type RunRow } from '../store/queries/runs.ts';
 import { findCancellableJobs } from '../store/runs/cancel.ts';
-import type { Debounce } from '../store/runs/debounce.ts';
+import { readPreviousJob, type Debounce, type KeyOutcome } from '../store/runs/debounce.ts';
 import { endJobs } from '../store/runs/jobs.ts';
 import {
   findRuns,
@@ -30,7 +29,8 @@ import { lockTasksForCompletion, readTasks } from '../store/tasks/settle.ts';
 import { cancelAttempt } from '../tasks/end-attempt.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { checkDelays, type JobCeilings } from './job-ceilings.ts';
-import { jobKeyOf, type KeyedRequest } from './job-key.ts';
+import { changeJob, type ChangedJob, type JobChange } from './job-change.ts';
+import { hashOf, jobKeyOf, storedKeyOf, type KeyedRequest } from './job-key.ts';
 import { jobOrder, type Budget, type JobOrder } from './job-order.ts';
 import { jobTask, type TaskMaking, type JobSettings } from './job-task.ts';
 import {
@@ -213,7 +213,7 @@ export class Runs {
     // Release 0.2.0 would forget the time when it releases the job.
     if (after !== null && task.time !== null)
       await withFormat(this.#options.database, 3, 'a step with `after` and a time', () => Promise.resolve());
-    const keyed = debounce && { ...debounce, key: hashOf(run.tenant, run.module, channel, debounce.key) };
+    const keyed = debounce && { ...debounce, key: storedKeyOf(address, debounce.key) };
     const wanted = { task: markedBy(request.submissionId, task), key, after, debounce: keyed, refusal };
     return { wanted, warnings: [...warnings, ...overCeiling] };
   }
@@ -223,6 +223,18 @@ export class Runs {
     const violation = inputViolation(model, channel.name, input);
     if (violation === null) return jobOrder(channel, input, priority, this.#options.newBudget);
     throw new EngineError('SUTRA.RUN.INPUT_INVALID', violation, { attributes: { channel: channel.name } });
+  }
+
+  /** Returns what an added job found under the key of its `replace`, as a field of its answer. */
+  async previousOf(request: JobRequest, id: string): Promise<{ readonly previous?: KeyOutcome }> {
+    if (request.debounce?.maxWaitMs !== null) return {};
+    const previous = (await afterCommit(readPreviousJob(this.#options.database, id)))?.previous ?? null;
+    return previous === null ? {} : { previous };
+  }
+
+  /** Moves or cancels the waiting job of a key. @throws EngineError SUTRA.RUN.TIME_DIFFERS */
+  change(change: JobChange): Promise<ChangedJob> {
+    return changeJob(this.#options, change);
   }
 
   /** The run takes no further jobs, and succeeds when all that it has are done. */
@@ -291,10 +303,6 @@ export function keyOfSingleJob(name: string, key: string): string | null {
 function runKeys(name: string, given: string, isOfHeader: boolean): RunKeys {
   const ofJob = keyOfSingleJob(name, given);
   return { given, apart: hashOf(name, given), ofJob, isPerName: isOfHeader || ofJob !== null };
-}
-
-function hashOf(...parts: readonly string[]): string {
-  return hash('sha256', JSON.stringify(parts));
 }
 
 /** Cancels the jobs whose rows are not locked by a turn. */

@@ -112,6 +112,7 @@ import * as teamFigures from './migrations/0081-team-figures.ts';
 import * as taskAnswers from './migrations/0082-task-answers.ts';
 import * as accounts from './migrations/0083-accounts.ts';
 import * as startRequests from './migrations/0084-start-requests.ts';
+import * as keyedJobs from './migrations/0085-keyed-jobs.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -207,6 +208,7 @@ export const migrations: readonly Migration[] = [
   taskAnswers,
   accounts,
   startRequests,
+  keyedJobs,
 ];
 
 const TAKE_LOCK: Statement = {

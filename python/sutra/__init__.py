@@ -1,7 +1,7 @@
 """A worker for Sutra's tasks, and a client that makes them. Only the standard library is needed."""
 
 from ._auth import AccessToken, ClientCredentials
-from ._job import Debounce
+from ._job import Debounce, Replace
 from .channel import Channel
 from .client import Client, Enqueued, Sent
 from .create import create_client, create_worker
@@ -22,6 +22,7 @@ from .instances import list_instances
 from .storable import replace_unstorable
 from .task import Context, Event, Handler, HandlerContext, Query, QueryHandler, Task, TaskResult, WorkerHandler
 from .transaction import TransactionClient
+from .waiting_jobs import cancel_waiting_job, move_waiting_job
 from .worker import Health, Worker
 
 __all__ = [
@@ -46,6 +47,7 @@ __all__ = [
     "NonRetryableError",
     "Query",
     "QueryHandler",
+    "Replace",
     "RetryableError",
     "Sent",
     "StepFailedError",
@@ -55,8 +57,10 @@ __all__ = [
     "WithdrawnError",
     "Worker",
     "WorkerHandler",
+    "cancel_waiting_job",
     "create_client",
     "create_worker",
     "list_instances",
+    "move_waiting_job",
     "replace_unstorable",
 ]

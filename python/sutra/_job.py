@@ -23,6 +23,13 @@ class Debounce:
     """The longest wait counts from the first job that was replaced. The default is ten times the delay."""
 
 
+@dataclass(frozen=True)
+class Replace:
+    """A job replaces the job of its channel that has the same `key` and has not begun."""
+
+    key: str
+
+
 def job_fields(
     channel: str,
     /,
@@ -35,11 +42,15 @@ def job_fields(
     max_attempts: int | None = None,
     timeout: Duration | None = None,
     priority: int | None = None,
+    replace: Replace | None = None,
 ) -> Json:
+    if not isinstance(replace, Replace | None):
+        raise TypeError('replace takes sutra.Replace("key")')
     return {
         "input": input,
         **present(channel=channel, idempotencyKey=idempotency_key, maxAttempts=max_attempts),
-        **_time_fields(delay, run_at, debounce),
+        **time_fields(delay, run_at, debounce),
+        **present(replace=replace and {"key": replace.key}),
         **attempt_fields(retry, timeout, priority),
     }
 
@@ -73,7 +84,7 @@ class CallOrder:
                 self._changed.notify_all()
 
 
-def _time_fields(delay: Duration | None, run_at: datetime | str | None, debounce: Debounce | None) -> Json:
+def time_fields(delay: Duration | None, run_at: datetime | str | None, debounce: Debounce | None = None) -> Json:
     if not isinstance(debounce, Debounce | None):
         raise TypeError('debounce takes sutra.Debounce("key")')
     return present(

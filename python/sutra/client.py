@@ -19,7 +19,7 @@ from ._batch_route import JOBS_PATH, SUBMISSION_HEADER, Prepared
 from ._call_timer import CallTimer, Default
 from ._engine import PASSING_STATUSES, Engine, Headers, Json, dumps, is_json_type, present, strange
 from ._http import Answer
-from ._job import CallOrder, Debounce, attempt_fields, job_fields
+from ._job import CallOrder, Debounce, Replace, attempt_fields, job_fields
 from ._job import Retry as Retry
 from ._lists import ListSender, prepare_each
 from ._log import log, warn_once
@@ -56,6 +56,8 @@ class Enqueued:
     warnings: Sequence[Json] = field(default=(), compare=False, kw_only=True)
     """Each has a `code` and a `message`. The client also logs them."""
     idempotency_key: str | None = field(default=None, compare=False, kw_only=True)
+    previous: Json | None = field(default=None, compare=False, kw_only=True, repr=False)
+    """With `replace`: the `outcome` for the `job` that had the key."""
 
 
 @dataclass(frozen=True)
@@ -346,6 +348,7 @@ class Client:
         delay: Duration | None = None,
         run_at: datetime | str | None = None,
         debounce: Debounce | None = None,
+        replace: Replace | None = None,
         retry: Retry | None = None,
         max_attempts: int | None = None,
         timeout: Duration | None = None,
@@ -354,17 +357,18 @@ class Client:
         module: str | None = None,
     ) -> Enqueued:
         """Adds a durable job for the workers of `channel`. Without `run_id` it gets a finished run of its own."""
-        # The engine derives no key for a debounced job, and a repeated request must not replace a later job.
-        key = _key_or_new(idempotency_key) if debounce and run_id else idempotency_key
-        job = job_fields(channel, input, key, delay, run_at, debounce, retry, max_attempts, timeout, priority)
+        keyed = debounce or replace
+        # The engine derives no key for a job that replaces, and a repeated request must not replace a later job.
+        key = _key_or_new(idempotency_key) if keyed and run_id else idempotency_key
+        job = job_fields(channel, input, key, delay, run_at, debounce, retry, max_attempts, timeout, priority, replace)
         job |= present(after=after and {"stepId": after, "status": after_status})
         if after is None and after_status != "SUCCEEDED":
             log.warning("after_status has no effect without after, so the job waits for nothing")
-        with self._debouncing.get().turn((channel, str(debounce.key))) if debounce else nullcontext():
+        with self._debouncing.get().turn((channel, str(keyed.key))) if keyed else nullcontext():
             if not run_id:
                 return self._add_job(self._job(job, tenant, module))
-            # Within a run, the engine derives a key from the job's content, unless the job is debounced.
-            return self._add_to_run(run_id, job, bool(idempotency_key) or not debounce)
+            # Within a run, the engine derives a key from the job's content, unless the job replaces.
+            return self._add_to_run(run_id, job, bool(idempotency_key) or not keyed)
 
     def enqueue_many(self, channel: str, jobs: Iterable[Mapping[str, Any]]) -> list[Enqueued]:
         """Adds a list of jobs in few requests. Each is a dictionary with `input` and the options of `enqueue`.
@@ -377,9 +381,9 @@ class Client:
             return self._job(job_fields(channel, **job), tenant, module)
 
         def may_join(job: _Job) -> bool:
-            """A later job of a debounce key goes alone, because it must not overtake one that has to be repeated."""
-            debounce = job.fields.get("debounce")
-            is_first = not debounce or first_of_key.setdefault(str(debounce.get("key")), job) is job
+            """A later job of a key goes alone, because it must not overtake one that has to be repeated."""
+            keyed = job.fields.get("debounce") or job.fields.get("replace")
+            is_first = not keyed or first_of_key.setdefault(str(keyed.get("key")), job) is job
             return is_first and monotonic() >= self._fallback_until
 
         prepared = prepare_each(jobs, prepare)
@@ -589,6 +593,7 @@ def _enqueued(answer: Json) -> Enqueued:
         answer["duplicate"],
         warnings=warnings,
         idempotency_key=answer.get("idempotencyKey"),
+        previous=answer.get("previous"),
     )
 
 

@@ -11,7 +11,7 @@ from importlib import import_module
 from typing import Any
 
 from ._engine import Json, present
-from ._job import Debounce, Retry, job_fields
+from ._job import Debounce, Replace, Retry, job_fields
 from ._lists import chunks_of, prepare_each
 from ._log import log
 from ._time import Duration
@@ -64,6 +64,7 @@ class TransactionClient:
         delay: Duration | None = None,
         run_at: datetime | str | None = None,
         debounce: Debounce | None = None,
+        replace: Replace | None = None,
         retry: Retry | None = None,
         max_attempts: int | None = None,
         timeout: Duration | None = None,
@@ -73,7 +74,7 @@ class TransactionClient:
     ) -> Any:
         """Adds a job, with a run of its own, when the transaction commits."""
         job = job_fields(
-            channel, input, idempotency_key, delay, run_at, debounce, retry, max_attempts, timeout, priority
+            channel, input, idempotency_key, delay, run_at, debounce, retry, max_attempts, timeout, priority, replace
         )
         values = {"job": self._stringify(job), **self._place_of(tenant, module)}
         return _run(self._call(f"FROM {self._prefix}{_ENQUEUE}", channel, [values]))
@@ -85,6 +86,11 @@ class TransactionClient:
             return {"job": self._stringify(job_fields(channel, **job)), **self._place_of(tenant, module)}
 
         return self._call_for_each(_ENQUEUE, channel, prepare_each(jobs, prepare))
+
+    def _change_job(self, action: str, request: Json, tenant: str | None, module: str | None) -> Any:
+        source = f"FROM {self._prefix}sutra_{action}_job(CAST(:request AS jsonb), :tenant, :module)"
+        values = {"request": self._stringify(request), **self._place_of(tenant, module)}
+        return _run(self._call(source, request["channel"], [values]))
 
     def _message(
         self,

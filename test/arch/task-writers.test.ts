@@ -26,7 +26,7 @@ const WRITERS = {
     'streams/locks.ts': 'lets the lock of a broken stream expire',
     'workers/revoke.ts': 'lets the locks of a revoked worker expire',
     'runs/jobs.ts': 'holds, releases and skips the tasks of waiting jobs',
-    'runs/debounce.ts': 'deletes the task of a job that a later one replaces',
+    'runs/debounce.ts': 'deletes the task of a job that is replaced, or cancelled by its key',
     'runs/purge.ts': 'deletes the tasks of an expired run',
     'erasure/instance-rows.ts': 'deletes every row of an erased instance',
   },

@@ -28,6 +28,7 @@ const COUNTERPARTS = {
   ClientCredentials: 'ClientCredentials',
   AccessToken: 'AccessToken',
   Debounce: 'Debounce',
+  Replace: 'Replace',
   Enqueued: 'Enqueued',
   Sent: 'Sent',
 };

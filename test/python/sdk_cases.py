@@ -328,6 +328,19 @@ class SdkTest(unittest.TestCase):
         self.work("index", lambda task, _: task.body)
         self.assertEqual(self.client.wait_for_result(first), 2)
 
+    def test_replaces_moves_and_cancels_a_job_by_its_key(self):
+        client, keyed = self.client, {"delay": "PT1H", "replace": sutra.Replace("A")}
+        first, second = client.enqueue("remind", 1, **keyed), client.enqueue("remind", 2, **keyed)
+        self.assertEqual(second.previous, {"outcome": "REPLACED", "job": {"id": first.id, "runId": first.run_id}})
+        self.assertEqual(sutra.cancel_waiting_job(client, "remind", "A", idempotency_key="c")["outcome"], "CANCELLED")
+        third = client.enqueue("remind", 3, **keyed)
+        self.assertTrue(sutra.cancel_waiting_job(client, "remind", "A", idempotency_key="c")["duplicate"])
+        self.assertRaises(TypeError, sutra.move_waiting_job, client, "remind", "A")
+        self.assertEqual(sutra.move_waiting_job(client, "remind", "A", delay=timedelta(0))["outcome"], "MOVED")
+        self.work("remind", lambda task, _: task.body)
+        self.assertEqual(client.wait_for_result(third), 3)
+        self.assertEqual(sutra.cancel_waiting_job(client, "remind", "A")["outcome"], "BEGUN")
+
     def test_keeps_the_order_in_which_threads_add_debounced_jobs(self):
         has_begun, has_later_job = threading.Event(), threading.Event()
 

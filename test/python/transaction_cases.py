@@ -69,6 +69,17 @@ class TransactionTest(unittest.IsolatedAsyncioTestCase):
             enqueue_many("mail", ({"input": n} for n in range(5_001)))
         self.assertEqual([job["input"] for job in take_queued()], list(range(5_001)))
 
+    def test_changes_a_job_by_its_key(self):
+        with psycopg.connect(URL) as connection:
+            transaction = client.in_transaction(connection)
+            transaction.enqueue("mail", BODY, replace=sutra.Replace("A"))
+            sutra.move_waiting_job(transaction, "mail", "A", run_at="2099-01-01T09:00:00Z")
+            sutra.cancel_waiting_job(transaction, "mail", "A", idempotency_key="c")
+        added, moved, cancelled = take_queued()
+        self.assertEqual(added["replace"], {"key": "A"})
+        self.assertEqual(moved["move"], {"key": "A", "runAt": "2099-01-01T09:00:00Z"})
+        self.assertEqual(cancelled["cancel"], {"key": "A", "idempotencyKey": "c"})
+
     def test_autocommit_gets_a_warning(self):
         with psycopg.connect(URL, autocommit=True) as connection, self.assertLogs("sutra") as logged:
             client.in_transaction(connection).enqueue("mail", BODY)

@@ -5,11 +5,11 @@
 import { logToConsole } from '../options.ts';
 import { isObject, type Task } from '../task.ts';
 import { warnOnce } from '../warn-once.ts';
-import type { EnqueueOptions, Place } from './client-types.ts';
+import type { EnqueueOptions, Place, Replace } from './client-types.ts';
 
 const KEYED = ['signal', 'idempotencyKey'];
 const PLACED = [...KEYED, 'tenant', 'module'];
-const JOB = ['delay', 'runAt', 'debounce', 'retry', 'maxAttempts', 'timeout', 'priority'];
+const JOB = ['delay', 'runAt', 'debounce', 'replace', 'retry', 'maxAttempts', 'timeout', 'priority'];
 const LISTED = ['signal', 'tenant', 'module', 'processId', 'limit', 'cursor'];
 const OPTIONS = {
   send: [...KEYED, 'headers'],
@@ -65,6 +65,8 @@ const OPTIONS = {
   completeUserTask: ['signal', 'user', 'rows'],
   cancelInstance: ['signal', 'reason', 'compensate'],
   cancelJob: ['signal'],
+  moveWaitingJob: [...PLACED, 'delay', 'runAt'],
+  cancelWaitingJob: PLACED,
   setSchedule: [
     'signal',
     'tenant',
@@ -105,6 +107,8 @@ const STRICT: readonly Method[] = [
   'listInstances',
   'listUserTasks',
   'cancelInstance',
+  'moveWaitingJob',
+  'cancelWaitingJob',
   'follow',
   'sendMany',
   'enqueueMany',
@@ -156,7 +160,7 @@ export function checkOptions(method: Method, options: object): void {
   }
 }
 
-/** Picks the fields of a job. A wider object may have had a `retry` or `debounce` of its own before those were options. */
+/** Picks the fields of a job. A wider object may have had a `retry`, `debounce` or `replace` of its own before those were options. */
 export function jobFields(options: EnqueueOptions): object {
   const { idempotencyKey, after, delay, runAt, retry, debounce, maxAttempts, timeout, priority } = options;
   return {
@@ -168,10 +172,20 @@ export function jobFields(options: EnqueueOptions): object {
       ? ignored('retry', retry, 'a number, a preset or settings')
       : (retry ?? undefined),
     debounce: isObject(debounce) ? debounce : ignored('debounce', debounce, '{ key, maxWait }'),
+    replace: replaceOf(options) ?? ignored('replace', options.replace, '{ key }'),
     maxAttempts,
     timeout,
     priority,
   };
+}
+
+/** Returns the option that gives the job an application's key, if it has one. */
+export function keyedBy(options: EnqueueOptions): Replace | undefined {
+  return isObject(options.debounce) ? options.debounce : replaceOf(options);
+}
+
+function replaceOf({ replace }: EnqueueOptions): Replace | undefined {
+  return isObject(replace) && 'key' in replace ? replace : undefined;
 }
 
 /** A call's own tenant and module override those of its client. */

@@ -8,6 +8,7 @@ import { logToConsole, readClientOptions, type ClientSettings } from '../options
 import { isObject, objectOf } from '../task.ts';
 import { monotonicNow, sleep } from '../timing.ts';
 import type { EventOrigin } from './follow.ts';
+import { KeyOrder } from './key-order.ts';
 import { newKey, SUBMISSION_HEADER } from './new-key.ts';
 import { PASSING_STATUSES, SendBatches } from './send-batches.ts';
 
@@ -38,6 +39,7 @@ const MAX_ANSWER_BYTES = 256 * 1024 * 1024;
 const MAX_WAIT_MS = 5_000;
 
 export class ClientCaller {
+  readonly keyOrder = new KeyOrder();
   readonly #settings: ClientSettings;
   readonly #http: HttpCaller;
   readonly #batches: SendBatches | null;

@@ -102,6 +102,27 @@ export interface Debounce {
   readonly maxWait?: string;
 }
 
+export interface Replace {
+  /** The application's name for the job, such as a booking's id. It holds for one channel. */
+  readonly key: string;
+}
+
+/** What a request did to the latest job of its key. An `ENDED` job was cancelled or has failed before any worker had it. */
+export interface KeyOutcome<Change extends string> {
+  readonly outcome: Change | 'BEGUN' | 'ENDED' | 'NOT_FOUND';
+  readonly job: StepReference | null;
+}
+
+export interface ChangedJob extends KeyOutcome<'MOVED' | 'CANCELLED'> {
+  readonly duplicate: boolean;
+  readonly warnings?: readonly Warning[];
+}
+
+export interface JobChangeOptions extends KeyedOptions, Place {}
+
+/** Give either `delay`, which counts from now, or `runAt`. */
+export interface MoveJobOptions extends JobChangeOptions, Pick<EnqueueOptions, 'delay' | 'runAt'> {}
+
 /** The engine has taken a call, but probably not as it was meant. The client also prints the message. */
 export interface Warning {
   readonly code: string;
@@ -119,6 +140,8 @@ export interface EnqueueOptions extends KeyedOptions, Place {
   readonly runAt?: Date | string;
   /** With `delay`: the job replaces the one of its channel that has the same key and has not begun. */
   readonly debounce?: Debounce;
+  /** The job replaces the one of its channel that has the same key and has not begun. The key can also move and cancel it. */
+  readonly replace?: Replace;
   readonly retry?: Retry;
   readonly maxAttempts?: number;
   /** One attempt may take this long. */
@@ -177,6 +200,8 @@ export interface StepReference {
 export interface Enqueued extends StepReference {
   readonly duplicate: boolean;
   readonly idempotencyKey: string;
+  /** With `replace`: what became of the job that had the key. */
+  readonly previous?: KeyOutcome<'REPLACED'>;
   readonly warnings?: readonly Warning[];
 }
 
@@ -196,7 +221,7 @@ export interface Step<Result = unknown> {
   readonly maxAttempts: number;
   readonly dueAt: string | null;
   readonly lastError: string | null;
-  /** A later job with the same debounce key has taken its place, and its status is `SKIPPED`. */
+  /** A later job with the same key of `debounce` or `replace` has taken its place, and its status is `SKIPPED`. */
   readonly replacedBy?: StepReference;
   readonly result?: Result;
   /** A result that is not JSON is given here instead of in `result`. */

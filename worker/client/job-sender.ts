@@ -4,10 +4,9 @@
  */
 import { CallError } from '../errors.ts';
 import { logToConsole } from '../options.ts';
-import { isObject } from '../task.ts';
 import { monotonicNow } from '../timing.ts';
 import { warnOnce } from '../warn-once.ts';
-import { jobFields, placeOf } from './call-options.ts';
+import { jobFields, keyedBy, placeOf } from './call-options.ts';
 import type { ClientCall, ClientCaller } from './client-caller.ts';
 import type { Enqueued, EnqueueOptions } from './client-types.ts';
 import { firstOutcome, newKey } from './new-key.ts';
@@ -28,8 +27,6 @@ const PROXY_STATUSES: readonly (number | null)[] = [401, 403, 404, 405];
 
 export class JobSender {
   readonly #caller: ClientCaller;
-  /** For each channel and debounce key with jobs under way, this settles when all of them have been added or refused. */
-  readonly #debouncing = new Map<string, Promise<unknown>>();
   /** Jobs take three requests until this time, in monotonic milliseconds. */
   #fallbackUntil = -Infinity;
 
@@ -40,31 +37,25 @@ export class JobSender {
   /** @throws if the input cannot be sent */
   prepare(channel: string, input: unknown, options: EnqueueOptions): PreparedJob {
     const fields = { channel, input, ...jobFields(options) };
-    const { runId = null, debounce, idempotencyKey } = options;
+    const { runId = null, idempotencyKey } = options;
     if (runId === null) Object.assign(fields, placeOf(options, this.#caller.place));
-    // The engine derives no key for a debounced job, and a repeated request must not replace a later job.
-    else if (isObject(debounce)) Object.assign(fields, { idempotencyKey: idempotencyKey ?? newKey() });
+    // The engine derives no key for a job that replaces, and a repeated request must not replace a later job.
+    else if (keyedBy(options) !== undefined)
+      Object.assign(fields, { idempotencyKey: idempotencyKey ?? newKey() });
     return { channel, input, options, text: this.#caller.stringify(fields) };
   }
 
-  /** The job that reaches the engine last replaces the others, so a debounced job must not overtake an earlier one of its key. */
   add(job: PreparedJob, sending: Sending): Promise<Enqueued> {
-    const { debounce } = job.options;
-    if (!isObject(debounce)) return this.#add(job, sending);
-    const key = JSON.stringify([job.channel, debounce.key]);
-    const earlier = this.#debouncing.get(key);
-    const added = earlier?.then(() => this.#add(job, sending)) ?? this.#add(job, sending);
-    const settled = Promise.allSettled([added]).then(() => {
-      if (this.#debouncing.get(key) === settled) this.#debouncing.delete(key);
-    });
-    this.#debouncing.set(key, settled);
-    return added;
+    const keyed = keyedBy(job.options);
+    if (keyed === undefined) return this.#add(job, sending);
+    return this.#caller.keyOrder.inTurn(job.channel, keyed.key, () => this.#add(job, sending));
   }
 
   async #add(job: PreparedJob, { signal, list }: Sending): Promise<Enqueued> {
-    const { runId = null, debounce, idempotencyKey } = job.options;
-    // Within a run, the engine derives a key from the job's content, unless the job is debounced.
-    const mayShareKey = idempotencyKey !== undefined || (runId !== null && !isObject(debounce));
+    const { runId = null, idempotencyKey } = job.options;
+    // Within a run, the engine derives a key from the job's content, unless the job replaces.
+    const mayShareKey =
+      idempotencyKey !== undefined || (runId !== null && keyedBy(job.options) === undefined);
     const sending = { signal, list, mayShareKey };
     const added = await (runId === null
       ? this.#addWithOwnRun(job, sending)

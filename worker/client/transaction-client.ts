@@ -20,6 +20,15 @@ const SELECT_TRANSACTION_ID = 'SELECT pg_current_xact_id()::text AS xid';
 const MAX_CHUNK_COUNT = 5_000;
 const MAX_CHUNK_LENGTH = 4_000_000;
 
+/** `moveWaitingJob` and `cancelWaitingJob` find a `ChangeInTransaction` here. */
+export const CHANGE_JOB = Symbol.for('sutra.transaction.change-job');
+
+export type ChangeInTransaction = (
+  action: 'move' | 'cancel',
+  request: { readonly channel: string; readonly [field: string]: unknown },
+  place: Place,
+) => Promise<void>;
+
 type Arguments = readonly (string | undefined)[];
 
 /** The methods of this client reject with the driver's own error, after which PostgreSQL only lets the transaction roll back. */
@@ -37,6 +46,12 @@ export class TransactionClient {
     checkOptions('inTransaction', options);
     this.#prefix = options.schema === undefined ? '' : `${quoted(options.schema)}.`;
     this.#client = client;
+    const changeJob: ChangeInTransaction = (action, request, place) => {
+      const { tenant, module } = placeOf(place, client.place);
+      const call = `${this.#prefix}sutra_${action}_job($1::text::jsonb, $2::text, $3::text)`;
+      return this.#call(call, request.channel, [client.stringify(request), tenant, module]);
+    };
+    Object.defineProperty(this, CHANGE_JOB, { value: changeJob });
   }
 
   /** Sends a message when the transaction commits. @param channel the channel's name, such as `orders` */

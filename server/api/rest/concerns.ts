@@ -194,7 +194,7 @@ export const callers: Concerns = { ...instances, guarded: { id: 'deployment' }, 
 
 /** The concerns of the routes for runs, jobs, schedules and published contracts. */
 export const jobs: Concerns = {
-  ids: ['params.id', 'answer.id', 'answer.runId'],
+  ids: ['params.id', 'answer.id', 'answer.runId', 'answer.job.runId'],
   places: ['query', 'body', 'answer', 'answer.runs', 'answer.schedules'],
   plainParameters: ['status', 'channel'],
 };

@@ -77,6 +77,10 @@ for (const target of postgresqlOnly()) {
         app.query(`SELECT "Flow's $$".sutra_enqueue('{"channel": "order", "input": 1}')`),
         DENIED,
       );
+      await assert.rejects(
+        app.query(`SELECT "Flow's $$".sutra_cancel_job('{"channel": "order", "key": "k"}')`),
+        DENIED,
+      );
     });
 
     it("gives no right to a table, and to no other function that has its owner's rights", async () => {
@@ -131,7 +135,9 @@ for (const target of postgresqlOnly()) {
       await sql(store.url, `ALTER SCHEMA "Flow's $$" RENAME TO sutra`);
       await sql(urlOf(owner), 'SET search_path = sutra', 'SELECT define_send_functions()');
       await app.query(`SELECT sutra.sutra_send('order', '{}')`);
-      assert.equal(await count(store.url, 'sutra.send_queue'), 1);
+      await sql(urlOf(owner), `SELECT sutra.sutra_grant('${shop}', 'job', 'test/gate/mail')`);
+      await app.query(`SELECT sutra.sutra_cancel_job('{"channel": "mail", "key": "k"}')`);
+      assert.equal(await count(store.url, 'sutra.send_queue'), 2);
     });
   });
 }

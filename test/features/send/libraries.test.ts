@@ -174,7 +174,7 @@ for (const target of postgresqlOnly()) {
       it('does the same in Python with psycopg and SQLAlchemy', async () => {
         const env = { ...PYTHON_ENV, DATABASE_URL: store.url };
         const { stderr } = await promisify(execFile)(python, [pythonFile('transaction_cases.py')], { env });
-        assert.match(stderr, /^Ran 6 tests .*\n\nOK$/m);
+        assert.match(stderr, /^Ran 7 tests .*\n\nOK$/m);
         recordEvidence('python-orms');
       });
     }

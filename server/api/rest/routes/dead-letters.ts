@@ -136,6 +136,7 @@ export const deadLetterRoutes: readonly RestRoute[] = [
       'SUTRA.DEAD_LETTER.NOT_FOUND',
       'SUTRA.DEAD_LETTER.NOT_A_MESSAGE',
       'SUTRA.DEAD_LETTER.START_GONE',
+      'SUTRA.RUN.OUTDATED',
       ...REFUSALS,
     ],
     handle: async ({ caller, params: { id: deadLetterId }, body }, { deadLetters }) => {

@@ -45,6 +45,10 @@ const debounceSettings = object({
   ),
 });
 
+const replaceSettings = object({
+  key: name.describe('The job replaces the one of its channel that has this key and has not begun.'),
+});
+
 const stepId = z.string().refine(isUuid, 'must be the id of a step').toLowerCase();
 
 const dependency = z.preprocess(
@@ -59,6 +63,11 @@ const instant = z
     return parsed.ok ? parsed.ms : refuse(context, { reason: `is invalid: ${parsed.message}` });
   })
   .meta({ format: 'date-time' });
+
+export const timeFields = {
+  delay: nullish(wait),
+  runAt: nullish(instant).describe('No worker gets it before this time.'),
+};
 
 /** `parseRetry` also reads packages, so it rounds nothing. It gets any other string as written, and explains what is wrong. */
 const retryDelay = z.string().transform((written) => {
@@ -153,9 +162,10 @@ function requestFields(limits: TaskLimits) {
   return {
     ...jobFields(limits),
     maxAttempts: nullish(attemptCount(limits)),
-    delay: nullish(wait),
+    delay: timeFields.delay,
     debounce: nullish(debounceSettings),
-    runAt: nullish(instant).describe('No worker gets it before this time.'),
+    runAt: timeFields.runAt,
+    replace: nullish(replaceSettings),
   };
 }
 
@@ -164,11 +174,13 @@ type Fields = z.output<z.ZodObject<ReturnType<typeof requestFields>>> &
   Partial<Pick<JobRequest, 'after'>>;
 
 function checkTogether(context: z.core.ParsePayload<Fields>): void {
-  const { delay, runAt, retry: retrying, maxAttempts, debounce, after = null } = context.value;
+  const { delay, runAt, retry: retrying, maxAttempts, debounce, replace, after = null } = context.value;
   if (delay !== null && runAt !== null)
     refuse(context, { reason: 'cannot stand beside delay; give one of them' }, 'runAt');
   if (retrying !== null && maxAttempts !== null)
     refuse(context, { reason: 'cannot stand beside retry; set retry.attempts' }, 'maxAttempts');
+  if (replace !== null && (debounce ?? after) !== null)
+    refuse(context, { reason: `cannot stand beside ${debounce === null ? 'after' : 'debounce'}` }, 'replace');
   if (debounce === null) return;
   if (after !== null) refuse(context, { reason: 'cannot stand beside after' }, 'debounce');
   if (delay === null) refuse(context, { reason: 'needs a delay, such as PT10S' }, 'debounce');
@@ -177,7 +189,11 @@ function checkTogether(context: z.core.ParsePayload<Fields>): void {
 }
 
 function requestOf(fields: Fields): JobRequest {
-  const { debounce, delay } = fields;
+  const { debounce, replace, delay, runAt } = fields;
+  const debounced = debounce && {
+    key: debounce.key,
+    maxWaitMs: debounce.maxWait ?? (delay ?? 0) * DELAYS_PER_MAX_WAIT,
+  };
   return {
     channel: fields.channel,
     input: fields.input,
@@ -187,12 +203,10 @@ function requestOf(fields: Fields): JobRequest {
     maxAttempts: fields.maxAttempts,
     priority: fields.priority,
     timeoutMs: fields.timeout,
-    delayMs: delay,
-    runAtMs: fields.runAt,
-    debounce: debounce && {
-      key: debounce.key,
-      maxWaitMs: debounce.maxWait ?? (delay ?? 0) * DELAYS_PER_MAX_WAIT,
-    },
+    // A job without a time may be handed to a worker in its own commit, which would not store its task for `replaceJob`.
+    delayMs: replace !== null && runAt === null ? (delay ?? 0) : delay,
+    runAtMs: runAt,
+    debounce: replace === null ? debounced : { key: replace.key, maxWaitMs: null },
   };
 }
 

@@ -29,6 +29,7 @@ import * as q from '../query-parameters.ts';
 import { nullish, object, refuse } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
 import { name } from '../tasks/task-requests.ts';
+import { jobChangeRoutes } from './job-changes.ts';
 import { headerKeyOf, JOB_REFUSALS, jobBody } from './job-fields.ts';
 import { moduleFields, moduleOf, withoutChannels } from './run-fields.ts';
 import { singleJobRoute } from './single-job.ts';
@@ -48,6 +49,7 @@ const noFields = jsonBody('EmptyRequest', object({}), OPTIONAL);
 export function runRoutes(deps: Deps): readonly RestRoute[] {
   return [
     singleJobRoute(deps.tasks.limits),
+    ...jobChangeRoutes,
     createRoute,
     enqueueRoute(deps),
     finishRoute,
@@ -278,6 +280,7 @@ function enqueueRoute(deps: Deps): RestRoute {
       return jsonAnswer(isDuplicate ? 200 : 201, {
         duplicate: isDuplicate,
         ...added,
+        ...(await deps.runs.previousOf(job, added.id)),
         ...warningsView(warnings),
       });
     },

@@ -44,6 +44,7 @@ export function singleJobRoute(limits: TaskLimits): RestRoute {
       return jsonAnswer(isDuplicate ? 200 : 201, {
         duplicate: isDuplicate,
         ...added,
+        ...(await runs.previousOf(job, added.id)),
         ...warningsView(warnings),
       });
     },

@@ -1,6 +1,7 @@
 /** JSON Schemas of the responses about runs, contracts and replays. */
 import { TASK_EFFECTS } from '../../../../definitions/model/task-contract.ts';
 import { LISTED_RUN_STATUSES, RUN_STATUSES, JOB_STATUSES } from '../../../../engine/store/queries/runs.ts';
+import { UNCHANGED_OUTCOMES } from '../../../../engine/store/runs/debounce.ts';
 import { AFTER_STATUSES } from '../../../../engine/store/runs/jobs.ts';
 import { OVERLAPS } from '../../../../engine/store/runs/schedules.ts';
 import {
@@ -26,6 +27,18 @@ const duration: Schema = { type: 'string', format: 'duration' };
 const nextCursor = orNull(text);
 
 const warnings = listOf(object({ code: text, message: text }));
+
+const keyOutcome = (...changes: string[]): Record<string, Schema> => ({
+  outcome: oneOf([...changes, ...UNCHANGED_OUTCOMES]),
+  job: orNull(object({ id: uuid, runId: uuid })),
+});
+
+const added = {
+  duplicate: flag,
+  idempotencyKey: text,
+  'previous?': object(keyOutcome('REPLACED'), 'With `replace`: what became of the job that had the key.'),
+  'warnings?': warnings,
+};
 
 const policy = {
   retryPolicy: orNull(object(backoffFields(duration))),
@@ -101,8 +114,9 @@ export const runSchemas: Readonly<Record<string, Schema>> = {
   }),
   RunPage: page('runs', 'ListedRun'),
   Run: object({ ...run, steps: listOf(schemaRef('Step')), nextCursor }),
-  AddedJob: object({ id: uuid, runId: uuid, duplicate: flag, idempotencyKey: text, 'warnings?': warnings }),
-  AddedStep: object({ id: uuid, duplicate: flag, idempotencyKey: text, 'warnings?': warnings }),
+  AddedJob: object({ id: uuid, runId: uuid, ...added }),
+  AddedStep: object({ id: uuid, ...added }),
+  ChangedJob: object({ ...keyOutcome('MOVED', 'CANCELLED'), duplicate: flag, 'warnings?': warnings }),
   Step: object({
     id: uuid,
     channel: text,
@@ -119,7 +133,10 @@ export const runSchemas: Readonly<Record<string, Schema>> = {
     },
     lastError: orNull(text),
     executions,
-    'replacedBy?': object({ id: uuid, runId: uuid }, 'The later job with the same debounce key.'),
+    'replacedBy?': object(
+      { id: uuid, runId: uuid },
+      'The later job with the same key of `debounce` or `replace`.',
+    ),
     'warnings?': warnings,
     'result?': anyJson,
     'resultBase64?': text,

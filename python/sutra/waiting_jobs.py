@@ -1,0 +1,60 @@
+"""Moves and cancels a waiting job by its key. These are functions, because a subclass may have such methods."""
+
+from datetime import datetime
+from typing import Any
+
+from ._engine import Json, present
+from ._job import time_fields
+from ._time import Duration
+from .client import Client, _key_or_new, _log_warnings
+from .transaction import TransactionClient
+
+
+def move_waiting_job(
+    client: Client | TransactionClient,
+    channel: str,
+    key: str,
+    *,
+    delay: Duration | None = None,
+    run_at: datetime | str | None = None,
+    idempotency_key: str | None = None,
+    tenant: str | None = None,
+    module: str | None = None,
+) -> Any:
+    """Gives the job of the channel that has this key another time, unless it has begun.
+
+    Returns `outcome`, `job` and `duplicate`. In a transaction it returns nothing, and takes effect after the commit.
+    """
+    if (delay is None) == (run_at is None):
+        raise TypeError("move_waiting_job takes either a delay or run_at")
+    fields = {"channel": channel, "key": key, **time_fields(delay, run_at)}
+    return _change(client, "move", fields, idempotency_key, tenant, module)
+
+
+def cancel_waiting_job(
+    client: Client | TransactionClient,
+    channel: str,
+    key: str,
+    *,
+    idempotency_key: str | None = None,
+    tenant: str | None = None,
+    module: str | None = None,
+) -> Any:
+    """Skips the job of the channel that has this key, unless it has begun. It answers as `move_waiting_job` does."""
+    return _change(client, "cancel", {"channel": channel, "key": key}, idempotency_key, tenant, module)
+
+
+def _change(
+    client: Client | TransactionClient,
+    action: str,
+    fields: Json,
+    idempotency_key: str | None,
+    tenant: str | None,
+    module: str | None,
+) -> Any:
+    if isinstance(client, TransactionClient):
+        return client._change_job(action, fields | present(idempotencyKey=idempotency_key), tenant, module)
+    body = fields | {"idempotencyKey": _key_or_new(idempotency_key)} | client._place(tenant, module)
+    with client._debouncing.get().turn((fields["channel"], str(fields["key"]))):
+        answer = client._call(f"/sutra/jobs/{action}", client._engine.encode(body), client._submission_header())
+    return _log_warnings(client._first_outcome(answer, bool(idempotency_key)))

@@ -1,0 +1,254 @@
+/** A producer replaces, moves and cancels a waiting job by its own key, through any replica and in its transaction. */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import fc from 'fast-check';
+import { cancelWaitingJob, Client, moveWaitingJob } from '../../../worker/index.ts';
+import { connect, count, grant, taken } from '../../features/send/shop.ts';
+import { anyDatabase } from '../../support/database.ts';
+import { keysEnv } from '../../support/encryption.ts';
+import { TestEngine } from '../../support/engine.ts';
+import { principalWith, startSecured } from '../../support/principals.ts';
+import { fail, NOW, refusalOf, succeed } from './run-calls.ts';
+
+const KEY = 'booking-7';
+const LATER = '2099-01-01T09:00:00.000Z';
+const AT_ONCE = { delay: 'PT0S' };
+const referenceOf = ({ id, runId }) => ({ id, runId });
+
+for (const target of anyDatabase()) {
+  const isShared = target.name !== 'embedded';
+  describe(`jobs with a key, encrypted, on ${isShared ? 'two replicas' : 'the embedded database'}`, () => {
+    let store, engines, clients, engine, client;
+    before(async () => {
+      store = await (isShared ? target.create() : target.createInProcess());
+      const start = async () => TestEngine.start({ database: await store.open(), env: keysEnv('k1') });
+      engine = await start();
+      engines = isShared ? [engine, await start()] : [engine];
+      clients = [engine, engines.at(-1)].map(({ url }) => new Client({ baseUrl: url }));
+      [client] = clients;
+    });
+    after(async () => {
+      await Promise.all(engines.map((each) => each.stop()));
+      await store.drop();
+    });
+
+    const add = (channel, input, options = {}, by = client) =>
+      by.enqueue(channel, input, { replace: { key: KEY }, ...options });
+    const fetchAll = (channel) => engine.fetchTasks(channel, { maxTasks: 50, ...NOW });
+
+    it('replaces, moves and cancels a job, and leaves no failed run', async () => {
+      const [first, second] = [await add('life', 1), await add('life', 2, { delay: 'PT1H' })];
+      assert.deepEqual(first.previous, { outcome: 'NOT_FOUND', job: null });
+      assert.deepEqual(second.previous, { outcome: 'REPLACED', job: referenceOf(first) });
+      const moved = await moveWaitingJob(client, 'life', KEY, { runAt: new Date(LATER) });
+      assert.deepEqual(moved, { duplicate: false, outcome: 'MOVED', job: referenceOf(second) });
+      assert.equal((await client.getStep(second)).dueAt, LATER);
+      assert.equal((await cancelWaitingJob(client, 'life', KEY)).outcome, 'CANCELLED');
+      const { status, steps } = await client.getRun(second.runId);
+      assert.deepEqual([status, steps[0].status], ['SUCCEEDED', 'SKIPPED']);
+      assert.equal((await moveWaitingJob(client, 'life', KEY, AT_ONCE)).outcome, 'ENDED');
+      assert.deepEqual(await fetchAll('life'), []);
+    });
+
+    it('gives a waiting worker a debounced job that is moved forward', async () => {
+      await client.enqueue('woken', 1, { delay: 'PT1H', debounce: { key: KEY } });
+      const fetching = engine.fetchTask('woken');
+      await moveWaitingJob(clients[1], 'woken', KEY, AT_ONCE);
+      assert.equal((await fetching).body, 1);
+    });
+
+    it('says that a job has begun while it runs, between two attempts, and after its end', async () => {
+      const job = await add('begun', 1, { retry: { attempts: 2, delay: 'PT1M' } });
+      const begun = { duplicate: false, outcome: 'BEGUN', job: referenceOf(job) };
+      const task = await engine.fetchTask('begun');
+      assert.deepEqual(await cancelWaitingJob(client, 'begun', KEY), begun);
+      await fail(engine, task);
+      const waiting = await client.getStep(job);
+      assert.equal(waiting.status, 'RETRY_SCHEDULED');
+      assert.deepEqual(await moveWaitingJob(client, 'begun', KEY, AT_ONCE), begun);
+      assert.deepEqual((await add('begun', 2)).previous, { outcome: 'BEGUN', job: begun.job });
+      assert.deepEqual(await client.getStep(job), waiting);
+      await succeed(engine, 'begun', {});
+      assert.equal((await cancelWaitingJob(client, 'begun', KEY)).outcome, 'BEGUN');
+    });
+
+    it('agrees with a model on generated requests, and gives each repeat its first answer', async () => {
+      const DONE = { add: 'REPLACED', move: 'MOVED', cancel: 'CANCELLED' };
+      const step = fc.tuple(fc.constantFrom('add', 'move', 'cancel', 'fetch'), fc.nat(2));
+      let storyCount = 0;
+      const play = async (steps) => {
+        const channel = `story-${storyCount++}`;
+        const firstAnswers = new Map();
+        let latest = { job: null, state: 'NOT_FOUND' };
+        for (const [index, [action, n]] of steps.entries()) {
+          if (action === 'fetch') {
+            const isDue = latest.state === 'due';
+            const ids = (await fetchAll(channel)).map(({ id }) => id);
+            assert.deepEqual(ids, isDue ? [latest.job.id] : []);
+            if (isDue) latest.state = 'BEGUN';
+            continue;
+          }
+          const [by, idempotencyKey] = [clients[index % 2], `request-${n}`];
+          const timed = { idempotencyKey, ...(n === 0 ? { runAt: LATER } : AT_ONCE) };
+          const answer = await {
+            add: () => add(channel, n, timed, by),
+            move: () => moveWaitingJob(by, channel, KEY, timed),
+            cancel: () => cancelWaitingJob(by, channel, KEY, { idempotencyKey }),
+          }[action]();
+          if (firstAnswers.has(action + n)) {
+            assert.deepEqual(answer, { ...firstAnswers.get(action + n), duplicate: true });
+            continue;
+          }
+          firstAnswers.set(action + n, answer);
+          const waits = ['due', 'later'].includes(latest.state);
+          const { outcome, job } = answer.previous ?? answer;
+          assert.deepEqual([outcome, job], [waits ? DONE[action] : latest.state, latest.job]);
+          const state = n === 0 ? 'later' : 'due';
+          if (action === 'add') latest = { job: referenceOf(answer), state };
+          else if (waits) latest.state = action === 'move' ? state : 'ENDED';
+        }
+      };
+      const stories = fc.array(step, { minLength: 12, maxLength: 20 });
+      await fc.assert(fc.asyncProperty(stories, play), { numRuns: 12 });
+    });
+
+    it('either cancels a job or gives it to the worker that asks at the same moment', async () => {
+      for (let n = 0; n < 30; n += 1) {
+        const { id } = await add('race', n);
+        const cancel = () => cancelWaitingJob(clients[1], 'race', KEY);
+        const [{ outcome }, tasks] = await Promise.all([
+          cancel(),
+          n % 2 === 0 ? fetchAll('race') : client.listSchedules().then(() => fetchAll('race')),
+        ]);
+        const got = [outcome, ...tasks.map((task) => task.id)];
+        assert.deepEqual(got, tasks.length === 0 ? ['CANCELLED'] : ['BEGUN', id]);
+      }
+    });
+
+    it('applies a request once that reaches both replicas, and keeps the order of one client', async () => {
+      await add('twice', 1);
+      const answers = await Promise.all(
+        clients.map((by) => cancelWaitingJob(by, 'twice', KEY, { idempotencyKey: 'once' })),
+      );
+      assert.deepEqual(answers.map(({ outcome, duplicate }) => `${outcome} ${duplicate}`).toSorted(), [
+        'CANCELLED false',
+        'CANCELLED true',
+      ]);
+      let requestCount = 0;
+      const losingFirstAnswer = async (url, init) => {
+        const response = await fetch(url, init);
+        if (requestCount++ === 0) throw new Error('the connection was reset');
+        return response;
+      };
+      const hasty = new Client({ baseUrl: engine.url, fetch: losingFirstAnswer });
+      await add('twice', 2);
+      const [cancelled] = await Promise.all([
+        cancelWaitingJob(hasty, 'twice', KEY),
+        add('twice', 3, { runAt: LATER }, hasty),
+        moveWaitingJob(hasty, 'twice', KEY, AT_ONCE),
+      ]);
+      assert.deepEqual([cancelled.outcome, cancelled.duplicate], ['CANCELLED', false]);
+      assert.equal((await engine.fetchTask('twice')).body, 3);
+    });
+
+    it('changes one job of a run, which then ends with the others', async () => {
+      const { id: runId } = await client.createRun('trip');
+      for (const input of [1, 2, 1]) await add('in-run', input, { runId, runAt: LATER });
+      await client.enqueue('in-run', 4, { runId });
+      await client.finishRun(runId);
+      await succeed(engine, 'in-run', {});
+      await cancelWaitingJob(client, 'in-run', KEY);
+      const { status, stepCount } = await client.getRun(runId);
+      assert.deepEqual([status, stepCount], ['SUCCEEDED', 4]);
+    });
+
+    it('refuses a request whose meaning is unclear', async () => {
+      const move = (fields) => engine.post('/sutra/jobs/move', { channel: 'wrong', key: KEY, ...fields });
+      for (const fields of [{}, { ...AT_ONCE, runAt: LATER }, { ...AT_ONCE, key: '' }, { delay: 'P9999D' }])
+        assert.equal((await move(fields)).status, 400);
+      await move({ ...AT_ONCE, idempotencyKey: 'm' });
+      assert.equal(
+        refusalOf(await move({ runAt: LATER, idempotencyKey: 'm' })),
+        '422 SUTRA.RUN.TIME_DIFFERS',
+      );
+      await assert.rejects(add('wrong', 1, { ...AT_ONCE, debounce: { key: KEY } }), /beside debounce/);
+      await assert.rejects(cancelWaitingJob(client, 'wrong', KEY, AT_ONCE), /has no option "delay"/);
+      await assert.rejects(moveWaitingJob(client, 'wrong', KEY, {}), /either a delay or runAt/);
+    });
+
+    if (!isShared) return;
+
+    it('follows the order of a transaction, and ignores one that is rolled back', async (t) => {
+      await grant(store.url, 'job', 'default/default/by-sql');
+      const app = await connect(store.url);
+      t.after(() => app.end());
+      const inApp = client.inTransaction(app);
+      await app.query('BEGIN');
+      for (let n = 0; n < 10; n += 1) {
+        await add('by-sql', -1, { runAt: LATER }, inApp);
+        await cancelWaitingJob(inApp, 'by-sql', KEY);
+        await add('by-sql', -2, { runAt: LATER }, inApp);
+        await add('by-sql', n, { runAt: LATER }, inApp);
+      }
+      await moveWaitingJob(inApp, 'by-sql', KEY, AT_ONCE);
+      await app.query('COMMIT; BEGIN');
+      await cancelWaitingJob(inApp, 'by-sql', KEY);
+      await app.query('ROLLBACK');
+      await taken(store.url);
+      assert.equal(await count(store.url, "external_task WHERE channel = 'by-sql'"), 1);
+      assert.equal((await engine.fetchTask('by-sql')).body, 9);
+
+      await app.query(`SELECT sutra_cancel_job('{"channel": "by-sql", "key": "${KEY}"}')`);
+      await taken(store.url);
+      const logged = engines.flatMap(({ log }) => log.lines).join('\n');
+      assert.match(logged, /job\.change-too-late/);
+      assert.doesNotMatch(logged, new RegExp(KEY));
+      await assert.rejects(app.query(`SELECT sutra_move_job('{"channel": "by-sql"}')`), { code: '22023' });
+    });
+
+    it('replays no dead letter over a later job', async (t) => {
+      await grant(store.url, 'job', 'default/default/letters');
+      const app = await connect(store.url);
+      t.after(() => app.end());
+      const jobOf = (key) => ({ channel: 'letters', input: 1, replace: { key } });
+      const send = async (call, request) =>
+        (await app.query(`SELECT ${call}($1) AS id`, [{ ...request, delay: 'soon' }])).rows[0].id;
+      const ids = [
+        await send('sutra_enqueue', jobOf(KEY)),
+        await send('sutra_move_job', { channel: 'letters', key: KEY }),
+        await send('sutra_enqueue', jobOf('other')),
+      ];
+      await taken(store.url);
+      await add('letters', 2);
+      const replay = (id, body) => engine.post(`/admin/dead-letters/${id}/replay`, { body });
+      const move = { channel: 'letters', input: null, move: { key: KEY, runAt: LATER } };
+      assert.equal(refusalOf(await replay(ids[0], jobOf(KEY))), '409 SUTRA.RUN.OUTDATED');
+      assert.equal(refusalOf(await replay(ids[1], move)), '409 SUTRA.RUN.OUTDATED');
+      assert.equal((await replay(ids[2], jobOf('other'))).status, 200);
+    });
+  });
+
+  it(`lets a producer change only the jobs of its scope, and remembers it after an erasure, on ${target.name}`, async (t) => {
+    const database = await target.open();
+    const admin = await startSecured({ database });
+    t.after(() => admin.stop().then(() => database.close()));
+    const producerOf = (tenant) => principalWith(admin, [{ role: 'producer', tenant, channels: ['mail'] }]);
+    const [acme, zeta] = [await producerOf('acme'), await producerOf('zeta')];
+    const job = { channel: 'mail', input: 1, runAt: LATER, replace: { key: KEY } };
+    const cancel = (by, fields = {}) =>
+      by.post('/sutra/jobs/cancel', { channel: 'mail', key: KEY, ...fields }, { 'idempotency-key': 'c' });
+    const { runId } = (await acme.post('/sutra/jobs', job)).body;
+    assert.equal((await cancel(zeta)).body.outcome, 'NOT_FOUND');
+    assert.equal((await cancel(acme, { module: 'other' })).body.outcome, 'NOT_FOUND');
+    assert.equal(
+      (await cancel(zeta, { tenant: 'acme' })).body.code,
+      (await zeta.post('/sutra/jobs', { ...job, tenant: 'acme' })).body.code,
+    );
+    assert.equal((await cancel(acme, { channel: 'other' })).status, 403);
+    assert.equal((await cancel(acme)).body.outcome, 'CANCELLED');
+    assert.equal((await admin.post(`/admin/runs/${runId}/erase`, {})).status, 200);
+    assert.equal((await acme.post('/sutra/jobs', job)).body.previous.outcome, 'NOT_FOUND');
+    assert.equal((await cancel(acme)).body.duplicate, true);
+    assert.equal((await acme.post('/sutra/jobs', job)).body.previous.outcome, 'REPLACED');
+  });
+}
