@@ -135,6 +135,11 @@ export const behaviours = {
     now: 'The title or description of a user task is withheld if it cuts or changes a sensitive value, or data that holds one. So is one that quotes a sensitive value that is a boolean or has under four characters. A value is hidden if it is cut from a text or object with a sensitive value in it, and has a part of that. An instance that quotes more former sensitive values than it can remember has all its data withheld from readers.',
     before: 'Readers see that text and that value, and the quotations beyond the limit.',
   },
+  'held-buffered-requests': {
+    since: 6,
+    now: 'On a channel with `ack-mode: on-complete`, the sender of a buffered message is held like any other, and gets its reply.',
+    before: 'It gets 202 at once. It gets the reply only if it repeats the message with its idempotency key.',
+  },
   'schema-references': {
     since: 6,
     now: 'XML, CSV and forms get their types through every `$ref` of a JSON Schema, also through an anchor, an `$id` or an escape.',

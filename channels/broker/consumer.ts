@@ -20,6 +20,7 @@ import { newId } from '../../base/new-id.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
 import type { StatementRunner } from '../../engine/ports/statement-runner.ts';
 import type {
+  BufferedOutcome,
   ChannelName,
   ConnectionStatus,
   InboundDelivery,
@@ -248,10 +249,9 @@ export class Consumer {
     // The message gives up its place before it waits for a reply, because the reply may depend on the next message.
     this.#leave(arrival);
     this.#count(outcome.isDuplicate ? 'duplicate' : 'accepted');
-    const isLeft =
-      outcome.instanceId !== null &&
-      outcome.ackMode === 'on-complete' &&
-      !(await this.#reply(message, delivery, outcome, halt));
+    const isHeld =
+      outcome.instanceId === null ? outcome.answered !== undefined : outcome.ackMode === 'on-complete';
+    const isLeft = isHeld && !(await this.#reply(message, delivery, outcome, halt));
     return isLeft ? 'left' : { kind: 'accepted' };
   }
 
@@ -334,14 +334,18 @@ export class Consumer {
   async #reply(
     message: IncomingMessage,
     { headers }: InboundDelivery,
-    outcome: InboundOutcome,
+    outcome: InboundOutcome | BufferedOutcome,
     halt: AbortSignal,
   ): Promise<boolean> {
     const { 'reply-to': to, 'idempotency-key': id, 'correlation-id': correlationId = id } = headers;
     if (to === undefined || message.reply === undefined) return true;
     try {
-      const reply = await outcome.settled(this.#options.maxHoldMs, halt);
-      if (reply.kind === 'replied') {
+      const { maxHoldMs } = this.#options;
+      const reply =
+        outcome.instanceId === null
+          ? (await outcome.answered?.(maxHoldMs, halt))?.settled
+          : await outcome.settled(maxHoldMs, halt);
+      if (reply?.kind === 'replied') {
         const echo = correlationId === undefined ? {} : { 'correlation-id': correlationId };
         await unlessAborted(message.reply(to, outgoing(newId(), reply, { ...reply.headers, ...echo })), halt);
         return true;

@@ -128,8 +128,7 @@ export class BoundHttpIntake implements Source {
     const outcome = taken.isOwnRepeat === true ? { ...taken, isDuplicate: false } : taken;
     const sender = binding.kind === 'channel' ? senderOf(binding.credentials.kind) : undefined;
     let answer: HttpIntakeAnswer;
-    if (outcome.instanceId === null) answer = buffered(outcome);
-    else if (outcome.ackMode === 'on-persist') answer = persisted(outcome);
+    if (outcome.instanceId !== null && outcome.ackMode === 'on-persist') answer = persisted(outcome);
     else {
       request.releaseBody?.();
       const isAtWait = binding.kind === 'channel' && binding.endpoint.answersAtWait === true;
@@ -137,7 +136,10 @@ export class BoundHttpIntake implements Source {
       // The sender's clock has also run while the body was read and committed.
       const leftMs = Math.max(0, Math.ceil(limitMs - (performance.now() - arrivedAt)));
       const holdMs = isAtWait ? 0 : Math.min(this.#options.maxHoldMs, leftMs);
-      answer = settledAnswer(outcome, await outcome.settled(holdMs, request.signal), isAtWait ? 200 : 202);
+      answer =
+        outcome.instanceId === null
+          ? await bufferedAnswer(outcome, holdMs, request.signal)
+          : settledAnswer(outcome, await outcome.settled(holdMs, request.signal), isAtWait ? 200 : 202);
     }
     if (sender?.showsAnswer !== true || answer.kind !== 'json') return answer;
     return plainAnswer('', {
@@ -208,8 +210,13 @@ function plainAnswer(text: string, headers: Readonly<Record<string, string>>): H
   };
 }
 
-/** A buffered message gets 202 in every `ack-mode`, because it has no instance to wait for. */
-function buffered({ messageId, isDuplicate }: BufferedOutcome): HttpIntakeAnswer {
+async function bufferedAnswer(
+  { messageId, isDuplicate, answered }: BufferedOutcome,
+  holdMs: number,
+  signal: AbortSignal,
+): Promise<HttpIntakeAnswer> {
+  const taken = await answered?.(holdMs, signal);
+  if (taken) return settledAnswer({ instanceId: taken.instanceId, isDuplicate }, taken.settled, 202);
   const value = { instanceId: null, buffered: true, messageId, duplicate: isDuplicate };
   return { kind: 'json', status: 202, value, headers: {} };
 }
@@ -220,7 +227,7 @@ function persisted(outcome: InboundOutcome): HttpIntakeAnswer {
 }
 
 function settledAnswer(
-  outcome: InboundOutcome,
+  outcome: Pick<InboundOutcome, 'instanceId' | 'isDuplicate'>,
   settled: InstanceOutcome,
   runningStatus: number,
 ): HttpIntakeAnswer {

@@ -180,6 +180,18 @@ export const editionPlaces: Readonly<Record<LaterBehaviour, EditionPlaces | null
     find: ({ processes }) => [...processes.values()].flatMap(nodesSendingZones).map(({ place }) => place),
     edit: 'send the time as a text, which string() makes',
   },
+  'held-buffered-requests': {
+    find: atChannels(({ name, bufferMs, ackMode }, { processes }) => {
+      const triggers = [...processes.values()].flatMap(({ nodes }) =>
+        [...nodes.values()].flatMap(messageTriggersOf),
+      );
+      const holdsStart = triggers.some(
+        ({ source }) => source.channel === name && source.ack === 'on-complete',
+      );
+      return bufferMs !== undefined && (ackMode === 'on-complete' || holdsStart);
+    }),
+    edit: 'write ack-mode: on-persist, if no sender needs a reply',
+  },
   'own-answers': {
     find: atNodes(
       (node, _, { forms }) =>

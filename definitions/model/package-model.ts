@@ -113,6 +113,8 @@ export interface ChannelDefinition {
   readonly ackMode: 'on-persist' | 'on-complete';
   /** With `on-complete`, an HTTP request is answered when its instance first waits, as the original format says. */
   readonly answersAtWait?: true;
+  /** With `on-complete`, the sender of a buffered message is held too. */
+  readonly holdsBuffered?: true;
   readonly dedupKey: CompiledExpression | null;
   /** The idempotency key is in the header with this lower-case name, instead of the standard one. */
   readonly keyHeader?: string;

@@ -32,6 +32,8 @@ export function withReaders(
         ...(routing.has(name) && { routesIssues: true }),
         ...(keeping.has(name) && { keepsText: true }),
         ...(describing.has(name) && { addsEventFacts: true }),
+        ...(channel.bufferMs !== undefined &&
+          hasBehaviour({ edition }, 'held-buffered-requests') && { holdsBuffered: true }),
         ...(hasBehaviour({ edition }, 'strict-cloud-events') && { hasStrictEvents: true }),
       };
       return [name, Object.keys(added).length === 0 ? channel : { ...added, ...channel }];

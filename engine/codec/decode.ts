@@ -6,12 +6,16 @@ import { attributesOf, STRUCTURED_TYPE, structuredEvent } from './cloud-events.t
 import { decodeBody, mediaType, type DecodedChannel } from './codec.ts';
 import { decodeByXsd, formatIn, valueByXsd } from './folder-codec.ts';
 
+/** Marks a buffered message whose sender wants no reply. */
+export const UNAWAITED_HEADER = 'sutra-park-unawaited';
+
 /** A process never sees these headers, regardless of their sender. */
 const reservedHeaders: ReadonlySet<string> = new Set([
   'sutra-park-deployment',
   'sutra-park-instance',
   'sutra-park-checked',
   'sutra-park-name',
+  UNAWAITED_HEADER,
 ]);
 
 /** @throws EngineError SUTRA.CODEC.* */

@@ -77,9 +77,13 @@ export function dedupKeyOf(
   return null;
 }
 
-/** Names the request of a message whose sender waits. The id follows from the dedup key, so that a repetition finds the reply too. */
-export function requestIdOf({ name }: ChannelDefinition, key: string | null): string {
-  return sha256(`${name} ${key ?? newId()}`).toString('hex', 0, 8);
+/**
+ * Names the request of a message whose sender waits. The id follows from the dedup key, so that a repetition finds the reply too.
+ * Without a key it begins with a dash, which tells the commit that the reply need not be kept.
+ */
+export function requestIdOf({ name }: Pick<ChannelDefinition, 'name'>, key: string | null): string {
+  const hash = sha256(`${name} ${key ?? newId()}`).toString('hex', 0, 8);
+  return key === null ? `-${hash}` : hash;
 }
 
 /** Returns the message with its dedup key and the key's expression, which the history records. */

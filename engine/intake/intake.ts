@@ -12,11 +12,11 @@ import { InvariantError } from '../../base/invariant-error.ts';
 import { MemoryGate } from '../../base/memory-gate.ts';
 import type { Settings } from '../../config/settings.ts';
 import { TurnBudget } from '../../definitions/feel.ts';
+import { UNAWAITED_HEADER } from '../codec/decode.ts';
 import { dedupKeyOf, requestIdOf, withKey } from '../codec/dedup.ts';
 import { withEventFacts } from '../codec/event-facts.ts';
 import { MessageReader } from '../codec/thread/message-reader.ts';
 import { runBatch, type BatchOptions } from '../commit/batch.ts';
-import { logFailedExpression } from '../commit/log-warnings.ts';
 import { ClockEstimate } from '../commit/read/clock-estimate.ts';
 import { LargeValues } from '../commit/read/large-values.ts';
 import { RowCache } from '../commit/read/row-cache.ts';
@@ -36,7 +36,6 @@ import type {
   InboundDelivery,
   InboundOutcome,
   InstanceOutcome,
-  RemoteResponse,
   PublishedDelivery,
 } from '../ports/transport.ts';
 import type { StoredMessage } from '../store/buffer/messages.ts';
@@ -51,26 +50,25 @@ import { checkBodySize, submissionIdOf } from '../turns/delivery-checks.ts';
 import { planMessage, shardKeyOf, startsOf } from '../turns/message-targets.ts';
 import { orderValuesOf } from '../turns/order-keys.ts';
 import type { LoopbackPort, SettledTurn, TimerPort } from '../turns/ports.ts';
-import { busyError, instanceTarget, keptIfFailed, settledTurn } from '../turns/turn-answers.ts';
+import { busyError, instanceTarget, settledTurn } from '../turns/turn-answers.ts';
 import { TurnQueue } from '../turns/turn-queue.ts';
 import {
   isFollower,
   turnFor,
   type BufferedAnswer,
   type CallFailure,
-  type InstanceTarget,
   type SubmitTurn,
   type TurnAnswer,
   type TurnRequest,
 } from '../turns/turn.ts';
 import { withCausedStarts, type CausedStartOptions } from './caused-starts.ts';
 import { planCompletion } from './completion-plan.ts';
-import { connectorStimulus, plainAnswerOf } from './connector-answer.ts';
 import { DeadLetters } from './dead-letters.ts';
 import { recordLateCallback } from './dropped-results.ts';
 import { Erasure } from './erasure/erasure.ts';
+import { asHeld, asUnawaited, BufferedRequests } from './held/buffered-requests.ts';
+import { awaitedBy, InstanceWatch } from './held/instance-watch.ts';
 import { InstanceCommands } from './instance-commands.ts';
-import { awaitedBy, InstanceWatch } from './instance-watch.ts';
 import { decodingLargeResults } from './large-results.ts';
 import { MessageBuffer } from './message-buffer.ts';
 import { ProcessStarts } from './process-starts.ts';
@@ -79,6 +77,7 @@ import { QueuedMessages, type PreparedMessage } from './queued-messages.ts';
 import { acceptRequest, failRequest } from './request-endings.ts';
 import { StartRequests } from './requests/start-requests.ts';
 import { Reruns } from './rerun/reruns.ts';
+import { responseTurn } from './response-turn.ts';
 import { SentMessages } from './sent-messages.ts';
 import { TaskCalls } from './task-calls.ts';
 import { LiveInstances } from './tenants/live-instances.ts';
@@ -106,8 +105,11 @@ export interface IntakeOptions extends CausedStartOptions {
   readonly random?: () => number;
 }
 
-/** Only the sender of an `awaited` message can wait for a reply. A message that must be taken `at-once` is never buffered. */
-type Arrival = 'awaited' | 'unawaited' | 'at-once';
+/**
+ * The sender of an `awaited` message can wait for a reply, and that of a `stored` one can ask for it again. A stored message comes
+ * out of the buffer or the dead letters. It is never buffered, and neither is one that must be taken `at-once`.
+ */
+type Arrival = 'awaited' | 'unawaited' | 'at-once' | 'stored';
 
 const noSinks: DirectSinks = new Map();
 
@@ -141,6 +143,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   readonly #options: IntakeOptions;
   readonly #queue: TurnQueue;
   readonly #watch: InstanceWatch;
+  readonly #held: BufferedRequests;
   readonly #reader = new MessageReader({
     onNoThread: (reason) => this.#options.log.warn('codec.no-thread', { reason }),
   });
@@ -186,8 +189,8 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       log: options.log,
     };
     this.#queue = this.#createQueue(batchOptions);
-    const perMinute = options.settings.tenants.messagesPerMinute;
-    this.rate = perMinute ? new MessageRate(perMinute, options) : null;
+    this.rate = createRate(options);
+    this.#held = new BufferedRequests(options.database, this.#watch, options.log);
     const submit = (this.#submit = this.#createSubmit());
     this.commands = new InstanceCommands(submit);
     this.tasks = new TaskCalls({
@@ -225,7 +228,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     return new DeadLetters({
       // A replay is refused, not buffered: the person who asked for it gets the answer.
       requestOf: async (delivery) =>
-        (await this.#prepare(this.#routeOf(delivery), delivery, 'at-once')).request,
+        (await this.#prepare(this.#routeOf(delivery), delivery, 'stored')).request,
       reader: this.#reader,
       live: () => deployments.live(),
       budget: () => this.#budget(),
@@ -258,7 +261,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   #observe(meter: Meter): void {
     meter.gauge('sutra_turns_in_flight', () => this.#queue.inFlight);
     meter.gauge('sutra_messages_wait_seconds', () => this.#queue.newWaitMs / 1000);
-    meter.gauge('sutra_requests_held', () => this.#watch.size);
+    meter.gauge('sutra_requests_held', () => this.#watch.size + this.#held.size);
     meter.gauge('sutra_followers', () => this.followers.count);
   }
 
@@ -266,6 +269,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     const { database, settings, meter, log } = this.#options;
     return new MessageBuffer({
       requestOf: (message) => this.#bufferedRequest(message),
+      left: (id) => this.#held.left(id),
       maxDeadLetters: settings.deadLetter.maxCount,
       countLetters: (counts) => this.deadLetters.counted(counts),
       database,
@@ -311,6 +315,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   /** Refuses new turns, tells waiting senders that their instances are still running, and lets accepted turns commit. */
   async stop(): Promise<void> {
     this.#watch.stop();
+    this.#held.stop();
     await Promise.all([this.#queue.stop(), this.#reader.stop()]);
     await this.rate?.stop();
   }
@@ -350,14 +355,15 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     }
   }
 
-  async #take({ request, ackMode, requestId }: PreparedMessage): Promise<InboundOutcome | BufferedOutcome> {
+  async #take(prepared: PreparedMessage): Promise<InboundOutcome | BufferedOutcome> {
+    const { request, ackMode, requestId, heldKey } = prepared;
     const answer = await this.#submit(request);
     if (isFollower(request) && (answer.kind === 'busy' || answer.kind === 'refused')) throw busyError('');
     if (answer.kind === 'refused')
       await recordLateCallback(this.#options, request.targets, answer.error.code);
     const outcome =
       answer.kind === 'buffered'
-        ? this.#buffered(answer)
+        ? this.#buffered(answer, heldKey)
         : this.#outcome(answer, ackMode, request, requestId);
     if (!outcome.isDuplicate || request.submissionId === undefined) return outcome;
     const bufferedId = outcome.instanceId === null ? outcome.messageId : undefined;
@@ -435,10 +441,11 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       body: response?.body ?? delivery.body,
     };
     const route = this.#routeOf(inbound);
+    const deps = { ...this.#publicationDeps(), ...this.#options, reader: this.#reader };
     const request =
       response === null
         ? (await this.#prepare(route, inbound, 'unawaited')).request
-        : await this.#responseTurn(route, inbound, delivery, response);
+        : await responseTurn(deps, route, inbound, delivery, response);
     const answer = await this.#submit({ ...request, settles: { kind: 'outbox', id: delivery.id } });
     if (answer.kind === 'buffered') this.buffer.kept(answer);
     return settledTurn(answer);
@@ -461,21 +468,25 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     return withEventFacts(route.channel, delivery, await this.#reader.read(model, route.channel, delivery));
   }
 
-  async #prepare(route: ChannelRoute, delivery: InboundDelivery, arrival: Arrival): Promise<PreparedMessage> {
+  /** @param storedKey the key under which the message was buffered */
+  async #prepare(
+    route: ChannelRoute,
+    delivery: InboundDelivery,
+    arrival: Arrival,
+    storedKey: string | null = null,
+  ): Promise<PreparedMessage> {
     if (route.drainingIds.length > 0 && !(await this.#options.deployments.loadRoute(route)))
-      return this.#prepare(this.#routeOf(delivery), delivery, arrival);
+      return this.#prepare(this.#routeOf(delivery), delivery, arrival, storedKey);
     const message = await this.#decode(route, delivery);
     const budget = this.#budget();
     const starts = startsOf(route, message);
     const key = dedupKeyOf(route.channel, starts[0]?.source ?? null, message, budget);
-    const dedup: InboxKey | null =
-      key === null
-        ? null
-        : { tenant: route.tenant, module: route.module, channel: route.channel.name, dedupKey: key };
-    const replyTo = { channel: route.channel.name, dedupKey: key };
+    const dedup = inboxKeyOf(route, key ?? storedKey);
+    const replyTo = { channel: route.channel.name, dedupKey: key ?? storedKey };
     const ackMode = starts[0]?.source.ack ?? route.channel.ackMode;
+    const isAwaited = arrival === 'stored' ? !(UNAWAITED_HEADER in delivery.headers) : arrival === 'awaited';
     const requestId =
-      arrival === 'awaited' && ackMode === 'on-complete' ? requestIdOf(route.channel, key) : null;
+      isAwaited && ackMode === 'on-complete' ? requestIdOf(route.channel, replyTo.dedupKey) : null;
     const plain = withKey(message, key, starts[0]?.source.dedupKey ?? route.channel.dedupKey);
     const keyed = requestId === null ? plain : { requestId, ...plain };
     const { targets, isBroadcast } = planMessage(route, starts, keyed, budget, replyTo);
@@ -484,9 +495,13 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     const submissionId = submissionIdOf(delivery.headers);
     const request = { shardKey, dedup, submissionId, settles: null, targets, isBroadcast, isImpatient };
     const { maxDurationMs } = this.#options.settings.buffer;
-    const buffer =
-      arrival === 'at-once' ? null : channelBufferPlan(route, delivery, keyed, budget, maxDurationMs);
+    const mayBuffer = arrival === 'awaited' || arrival === 'unawaited';
+    let buffer = mayBuffer ? channelBufferPlan(route, delivery, keyed, budget, maxDurationMs) : null;
+    const isHeld = requestId !== null && route.channel.holdsBuffered === true;
+    if (buffer !== null && isHeld) buffer = asHeld(buffer);
+    if (buffer !== null && !isAwaited && ackMode === 'on-complete') buffer = asUnawaited(buffer);
     return {
+      heldKey: isHeld ? inboxKeyOf(route, buffer?.message.dedupKey ?? null) : null,
       request: buffer === null ? request : { buffer, ...request },
       ackMode,
       requestId,
@@ -496,7 +511,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
 
   async #bufferedRequest(message: StoredMessage): Promise<TurnRequest> {
     if (message.module === '') return publicationRequest(this.#publicationDeps(), message, 0, message);
-    const { request } = await this.#prepare(this.#routeOf(message), message, 'at-once');
+    const { request } = await this.#prepare(this.#routeOf(message), message, 'stored', message.dedupKey);
     return { buffer: { message, keepMs: 0, position: message.position, inboxKeys: null }, ...request };
   }
 
@@ -508,58 +523,19 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     };
   }
 
-  #buffered(answer: BufferedAnswer): BufferedOutcome {
+  #buffered(answer: BufferedAnswer, heldKey: InboxKey | null = null): BufferedOutcome {
     const { messageId, isDuplicate } = answer;
     this.#options.meter.add('sutra_messages_total', 1, { outcome: isDuplicate ? 'duplicate' : 'buffered' });
     this.buffer.kept(answer);
-    return { instanceId: null, messageId, isDuplicate };
+    const outcome = { instanceId: null, messageId, isDuplicate };
+    return heldKey === null
+      ? outcome
+      : { answered: this.#held.answerTo({ id: messageId, ...heldKey }), ...outcome };
   }
 
   /** The local clock serves only key and alias expressions that call now(). The turn itself uses the database's time. */
   #budget(): TurnBudget {
     return new TurnBudget((this.#options.nowMs ?? databaseNowMs)(), this.#options.settings.feel);
-  }
-
-  /** Builds the turn for a remote service's response, which may reach only the call that sent the request. */
-  async #responseTurn(
-    route: ChannelRoute,
-    inbound: InboundDelivery,
-    delivery: Delivery,
-    answer: RemoteResponse,
-  ): Promise<TurnRequest> {
-    const { tenant, module, channel, idempotencyKey, instanceId, elementId } = withPublicKey(delivery);
-    // The response is read by the deployment that made the connector's request.
-    const { deploymentId } = delivery;
-    const model = this.#options.deployments.loadedModel(deploymentId);
-    const own = model?.channels.get(channel);
-    const onFailure = (cause: string): void =>
-      logFailedExpression(this.#options.log, `${deploymentId} ${channel} ${elementId}`, {
-        instanceId,
-        elementId,
-        cause,
-      });
-    const decode = (): Promise<InboundMessage> => this.#decode(route, inbound);
-    const stimulus: InstanceTarget['stimulus'] =
-      own?.connector === undefined
-        ? {
-            kind: 'message',
-            channel,
-            key: delivery.idempotencyKey,
-            aliases: [],
-            message: withKey(await plainAnswerOf(route.channel, answer, decode), idempotencyKey),
-          }
-        : await connectorStimulus(
-            own.connector,
-            delivery,
-            answer,
-            (settings) =>
-              settings === undefined
-                ? this.#decode({ ...route, channel: own, deploymentId }, inbound)
-                : this.#reader.read(undefined, settings, inbound),
-            { budget: this.#budget(), model, onFailure },
-          );
-    const dedup = { tenant, module, channel, dedupKey: idempotencyKey };
-    return { ...turnFor(keptIfFailed(instanceTarget(instanceId, stimulus))), dedup };
   }
 
   #outcome(
@@ -595,4 +571,13 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       settled: (holdMs, signal) => this.#watch.afterTurn(first, awaited, holdMs, signal),
     };
   }
+}
+
+function createRate(options: IntakeOptions): MessageRate | null {
+  const perMinute = options.settings.tenants.messagesPerMinute;
+  return perMinute ? new MessageRate(perMinute, options) : null;
+}
+
+function inboxKeyOf({ tenant, module, channel }: ChannelRoute, dedupKey: string | null): InboxKey | null {
+  return dedupKey === null ? null : { tenant, module, channel: channel.name, dedupKey };
 }

@@ -31,6 +31,8 @@ export interface MessageBufferOptions {
   readonly submit: SubmitTurn;
   /** Routes the message as if it arrived now. @throws EngineError of the refusal. */
   readonly requestOf: (message: StoredMessage) => Promise<TurnRequest>;
+  /** This is called when a message has been delivered or given up. */
+  readonly left: (id: string) => void;
   readonly maxDeadLetters: number;
   readonly countLetters: (counts: LetterCounts) => void;
   readonly meter: Meter;
@@ -75,7 +77,9 @@ export class MessageBuffer implements BufferPort {
       const outcome = await this.#deliver(id).finally(leave);
       if (outcome === 'busy') return 'busy';
       hasLeft = outcome === 'left';
-      if (hasLeft) break;
+      if (!hasLeft) continue;
+      this.#options.left(id);
+      break;
     }
     await finishBufferChecks(database, check, hasLeft);
     return 'done';

@@ -31,6 +31,7 @@ import {
   type WaitingWrite,
 } from '../store/buffer/waiting.ts';
 import { withFormat } from '../store/format/format.ts';
+import type { InboxKey } from '../store/instances/inbox.ts';
 import { probeDatabase } from '../store/queries/deployments.ts';
 import { hasOrderKeys, orderKeysOf } from '../turns/order-keys.ts';
 import type { TurnRequest } from '../turns/turn.ts';
@@ -45,6 +46,8 @@ export interface PreparedMessage {
   readonly ackMode: InboundOutcome['ackMode'];
   /** This is null unless the sender waits for a reply. */
   readonly requestId: string | null;
+  /** If the message is buffered, its sender is held until an instance has recorded this key. */
+  readonly heldKey: InboxKey | null;
   readonly orderValues: () => readonly AliasValue[];
 }
 

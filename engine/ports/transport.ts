@@ -355,6 +355,14 @@ export interface BufferedOutcome extends Pick<InboundOutcome, 'isOwnRepeat'> {
   readonly instanceId: null;
   readonly messageId: string;
   readonly isDuplicate: boolean;
+  /**
+   * This is present if the sender is to be held. It resolves as `settled` does, or with null if the message is still buffered.
+   * @throws EngineError SUTRA.BUFFER.NOT_TAKEN
+   */
+  readonly answered?: (
+    holdMs: number,
+    signal: AbortSignal,
+  ) => Promise<{ readonly instanceId: string; readonly settled: InstanceOutcome } | null>;
 }
 
 /** A Camunda 8 publication. Its headers `correlation-key` and `idempotency-key` carry its key and its id. */

@@ -169,6 +169,14 @@ export const intakeCodes = {
     remedy:
       'Retry the dead letter when the instance waits, or discard it. If this is common, use a longer buffer.',
   },
+  'SUTRA.BUFFER.NOT_TAKEN': {
+    httpStatus: 410,
+    retry: 'after-change',
+    meaning:
+      'While its sender waited, a buffered message expired, was discarded or refused, or got another dedup key from a new version.',
+    remedy:
+      'If the channel keeps dead letters, look for it there. Otherwise send it again with the same idempotency key.',
+  },
   'SUTRA.BUFFER.NOT_FOUND': {
     httpStatus: 404,
     retry: 'never',

@@ -16,7 +16,7 @@ import type { Deployer } from '../../engine/deployments/deployer.ts';
 import type { DeploymentRegistry } from '../../engine/deployments/registry.ts';
 import type { DeadLetters } from '../../engine/intake/dead-letters.ts';
 import type { Erasure } from '../../engine/intake/erasure/erasure.ts';
-import type { Followers } from '../../engine/intake/followers.ts';
+import type { Followers } from '../../engine/intake/held/followers.ts';
 import type { InstanceCommands } from '../../engine/intake/instance-commands.ts';
 import type { MessageBuffer } from '../../engine/intake/message-buffer.ts';
 import type { StartRequests } from '../../engine/intake/requests/start-requests.ts';

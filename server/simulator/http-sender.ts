@@ -2,6 +2,7 @@
  * Sends a scenario's messages to the engine's own HTTP intake, with the channel's credentials and without a port. A held request
  * is released when `sutra.http.max-hold` has passed on the scenario's clock.
  */
+import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
 import { inboundPathOf, type PathBinding } from '../../channels/http/bindings.ts';
 import { credentialHeaders } from '../../channels/http/credentials.ts';
@@ -67,7 +68,11 @@ export class HttpSender {
     });
     // If the message is refused, `handled` rejects, and so does this race.
     const outcome = await Promise.race([taken, handled.then(() => taken)]);
-    const held: Held = { leave, untilMs: nowMs + this.#options.maxHoldMs, reply: handled.then(replyOf) };
+    const held: Held = {
+      leave,
+      untilMs: nowMs + this.#options.maxHoldMs,
+      reply: handled.then(replyOf, givenUpReply),
+    };
     this.#held.add(held);
     void held.reply.finally(() => this.#held.delete(held)).catch(() => {});
     return { outcome, reply: held.reply };
@@ -106,6 +111,12 @@ function replyOf(answer: HttpIntakeAnswer): FoundReply {
     case 'problem':
       return problemReply(makeProblem(answer.status, answer.code, answer.detail, answer.attributes));
   }
+}
+
+/** A held sender is refused if its message leaves the buffer without an instance. */
+function givenUpReply(error: unknown): FoundReply {
+  if (error instanceof EngineError && error.code === 'SUTRA.BUFFER.NOT_TAKEN') return refusalReply(error);
+  throw error;
 }
 
 /** Builds the response that the sender of a refused message gets. */

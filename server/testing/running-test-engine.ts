@@ -320,16 +320,20 @@ export class RunningTestEngine implements TestEngine<Client>, RaceControls<Clien
     return {
       deliver: async (delivery) => {
         const outcome = await engine.deliver(delivery);
-        if (outcome.instanceId === null) return outcome;
-        return {
-          ...outcome,
-          settled: async (holdMs) => {
-            const atRest = new AbortController();
-            const rest = this.#engine.clock.rest().finally(() => atRest.abort());
-            return (await Promise.all([outcome.settled(holdMs, atRest.signal), rest]))[0];
-          },
-        };
+        if (outcome.instanceId !== null) return { ...outcome, settled: this.#untilRest(outcome.settled) };
+        const { answered } = outcome;
+        return answered === undefined ? outcome : { ...outcome, answered: this.#untilRest(answered) };
       },
+    };
+  }
+
+  #untilRest<Answer>(
+    hold: (holdMs: number, signal: AbortSignal) => Promise<Answer>,
+  ): (holdMs: number) => Promise<Answer> {
+    return async (holdMs) => {
+      const atRest = new AbortController();
+      const rest = this.#engine.clock.rest().finally(() => atRest.abort());
+      return (await Promise.all([hold(holdMs, atRest.signal), rest]))[0];
     };
   }
 

@@ -60,7 +60,8 @@ it('a loop is in engine/scheduler, unless it is the relay or serves only the com
       'channels/pull/streams/lock-watch.ts',
       'engine/deployments/folder-watch.ts',
       'engine/deployments/registry.ts',
-      'engine/intake/instance-watch.ts',
+      'engine/intake/held/buffered-requests.ts',
+      'engine/intake/held/instance-watch.ts',
       'engine/intake/tenants/message-rate.ts',
       'engine/relay/relay.ts',
       'engine/store/driver/replaced-user.ts',
@@ -85,7 +86,7 @@ it('one function decides when a message has had enough attempts', () => {
 });
 
 it('one class waits for the end of an instance, and no API polls for it', () => {
-  assert.deepEqual(filesWith(/\breadOutcomes\(/), ['engine/intake/instance-watch.ts']);
+  assert.deepEqual(filesWith(/\breadOutcomes\(/), ['engine/intake/held/instance-watch.ts']);
   const sleepers = filesWith(/node:timers\/promises/).filter((path) =>
     /^(?:server\/api|channels)\//.test(path),
   );

@@ -18,6 +18,7 @@ import {
 } from '../../store/instances/inbox.ts';
 import { deleteInstances } from '../../store/instances/instances.ts';
 import { insertHistoryEnds } from '../../store/instances/journal.ts';
+import { keptReplies } from '../../store/instances/kept-replies.ts';
 import { endNote, replyNotes, type Note } from '../../store/instances/outcomes.ts';
 import { historyDictionary, snapshotDictionary } from '../../store/instances/packed-text.ts';
 import { insertStartRequests } from '../../store/instances/start-requests.ts';
@@ -369,7 +370,7 @@ function notesOf(works: readonly InstanceWork[], gone: readonly InstanceWork[]):
   const notes: Note[] = [];
   for (const { origin, turn, replies, isNew, snapshot } of works)
     if (replies !== null && (!isNew || snapshot?.tracksRequests === true))
-      notes.push(...replyNotes(origin.id, turn, replies));
+      notes.push(...replyNotes(origin.id, turn, replies), ...keptReplies(origin, turn, replies));
   for (const work of gone) {
     const { status, replyTo } = snapshotOf(work);
     if (!work.isNew || replyTo?.dedupKey !== null) notes.push(endNote(work.origin.id, status));

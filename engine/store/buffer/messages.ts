@@ -8,6 +8,7 @@
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { returningCount, returningNothing, returningRows } from '../driver/returning.ts';
+import { RECORDED_INSTANCE } from '../erasure/erased-keys.ts';
 import { INBOX_KEYS, type InboxKey } from '../instances/inbox.ts';
 import { guardKey } from '../instances/writes.ts';
 
@@ -150,6 +151,31 @@ export function findBufferedDuplicates(
 ): Promise<readonly BufferedDuplicate[]> {
   return runner.run<BufferedDuplicate>(FIND_BUFFERED_DUPLICATES, INBOX_KEYS.values('many', keys));
 }
+
+export interface HeldMessage extends InboxKey {
+  readonly id: string;
+}
+
+/** Uses the primary key and `inbox_pkey`. Both are read in one snapshot, so a message that is being delivered is in one of them. */
+export const READ_BUFFERED_PLACES = {
+  name: 'read_buffered_places',
+  text: `
+SELECT (${RECORDED_INSTANCE}
+    LIMIT 1
+  ) AS "instanceId",
+  (SELECT true FROM buffered_message WHERE id = k.id) IS NOT NULL AS "isBuffered"
+FROM unnest($1::text[], $2::text[], $3::text[], $4::text[], $5::uuid[]) WITH ORDINALITY
+  AS k (tenant, module, channel, dedup_key, id, number)
+ORDER BY k.number`,
+};
+
+/** Returns one row for each message, in their order. */
+export const readBufferedPlaces = returningRows<
+  { readonly instanceId: string | null; readonly isBuffered: boolean },
+  [messages: readonly HeldMessage[]]
+>(READ_BUFFERED_PLACES, {
+  bind: (messages) => [...INBOX_KEYS.values('many', messages), messages.map(({ id }) => id)],
+});
 
 /**
  * Uses `buffered_message_waiting`. The span of the positions is at least the number of rows, and costs two look-ups.

@@ -11,6 +11,7 @@ import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
 import type { InboxKey, InboxRow, StoredReply } from './inbox.ts';
+import { KEPT_REPLY } from './kept-replies.ts';
 
 export type Note = InboxRow & { readonly reply: StoredReply | null };
 
@@ -99,7 +100,8 @@ export interface StoredOutcome {
 export const READ_OUTCOMES: Statement = {
   name: 'read_outcomes',
   text: `
-SELECT i.turn, i.failure_code AS "failureCode", i.failure_message AS "failureMessage", own.reply AS "keyReply",
+SELECT i.turn, i.failure_code AS "failureCode", i.failure_message AS "failureMessage",
+  COALESCE(own.reply, CASE WHEN w.kind = 'duplicate' THEN ${KEPT_REPLY} END) AS "keyReply",
   CASE WHEN w.kind = 'start' THEN i.reply END AS "firstReply",
   COALESCE(i.status, ${endStatusOf('w.id')}) AS status,
   (

@@ -7,7 +7,7 @@
 import { once } from 'node:events';
 import type { Writable } from 'node:stream';
 import { EngineError } from '../../../../base/engine-error.ts';
-import type { Follower } from '../../../../engine/intake/followers.ts';
+import type { Follower } from '../../../../engine/intake/held/followers.ts';
 import { isInScope } from '../../../../engine/ports/scope.ts';
 import { onlyRow } from '../../../../engine/store/driver/returning.ts';
 import {

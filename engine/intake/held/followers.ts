@@ -6,10 +6,10 @@
  *    for a stream that has just moved.
  * F3 A follower keeps no queue, only the latest head. It reads the rows at its own pace.
  */
-import { EngineError } from '../../base/engine-error.ts';
-import { getOrAdd } from '../../base/get-or-add.ts';
-import type { StatementRunner } from '../ports/statement-runner.ts';
-import { readStreamHeads, type Stream, type StreamHead } from '../store/instances/events.ts';
+import { EngineError } from '../../../base/engine-error.ts';
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { readStreamHeads, type Stream, type StreamHead } from '../../store/instances/events.ts';
 
 /** A stream is read at this interval for so long after it has moved. The time covers the pauses of a model's answer. */
 const ACTIVE_POLL_MS = 40;

@@ -7,30 +7,30 @@
  * H4 After `stop` no request is held, so the turns that are still to commit do not hold up the shutdown.
  * H5 The same loop polls for the followers of instances and jobs (`followers.ts`).
  */
-import { asError } from '../../base/as-error.ts';
-import { getOrAdd } from '../../base/get-or-add.ts';
-import { WakeLoop } from '../../base/wake-loop.ts';
-import { START_REQUEST } from '../core/state/open-requests.ts';
-import type { InstanceOutcome } from '../ports/transport.ts';
-import type { Database } from '../store/driver/database.ts';
-import { onlyRow } from '../store/driver/returning.ts';
-import { recordReplies, type StoredReply } from '../store/instances/inbox.ts';
+import { asError } from '../../../base/as-error.ts';
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import { WakeLoop } from '../../../base/wake-loop.ts';
+import { START_REQUEST } from '../../core/state/open-requests.ts';
+import type { InstanceOutcome } from '../../ports/transport.ts';
+import type { Database } from '../../store/driver/database.ts';
+import { onlyRow } from '../../store/driver/returning.ts';
+import { recordReplies, type StoredReply } from '../../store/instances/inbox.ts';
 import {
   openReply,
   readOutcomes,
   UNKNOWN_REQUESTS,
   type Awaited,
   type StoredOutcome,
-} from '../store/instances/outcomes.ts';
-import type { Log } from '../telemetry/observe.ts';
-import type { InstanceAfterTurn, TurnRequest } from '../turns/turn.ts';
+} from '../../store/instances/outcomes.ts';
+import type { Log } from '../../telemetry/observe.ts';
+import type { InstanceAfterTurn, TurnRequest } from '../../turns/turn.ts';
 import { Followers } from './followers.ts';
 
 /** A reply on another replica is seen at most this late. No statement runs while no request waits. */
-const POLL_MS = 250;
+export const POLL_MS = 250;
 
 /** A request whose time is up waits at most so long for its last read. This is a guess. */
-const LAST_READ_MS = 250;
+export const LAST_READ_MS = 250;
 
 interface State extends Pick<InstanceAfterTurn, 'failure'>, Pick<StoredOutcome, 'status'> {
   readonly reply: StoredReply | null;
@@ -88,7 +88,7 @@ export class InstanceWatch {
     const { key, kind } = awaited;
     const first = stateFor(awaited, instance);
     const state = isAnswer(first) ? first : await this.#hold(awaited, holdMs, signal);
-    // A commit keeps a reply only beside the key of the start, and duplicates of this message must get it too.
+    // Replicas of release 0.7.0 neither write nor read kept replies, and find a reply only beside its key.
     if (kind === 'resume' && key !== null && state.reply !== null)
       await recordReplies(this.#database, [{ reply: state.reply, ...key }]).catch((error: unknown) =>
         this.#warn(error),

@@ -1,0 +1,198 @@
+/** A request to a running instance keeps its reply, also if it was stored first or its sender has left. Payloads are encrypted. */
+import assert from 'node:assert/strict';
+import { after, before, describe, it } from 'node:test';
+import { sweeper } from '../../features/erasure/people.ts';
+import { testDatabases } from '../../support/database.ts';
+import { TestEngine } from '../../support/engine.ts';
+import { eventually } from '../../support/eventually.ts';
+
+const ENV = {
+  SUTRA_ENCRYPTION_KEYS: 'env:KEYS',
+  KEYS: `first:${Buffer.from('0123456789abcdefghijklmnopqrstuv').toString('base64')}`,
+};
+
+/** Each request is booked by a worker, and then answered. One with `isSilent` is answered together with the next. */
+function wallet(module, edition) {
+  const flow = `steps:
+  - start: redeem
+    variable: ask
+    alias: { customer: { expression: =ask.customer, unique: true, on-conflict: correlate } }
+  - set: { points: 100 }
+  - repeat: { while: =true }
+    steps:
+      - { call: book-${module}, input: { points: =ask.points } }
+      - { set: { points: =points - ask.points }, id: take }
+      - choose:
+          - when: =ask.isSilent != true
+            steps: [{ reply: '={left: points}' }]
+      - choose:
+          - when: =points = 0
+            steps: [{ end: empty }]
+        id: anything-left
+      - { wait: redeem, variable: ask }`;
+  const buffer = module === 'unbuffered' ? '' : 'buffer: PT1H, ';
+  return {
+    'package.yaml': `labels: { tenant: test, module: ${module}, version: 1.0.0 }\nedition: ${edition}`,
+    'channels.yaml': `channels:
+  - { name: redeem, transport: http, bind: POST /${module}, ${buffer}dead-letters: true }
+  - { name: book-${module}, transport: pull }`,
+    'flows/wallet.yaml': flow,
+  };
+}
+
+for (const target of testDatabases()) {
+  describe(`replies to later requests on ${target.name}`, () => {
+    /** Senders use `front`, and workers `back`. The embedded database has room for only one replica. */
+    let store, front, back;
+    before(async () => {
+      store = target.name === 'embedded' ? null : await target.create();
+      front = await TestEngine.start({ database: await (store ?? target).open(), env: ENV });
+      for (const [module, edition] of Object.entries({ five: 5, six: 6, unbuffered: 5 }))
+        await front.deploy(wallet(module, edition));
+      back = store === null ? front : await TestEngine.start({ database: await store.open(), env: ENV });
+    });
+    after(async () => {
+      await front.stop();
+      if (back !== front) await back?.stop();
+      await store?.drop();
+    });
+
+    const sql = (text) => back.engine.database.run({ name: '', text }, []);
+    const book = async (module) => back.complete(await back.fetchTask(`book-${module}`), {});
+    const redeem = (module, customer, points, key?, more?) =>
+      front.post(`/${module}`, { customer, points, ...more }, key && { 'idempotency-key': key });
+    const buffered = (customer, count) =>
+      eventually(async () => {
+        const { messages } = (await back.get(`/admin/buffered-messages?correlationKey=${customer}`)).body;
+        return messages.length === count && messages;
+      });
+    const age = async (interval) => {
+      await sql(`UPDATE inbox SET received_at = received_at - interval '${interval}'`);
+      await sweeper(back, ENV).sweep();
+    };
+    const keptRows = () => sql(`SELECT reply::text FROM inbox WHERE channel = '/sutra/replies'`);
+
+    /** Starts a wallet with 5 points taken. It is busy until the returned function is called. */
+    async function busyWallet(module, customer) {
+      const first = redeem(module, customer, 5);
+      const task = await back.fetchTask(`book-${module}`);
+      return async () => {
+        await back.complete(task, {});
+        assert.deepEqual((await first).body, { left: 95 });
+      };
+    }
+
+    it('edition 5 answers 202 at once, and each repetition gets its own reply as long as the key lasts', async () => {
+      const release = await busyWallet('five', 'a');
+      for (const key of ['a1', 'a2']) assert.equal((await redeem('five', 'a', 10, key)).body.buffered, true);
+      await release();
+      await book('five');
+      await book('five');
+      await age('1 hour');
+      assert.deepEqual((await redeem('five', 'a', 10, 'a2')).body, { left: 75 });
+      assert.deepEqual((await redeem('five', 'a', 10, 'a1')).body, { left: 85 });
+      const rows = await keptRows();
+      assert.equal(rows.length, 2);
+      assert.ok(rows.every(({ reply }) => !reply.includes('bodyBase64')));
+      await age('1 year');
+      assert.deepEqual(await keptRows(), []);
+    });
+
+    it('stores a reply once for all the requests that it answers, and not at all for those without a key', async () => {
+      const release = await busyWallet('five', 'b');
+      for (const key of ['b1', 'b2']) await redeem('five', 'b', 1, key, { isSilent: true });
+      for (const points of [3, 4]) await redeem('five', 'b', points);
+      await release();
+      for (let round = 0; round < 4; round += 1) await book('five');
+      await age('1 hour');
+      for (const key of ['b1', 'b2'])
+        assert.deepEqual((await redeem('five', 'b', 1, key, { isSilent: true })).body, { left: 90 });
+      const rows = await keptRows();
+      assert.deepEqual([rows.length, rows.filter(({ reply }) => reply !== null).length], [2, 1]);
+    });
+
+    it('keeps the reply for a sender that has hung up', async () => {
+      const release = await busyWallet('unbuffered', 'c');
+      await release();
+      const leave = new AbortController();
+      const sent = fetch(`${front.url}/unbuffered`, {
+        method: 'POST',
+        headers: { 'content-type': 'application/json', 'idempotency-key': 'c1' },
+        body: JSON.stringify({ customer: 'c', points: 10 }),
+        signal: leave.signal,
+      });
+      const task = await back.fetchTask('book-unbuffered');
+      leave.abort();
+      await assert.rejects(sent);
+      await eventually(async () =>
+        /^sutra_requests_held 0$/m.test(await (await fetch(`${front.url}/metrics`)).text()),
+      );
+      await back.complete(task, {});
+      await age('1 hour');
+      assert.deepEqual((await redeem('unbuffered', 'c', 10, 'c1')).body, { left: 85 });
+    });
+
+    it('keeps the reply to a dead letter that is replayed', async () => {
+      const release = await busyWallet('unbuffered', 'd');
+      assert.equal((await redeem('unbuffered', 'd', 10, 'd1')).status, 422);
+      await release();
+      const [{ id }] = (await back.get('/admin/dead-letters')).body.deadLetters;
+      assert.equal((await back.post(`/admin/dead-letters/${id}/replay`, {})).status, 200);
+      await book('unbuffered');
+      assert.deepEqual((await redeem('unbuffered', 'd', 10, 'd1')).body, { left: 85 });
+    });
+
+    it('edition 6 holds each sender for its own reply, with a key, without one, and as a repetition', async () => {
+      const release = await busyWallet('six', 'e');
+      const keyed = redeem('six', 'e', 10, 'e1');
+      await buffered('e', 1);
+      const [repeated, unkeyed] = [redeem('six', 'e', 10, 'e1'), redeem('six', 'e', 20)];
+      await buffered('e', 2);
+      await release();
+      await book('six');
+      await book('six');
+      const answers = await Promise.all([keyed, repeated, unkeyed]);
+      assert.deepEqual(
+        answers.map(({ body, headers }) => [body.left, headers.get('sutra-duplicate')]),
+        [
+          [85, null],
+          [85, 'true'],
+          [65, null],
+        ],
+      );
+    });
+
+    it('edition 6 holds a sender whose message starts the next instance', async () => {
+      const last = redeem('six', 'f', 100);
+      const task = await back.fetchTask('book-six');
+      const next = redeem('six', 'f', 1);
+      await buffered('f', 1);
+      await back.complete(task, {});
+      await book('six');
+      assert.deepEqual([(await last).body, (await next).body], [{ left: 0 }, { left: 99 }]);
+    });
+
+    it('edition 6 tells a held sender that its message was discarded', async () => {
+      const release = await busyWallet('six', 'g');
+      const held = redeem('six', 'g', 10, 'g1');
+      const [{ id }] = await buffered('g', 1);
+      await back.call('DELETE', `/admin/buffered-messages/${id}`);
+      const { status, body } = await held;
+      assert.deepEqual([status, body.code], [410, 'SUTRA.BUFFER.NOT_TAKEN']);
+      await release();
+    });
+  });
+
+  describe(`a buffered request that nobody takes on ${target.name}`, () => {
+    it('gets 202 when its hold ends, and stays buffered', async (t) => {
+      const env = { SUTRA_HTTP_MAX_HOLD: 'PT0.1S' };
+      const engine = await TestEngine.start({ database: await target.open(), env });
+      t.after(() => engine.stop());
+      await engine.deploy(wallet('six', 6));
+      await engine.post('/six', { customer: 'a', points: 1 });
+      const { status, body } = await engine.post('/six', { customer: 'a', points: 2 });
+      assert.deepEqual([status, body.buffered], [202, true]);
+      assert.equal((await engine.get('/admin/buffered-messages')).body.messages[0].id, body.messageId);
+    });
+  });
+}
