@@ -14,6 +14,7 @@ import { ANYTHING, mentionsOf, namesComputedFrom } from '../../definitions/packa
 import { declaredSecretsOf } from '../core/hiding/ordinary-data.ts';
 import { countQuoted, shownTextOf } from '../core/hiding/quoted-values.ts';
 import { SensitiveValues } from '../core/hiding/sensitive-values.ts';
+import { isShort } from '../core/hiding/short-fields.ts';
 import { runsIn } from '../core/hiding/short-fields.ts';
 import type { NamedValue } from '../core/state/snapshot.ts';
 import { summaryOf } from '../deployments/version-summary.ts';
@@ -62,7 +63,11 @@ export function addValuesOfRequest(request: SentRequest, model: PackageModel | n
     ...(model === null ? [] : valuesInReshaped(content, model, sender)),
     ...known,
   ];
-  sender.values.addQuoted(held.map(([value, name]) => [value, name]));
+  sender.values.addQuoted(held.filter((each) => !isShort(each)).map(([value, name]) => [value, name]));
+  // A short value would match anywhere by chance, so it still counts only as a word.
+  const named = new SensitiveValues({ findsShort: sender.values.findsShort });
+  if (named.findsShort) named.collect(body, sender.names);
+  sender.values.addQuoted(named.collected().filter(isShort));
   words.addTo(sender.values);
 }
 

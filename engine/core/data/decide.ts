@@ -74,7 +74,8 @@ export function decide(
       if (failures.areFatal) throw new ElementFailure('SUTRA.CORE.DECISION_FAILED', cause);
       reportFailure(step, token, cause);
     }
-    noteCutsOfDecision(step, token.scope, readNames, lookup, value);
+    const inputs = new Map([...readNames].map((name) => [name, lookup(name) ?? null]));
+    noteCutsOfDecision(step, token.scope, decision, inputs, value);
     return (result = value);
   } finally {
     recordDecision(step, token, node, { decision, deploymentId, lookup, readNames, steps, result });

@@ -4,6 +4,8 @@
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { isContext, type Value } from '../../../definitions/data/values/value.ts';
+import type { Decision } from '../../../definitions/dmn/decisions.ts';
+import { writtenTextsOf } from '../../../definitions/dmn/written-text.ts';
 import type { CompiledExpression } from '../../../definitions/feel.ts';
 import { readsIn } from '../../../definitions/model/variables/accesses.ts';
 import { DISSOLVED, mentionsOf } from '../../../definitions/package/sensitive-names.ts';
@@ -12,6 +14,7 @@ import type { LiveScope } from '../state/live-state.ts';
 import type { NamedValue } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { searchableText, SensitiveValues } from './sensitive-values.ts';
+import { quotationsIn } from './short-fields.ts';
 import { MIN_CHARACTERS } from './text-search.ts';
 import { namesIn } from './turn-hiding.ts';
 
@@ -29,7 +32,10 @@ interface Input {
 /** Holds each short secret, and each four characters in a row of a longer one, with the name of its variable. */
 type Parts = ReadonlyMap<string, string>;
 
-const CUTTING_FUNCTIONS = ['substring', 'substring before', 'substring after', 'replace', 'split', 'extract'];
+/** A script's method is mentioned with its language, as `juel substring`. */
+const CUTTING_FUNCTION = /^(?:(?:\w+ )?substring|substring (?:before|after)|replace|split|extract)$/;
+const CUTTING_CALL = /\b(?:substring(?:\s+before|\s+after)?|replace|split|extract)\s*\(/;
+const ENCODING_FUNCTION = 'to base64';
 
 export function readsSecret(
   step: Step,
@@ -52,7 +58,16 @@ export function noteCutsOfExpression(
   const mentions = mentionsOf(expression);
   // The result of an expression that names a secret is hidden by its name, unless its author has declared it open.
   if ([...namesIn(scope)].some((name) => mentions.has(name))) return;
-  const isCutting = CUTTING_FUNCTIONS.some((name) => mentions.has(name));
+  if (mentions.has(ENCODING_FUNCTION)) {
+    const inputs = inputsOf(scope, expression, find);
+    noteComputed(
+      step,
+      result,
+      [...inputs.map(({ fields }) => fields), ...quotedIn(step, scope, inputs)],
+      inputs,
+    );
+  }
+  const isCutting = [...mentions].some((name) => CUTTING_FUNCTION.test(name));
   if (!isCutting && !(mentions.has(DISSOLVED) && spellsHiddenName(scope, result))) return;
   const inputs = inputsOf(scope, expression, find);
   // A flattened object has its secrets whole, so only the short ones escape a search.
@@ -62,22 +77,32 @@ export function noteCutsOfExpression(
   noteParts(step, result, secrets, inputs);
 }
 
-/** A decision's expressions are not inspected, so any of them may cut. Only its result tells that it has flattened an object. */
+/** Only the words of a decision's files are inspected, so any of its results may come from any of its inputs. */
 export function noteCutsOfDecision(
   step: Step,
   scope: LiveScope,
-  readNames: Iterable<string>,
-  find: Find,
+  decision: Decision,
+  read: ReadonlyMap<string, Value>,
   result: Value,
 ): void {
   if (!mayHaveSecrets(scope)) return;
-  const hidden = namesIn(scope);
+  const [hidden, written] = [namesIn(scope), writtenTextsOf(decision)];
+  const isWritten = (word: string): boolean => written.some((text) => text.includes(word));
   // The model follows an input with a hidden name.
-  const inputs = [...readNames]
-    .filter((name) => !hidden.has(name))
-    .map((name) => inputOf(find(name) ?? null, [], hidden, null));
-  const fields = spellsHiddenName(scope, result) ? inputs.map((input) => input.fields) : [];
-  noteParts(step, result, [...fields, ...quotedIn(step, scope, inputs)], inputs);
+  const inputs = [...read].flatMap(([name, value]) =>
+    hidden.has(name) ? [] : inputOf(value, [], hidden, null),
+  );
+  const [fields, quoted] = [inputs.map((input) => input.fields), quotedIn(step, scope, inputs)];
+  const keys = [...hidden].filter((name) => written.some((text) => hasWord(text, name.toLowerCase())));
+  const named = keys.length === 0 ? [] : fields.map((each) => each.filter(([, key]) => keys.includes(key)));
+  const sources = isWritten(ENCODING_FUNCTION) ? [...fields, ...quoted] : named;
+  noteComputed(step, result, sources, inputs, (text) => written.some((each) => hasWord(each, text)));
+  const isFlattened = written.some((text) => CUTTING_CALL.test(text)) || spellsHiddenName(scope, result);
+  noteParts(step, result, [...(isFlattened ? fields : []), ...quoted], inputs);
+}
+
+function hasWord(text: string, word: string): boolean {
+  return quotationsIn(text, [word, '', { key: '\0' }]).length > 0 || text.includes(`.${word}`);
 }
 
 function mayHaveSecrets(scope: LiveScope): boolean {
@@ -87,6 +112,30 @@ function mayHaveSecrets(scope: LiveScope): boolean {
 function spellsHiddenName(scope: LiveScope, result: Value): boolean {
   const names = [...namesIn(scope)].map((name) => name.toLowerCase());
   return textsOf(result).some((text) => names.some((name) => text.includes(name)));
+}
+
+/** Lists each new text of the result, because nothing in an encoded or calculated value tells whether it holds a secret. */
+function noteComputed(
+  step: Step,
+  result: Value,
+  secrets: readonly (readonly NamedValue[])[],
+  inputs: readonly Input[],
+  isConstant: (text: string) => boolean = () => false,
+): void {
+  const [, name] = secrets.find(({ length }) => length > 0)?.[0] ?? [];
+  if (name === undefined) return;
+  step.cutSecrets ??= { texts: [], parts: new Map() };
+  for (const text of newTextsOf(result, inputs))
+    if (!isConstant(text)) step.cutSecrets.texts.push([text, name]);
+}
+
+function newTextsOf(result: Value, inputs: readonly Input[]): readonly string[] {
+  return textsOf(result).filter(
+    (text) =>
+      text.length >= MIN_CHARACTERS &&
+      !/^(?:true|false)$/.test(text) &&
+      !inputs.some(({ others }) => others.has(text)),
+  );
 }
 
 /** Lists each text of the result that has a part of a secret. A plain copy has none. */
@@ -100,8 +149,7 @@ function noteParts(
   // An earlier cut of this turn may be cut again, though it quotes no secret whole.
   if (step.cutSecrets !== null) tables.push(step.cutSecrets.parts);
   if (tables.length === 0) return;
-  for (const text of textsOf(result)) {
-    if (text.length < MIN_CHARACTERS || inputs.some(({ others }) => others.has(text))) continue;
+  for (const text of newTextsOf(result, inputs)) {
     const found = tables.flatMap((parts) => partsIn(text, parts));
     if (found[0] === undefined) continue;
     step.cutSecrets ??= { texts: [], parts: new Map() };
@@ -203,14 +251,14 @@ const secretsOfObjects = new WeakMap<object, Map<string, SensitiveValues>>();
 
 /** Collects the values that the scope sees, and those that it saw before this turn. */
 function secretsAround({ before }: Step, from: LiveScope): ReadonlySet<SensitiveValues> {
-  const loose = new SensitiveValues();
+  const loose = new SensitiveValues({ findsShort: true });
   loose.addQuoted(before.quotedValues ?? []);
   const all = new Set([loose]);
   for (let scope: LiveScope | null = from; scope !== null; scope = scope.parent) {
     const [scopeId, names] = [scope.id, namesIn(scope)];
     const earlier = before.scopes.find(({ id }) => id === scopeId)?.variables ?? {};
     for (const [name, value] of [scope.variables, earlier].flatMap((each) => Object.entries(each))) {
-      const collect = (values = new SensitiveValues()): SensitiveValues => {
+      const collect = (values = new SensitiveValues({ findsShort: true })): SensitiveValues => {
         values.collectVariables({ [name]: value }, names);
         return values;
       };

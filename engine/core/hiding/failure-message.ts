@@ -4,6 +4,7 @@ import type { LiveScope } from '../state/live-state.ts';
 import type { Failure } from '../state/snapshot.ts';
 import { hidingProcessOf } from './former-names.ts';
 import { SensitiveValues } from './sensitive-values.ts';
+import { hidesUnrecognised } from './turn-hiding.ts';
 
 /** Redacts the values of variables declared as sensitive, as the operator's views do. Derived names would hide most of the message. */
 export function withoutSensitiveValues<Failed extends Pick<Failure, 'message'>>(
@@ -15,7 +16,7 @@ export function withoutSensitiveValues<Failed extends Pick<Failure, 'message'>>(
     declaredSensitiveNames(processes.filter((each) => each.sensitiveNames !== undefined)),
   );
   if (names.size === 0) return failure;
-  const values = new SensitiveValues();
+  const values = new SensitiveValues({ findsShort: hidesUnrecognised(scopes) });
   for (const { variables } of scopes) values.collectVariables(variables, names);
   return { ...failure, message: values.redact(failure.message) };
 }

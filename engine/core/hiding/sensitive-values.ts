@@ -16,7 +16,7 @@ import { REDACTED, Redactions } from '../messages/redactions.ts';
 import type { NamedValue } from '../state/snapshot.ts';
 import { cutValuesIn, mayBeCut, type Span } from './cut-values.ts';
 import { withoutSpans, WITHHELD_TEXT } from './hidden-spans.ts';
-import { MAX_SHORT_CHARACTERS, quotationsIn } from './short-fields.ts';
+import { isShort, MAX_SHORT_CHARACTERS, quotationsIn, runsIn, shortValue } from './short-fields.ts';
 import { MIN_CHARACTERS } from './text-search.ts';
 import { ValueTable, type Form } from './value-table.ts';
 
@@ -33,6 +33,12 @@ type Purpose = 'view' | 'store';
 
 /** Returns a collected value as it must be searched for, or null if it is no secret. */
 type Narrow = (value: NamedValue) => NamedValue | null;
+
+interface Options {
+  readonly narrow?: Narrow;
+  /** Values under `MIN_CHARACTERS` are collected too, and recognised as words (short-fields.ts). */
+  readonly findsShort?: boolean;
+}
 
 /** Finds the places of a lower-case text that may quote a value which is no longer known. */
 export interface UnknownValues {
@@ -53,9 +59,11 @@ export class SensitiveValues {
   readonly #narrow: Narrow;
   #unknown: UnknownValues | null = null;
   #unlisted: NamedValue | undefined;
+  readonly findsShort: boolean;
 
-  constructor(narrow: Narrow = (value) => value) {
+  constructor({ narrow = (value) => value, findsShort = false }: Options = {}) {
     this.#narrow = narrow;
+    this.findsShort = findsShort;
   }
 
   get isEmpty(): boolean {
@@ -103,8 +111,8 @@ export class SensitiveValues {
         continue;
       }
       const tables = getOrAdd(tablesOfVariables, value as object, () => new Map<string, ValueTable>());
-      const table = getOrAdd(tables, JSON.stringify([under, ...names]), () => {
-        const inner = new SensitiveValues();
+      const table = getOrAdd(tables, JSON.stringify([this.findsShort, under, ...names]), () => {
+        const inner = new SensitiveValues({ findsShort: this.findsShort });
         inner.collect(value, names, under);
         return inner.#own;
       });
@@ -127,7 +135,10 @@ export class SensitiveValues {
       // A time in a zone may have left the instance with its offset.
       if (zonesIn(value) === ZONED_DATE_TIME) this.#collect(withOffsets(value), names, under, field);
       const text = searchableText(value);
-      if (text.length < MIN_CHARACTERS) return;
+      if (text.length < MIN_CHARACTERS) {
+        if (this.findsShort && runsIn(text).length > 0) this.#own.add(shortValue(text, under, field));
+        return;
+      }
       const isShortField = field !== null && text.length <= MAX_SHORT_CHARACTERS;
       this.#own.add(isShortField ? [text, under, { key: field.toLowerCase() }] : [text, under]);
     }
@@ -208,14 +219,14 @@ export class SensitiveValues {
     return joined;
   }
 
-  /** Returns the values that occur anywhere in a lower-case text, each as it is written there. */
+  /** Returns the values that occur anywhere in a lower-case text, each as it is written there. A short one would by chance. */
   foundIn(text: string): readonly NamedValue[] {
-    return this.#wanted((table) => table.formsIn(text), 'store');
+    return this.#wanted((table) => table.formsIn(text), 'store').filter((value) => !isShort(value));
   }
 
   /** Returns the values that lower-case texts quote, each as it is written there. The texts are joined by NUL. */
   quotedIn(joined: string): readonly NamedValue[] {
-    const found = this.foundIn(joined);
+    const found = this.#wanted((table) => table.formsIn(joined), 'store');
     const quoted = new ValueTable(found.filter(([, , field]) => field === undefined));
     // A short field is judged by the one text in which it stands.
     if (found.some(([, , field]) => field !== undefined))
@@ -230,7 +241,8 @@ export class SensitiveValues {
 
   /** Whether the variable's value is, as a whole, a sensitive one, or has a field that a redactor hides. */
   has(value: Value, name: string): boolean {
-    return this.get(searchableText(value)) !== undefined || this.#redactions.applied(value, name) !== value;
+    const found = this.get(searchableText(value));
+    return (found !== undefined && !isShort(found)) || this.#redactions.applied(value, name) !== value;
   }
 
   #isCrowded(): boolean {
@@ -238,7 +250,7 @@ export class SensitiveValues {
   }
 
   #quotedInOne(text: string, purpose: Purpose): readonly NamedValue[] {
-    if (text.length < MIN_CHARACTERS) return [];
+    if (text === '') return [];
     const found = this.#wanted((table) => table.formsIn(text), purpose);
     return found.filter((value) => value[2] === undefined || quotationsIn(text, value).length > 0);
   }
@@ -252,7 +264,7 @@ export class SensitiveValues {
     for (const table of this.#held) {
       for (const [written, value] of pick(table)) {
         const narrowed = purpose === 'store' ? this.#narrow(value) : value;
-        if (purpose === 'view' && !this.#isCrowded()) wanted.push([written, value[1]]);
+        if (purpose === 'view' && !this.#isCrowded() && !isShort(value)) wanted.push([written, value[1]]);
         else if (narrowed !== null) add(written, narrowed);
       }
     }

@@ -3,6 +3,7 @@
  * chance, so such a field counts only as a word of its own. All texts here are in lower case.
  */
 import type { NamedValue } from '../state/snapshot.ts';
+import { MIN_CHARACTERS } from './text-search.ts';
 
 /** A longer field is recognised anywhere, as an account number of eight digits is inside an IBAN. */
 export const MAX_SHORT_CHARACTERS = 7;
@@ -30,6 +31,21 @@ const SEPARATORS = [
 /** The patterns look no further than this from a word. */
 const CONTEXT_CHARACTERS = 8;
 
+export function isShort([text]: NamedValue): boolean {
+  return text.length < MIN_CHARACTERS;
+}
+
+/**
+ * A card's code such as 737 counts as a word of its own. `1`, or the `EUR` of a salary, would hide ordinary data and so give
+ * itself away, and counts only in a text that names its key.
+ * @param field the value's key inside a sensitive object, or null if the value is sensitive by itself
+ */
+export function shortValue(text: string, name: string, field: string | null): NamedValue {
+  const key = (field ?? name).toLowerCase();
+  const isDistinct = text.length === MIN_CHARACTERS - 1 && (field === null || /\d/.test(text));
+  return [text, name, isDistinct ? { key } : { key, isCommon: true }];
+}
+
 function separated(text: string): string {
   return SEPARATORS.reduce((rest, separator) => rest.replace(separator, ' '), text);
 }
@@ -44,7 +60,7 @@ export function runsIn(text: string): readonly string[] {
 
 /** Returns the positions at which the text quotes the value. */
 export function quotationsIn(text: string, [form, name, field]: NamedValue): readonly number[] {
-  if (text === form) return [0];
+  if (text === form && (form.length >= MIN_CHARACTERS || field?.isCommon !== true)) return [0];
   if (field?.isCommon === true) {
     const labels = [field.key, name.toLowerCase()];
     if (!wordsIn(text).some((word) => labels.includes(word))) return [];

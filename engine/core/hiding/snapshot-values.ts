@@ -61,7 +61,8 @@ export function secretsOf(snapshot: Snapshot, processOf: ProcessOf): Secrets {
   const known = scopes.flatMap((scope) => sensitive.dataOf(scope) ?? []);
   // Without all the models, nothing is known to be ordinary.
   const ordinary = new OrdinaryData(known.length === scopes.length ? known : [], quotedValues);
-  const values = new SensitiveValues(ordinary.narrow);
+  const findsShort = known.some(({ process }) => process.rules.hidesUnrecognisedSecrets);
+  const values = new SensitiveValues({ narrow: ordinary.narrow, findsShort });
   for (const scope of scopes)
     values.collectVariables(scope.variables, sensitive.of(scope) ?? new Set(Object.keys(scope.variables)));
   values.addQuoted(quotedValues);

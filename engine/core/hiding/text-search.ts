@@ -1,7 +1,7 @@
 /** Finds which of many strings occur in a text, at a cost that does not grow with their number. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 
-/** A shorter sensitive value is not searched for, because it would match too many unrelated strings. */
+/** A shorter sensitive value is at most searched for as a word, because it would match too many unrelated strings. */
 export const MIN_CHARACTERS = 4;
 /** Up to this many strings are searched for one by one, which is faster than the index. */
 const MAX_UNINDEXED = 100;
@@ -10,16 +10,18 @@ const MAX_KEY_LENGTH = 64;
 
 export class TextSearch {
   readonly #wanted: readonly string[];
-  /** Maps the first `MIN_CHARACTERS` of the keys to the lengths of those keys. */
+  /** Maps the first `#shortest` characters of the keys to the lengths of those keys. */
   readonly #keyLengths = new Map<string, Set<number>>();
   readonly #byKey = new Map<string, string[]>();
+  readonly #shortest: number = MIN_CHARACTERS;
 
   constructor(wanted: Iterable<string>) {
     this.#wanted = [...wanted];
     if (this.#wanted.length <= MAX_UNINDEXED) return;
+    for (const { length } of this.#wanted) this.#shortest = Math.min(this.#shortest, Math.max(length, 1));
     for (const each of this.#wanted) {
       const key = each.slice(0, MAX_KEY_LENGTH);
-      getOrAdd(this.#keyLengths, key.slice(0, MIN_CHARACTERS), () => new Set()).add(key.length);
+      getOrAdd(this.#keyLengths, key.slice(0, this.#shortest), () => new Set()).add(key.length);
       getOrAdd(this.#byKey, key, () => []).push(each);
     }
   }
@@ -32,8 +34,8 @@ export class TextSearch {
 
   #candidatesIn(text: string): readonly string[] {
     const found = new Set<string[]>();
-    for (let at = 0; at <= text.length - MIN_CHARACTERS; at += 1) {
-      for (const length of this.#keyLengths.get(text.slice(at, at + MIN_CHARACTERS)) ?? []) {
+    for (let at = 0; at <= text.length - this.#shortest; at += 1) {
+      for (const length of this.#keyLengths.get(text.slice(at, at + this.#shortest)) ?? []) {
         const withKey = this.#byKey.get(text.slice(at, at + length));
         if (withKey !== undefined) found.add(withKey);
       }

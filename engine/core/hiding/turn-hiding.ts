@@ -42,6 +42,10 @@ export function hasSensitiveScope(scopes: Iterable<LiveScope>): boolean {
   return false;
 }
 
+export function hidesUnrecognised(scopes: readonly LiveScope[]): boolean {
+  return scopes.some(({ graph }) => graph.rules.hidesUnrecognisedSecrets);
+}
+
 /** @param scopes all scopes of the turn, including those that it has ended, the root first */
 export function withHiddenValues(
   result: Advanced,
@@ -50,10 +54,11 @@ export function withHiddenValues(
   allCut: readonly NamedValue[],
 ): Advanced {
   const earlier = before.quotedValues ?? [];
+  const isStrict = hidesUnrecognised(scopes);
   const ordinary = ordinaryDataIn(scopes, before);
   const found = candidatesIn(scopes, before, result.snapshot, ordinary);
   const valuesWith = (lists: readonly (readonly NamedValue[])[]): SensitiveValues => {
-    const all = new SensitiveValues(ordinary.narrow);
+    const all = new SensitiveValues({ narrow: ordinary.narrow, findsShort: isStrict });
     for (const scope of scopes) all.collectVariables(scope.variables, namesIn(scope));
     for (const list of lists) all.addQuoted(list);
     return all;
@@ -61,7 +66,8 @@ export function withHiddenValues(
   const cut = withoutOpen(allCut, scopes, () => valuesWith([found.dropped, earlier]));
   const candidates = { cut, ...found };
   const formerValues = [candidates.dropped, cut, earlier].filter(({ length }) => length > 0);
-  const hasUnseenValues = formerValues.length > 0 || scopes.some(({ called }) => called !== undefined);
+  const hasUnseenValues =
+    isStrict || formerValues.length > 0 || scopes.some(({ called }) => called !== undefined);
   let known: SensitiveValues | undefined;
   const values = (): SensitiveValues => (known ??= valuesWith(formerValues));
   let { failure } = result.snapshot;
@@ -82,13 +88,12 @@ export function withHiddenValues(
       };
     if (effect.kind !== 'history') return effect;
     const entry = hasFreeText(effect) ? withHiddenDetails(effect, values()) : effect;
-    // Auditing has looked only for the values that the element sees, and a caller does not see those of a called process.
+    // Auditing has looked neither for short values, nor for those that the element does not see, as of a called process.
     return entry.payload === undefined || !hasUnseenValues
       ? entry
       : { ...entry, payload: withHiddenScalars(entry.payload, values()) };
   });
-  const marksOverflow = scopes.some(({ graph }) => graph.rules.hidesUnrecognisedSecrets);
-  const quotedValues = quotedValuesOf(result.snapshot, before, candidates, marksOverflow);
+  const quotedValues = quotedValuesOf(result.snapshot, before, candidates, isStrict);
   const formerNames = scopes[0] && formerNamesAfter(before, result.snapshot, scopes[0].graph.process);
   const snapshot = {
     ...(quotedValues.length > 0 && { quotedValues }),
@@ -181,8 +186,9 @@ function candidatesIn(
   ordinary: OrdinaryData,
 ): Omit<Candidates, 'cut'> {
   const [earlier, stored] = [variablesByScope(before), variablesByScope(after)];
-  const [dropped, inParts] = [new SensitiveValues(), new SensitiveValues()];
-  const droppedShared = new SensitiveValues();
+  const options = { findsShort: hidesUnrecognised(scopes) };
+  const [dropped, inParts] = [new SensitiveValues(options), new SensitiveValues(options)];
+  const droppedShared = new SensitiveValues(options);
   for (const scope of scopes) {
     const [names, kept = {}] = [namesIn(scope), stored.get(scope.id)];
     if (names.size === 0) continue;
@@ -198,7 +204,7 @@ function candidatesIn(
     }
   }
   // Every view finds the values outside the parts, such as the list over which a loop runs, so those need no listing yet.
-  const shared = new SensitiveValues();
+  const shared = new SensitiveValues(options);
   if (!dropped.isEmpty || !inParts.isEmpty)
     for (const scope of scopes)
       if (scope.partId === null) shared.collectVariables(stored.get(scope.id) ?? {}, namesIn(scope));

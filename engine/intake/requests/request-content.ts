@@ -22,6 +22,8 @@ export interface RequestContent {
   readonly entered: Context;
   /** A hash of the submission, which tells a repeat from another request with the same key. */
   readonly fingerprint: string;
+  /** The hash leaves out values that were entered, so it cannot confirm a repeat. */
+  readonly hasTransientValues?: true;
 }
 
 export function storedContentOf({ data }: StartRequestRow): RequestContent {
@@ -37,8 +39,12 @@ export function requestContentOf(
   const { transientVariables } = graphOf(process);
   const names = new Set([...declaredSensitiveNames(model.processes.values()), ...transientVariables]);
   // A short value can be guessed from its hash, and a transient one must leave no trace.
-  const lasting = Object.entries(fields).filter(([field]) => !transientVariables.includes(variable ?? field));
-  const values = new SensitiveValues();
+  const isTransient = (field: string): boolean => transientVariables.includes(variable ?? field);
+  const lasting = Object.entries(fields).filter(([field]) => !isTransient(field));
+  const hasTransientValues = Object.entries(fields).some(
+    ([field, value]) => isTransient(field) && value !== null,
+  );
+  const values = new SensitiveValues({ findsShort: process.rules.hidesUnrecognisedSecrets });
   values.collect(fields, names);
   values.collect(
     { [REDACTED_VALUES]: redactionsOf(budget, source?.rules?.redactors ?? [], fields, undefined) },
@@ -52,6 +58,7 @@ export function requestContentOf(
     fingerprint: sha256(toPlainJson([process.id, node.id, Object.fromEntries(lasting)])).toString(
       'base64url',
     ),
+    ...(hasTransientValues && { hasTransientValues }),
   };
 }
 

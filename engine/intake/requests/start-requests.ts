@@ -4,6 +4,7 @@
  * Q1 At a start with a channel, the fields are a message of that channel, so its codec, keys and limits apply. The message
  *    reaches only that start, and is never buffered or kept as a dead letter.
  * Q2 Only the same person's same submission is a repeat. Any other use of a taken key is refused, without naming its instance.
+ *    Transient values cannot be compared, so a possible repeat with any is refused too, and names the person's own request.
  */
 import { EngineError } from '../../../base/engine-error.ts';
 import { InvariantError } from '../../../base/invariant-error.ts';
@@ -83,8 +84,10 @@ export class StartRequests {
     if (answer.kind !== 'duplicate') throw busyError('');
     // A key may outlive its request. Then nothing tells whether this is a repeat.
     const first = await readStartRequest(database, answer.instanceId);
-    if (first?.owner !== owner || storedContentOf(first).fingerprint !== content.fingerprint)
-      throw conflict();
+    if (first?.owner !== owner) throw conflict();
+    const stored = storedContentOf(first);
+    if (stored.fingerprint !== content.fingerprint) throw conflict();
+    if (stored.hasTransientValues || content.hasTransientValues) throw unconfirmedRepeat(first.id);
     return { instanceId: first.id, isDuplicate: true };
   }
 
@@ -136,4 +139,10 @@ function withoutEmpty(value: Value): Value {
 function conflict(): EngineError {
   const message = 'A request with the same number or key was made before, so this one has started nothing.';
   return new EngineError('SUTRA.PROCESS.REQUEST_CONFLICT', message);
+}
+
+function unconfirmedRepeat(requestId: string): EngineError {
+  const message =
+    'Your earlier request with this number or key has arrived, so this one has started nothing. Some of its entries are not kept, so they could not be compared.';
+  return new EngineError('SUTRA.PROCESS.REQUEST_CONFLICT', message, { attributes: { requestId } });
 }

@@ -1,6 +1,7 @@
 /** A correlation key that is computed from a sensitive variable is hidden like a variable that is. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { chain, eight, element, external, job, seven } from '../../server/api/camunda/small-models.ts';
 import { anyDatabase } from '../../support/database.ts';
 import { decisionModel, inputData, literal } from '../../support/decisions.ts';
 import { TestEngine } from '../../support/engine.ts';
@@ -172,7 +173,7 @@ test('edition 6 withholds a title that adds to a secret, or quotes one that is t
     ['brief', '"Code " + card.cvc', '[withheld]'],
     ['flag', '"Stolen: " + string(card.isStolen)', '[withheld]'],
     ['item', '"Code " + orders[1].card.cvc', '[withheld]'],
-    ['whole', '"Room 737, " + shop + ": " + card.number', 'Room 737, B: [withheld]'],
+    ['whole', '"Room 737, " + shop + ": " + card.number', 'Room [withheld], B: [withheld]'],
     ['other', 'count(orders) + 1', '2'],
   ]) {
     const step = `{ user-task: check, assignee: ann, title: '=${text}' }`;
@@ -323,12 +324,12 @@ test('a cut that its author has declared open is shown', async () => {
 
 const NOTED = { card: 'Visa-4539-1488-0343', note: 'declined: Visa-4539-1488-0343' };
 
-async function variablesAfter(name, steps, files = {}) {
+async function variablesAfter(name, steps, files = {}, given = NOTED) {
   const variables = 'variables: { card: { sensitive: true }, tail: { sensitive: false } }';
   const flows = { [name]: `${variables}\nsteps: [${steps}, { user-task: last }]` };
   const own = flowPackage([`name: ${name}, transport: pull`], flows, name);
   await engine.deploy({ ...own, ...files, 'package.yaml': `${own['package.yaml']}\nedition: 6` });
-  const { instanceId } = (await engine.post(`/sutra/processes/${name}/start`, { variables: NOTED })).body;
+  const { instanceId } = (await engine.post(`/sutra/processes/${name}/start`, { variables: given })).body;
   return (await engine.instance(instanceId)).variables;
 }
 
@@ -352,4 +353,75 @@ test('a cut of a cut is hidden, also in the same turn or by a decision', async (
   const shown = await variablesAfter('chain', steps, files);
   assert.doesNotMatch(JSON.stringify(shown), /453/);
   assert.equal(shown.beside, 'declined');
+});
+
+test('a decision shows neither a cut of an object with a secret, nor what it calculates from a secret field', async () => {
+  const order = { id: 'order-7', card: '4539148803436467', total: 1000 };
+  for (const [name, text, shown] of [
+    ['flat', 'substring(string(order), 26, 12)', undefined],
+    ['calculated', 'number(order.card) * 3', undefined],
+    ['constant', 'if starts with(order.card, "4") then "visa" else "other"', 'visa'],
+    ['beside', 'order.total * 2', 2000],
+    ['cut-beside', 'substring(order.id, 1, 5)', 'order'],
+  ]) {
+    const model = decisionModel(inputData('order') + literal('part', text, { inputs: ['order'] }), 'part');
+    const files = { 'rules/part.dmn': model };
+    const variables = await variablesAfter(`dmn-${name}`, '{ decide: part, output: x }', files, { order });
+    assert.equal(variables.x, shown, name);
+  }
+});
+
+test("edition 6 hides what Camunda's FEEL encodes from a quotation, and what JUEL cuts from it", async () => {
+  const ofEight = [
+    '<zeebe:output source="=to base64(note)" target="encoded"/>',
+    '<zeebe:output source="=substring(to base64(note), 14, 16)" target="part"/>',
+    '<zeebe:output source="=to base64(&quot;hello&quot;)" target="plain"/>',
+  ];
+  const ofSeven = [
+    '<camunda:outputParameter name="part">${note.substring(0, 22)}</camunda:outputParameter>',
+    '<camunda:outputParameter name="plain">${note.substring(0, 8)}</camunda:outputParameter>',
+  ];
+  const secret = '<q:variables><q:variable name="card" sensitive="true"/></q:variables>';
+  for (const [name, fileOf, mappings, last, plain] of [
+    ['encoding', eight, `<zeebe:ioMapping>${ofEight.join('')}</zeebe:ioMapping>`, job, 'aGVsbG8='],
+    ['juel', seven, `<camunda:inputOutput>${ofSeven.join('')}</camunda:inputOutput>`, external, 'declined'],
+  ]) {
+    const steps = element('intermediateThrowEvent', 'n', '', mappings) + last('last') + chain('n', 'last');
+    await engine.deploy({
+      'package.yaml': `edition: 6\ndialect: camunda${fileOf === eight ? 8 : 7}\nlabels: { tenant: acme, module: ${name}, version: '1' }`,
+      'bpmn/model.bpmn': fileOf(name, 'n', steps).replace(
+        /<bpmn:process [^>]*>/,
+        `$&<bpmn:extensionElements xmlns:q="urn:sutra:q:1.0">${secret}</bpmn:extensionElements>`,
+      ),
+    });
+    const { body } = await engine.post(`/sutra/processes/${name}/start`, { variables: NOTED });
+    assert.deepEqual((await engine.instance(body.instanceId)).variables, { plain });
+  }
+});
+
+test('edition 6 hides a short secret as a word of a text, also after its variable has gone', async () => {
+  const variables = 'variables: { cvc: { sensitive: true }, grade: { sensitive: true } }';
+  const steps = `{ call: NAME, input: { code: =cvc } }, { user-task: decide },
+    { set: { cvc: null, grade: null } }, { user-task: last }`;
+  const typed = {
+    reason: 'the code was 737.',
+    bare: '737',
+    named: 'has grade B',
+    other: 'plan B for ORD-737-1',
+    b: 'B',
+  };
+  for (const edition of [5, 6]) {
+    const name = `short-${edition}`;
+    await deploy(name, { [name]: `${variables}\nsteps: [${steps.replace('NAME', name)}]` }, '1', edition);
+    const start = { variables: { cvc: '737', grade: 'B' } };
+    const { instanceId } = (await engine.post(`/sutra/processes/${name}/start`, start)).body;
+    await engine.complete(await engine.fetchTask(name), {});
+    const [task] = (await engine.get(`/sutra/user-tasks?instanceId=${instanceId}`)).body.userTasks;
+    assert.ok(
+      (await engine.post(`/sutra/user-tasks/${task.id}/complete`, { variables: typed })).status < 300,
+    );
+    const shown = (await engine.instance(instanceId)).variables;
+    const { other, b } = typed;
+    assert.deepEqual(shown, edition === 6 ? { other, b } : typed);
+  }
 });

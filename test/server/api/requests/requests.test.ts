@@ -198,10 +198,16 @@ for (const target of testDatabases()) {
       assert.deepEqual(earlierEntries, { answers: [], data: ['note'] });
     });
 
-    test('a transient value leaves no trace in the fingerprint of a request', async () => {
+    test('a request with a transient value is never taken for a repeat, and confirms no guess', async () => {
       const id = await made(ann, 'leave', { id: 't', code: '123456' }, 'with a code');
-      const again = await ask(ann, 'leave', { id: 't', code: '654321' }, 'with a code');
-      assert.deepEqual(again.body, { instanceId: id, duplicate: true });
+      for (const code of ['654321', '123456', undefined]) {
+        const { body } = await ask(ann, 'leave', { id: 't', code }, 'with a code');
+        assert.deepEqual([body.code, body.attributes], [CONFLICT, { requestId: id }]);
+      }
+      const plain = await made(ann, 'leave', { id: 't' }, 'without a code');
+      assert.equal(await outcomeOf(ask(ann, 'leave', { id: 't', code: '1' }, 'without a code')), CONFLICT);
+      const again = await ask(ann, 'leave', { id: 't' }, 'without a code');
+      assert.deepEqual(again.body, { instanceId: plain, duplicate: true });
       assert.equal(await outcomeOf(ask(ann, 'leave', { id: 'u', code: '123456' }, 'with a code')), CONFLICT);
     });
 

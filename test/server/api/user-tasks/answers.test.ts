@@ -160,7 +160,9 @@ for (const target of anyDatabase()) {
           names,
         );
       }
-      assert.doesNotMatch(JSON.stringify(await database.knex('ended_user_task')), /Llandudno/);
+      const short = await open(admin, 'secret', {}, 'bank');
+      await answer(short, { approved: true, city: 'Ulm', reason: 'lives in Ulm' });
+      assert.doesNotMatch(JSON.stringify(await database.knex('ended_user_task')), /Llandudno|Ulm/);
     });
   });
 }
