@@ -44,6 +44,7 @@ export function* conflictsOfClients(before: PackageModel, after: PackageModel): 
     else add(isCalled ? 'called-start' : 'start', ofInputs(before, old, after, next), 'inputs');
     if (next === undefined) continue;
     conflicts.push(...ofKeys(before, old, next));
+    add(isCalled ? 'called-start' : 'start', retypedVariables(flows, old, next));
     const needs = flows.ofNeeds([old], next, ([variable = '', ...path]) => {
       const input = old.inputs?.get(variable);
       if (input === undefined) return !ENGINE_NAMES.test(variable);
@@ -87,6 +88,17 @@ function ofKeys(before: PackageModel, old: ProcessDefinition, next: ProcessDefin
     const input = old.inputs?.get(variable);
     return input && schemaOfInput(before, input);
   });
+}
+
+/** `ofInputs` compares the types of `inputs`, and the check of a channel compares those of a start message. */
+function retypedVariables(
+  flows: FlowChanges,
+  old: ProcessDefinition,
+  next: ProcessDefinition,
+): readonly Mismatch[] {
+  const hasMessage = receiversOf(old).some(({ isStart, source }) => isStart && source !== null);
+  if (hasMessage || old.inputs !== undefined) return [];
+  return flows.ofTypes({ process: old, source: null }, { process: next, source: null });
 }
 
 export function ofInputs(

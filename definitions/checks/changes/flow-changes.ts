@@ -1,6 +1,7 @@
 /** Compares the part of a channel's contract that only its flows show: the fields that they need, and their replies. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { quoteText } from '../../../base/quote-text.ts';
+import { anyType } from '../../feel/check/static-type.ts';
 import type { PackageModel } from '../../model/package-model.ts';
 import { normalForm } from '../../model/variables/normal-form.ts';
 import { expressionsOf } from '../../model/variables/reads-and-writes.ts';
@@ -11,12 +12,14 @@ import { FirstTurn, type PlacedNode } from '../types/first-turn.ts';
 import { PackageFacts } from '../types/package-facts.ts';
 import { mismatch, type Mismatch } from './compare-schemas.ts';
 import { differences } from './conflict.ts';
-import type { Route } from './receivers.ts';
+import { retypedFields, usesIn } from './field-uses.ts';
+import type { Receiver, Route } from './receivers.ts';
 import { pathChanges, replyChanges } from './reply-changes.ts';
 import { Responses } from './responses.ts';
 import { StepConditions } from './step-conditions.ts';
 
 type MayLack = (path: readonly string[]) => boolean;
+type Taker = Pick<Receiver, 'process' | 'source'>;
 type Change = readonly [
   kind: 'needs' | 'reply' | 'branch' | 'early' | 'slow-reply',
   found: readonly Mismatch[],
@@ -24,6 +27,8 @@ type Change = readonly [
 
 export class FlowChanges {
   readonly #facts: readonly [before: PackageFacts, after: PackageFacts];
+  /** The search for types has its own limit of work. */
+  readonly #useFacts: readonly [before: PackageFacts, after: PackageFacts];
   readonly #conditions: StepConditions;
   readonly #firstTurns: readonly [before: FirstTurn, after: FirstTurn];
   #needs: readonly (NeededFields | null)[] | undefined;
@@ -31,6 +36,7 @@ export class FlowChanges {
 
   constructor(before: PackageModel, after: PackageModel) {
     this.#facts = [new PackageFacts(before), new PackageFacts(after)];
+    this.#useFacts = [new PackageFacts(before), new PackageFacts(after)];
     this.#conditions = new StepConditions(before, after);
     this.#firstTurns = [new FirstTurn(this.#facts[0]), new FirstTurn(this.#facts[1])];
   }
@@ -80,6 +86,15 @@ export class FlowChanges {
     });
   }
 
+  /** Compares how two versions of a process use the fields of a message, or of a start by id, which has no source. */
+  ofTypes(old: Taker, next: Taker): readonly Mismatch[] {
+    if (!this.#hasOtherExpressions()) return [];
+    const [before, after] = this.#useFacts;
+    const [was, is] = [usesIn(before, old.process, old.source), usesIn(after, next.process, next.source)];
+    if (before.isExhausted || after.isExhausted) return this.#tooLarge();
+    return retypedFields(was, is, (old.source && before.payloads.ofSource(old.source)) ?? anyType);
+  }
+
   ofNeeds(olds: readonly Sent[], next: Sent, mayLack: MayLack): readonly Change[] {
     const [was, is] = (this.#needs ??= this.#facts.map(({ parts }) => neededFields(parts)));
     if (!was || !is) return [['needs', this.#tooLarge()]];
@@ -96,10 +111,16 @@ export class FlowChanges {
 
   /** A package of any size has no finding while its expressions stay as they are. */
   #tooLarge(): readonly Mismatch[] {
+    return this.#hasOtherExpressions()
+      ? [mismatch('unknown', 'depends on flows that are too large to follow')]
+      : [];
+  }
+
+  #hasOtherExpressions(): boolean {
     this.#forms ??= new Set(
       this.#facts.map(({ parts }) => normalForm([...parts.processes.values()].map(expressionsOf))),
     );
-    return this.#forms.size > 1 ? [mismatch('unknown', 'depends on flows that are too large to follow')] : [];
+    return this.#forms.size > 1;
   }
 }
 

@@ -5,11 +5,14 @@ import { pathOf, type Expression, type If } from '../../feel/ast.ts';
 import { checkExpression } from '../../feel/check/check-expression.ts';
 import { mayBe } from '../../feel/check/static-type.ts';
 import { MAX_ALIAS_LENGTH } from '../../model/messaging.ts';
+import type { AliasDefinition } from '../../model/model.ts';
+import { MESSAGE_NAMES, readsIn } from '../../model/variables/accesses.ts';
 import { normalForm } from '../../model/variables/normal-form.ts';
 import { callOf } from '../nulls/guards.ts';
 import { differences, type Conflict } from './conflict.ts';
-import { messageNamesOf } from './normal-forms.ts';
-import type { Receiver } from './receivers.ts';
+import { sentFieldsOf } from './field-uses.ts';
+import { formOfVariable, MAX_SETTERS, messageNamesOf, pathsBehind, settersOf } from './normal-forms.ts';
+import { receiversOf, type Receiver } from './receivers.ts';
 import { fieldOf, kindsOf, SchemaShapes, TooComplex, valuesOf, type Part } from './schema-shapes.ts';
 
 /** Gives the old schema of a variable. The message is `payload`. */
@@ -18,22 +21,30 @@ type SchemaOf = (variable: string) => Part | null | undefined;
 /** This is the greatest length of a value, or a kind that no key can have. Infinity means that no limit is known. */
 type Size = number | 'a list' | 'an object';
 
+interface StartKey {
+  readonly alias: AliasDefinition;
+  readonly form: string;
+  readonly isLater: boolean;
+}
+
 /** A number or a date is taken to fit in this many characters. */
 const SCALAR_LENGTH = 64;
 
 export function newKeyValues(old: Receiver, next: Receiver, schemaOf: SchemaOf): readonly Conflict[] {
-  const known = new Set(old.aliases.map(({ expression }) => normalForm(expression, messageNamesOf(old))));
-  return next.aliases.flatMap(({ name, expression, place }): Conflict | [] => {
-    if (known.has(normalForm(expression, messageNamesOf(next)))) return [];
-    const size = sizeOfKey(expression, next, schemaOf);
-    const fault = faultOf(size, MAX_ALIAS_LENGTH);
-    const mismatches = differences([
-      fault &&
-        `the correlation key ${quoteText(name)} now takes ${quoteText(expression.text)}, which ${fault}`,
-    ]);
-    const kind = size === Infinity ? 'key-length' : 'key-value';
-    return { kind, name: next.process.id, processId: null, isOfSenders: true, mismatches, place };
-  });
+  const known = new Set(keysFromStart(old).map(({ form }) => form));
+  return keysFromStart(next).flatMap(
+    ({ alias: { name, expression, place }, form, isLater }): Conflict | [] => {
+      if (known.has(form)) return [];
+      const size = sizeOfKey(expression, next, schemaOf, isLater);
+      const fault = faultOf(size, MAX_ALIAS_LENGTH);
+      const mismatches = differences([
+        fault &&
+          `the correlation key ${quoteText(name)} now takes ${quoteText(expression.text)}, which ${fault}`,
+      ]);
+      const kind = size === Infinity ? 'key-length' : 'key-value';
+      return { kind, name: next.process.id, processId: null, isOfSenders: true, mismatches, place };
+    },
+  );
 }
 
 export function faultOf(size: Size, maxLength: number): string | false {
@@ -42,13 +53,48 @@ export function faultOf(size: Size, maxLength: number): string | false {
   return size > maxLength && `may be over ${maxLength} characters long`;
 }
 
-export function sizeOfKey({ tree }: CompiledExpression, receiver: Receiver, schemaOf: SchemaOf): Size {
-  const shapes = new SchemaShapes(true);
-  try {
-    return sizeOf(tree, ([variable = '', ...path]) => {
-      const schema = schemaOf(messageNamesOf(receiver)(variable));
-      return schema ? sizeInSchema(shapes, [schema], path) : Infinity;
+/** Lists a start's keys, and those that waits compute from its data. A value that is no key fails the instance there. */
+function keysFromStart(start: Receiver): readonly StartKey[] {
+  const { process, source } = start;
+  const isSent = (path: readonly string[]): boolean =>
+    settersOf(process, path).length > 0 || sentFieldsOf(process, source)(path) !== null;
+  const later = receiversOf(process)
+    .flatMap(({ isStart, aliases }) => (isStart ? [] : aliases))
+    .flatMap((alias) => {
+      const paths = readsIn(alias.expression).map(({ path }) => path);
+      if (paths.length === 0 || !pathsBehind(process, paths).every(isSent)) return [];
+      return { alias, isLater: true, steps: paths.map((path) => formOfVariable(process, ...path)).join('') };
     });
+  return [...start.aliases.map((alias) => ({ alias, isLater: false, steps: '' })), ...later].map(
+    ({ steps, ...key }) => ({
+      ...key,
+      form: normalForm(key.alias.expression, messageNamesOf(start)) + steps,
+    }),
+  );
+}
+
+/** @param isLater steps may have set the variables that the key reads */
+export function sizeOfKey(
+  { tree }: CompiledExpression,
+  receiver: Receiver,
+  schemaOf: SchemaOf,
+  isLater = false,
+): Size {
+  const { process, source } = receiver;
+  const shapes = new SchemaShapes(true);
+  let setterCount = 0;
+  const sizeAt = (whole: readonly string[]): Size => {
+    const [variable = '', ...path] = whole;
+    const name = messageNamesOf(receiver)(variable);
+    const isMerged = source?.mergesPayload === true && !MESSAGE_NAMES.includes(name);
+    const schema = schemaOf(isMerged ? 'payload' : name);
+    const setters = isLater ? settersOf(process, whole) : [];
+    if ((setterCount += setters.length) > MAX_SETTERS) return Infinity;
+    if (setters.length > 0) return setters.map((each) => sizeOf(each.tree, sizeAt)).reduce(larger);
+    return schema ? sizeInSchema(shapes, [schema], isMerged ? whole : path) : Infinity;
+  };
+  try {
+    return sizeOf(tree, sizeAt);
   } catch (error) {
     if (error instanceof TooComplex) return Infinity;
     throw error;

@@ -77,6 +77,22 @@ export function pathsBehind(process: ProcessDefinition, paths: readonly Path[]):
   return [...paths, ...[...found].flatMap(({ expression }) => readsIn(expression)).map(({ path }) => path)];
 }
 
+/** Lists the expressions that give a variable or its field a value. A field of a copied object is named by its whole path. */
+export function settersOf(process: ProcessDefinition, path: Path): readonly CompiledExpression[] {
+  return (variablesOf(process).setters.get(path[0]) ?? [])
+    .filter((setter) => overlap(setter.path, path) && !putsOtherField(setter, path))
+    .map(({ path: { length }, expression }) => {
+      const rest = path.slice(length);
+      if (pathOf(expression.tree) === null) return fieldOf(expression, rest);
+      const { from, to } = expression.tree;
+      const tree = rest.reduce(
+        (source, name): Expression => ({ kind: 'path', source, property: { name, from, to }, from, to }),
+        expression.tree,
+      );
+      return { ...expression, tree };
+    });
+}
+
 /** Describes the value at `path`, whose variable is given an expression, the variable of the `same` name, or nothing. */
 export function passedValue(
   process: ProcessDefinition,
@@ -156,7 +172,7 @@ interface Variables {
 }
 
 /** A key that depends on more expressions is taken to depend on all that set a variable. The number is a guess. */
-const MAX_SETTERS = 32;
+export const MAX_SETTERS = 32;
 const START = '(start)';
 const variables = new WeakMap<ProcessDefinition, Variables>();
 

@@ -21,7 +21,7 @@ import { oneSidedKeys, successorsOf } from './key-conflicts.ts';
 import { faultOf, newKeyValues, sizeOfKey } from './key-values.ts';
 import { formOfXml, messageNamesOf } from './normal-forms.ts';
 import { ReceivedValue } from './received-values.ts';
-import { incomingChannels, receiversOf, sampleTypeOf, type Receiver, type Route } from './receivers.ts';
+import { incomingChannels, sampleTypeOf, type Receiver, type Route } from './receivers.ts';
 import type { Part } from './schema-shapes.ts';
 
 export function* conflictsOfSenders(before: PackageModel, after: PackageModel): Steps<readonly Conflict[]> {
@@ -69,6 +69,7 @@ export function* conflictsOfSenders(before: PackageModel, after: PackageModel): 
       conflicts.push(...startKeyValues(route, schema));
       for (const change of flows.ofMessage(route, (path) => mayLack(comparison, schema, path)))
         add(...change);
+      add('sender', retypings(flows, route));
       if (holdsRequests(old, route.old) && holdsRequests(next, route.next))
         for (const change of flows.ofReplies(route)) add(...change);
       if (next.bufferMs === undefined) add(...flows.ofEarlyMessages(route));
@@ -120,6 +121,10 @@ function receiverChanges(old: ChannelDefinition, next: ChannelDefinition, route:
   ]);
 }
 
+function retypings(flows: FlowChanges, route: Route): readonly Mismatch[] {
+  return route.old.flatMap((old) => successorsOf(old, route).flatMap((next) => flows.ofTypes(old, next)));
+}
+
 /** Without a schema, only the flows show what a start message must have. A field that is only added may be optional. */
 function renamedWithoutSchema(route: Route): readonly Mismatch[] {
   const [old, next] = [startOf(route.old), startOf(route.next)].map((start) => start && messageOf(start));
@@ -152,19 +157,8 @@ function holdsRequests(channel: ChannelDefinition, receivers: readonly Receiver[
 function startKeyValues(route: Route, schema: Part | null): readonly Conflict[] {
   return route.old.flatMap((old) => {
     const [next] = old.isStart ? successorsOf(old, route) : [];
-    return next === undefined ? [] : newKeyValues(withLaterKeys(old), withLaterKeys(next), ofPayload(schema));
+    return next === undefined ? [] : newKeyValues(old, next, ofPayload(schema));
   });
-}
-
-/** Adds the keys that waits compute from the start's message. A value that is no key fails the instance there. */
-function withLaterKeys(start: Receiver): Receiver {
-  const later = receiversOf(start.process)
-    .flatMap(({ isStart, aliases }) => (isStart ? [] : aliases))
-    .filter(({ expression }) => {
-      const variables = readsIn(expression).map(({ path }) => path[0]);
-      return variables.length > 0 && variables.every((name) => name === start.source?.variable);
-    });
-  return { ...start, aliases: [...start.aliases, ...later] };
 }
 
 /** The `inputs` of a process check its start message too. An old message has passed the old inputs and the old schema. */

@@ -60,6 +60,18 @@ const keyed = (alias) => ({
     { name: 'more', transport: 'http' },
   ],
 });
+const keyedWait = (expression) => ({
+  ...wait,
+  alias: { ...wait.alias, more: { expression, message: '=m.more' } },
+});
+const keyedBy = (steps) => ({ ...keyed(), steps: flow(...steps).steps });
+const mergedKey = (field) => ({
+  ...keyed(),
+  steps: [
+    { start: 'in', merge: true },
+    { ...wait, alias: { more: { expression: `=${field}`, message: '=m.more' } } },
+  ],
+});
 const book = { call: 'book' };
 const working = (steps, more) => ({
   ...flow(...steps),
@@ -218,6 +230,37 @@ const changes = {
   'such a key from a short field': [
     keyed(),
     keyed({ more: { expression: '=o.short', message: '=m.more' } }),
+    null,
+  ],
+  ...Object.fromEntries(
+    Object.entries({
+      'a variable': (field) => [{ set: { k: `=o.${field}` } }, keyedWait('=k')],
+      'a copied object': (field) => [{ set: { p: '=o' } }, keyedWait(`=p.${field}`)],
+      'a built object': (field) => [{ set: { p: `={k: o.${field}, all: o}` } }, keyedWait('=p.k')],
+    }).flatMap(([name, stepsOf]) => [
+      [`a long key through ${name}`, [keyed(), keyedBy(stepsOf('long')), advice('"more" now takes')]],
+      [`a short key through ${name}`, [keyed(), keyedBy(stepsOf('short')), null]],
+    ]),
+  ),
+  'a long key from a merged start': [mergedKey('id'), mergedKey('long'), /"more" now takes "long"/],
+  'a field without a schema that is used as another type': [
+    setting('=o.a * 2'),
+    setting('=upper case(o.a)'),
+    /SENDER_BROKEN.*"a" was used as a number, and is now used as a string/,
+  ],
+  'such a field behind a copy and a call': [
+    setting('=o.a * 2'),
+    withSub(flow({ set: { b: '=o.a' } }, { flow: 'sub', input: { c: '=b' } }), {
+      inputs: { c: 'Any' },
+      steps: [{ set: { x: '=upper case(c)' } }],
+    }),
+    /"a" was used as a number/,
+  ],
+  'such a field as a condition': [setting('=o.a * 2'), flow(when('=o.a', note)), /now used as a boolean/],
+  'such a variable of a start by id': [byId('=a * 2'), byId('=upper case(a)'), /"a" was used as a number/],
+  'another use of the same type': [setting('=o.a * 2'), setting('=o.a + 1 > 5'), null],
+  'a narrower use that the schema has ensured': [
+    ...['=o.a + o.a', '=o.a * 2'].map((x) => typed(setting(x), object({ a: number }))),
     null,
   ],
   'a field of a reply that one branch sets to null': [
