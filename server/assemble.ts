@@ -160,7 +160,8 @@ export function assembleParts(deps: EngineDeps): Parts {
   const sinks = directSinks(transports);
   const loops = createLoops(deps, { intake, registry, transports, pull }, meter, health);
   const { relay, startTimerLoop, signals } = loops;
-  const deployer = createDeployer(deps, access, registry, transports, paths, () => startTimerLoop.wake());
+  const wakeTimers = (): void => startTimerLoop.wake();
+  const deployer = createDeployer(deps, access, registry, transports, paths, wakeTimers);
   const scheduleLoop = createScheduleLoop({ fire: (id) => services.schedules.fire(id), ...intakeParts });
   const addJob: AddJob = (job, refusedAt) => new SentJobs(services).add(job, refusedAt);
   const services: Services = {
@@ -169,7 +170,7 @@ export function assembleParts(deps: EngineDeps): Parts {
     identity: createIdentity(deps, registry),
     policies: new ServiceCommands({ database, registry, log }),
     ...workerServices(deps, pull, meter),
-    ...intakeServices(intake, { database, registry, wakeSignals: () => signals.wake() }, addJob),
+    ...intakeServices(intake, { database, registry, wakeTimers, wakeSignals: () => signals.wake() }, addJob),
     operations: { wake: () => operations.wake() },
     ...runServices(deps, { registry, deployer, intake, pull, scheduleLoop }),
     deployments: deploymentCommands(deployer, registry),

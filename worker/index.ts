@@ -62,6 +62,13 @@ export {
   type ListedInstance,
 } from './client/list-instances.ts';
 export { cancelWaitingJob, moveWaitingJob } from './client/waiting-jobs.ts';
+export {
+  pauseSchedule,
+  resumeSchedule,
+  runSchedule,
+  type ResumedSchedule,
+  type ScheduleRunOptions,
+} from './client/schedule-commands.ts';
 export type { FollowOptions, StreamEvent } from './client/event-types.ts';
 export type { ChannelOptions, ClientOptions, WorkerOptions } from './options.ts';
 export type { AccessToken, Auth, ClientCredentials, TokenFunction } from './http/auth.ts';

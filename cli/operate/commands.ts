@@ -23,7 +23,12 @@ import { deadLetterCommand, holdCommand, instanceCommand, taskCommand } from './
 import { tenantListCommand } from './tenants/list-command.ts';
 import { oldTextsCommand } from './tenants/old-texts-command.ts';
 import { tenantRemovalCommands } from './tenants/removal-commands.ts';
-import { fireTimerCommand, runTimerStartCommand, skipTimerStartCommand } from './timer-command.ts';
+import {
+  fireTimerCommand,
+  pauseTimerStartCommands,
+  runTimerStartCommand,
+  skipTimerStartCommand,
+} from './timer-command.ts';
 import { timingsCommand } from './timings-command.ts';
 import { userTaskCommands } from './user-task-commands.ts';
 
@@ -42,6 +47,7 @@ export function operateCommands(): readonly Command[] {
     fireTimerCommand(),
     runTimerStartCommand(),
     skipTimerStartCommand(),
+    ...pauseTimerStartCommands(),
     migrateCommand(),
     retryCommand(),
     rerunCommand(),

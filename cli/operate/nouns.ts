@@ -85,11 +85,11 @@ export const nouns: Readonly<Record<string, Noun>> = {
   },
   schedule: {
     description: 'Jobs that are added at the times of a cron expression.',
-    verbs: { list: null, set: null, delete: null },
+    verbs: { list: null, set: null, pause: null, resume: null, run: null, delete: null },
   },
   'timer-start': {
     description: 'The timers that start processes.',
-    verbs: { list: null, run: null, skip: null },
+    verbs: { list: null, run: null, skip: null, pause: null, resume: null },
   },
   message: {
     description: 'Messages that came early, and wait for their instance.',

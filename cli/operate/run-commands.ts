@@ -22,6 +22,14 @@ import {
 import { readRows } from './pages.ts';
 import { retryOption } from './retry-option.ts';
 import { formatSheet, formatTable, onOneLine, type Column, type Fact } from './table.ts';
+import {
+  atOption,
+  pauseText,
+  resumeText,
+  riskOption,
+  timeQuery,
+  type TimeOptions,
+} from './views/given-time.ts';
 
 interface ModuleOptions extends OperateOptions {
   readonly tenant?: string;
@@ -237,7 +245,10 @@ function scheduleCommands(): readonly Command[] {
     .action((name: string, channel: string, options: ScheduleOptions) => {
       const { cron, timeZone, overlap, input = {}, retry, timeout, tenant, module } = options;
       const body = { cron, timeZone, overlap, channel, input, retry, timeout, tenant, module };
-      const format = (row: Row): string => `set ${name}; its next job is at ${shown(row, 'nextAt')}`;
+      const format = (row: Row): string =>
+        stringField(row, 'pausedAt') === null
+          ? `set ${name}; its next job is at ${shown(row, 'nextAt')}`
+          : `set ${name}; it is ${pauseText(row)}`;
       return runAndShow(options, (client) => client.put(pathOf(name), body).then(noteWarnings), format);
     });
   const remove = withModule(operateCommand('schedule delete'))
@@ -249,7 +260,51 @@ function scheduleCommands(): readonly Command[] {
         row['deleted'] === true ? `deleted ${name}` : `the module has no schedule ${name}`;
       return runAndShow(options, (client) => client.delete(`${pathOf(name)}?${query.toString()}`), format);
     });
-  return [set, remove];
+  const pause = scheduleCommand(
+    'pause',
+    'Pause a schedule. Setting it again does not end the pause.',
+    pauseText,
+  );
+  const resume = scheduleCommand(
+    'resume',
+    'Resume a schedule. The missed times are skipped, and listed.',
+    (row, name) => resumeText(row, `sutra schedule run ${name}`),
+  );
+  const run = scheduleCommand(
+    'run',
+    'Add the job of a past time, unless that time has run.',
+    (row) => `run ${shown(row, 'runId')}  ${row['duplicate'] === true ? 'was added before' : 'added'}`,
+  );
+  return [
+    set,
+    pause,
+    resume,
+    run.addOption(atOption().makeOptionMandatory()).addOption(riskOption()),
+    remove,
+  ];
+}
+
+function scheduleCommand(
+  verb: string,
+  description: string,
+  show: (row: Row, name: string) => string,
+): Command {
+  return withModule(operateCommand(`schedule ${verb}`))
+    .description(description)
+    .argument('<name>', 'the name of the schedule')
+    .action((name: string, { tenant, module, ...options }: ModuleOptions & TimeOptions) => {
+      const query = new URLSearchParams({
+        ...(tenant && { tenant }),
+        ...(module && { module }),
+        ...timeQuery(options),
+      });
+      const path = `/sutra/schedules/${encodeURIComponent(name)}/${verb}?${query.toString()}`;
+      return runAndShow(
+        options,
+        (client) => client.post(path),
+        (row) => show(row, name),
+      );
+    });
 }
 
 function replayCommand(): Command {

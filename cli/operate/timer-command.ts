@@ -1,4 +1,4 @@
-/** `sutra instance fire-timer` and `sutra timer-start run` fire a timer before it is due. `sutra timer-start skip` leaves out an overdue one. */
+/** `sutra instance fire-timer` and `sutra timer-start run` fire a timer before it is due. `sutra timer-start skip` leaves out an overdue one, and `pause` all until `resume`. */
 import type { Command } from 'commander';
 import { EngineError } from '../../base/engine-error.ts';
 import { positionsIn, type InstanceTree, type Position } from '../../base/operate/positions.ts';
@@ -6,12 +6,21 @@ import { namesPosition, parseStepName } from '../../base/operate/step-names.ts';
 import type { EngineClient } from '../client/engine-client.ts';
 import { numberOf, rowOf, rowsOf, shown, type Row } from '../client/row.ts';
 import { operateCommand, runAndShow, uuid, type OperateOptions } from './command.ts';
+import {
+  atOption,
+  nextText,
+  pauseText,
+  resumeText,
+  riskOption,
+  timeQuery,
+  type TimeOptions,
+} from './views/given-time.ts';
 
 interface FireOptions extends OperateOptions {
   readonly reason?: string;
 }
 
-interface StartOptions extends OperateOptions {
+interface StartOptions extends OperateOptions, TimeOptions {
   readonly tenant?: string;
   readonly module?: string;
 }
@@ -41,39 +50,62 @@ export function runTimerStartCommand(): Command {
   return timerStartCommand(
     'run',
     'Start an instance at a timer start now. The timer keeps its times.',
-    (answer) => `${shown(answer, 'instanceId')}  started`,
-  );
+    (answer) =>
+      `${shown(answer, 'instanceId')}  ${answer['duplicate'] === true ? 'was started before' : 'started'}`,
+  )
+    .addOption(atOption())
+    .addOption(riskOption());
 }
 
 export function skipTimerStartCommand(): Command {
   return timerStartCommand(
     'skip',
     'Leave out the overdue times of a timer start, which a held engine has not fired.',
-    (answer) => {
-      const next = answer['nextAt'] === null ? 'no later time' : `next at ${shown(answer, 'nextAt')}`;
-      return `skipped the times since ${shown(answer, 'skippedAt')}; ${next}`;
-    },
+    (answer) => `skipped the times since ${shown(answer, 'skippedAt')}; ${nextText(answer)}`,
   );
 }
 
+export function pauseTimerStartCommands(): readonly Command[] {
+  const pause = processCommand('pause', 'Pause all timer starts of a process, also in its later versions.');
+  const resume = processCommand(
+    'resume',
+    'Resume the timer starts of a process. The missed times are skipped, and listed.',
+  );
+  return [
+    pause.action((processId: string, options: StartOptions) =>
+      runAndShow(options, (client) => client.post(pathOf('pause', processId, options)), pauseText),
+    ),
+    resume.action((processId: string, options: StartOptions) =>
+      runAndShow(
+        options,
+        (client) => client.post(pathOf('resume', processId, options)),
+        (answer) => resumeText(answer, `sutra timer-start run ${processId}`),
+      ),
+    ),
+  ];
+}
+
 function timerStartCommand(verb: string, description: string, show: (answer: Row) => string): Command {
+  return processCommand(verb, description)
+    .argument('[element]', "the start event; default: the process's only timer start")
+    .action((processId: string, elementId: string | undefined, options: StartOptions) =>
+      runAndShow(options, (client) => client.post(pathOf(verb, processId, options, elementId)), show),
+    );
+}
+
+function processCommand(verb: string, description: string): Command {
   return operateCommand(`timer-start ${verb}`)
     .description(description)
     .argument('<process>', 'the id of the process')
-    .argument('[element]', "the start event; default: the process's only timer start")
     .option('--tenant <name>', 'the tenant, if several have the process')
-    .option('--module <name>', 'the module, if several have the process')
-    .action((processId: string, elementId: string | undefined, options: StartOptions) => {
-      const query = new URLSearchParams();
-      for (const [name, value] of Object.entries({
-        tenant: options.tenant,
-        module: options.module,
-        elementId,
-      }))
-        if (value !== undefined) query.set(name, value);
-      const path = `/admin/timer-starts/${encodeURIComponent(processId)}/${verb}?${query.toString()}`;
-      return runAndShow(options, (client) => client.post(path), show);
-    });
+    .option('--module <name>', 'the module, if several have the process');
+}
+
+function pathOf(verb: string, processId: string, options: StartOptions, elementId?: string): string {
+  const query = new URLSearchParams(timeQuery(options));
+  for (const [name, value] of Object.entries({ tenant: options.tenant, module: options.module, elementId }))
+    if (value !== undefined) query.set(name, value);
+  return `/admin/timer-starts/${encodeURIComponent(processId)}/${verb}?${query.toString()}`;
 }
 
 /** Reads all timers of an instance. That can take several requests, because a wide parallel loop is paged. */

@@ -5,7 +5,7 @@ import { Card, Page, Tabs } from '../components/layout.tsx';
 import { FilteredTable } from '../components/table.tsx';
 import { ownerOf, Time, TwoLines } from '../components/values.tsx';
 import { query } from '../shell/location.ts';
-import { TimerStarts } from './timer-starts.tsx';
+import { NextTime, TimerStarts } from './timer-starts.tsx';
 
 const KINDS = [
   ['', 'Jobs'],
@@ -48,7 +48,7 @@ function JobSchedules() {
           ),
         ],
         ['Channel', ({ channel }) => channel],
-        ['Next', ({ nextAt }) => <Time at={nextAt} />],
+        ['Next', (row) => <NextTime {...row} />],
         [
           'Last',
           ({ lastAt, lastOutcome, skippedCount }) => (

@@ -27,11 +27,20 @@ export function TimerStarts() {
           ),
         ],
         ['Start', (row) => <StartEvent {...row} />],
-        ['Next', ({ nextAt }) => <Time at={nextAt} />],
+        ['Next', (row) => <NextTime {...row} />],
         ['Overlap', (row) => <Overlap {...row} />],
         ['Actions', (row) => <RunNow {...row} />, 'actions'],
       ]}
     />
+  );
+}
+
+export function NextTime({ nextAt, pausedAt }: Pick<TimerStart, 'nextAt' | 'pausedAt'>) {
+  if (!pausedAt) return <Time at={nextAt} />;
+  return (
+    <TwoLines below={<Time at={pausedAt} />}>
+      <strong>Paused</strong>
+    </TwoLines>
   );
 }
 

@@ -190,6 +190,20 @@ export const deploymentCodes = {
     meaning: 'The timer start has `overlap: skip`, and its last instance has not ended; nothing was started.',
     remedy: 'Wait for the instance that the error names, or repair or cancel it.',
   },
+  'SUTRA.SCHEDULE.TIME_INVALID': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning: 'The time is not one of the schedule or timer start, or has not come yet; nothing was run.',
+    remedy: 'Give one of its past times exactly, and check the offset.',
+  },
+  'SUTRA.SCHEDULE.TIME_IN_DOUBT': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning:
+      'The engine cannot know whether the schedule or timer start has run for this time; nothing was run.',
+    remedy:
+      'Check whether the work was done. If it was not, repeat the command with `--acknowledge-duplicate-risk`.',
+  },
   'SUTRA.SERVICE.POLICY_KEPT': {
     httpStatus: 422,
     retry: 'never',

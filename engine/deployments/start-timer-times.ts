@@ -21,6 +21,7 @@ import {
 } from '../../definitions/model/time/timer-times.ts';
 import type { TimerDefinition, TimerTime } from '../../definitions/model/timer-definition.ts';
 import { kindOf } from '../core/data/evaluate.ts';
+import { wholeMs } from '../store/triggers/past-times.ts';
 import type { StartTimerTimes } from '../store/triggers/start-timers.ts';
 
 /**
@@ -45,6 +46,34 @@ export function timesAfter(
   if (schedule === null) return rowOf(nextTimesOf({ dueAtMs, cycle }, nowMs));
   // The database keeps microseconds, and its time may read back a fraction early.
   return rowOf(nextTimesOf({ dueAtMs: Math.round(dueAtMs), cycle, schedule }, nowMs));
+}
+
+/** Returns the times that remain after the whole millisecond `afterMs`, for a timer that was armed at `activatedAtMs`. */
+export function timesSince(
+  timer: TimerDefinition,
+  activatedAtMs: number,
+  afterMs: number,
+): StartTimerTimes | null {
+  const schedule = startSchedule(timer, activatedAtMs);
+  let times = firstTimes(timer, activatedAtMs);
+  // The second round passes a time whose microseconds fall into that millisecond.
+  while (times !== null && wholeMs(times.dueAtMs) <= afterMs) times = timesAfter(times, afterMs, schedule);
+  return times;
+}
+
+/** Returns the first time after `afterMs`, in whole milliseconds. Times that the calendar gives also count before the activation. */
+export function startTimeAfter(
+  timer: TimerDefinition,
+  activatedAtMs: number,
+  afterMs: number,
+): number | null {
+  const time = timeOf(timer, activatedAtMs);
+  const cycle = time.kind === 'cycle' && 'kind' in time.cycle ? time.cycle : null;
+  const isByCalendar = cycle !== null && (cycle.kind === 'cron' || cycle.start !== null);
+  const times = isByCalendar
+    ? firstTimesOf(time, afterMs, 'later')
+    : timesSince(timer, activatedAtMs, afterMs);
+  return times && wholeMs(times.dueAtMs);
 }
 
 /** The schedule of a calendar cycle (T2); null for any other timer. */

@@ -12,6 +12,7 @@ import { TIMER_ALIAS } from '../core/data/aliases.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import type { Database } from '../store/driver/database.ts';
 import { readTurnTime } from '../store/instances/inbox.ts';
+import { forgetStartTimes } from '../store/triggers/past-times.ts';
 import { readSkippedStarts } from '../store/triggers/skipped-starts.ts';
 import {
   deleteStartTimers,
@@ -115,6 +116,8 @@ export function skipOverdue(
     const nextAt =
       armed.find((row) => row.processId === processId && row.elementId === elementId)?.dueAt ?? null;
     if (overdue.length === 0) throw notOverdue(processId, nextAt);
+    // An operator skips the times that ran after the backup.
+    await forgetStartTimes(transaction, start.tenant, start.module, processId, nowMs);
     return { skippedAt: new Date(Math.min(...overdue.map(({ dueAtMs }) => dueAtMs))), nextAt };
   });
 }

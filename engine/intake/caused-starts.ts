@@ -57,20 +57,26 @@ function withCausedIds(
   const first = request.targets.find(hasStableKeys);
   const causeId = first === undefined ? null : causeIdOf(settles, first);
   if (causeId === null) return request;
-  const targets = request.targets.map((target) => {
-    if (!hasStableKeys(target)) return target;
-    const { tenant, module, processId, stimulus } = target;
-    const start = [tenant, module, processId, stimulus.startEventId, stimulus.trigger ?? 0];
-    return { ...target, instanceId: idNextTo(causeId, start), sortId: target.instanceId };
-  });
-  if (settles.kind === 'startTimer') {
-    const { tenant, module } = settles;
-    return { ...request, targets, dedup: { tenant, module, channel: '/timer-starts', dedupKey: causeId } };
-  }
+  const targets = request.targets.map((target) =>
+    hasStableKeys(target) ? causedBy(causeId, target) : target,
+  );
   const { buffer } = request;
   if (buffer === undefined) return { ...request, targets };
   // A message that has to wait in the buffer keeps its cause.
   return { ...request, targets, buffer: { ...buffer, message: { ...buffer.message, causeId } } };
+}
+
+function causedBy(causeId: string, target: StartTarget): StartTarget {
+  const { tenant, module, processId, stimulus } = target;
+  const start = [tenant, module, processId, stimulus.startEventId, stimulus.trigger ?? 0];
+  return { ...target, instanceId: idNextTo(causeId, start), sortId: target.instanceId };
+}
+
+/** Gives a start by hand the id that the timer would have given it. The caller knows that this time has not run (C2). */
+export function causedByTime(target: StartTarget, atMs: number): StartTarget {
+  const { tenant, module, processId, stimulus } = target;
+  const time = [tenant, module, processId, stimulus.startEventId, stimulus.trigger ?? 0, atMs];
+  return causedBy(derivedId(atMs, time), target);
 }
 
 /** Returns null if an operator has asked for the start. */

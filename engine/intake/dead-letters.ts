@@ -7,6 +7,7 @@ import type { LetterCounts } from '../commit/read/dead-letter-settlements.ts';
 import type { ChannelRoute, LiveDeployment } from '../deployments/routing.ts';
 import { sameStart } from '../deployments/start-points.ts';
 import type { InboundDelivery } from '../ports/transport.ts';
+import { startTimeKey } from '../store/triggers/start-timers.ts';
 /**
  * Stores permanently refused messages as dead letters, and replays them at an operator's request.
  *
@@ -283,6 +284,7 @@ export class DeadLetters {
     startEventId,
     trigger,
     signalName,
+    headers,
     body,
   }: DeadLetterRow): TurnRequest {
     const wanted = { tenant, module, processId: processId ?? '', startEventId: startEventId ?? '' };
@@ -295,7 +297,9 @@ export class DeadLetters {
       );
     }
     const signal = signalName === null ? {} : { signal: parseWithValues(body.toString('utf8')) as Value };
-    return turnFor(startTarget(start, startOf(start.startEventId, { trigger: start.trigger, ...signal })));
+    const target = startTarget(start, startOf(start.startEventId, { trigger: start.trigger, ...signal }));
+    const at = headers['scheduled-at'];
+    return { ...turnFor(target), dedup: at === undefined ? null : startTimeKey(start, Date.parse(at)) };
   }
 
   #count(outcome: 'applied' | 'duplicate' | 'refused'): void {

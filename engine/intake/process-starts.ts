@@ -19,11 +19,12 @@ import type { InboxKey } from '../store/instances/inbox.ts';
 import { isOwnRepeat } from '../store/instances/submissions.ts';
 import type { DueSignal } from '../store/triggers/signals.ts';
 import { noteSkippedStart } from '../store/triggers/skipped-starts.ts';
-import type { DueStartTimer } from '../store/triggers/start-timers.ts';
+import { startTimeKey, type DueStartTimer } from '../store/triggers/start-timers.ts';
 import type { SettledSignal, SettledTurn, SignalPort, SkippedStart, StartTimerPort } from '../turns/ports.ts';
 import { busyError, instanceTarget, settledTurn } from '../turns/turn-answers.ts';
 import { previewOf, type TurnPreview } from '../turns/turn-preview.ts';
 import { turnFor, type StartTarget, type SubmitTurn, type Target, type TurnAnswer } from '../turns/turn.ts';
+import { causedByTime } from './caused-starts.ts';
 import { commandCause, type Actor } from './command-cause.ts';
 
 /** These refusals mean that the instance no longer waits for the signal. */
@@ -180,7 +181,9 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
 
   async fireStartTimer(timer: DueStartTimer): Promise<SettledTurn | SkippedStart> {
     const target = startTarget(timer, startOf(timer.startEventId, { trigger: timer.trigger }));
-    const answer = await this.#submit(turnFor(target, { kind: 'startTimer', ...timer }));
+    // A date that had passed at the deployment fires with each deployment, so its key must not stop it.
+    const dedup = timer.dueAtMs > timer.activatedAtMs ? startTimeKey(timer, timer.dueAtMs) : null;
+    const answer = await this.#submit({ ...turnFor(target, { kind: 'startTimer', ...timer }), dedup });
     if (answer.kind !== 'refused' || !isStillRunning(answer.error)) return settledTurn(answer);
     const runningInstanceId = String(answer.error.attributes['instanceId']);
     // The count only informs, so it is not part of the turn's commit. A kill here makes it one too low.
@@ -188,16 +191,24 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
     return { runningInstanceId };
   }
 
-  /** Starts an instance as the timer would, and leaves the timer's times alone. @throws EngineError of the refusal */
+  /**
+   * Starts an instance as the timer would, and leaves the timer's times alone.
+   * @param time the time for which it runs. Its key takes the place of the caller's.
+   * @throws EngineError of the refusal
+   */
   async runTimerStart(
     start: TimerStart,
     idempotencyKey: string | null,
     { actor, trace }: Requester,
+    time?: { readonly atMs: number; readonly hasStableId: boolean },
   ): Promise<StartedProcess> {
     const { tenant, module, processId, elementId, trigger } = start;
     const channel = `/admin/timer-starts/${processId}/${elementId}`;
-    const dedup = idempotencyKey === null ? null : { tenant, module, channel, dedupKey: idempotencyKey };
-    const target = startTarget(start, startOf(elementId, { trigger, ...(trace && { trace }) }));
+    const ownKey = idempotencyKey === null ? null : { tenant, module, channel, dedupKey: idempotencyKey };
+    const dedup =
+      time === undefined ? ownKey : startTimeKey({ startEventId: elementId, ...start }, time.atMs);
+    const plain = startTarget(start, startOf(elementId, { trigger, ...(trace && { trace }) }));
+    const target = time?.hasStableId === true ? causedByTime(plain, time.atMs) : plain;
     const answer = await this.#start([target], dedup, actor);
     const isDuplicate = answer.kind === 'duplicate';
     return { instanceId: isDuplicate ? answer.instanceId : target.instanceId, isDuplicate };

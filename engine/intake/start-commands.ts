@@ -5,6 +5,14 @@
 import { InvariantError } from '../../base/invariant-error.ts';
 import { namesPosition, parseStepName } from '../../base/operate/step-names.ts';
 import type { Context, Value } from '../../definitions/data/values/value.ts';
+import type { PackageModel } from '../../definitions/model/package-model.ts';
+import type { GivenTime } from '../deployments/given-times.ts';
+import {
+  admitStartTime,
+  pauseProcess,
+  resumeProcess,
+  type ResumedStarts,
+} from '../deployments/paused-starts.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
 import type { LiveDeployment } from '../deployments/routing.ts';
 import { requireTenant, requireWholeTenant } from '../deployments/scope-checks.ts';
@@ -26,6 +34,7 @@ import {
 } from '../deployments/timer-starts.ts';
 import { isInScope, wholeTenants, type Scope } from '../ports/scope.ts';
 import type { Database } from '../store/driver/database.ts';
+import { readStartTimers } from '../store/triggers/start-timers.ts';
 import type {
   ImportRequest,
   ProcessStarts,
@@ -46,7 +55,17 @@ export interface StartCommandOptions {
   readonly rate: MessageRate | null;
   /** This is called after a commit has queued signal deliveries. */
   readonly wakeSignals: () => void;
+  /** This is called after a commit has armed start timers. */
+  readonly wakeTimers: () => void;
 }
+
+type TimerStartRequest = TimerStartFilter & { readonly processId: string };
+
+type StartPredicate = (start: TimerStart, index: number, all: readonly TimerStart[]) => boolean;
+
+/** Keeps one start of each module's process, so that a process with several is not ambiguous. */
+const isFirstOfProcess: StartPredicate = (start, index, all) =>
+  all[index - 1]?.deploymentId !== start.deploymentId;
 
 export class StartCommands {
   readonly #options: StartCommandOptions;
@@ -86,7 +105,7 @@ export class StartCommands {
   }
 
   async runTimerStart(
-    request: TimerStartFilter & { readonly processId: string },
+    request: TimerStartRequest,
     idempotencyKey: string | null,
     scope: Scope,
     requester: Requester,
@@ -97,20 +116,66 @@ export class StartCommands {
     return this.#options.starts.runTimerStart(start, idempotencyKey, requester);
   }
 
-  async skipTimerStart(
-    request: TimerStartFilter & { readonly processId: string },
-    scope: Scope,
-  ): Promise<SkippedTimes> {
-    const { database, registry } = this.#options;
-    await registry.sync();
-    const start = this.#timerStartOf(request, scope);
-    const deployment = registry.live().find(({ id }) => id === start.deploymentId);
-    if (deployment === undefined) throw new InvariantError('a timer start has no live deployment');
-    return skipOverdue(database, deployment.model, start);
+  async skipTimerStart(request: TimerStartRequest, scope: Scope): Promise<SkippedTimes> {
+    const { start, model } = await this.#currentStart(request, scope);
+    return skipOverdue(this.#options.database, model, start);
   }
 
-  #timerStartOf(request: TimerStartFilter & { readonly processId: string }, scope: Scope): TimerStart {
-    const matching = this.timerStarts(request, scope);
+  /** Starts an instance for one of the timer's times, unless that time has run. */
+  async runTimerStartAt(
+    request: TimerStartRequest,
+    given: GivenTime,
+    scope: Scope,
+    requester: Requester,
+  ): Promise<StartedProcess> {
+    const { database, rate, starts } = this.#options;
+    const { start, model } = await this.#currentStart(request, scope);
+    const { trigger, ...admission } = await admitStartTime(database, model, start, given);
+    if ('earlierId' in admission) return { instanceId: admission.earlierId, isDuplicate: true };
+    rate?.take(start.tenant);
+    const hasStableId =
+      !admission.isInDoubt && model.processes.get(start.processId)?.rules.hasStableKeys === true;
+    const time = { atMs: given.atMs, hasStableId };
+    const started = await starts.runTimerStart({ ...start, trigger }, null, requester, time);
+    // A hold may last longer than the time's key, so the timer moves past the time now.
+    const armed =
+      given.isHeld && !started.isDuplicate ? await readStartTimers(database, start.deploymentId) : [];
+    const next = armed.find((row) => row.processId === start.processId && row.elementId === start.elementId);
+    if (next?.dueAt.getTime() === given.atMs) await skipOverdue(database, model, start);
+    return started;
+  }
+
+  /** Pauses all timer starts of the process, in this version and in later ones. */
+  async pauseTimerStarts(
+    request: TimerStartRequest,
+    scope: Scope,
+  ): Promise<{ readonly pausedAt: Date | null }> {
+    const { start } = await this.#currentStart(request, scope, isFirstOfProcess);
+    return { pausedAt: (await pauseProcess(this.#options.database, start))?.pausedAt ?? null };
+  }
+
+  async resumeTimerStarts(request: TimerStartRequest, scope: Scope): Promise<ResumedStarts> {
+    const { start, model } = await this.#currentStart(request, scope, isFirstOfProcess);
+    const resumed = await resumeProcess(this.#options.database, model, start);
+    this.#options.wakeTimers();
+    return resumed;
+  }
+
+  async #currentStart(
+    request: TimerStartRequest,
+    scope: Scope,
+    counts?: StartPredicate,
+  ): Promise<{ readonly start: TimerStart; readonly model: PackageModel }> {
+    const { registry } = this.#options;
+    await registry.sync();
+    const start = this.#timerStartOf(request, scope, counts);
+    const deployment = registry.live().find(({ id }) => id === start.deploymentId);
+    if (deployment === undefined) throw new InvariantError('a timer start has no live deployment');
+    return { start, model: deployment.model };
+  }
+
+  #timerStartOf(request: TimerStartRequest, scope: Scope, counts: StartPredicate = () => true): TimerStart {
+    const matching = this.timerStarts(request, scope).filter(counts);
     if (matching.length === 0) this.#options.registry.refuseNewer(request.tenant, request.module, scope);
     return onlyTimerStart(matching, request.processId);
   }

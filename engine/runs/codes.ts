@@ -126,6 +126,18 @@ export const runCodes = {
     meaning: "The module has a schedule of this name, on a channel that the caller's grants do not cover.",
     remedy: 'Nothing was changed. Choose another name.',
   },
+  'SUTRA.SCHEDULE.NOT_FOUND': {
+    httpStatus: 404,
+    retry: 'after-change',
+    meaning: "The module has no such schedule, or the caller's grants do not cover it; nothing was changed.",
+    remedy: 'Take the name, the tenant and the module from `sutra schedule list`.',
+  },
+  'SUTRA.SCHEDULE.STILL_RUNNING': {
+    httpStatus: 409,
+    retry: 'after-change',
+    meaning: 'The schedule has `overlap: skip`, and its last job is still open; no job was added.',
+    remedy: 'Wait for the run that the error names, or cancel it.',
+  },
   'SUTRA.SCHEDULE.TOO_MANY': {
     httpStatus: 409,
     retry: 'after-change',

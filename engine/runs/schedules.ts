@@ -5,6 +5,7 @@
  *    row to the next time. So no kill and no second replica can lose or double it.
  * S2 Times that passed unnoticed are one occurrence, as they are for a timer.
  * S3 A schedule moves on even if its job is refused. Its row keeps the code.
+ * S4 An occurrence and a run for a given time both record the time's key under that lock (`deployments/given-times.ts`).
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
@@ -16,22 +17,36 @@ import { nextCronTime } from '../../definitions/model/time/cron-times.ts';
 import { parseCron, type Cron } from '../../definitions/model/time/cron.ts';
 import { isZoneName } from '../../definitions/model/time/local-time.ts';
 import { allAnswered } from '../commit/write/write.ts';
+import {
+  admitTime,
+  missedTimes,
+  type GivenTime,
+  type MissedTimes,
+  type Timer,
+} from '../deployments/given-times.ts';
 import type { Scope } from '../ports/scope.ts';
 import type { Parking } from '../ports/transport.ts';
 import type { Transaction } from '../store/driver/database.ts';
-import { knownFormat, withFormat } from '../store/format/format.ts';
+import { knownFormat, requireFormat, withFormat } from '../store/format/format.ts';
+import { findInboxRows, insertInboxRows, type InboxKey } from '../store/instances/inbox.ts';
 import { insertJobs } from '../store/runs/jobs.ts';
 import { insertRuns, type RunHead } from '../store/runs/runs.ts';
 import {
   countOtherSchedules,
+  lockNamedSchedule,
   lockSchedule,
   moveSchedule,
+  noteScheduleRun,
+  pauseSchedule,
   putSchedule,
   readDueSchedule,
+  resumeSchedule,
   type DueSchedule,
+  type ScheduleName,
   type ShownSchedule,
   type StoredSchedule,
 } from '../store/runs/schedules.ts';
+import { timeKey } from '../store/triggers/past-times.ts';
 import { runCodes } from './codes.ts';
 import { admitDelays } from './job-ceilings.ts';
 import { jobTask, type JobTask } from './job-task.ts';
@@ -52,6 +67,12 @@ export interface SchedulesOptions extends RunsOptions {
   readonly runs: Pick<Runs, 'check'>;
   /** Tells the scheduler that a schedule is due at `atMs`, by the database's clock. */
   readonly due: (atMs: number) => void;
+}
+
+export interface ResumedSchedule {
+  readonly wasPaused: boolean;
+  readonly nextAt: Date | null;
+  readonly missed: MissedTimes | null;
 }
 
 export class Schedules {
@@ -102,18 +123,26 @@ export class Schedules {
     const { tenant, module, name, overlap } = schedule;
     const run = newRunHead({ tenant, module, name });
     const job = await this.#taskOf(schedule, run).catch(refusalCode);
+    const key = timerOf(schedule).keyOf(schedule.dueAt.getTime());
     const parkings: Parking[] = [];
     let outcome: string | null = null;
     let openRunId: string | null = null;
     try {
       outcome = await database.transaction(async (transaction) => {
-        const locked = await lockSchedule(transaction, id, schedule.revision);
+        const [locked, earlierId] = await Promise.all([
+          lockSchedule(transaction, id, schedule.revision),
+          runOf(transaction, key),
+        ]);
         if (locked === null) return null;
         openRunId = locked.lastRunId;
         const task = overlap === 'skip' && locked.isLastOpen ? 'SKIPPED' : job;
-        const [result, runId] = typeof task === 'string' ? [task, null] : ['ENQUEUED', run.id];
+        const runId = earlierId ?? (typeof task === 'string' ? null : run.id);
+        const result = earlierId === null && typeof task === 'string' ? task : 'ENQUEUED';
         const nextAtMs = nextCronTime(cronOf(schedule), Math.max(locked.nowMs, schedule.dueAt.getTime()));
-        const writes = typeof task === 'string' ? [] : this.#add(transaction, run, task, parkings);
+        const writes =
+          earlierId !== null || typeof task === 'string'
+            ? []
+            : this.#add(transaction, run, task, key, parkings);
         writes.push(moveSchedule(transaction, id, nextAtMs, result, runId));
         transaction.commitBehind();
         await allAnswered(writes);
@@ -127,6 +156,73 @@ export class Schedules {
     return outcome === null ? 'busy' : 'done';
   }
 
+  /** @throws EngineError SUTRA.SCHEDULE.NOT_FOUND */
+  pause(name: ScheduleName, scope: Scope): Promise<{ readonly pausedAt: Date }> {
+    return this.#options.database.transaction(async (transaction) => {
+      // An older replica would end the pause when the schedule is set again.
+      await requireFormat(transaction, 8, 'a pause of a schedule');
+      return found(name, await pauseSchedule(transaction, name, scope));
+    });
+  }
+
+  /** Goes on with the next time. A repeated call reports the same missed times. @throws EngineError SUTRA.SCHEDULE.NOT_FOUND */
+  async resume(name: ScheduleName, scope: Scope): Promise<ResumedSchedule> {
+    const { database, due } = this.#options;
+    const { schedule, wasPaused } = await database.transaction(async (transaction) => {
+      const locked = found(name, await lockNamedSchedule(transaction, name, scope));
+      const { id, now, pausedAt, resumedAt } = locked;
+      if (pausedAt === null || resumedAt !== null) return { schedule: locked, wasPaused: false };
+      const nextAtMs = nextCronTime(cronOf(locked), now.getTime());
+      await resumeSchedule(transaction, id, now.getTime(), nextAtMs);
+      const dueAt = nextAtMs === null ? null : new Date(nextAtMs);
+      return { schedule: { ...locked, dueAt, resumedAt: now }, wasPaused: true };
+    });
+    const { dueAt: nextAt, pausedAt, resumedAt } = schedule;
+    if (nextAt !== null) due(nextAt.getTime());
+    const missed = await missedTimes(database, [timerOf(schedule)], pausedAt && { pausedAt, resumedAt });
+    return { wasPaused, nextAt, missed };
+  }
+
+  /** Adds the job of one of the schedule's times, unless that time has run (S4). @throws EngineError SUTRA.SCHEDULE.*, SUTRA.RUN.* */
+  async runAt(
+    name: ScheduleName,
+    given: GivenTime,
+    scope: Scope,
+  ): Promise<{ readonly runId: string; readonly isDuplicate: boolean }> {
+    const { database } = this.#options;
+    const schedule = found(name, await lockNamedSchedule(database, name, scope));
+    const timer = timerOf(schedule);
+    const admission = await admitTime(database, timer, given);
+    if ('earlierId' in admission) return { runId: admission.earlierId, isDuplicate: true };
+    const run = newRunHead({ tenant: name.tenant, module: name.module, name: name.name });
+    const task = await this.#taskOf({ ...schedule, dueAt: new Date(given.atMs) }, run);
+    const key = timer.keyOf(given.atMs);
+    const parkings: Parking[] = [];
+    let isCommitted = false;
+    try {
+      const runId = await database.transaction(async (transaction) => {
+        const locked = found(name, await lockNamedSchedule(transaction, name, scope));
+        const earlierId = await runOf(transaction, key);
+        if (earlierId !== null) return earlierId;
+        // Only a later statement sees the job of a firing for which the lock has waited.
+        const last = await lockSchedule(transaction, locked.id, locked.revision);
+        if (locked.overlap === 'skip' && last?.isLastOpen === true) throw stillRunning(name, last.lastRunId);
+        const nextAtMs = nextCronTime(cronOf(locked), locked.now.getTime());
+        await allAnswered([
+          ...this.#add(transaction, run, task, key, parkings),
+          locked.dueAt?.getTime() === given.atMs
+            ? moveSchedule(transaction, locked.id, nextAtMs, 'ENQUEUED', run.id)
+            : noteScheduleRun(transaction, locked.id, run.id),
+        ]);
+        return run.id;
+      });
+      isCommitted = true;
+      return { runId, isDuplicate: runId !== run.id };
+    } finally {
+      for (const parking of parkings) parking.settled(isCommitted);
+    }
+  }
+
   async #taskOf(schedule: DueSchedule, run: RunHead): Promise<JobTask> {
     const { tenant, module, name, channel } = schedule;
     const { reach = [{ tenant, module: null, channels: null }], ...terms } = schedule.terms;
@@ -138,18 +234,54 @@ export class Schedules {
     return { ...jobTask(this.#options, served, run, wishes), headers: { 'scheduled-at': at } };
   }
 
-  #add(transaction: Transaction, run: RunHead, task: JobTask, parkings: Parking[]): Promise<unknown>[] {
+  #add(
+    transaction: Transaction,
+    run: RunHead,
+    task: JobTask,
+    key: InboxKey,
+    parkings: Parking[],
+  ): Promise<unknown>[] {
     const job = jobOf(
       task,
       { position: 1, after: null, start: 'now' },
       knownFormat(this.#options.database) >= 5,
     );
     const row = { head: run, keys: null, storedKey: null, isOfSingleJob: true };
-    const writes = [insertRuns(transaction, [row]), insertJobs(transaction, [job], [])];
+    const writes = [
+      insertRuns(transaction, [row]),
+      insertJobs(transaction, [job], []),
+      insertInboxRows(transaction, [{ ...key, instanceId: run.id, reply: null }]),
+    ];
     const parking = this.#options.sink.park(transaction, [task], new Set());
     parkings.push(parking);
     return [...writes, parking.written];
   }
+}
+
+function timerOf(schedule: StoredSchedule): Timer {
+  const { tenant, module, name } = schedule;
+  const owner = { tenant, module, kind: 'schedule', name } as const;
+  const cron = cronOf(schedule);
+  return {
+    owner,
+    keyOf: (atMs) => timeKey(owner, atMs),
+    timeAfter: (afterMs) => nextCronTime(cron, afterMs),
+  };
+}
+
+async function runOf(transaction: Transaction, key: InboxKey): Promise<string | null> {
+  return (await findInboxRows(transaction, [key], [])).rows[0]?.instanceId ?? null;
+}
+
+function found<Row>({ tenant, module, name }: ScheduleName, row: Row | null): Row {
+  if (row !== null) return row;
+  const message = `the module ${tenant}/${module} has no schedule ${quoteText(name)}`;
+  throw new EngineError('SUTRA.SCHEDULE.NOT_FOUND', message, { attributes: { name } });
+}
+
+function stillRunning({ name }: ScheduleName, runId: string | null): EngineError {
+  const message = `the schedule ${quoteText(name)} has overlap: skip, and the job of run ${runId ?? ''} is still open`;
+  return new EngineError('SUTRA.SCHEDULE.STILL_RUNNING', message, { attributes: { name, runId } });
 }
 
 export function inputOfSchedule({ id, input }: Pick<DueSchedule, 'id' | 'input'>): Value {

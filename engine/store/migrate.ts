@@ -113,6 +113,7 @@ import * as taskAnswers from './migrations/0082-task-answers.ts';
 import * as accounts from './migrations/0083-accounts.ts';
 import * as startRequests from './migrations/0084-start-requests.ts';
 import * as keyedJobs from './migrations/0085-keyed-jobs.ts';
+import * as pausedTimes from './migrations/0086-paused-times.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -209,6 +210,7 @@ export const migrations: readonly Migration[] = [
   accounts,
   startRequests,
   keyedJobs,
+  pausedTimes,
 ];
 
 const TAKE_LOCK: Statement = {

@@ -8,6 +8,7 @@ import type { MessageReader } from '../codec/thread/message-reader.ts';
 import type { ChannelRoute } from '../deployments/routing.ts';
 import type { InboundDelivery } from '../ports/transport.ts';
 import type { DeadLetterWrite } from '../store/dead-letters.ts';
+import { wholeMs } from '../store/triggers/past-times.ts';
 import { startsOf } from './message-targets.ts';
 import type { SignalSettlement, StartTimerSettlement } from './turn.ts';
 
@@ -76,7 +77,11 @@ export function startLetter(
     messageKey: null,
     signalName: name,
     start: { deploymentId, processId, startEventId, trigger },
-    headers: {},
+    // The replay records this time as run.
+    headers:
+      settles.kind === 'startTimer' && settles.dueAtMs > settles.activatedAtMs
+        ? { 'scheduled-at': new Date(wholeMs(settles.dueAtMs)).toISOString() }
+        : {},
     contentType: null,
     body: Buffer.from(payload, 'utf8'),
     ...reasonOf(error),

@@ -19,6 +19,7 @@ from .errors import (
     WithdrawnError,
 )
 from .instances import list_instances
+from .schedules import pause_schedule, resume_schedule, run_schedule
 from .storable import replace_unstorable
 from .task import Context, Event, Handler, HandlerContext, Query, QueryHandler, Task, TaskResult, WorkerHandler
 from .transaction import TransactionClient
@@ -62,5 +63,8 @@ __all__ = [
     "create_worker",
     "list_instances",
     "move_waiting_job",
+    "pause_schedule",
     "replace_unstorable",
+    "resume_schedule",
+    "run_schedule",
 ]

@@ -171,8 +171,10 @@ export interface Schedule extends Required<
   Place & Pick<ScheduleOptions, 'cron' | 'timeZone' | 'channel' | 'overlap'>
 > {
   readonly name: string;
-  /** The time is null if the cron expression matches no further time. */
+  /** The time is null if the schedule is paused, or its cron expression matches no further time. */
   readonly nextAt: string | null;
+  /** The time is null unless the schedule is paused. An older engine leaves it out. */
+  readonly pausedAt?: string | null;
   readonly lastAt: string | null;
   /** The outcome is `ENQUEUED`, `SKIPPED`, or the code with which the job was refused. */
   readonly lastOutcome: string | null;

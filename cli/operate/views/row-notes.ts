@@ -33,16 +33,25 @@ function failingNotes(deliveries: readonly Row[]): readonly string[] {
 }
 
 export function timerStartNotes(starts: readonly Row[]): readonly string[] {
-  return skipNotes(starts, 'processId', (start) => {
+  const skips = skipNotes(starts, 'processId', (start) => {
     return `its last instance has not ended: sutra instance show ${shown(start, 'runningInstanceId')}`;
   });
+  return [...pauseNotes(starts, 'processId'), ...skips];
 }
 
 export function scheduleNotes(schedules: readonly Row[]): readonly string[] {
-  return skipNotes(schedules, 'name', (schedule) =>
+  const skips = skipNotes(schedules, 'name', (schedule) =>
     schedule['lastOutcome'] === 'SKIPPED'
       ? `its last job is still open: sutra run show ${shown(schedule, 'lastRunId')}`
       : `its job is refused with ${shown(schedule, 'lastOutcome')}`,
+  );
+  return [...pauseNotes(schedules, 'name'), ...skips];
+}
+
+function pauseNotes(rows: readonly Row[], nameField: string): ReadonlySet<string> {
+  const paused = rows.filter((row) => stringField(row, 'pausedAt') !== null);
+  return new Set(
+    paused.map((row) => `${onOneLine(shown(row, nameField))} is paused since ${shown(row, 'pausedAt')}`),
   );
 }
 

@@ -981,6 +981,7 @@ export type Schedule = {
   overlap: "allow" | "skip";
   channel: string;
   nextAt: string | null;
+  pausedAt: string | null;
   lastAt: string | null;
   lastOutcome: string | null;
   lastRunId: string | null;
@@ -1268,6 +1269,7 @@ export type TimerStart = {
   cron: string | null;
   overlap: "allow" | "skip";
   nextAt: string | null;
+  pausedAt: string | null;
   runningInstanceId: string | null;
   skippedCount: number;
 };

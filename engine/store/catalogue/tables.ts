@@ -360,6 +360,8 @@ export const tables = {
   signal_start: { notSearched: DEFINITIONS, tenancy: 'cascades' },
   start_timer: { notSearched: DEFINITIONS, tenancy: 'cascades' },
   skipped_start: { notSearched: 'it holds only ids', tenancy: { stage: 'rest' } },
+  start_pause: { notSearched: ENGINE_STATE, tenancy: { stage: 'rest' } },
+  forgotten_time: { notSearched: ENGINE_STATE, tenancy: { stage: 'rest' } },
   camunda_key: { notSearched: 'it holds only ids', tenancy: { stage: 'links', where: HAS_TENANTS_OWNER } },
   backfill: { notSearched: ENGINE_STATE, tenancy: 'shared' },
   broker_session: { notSearched: ENGINE_STATE, tenancy: 'shared' },

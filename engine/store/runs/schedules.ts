@@ -51,6 +51,7 @@ export interface StoredSchedule extends ScheduleFields {
 export interface ShownSchedule extends ScheduleFields {
   readonly id: string;
   readonly nextAt: Date | null;
+  readonly pausedAt: Date | null;
   readonly lastAt: Date | null;
   readonly lastOutcome: string | null;
   readonly lastRunId: string | null;
@@ -66,9 +67,11 @@ const FIELDS = 'id, tenant, module, name, cron, time_zone AS "timeZone", overlap
 const isLastOpen = (row: string): string =>
   `EXISTS (SELECT FROM external_task AS t WHERE t.instance_id = ${row}.last_run_id AND t.state <> 'failed' OFFSET 0)`;
 
+const isPaused = (row: string): string => `(${row}.paused_at IS NOT NULL AND ${row}.resumed_at IS NULL)`;
+
 /** The last time was refused, or was skipped for a job that is still open. The first condition matches `schedule_skipping`. */
 const isSkipping = (row: string): string =>
-  `outcome <> 'ENQUEUED' AND (outcome <> 'SKIPPED' OR (overlap = 'skip' AND ${isLastOpen(row)}))`;
+  `outcome <> 'ENQUEUED' AND NOT ${isPaused(row)} AND (outcome <> 'SKIPPED' OR (overlap = 'skip' AND ${isLastOpen(row)}))`;
 
 /** Older releases record the outcome, but do not count. */
 const SKIPPED_COUNT = 'GREATEST(skipped_count, 1)';
@@ -77,12 +80,17 @@ const shown = (
   row: string,
 ): string => `${FIELDS}, due_at AS "nextAt", last_due_at AS "lastAt", outcome AS "lastOutcome",
   last_run_id AS "lastRunId", created_at AS "createdAt", updated_at AS "updatedAt",
+  CASE WHEN ${isPaused(row)} THEN paused_at END AS "pausedAt",
   CASE WHEN ${isSkipping(row)} THEN ${SKIPPED_COUNT} ELSE 0 END AS "skippedCount"`;
 const NOW_MS = '(extract(epoch FROM now()) * 1000)::double precision AS "nowMs"';
 
 const isInScope = (parameter: string): string =>
   `(${parameter}::jsonb IS NULL OR ${inScopeSql(parameter, 's', true)})`;
 const nameValues = ({ tenant, module, name }: ScheduleName): string[] => [tenant, module, name];
+const namedInScope = (name: ScheduleName, scope: Scope): unknown[] => [
+  ...nameValues(name),
+  scope && JSON.stringify(scope),
+];
 
 /** Uses the unique index. */
 export const COUNT_OTHER_SCHEDULES: Statement = {
@@ -96,7 +104,7 @@ WHERE tenant = $1::text AND module = $2::text AND name <> $3::text`,
 export const countOtherSchedules = async (runner: StatementRunner, name: ScheduleName) =>
   onlyRow(await runner.run<{ count: number; nowMs: number }>(COUNT_OTHER_SCHEDULES, nameValues(name)));
 
-/** Uses the unique index. An unchanged cron and time zone keep the next due time, so setting a schedule again skips no job. */
+/** Uses the unique index. An unchanged cron and time zone keep the next due time, so setting a schedule again skips no job. A pause stays. */
 export const PUT_SCHEDULE: Statement = {
   name: 'put_schedule',
   text: `
@@ -106,7 +114,7 @@ VALUES ($1::text, $2::text, $3::text, $4::uuid, $5::text, $6::text, $7::text, $8
 ON CONFLICT (tenant, module, name) DO UPDATE
 SET revision = s.revision + 1, cron = excluded.cron, time_zone = excluded.time_zone, overlap = excluded.overlap,
   channel = excluded.channel, input = excluded.input, terms = excluded.terms, updated_at = now(),
-  due_at = CASE WHEN (s.cron, s.time_zone) = (excluded.cron, excluded.time_zone) THEN s.due_at ELSE excluded.due_at END
+  due_at = CASE WHEN ${isPaused('s')} OR (s.cron, s.time_zone) = (excluded.cron, excluded.time_zone) THEN s.due_at ELSE excluded.due_at END
 WHERE ${isInScope('$12')}
 RETURNING ${shown('s')}`,
 };
@@ -143,8 +151,74 @@ RETURNING id`,
 };
 
 export const deleteSchedule = returningCount<[ScheduleName, Scope]>(DELETE_SCHEDULE, {
-  bind: (name, scope) => [...nameValues(name), scope && JSON.stringify(scope)],
+  bind: namedInScope,
 });
+
+/** Uses the unique index. It waits if the schedule is firing, so no job is added after the pause has begun. */
+export const PAUSE_SCHEDULE: Statement = {
+  name: 'pause_schedule',
+  text: `
+UPDATE schedule AS s
+SET revision = revision + 1, due_at = NULL, resumed_at = NULL,
+  paused_at = CASE WHEN ${isPaused('s')} THEN paused_at ELSE date_trunc('milliseconds', LEAST(now(), due_at)) END
+WHERE tenant = $1::text AND module = $2::text AND name = $3::text AND ${isInScope('$4')}
+RETURNING paused_at AS "pausedAt"`,
+};
+
+export const pauseSchedule = returningFirst<{ readonly pausedAt: Date }, [ScheduleName, Scope]>(
+  PAUSE_SCHEDULE,
+  {
+    bind: namedInScope,
+  },
+);
+
+export interface NamedSchedule extends Omit<DueSchedule, 'dueAt'> {
+  readonly dueAt: Date | null;
+  readonly pausedAt: Date | null;
+  readonly resumedAt: Date | null;
+  readonly now: Date;
+}
+
+/** Uses the unique index. */
+export const LOCK_NAMED_SCHEDULE: Statement = {
+  name: 'lock_named_schedule',
+  text: `
+SELECT ${FIELDS}, input, terms, revision::text, due_at AS "dueAt", paused_at AS "pausedAt", resumed_at AS "resumedAt",
+  date_trunc('milliseconds', clock_timestamp()) AS now
+FROM schedule AS s
+WHERE tenant = $1::text AND module = $2::text AND name = $3::text AND ${isInScope('$4')}
+FOR UPDATE`,
+};
+
+/** Waits for a firing in progress. Outside a transaction it only reads. */
+export const lockNamedSchedule = returningFirst<NamedSchedule, [ScheduleName, Scope]>(LOCK_NAMED_SCHEDULE, {
+  bind: namedInScope,
+  open: opening<NamedSchedule>((row) => row.tenant, ['input']),
+});
+
+/** Uses the primary key. */
+export const RESUME_SCHEDULE: Statement = {
+  name: 'resume_schedule',
+  text: `
+UPDATE schedule
+SET revision = revision + 1, resumed_at = to_timestamp($2::double precision / 1000), due_at = to_timestamp($3::double precision / 1000)
+WHERE id = $1::uuid`,
+};
+
+export const resumeSchedule =
+  returningNothing<[id: string, nowMs: number, nextAtMs: number | null]>(RESUME_SCHEDULE);
+
+/** Uses the primary key. */
+export const NOTE_SCHEDULE_RUN: Statement = {
+  name: 'note_schedule_run',
+  text: `
+UPDATE schedule
+SET last_run_id = $2::uuid
+WHERE id = $1::uuid`,
+};
+
+/** Records a run for a given time, so that `overlap: skip` waits for it too. */
+export const noteScheduleRun = returningNothing<[id: string, runId: string]>(NOTE_SCHEDULE_RUN);
 
 /** Lists schedules, oldest first. */
 export function listSchedules(

@@ -5,9 +5,12 @@
  * S1 A start timer fires in the commit that moves its row to the next time or deletes it, so each time fires once.
  * S2 Only the database's clock decides whether a timer is due.
  * S3 Only an active deployment has rows here. Removing them waits for a firing in progress, and none follows.
+ * S4 A paused process has no timers here (`start-pauses.ts`).
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { returningCount, returningNothing, returningOne, returningRows } from '../driver/returning.ts';
+import type { InboxKey } from '../instances/inbox.ts';
+import { timeKey } from './past-times.ts';
 import { notSetAside, returningDue } from './set-aside.ts';
 import { selectNextDue, type NextTimer } from './timers.ts';
 
@@ -37,6 +40,14 @@ export interface ArmedTime {
 }
 
 export type LockedStartTimer = StartTimerRow & ArmedTime;
+
+type NamedStartTimer = Omit<StartTimerKey, 'deploymentId'> & Pick<InboxKey, 'tenant' | 'module'>;
+
+/** Returns the key of a timer's time, which is the same in every version. */
+export function startTimeKey(timer: NamedStartTimer, atMs: number): InboxKey {
+  const { tenant, module, processId, startEventId, trigger } = timer;
+  return timeKey({ tenant, module, kind: 'process', name: processId }, atMs, `${startEventId} ${trigger}`);
+}
 
 /** A start event that a signal in the deployment's tenant triggers. */
 export interface SignalStartRow {
@@ -75,9 +86,15 @@ SELECT r.deployment_id, r.process_id, r.start_event_id, r.trigger, to_timestamp(
   r.interval_ms
 FROM unnest($1::text[], $2::text[], $3::text[], $4::integer[], $5::double precision[], $6::bigint[],
   $7::double precision[])
-  AS r (deployment_id, process_id, start_event_id, trigger, due_at_ms, remaining, interval_ms)`,
+  AS r (deployment_id, process_id, start_event_id, trigger, due_at_ms, remaining, interval_ms)
+WHERE NOT EXISTS (
+  SELECT FROM deployment AS d
+  JOIN start_pause AS p ON p.tenant = d.tenant AND p.module = d.module
+  WHERE d.id = r.deployment_id AND p.process_id = r.process_id AND p.resumed_at IS NULL
+)`,
 };
 
+/** Leaves out the timers of paused processes (S4). */
 export async function insertStartTimers(
   runner: StatementRunner,
   rows: readonly StartTimerRow[],

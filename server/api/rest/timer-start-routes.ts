@@ -1,4 +1,4 @@
-/** Routes that list the timer starts of active deployments, run one before its time, and skip an overdue one. */
+/** Routes that list the timer starts of active deployments, run one by hand, skip an overdue one, and pause and resume them. */
 import { z } from 'zod';
 import * as lists from '../../../base/operate/list-filters.ts';
 import {
@@ -7,11 +7,14 @@ import {
   type TimerStart,
 } from '../../../engine/deployments/timer-starts.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
+import { FORMAT_REFUSALS } from '../../../engine/store/format/format.ts';
 import { decodeCursor, encodeCursor } from '../../../engine/store/queries/list.ts';
+import { readStartPauses } from '../../../engine/store/triggers/start-pauses.ts';
 import { readStartTimers, type ShownStartTimer } from '../../../engine/store/triggers/start-timers.ts';
 import { jsonAnswer } from '../http/answer.ts';
 import { requesterOf } from '../http/requester.ts';
 import * as about from './concerns.ts';
+import { GIVEN_TIME, GIVEN_TIME_CODES, givenTimeOf } from './given-time.ts';
 import * as q from './query-parameters.ts';
 import { defineRoute, jsonDoc, type RestRoute } from './rest-route.ts';
 import { keyOf, TURN_CODES } from './routes/starts.ts';
@@ -19,9 +22,13 @@ import { checkStepName } from './steps/check-name.ts';
 
 const LIST = 'timer_starts';
 
-const WHICH_START = {
+const WHICH_PROCESS = {
   tenant: q.text('The tenant, if several have the process.'),
   module: q.text('The module, if several have the process.'),
+};
+
+const WHICH_START = {
+  ...WHICH_PROCESS,
   elementId: q.text('The start event, if the process has several timer starts.'),
 };
 
@@ -64,28 +71,33 @@ export const timerStartRoutes: readonly RestRoute[] = [
     checksScope: true,
     operationId: 'runTimerStart',
     tag: 'admin',
-    summary: 'Starts an instance at a timer start now. The timer keeps its times.',
+    summary:
+      'Starts an instance at a timer start now, with `at` once for that past time. The timer keeps its times.',
     params: { processId: z.string() },
-    query: WHICH_START,
+    query: { ...WHICH_START, ...GIVEN_TIME },
     takesIdempotencyKey: true,
     answers: {
-      200: jsonDoc('The idempotency key was used before; nothing was started.', 'StartAnswer'),
+      200: jsonDoc(
+        'The idempotency key was used before, or the time has run; nothing was started.',
+        'StartAnswer',
+      ),
       201: jsonDoc('Started.', 'StartAnswer'),
     },
     codes: [
       'SUTRA.TIMER_START.NOT_FOUND',
       'SUTRA.TIMER_START.AMBIGUOUS',
       'SUTRA.TIMER_START.STILL_RUNNING',
+      ...GIVEN_TIME_CODES,
       ...TURN_CODES,
     ],
-    handle: async (call, { starts }) => {
+    handle: async (call, services) => {
       const { params, query, headers, scope } = call;
-      const { instanceId, isDuplicate } = await starts.runTimerStart(
-        { ...params, ...query },
-        keyOf(headers),
-        scope,
-        requesterOf(call),
-      );
+      const { starts } = services;
+      const request = { ...params, ...query };
+      const { instanceId, isDuplicate } =
+        query.at === null && query.acknowledgeDuplicateRisk === null
+          ? await starts.runTimerStart(request, keyOf(headers), scope, requesterOf(call))
+          : await starts.runTimerStartAt(request, givenTimeOf(query, services), scope, requesterOf(call));
       return jsonAnswer(isDuplicate ? 200 : 201, { instanceId, duplicate: isDuplicate });
     },
   }),
@@ -106,6 +118,39 @@ export const timerStartRoutes: readonly RestRoute[] = [
     handle: async ({ params, query, scope }, { starts }) =>
       jsonAnswer(200, await starts.skipTimerStart({ ...params, ...query }, scope)),
   }),
+  defineRoute({
+    method: 'POST',
+    path: '/admin/timer-starts/{processId}/pause',
+    concerns: about.starts,
+    grant: 'operate',
+    checksScope: true,
+    operationId: 'pauseTimerStarts',
+    tag: 'admin',
+    summary: 'Pauses all timer starts of a process. A new deployment does not end the pause.',
+    params: { processId: z.string() },
+    query: WHICH_PROCESS,
+    answers: { 200: jsonDoc('Paused.', 'PausedTimes') },
+    codes: ['SUTRA.TIMER_START.NOT_FOUND', 'SUTRA.TIMER_START.AMBIGUOUS', ...FORMAT_REFUSALS],
+    handle: async ({ params, query, scope }, { starts }) =>
+      jsonAnswer(200, await starts.pauseTimerStarts({ ...params, ...query, elementId: null }, scope)),
+  }),
+  defineRoute({
+    method: 'POST',
+    path: '/admin/timer-starts/{processId}/resume',
+    concerns: about.starts,
+    grant: 'operate',
+    checksScope: true,
+    operationId: 'resumeTimerStarts',
+    tag: 'admin',
+    summary:
+      'Resumes the timer starts of a process at their next times, and lists the times that were skipped.',
+    params: { processId: z.string() },
+    query: WHICH_PROCESS,
+    answers: { 200: jsonDoc('The timer starts are not paused any more.', 'ResumedTimes') },
+    codes: ['SUTRA.TIMER_START.NOT_FOUND', 'SUTRA.TIMER_START.AMBIGUOUS'],
+    handle: async ({ params, query, scope }, { starts }) =>
+      jsonAnswer(200, await starts.resumeTimerStarts({ ...params, ...query, elementId: null }, scope)),
+  }),
 ];
 
 function sortKey({ tenant, module, processId, elementId }: TimerStart): string {
@@ -117,12 +162,18 @@ async function withNextTimes(
   starts: readonly BlockedStart[],
 ): Promise<readonly object[]> {
   const armed = new Map<string, readonly ShownStartTimer[]>();
-  for (const id of new Set(starts.map(({ deploymentId }) => deploymentId)))
+  const paused = new Map<string, Date>();
+  for (const { deploymentId: id, tenant, module } of starts) {
+    if (armed.has(id)) continue;
     armed.set(id, await readStartTimers(database, id));
+    for (const { processId, pausedAt, resumedAt } of await readStartPauses(database, tenant, module))
+      if (resumedAt === null) paused.set(`${id} ${processId}`, pausedAt);
+  }
   return starts.map(({ trigger: _trigger, countsAllInstances: _countsAll, ...start }) => {
     const next = armed
       .get(start.deploymentId)
       ?.find((row) => row.processId === start.processId && row.elementId === start.elementId);
-    return { ...start, nextAt: next?.dueAt ?? null };
+    const pausedAt = paused.get(`${start.deploymentId} ${start.processId}`) ?? null;
+    return { ...start, nextAt: next?.dueAt ?? null, pausedAt };
   });
 }

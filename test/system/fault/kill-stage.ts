@@ -16,5 +16,5 @@ export async function startKillStage(t, target, env = {}, command?: readonly str
     await store.drop();
   });
   await engine.start();
-  return { engine, api: new TestEngine(engine, null), database, clients };
+  return { engine, api: new TestEngine(engine, null), database, clients, store };
 }

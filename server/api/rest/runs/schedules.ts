@@ -8,6 +8,7 @@ import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { warningsView } from '../../views/run-view.ts';
 import * as about from '../concerns.ts';
+import { GIVEN_TIME, GIVEN_TIME_CODES, givenTimeOf } from '../given-time.ts';
 import { pathParameter } from '../path-parameters.ts';
 import * as q from '../query-parameters.ts';
 import { deleteOnce } from '../repeated-commands.ts';
@@ -22,6 +23,11 @@ const params = {
     (given) => /^[A-Za-z0-9][\w.:@-]{0,199}$/.test(given),
     "a schedule's name: a letter or digit, and up to 199 more of those or of _ . : @ -",
   ),
+};
+
+const WHICH_MODULE = {
+  tenant: q.text("Default: the caller's only tenant, else `default`."),
+  module: q.text("Default: the caller's only module, else `default`."),
 };
 
 export function scheduleRoutes({ tasks }: Pick<Services, 'tasks'>): readonly RestRoute[] {
@@ -66,7 +72,7 @@ export function scheduleRoutes({ tasks }: Pick<Services, 'tasks'>): readonly Res
       return jsonAnswer(isNew ? 201 : 200, { ...stored, ...warningsView(warnings) });
     },
   });
-  return [putRoute, listRoute, deleteRoute];
+  return [putRoute, listRoute, deleteRoute, pauseRoute, resumeRoute, runRoute];
 }
 
 const listRoute = defineRoute({
@@ -97,10 +103,7 @@ const deleteRoute = defineRoute({
   tag: 'runs',
   summary: 'Deletes a schedule. The jobs that it has added go on.',
   params,
-  query: {
-    tenant: q.text("Default: the caller's only tenant, else `default`."),
-    module: q.text("Default: the caller's only module, else `default`."),
-  },
+  query: WHICH_MODULE,
   takesIdempotencyKey: true,
   answers: { 200: jsonDoc('`deleted` is false if the caller has no such schedule.', 'DeletedSchedule') },
   codes: ['SUTRA.TENANT.AMBIGUOUS'],
@@ -110,5 +113,65 @@ const deleteRoute = defineRoute({
       deleteSchedule(runner, { name: params.name, ...moduleOf(query, scope) }, scope),
     );
     return jsonAnswer(200, { deleted });
+  },
+});
+
+const COMMAND = {
+  method: 'POST',
+  concerns: about.jobs,
+  grant: 'schedules:write',
+  checksScope: true,
+  tag: 'runs',
+  params,
+} as const;
+
+const COMMAND_CODES = ['SUTRA.SCHEDULE.NOT_FOUND', 'SUTRA.TENANT.AMBIGUOUS'];
+
+const pauseRoute = defineRoute({
+  ...COMMAND,
+  path: '/sutra/schedules/{name}/pause',
+  operationId: 'pauseSchedule',
+  summary: 'Pauses a schedule. Setting it again does not end the pause.',
+  query: WHICH_MODULE,
+  answers: { 200: jsonDoc('Paused.', 'PausedTimes') },
+  codes: [...COMMAND_CODES, ...FORMAT_REFUSALS],
+  handle: async ({ params, query, scope }, { schedules }) =>
+    jsonAnswer(200, await schedules.pause({ ...params, ...moduleOf(query, scope) }, scope)),
+});
+
+const resumeRoute = defineRoute({
+  ...COMMAND,
+  path: '/sutra/schedules/{name}/resume',
+  operationId: 'resumeSchedule',
+  summary: 'Resumes a schedule at its next time, and lists the times that were skipped.',
+  query: WHICH_MODULE,
+  answers: { 200: jsonDoc('The schedule is not paused any more.', 'ResumedTimes') },
+  codes: COMMAND_CODES,
+  handle: async ({ params, query, scope }, { schedules }) =>
+    jsonAnswer(200, await schedules.resume({ ...params, ...moduleOf(query, scope) }, scope)),
+});
+
+const runRoute = defineRoute({
+  ...COMMAND,
+  path: '/sutra/schedules/{name}/run',
+  operationId: 'runSchedule',
+  summary: "Adds the job of the schedule's past time `at`, unless that time has run.",
+  query: { ...WHICH_MODULE, ...GIVEN_TIME },
+  answers: {
+    200: jsonDoc('The time has run before; no job was added.', 'ScheduleRun'),
+    201: jsonDoc('Added.', 'ScheduleRun'),
+  },
+  codes: [
+    ...COMMAND_CODES,
+    ...GIVEN_TIME_CODES,
+    'SUTRA.SCHEDULE.STILL_RUNNING',
+    'SUTRA.RUN.INPUT_INVALID',
+    'SUTRA.RUN.CHANNEL_INVALID',
+    'SUTRA.RUN.CHANNEL_ELSEWHERE',
+  ],
+  handle: async ({ params, query, scope }, services) => {
+    const name = { ...params, ...moduleOf(query, scope) };
+    const { runId, isDuplicate } = await services.schedules.runAt(name, givenTimeOf(query, services), scope);
+    return jsonAnswer(isDuplicate ? 200 : 201, { runId, duplicate: isDuplicate });
   },
 });

@@ -84,6 +84,7 @@ export const runSchemas: Readonly<Record<string, Schema>> = {
     overlap: oneOf(OVERLAPS),
     channel: text,
     nextAt: orNull(instant),
+    pausedAt: { ...orNull(instant), description: 'Null: it is not paused.' },
     lastAt: orNull(instant),
     lastOutcome: {
       ...orNull(text),
@@ -103,6 +104,10 @@ export const runSchemas: Readonly<Record<string, Schema>> = {
     updatedAt: instant,
   }),
   SchedulePage: page('schedules', 'Schedule'),
+  ScheduleRun: object({
+    runId: uuid,
+    duplicate: { ...flag, description: 'The time has run before, as this run.' },
+  }),
   DeletedSchedule: object({ deleted: flag }),
   ListedRun: object({
     ...run,

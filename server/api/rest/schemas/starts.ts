@@ -78,7 +78,8 @@ export const startSchemas: Readonly<Record<string, Schema>> = {
     elementId: text,
     cron: { ...orNull(text), description: 'Null: the timer is not written as a cron expression.' },
     overlap: oneOf(['allow', 'skip']),
-    nextAt: { ...orNull(instant), description: 'Null: its last time has passed.' },
+    nextAt: { ...orNull(instant), description: 'Null: it is paused, or its last time has passed.' },
+    pausedAt: { ...orNull(instant), description: 'Null: it is not paused.' },
     runningInstanceId: {
       ...orNull(uuid),
       description: 'With `skip`, no instance starts until this one has ended.',
@@ -91,6 +92,32 @@ export const startSchemas: Readonly<Record<string, Schema>> = {
       description: 'The first time that was left out. Those between it and now are left out too.',
     },
     nextAt: { ...orNull(instant), description: 'Null: the timer has no later time.' },
+  }),
+  PausedTimes: object({
+    pausedAt: {
+      ...instant,
+      description: 'No time from this one on runs by itself. An overdue time is included.',
+    },
+  }),
+  ResumedTimes: object({
+    wasPaused: flag,
+    nextAt: { ...orNull(instant), description: 'Null: there is no later time.' },
+    missed: {
+      ...orNull(
+        object({
+          outcome: { ...oneOf(['skipped']), description: 'A missed time runs only if you run it by hand.' },
+          from: instant,
+          until: instant,
+          times: {
+            ...listOf(instant),
+            description:
+              'The first 100 times of each current timer, without those that have been run by hand.',
+          },
+          hasMore: flag,
+        }),
+      ),
+      description: 'The last pause, also in a repeated answer. Null: there has been none.',
+    },
   }),
   TimerStartPage: object({
     timerStarts: listOf(schemaRef('TimerStart')),

@@ -48,6 +48,7 @@ export const READ_NOTHING_AGED = names(`
   list_replicas_by_hold list_keeping_erasures lock_kept_lists replace_search
   advance_erasure close_erasure find_erasure lock_erasure_request read_erasure write_erasure begin_key_watch purge_key_watches
   list_stopped_services note_skipped_start read_skipped_starts
+  end_start_pause forget_start_times pause_starts read_activation read_start_pauses
   find_accounts list_accounts record_account
   forget_old_texts list_old_texts list_old_versions
 `);
@@ -103,6 +104,7 @@ export const USUAL = names(`
   sweep_streams take_buffer_checks take_buffer_checks_except throw_signals timers_exist update_parts update_records
   update_runs upgrade_task waiting_exist withdraw_deliveries withdraw_erased withdraw_instances
   find_stream publish_values read_published read_stream_heads read_stream_rows check_watched_keys renew_key_watch
+  find_timer_letters lock_named_schedule note_schedule_run pause_schedule resume_schedule
   count_schedule_skips hasten_delivery read_lateness
   list_reported_requests read_reported_texts read_sent_request replace_hidden_spans replace_reported_text
 `);
@@ -174,6 +176,8 @@ const turns = (first: number): Arguments => ({
 
 /** The statements that need other arguments than the usual ones. They are named by their positions, and may depend on the size. */
 export const WITH_ARGUMENTS: Record<string, Arguments | ((size: number) => Arguments)> = {
+  // A time's channel has one row for each timer.
+  read_past_time: { 6: `'/times/1/schedule/a'` },
   settle_operation_items: { 6: 'NULL', 7: 'NULL' },
   claim_deliveries: { 5: 'NULL', 7: 'NULL' },
   find_waiting_deliveries: { 3: 'NULL', 4: 'NULL', 5: 'NULL' },
@@ -272,6 +276,7 @@ export const SCANS: Record<string, Scan> = {
     'inbox buffered_message',
     'It deletes all keys and buffered messages of some channels, only in `sutra dev`.',
   ],
+  find_timer_letters: ['dead_letter', 'It looks through the dead letters, whose number has a limit.'],
   has_tenant: ['dead_letter', 'It looks through the dead letters, whose number has a limit.'],
   count_other_schedules: ['schedule', "It counts a module's schedules, whose number has a limit."],
   count_schedule_skips: ['schedule', 'Without statistics it reads the schedules, whose number has a limit.'],
