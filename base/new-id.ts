@@ -59,3 +59,30 @@ export function timeOfId(id: string): number {
 export function isUuid(text: string): boolean {
   return /^[0-9a-f]{8}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{4}-[0-9a-f]{12}$/i.test(text);
 }
+
+const VERSION_AT = 14;
+const NOTICE_VERSION = '8';
+
+/**
+ * Marks the ids of an incident's notice and of everything that it causes: instances, their sends and signals, and dead letters.
+ * An incident under such an id sends no notice, so that notices cannot cause each other.
+ *
+ * The mark is the UUID's version: 8 (custom, RFC 9562 §5.8) in place of 7. A column would not do, because a send may fail after
+ * its instance has been deleted.
+ */
+export function asNoticeId(id: string): string {
+  return id.slice(0, VERSION_AT) + NOTICE_VERSION + id.slice(VERSION_AT + 1);
+}
+
+export function isNoticeId(id: string | null | undefined): boolean {
+  return id?.[VERSION_AT] === NOTICE_VERSION;
+}
+
+/** Returns the id with the mark, if its cause has it. */
+export function markedLike(causeId: string | null | undefined, id: string): string {
+  return isNoticeId(causeId) ? asNoticeId(id) : id;
+}
+
+/** Builds the SQL of `isNoticeId` for an expression of type text. */
+export const isNoticeIdSql = (id: string): string =>
+  `substr(${id}, ${VERSION_AT + 1}, 1) = '${NOTICE_VERSION}'`;

@@ -209,6 +209,11 @@ export const definitionsCodes = {
     'A model sends to an inbound channel, takes from an outbound one, or waits for an answer that cannot come.',
     'Use another channel, or correct its direction or bind.',
   ),
+  'SUTRA.PACKAGE.NOTICE_UNSENDABLE': mistake(
+    'The channel that on-incident names cannot take the notice of an incident.',
+    'Correct the channel as the message says, or give on-incident a channel of its own.',
+    { countsFrom: 6 },
+  ),
   'SUTRA.PACKAGE.START_AMBIGUOUS': mistake(
     'One message would start a process in two places, or two processes.',
     'Tell the starts apart by message type, or declare broadcast: true.',

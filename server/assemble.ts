@@ -24,16 +24,19 @@ import { inactivePackageCheck } from '../engine/deployments/inactive-packages.ts
 import { DeploymentRegistry } from '../engine/deployments/registry.ts';
 import type { AddJob } from '../engine/intake/dead-letters.ts';
 import { Intake, type IntakeOptions } from '../engine/intake/intake.ts';
+import { linkWarnings } from '../engine/intake/notices/notice.ts';
 import { StartCommands, type StartCommandOptions } from '../engine/intake/start-commands.ts';
 import { FetchPlaces } from '../engine/intake/tenants/fetch-places.ts';
 import type { Service } from '../engine/ports/service.ts';
 import type { Transport } from '../engine/ports/transport.ts';
+import type { RaisedIncident } from '../engine/ports/work-event.ts';
 import { Relay } from '../engine/relay/relay.ts';
 import { scheduleConflicts } from '../engine/runs/schedule-conflicts.ts';
 import { createFollowUpLoop, createBackfillLoop, type Backfill } from '../engine/scheduler/backfill-loop.ts';
 import { BufferLoop } from '../engine/scheduler/buffer-loop.ts';
 import { HealthWatch } from '../engine/scheduler/health-watch.ts';
 import { createLostLockLoop } from '../engine/scheduler/lost-lock-loop.ts';
+import { createNoticeLoop, type NoticeLoop } from '../engine/scheduler/notice-loop.ts';
 import { OperationLoop } from '../engine/scheduler/operation-loop.ts';
 import { createOutageGraceLoop } from '../engine/scheduler/outage-grace-loop.ts';
 import { RandomStartWatch } from '../engine/scheduler/random-starts.ts';
@@ -140,7 +143,7 @@ export function assembleParts(deps: EngineDeps): Parts {
   const metrics = createMetrics({ log, hasProcessMetrics: simulation === undefined });
   const { meter } = metrics;
   meter.gauge('sutra_database_statements', () => database.statementCount());
-  observeWork(deps, meter, (instanceId) => intake.followers.changed(instanceId));
+  observeWork(deps, meter, (incident) => noteIncident(incident, intake, loops));
   const health = new HealthWatch({ database, settings, meter, log });
 
   const paths = new ChannelPaths(() => services);
@@ -197,10 +200,15 @@ export function assembleParts(deps: EngineDeps): Parts {
 }
 
 /** An incident is also an event of its instance, and the relay raises some without a turn. */
+function noteIncident({ instanceId }: RaisedIncident, intake: Intake, loops: Loops): void {
+  if (instanceId !== null) intake.followers.changed(instanceId);
+  loops.notices.wake();
+}
+
 function observeWork(
   { database, log }: EngineDeps,
   meter: Meter,
-  changed: (instanceId: string) => void,
+  raised: (incident: RaisedIncident) => void,
 ): void {
   const metrics = new WorkMetrics(meter, log);
   database.observeRefusedWrites?.((reason) =>
@@ -208,8 +216,7 @@ function observeWork(
   );
   database.observeWork?.((event) => {
     metrics.observe(event);
-    if (event.kind === 'incidentRaised' && event.incident.instanceId !== null)
-      changed(event.incident.instanceId);
+    if (event.kind === 'incidentRaised') raised(event.incident);
   });
 }
 
@@ -236,6 +243,7 @@ function backgroundServices(
     { name: 'clock', phase: 'producer', service: woken.timerLoop },
     { name: 'start-clock', phase: 'producer', service: woken.startTimerLoop },
     { name: 'schedules', phase: 'producer', service: woken.scheduleLoop },
+    { name: 'notices', phase: 'producer', service: woken.notices },
     { name: 'signals', phase: 'producer', service: woken.signals },
     { name: 'buffer', phase: 'producer', service: woken.bufferLoop },
     { name: 'send-queue', phase: 'producer', service: createSendLoop(services, intake) },
@@ -326,6 +334,7 @@ interface Loops {
   readonly startTimerLoop: StartTimerLoop;
   readonly signals: SignalLoop;
   readonly bufferLoop: BufferLoop;
+  readonly notices: NoticeLoop;
   readonly health: Service;
 }
 
@@ -336,7 +345,7 @@ function createLoops(
   health: HealthWatch,
 ): Loops {
   const isInUse = (): boolean => settings.compat.camunda8 || bufferingOf(registry.live()).size > 0;
-  return {
+  const loops: Loops = {
     relay: new Relay({
       database,
       transports,
@@ -359,8 +368,16 @@ function createLoops(
     startTimerLoop: new StartTimerLoop({ database, starts: intake.starts, meter, log }),
     signals: new SignalLoop({ database, signals: intake.starts, meter, log }),
     bufferLoop: new BufferLoop({ database, buffer: intake.buffer, isInUse, meter, log }),
+    notices: createNoticeLoop({
+      send: (sender) => intake.notices.send(sender, (transport) => loops.relay.wake(new Set([transport]))),
+      isInUse: () => intake.notices.isInUse(),
+      database,
+      meter,
+      log,
+    }),
     health: health.loop,
   };
+  return loops;
 }
 
 function createSendLoop(services: Services, { sent, deadLetters }: Intake): Service {
@@ -513,7 +530,7 @@ function createDeployer(
     transports,
     registeredNames: new Set(Object.keys(functions)),
     scheduleConflicts: (replaced, next) => scheduleConflicts(database, settings.feel, replaced, next),
-    pathWarnings: (model) => paths.warnings(model),
+    addressWarnings: (model) => [...paths.warnings(model), ...linkWarnings(model, settings.console.url)],
     activated,
     log,
   });

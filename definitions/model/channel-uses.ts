@@ -10,7 +10,7 @@ import {
 import type { PackageModel } from './package-model.ts';
 
 export interface ChannelUses {
-  /** Processes send messages to these channels without waiting for an answer. */
+  /** Processes, or `on-incident`, send messages to these channels without waiting for an answer. */
   readonly sentTo: ReadonlySet<string>;
   /** Processes make calls on these channels. */
   readonly called: ReadonlySet<string>;
@@ -20,8 +20,8 @@ export interface ChannelUses {
   readonly isOpen: boolean;
 }
 
-export function channelUsesOf({ processes }: PackageModel): ChannelUses {
-  const sentTo = new Set<string>();
+export function channelUsesOf({ processes, noticeChannel }: PackageModel): ChannelUses {
+  const sentTo = new Set<string>(noticeChannel && [noticeChannel.value]);
   const called = new Set<string>();
   const receivedFrom = new Set<string>();
   let isOpen = false;
@@ -106,3 +106,20 @@ function* startingIdsOf({ children, nodes, flows }: ProcessDefinition): Iterable
     }
   }
 }
+
+/** The fields of the message that `on-incident` sends. None has an error's text or a payload. */
+export const NOTICE_FIELDS = [
+  'text',
+  'link',
+  'tenant',
+  'module',
+  'count',
+  'incidentId',
+  'kind',
+  'code',
+  'processId',
+  'elementId',
+  'instanceId',
+  'raisedAt',
+  'groups',
+] as const;

@@ -185,6 +185,8 @@ export interface PackageModel {
   readonly subjectKeys?: readonly string[];
   /** This maps a process id to the milliseconds for which its ended instances are kept. The default is the operator's. */
   readonly retention?: ReadonlyMap<string, number>;
+  /** The name of the channel that gets the notices of incidents, and where `on-incident` is written. */
+  readonly noticeChannel?: { readonly value: string; readonly place: Place };
   /** The versions that the Camunda 8 API gave to the package's definitions, by names such as `process order`. */
   readonly versions?: ReadonlyMap<string, DefinitionVersion>;
   /** These are the stores that `datastores.yaml` declares. */

@@ -77,6 +77,7 @@ export interface IdentityReading {
   readonly searchable?: SearchablePaths;
   readonly retention?: WrittenRetention;
   readonly versions?: PackageModel['versions'];
+  readonly noticeChannel?: PackageModel['noticeChannel'];
   /** The variables that `channels.yaml` may use. */
   readonly environment?: ReadonlySet<string>;
   /** The package has `engine: {minContract: 1}`, so a construct with two meanings has that of the original format. */
@@ -164,6 +165,7 @@ function readLabels(
     searchable: searchable ?? new Map(),
     retention: retention ?? new Map(),
     versions: versions ?? undefined,
+    noticeChannel: root.values['on-incident'] ?? undefined,
     ...reading,
   };
 }

@@ -87,6 +87,9 @@ export const packageFields = {
   environment: optional(environment, 'The environment variables that `channels.yaml` may read.'),
   searchable: optional(searchable, 'The paths into variables whose values the engine indexes.'),
   retention: optional(mapOf(placed(text)), 'How long ended instances are kept, by process id.'),
+  'on-incident': optional(placed(text), 'The channel that gets a notice of each new incident.', {
+    format: 8,
+  }),
   'history-time-to-live': optional(flag, "Whether a model's `historyTimeToLive` sets its retention."),
   'unbound-tasks': optional(unboundTasks, "Whether other engines' code is refused, or goes to workers."),
   listeners: optional(listeners, 'Whether listeners that cannot run are refused or left out.'),

@@ -9,6 +9,7 @@ import { getOrAdd } from '../../base/get-or-add.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { runAtOnce, type Steps } from '../../base/steps.ts';
 import { checkUses, type CheckedParts } from '../checks/expressions/check-uses.ts';
+import { checkNoticeChannel } from '../checks/notice-channel.ts';
 import { checkSignatures } from '../checks/types/check-signatures.ts';
 import { DecisionDirectory } from '../dmn/decision-directory.ts';
 import { CURRENT_EDITION, type Edition } from '../edition.ts';
@@ -154,9 +155,7 @@ function* compileUnder(
   options.onDraft?.(withDrafts({ channels, schemas: schemas.schemas, forms, decisions, processes }, found));
   // A stored package has passed the checks, which take most of the time.
   if (parts?.isStored !== true)
-    findings.push(
-      ...(yield* checkAcross(checked, found.flows, reading.isComplete, options.ceilings?.maxRetries)),
-    );
+    findings.push(...(yield* checkAcross(checked, found.flows, reading.isComplete, labels, options)));
 
   const declarations = declarationsOf(labels, processes, options, findings);
   const linked = withStores(processes, stores.stores, findings);
@@ -206,7 +205,10 @@ function withImplicitChannels(
 }
 
 /** These members of a model need no compiled process or schema. Its channels lack what `withReaders` adds. */
-export type PackageHead = Pick<PackageModel, 'identity' | 'deploymentId' | 'edition' | 'channels' | 'files'>;
+export type PackageHead = Pick<
+  PackageModel,
+  'identity' | 'deploymentId' | 'edition' | 'channels' | 'files' | 'noticeChannel'
+>;
 
 /** Reads only `package.yaml` and `channels.yaml` of a stored package. Returns null if they have an error. */
 export function readPackageHead({
@@ -216,12 +218,12 @@ export function readPackageHead({
   edition: storedEdition,
 }: Pick<PackageModel, 'deploymentId' | 'files' | 'channelRequests' | 'edition'>): PackageHead | null {
   const labels = readIdentity(files, undefined, storedEdition);
-  const { identity, namedEdition: edition = storedEdition } = labels;
+  const { identity, noticeChannel, namedEdition: edition = storedEdition } = labels;
   const file = files.find(({ path }) => path === CHANNELS_FILE) ?? null;
   const declared = channelsOf(file, labels, undefined, edition);
   if (identity === null || declared.findings.some(isError)) return null;
   const { channels } = addImplicitChannels(declared.channels, channelRequests, identity, declared.defaults);
-  return { identity, deploymentId, edition, channels, files };
+  return { identity, deploymentId, edition, channels, files, ...(noticeChannel && { noticeChannel }) };
 }
 
 /** Of the requests that differ only in their place, the first is enough. */
@@ -244,10 +246,11 @@ function* checkAcross(
   },
   flows: readonly Flow[],
   areChannelsComplete: boolean,
-  maxRetries: number | undefined,
+  { noticeChannel }: IdentityReading,
+  { ceilings }: CompileOptions,
 ): Steps<readonly Finding[]> {
   const crossed = areChannelsComplete
-    ? crossCheck(checked.channels, processes, schemas.schemas, maxRetries)
+    ? crossCheck(checked.channels, processes, schemas.schemas, ceilings?.maxRetries)
     : [];
   // If a schema is broken, none is used, because a payload would otherwise seem to lack fields.
   const known = schemas.findings.some(isError) ? new Map() : schemas.schemas;
@@ -260,6 +263,7 @@ function* checkAcross(
     ...ofSignatures,
     ...crossed.map(inFlowWords),
     ...checkEventConstants(checked.channels),
+    ...(noticeChannel && areChannelsComplete ? checkNoticeChannel(noticeChannel, typed) : []),
     ...uses,
   ];
 }
@@ -283,6 +287,7 @@ function declarationsOf(
     allowed,
     isOriginalFormat,
     versions,
+    noticeChannel,
   }: IdentityReading,
   processes: PackageModel['processes'],
   { ceilings }: CompileOptions,
@@ -297,6 +302,7 @@ function declarationsOf(
     ...(subjects.length > 0 && { subjectKeys: [...new Set(subjects.map(({ name }) => name))] }),
     ...(retention.size > 0 && { retention }),
     ...(versions && { versions }),
+    ...(noticeChannel && { noticeChannel }),
     ...(isOriginalFormat && { isOriginalFormat }),
   };
 }

@@ -68,6 +68,13 @@ export const deploymentCodes = {
     remedy:
       'Migrate or end the instances of old versions, so that those retire, or raise --max-old-space-size on every replica.',
   },
+  'SUTRA.DEPLOYMENT.CONSOLE_URL_MISSING': {
+    httpStatus: 422,
+    retry: 'never',
+    meaning:
+      'A warning: the package has on-incident, and the engine does not know the address of its console.',
+    remedy: 'The package is deployed. Set sutra.console.url, so that the link in a notice can be opened.',
+  },
   'SUTRA.DEPLOYMENT.PATH_UNREACHABLE': {
     httpStatus: 422,
     retry: 'never',

@@ -64,8 +64,8 @@ export interface DeployerOptions extends RunningSystem {
   readonly transports: readonly Pick<Transport, 'name' | 'missingClient' | 'downAtFirst'>[];
   /** Names of the embedding program's `registered:` functions. */
   readonly registeredNames: ReadonlySet<string>;
-  /** Warns of HTTP channels that senders cannot reach. Only the server knows its routes. */
-  readonly pathWarnings: (model: PackageModel) => readonly Finding[];
+  /** Warns of HTTP channels and links that nobody can reach. Only the server knows its routes. */
+  readonly addressWarnings: (model: PackageModel) => readonly Finding[];
   /** Called after a commit that made a deployment active: timers may start instances of it from now on. */
   readonly activated: () => void;
   readonly log: Log;
@@ -123,6 +123,7 @@ export class Deployer {
       storeTables,
       retention: model.retention,
       versions: model.versions,
+      sendsNotices: model.noticeChannel !== undefined,
     };
     const alongside: Alongside = async (connection) => {
       await recordContracts(connection, model);
@@ -160,7 +161,7 @@ export class Deployer {
     parts: PackageParts,
     scope: Scope,
   ): Promise<{ readonly model: PackageModel; readonly warnings: Finding[] }> {
-    const { registry, access, pathWarnings } = this.#options;
+    const { registry, access, addressWarnings } = this.#options;
     const { model: compiled, findings } = await this.#compile(files, folderName, parts);
     if (compiled === null) throw invalid(findings);
     requirePlace(scope, compiled.identity);
@@ -182,7 +183,7 @@ export class Deployer {
     const unset = faults.map((fault): Finding => ({ ...fault, severity: 'warning' }));
     this.#checkBinds(model, scope);
     if (!this.#isActive(model)) await registry.heap.requireRoom(parts, () => registry.loadAll());
-    const warnings = markAdvice(model, [...overCeilings, ...unset, ...pathWarnings(model), ...report]);
+    const warnings = markAdvice(model, [...overCeilings, ...unset, ...addressWarnings(model), ...report]);
     return { model, warnings: [...findings, ...(await named(warnings, model))] };
   }
 

@@ -4,6 +4,7 @@
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { InvariantError } from '../../base/invariant-error.ts';
+import { isNoticeId } from '../../base/new-id.ts';
 import { TurnBudget, type CostLimits } from '../../definitions/feel.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
 import { checkedMessage } from '../codec/checked-message.ts';
@@ -27,6 +28,7 @@ import { planMessage, startsOf } from '../turns/message-targets.ts';
 import type { InstanceTarget } from '../turns/turn.ts';
 import { getsCurrentInput } from './current-input.ts';
 import { isNamedCode } from './named-codes.ts';
+import { asNoticeStarts } from './notices/notice-starts.ts';
 
 const NO_VARIABLES: TaskResult = { contentType: 'application/json', body: Buffer.from('{}'), isNamed: true };
 
@@ -83,7 +85,11 @@ export function planCompletion(
       new TurnBudget(nowMs, costLimits),
       replyTo,
     );
-    return { targets, isBroadcast, settlesOnly: false };
+    return {
+      targets: isNoticeId(task.instanceId) ? asNoticeStarts(targets) : targets,
+      isBroadcast,
+      settlesOnly: false,
+    };
   };
 }
 

@@ -71,6 +71,8 @@ import { awaitedBy, InstanceWatch } from './held/instance-watch.ts';
 import { InstanceCommands } from './instance-commands.ts';
 import { decodingLargeResults } from './large-results.ts';
 import { MessageBuffer } from './message-buffer.ts';
+import { withNoticeStarts } from './notices/notice-starts.ts';
+import { Notices } from './notices/notices.ts';
 import { ProcessStarts } from './process-starts.ts';
 import { publicationRequest, withChecked, type PublicationDeps } from './publications.ts';
 import { QueuedMessages, type PreparedMessage } from './queued-messages.ts';
@@ -136,6 +138,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   readonly sent: SentMessages;
   readonly erasure: Erasure;
   readonly queued: QueuedMessages;
+  readonly notices: Notices;
   readonly outboxRowOf: OutboxRowOf;
   /** This is null if no tenant has a limit on its messages per minute. */
   readonly rate: MessageRate | null;
@@ -193,13 +196,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     this.#held = new BufferedRequests(options.database, this.#watch, options.log);
     const submit = (this.#submit = this.#createSubmit());
     this.commands = new InstanceCommands(submit);
-    this.tasks = new TaskCalls({
-      submit: decodingLargeResults(submit, this.#reader, options),
-      timerDue: () => options.timerDue?.(),
-      changed: (instanceId) => this.followers.changed(instanceId),
-      deployments: options.deployments,
-      ...batchOptions,
-    });
+    this.tasks = this.#createTasks(submit, batchOptions);
     this.starts = new ProcessStarts(submit, options.database, options.settings.feel);
     this.reruns = new Reruns(submit, options);
     this.requests = new StartRequests({ ...options, ...this.#publicationDeps(), submit });
@@ -208,6 +205,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     this.erasure = new Erasure({ budget: () => this.#budget(), ...options });
     this.sent = this.#createSent(submit);
     this.queued = this.#createQueued(submit);
+    this.notices = new Notices({ outboxRowOf: this.outboxRowOf, budget: () => this.#budget(), ...options });
     this.#observe(options.meter);
   }
 
@@ -216,11 +214,25 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   }
 
   #createSubmit(): SubmitTurn {
-    const submit = withCausedStarts((request) => this.#queue.submit(request), this.#options);
+    const submit = withCausedStarts(
+      withNoticeStarts((request) => this.#queue.submit(request)),
+      this.#options,
+    );
     const limit = this.#options.settings.tenants.liveInstances;
     if (!limit) return submit;
     const instances = new LiveInstances(limit, this.#options);
     return (request) => instances.submit(request, submit);
+  }
+
+  #createTasks(submit: SubmitTurn, batchOptions: BatchOptions): TaskCalls {
+    const options = this.#options;
+    return new TaskCalls({
+      submit: decodingLargeResults(submit, this.#reader, options),
+      timerDue: () => options.timerDue?.(),
+      changed: (instanceId) => this.followers.changed(instanceId),
+      deployments: options.deployments,
+      ...batchOptions,
+    });
   }
 
   #createDeadLetters(submit: SubmitTurn): DeadLetters {

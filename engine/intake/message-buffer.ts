@@ -8,6 +8,7 @@
 import { EngineError } from '../../base/engine-error.ts';
 import { heapLimits } from '../../base/heap-limits.ts';
 import { MemoryGate } from '../../base/memory-gate.ts';
+import { markedLike } from '../../base/new-id.ts';
 import { isTooEarly } from '../commit/apply/buffered-turns.ts';
 import { writeLetters, type LetterCounts } from '../commit/read/dead-letter-settlements.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
@@ -163,7 +164,10 @@ export class MessageBuffer implements BufferPort {
       const letters = removed
         .filter(({ isDeadLettered }) => isDeadLettered)
         // The letters get no key, so that two buffered messages stay two letters. A replay reads the key from the message.
-        .map((message) => messageLetter(message, null, reasonOf(message)));
+        .map((message) => {
+          const letter = messageLetter(message, null, reasonOf(message));
+          return { ...letter, id: markedLike(message.id, letter.id) };
+        });
       return {
         messages: removed,
         counts: await writeLetters(transaction, [], letters, maxDeadLetters).counts,

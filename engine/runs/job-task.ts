@@ -52,7 +52,7 @@ export function taskOn(
   { id, name: processId }: Pick<RunHead, 'id' | 'name'>,
   { input, idempotencyKey, priority, fairnessKey, retry = null, trace }: JobSettings,
 ): OutgoingRow {
-  const { deploymentId, identity } = model;
+  const { deploymentId } = model;
   const send = {
     kind: 'send',
     deploymentId,
@@ -71,11 +71,7 @@ export function taskOn(
     ...(fairnessKey === undefined ? {} : { fairnessKey }),
     ...(retry === null ? {} : { retry }),
   } as const;
-  return outboxRowOf(
-    { id, tenant: identity.tenant, module: identity.module, deploymentId, processId },
-    send,
-    model,
-  );
+  return outboxRowOf({ id }, send, model);
 }
 
 export function jobTask(

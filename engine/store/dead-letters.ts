@@ -9,7 +9,7 @@ import * as lists from '../../base/operate/list-filters.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import { returningIds, returningNothing } from './driver/returning.ts';
 import { storableText } from './driver/storable-text.ts';
-import { reportIncidents, RETURNING_INCIDENT, type WithIncident } from './raised-incidents.ts';
+import { QUEUE_NOTICES, reportIncidents, RETURNING_INCIDENT, type WithIncident } from './raised-incidents.ts';
 
 export const DEAD_LETTER_KINDS = lists.deadLetters.kind.type;
 export type DeadLetterKind = (typeof DEAD_LETTER_KINDS)[number];
@@ -74,7 +74,7 @@ WITH room AS (
   FROM kept AS k
   WHERE k.attempts = 1
   ${RETURNING_INCIDENT}
-), told AS (
+), ${QUEUE_NOTICES}, told AS (
   UPDATE incident AS i
   SET code = k.code, message = k.message
   FROM kept AS k

@@ -9,6 +9,7 @@ import type { StatementRunner } from '../ports/statement-runner.ts';
 import { advisoryLocks } from './advisory-locks.ts';
 import type { Connection, Database, Statement } from './driver/database.ts';
 import { returningFirst, returningIds, returningRows } from './driver/returning.ts';
+import { followActivation, HAS_NOTICE } from './notices.ts';
 import type { StoreTable } from './tables/table-records.ts';
 import {
   disarmModule,
@@ -39,6 +40,8 @@ export interface NewDeployment {
   readonly retention?: ReadonlyMap<string, number> | undefined;
   /** Maps the name of each definition to its version (`camunda/versions.ts`). */
   readonly versions?: ReadonlyMap<string, object> | undefined;
+  /** The package has `on-incident`. */
+  readonly sendsNotices?: boolean;
 }
 
 export interface LiveDeploymentRow {
@@ -79,8 +82,10 @@ interface IdRow {
 export const INSERT_DEPLOYMENT: Statement = {
   name: 'insert_deployment',
   text: `
-INSERT INTO deployment (id, tenant, module, version, edition, searchable, retention, store_tables, versions, state, drained_at)
-VALUES ($1::text, $2::text, $3::text, $4::text, $5::integer, $6::text[], $7::jsonb, $8::jsonb, $9::jsonb, 'draining', now())
+INSERT INTO deployment (id, tenant, module, version, edition, searchable, retention, store_tables, versions, sends_notices, state,
+  drained_at)
+VALUES ($1::text, $2::text, $3::text, $4::text, $5::integer, $6::text[], $7::jsonb, $8::jsonb, $9::jsonb, $10::boolean,
+  'draining', now())
 ON CONFLICT (id) DO NOTHING
 RETURNING id`,
 };
@@ -170,6 +175,7 @@ export function insertDeployment(
       retention === undefined ? null : JSON.stringify(Object.fromEntries(retention)),
       storeTables?.size ? JSON.stringify([...storeTables]) : null,
       versions === undefined ? null : JSON.stringify(Object.fromEntries(versions)),
+      deployment.sendsNotices === true,
     ]);
     if (inserted.length === 0) return false;
     await connection.run(INSERT_DEPLOYMENT_FILES, [
@@ -254,6 +260,7 @@ async function activate(
   }
   if (!activated.hasChanged) return;
   await disarmModule(connection, id);
+  await followActivation(connection, id);
   const { timers, signals } = triggersAt(activated.nowMs);
   await insertStartTimers(connection, timers);
   await insertSignalStarts(connection, id, signals);
@@ -448,6 +455,7 @@ WHERE d.state = 'draining'
   AND NOT ${HAS_CALLER}
   AND NOT ${HAS_SIGNAL_START}
   AND NOT ${HAS_DELIVERY}
+  AND NOT ${HAS_NOTICE}
 RETURNING d.id`,
 };
 
@@ -469,7 +477,8 @@ WHERE d.state = 'retired' AND d.tenant NOT IN (SELECT tenant FROM removed_tenant
   AND (${HAS_LIVE_INSTANCE}
     OR ${HAS_OPEN_TASK}
     OR ${HAS_CALLER}
-    OR ${HAS_DELIVERY})
+    OR ${HAS_DELIVERY}
+    OR ${HAS_NOTICE})
 RETURNING d.id`,
 };
 

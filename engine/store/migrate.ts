@@ -114,6 +114,7 @@ import * as accounts from './migrations/0083-accounts.ts';
 import * as startRequests from './migrations/0084-start-requests.ts';
 import * as keyedJobs from './migrations/0085-keyed-jobs.ts';
 import * as pausedTimes from './migrations/0086-paused-times.ts';
+import * as incidentNotices from './migrations/0087-incident-notices.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -211,6 +212,7 @@ export const migrations: readonly Migration[] = [
   startRequests,
   keyedJobs,
   pausedTimes,
+  incidentNotices,
 ];
 
 const TAKE_LOCK: Statement = {

@@ -1,6 +1,6 @@
 /** Decides which refusals become dead letters, and what is stored for them. */
 import type { EngineError } from '../../base/engine-error.ts';
-import { newId } from '../../base/new-id.ts';
+import { markedLike, newId } from '../../base/new-id.ts';
 import { redactSecrets } from '../../base/redact-secrets.ts';
 import type { TurnBudget } from '../../definitions/feel.ts';
 import { dedupKeyOf, headerKeyOf, idempotencyKeyOf } from '../codec/dedup.ts';
@@ -69,7 +69,7 @@ export function startLetter(
   const { tenant, module, deploymentId, processId, startEventId, trigger } = start;
   const { name, payload } = 'payload' in start ? start : { name: null, payload: '' };
   return {
-    id: newId(),
+    id: markedLike('causeId' in start ? start.causeId : null, newId()),
     kind: settles.kind === 'signal' ? 'signal' : 'timer',
     tenant,
     module,

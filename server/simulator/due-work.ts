@@ -1,11 +1,13 @@
 /**
- * Fires due timers, start timers, schedules, signals and buffered messages through the same ports as the engine's own loops. A
+ * Fires due timers, start timers, schedules, signals, notices and buffered messages through the same ports as the engine's own loops. A
  * row that is refused is reported once and not tried again, because a scenario has no operator.
  */
 import { EngineError } from '../../base/engine-error.ts';
+import type { Notices } from '../../engine/intake/notices/notices.ts';
 import type { Schedules } from '../../engine/runs/schedules.ts';
 import { takeBufferChecks } from '../../engine/store/buffer/checks.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
+import { dueNoticeSenders, nextNoticeDue, senderKey } from '../../engine/store/notices.ts';
 import { dueSchedules, nextScheduleDue } from '../../engine/store/runs/schedules.ts';
 import { dueSignalDeliveries } from '../../engine/store/triggers/signals.ts';
 import { dueStartTimers, nextStartTimerDue } from '../../engine/store/triggers/start-timers.ts';
@@ -19,6 +21,7 @@ export interface DueWorkOptions {
   readonly starts: StartTimerPort & SignalPort;
   readonly schedules: Pick<Schedules, 'fire'>;
   readonly buffer: BufferPort;
+  readonly notices: Notices;
   readonly report: (mismatch: Mismatch) => void;
 }
 
@@ -39,7 +42,8 @@ export class DueWork {
     const hasTimers = await this.#timers();
     const hasStarts = await this.#startTimers();
     const hasJobs = await this.#schedules();
-    return hasSignals || hasTimers || hasStarts || hasJobs;
+    const hasNotices = await this.#notices();
+    return hasSignals || hasTimers || hasStarts || hasJobs || hasNotices;
   }
 
   /** Delivers the buffered messages that have a wait, and expires old ones. Returns whether there may be more to do. */
@@ -55,13 +59,14 @@ export class DueWork {
     return isUnswept || hasMore;
   }
 
-  /** Returns the next future due time of a timer or a schedule, or null if there is none. */
+  /** Returns the next future due time of a timer, a schedule or a notice, or null if there is none. */
   async nextDueAtMs(): Promise<number | null> {
     const { database } = this.#options;
     const times = [
       await nextTimerDue(database),
       await nextStartTimerDue(database),
       await nextScheduleDue(database),
+      ...(this.#options.notices.isInUse() ? [await nextNoticeDue(database)] : []),
     ];
     const due = times.flatMap(({ nextDueAtMs }) => (nextDueAtMs === null ? [] : [nextDueAtMs]));
     return due.length === 0 ? null : Math.min(...due);
@@ -99,6 +104,13 @@ export class DueWork {
       ({ id }) => id,
       ({ id }) => schedules.fire(id),
     );
+  }
+
+  async #notices(): Promise<boolean> {
+    const { notices } = this.#options;
+    if (!notices.isInUse()) return false;
+    const due = await dueNoticeSenders(this.#options.database, BATCH, []);
+    return this.#fire(due, senderKey, (sender) => notices.send(sender));
   }
 
   async #fire<Row>(

@@ -71,6 +71,7 @@ export class VirtualClock {
       starts: intake.starts,
       schedules: options.parts.services.schedules,
       buffer: intake.buffer,
+      notices: intake.notices,
       report,
     });
   }

@@ -118,7 +118,7 @@ describe('settings from their sources', () => {
       codec: { maxPayloadBytes: 10_485_760 },
       admin: { apiKey: null, isOpen: false },
       auth: { mode: 'off', oidc: null },
-      console: { isEnabled: true },
+      console: { isEnabled: true, url: null },
       log: { level: 'info' },
       broker: { maxWaiting: 100_000 },
       mqtt: { replicaName: null },

@@ -21,6 +21,7 @@ const PLACES_BY_FILE: Readonly<Record<FileKind, readonly KeyPlace[]>> = {
         'environment',
         'searchable',
         'retention',
+        'on-incident',
         'history-time-to-live',
         'unbound-tasks',
         'listeners',

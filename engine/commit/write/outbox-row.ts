@@ -1,5 +1,5 @@
 /** Builds the outbox row of a send. The row of a task or of a call over HTTP gets the retry budget and the policy that hold at this moment. */
-import { newId } from '../../../base/new-id.ts';
+import { markedLike, newId } from '../../../base/new-id.ts';
 import { sha256 } from '../../../base/sha256.ts';
 import type { Settings } from '../../../config/settings.ts';
 import { hasBehaviour } from '../../../definitions/edition.ts';
@@ -23,7 +23,7 @@ import type { StoredValues } from './stored-values.ts';
 import { encodeTaskBody } from './task-body.ts';
 
 export type OutboxRowOf = (
-  origin: InstanceOrigin,
+  origin: Pick<InstanceOrigin, 'id'>,
   send: SendEffect,
   /** This is the model of the deployment whose process sends, which may be a called one. */
   model: PackageModel | undefined,
@@ -63,7 +63,7 @@ export function outboxRows(
       transport === http.name ? { terms: deliveryTermsOf(send, channel, model), ...counted } : counted;
     const policy = send.isUndoable === true ? { isUndoable: true, ...ruled } : ruled;
     return {
-      id: newId(),
+      id: markedLike(origin.id, newId()),
       transport,
       deploymentId: send.deploymentId,
       tenant: model.identity.tenant,

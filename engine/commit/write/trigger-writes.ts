@@ -5,7 +5,7 @@
  *   concurrent, so either order of two instances is correct.
  * - A throw creates no delivery for the throwing instance, because the core has already given it the signal.
  */
-import { derivedId, timeOfId } from '../../../base/new-id.ts';
+import { asNoticeId, derivedId, isNoticeId, markedLike, newId, timeOfId } from '../../../base/new-id.ts';
 import { encodeValue } from '../../../definitions/data/values/value-codec.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
@@ -108,9 +108,15 @@ function thrownBy({ origin, signals, snapshot }: InstanceWork): ThrownSignal[] {
     name,
     payload: encodeValue(payload),
     throwerId: origin.id,
-    causeId: place === undefined ? undefined : derivedId(timeOfId(origin.id), [origin.id, place]),
+    causeId: causeIdOf(origin.id, place),
     trace: snapshot?.trace,
   }));
+}
+
+/** A throw needs an id if its instance has stable keys, or must pass on the mark of a notice. */
+function causeIdOf(throwerId: string, place: string | undefined): string | undefined {
+  if (place !== undefined) return markedLike(throwerId, derivedId(timeOfId(throwerId), [throwerId, place]));
+  return isNoticeId(throwerId) ? asNoticeId(newId()) : undefined;
 }
 
 function wasFailed({ readSnapshot, snapshot }: InstanceWork): boolean {

@@ -6,7 +6,7 @@
  * - A failure names the part of the request, never its value.
  */
 import { isContext, ownProperty, type Value } from '../../../definitions/data/values/value.ts';
-import type { CompiledExpression } from '../../../definitions/feel.ts';
+import type { CompiledExpression, VariableLookup } from '../../../definitions/feel.ts';
 import { builtinsOf } from '../../../definitions/feel/dialect.ts';
 import {
   BASE_HEADER,
@@ -23,7 +23,7 @@ import type { SendEffect } from '../state/effect.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
-import { evaluateOver, headerText, headerValue, kindOf, siteOf, type Site } from './evaluate.ts';
+import { evaluateOver, headerText, headerValue, kindOf, siteOf } from './evaluate.ts';
 
 /** Many servers refuse a longer request line. */
 export const MAX_URL_LENGTH = 8_000;
@@ -31,27 +31,41 @@ export const MAX_URL_LENGTH = 8_000;
 export type OutgoingMessage = Pick<SendEffect, 'headers' | 'contentType' | 'body'>;
 type Compute = (part: Computed) => Value;
 
-/** Returns the step whose message is being made. */
-export function senderOf(step: Step, scope: LiveScope): Site {
-  return siteOf(scope, (step.running ?? scope).elementId);
+/** The step that makes a message, or the engine for the notice of an incident. */
+export interface Author {
+  readonly rules: Pick<
+    LiveScope['graph']['rules'],
+    'isOfOtherEngine' | 'refusesUnencodableText' | 'refusesUnwritableBodies'
+  >;
+  /** @throws ElementFailure */
+  evaluate(expression: CompiledExpression, find: VariableLookup): Value;
+  /** Prepares a value that leaves the engine. */
+  sent(value: Value): Value;
+}
+
+export function authorAt(step: Step, scope: LiveScope): Author {
+  const site = siteOf(scope, (step.running ?? scope).elementId);
+  return {
+    rules: scope.graph.rules,
+    evaluate: (expression, find) => evaluateOver(step, site, expression, find),
+    sent: (value) => sentValue(step, site, value),
+  };
 }
 
 /** A channel's expressions see the fields of the step's input, and `payload` for all of it. An absent field is a plain null. */
-export function computeOver(step: Step, scope: LiveScope, input: Value): Compute {
-  const site = senderOf(step, scope);
+export function computeOver(author: Author, input: Value): Compute {
   const find = (name: string): Value | undefined => {
     const own = isContext(input) ? ownProperty(input, name) : undefined;
     if (own !== undefined) return own;
     if (name === 'payload') return input;
-    return builtinsOf.standard.has(name) || scope.graph.rules.isOfOtherEngine ? undefined : null;
+    return builtinsOf.standard.has(name) || author.rules.isOfOtherEngine ? undefined : null;
   };
-  return (part) => (typeof part === 'string' ? part : evaluateOver(step, site, part, find));
+  return (part) => (typeof part === 'string' ? part : author.evaluate(part, find));
 }
 
 /** @param given the message that the step would send to a channel without a connector @throws ElementFailure */
 export function connectorRequest(
-  step: Step,
-  scope: LiveScope,
+  author: Author,
   connector: Connector,
   given: OutgoingMessage,
   { variables, unresolved }: Pick<ChannelDefinition, 'variables' | 'unresolved'>,
@@ -59,8 +73,8 @@ export function connectorRequest(
   // A channel with unresolved settings has placeholder values, which must not be stored with the request.
   if (unresolved !== undefined) throw invalid(unresolved);
   const input = given.body;
-  const computeValue = computeOver(step, scope, input);
-  const compute: Compute = (part) => sentValue(step, senderOf(step, scope), computeValue(part));
+  const computeValue = computeOver(author, input);
+  const compute: Compute = (part) => author.sent(computeValue(part));
   const named = compute(connector.method);
   const method = HTTP_METHODS.find((each) => typeof named === 'string' && each === named.toUpperCase());
   if (method === undefined) throw invalid(`the method is none of ${HTTP_METHODS.join(', ')}`);

@@ -136,15 +136,33 @@ export function evaluateOver(
 }
 
 /** @throws ElementFailure if a part of the expression could not be computed, and that is fatal */
-function judge(step: Step, site: Site, { text }: CompiledExpression, { first, areFatal }: Failures): void {
-  if (first === null) return;
+function judge(step: Step, site: Site, expression: CompiledExpression, failures: Failures): void {
+  const cause = toleratedCause(expression, failures);
+  if (cause !== null) reportFailure(step, site, cause);
+}
+
+/** Explains the first failure, or returns null if there was none. @throws ElementFailure if it is fatal */
+function toleratedCause({ text }: CompiledExpression, { first, areFatal }: Failures): string | null {
+  if (first === null) return null;
   const cause = `${explainFailure(first, text)} (expression: ${shorten(text)})`;
   if (areFatal) throw new ElementFailure('SUTRA.CORE.EXPRESSION_FAILED', cause);
-  reportFailure(step, site, cause);
+  return cause;
+}
+
+/** Evaluates an expression outside any instance. @throws ElementFailure if any part of it fails */
+export function evaluateAlone(
+  budget: Step['budget'],
+  expression: CompiledExpression,
+  find: VariableLookup,
+): Value {
+  const failures = new Failures(true);
+  const value = compute({ budget }, expression, find, undefined, failures);
+  toleratedCause(expression, failures);
+  return value;
 }
 
 function compute(
-  step: Step,
+  step: Pick<Step, 'budget'>,
   expression: CompiledExpression,
   find: VariableLookup,
   onWarning?: (warning: Warning) => void,

@@ -18,11 +18,16 @@ import type {
   ComputedTarget,
 } from '../../../definitions/model/package-model.ts';
 import { transportKindOf } from '../../../definitions/notations/channels/transports.ts';
-import { sentValue } from '../messages/sent-value.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
-import { computeOver, connectorRequest, senderOf, type OutgoingMessage } from './connector-request.ts';
+import {
+  authorAt,
+  computeOver,
+  connectorRequest,
+  type Author,
+  type OutgoingMessage,
+} from './connector-request.ts';
 import { headerText, headerValue, kindOf } from './evaluate.ts';
 
 type Content = Pick<OutgoingMessage, 'contentType' | 'body'>;
@@ -34,23 +39,32 @@ export function outgoingMessage(
   channel: ChannelDefinition | undefined,
   given: OutgoingMessage,
 ): OutgoingMessage {
+  return messageOn(channel, given, authorAt(step, scope));
+}
+
+/** Does the work of `outgoingMessage` for any author. @throws ElementFailure */
+export function messageOn(
+  channel: ChannelDefinition | undefined,
+  given: OutgoingMessage,
+  author: Author,
+): OutgoingMessage {
   const own = given.contentType === null && channel !== undefined ? contentTypeOf(channel, given.body) : null;
   let message = own === null ? given : { ...given, contentType: own };
   if (channel?.cloudEvent !== undefined)
     message = {
       ...message,
-      headers: eventHeaders(step, scope, channel.cloudEvent, given, channel.hasStrictEvents === true),
+      headers: eventHeaders(author, channel.cloudEvent, given, channel.hasStrictEvents === true),
     };
   if (channel?.connector !== undefined)
-    message = connectorRequest(step, scope, channel.connector, message, channel);
+    message = connectorRequest(author, channel.connector, message, channel);
   if (channel?.computedTarget !== undefined) {
-    const target = targetOf(step, scope, channel.computedTarget, given.body);
+    const target = targetOf(author, channel.computedTarget, given.body);
     message = { ...message, headers: { ...message.headers, [TARGET_HEADER]: target } };
   }
   // The channel's expressions have seen the zones, so that they can compute with them.
-  const body = sentValue(step, senderOf(step, scope), message.body);
+  const body = author.sent(message.body);
   if (body !== message.body) message = { ...message, body };
-  const content = serialiseBody(scope, message, channel, channel?.csv);
+  const content = serialiseBody(author, message, channel, channel?.csv);
   return content === message ? message : { ...message, ...content };
 }
 
@@ -73,7 +87,7 @@ export function replyContent({ before, context }: Step, scope: LiveScope, given:
     isContext(row) && Object.keys(row).every((name) => csv?.columns?.names.includes(name));
   const isSameTable = Array.isArray(given.body) ? given.body.every(isOfRequest) : isOfRequest(given.body);
   return serialiseBody(
-    scope,
+    scope.graph,
     given,
     channel,
     !csv || isSameTable ? csv : { ...csv, columns: null, hasHeader: true },
@@ -94,7 +108,7 @@ function ownCharset(body: Value): string | null {
 
 /** Serialises the body for its content type. @throws ElementFailure if the body cannot be written in that format */
 function serialiseBody(
-  { graph }: LiveScope,
+  { rules }: Pick<Author, 'rules'>,
   given: Content,
   channel: ChannelDefinition | undefined,
   csv: CsvOptions | undefined,
@@ -113,14 +127,13 @@ function serialiseBody(
       channel?.charset !== undefined ||
       declared !== null ||
       transportKindOf(channel)?.broker?.place === 'folder';
-    const isChecked =
-      isFixed && charset !== null && charset !== 'utf-8' && graph.rules.refusesUnencodableText;
+    const isChecked = isFixed && charset !== null && charset !== 'utf-8' && rules.refusesUnencodableText;
     if (isChecked && typeof body === 'string' && encodeIn(body, charset) === null)
       throw new FormatError(`it has a character that ${charset} lacks`);
     return { contentType, body };
   } catch (error) {
     if (!(error instanceof FormatError)) throw error;
-    if (!graph.rules.refusesUnwritableBodies) return given;
+    if (!rules.refusesUnwritableBodies) return given;
     const name = format === 'csv' || format === 'xml' ? format.toUpperCase() : given.contentType;
     throw new ElementFailure(
       'SUTRA.CORE.BODY_UNWRITABLE',
@@ -130,13 +143,8 @@ function serialiseBody(
 }
 
 /** Evaluates a channel's computed destination over the body. @throws ElementFailure if it is not a valid destination */
-function targetOf(
-  step: Step,
-  scope: LiveScope,
-  { expression, problemWith }: ComputedTarget,
-  body: Value,
-): string {
-  const value = sentValue(step, senderOf(step, scope), computeOver(step, scope, body)(expression));
+function targetOf(author: Author, { expression, problemWith }: ComputedTarget, body: Value): string {
+  const value = author.sent(computeOver(author, body)(expression));
   const text = headerText(value);
   const problem =
     text === null ? `it is ${value === null ? 'null' : `a ${kindOf(value)}`}` : problemWith(text);
@@ -152,13 +160,12 @@ function targetOf(
  * @param isStrict whether the event must follow the specification @throws ElementFailure
  */
 function eventHeaders(
-  step: Step,
-  scope: LiveScope,
+  author: Author,
   { attributes, typedConstants }: CloudEventDefinition,
   { headers, body }: OutgoingMessage,
   isStrict: boolean,
 ): Record<string, string> {
-  const compute = computeOver(step, scope, body);
+  const compute = computeOver(author, body);
   const all = new Map(Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value]));
   const typedNames: string[] = [];
   for (const [name, part] of attributes) {

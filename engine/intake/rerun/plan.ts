@@ -1,7 +1,7 @@
 /** Turns an ended instance into a start at a position of the active version. */
 import { EngineError } from '../../../base/engine-error.ts';
 import { nearestHint } from '../../../base/nearest-name.ts';
-import { idNextTo } from '../../../base/new-id.ts';
+import { idNextTo, markedLike } from '../../../base/new-id.ts';
 import type { RerunEffect } from '../../../base/operate/rerun-words.ts';
 import { exactNameOf, isStepPath, parseStepName } from '../../../base/operate/step-names.ts';
 import { ownProperty } from '../../../definitions/data/values/value.ts';
@@ -190,7 +190,9 @@ function targetOf(
   );
   // A rerun that is repeated after a restore then sends the same keys (caused-starts.ts).
   const instanceId = idNextTo(summary.id, ['rerun', ...elementIds]);
-  const target = process.rules.hasStableKeys ? { ...fresh, instanceId, sortId: fresh.instanceId } : fresh;
+  const target = process.rules.hasStableKeys
+    ? { ...fresh, instanceId, sortId: fresh.instanceId }
+    : { ...fresh, instanceId: markedLike(summary.id, fresh.instanceId) };
   const channel = source && model.channels.get(source.channel);
   return channel ? countedOn(channel, target) : target;
 }

@@ -359,6 +359,8 @@ export const tables = {
   run_channel: { notSearched: DEFINITIONS, tenancy: { stage: 'packages', refuses: true } },
   signal_start: { notSearched: DEFINITIONS, tenancy: 'cascades' },
   start_timer: { notSearched: DEFINITIONS, tenancy: 'cascades' },
+  notice_sender: { notSearched: ENGINE_STATE, tenancy: { stage: 'triggers' } },
+  incident_notice: { notSearched: 'it holds only ids and codes', tenancy: { stage: 'rest' } },
   skipped_start: { notSearched: 'it holds only ids', tenancy: { stage: 'rest' } },
   start_pause: { notSearched: ENGINE_STATE, tenancy: { stage: 'rest' } },
   forgotten_time: { notSearched: ENGINE_STATE, tenancy: { stage: 'rest' } },

@@ -11,7 +11,7 @@ import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { UndoableCall } from '../../ports/transport.ts';
 import type { Statement } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
-import { reportIncidents, RETURNING_INCIDENT, type WithIncident } from '../raised-incidents.ts';
+import { raising, reportIncidents, type WithIncident } from '../raised-incidents.ts';
 import { entriesWith } from './history-search.ts';
 import { RESOLVE_WITHDRAWN_INCIDENTS } from './withdrawals.ts';
 
@@ -37,6 +37,7 @@ export interface CallIncident extends UndoableCall {
 export const RAISE_CALL_INCIDENTS: Statement = {
   name: 'raise_call_incidents',
   text: `
+WITH ${raising(`
 INSERT INTO incident (id, kind, tenant, module, process_id, instance_id, element_id, code, message, call_id, subject_id,
   interrupted_call)
 SELECT i.id, 'outcome-unknown', i.tenant, i.module, i.process_id, i.instance_id, i.element_id, i.code,
@@ -48,8 +49,7 @@ WHERE NOT EXISTS (
   SELECT FROM incident AS e
   WHERE e.instance_id = i.instance_id AND e.subject_id = i.subject_id
     AND (e.resolved_at IS NULL OR ($12::boolean AND e.code <> 'SUTRA.CORE.REPORT_OVERDUE'))
-  OFFSET 0)
-${RETURNING_INCIDENT}`,
+  OFFSET 0)`)}`,
 };
 
 /** A call has one open incident at most. With `isFirstOnly`, it gets none if an earlier one about its outcome has been closed. */

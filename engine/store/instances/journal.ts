@@ -1,7 +1,7 @@
 /** Writes the records for operators that a commit stores besides the history, such as incidents. */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { returningNothing } from '../driver/returning.ts';
-import { reportIncidents, RETURNING_INCIDENT, type WithIncident } from '../raised-incidents.ts';
+import { raising, reportIncidents, type WithIncident } from '../raised-incidents.ts';
 
 /** An instance that ends without leaving a row needs this record, from which the retention of its history counts. */
 export const INSERT_HISTORY_ENDS = {
@@ -30,11 +30,11 @@ export interface InstanceIncident {
 export const RAISE_INSTANCE_INCIDENTS = {
   name: 'raise_instance_incidents',
   text: `
+WITH ${raising(`
 INSERT INTO incident (id, kind, tenant, module, process_id, instance_id, element_id, code, message, call_id)
 SELECT i.id, 'instance-failed', i.tenant, i.module, i.process_id, i.instance_id, i.element_id, i.code, i.message, i.call_id
 FROM unnest($1::uuid[], $2::text[], $3::text[], $4::text[], $5::uuid[], $6::text[], $7::text[], $8::text[], $9::integer[])
-  AS i (id, tenant, module, process_id, instance_id, element_id, code, message, call_id)
-${RETURNING_INCIDENT}`,
+  AS i (id, tenant, module, process_id, instance_id, element_id, code, message, call_id)`)}`,
 };
 
 export async function raiseInstanceIncidents(

@@ -20,7 +20,7 @@ import { returningCount } from '../driver/returning.ts';
 import { storableText } from '../driver/storable-text.ts';
 import { opening, withoutDamaged } from '../encryption/open-rows.ts';
 import { CALL_OF_KEY } from '../queries/called-instances.ts';
-import { reportIncidents, RETURNING_INCIDENT, type WithIncident } from '../raised-incidents.ts';
+import { raising, reportIncidents, type WithIncident } from '../raised-incidents.ts';
 import { undoableCallOf } from '../tasks/contract-rules.ts';
 import { notSetAside } from '../triggers/set-aside.ts';
 import { BEGIN_ATTEMPT, judgeAttempt } from './doubt.ts';
@@ -362,12 +362,11 @@ WITH poisoned AS (
     AND o.attempts <= p.attempt
   RETURNING p.incident_id, o.tenant, o.module, o.process_id, o.instance_id, o.element_id, o.id, p.code, p.error,
     o.idempotency_key
-)
+), ${raising(`
 INSERT INTO incident (id, kind, tenant, module, process_id, instance_id, element_id, subject_id, code, message, call_id)
 SELECT incident_id, 'delivery-poisoned', tenant, module, process_id, instance_id, element_id, id, code, error,
   ${CALL_OF_KEY}
-FROM poisoned
-${RETURNING_INCIDENT}`,
+FROM poisoned`)}`,
 };
 
 /** The ids of the rows that this call poisoned, each with an open incident. */

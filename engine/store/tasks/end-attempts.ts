@@ -16,7 +16,12 @@ import { RowParameters } from '../driver/row-parameters.ts';
 import { storableText } from '../driver/storable-text.ts';
 import { guardKey } from '../instances/writes.ts';
 import { CALL_OF_KEY } from '../queries/called-instances.ts';
-import { reportIncidents, RETURNING_INCIDENT, type WithIncident } from '../raised-incidents.ts';
+import {
+  QUEUE_NOTICES,
+  reportIncidents,
+  RETURNING_INCIDENT,
+  type WithIncident,
+} from '../raised-incidents.ts';
 import { addAttemptEvent, HAS_PUBLISHED } from './publish.ts';
 import type { Attempt } from './receipts.ts';
 import type { StoredPolicy, TaskRecord } from './settle.ts';
@@ -157,6 +162,7 @@ raised AS (
   WHERE incident_code IS NOT NULL AND NOT is_caught
   ${RETURNING_INCIDENT}
 ),
+${QUEUE_NOTICES},
 told AS (
   INSERT INTO timer (instance_id, wait_id, element_id, due_at, part_id, held)
   SELECT instance_id, (policy ->> 'terminalWaitId')::integer, element_id, now(), (policy ->> 'terminalPartId')::integer, held

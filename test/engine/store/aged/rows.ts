@@ -41,6 +41,7 @@ export const SETTLED_ROWS = [
    UNION ALL SELECT 'retired-' || i, 'a', 'a', '0', 'retired', now() FROM generate_series(1, 5) AS i`,
   `INSERT INTO operation (id, action, state, request, scope, matched, stops_failing)
    VALUES ('${idOf(3)}', 'retry', 'running', '{}', 'null', 0, false)`,
+  `INSERT INTO notice_sender (tenant, module, deployment_id, is_on) VALUES ('a', 'a', 'a', true), ('c', 'c', 'old', false)`,
   `INSERT INTO worker_release (id, digest, capabilities, metadata) VALUES ('${idOf(3)}', 'a', '[]', '{}')`,
   `INSERT INTO worker (id, release_id, channels, capacity) VALUES ('${idOf(3)}', '${idOf(3)}', '{a}', 5)`,
   `INSERT INTO service (id, tenant, module, name, policy, task_ids) VALUES ('${idOf(3)}', 'a', 'a', 'a', '{}', '{${idOf(3)}}')`,
@@ -121,6 +122,7 @@ const TABLES: Record<string, Record<string, string>> = {
   instance_part: { instance_id: 'id', part_id: '1', is_open: 'true', data: EMPTY, where: 'is_live' },
   instance_value: { instance_id: 'id', id: 'key', data: EMPTY, where: 'is_live' },
   instance_term: { instance_id: 'id', id: 'who', tenant: 'who', data: EMPTY, where: 'i % 3 = 0' },
+  incident_notice: { ...OWNER, id: 'id', incident: EMPTY, where: 'is_live' },
   start_request: { id: 'id', instance_id: 'id', owner: 'who', data: EMPTY, where: 'i % 3 = 0' },
   instance_subject: {
     instance_id: 'id',

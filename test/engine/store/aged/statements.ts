@@ -50,6 +50,7 @@ export const READ_NOTHING_AGED = names(`
   list_stopped_services note_skipped_start read_skipped_starts
   end_start_pause forget_start_times pause_starts read_activation read_start_pauses
   find_accounts list_accounts record_account
+  count_sent_notices follow_activation lock_notice_sender
   forget_old_texts list_old_texts list_old_versions
 `);
 
@@ -72,6 +73,7 @@ export const USUAL = names(`
   extend_arriving_lock extend_lock fill_search_columns find_buffered_duplicates find_cancellable_jobs find_ended_locks find_inbox_rows
   find_instances_by_alias find_locked_tasks find_receipts find_runs find_jobs_by_key find_timer_instances
   list_start_requests read_start_request
+  due_notice_senders next_notice_due take_queued_incidents
   find_relatives link_reruns read_erasure_keys find_subject_instances find_unique_conflicts finish_buffer_checks first_waiting_of_keys
   free_sticky_tasks grace_rejected_tasks has_sort_ids has_waiting_key hold_instances hold_signal_deliveries hold_jobs
   insert_missing_user_tasks insert_subjects instances_exist interrupt_requests is_signal_due link_old_audit_entries

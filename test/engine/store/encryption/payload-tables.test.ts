@@ -30,6 +30,7 @@ const READABLE = {
   erased_key: 'hash',
   external_task: 'task_type task_version lock_token_hash policy',
   incident: 'interrupted_call',
+  incident_notice: 'incident',
   instance: 'failure_code failure_element business_key active_elements ends rerun_from',
   instance_event: 'facts',
   instance_part: 'stable_keys',

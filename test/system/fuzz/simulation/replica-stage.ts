@@ -91,7 +91,8 @@ export class ReplicaStage implements Stage {
     if (compilePlan(plan) === null) return null;
     return () => {
       const module = `story-${++this.#count}`;
-      const deploy = (version: string) => this.#deploy(packageOf(plan, module, version));
+      const deploy = (version: string) =>
+        this.#deploy(packageOf(plan, module, version, { hasNotices: plan.edition === 6 }));
       return new ProcessWorld(this, plan, module, deploy);
     };
   }

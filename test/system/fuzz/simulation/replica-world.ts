@@ -18,6 +18,15 @@ SELECT FROM external_task
 WHERE channel = $1 AND state = 'open' AND NOT held AND lock_owner IS NULL AND visible_at <= now()
   AND (deadline IS NULL OR deadline > now() + interval '1 minute')`;
 
+const TAKE_NOTICES = `
+WITH tasks AS (DELETE FROM external_task WHERE (tenant, module, channel) = ($1, $2, 'notices') RETURNING body),
+  sent AS (SELECT body FROM tasks UNION ALL SELECT body FROM outbox WHERE (tenant, module, channel) = ($1, $2, 'notices'))
+SELECT (SELECT count(*) FROM incident WHERE (tenant, module) = ($1, $2))::integer AS raised,
+  (SELECT count(*) FROM incident_notice WHERE (tenant, module) = ($1, $2))::integer
+    + (SELECT COALESCE(sum((convert_from(body, 'UTF8')::json ->> 'count')::integer), 0) FROM sent)::integer AS told
+FROM notice_sender
+WHERE (tenant, module) = ($1, $2)`;
+
 export class ReplicaWorld implements World {
   readonly hasReplicas = true;
   readonly #stage;
@@ -222,6 +231,14 @@ export class ReplicaWorld implements World {
     for (const id of this.#deploymentIds.slice(-1))
       await this.#stage.call('DELETE', `/admin/deployments/${id}`);
     if (this.#instanceId !== '') await this.#letAllGo();
+    await this.#checkNotices();
+  }
+
+  /** With `on-incident`, each incident is either queued or counted by one notice. The tasks then go, so that the package can retire. */
+  async #checkNotices(): Promise<void> {
+    const { rows } = await this.#stage.sql.query(TAKE_NOTICES, [this.#stage.tenant, this.#module]);
+    for (const { raised, told } of rows)
+      demand(raised === told, 'rule 6: incident without its notice', `${told} of ${raised} are told`);
   }
 
   /** An instance that has ended has no incident left once a person has dealt with its calls. */

@@ -45,7 +45,7 @@ export function packageOf(
   first: Plan,
   module: string,
   version: string,
-  { tenant = TENANT, apiUrl } = {},
+  { tenant = TENANT, apiUrl, hasNotices } = {},
 ): Record<string, string> {
   const plan = planOfVersion(first, version);
   const steps = allSteps(plan.steps).map(({ step }) => step);
@@ -62,6 +62,7 @@ export function packageOf(
     ...(plan.edition !== null && { edition: isBeforeMove ? 5 : plan.edition }),
     ...(needsKeys && plan.hasFormat7 && { 'stable-keys': true }),
     ...(needsKeys && plan.isStrict && { 'strict-conditions': true }),
+    ...(hasNotices && { 'on-incident': 'notices' }),
     ...(plan.notation === 'camunda7' && { 'unbound-tasks': 'external-task' }),
   };
   const rewrite = isOfEdition6(plan) && !plan.movesFrom5 ? withValuesOfEdition6 : null;
@@ -82,7 +83,10 @@ export function packageOf(
     'package.yaml': JSON.stringify(settings),
     'channels.yaml': JSON.stringify({
       ...(isBeforeMove && { defaults: { task: { 'lost-lock': 'spends' } } }),
-      channels: channelsOf(plan, steps, apiUrl && { tenant, apiUrl }),
+      channels: [
+        ...channelsOf(plan, steps, apiUrl && { tenant, apiUrl }),
+        ...(hasNotices ? [{ name: 'notices', transport: 'pull' }] : []),
+      ],
       ...(services.length > 0 && { services: Object.fromEntries(services) }),
     }),
     ...Object.fromEntries(models),
