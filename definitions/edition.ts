@@ -140,6 +140,11 @@ export const behaviours = {
     now: 'On a channel with `ack-mode: on-complete`, the sender of a buffered message is held like any other, and gets its reply.',
     before: 'It gets 202 at once. It gets the reply only if it repeats the message with its idempotency key.',
   },
+  'acknowledged-dead-letters': {
+    since: 6,
+    now: 'A signed webhook that is stored as a dead letter is acknowledged, so its sender does not repeat it.',
+    before: 'Its sender gets the refusal, and repeats the event.',
+  },
   'schema-references': {
     since: 6,
     now: 'XML, CSV and forms get their types through every `$ref` of a JSON Schema, also through an anchor, an `$id` or an escape.',

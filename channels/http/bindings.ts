@@ -4,6 +4,7 @@ import { isBelow } from '../../base/http/destination-pattern.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
 import type { ChannelEndpoint } from '../../engine/ports/transport.ts';
 import { resolveCredentials, type Credentials } from './credentials.ts';
+import { resolveHandshake, type BoundHandshake } from './handshake.ts';
 
 export type PathBinding =
   | {
@@ -11,6 +12,7 @@ export type PathBinding =
       readonly path: string;
       readonly endpoint: ChannelEndpoint;
       readonly credentials: Credentials;
+      readonly handshake: BoundHandshake | null;
     }
   /** Modules that were deployed at the same time on two replicas can still meet on one path. */
   | { readonly kind: 'ambiguous'; readonly path: string; readonly channels: readonly string[] };
@@ -51,7 +53,7 @@ export function bindPaths(
     bindings.set(
       path,
       others.length === 0
-        ? { kind: 'channel', path, endpoint, credentials }
+        ? { kind: 'channel', path, endpoint, credentials, handshake: resolveHandshake(endpoint, access) }
         : { kind: 'ambiguous', path, channels: [endpoint, ...others].map(qualifiedName) },
     );
   }

@@ -2,11 +2,11 @@
 import { createHash, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import { EngineError } from '../../base/engine-error.ts';
-import type { OAuthClient } from '../../base/http/channel-auth.ts';
+import { isSigned, type OAuthClient } from '../../base/http/channel-auth.ts';
 import { InvariantError } from '../../base/invariant-error.ts';
 import { authSecret, type PackageAccess } from '../../config/package-access.ts';
 import type { ChannelEndpoint } from '../../engine/ports/transport.ts';
-import { isSigned, signatureHeaders, signingKey, type SigningKey } from './signatures.ts';
+import { signatureHeaders, signingKey, type SigningKey } from './signatures.ts';
 
 /** Carries a channel's credentials when their usual header is taken by the caller's own key. */
 export const CHANNEL_AUTHORIZATION = 'sutra-channel-authorization';
@@ -22,10 +22,23 @@ const HEADERS = {
   svix: 'svix-signature',
   stripe: 'stripe-signature',
   slack: 'x-slack-signature',
+  // `hmac` always names its header, and `body-secret` uses none.
+  hmac: '',
+  'body-secret': '',
 };
+
+export interface BodySecret {
+  readonly kind: 'body-secret';
+  readonly headerName: null;
+  /** The path of the field, with dots between its names. */
+  readonly field: string;
+  /** A sender may use any of these. */
+  readonly secrets: readonly string[];
+}
 
 export type Credentials =
   | SigningKey
+  | BodySecret
   | { readonly kind: 'none'; readonly headerName: null }
   | {
       readonly kind: 'oauth2';
@@ -84,13 +97,20 @@ export function resolveCredentials(endpoint: ChannelEndpoint, access: PackageAcc
       return { kind: 'oauth2', headerName, client: auth.client, secret };
     case 'api-key':
       return { kind: 'api-key', headerName, headerValue: wireText(secret) };
+    case 'body-secret': {
+      if (auth.field === undefined) throw new InvariantError('body-secret has no field');
+      const secrets = secret.split(/\r?\n/).filter((each) => each !== '');
+      if (secrets.length > 0) return { kind: 'body-secret', headerName: null, field: auth.field, secrets };
+      return { kind: 'unresolved', headerName, isForbidden: false, reason: `${auth.reference} is blank` };
+    }
+    case 'hmac':
     case 'github':
     case 'standard-webhooks':
     case 'svix':
     case 'stripe':
     case 'slack':
       return (
-        signingKey(auth.kind, headerName, secret, auth.toleranceMs) ?? {
+        signingKey(auth.kind, headerName, secret, auth) ?? {
           kind: 'unresolved',
           headerName,
           isForbidden: false,
@@ -127,13 +147,8 @@ function wireText(text: string): string {
 /** @throws EngineError SUTRA.HTTP_CHANNEL.CREDENTIALS_REQUIRED, CREDENTIALS_INVALID, AUTH_UNRESOLVED. */
 export function checkCredentials(credentials: Credentials, headers: IncomingHttpHeaders): void {
   if (credentials.kind === 'none') return;
-  if (credentials.kind === 'unresolved') {
-    throw new EngineError(
-      'SUTRA.HTTP_CHANNEL.AUTH_UNRESOLVED',
-      'a secret or variable that the channel refers to is not set or not allowed',
-    );
-  }
-  if ('keys' in credentials)
+  if (credentials.kind === 'unresolved') throw unresolvedError();
+  if ('keys' in credentials || credentials.kind === 'body-secret')
     throw new EngineError(
       'SUTRA.HTTP_CHANNEL.CREDENTIALS_REQUIRED',
       'the channel takes only signed webhooks, on its own path',
@@ -163,6 +178,13 @@ export function checkCredentials(credentials: Credentials, headers: IncomingHttp
   }
 }
 
+export function unresolvedError(): EngineError {
+  return new EngineError(
+    'SUTRA.HTTP_CHANNEL.AUTH_UNRESOLVED',
+    'a secret or variable that the channel refers to is not set or not allowed',
+  );
+}
+
 /** The scheme's name is case-insensitive, the credentials are not. RFC 9110 §11.1. */
 function normalised(given: string, kind: 'bearer' | 'basic' | 'api-key'): string {
   if (kind === 'api-key') return given;
@@ -173,7 +195,7 @@ function normalised(given: string, kind: 'bearer' | 'basic' | 'api-key'): string
 }
 
 /** Compares hashes of the strings, so that the time does not depend on their lengths. */
-function equalsInConstantTime(given: string, expected: string): boolean {
+export function equalsInConstantTime(given: string, expected: string): boolean {
   const digest = (text: string): Buffer => createHash('sha256').update(text).digest();
   return timingSafeEqual(digest(given), digest(expected));
 }

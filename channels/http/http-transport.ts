@@ -2,6 +2,7 @@
 import { connectionless, type ChannelEndpoint, type Transport } from '../../engine/ports/transport.ts';
 import type { Log } from '../../engine/telemetry/observe.ts';
 import { resolveCredentials } from './credentials.ts';
+import { resolveHandshake } from './handshake.ts';
 import { BoundHttpIntake, type HttpIntake, type HttpIntakeOptions } from './intake.ts';
 import { HttpSink, type HttpSinkOptions } from './sink.ts';
 
@@ -28,12 +29,12 @@ export function createHttpTransport(options: HttpTransportOptions): HttpTranspor
 }
 
 function reportUnresolved(endpoint: ChannelEndpoint, options: HttpTransportOptions): void {
+  const { deploymentId, name: channel } = endpoint;
+  const report = (reference: string | undefined, reason: string): void =>
+    options.log.error('http-channel.secret-unresolved', { deploymentId, channel, reference, reason });
   const credentials = resolveCredentials(endpoint, options.access);
-  if (credentials.kind !== 'unresolved' || endpoint.unresolved !== undefined) return;
-  options.log.error('http-channel.secret-unresolved', {
-    deploymentId: endpoint.deploymentId,
-    channel: endpoint.name,
-    reference: endpoint.auth?.reference,
-    reason: credentials.reason,
-  });
+  if (credentials.kind === 'unresolved' && endpoint.unresolved === undefined)
+    report(endpoint.auth?.reference, credentials.reason);
+  const handshake = resolveHandshake(endpoint, options.access);
+  if (handshake?.secret?.ok === false) report(handshake.token?.reference, handshake.secret.message);
 }

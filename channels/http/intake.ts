@@ -2,12 +2,14 @@
  * Turns a request on a bound path into a delivery, and its outcome into a response. It is independent of the HTTP server.
  *
  * - A request is checked in this order: its channel, its credentials, the engine's capacity, and the size of its body. An early
- *   refusal reads no body, so it costs an overloaded engine little. Only a signature is verified after the body.
+ *   refusal reads no body, so it costs an overloaded engine little. Only a signature, or a secret in the body, is
+ *   verified after the body.
  * - Credentials are compared in constant time, and never reach the delivery, a log or a response.
  * - A channel whose secret cannot be resolved refuses every request.
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import { EngineError } from '../../base/engine-error.ts';
+import { isSigned } from '../../base/http/channel-auth.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
 import type {
   AdmittingInboundPort,
@@ -20,15 +22,19 @@ import type {
 } from '../../engine/ports/transport.ts';
 import type { Meter } from '../../engine/telemetry/observe.ts';
 import { bindGuards, bindPaths, qualifiedName, type PathBinding } from './bindings.ts';
+import { withoutBodySecret } from './body-secret.ts';
 import { unpack, type Unpack } from './content-encoding.ts';
 import { checkCredentials, type Credentials } from './credentials.ts';
 import { inboundHeaders, replyContentType, replyHeaders } from './headers.ts';
+import { queryHeader } from './query.ts';
 import { withoutQuote } from './responses.ts';
 import { requireSignature, verifySignature } from './signatures.ts';
-import { readWebhook, senderOf } from './webhooks.ts';
+import { readWebhook, senderOf, signatureAsKey } from './webhooks.ts';
 
 export interface HttpIntakeRequest extends Pick<InboundDelivery, 'isImpatient'> {
   readonly headers: IncomingHttpHeaders;
+  /** The query of the URL, as it was sent and without the `?`. */
+  readonly rawQuery?: string | undefined;
   /** Aborts when the sender hangs up. */
   readonly signal: AbortSignal;
   /** Reads the body, and throws the server's error if it exceeds `maxBytes`. `unpacked` decompresses the received bytes. */
@@ -120,6 +126,16 @@ export class BoundHttpIntake implements Source {
 
   /** @throws EngineError with the code of the refusal; nothing was kept then. */
   async handle(binding: PathBinding, request: HttpIntakeRequest): Promise<HttpIntakeAnswer> {
+    try {
+      return forSender(binding, await this.#answer(binding, request));
+    } catch (refusal) {
+      const receipt = deadLetterReceipt(binding, refusal);
+      if (receipt === null) throw refusal;
+      return forSender(binding, receipt);
+    }
+  }
+
+  async #answer(binding: PathBinding, request: HttpIntakeRequest): Promise<HttpIntakeAnswer> {
     const arrivedAt = performance.now();
     let messageType = '';
     const taken = await this.#deliver(binding, request, (type) => (messageType = type));
@@ -127,25 +143,15 @@ export class BoundHttpIntake implements Source {
     this.#options.meter.add('sutra_http_channel_messages_total', 1, taken.isDuplicate ? DUPLICATE : ACCEPTED);
     const outcome = taken.isOwnRepeat === true ? { ...taken, isDuplicate: false } : taken;
     const sender = binding.kind === 'channel' ? senderOf(binding.credentials.kind) : undefined;
-    let answer: HttpIntakeAnswer;
-    if (outcome.instanceId !== null && outcome.ackMode === 'on-persist') answer = persisted(outcome);
-    else {
-      request.releaseBody?.();
-      const isAtWait = binding.kind === 'channel' && binding.endpoint.answersAtWait === true;
-      const limitMs = sender?.holdMsByType?.get(messageType) ?? sender?.holdMs ?? Infinity;
-      // The sender's clock has also run while the body was read and committed.
-      const leftMs = Math.max(0, Math.ceil(limitMs - (performance.now() - arrivedAt)));
-      const holdMs = isAtWait ? 0 : Math.min(this.#options.maxHoldMs, leftMs);
-      answer =
-        outcome.instanceId === null
-          ? await bufferedAnswer(outcome, holdMs, request.signal)
-          : settledAnswer(outcome, await outcome.settled(holdMs, request.signal), isAtWait ? 200 : 202);
-    }
-    if (sender?.showsAnswer !== true || answer.kind !== 'json') return answer;
-    return plainAnswer('', {
-      ...(outcome.instanceId !== null && { 'sutra-instance-id': outcome.instanceId }),
-      ...(outcome.isDuplicate && { 'sutra-duplicate': 'true' }),
-    });
+    if (outcome.instanceId !== null && outcome.ackMode === 'on-persist') return persisted(outcome);
+    request.releaseBody?.();
+    const isAtWait = binding.kind === 'channel' && binding.endpoint.answersAtWait === true;
+    const limitMs = sender?.holdMsByType?.get(messageType) ?? sender?.holdMs ?? Infinity;
+    // The sender's clock has also run while the body was read and committed.
+    const leftMs = Math.max(0, Math.ceil(limitMs - (performance.now() - arrivedAt)));
+    const holdMs = isAtWait ? 0 : Math.min(this.#options.maxHoldMs, leftMs);
+    if (outcome.instanceId === null) return bufferedAnswer(outcome, holdMs, request.signal);
+    return settledAnswer(outcome, await outcome.settled(holdMs, request.signal), isAtWait ? 200 : 202);
   }
 
   /** This is a separate method, so that a request that is held for its reply does not keep its body in memory. */
@@ -161,10 +167,10 @@ export class BoundHttpIntake implements Source {
         { attributes: { path: binding.path, channels: binding.channels } },
       );
     }
-    const { endpoint } = binding;
-    const signing = 'keys' in binding.credentials ? binding.credentials : null;
-    if (signing === null) checkCredentials(binding.credentials, request.headers);
-    else requireSignature(signing, request.headers);
+    const { endpoint, credentials } = binding;
+    const signing = 'keys' in credentials ? credentials : null;
+    if (signing !== null) requireSignature(signing, request.headers);
+    else if (credentials.kind !== 'body-secret') checkCredentials(credentials, request.headers);
     const inbound = this.#inbound;
     if (inbound === null)
       throw new EngineError('SUTRA.SHUTTING_DOWN', 'this replica is stopping; send the request again');
@@ -172,10 +178,10 @@ export class BoundHttpIntake implements Source {
     const capBytes = Math.min(endpoint.payloadCapBytes ?? Infinity, this.#options.maxPayloadBytes);
     const encoding = request.headers['content-encoding'];
     let packed: Uint8Array | undefined;
-    const body = await (encoding === undefined
+    const sent = await (encoding === undefined
       ? request.readBody(capBytes)
       : request.readBody(capBytes, (bytes) => unpack((packed = bytes), encoding, capBytes)));
-    const headers = inboundHeaders(request.headers, binding.credentials.headerName);
+    const body = credentials.kind === 'body-secret' ? withoutBodySecret(credentials, sent) : sent;
     const contentType = request.headers['content-type'] ?? null;
     // Some senders sign before they compress, and some after.
     const webhook =
@@ -188,16 +194,45 @@ export class BoundHttpIntake implements Source {
       );
     if (webhook !== null && 'challenge' in webhook) return webhook;
     if (webhook !== null) onWebhookType(webhook.headers['message-type'] ?? '');
+    const headers = Object.assign(
+      inboundHeaders(request.headers, credentials.headerName),
+      webhook?.headers,
+      signing && signatureAsKey(signing, endpoint.keyHeader, body),
+      endpoint.query && queryHeader(request.rawQuery ?? '', endpoint.query),
+    );
     return inbound.deliver({
       tenant: endpoint.tenant,
       module: endpoint.module,
       channel: endpoint.name,
-      headers: webhook === null ? headers : { ...headers, ...webhook.headers },
+      headers,
       contentType,
       body,
       ...(request.isImpatient === true && { isImpatient: true }),
     });
   }
+}
+
+/** A sender of webhooks repeats a refused event for days. Only a refusal whose dead letter was stored has the letter's id. */
+function deadLetterReceipt(binding: PathBinding, refusal: unknown): HttpIntakeAnswer | null {
+  if (binding.kind !== 'channel' || !(refusal instanceof EngineError)) return null;
+  const { deadLetterId } = refusal.attributes;
+  if (deadLetterId === undefined || !isSigned(binding.credentials.kind)) return null;
+  if (binding.endpoint.acknowledgesDeadLetters !== true) return null;
+  const value = { instanceId: null, deadLetterId, code: refusal.code, duplicate: false };
+  return { kind: 'json', status: 202, value, headers: {} };
+}
+
+/** Gives a receipt the form that the channel's sender takes for a success. */
+function forSender(binding: PathBinding, answer: HttpIntakeAnswer): HttpIntakeAnswer {
+  if (binding.kind !== 'channel' || answer.kind !== 'json') return answer;
+  const sender = senderOf(binding.credentials.kind);
+  if (sender?.needs200 === true) return { ...answer, status: 200 };
+  if (sender?.showsAnswer !== true) return answer;
+  const { instanceId, duplicate } = answer.value;
+  return plainAnswer('', {
+    ...(typeof instanceId === 'string' && { 'sutra-instance-id': instanceId }),
+    ...(duplicate === true && { 'sutra-duplicate': 'true' }),
+  });
 }
 
 function plainAnswer(text: string, headers: Readonly<Record<string, string>>): HttpIntakeAnswer {

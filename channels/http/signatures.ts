@@ -1,11 +1,11 @@
 /**
- * Signs and verifies webhooks with an HMAC-SHA256 of the body, in each provider's format. All providers but GitHub also sign the
- * time, which stops replays. While a secret is being replaced, either side may have several secrets.
+ * Signs and verifies webhooks with an HMAC-SHA256 of the body, in each provider's format. All but `github` and `hmac` also sign
+ * the time, which stops replays. While a secret is being replaced, either side may have several secrets.
  */
 import { createHmac, timingSafeEqual } from 'node:crypto';
 import type { IncomingHttpHeaders } from 'node:http';
 import { EngineError } from '../../base/engine-error.ts';
-import { TIMESTAMP_TOLERANCE_SECONDS } from '../../base/http/channel-auth.ts';
+import { TIMESTAMP_TOLERANCE_SECONDS, type ChannelAuth } from '../../base/http/channel-auth.ts';
 
 interface Scheme {
   readonly digest: 'hex' | 'base64';
@@ -31,6 +31,8 @@ const standard = (name: string): Scheme => ({
 
 const SCHEMES = {
   github: { digest: 'hex', label: 'sha256=', idHeader: 'x-github-delivery', prefix: () => '' },
+  // The channel's keys replace the digest and the label.
+  hmac: { digest: 'hex', label: '', prefix: () => '' },
   'standard-webhooks': standard('webhook'),
   svix: standard('svix'),
   stripe: { digest: 'hex', label: 'v1=', separator: ',', time: 't', prefix: (_, time) => `${time}.` },
@@ -46,6 +48,7 @@ export interface SigningKey {
   readonly kind: keyof typeof SCHEMES;
   /** Names the header with the signature, in lower case. */
   readonly headerName: string;
+  readonly scheme: Scheme;
   readonly keys: readonly Uint8Array[];
   readonly toleranceSeconds: number;
 }
@@ -56,29 +59,33 @@ export interface Signed {
   readonly time: string;
 }
 
-export function isSigned(kind: string): boolean {
-  return Object.hasOwn(SCHEMES, kind);
-}
+/** Matches the 32 bytes of an HMAC-SHA256 in each encoding. */
+const DIGESTS = { hex: /^[\da-f]{64}$/i, base64: /^[A-Za-z\d+/]{43}=$/ };
 
 /** Returns null if the secret has no key, or if a key that must be base64 is not. */
 export function signingKey(
   kind: SigningKey['kind'],
   headerName: string,
   secret: string,
-  toleranceMs = TIMESTAMP_TOLERANCE_SECONDS * 1000,
+  { toleranceMs = TIMESTAMP_TOLERANCE_SECONDS * 1000, signature }: ChannelAuth,
 ): SigningKey | null {
-  // People choose GitHub's secrets, which may have spaces.
-  const secrets = secret.split(kind === 'github' ? /\r?\n/ : /[\s,]+/).filter((each) => each !== '');
+  // People choose these secrets, which may have spaces.
+  const isChosen = kind === 'github' || kind === 'hmac';
+  const secrets = secret.split(isChosen ? /\r?\n/ : /[\s,]+/).filter((each) => each !== '');
   const isBase64 = SCHEMES[kind].digest === 'base64';
   const texts = isBase64 ? secrets.map((each) => each.replace(/^whsec_/, '')) : secrets;
   if (texts.length === 0 || (isBase64 && texts.some((each) => !/^[A-Za-z0-9+/]{2,}={0,2}$/.test(each))))
     return null;
   const keys = texts.map((each) => Buffer.from(each, isBase64 ? 'base64' : 'utf8'));
-  return { kind, headerName, keys, toleranceSeconds: toleranceMs / 1000 };
+  const scheme = {
+    ...SCHEMES[kind],
+    ...(signature && { label: signature.prefix, digest: signature.encoding }),
+  };
+  return { kind, headerName, scheme, keys, toleranceSeconds: toleranceMs / 1000 };
 }
 
-function signaturesOf({ kind, keys }: SigningKey, { id, time }: Signed, body: Uint8Array): string[] {
-  const { label, digest, prefix }: Scheme = SCHEMES[kind];
+function signaturesOf({ scheme, keys }: SigningKey, { id, time }: Signed, body: Uint8Array): string[] {
+  const { label, digest, prefix } = scheme;
   // Node reads header values as Latin-1, so this gives the bytes that were sent.
   return keys.map(
     (key) => label + createHmac('sha256', key).update(prefix(id, time), 'latin1').update(body).digest(digest),
@@ -87,7 +94,7 @@ function signaturesOf({ kind, keys }: SigningKey, { id, time }: Signed, body: Ui
 
 /** Returns the headers that sign a request. */
 export function signatureHeaders(signing: SigningKey, body: Uint8Array, id: string): Record<string, string> {
-  const { separator, idHeader, time: timeHeader }: Scheme = SCHEMES[signing.kind];
+  const { separator, idHeader, time: timeHeader } = signing.scheme;
   const time = String(Math.floor(Date.now() / 1000));
   const signatures = signaturesOf(signing, { id, time }, body).slice(
     0,
@@ -112,7 +119,7 @@ function readSigned(
     separator,
     idHeader,
     time: timeHeader,
-  }: Scheme = SCHEMES[isUnbranded ? 'standard-webhooks' : signing.kind];
+  }: Scheme = isUnbranded ? SCHEMES['standard-webhooks'] : signing.scheme;
   const read = (name: string | undefined, isNeeded = true): string => {
     const value = name === undefined ? '' : (headers[name]?.toString() ?? '');
     if (value !== '' || name === undefined || !isNeeded) return value;
@@ -121,6 +128,8 @@ function readSigned(
       `the channel needs a signature, and the header ${name} is missing`,
     );
   };
+  if (signing.kind === 'hmac')
+    return { id: '', time: '', given: [declaredSignature(signing, read(signing.headerName))] };
   const given = read(isUnbranded ? 'webhook-signature' : signing.headerName)
     .split(separator ?? ' ')
     .map((each) => each.trim());
@@ -130,11 +139,20 @@ function readSigned(
   return { id, time, given };
 }
 
+/** Returns the signature as the engine would write it. A wrong `prefix` or `encoding` must not look like a wrong secret. */
+function declaredSignature({ headerName, scheme: { label, digest } }: SigningKey, value: string): string {
+  const signature = value.slice(label.length);
+  if (value.startsWith(label) && DIGESTS[digest].test(signature))
+    return label + (digest === 'hex' ? signature.toLowerCase() : signature);
+  const prefix = label === '' ? 'no prefix' : `the prefix ${JSON.stringify(label)}`;
+  throw invalid(`the header ${headerName} must be an HMAC-SHA256 in ${digest}, with ${prefix}`);
+}
+
 /** Checks the signature's headers before the body is read. @throws EngineError SUTRA.HTTP_CHANNEL.CREDENTIALS_* */
 export function requireSignature(signing: SigningKey, headers: IncomingHttpHeaders): void {
-  const { kind, toleranceSeconds } = signing;
+  const { scheme, toleranceSeconds } = signing;
   const ageSeconds = Date.now() / 1000 - Number(readSigned(signing, headers).time || NaN);
-  if (kind === 'github' || Math.abs(ageSeconds) <= toleranceSeconds) return;
+  if (scheme.time === undefined || Math.abs(ageSeconds) <= toleranceSeconds) return;
   throw invalid(
     `the signature's timestamp must be Unix time in seconds, within ${toleranceSeconds} s of the engine's clock`,
   );

@@ -12,15 +12,22 @@ interface Sender {
   readonly holdMsByType?: ReadonlyMap<string, number>;
   /** The provider shows the response to a person, and takes only 200 for success. */
   readonly showsAnswer?: true;
+  /** The provider may take only 200 for success, so it gets that in place of 202. */
+  readonly needs200?: true;
   /** Lists the candidates for the message's id and for its type. The first short string of each list is used. */
   readonly factsOf?: (body: Fields) => readonly [ids: readonly unknown[], types: readonly unknown[]];
 }
+
+/** A sender that keys describe gets the strictest terms that we know: Microsoft Graph waits 3 seconds, and Meta asks for 200. */
+const ANY_SENDER: Sender = { holdMs: 2_500, needs200: true };
 
 /**
  * Slack documents a timeout of 3 seconds, GitHub one of 10, and Svix and Standard Webhooks one of at least 15. Stripe
  * documents only the 2 seconds of a card authorisation. Each hold leaves some of that time for the network.
  */
 const SENDERS: Readonly<Record<string, Sender>> = {
+  hmac: ANY_SENDER,
+  'body-secret': ANY_SENDER,
   github: { holdMs: 8_000 },
   'standard-webhooks': { holdMs: 13_000 },
   stripe: {
@@ -62,6 +69,15 @@ export function readWebhook(
   const id = signed.id || (ids.find(isShortText) ?? (factsOf && hash()));
   const type = types.find(isShortText);
   return { headers: { ...(id && { 'idempotency-key': id }), ...(type && { 'message-type': type }) } };
+}
+
+/** Equal bodies have equal signatures, so that header can be the idempotency key. A hash stands in for it, because it is a credential. */
+export function signatureAsKey(
+  { kind, headerName }: SigningKey,
+  keyHeader: string | undefined,
+  body: Uint8Array,
+): Readonly<Record<string, string>> {
+  return kind === 'hmac' && keyHeader === headerName ? { [keyHeader]: sha256(body).toString('hex') } : {};
 }
 
 function isShortText(value: unknown): value is string {

@@ -1,5 +1,6 @@
-/** Says where in a package each behaviour from edition 4 on can make a difference, and how to keep the earlier one. */
 import type { Place } from '../../base/engine-error.ts';
+/** Says where in a package each behaviour from edition 4 on can make a difference, and how to keep the earlier one. */
+import { isSigned } from '../../base/http/channel-auth.ts';
 import { CHOICE_TYPES, editableFieldsOf } from '../../base/operate/form-fields.ts';
 import { hasPlainReferences } from '../data/formats/plain-references.ts';
 import type { Behaviour, behaviours } from '../edition.ts';
@@ -228,6 +229,10 @@ export const editionPlaces: Readonly<Record<LaterBehaviour, EditionPlaces | null
         repeatsInDoubt(channel) && channel.keyLifetimeMs === undefined && isCalledOverHttp(channel, model),
     ),
     edit: 'give the channel a longer key-lifetime, if its service remembers keys for longer',
+  },
+  'acknowledged-dead-letters': {
+    find: atChannels(({ auth, keepsDeadLetters }) => keepsDeadLetters && isSigned(auth?.kind)),
+    edit: 'remove dead-letters, if the sender should repeat a refused event',
   },
   'schema-references': {
     find: atChannels(

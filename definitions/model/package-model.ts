@@ -4,6 +4,7 @@
 import type { BrokerAddress } from '../../base/broker-address.ts';
 import type { Place } from '../../base/engine-error.ts';
 import type { ChannelAuth } from '../../base/http/channel-auth.ts';
+import type { Handshake } from '../../base/http/channel-query.ts';
 import type { CsvOptions } from '../data/formats/read-csv.ts';
 import type { PackageFile } from '../data/package-file.ts';
 import type { XsdCodec } from '../data/xsd/xsd-codec.ts';
@@ -122,6 +123,9 @@ export interface ChannelDefinition {
   readonly maxConcurrentInstances: number | null;
   readonly payloadCapBytes: number | null;
   readonly auth: ChannelAuth | null;
+  readonly handshake?: Handshake;
+  /** Expressions read these query parameters of an incoming request under `event.query`. */
+  readonly query?: readonly string[];
   /** A message that is refused permanently is kept as a dead letter. */
   readonly keepsDeadLetters: boolean;
   /** The channel's buffer drops expired messages, and its author has not chosen that. Only lint reads this. */

@@ -1,7 +1,28 @@
-/** Gives each channel the schemas and flags that it needs to read its messages. */
+/** Gives each channel the schemas and flags that it needs to read its messages, and each process the variable for their queries. */
 import { hasBehaviour, type Edition } from '../edition.ts';
-import { messageTriggersOf } from '../model/model.ts';
+import { messageTriggersOf, type ProcessDefinition } from '../model/model.ts';
 import type { ChannelDefinition, CodecFolder, PackageModel } from '../model/package-model.ts';
+import { expressionsOf, hasOwnVariable } from '../model/variables/reads-and-writes.ts';
+
+/** Makes `event` a variable of each process that reads it and receives a query, so that later steps see `event.query` too. */
+export function keepQueries(
+  processes: Map<string, ProcessDefinition>,
+  channels: PackageModel['channels'],
+): void {
+  if (![...channels.values()].some(({ query }) => query !== undefined)) return;
+  for (const [id, process] of processes) {
+    const { nodes, messageVariables = [] } = process;
+    const getsQuery = [...nodes.values()]
+      .flatMap(messageTriggersOf)
+      .some(({ source }) => channels.get(source.channel)?.query !== undefined);
+    if (!getsQuery || messageVariables.includes('event') || hasOwnVariable(process, 'event')) continue;
+    if (expressionsOf(process).some(({ names }) => names.includes('event')))
+      processes.set(
+        id,
+        Object.freeze({ ...process, messageVariables: [...messageVariables, 'event' as const] }),
+      );
+  }
+}
 
 export function withReaders(
   channels: PackageModel['channels'],

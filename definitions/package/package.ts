@@ -30,7 +30,7 @@ import { checkForms } from '../notations/forms/read-forms.ts';
 import { TemplateDirectory } from '../notations/templates/template-directory.ts';
 import { changedRulesAdvice } from '../vendors/camunda7/execution/with-execution.ts';
 import { withOrigins } from './calls.ts';
-import { withReaders } from './channel-readers.ts';
+import { keepQueries, withReaders } from './channel-readers.ts';
 import { readCodecFolders } from './codec-folders.ts';
 import { decisionsOf, formsOf, modelCompiler } from './compile-parts.ts';
 import { checkFlows } from './compile/check-flows.ts';
@@ -53,6 +53,7 @@ import { withStores } from './store-uses.ts';
 
 export type { TaskCeilings } from '../notations/channels/read-channels.ts';
 import { checkResponseCodecs } from '../checks/omissions/response-codecs.ts';
+import { checkQueryReads } from '../checks/omissions/unlisted-query.ts';
 import { taskOptionAdvice } from '../checks/task-option-advice.ts';
 import { SHARED_FORMS_MODULE } from '../model/user-task.ts';
 import { applyOriginalMeaning } from './compile/original-meaning.ts';
@@ -147,6 +148,7 @@ function* compileUnder(
   const { forms, problems } = yield* formsOf(layout.forms, edition, parts);
   const processes = yield* compileModels(layout, bpmn, found, parts);
   if (isOriginalFormat) applyOriginalMeaning(processes, reading.channels, found);
+  keepQueries(processes, reading.channels);
   const implicit = withImplicitChannels(reading, found, processes, identity ?? unknownIdentity);
   const channels = withReaders(implicit.channels, schemas.schemas, schemas.folders, processes, edition);
   findings.push(...templates.finish(), ...implicit.findings, ...checkForms(forms, problems, processes));
@@ -181,7 +183,7 @@ function* compileUnder(
 }
 
 function adviceOn(model: PackageModel): readonly Finding[] {
-  return [...taskOptionAdvice(model), ...checkResponseCodecs(model)];
+  return [...taskOptionAdvice(model), ...checkResponseCodecs(model), ...checkQueryReads(model)];
 }
 
 function sharedOptionsOf({

@@ -8,7 +8,7 @@ import type { ChannelDefinition } from '../../definitions/model/package-model.ts
 import type { InboundMessage } from '../core/state/inbound-message.ts';
 import type { InboundDelivery } from '../ports/transport.ts';
 import type { DecodedChannel } from './codec.ts';
-import { cleanHeaders, decodeMessage } from './decode.ts';
+import { cleanHeaders, decodeMessage, queryAttribute } from './decode.ts';
 import { asCodecErrors, xmlText } from './text-formats.ts';
 import { issuesOf, validatePayload, type Schemas } from './validate.ts';
 
@@ -75,7 +75,7 @@ function withIssues(
     return {
       payload: null,
       headers,
-      event: {},
+      event: queryAttribute(channel, delivery),
       messageType: headers['message-type'] ?? null,
       check: { issues: [issue], isUnreadable: true },
     };

@@ -34,7 +34,7 @@ export type DecodedChannel = Pick<
   | 'folder'
   | 'earlierEdition'
 > &
-  Partial<Pick<ChannelDefinition, 'auth'>>;
+  Partial<Pick<ChannelDefinition, 'auth' | 'query'>>;
 
 /** Returns the media type without parameters, in lower case. */
 export function mediaType(contentType: string | null): string | null {

@@ -1,5 +1,6 @@
 /** Decodes an inbound delivery into a message, with its payload, CloudEvent attributes, message type and headers. */
-import type { Value } from '../../definitions/data/values/value.ts';
+import { QUERY_HEADER } from '../../base/http/channel-query.ts';
+import type { Context, Value } from '../../definitions/data/values/value.ts';
 import type { InboundMessage } from '../core/state/stimulus.ts';
 import type { InboundDelivery } from '../ports/transport.ts';
 import { attributesOf, STRUCTURED_TYPE, structuredEvent } from './cloud-events.ts';
@@ -16,10 +17,24 @@ const reservedHeaders: ReadonlySet<string> = new Set([
   'sutra-park-checked',
   'sutra-park-name',
   UNAWAITED_HEADER,
+  QUERY_HEADER,
 ]);
 
 /** @throws EngineError SUTRA.CODEC.* */
 export function decodeMessage(channel: DecodedChannel, delivery: InboundDelivery): InboundMessage {
+  const message = decodeContent(channel, delivery);
+  if (channel.query === undefined) return message;
+  return { ...message, event: { ...message.event, ...queryAttribute(channel, delivery) } };
+}
+
+/** Returns `query` for a message's `event`, if the channel has that key. A parameter that the request lacked is null. */
+export function queryAttribute({ query }: DecodedChannel, { headers }: InboundDelivery): Context {
+  if (query === undefined) return {};
+  const sent = new URLSearchParams(headers[QUERY_HEADER]);
+  return { query: Object.fromEntries(query.map((name) => [name, sent.get(name)])) };
+}
+
+function decodeContent(channel: DecodedChannel, delivery: InboundDelivery): InboundMessage {
   const headers = cleanHeaders(delivery.headers);
   const named = headers['message-type'];
   const { eventMode } = channel;

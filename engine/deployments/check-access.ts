@@ -42,9 +42,10 @@ export function missingSecrets(
   access: PackageAccess,
 ): readonly Finding[] {
   const code: DeploymentCode = 'SUTRA.DEPLOYMENT.SECRET_MISSING';
-  return [...channels.values()].flatMap(({ name, auth, broker, tls, task, place }) => {
+  return [...channels.values()].flatMap(({ name, auth, handshake, broker, tls, task, place }) => {
     const secrets = [
       ...(auth === null || auth.reference === '' ? [] : [authSecret(access, identity, auth)]),
+      ...(handshake?.token === undefined ? [] : [access.secret(identity, handshake.token.reference)]),
       ...Object.values(broker?.tls ?? tls ?? {}).map((reference) => access.secret(identity, reference)),
     ];
     const reasons = [
@@ -60,9 +61,16 @@ export function missingSecrets(
   });
 }
 
-function referencesIn({ auth, broker, tls, variables = [] }: ChannelDefinition): readonly string[] {
+function referencesIn({
+  auth,
+  handshake,
+  broker,
+  tls,
+  variables = [],
+}: ChannelDefinition): readonly string[] {
   return [
     ...(auth === null ? [] : referencesOf(auth)),
+    ...(handshake?.token === undefined ? [] : [handshake.token.reference]),
     ...Object.values(broker?.tls ?? tls ?? {}),
     ...variables.map((name) => `env:${name}`),
   ];

@@ -8,6 +8,7 @@
  */
 import type { BrokerAddress } from '../../base/broker-address.ts';
 import type { ChannelAuth } from '../../base/http/channel-auth.ts';
+import type { Handshake } from '../../base/http/channel-query.ts';
 import type { Service } from './service.ts';
 import type { StatementRunner } from './statement-runner.ts';
 
@@ -272,6 +273,11 @@ export interface ChannelEndpoint {
   readonly ackMode: 'on-persist' | 'on-complete';
   readonly payloadCapBytes: number | null;
   readonly auth: ChannelAuth | null;
+  readonly handshake?: Handshake | undefined;
+  /** These query parameters become part of a message. */
+  readonly query?: readonly string[] | undefined;
+  /** A signed webhook that is stored as a dead letter gets a receipt in place of its refusal. */
+  readonly acknowledgesDeadLetters?: boolean;
   readonly answersAtWait?: true | undefined;
   readonly codec?: string | null | undefined;
   readonly keyHeader?: string | undefined;

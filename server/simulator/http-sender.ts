@@ -5,6 +5,7 @@
 import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
 import { inboundPathOf, type PathBinding } from '../../channels/http/bindings.ts';
+import { withBodySecret } from '../../channels/http/body-secret.ts';
 import { credentialHeaders } from '../../channels/http/credentials.ts';
 import type { HttpIntake, HttpIntakeAnswer } from '../../channels/http/intake.ts';
 import type { ChannelDefinition } from '../../definitions/model/package-model.ts';
@@ -35,17 +36,17 @@ interface Held {
 export class HttpSender {
   readonly #options: HttpSenderOptions;
   readonly #held = new Set<Held>();
-  #taken: ((outcome: SentRequest['outcome']) => void) | null = null;
+  #taken: ((outcome: Promise<SentRequest['outcome']>) => void) | null = null;
 
   constructor(options: HttpSenderOptions) {
     this.#options = options;
   }
 
-  /** Notices when the engine has taken a message, which is before its sender gets an answer. */
+  /** Notices when the engine has taken or refused a message, which is before its sender gets an answer. */
   before(engine: InboundPort): InboundPort {
     return {
-      deliver: async (delivery) => {
-        const outcome = await engine.deliver(delivery);
+      deliver: (delivery) => {
+        const outcome = engine.deliver(delivery);
         this.#taken?.(outcome);
         return outcome;
       },
@@ -63,10 +64,11 @@ export class HttpSender {
     });
     const handled = this.#options.intake().handle(match, {
       headers: { ...step.headers, 'content-type': step.contentType, ...credentialsOf(match, step) },
+      rawQuery: step.query,
       signal: leave.signal,
-      readBody: () => Promise.resolve(step.body),
+      readBody: () => Promise.resolve(bodyFor(match, step.body)),
     });
-    // If the message is refused, `handled` rejects, and so does this race.
+    // A refusal rejects this race, even if the sender gets a receipt for its dead letter.
     const outcome = await Promise.race([taken, handled.then(() => taken)]);
     const held: Held = {
       leave,
@@ -100,6 +102,13 @@ export function credentialsOf(
     headers['idempotency-key'] ??
     newId();
   return credentialHeaders(binding.credentials, body, id);
+}
+
+/** Returns the body with the channel's secret, if that belongs there. */
+export function bodyFor(binding: PathBinding, body: Uint8Array): Uint8Array {
+  return binding.kind === 'channel' && binding.credentials.kind === 'body-secret'
+    ? withBodySecret(binding.credentials, body)
+    : body;
 }
 
 function replyOf(answer: HttpIntakeAnswer): FoundReply {

@@ -21,7 +21,7 @@ import type { Handler } from '../../worker/task.ts';
 import type { HttpServer } from '../api/http/http-server.ts';
 import { createHttpServer } from '../create-http-server.ts';
 import { abortIfGone } from '../registered-worker.ts';
-import { credentialsOf } from '../simulator/http-sender.ts';
+import { bodyFor, credentialsOf } from '../simulator/http-sender.ts';
 import type { Mismatch } from '../simulator/mismatch.ts';
 import { ScenarioEngine } from '../simulator/scenario-engine.ts';
 import { HandlerRunner, REAL_LOCK_MS } from './handler-runner.ts';
@@ -344,8 +344,9 @@ export class RunningTestEngine implements TestEngine<Client>, RaceControls<Clien
       const binding = this.#engine.parts.services.httpChannel.match(new URL(new Request(url).url).pathname);
       if (binding === null || typeof init?.body !== 'string') return send(url, init);
       const headers = Object.fromEntries(new Headers(init.headers));
-      const proof = credentialsOf(binding, { headers, body: Buffer.from(init.body) });
-      return send(url, { ...init, headers: { ...proof, ...headers } });
+      const body = bodyFor(binding, Buffer.from(init.body));
+      const proof = credentialsOf(binding, { headers, body });
+      return send(url, { ...init, body: Buffer.from(body).toString(), headers: { ...proof, ...headers } });
     };
   }
 

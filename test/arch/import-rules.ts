@@ -144,7 +144,12 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
     packages: ['yaml', 'ajv', 'node:buffer', 'node:crypto', 'node:fs', 'node:path', 'node:zlib'],
   },
   'engine/ports': {
-    ours: ['base/broker-address.ts', 'base/operate/ceiling-excess.ts', 'base/http/channel-auth.ts'],
+    ours: [
+      'base/broker-address.ts',
+      'base/operate/ceiling-excess.ts',
+      'base/http/channel-auth.ts',
+      'base/http/channel-query.ts',
+    ],
     packages: [],
   },
   'engine/telemetry': {
@@ -242,7 +247,8 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
     ],
     packages: ['node:'],
   },
-  'channels/http': { ours: transport, packages: ['node:'] },
+  // A secret in a JSON body is removed without changing any other value.
+  'channels/http': { ours: [...transport, 'definitions/data/values'], packages: ['node:'] },
   // Messages have the same headers and CloudEvents as over HTTP.
   'channels/broker': {
     ours: [

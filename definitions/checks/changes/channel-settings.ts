@@ -104,6 +104,12 @@ export function intakeChanges(old: ChannelDefinition, next: ChannelDefinition): 
   return differences([
     // On a broker, `auth` is the engine's own login.
     next.broker === undefined && authChange(old.auth, next.auth),
+    old.handshake !== undefined &&
+      normalHandshake(old) !== normalHandshake(next) &&
+      `its handshake ${next.handshake === undefined ? 'is gone' : 'has changed'}`,
+    ...(old.query ?? []).map(
+      (name) => next.query?.includes(name) !== true && `its query no longer has ${quoteText(name)}`,
+    ),
     ...changed(DECODING, old, next),
     ...(old.folder?.formats ?? []).map(
       (format) => !formats.includes(format) && `it no longer takes ${format}`,
@@ -114,18 +120,28 @@ export function intakeChanges(old: ChannelDefinition, next: ChannelDefinition): 
   ]);
 }
 
+function normalHandshake({ handshake }: ChannelDefinition): string {
+  return JSON.stringify(handshake ?? null);
+}
+
 function authChange(old: ChannelAuth | null, next: ChannelAuth | null): string | false {
   if (old === null) return next !== null && 'it now has an auth';
-  if (next === null)
+  if (next === null) {
+    if (old.kind === 'body-secret') return 'its auth is gone, which kept the secret out of each message';
+    if (old.kind === 'hmac') return 'its auth is gone, which answered each webhook with 200 and in time';
     return (
       !['bearer', 'basic', 'api-key'].includes(old.kind) &&
       'its auth is gone, which gave each webhook its type and its dedup key'
     );
+  }
   if (old.kind !== next.kind) return `its auth was ${old.kind}, and is now ${next.kind}`;
   const [name, newName] = [old, next].map((auth) =>
     auth.kind === 'basic' ? auth.name : auth.name?.toLowerCase(),
   );
   if (name !== newName) return 'its auth has another name';
+  if (old.signature?.prefix !== next.signature?.prefix) return 'its auth has another prefix';
+  if (old.signature?.encoding !== next.signature?.encoding) return 'its auth has another encoding';
+  if (old.field !== next.field) return 'its auth has another field';
   const isKept =
     old.fallback === next.fallback && referencesOf(old).every((each) => referencesOf(next).includes(each));
   return !isKept && 'its auth refers to another secret';

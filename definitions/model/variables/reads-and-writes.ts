@@ -73,6 +73,14 @@ export function expressionsOf({
   ];
 }
 
+/** Tells whether the process declares a variable of this name, or writes one by name. */
+export function hasOwnVariable({ nodes, variables, inputs }: ProcessDefinition, name: string): boolean {
+  const isWritten = [...nodes.values()]
+    .map(namesWrittenBy)
+    .some(({ before, after }) => before.includes(name) || after.includes(name));
+  return isWritten || variables.has(name) || inputs?.has(name) === true;
+}
+
 /** A variable also counts as read if a property inside it is written, or if a loop collects it. */
 export function namesReadIn(process: ProcessDefinition): ReadonlySet<string> {
   const indirect = [...process.nodes.values()].flatMap((node) => {

@@ -1,5 +1,6 @@
 /** Reads a channel's `auth` and `tls`. Secrets are given as references, and no error message quotes a value under these keys. */
 import type { ChannelAuth } from '../../model/package-model.ts';
+import { newKey } from '../../new-keys.ts';
 import { unsupportedIn } from '../original-words.ts';
 import { filledForm, form, optional, required, withoutNulls, type Filled } from '../yaml/forms.ts';
 import { checked, either, mapped, supported, withSchema, type Kind } from '../yaml/kinds.ts';
@@ -27,19 +28,22 @@ function refuseLiteral(value: YamlValue): null {
   return value.error('SUTRA.CHANNELS.SECRET_LITERAL', message);
 }
 
-const reference = mapped(withSchema(text, { title: 'reference' }), (read, value) =>
+export const reference = mapped(withSchema(text, { title: 'reference' }), (read, value) =>
   REFERENCE.test(read) ? read : refuseLiteral(value),
 );
 
-/** The error lists `oauth2` too, although that kind has another form. */
-const secretKind = withSchema(choice([...SECRET_KINDS, 'oauth2'], { isSecret: true }), {
-  enum: SECRET_KINDS,
-});
+/** The error also lists the kinds that have other forms. */
+const secretKind = withSchema(
+  choice([...SECRET_KINDS, 'oauth2', 'hmac', 'body-secret'], { isSecret: true }),
+  {
+    enum: SECRET_KINDS,
+  },
+);
 
 const secretFields = {
   kind: required(secretKind, 'How a request proves who sent it.'),
   reference: required(reference, 'The secret, as `env:NAME` or `secret:NAME`.'),
-  name: optional(address, 'The user of `basic`, or the header of `api-key` or `github`.'),
+  name: optional(address, 'The user of `basic`, or the header of `api-key`, `github` or `hmac`.'),
   tolerance: optional(duration(), "How far a signed time may be from the engine's clock. Default: `PT5M`."),
 };
 
@@ -98,6 +102,60 @@ const oauth = mapped(
   }),
 );
 
+/** Release 0.7.0 refuses these kinds. */
+function newKind(name: 'hmac' | 'body-secret') {
+  const kind = mapped(choice([name]), (read, { file }) => {
+    file.findings.push(newKey(`auth of the kind ${name}`, 8));
+    return read;
+  });
+  return required(kind, secretFields.kind.about);
+}
+
+const signatureHeader = checked(address, (name) =>
+  HEADER_NAME.test(name) ? null : 'name of auth must be a header name',
+);
+const prefix = matching(
+  /^(?:[!-~][ -~]{0,99})?$/,
+  'prefix of auth must be at most 100 ASCII characters, and not begin with a space',
+);
+const encoding = choice(['hex', 'base64'], { isSecret: true });
+
+const hmac = mapped(
+  form(
+    {
+      kind: newKind('hmac'),
+      reference: secretFields.reference,
+      name: required(signatureHeader, secretFields.name.about),
+      prefix: optional(prefix, 'With `hmac`, the text before the signature, such as `sha256=`.'),
+      encoding: required(encoding, 'With `hmac`, how the signature is written.'),
+    },
+    { hints: { header: 'write name', tolerance: 'hmac signs no time' } },
+  ),
+  (values): ChannelAuth => ({
+    kind: 'hmac',
+    reference: values.reference,
+    name: values.name,
+    signature: { prefix: values.prefix ?? '', encoding: values.encoding },
+  }),
+);
+
+const fieldPath = matching(
+  /^[\p{L}\p{N}_@-]{1,100}(?:\.[\p{L}\p{N}_@-]{1,100}){0,9}$/u,
+  'field of auth must be up to 10 names with dots between them, such as value.clientState; a list needs no index',
+);
+
+const bodySecret = mapped(
+  form({
+    kind: newKind('body-secret'),
+    reference: secretFields.reference,
+    field: required(
+      fieldPath,
+      'With `body-secret`, the field that has the secret, such as `value.clientState`.',
+    ),
+  }),
+  ({ reference, field }): ChannelAuth => ({ kind: 'body-secret', reference, name: null, field }),
+);
+
 const secretText = withSchema(text, { $comment: TAKES_SECRET });
 
 function asReference(written: string): string {
@@ -154,9 +212,19 @@ const byScheme = mapped(
       : { kind: 'api-key', name: values.apikey.header ?? 'X-API-Key', ...values.apikey.value },
 );
 
+function isOfKind(name: string): (value: YamlValue) => boolean {
+  return (value) => value.scalarAt('kind') === name;
+}
+
+const byKind = either(
+  (value) => !['oauth2', 'hmac', 'body-secret'].some((name) => isOfKind(name)(value)),
+  withSecret,
+  either(isOfKind('oauth2'), oauth, either(isOfKind('hmac'), hmac, bodySecret)),
+);
+
 export const auth: Kind<ChannelAuth, ChannelContext> = either(
   (value) => !value.hasKey('scheme'),
-  either((value) => value.scalarAt('kind') !== 'oauth2', withSecret, oauth),
+  byKind,
   byScheme,
 );
 

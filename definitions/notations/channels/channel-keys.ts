@@ -20,6 +20,7 @@ import type { YamlMapping } from '../yaml/value.ts';
 import { auth, tls, writtenSecret } from './auth.ts';
 import { charset, cloudEvents, codec, csv } from './format-keys.ts';
 import { address, duration, HEADER_NAME, inRole, withVariables } from './kinds.ts';
+import { handshake, query } from './query-keys.ts';
 import { request, response } from './read-connector.ts';
 import { serviceName, task } from './task-policy.ts';
 import { transportKindOf, transportKinds, type TransportKind } from './transports.ts';
@@ -146,6 +147,7 @@ const receiver = { transports: ['http', 'local', ...BROKERS, 'file'], role: 'rec
 const remote = { transports: ['http', ...BROKERS, 'file'] };
 const networked = { transports: ['http', ...BROKERS] };
 const httpClient = { transports: ['http'], role: 'sending' } as const;
+const httpServer = { transports: ['http'], role: 'receiving', format: 8 } as const;
 const broker = { transports: [...BROKERS, 'file'] };
 const rabbitMq = { transports: ['rabbitmq'] };
 const rabbitMqLogin = { ...rabbitMq, ...NEWER };
@@ -185,6 +187,9 @@ export const channelFields = {
   ),
   auth: only(networked, named('auth', auth), 'the credentials that the engine demands or presents.'),
   tls: only(networked, tls, "the certificates of the engine's connections."),
+
+  handshake: only(httpServer, handshake, 'how to answer the request with which a sender checks the URL.'),
+  query: only(httpServer, query, 'the query parameters that expressions read under `event.query`.'),
 
   request: only(httpClient, request, "how a step's input becomes a request."),
   response: only(httpClient, response, "how the response becomes the step's result."),

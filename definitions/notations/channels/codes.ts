@@ -93,4 +93,9 @@ export const channelsCodes = {
     'Give the channel codec: json, or the codec of its service.',
     { countsFrom: 6 },
   ),
+  'SUTRA.CHANNELS.QUERY_NOT_LISTED': mistake(
+    'Advice: an expression reads a parameter under event.query that no channel lists, so it is always null.',
+    'Add the parameter to query of the channel, or correct its name.',
+    { countsFrom: 6 },
+  ),
 } as const satisfies CodeTable;

@@ -43,6 +43,8 @@ export function readChannel(
     ...withoutNulls({
       keyHeader: values['idempotency-key-header'],
       connector: readConnector(entry, bind),
+      handshake: values.handshake,
+      query: values.query,
       bufferMs: values.buffer,
       maxConcurrentRequests: values['max-concurrent-requests'],
     }),
@@ -50,6 +52,7 @@ export function readChannel(
   if (transport === null) return null;
   warnOfIdleKeys(entry, transport, channel);
   refuseMisplacedKeys(entry, transport, direction);
+  if (transport.bindForm === 'address') checkWebhook(entry, channel);
   const { broker, computedTarget } = readBroker(entry, transport.broker, channel, identity);
   const kafka = transport.broker?.isPartitioned && readKafka(entry, channel);
   const client = transport.bindForm === 'address' && readHttpClient(entry, channel);
@@ -125,6 +128,23 @@ function readHttpClient(
       'key-lifetime limits the repetition of a request in doubt, which effect: once forbids; remove one of them',
     );
   return withoutNulls({ timeoutMs, tls, service, effect, keyLifetimeMs });
+}
+
+function checkWebhook(entry: ChannelEntry, { direction, auth, codec, handshake, query }: Unnamed): void {
+  if (auth?.kind === 'body-secret' && direction === 'outbound')
+    entry.refuse(
+      'auth',
+      'of the kind body-secret is for channels that take messages in; this one is outbound',
+    );
+  else if (auth?.kind === 'body-secret' && (codec ?? 'json') !== 'json')
+    entry.refuse('codec', 'must be json, because auth of the kind body-secret reads a field of a JSON body');
+  else if (auth?.kind === 'body-secret')
+    entry.refuse('charset', 'cannot be set, because body-secret reads UTF-8');
+  if (handshake === undefined || query === undefined) return;
+  if (handshake.token !== undefined && query.includes(handshake.token.parameter))
+    entry.refuse('query', 'must not have the token of the handshake, which is a secret');
+  if (handshake.method === 'POST' && query.includes(handshake.echo))
+    entry.refuse('query', 'must not have the echo of the handshake, because a POST with it is no message');
 }
 
 /** Warns of keys that have no effect on this channel. They are not errors, because release 0.1.0 accepted them. */

@@ -18,6 +18,7 @@ const sendForm = filledForm({
   base64: optional(base64, 'The body as bytes.'),
   'content-type': optional(text, 'The content type. Default: that of the kind of body.'),
   headers: optional(headers, 'Further headers.'),
+  query: optional(text, 'The query of the request, such as `shop=acme&id=7`.'),
   type: optional(text, 'The type of a CloudEvent.'),
   refused: optional(text, 'The message must be refused with this code.'),
   duplicate: optional(flag, 'Whether the message must be a duplicate.'),
@@ -37,6 +38,7 @@ const send = mapped(sendForm, (entry): ScenarioStep => {
     contentType: values['content-type'] ?? contentType,
     body,
     headers: { ...values.headers, ...withoutNulls({ 'ce-type': values.type }) },
+    ...withoutNulls({ query: values.query }),
     becomes: fateOf(values),
     place: entry.place(),
   };

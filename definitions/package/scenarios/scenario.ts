@@ -26,6 +26,8 @@ export interface SendStep {
   readonly body: Uint8Array;
   /** The names of the headers are in lower case. */
   readonly headers: Readonly<Record<string, string>>;
+  /** The query of the request, without the `?`. */
+  readonly query?: string;
   /** This is the expected outcome of the message. A refusal names its code. */
   readonly becomes: 'accepted' | 'buffered' | 'duplicate' | { readonly refused: string };
   readonly place: Place;

@@ -60,6 +60,7 @@ export function channelData(channel: CheckedChannel): ChannelData {
     auth,
     routesIssues,
     keepsText,
+    query,
     schemas,
     csv,
     folder,
@@ -76,6 +77,7 @@ export function channelData(channel: CheckedChannel): ChannelData {
     auth,
     routesIssues,
     keepsText,
+    query,
   };
   return {
     plain: plain as ChannelData['plain'],

@@ -6,7 +6,7 @@ export interface InboundMessage {
   readonly payload: Value;
   /** Header names in lower case. Reserved `sutra-park-*` headers never get here. */
   readonly headers: Readonly<Record<string, string>>;
-  /** CloudEvent attributes, or an empty context. */
+  /** CloudEvent attributes, or an empty context. A channel's query parameters are under `query`. */
   readonly event: Context;
   readonly messageType: string | null;
   /** The namespace-qualified names of the message's type, if the message was read with an XSD. */

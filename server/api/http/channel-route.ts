@@ -3,11 +3,14 @@ import type { IncomingMessage } from 'node:http';
 import { z } from 'zod';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { PathBinding } from '../../../channels/http/bindings.ts';
+import { challengeOf, isHandshake, type BoundHandshake } from '../../../channels/http/handshake.ts';
 import type { HttpIntake, HttpIntakeAnswer, HttpIntakeRequest } from '../../../channels/http/intake.ts';
 import { requirePlace } from '../../../engine/deployments/scope-checks.ts';
 import { isInScope, type Scope } from '../../../engine/ports/scope.ts';
 import { makeProblem } from '../errors/problem.ts';
 import { bytesAnswer, jsonAnswer, type Answer } from './answer.ts';
+import { nothing } from './concerns.ts';
+import type { Exchange } from './exchange.ts';
 import { nativeProtocol } from './protocol.ts';
 import type { Call, Route } from './route.ts';
 
@@ -48,6 +51,34 @@ export function channelRoute(
   };
 }
 
+/** A handshake has no body. One up to this size is read, so that its refusal can name the cause. */
+const MAX_HANDSHAKE_BODY_BYTES = 65_536;
+
+/** Returns the route of the channel's `handshake` if this request is one, or else null. It needs none of the channel's credentials. */
+export function echoRouteFor(binding: PathBinding, { request, query }: Exchange): Route | null {
+  const handshake = binding.kind === 'channel' ? binding.handshake : null;
+  return handshake !== null && isHandshake(handshake, request.method, query) ? echoRoute(handshake) : null;
+}
+
+/** The sender chooses the answer's text. No browser runs it, because of its type and the headers of `security-headers.ts`. */
+function echoRoute(handshake: BoundHandshake): Route {
+  return {
+    method: handshake.method,
+    path: CHANNEL_ROUTE_PATH,
+    concerns: nothing,
+    grant: 'public',
+    protocol: nativeProtocol,
+    params: z.unknown(),
+    query: null,
+    body: null,
+    handle: async (call) => {
+      const body = await call.readBody(MAX_HANDSHAKE_BODY_BYTES);
+      const challenge = challengeOf(handshake, call.rawQuery ?? '', body);
+      return bytesAnswer(200, 'text/plain; charset=utf-8', Buffer.from(challenge));
+    },
+  };
+}
+
 /**
  * Answers the OPTIONS request with which a sender of CloudEvents asks for consent, or returns null for any other request. The
  * handshake grants no access, so it needs no credentials. Source: CloudEvents 1.0, "HTTP 1.1 Web Hooks", §4.
@@ -74,6 +105,7 @@ function withoutKey(call: Call & HttpIntakeRequest): HttpIntakeRequest {
     ? call
     : {
         headers,
+        rawQuery: call.rawQuery,
         signal: call.signal,
         isImpatient: call.isImpatient,
         readBody: (maxBytes, unpack) => call.readBody(maxBytes, unpack),

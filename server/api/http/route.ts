@@ -23,6 +23,8 @@ export interface Call<Params = unknown, Query = unknown, Body = unknown> {
   /** The body as it was decoded, before its schema read it. */
   readonly sentBody?: unknown;
   readonly headers: IncomingHttpHeaders;
+  /** The query as it was sent, without the `?`. A call that is part of another request has none. */
+  readonly rawQuery?: string;
   /** The URL by which the client has reached the engine. A call over a worker's stream has none. */
   readonly baseUrl?: string;
   /** Aborts when the client hangs up, or its credential is revoked, expires or gets other grants. */

@@ -6,6 +6,7 @@
  * R1 Where several routes fit a path, the one with the most literal segments wins.
  * R2 A request without a route is refused in the protocol of its path, with the methods that the path has.
  * R3 A channel never takes a request from a route. It gets a POST to its path that no route takes, also below an API's prefix.
+ *    The same holds for the GET of its handshake.
  */
 import type * as Express from 'express';
 import { getOrAdd } from '../../../base/get-or-add.ts';
@@ -13,7 +14,13 @@ import { InvariantError } from '../../../base/invariant-error.ts';
 import { commonJs } from '../../../base/load-package.ts';
 import type { PathBinding } from '../../../channels/http/bindings.ts';
 import type { HttpIntake } from '../../../channels/http/intake.ts';
-import { channelRoute, handshakeAnswer, hasOwnAuth, removedPathError } from './channel-route.ts';
+import {
+  channelRoute,
+  echoRouteFor,
+  handshakeAnswer,
+  hasOwnAuth,
+  removedPathError,
+} from './channel-route.ts';
 import type { Exchange } from './exchange.ts';
 import { nativeProtocol, type Protocol } from './protocol.ts';
 import { PATH_PARAMETER, postRouteAt, type Route } from './route.ts';
@@ -114,8 +121,9 @@ export class Router {
     if (this.#serveHot(exchange)) return;
     const { path, request, response } = exchange;
     const channel = this.#channelAt(path);
+    const echo = channel && echoRouteFor(channel, exchange);
     if (channel !== null && request.method === 'POST') {
-      const route = hasOwnAuth(channel) ? this.#guardedChannelRoute : this.#channelRoute;
+      const route = echo ?? (hasOwnAuth(channel) ? this.#guardedChannelRoute : this.#channelRoute);
       void runRoute(this.#options, route, { path }, exchange);
       return;
     }
@@ -130,6 +138,7 @@ export class Router {
     this.#express(request as Express.Request, response as Express.Response, (error?: unknown) => {
       if (error !== undefined && error !== null)
         void exchange.fail(error instanceof URIError ? urlInvalid() : error);
+      else if (echo !== null) void runRoute(this.#options, echo, { path }, exchange);
       else if (request.method === 'POST' && this.#options.isRemovedPath?.(path) === true) {
         exchange.route = this.#channelRoute.path;
         void exchange.fail(removedPathError());

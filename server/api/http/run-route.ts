@@ -173,6 +173,10 @@ class ExchangeCall implements Call {
     return this.#exchange.request.headers;
   }
 
+  get rawQuery(): string {
+    return this.#exchange.query;
+  }
+
   get baseUrl(): string {
     return this.#exchange.baseUrl;
   }

@@ -1,7 +1,10 @@
 /** The incoming HTTP channels of one deployment as OpenAPI 3.1, for those who send to them. */
+import { isSigned } from '../../../base/http/channel-auth.ts';
+import type { Handshake } from '../../../base/http/channel-query.ts';
 import { inboundPathOf } from '../../../channels/http/bindings.ts';
 import { credentialHeaderOf } from '../../../channels/http/credentials.ts';
 import { senderOf } from '../../../channels/http/webhooks.ts';
+import { hasBehaviour } from '../../../definitions/edition.ts';
 import { messageTriggersOf } from '../../../definitions/model/model.ts';
 import {
   schemaFileOf,
@@ -32,12 +35,17 @@ const RECEIPT: Schema = {
   type: 'object',
   required: ['instanceId', 'duplicate'],
   properties: {
-    instanceId: { type: ['string', 'null'], description: 'Null: the message waits in the buffer.' },
+    instanceId: {
+      type: ['string', 'null'],
+      description: 'Null: the message waits in the buffer, or is a dead letter.',
+    },
     duplicate: { type: 'boolean' },
     status: { enum: ['running', 'completed', 'terminated'] },
     statusUrl: { type: 'string' },
     buffered: { const: true },
     messageId: { type: 'string' },
+    deadLetterId: { type: 'string' },
+    code: { type: 'string', description: 'Why the message is a dead letter.' },
   },
   // Without this keyword, a generated Java client throws at a later release's field, after its message was taken.
   additionalProperties: true,
@@ -52,19 +60,23 @@ export function channelOpenApi(model: PackageModel, needsPrincipal: boolean): Sc
   for (const channel of model.channels.values()) {
     const path = channel.direction === 'outbound' ? null : inboundPathOf(channel.bind);
     if (path === null) continue;
-    const { auth, name } = channel;
+    const { auth, name, handshake } = channel;
     const scheme = auth === null ? 'producer' : componentName(`channel.${name}`);
-    const isGuarded = auth !== null || needsPrincipal;
+    // OpenAPI has no security scheme for a secret in the body.
+    const isGuarded = auth === null ? needsPrincipal : auth.field === undefined;
     if (isGuarded) securitySchemes[scheme] = securityScheme(auth);
     const post = {
       operationId: name,
       summary: `Sends a message on the channel ${name}.`,
-      parameters: headersOf(model, channel),
+      ...(auth?.field !== undefined && {
+        description: `The field ${auth.field} of the body must have the channel's secret.`,
+      }),
+      parameters: [...headersOf(model, channel), ...queryOf(channel)],
       requestBody: requestBody(model, channel, schemas),
       responses: responses(model, channel),
       security: isGuarded ? [{ [scheme]: [] }] : [],
     };
-    paths[path] = { post };
+    paths[path] = handshake?.method === 'GET' ? { get: handshakeOperation(name, handshake), post } : { post };
   }
   return {
     openapi: '3.1.0',
@@ -80,7 +92,12 @@ function securityScheme(auth: ChannelAuth | null): Schema {
   const name = credentialHeaderOf(auth);
   if ((auth.kind === 'bearer' || auth.kind === 'basic') && name === 'authorization')
     return { type: 'http', scheme: auth.kind };
-  const description = `The channel's credentials, of the kind ${auth.kind}.`;
+  const { signature } = auth;
+  const prefix = signature?.prefix ? `, after ${JSON.stringify(signature.prefix)}` : '';
+  const description =
+    signature === undefined
+      ? `The channel's credentials, of the kind ${auth.kind}.`
+      : `The HMAC-SHA256 of the body, in ${signature.encoding}${prefix}.`;
   return { type: 'apiKey', in: 'header', name, description };
 }
 
@@ -101,6 +118,41 @@ function headersOf({ schemas }: PackageModel, { schemaName, dedupKey }: ChannelD
     schema: { type: 'string', ...(isTypeNeeded && { enum: [...folder.keys()] }) },
   };
   return dedupKey === null ? [key, type] : [type];
+}
+
+function queryParameter(name: string, description: string, required: boolean): Schema {
+  return { name, in: 'query', description, required, schema: { type: 'string' } };
+}
+
+function queryOf({ query = [], handshake }: ChannelDefinition): Schema[] {
+  const data = [...new Set(query)].map((name) => queryParameter(name, 'Becomes part of the message.', false));
+  return handshake?.method === 'POST' ? [...data, ...handshakeParameters(handshake)] : data;
+}
+
+/** A handshake by POST shares its operation with the messages, which lack its parameters. */
+function handshakeParameters({ method, echo, token }: Handshake): Schema[] {
+  const isRequired = method === 'GET';
+  const about =
+    'Makes the request a handshake, without a body or credentials. The answer is this value, as plain text.';
+  const secret = token && queryParameter(token.parameter, "The handshake's token.", isRequired);
+  return [queryParameter(echo, about, isRequired), ...(secret ? [secret] : [])];
+}
+
+function handshakeOperation(channel: string, handshake: Handshake): Schema {
+  const problem = { [PROBLEM_CONTENT_TYPE]: { schema: schemaRef('Problem') } };
+  return {
+    operationId: `${channel}.handshake`,
+    summary: `Confirms the URL of the channel ${channel}.`,
+    parameters: handshakeParameters(handshake),
+    responses: {
+      200: {
+        description: `The value of ${handshake.echo}.`,
+        content: { 'text/plain': { schema: { type: 'string' } } },
+      },
+      default: { description: 'Refused. `code` says why.', content: problem },
+    },
+    security: [],
+  };
 }
 
 /** Adds the channel's schemas to `components`. */
@@ -147,10 +199,16 @@ function responses(model: PackageModel, channel: ChannelDefinition): Schema {
     content: { '*/*': {} },
   };
   const isHeld = channel.ackMode === 'on-complete' || hasHeldStart(model, channel.name);
-  const isShown = senderOf(channel.auth?.kind ?? '')?.showsAnswer === true;
+  const sender = senderOf(channel.auth?.kind ?? '');
+  const hasOtherAnswers = isHeld || sender?.showsAnswer === true || channel.handshake?.method === 'POST';
+  const mayBeLetter =
+    channel.keepsDeadLetters &&
+    isSigned(channel.auth?.kind) &&
+    hasBehaviour(model, 'acknowledged-dead-letters');
+  const description = `Accepted and stored. The work goes on${mayBeLetter ? ', unless the receipt names a dead letter' : ''}.`;
   return {
-    ...((isHeld || isShown) && { 200: ended }),
-    202: { description: 'Accepted and stored. The work goes on.', content: receipt },
+    [sender?.needs200 === true ? 200 : 202]: { description, content: receipt },
+    ...(hasOtherAnswers && { 200: ended }),
     429: {
       description: 'Not taken, for lack of room. Send it again.',
       headers: { 'Retry-After': { description: 'In seconds.', schema: { type: 'integer' } } },

@@ -45,6 +45,25 @@ const order = 'send: { channel: orders, body: { id: A-1 } }';
 const done = 'workers: { work: { result: { n: 1 } } }';
 const review = '- send: { channel: reviews, body: { id: A-1, ok: true } }';
 
+describe('webhooks in a scenario', () => {
+  const hooks = {
+    'package.yaml': "{ edition: 6, labels: { tenant: t, module: hooks, version: '1' } }",
+    'channels.yaml': `channels:
+  - { name: graph, transport: http, query: [id], auth: { kind: body-secret, reference: 'env:A', field: value.state } }
+  - { name: shop, transport: http, dead-letters: true, auth: { kind: hmac, reference: 'env:A', name: X-Sig, encoding: base64 } }`,
+    'flows/graph.yaml': 'steps: [{ start: graph }, { set: { id: =event.query.id } }]',
+    'flows/shop.yaml': 'steps: [{ start: shop }, { set: { id: 1 } }]',
+  };
+  allPass(hooks, {
+    'a-message-gets-its-secret-and-query':
+      "send: { channel: graph, query: id=7, body: { value: [{}] } }\nexpect: { variables: { id: '7' } }",
+    'an-acknowledged-dead-letter-counts-as-refused': `send:
+  - { channel: shop, body: {} }
+  - { channel: shop, text: '{', content-type: application/json, refused: SUTRA.CODEC.JSON_INVALID }
+expect: { status: completed }`,
+  });
+});
+
 describe('early messages in a scenario', () => {
   const early = (wait) => `send: { channel: payments, body: { ref: a, n: 1 }, buffered: true }
 later:

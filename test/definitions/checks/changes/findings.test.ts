@@ -194,6 +194,11 @@ for (const [name, [before, after, expected]] of Object.entries(changes)) {
 
 const unique = { expression: '=invoice.id', unique: true };
 const onInvoices = (invoices) => ({ invoices });
+const hmac = (keys = {}) =>
+  onInvoices({ auth: { kind: 'hmac', reference: 'env:A', name: 'X-Sig', encoding: 'hex', ...keys } });
+const bodySecret = (field: string) =>
+  onInvoices({ auth: { kind: 'body-secret', reference: 'env:A', field } });
+const handshake = (echo: string) => onInvoices({ handshake: { method: 'GET', echo } });
 const bearer = (name) => onInvoices({ auth: { kind: 'bearer', reference: `env:${name}` } });
 const kafka = (more) =>
   onInvoices({ transport: 'kafka', bind: 'kafka://broker.example:9092', topic: 'a', ...more });
@@ -475,6 +480,16 @@ const invoiceChanges = {
   'a first auth': [{}, bearer('A'), /now has an auth/],
   'another secret': [bearer('A'), bearer('B'), /another secret/],
   'a removed auth': [bearer('A'), {}, null],
+  'another prefix': [hmac(), hmac({ prefix: 'sha256=' }), /another prefix/],
+  'another encoding': [hmac(), hmac({ encoding: 'base64' }), /another encoding/],
+  'an empty prefix': [hmac(), hmac({ prefix: '' }), null],
+  'another field of the secret': [bodySecret('a'), bodySecret('b'), /another field/],
+  'a removed secret in the body': [bodySecret('a'), {}, /kept the secret out/],
+  'a first handshake': [{}, handshake('a'), null],
+  'another handshake': [handshake('a'), handshake('b'), /handshake has changed/],
+  'a removed handshake': [handshake('a'), {}, /handshake is gone/],
+  'a further query parameter': [onInvoices({ query: ['a'] }), onInvoices({ query: ['b', 'a'] }), null],
+  'a removed query parameter': [onInvoices({ query: ['a'] }), {}, /query no longer has "a"/],
   'another codec': [{}, onInvoices({ codec: 'xml' }), /codec/],
   'another ack-mode': [{}, onInvoices({ 'ack-mode': 'on-complete' }), /ack-mode/],
   'a removed buffer': [{ payments: { buffer: 'PT1H' } }, {}, /buffer is gone/],

@@ -1,0 +1,336 @@
+/** Webhooks that keys describe, through a running engine. The channels are the manual's recipes, and the senders follow their vendors' documents. */
+import assert from 'node:assert/strict';
+import { createHmac } from 'node:crypto';
+import { readFileSync } from 'node:fs';
+import { after, before, describe, it } from 'node:test';
+import { gzipSync } from 'node:zlib';
+import { Stripe } from 'stripe';
+import { parse } from 'yaml';
+import { codeBlocksOf } from '../../support/code-blocks.ts';
+import { anyDatabase } from '../../support/database.ts';
+import { collectingLog, TestEngine } from '../../support/engine.ts';
+import { eventually } from '../../support/eventually.ts';
+import { startService } from './service.ts';
+
+const SECRETS = {
+  SHOPIFY_SECRET: 'the next secret\nthe shop, its secret',
+  META_SECRET: 'app-secret-of-meta',
+  META_VERIFY_TOKEN: 'verify me+&',
+  GRAPH_CLIENT_STATE: 'state-of-graph\nnext-state-of-graph',
+  STRIPE_WEBHOOK_SECRET: 'whsec_stripe',
+};
+const ECHO = '{ reply: "={data: data, query: event.query}" }';
+const MAX_LETTERS = 4;
+
+const manual = readFileSync(new URL('../../../docs/connecting.md', import.meta.url), 'utf8');
+
+function recipe(name: string): Record<string, unknown> {
+  const block = codeBlocksOf(manual).find(({ text }) => text.startsWith(`- name: ${name}\n`));
+  return parse(block.text)[0];
+}
+
+function hmac(secret: string, body: string, encoding: 'hex' | 'base64'): string {
+  return createHmac('sha256', secret).update(body).digest(encoding);
+}
+
+describe('webhooks', () => {
+  const log = collectingLog();
+  let engine: TestEngine;
+
+  let version = 0;
+  before(async () => {
+    const allowed = [...Object.keys(SECRETS), 'UNSET'].map((name) => `env:${name}`).join();
+    const env = {
+      ...SECRETS,
+      SUTRA_SECRETS_ALLOW: allowed,
+      SUTRA_DEAD_LETTER_MAX_COUNT: String(MAX_LETTERS),
+    };
+    engine = await TestEngine.start({ database: await anyDatabase()[0].open(), env, log });
+  });
+  after(() => engine.stop());
+
+  function filesOf(channel, steps: string, edition = 6): Record<string, string> {
+    return {
+      'package.yaml': `{ edition: ${edition}, labels: { tenant: t, module: ${channel.name}, version: '${(version += 1)}' } }`,
+      'channels.yaml': JSON.stringify({ channels: [channel] }),
+      [`flows/${channel.name}.yaml`]: `steps: [${steps}]`,
+    };
+  }
+  const receive = (channel, step = '{ set: { seen: =data } }') =>
+    engine.deploy(filesOf(channel, `{ start: ${channel.name}, variable: data }, ${step}`));
+  const echoing = (name: string, keys = {}) =>
+    receive({ ...recipe(name), 'ack-mode': 'on-complete', ...keys }, ECHO);
+  const refusal = ({ status, body }) => [status, body.code?.split('.').at(-1)];
+
+  /** Source: shopify.dev, "Verify webhook deliveries". */
+  const shopify = (body: string, id: string, signature = hmac('the shop, its secret', body, 'base64')) =>
+    engine.post('/channels/shopify', body, {
+      'X-Shopify-Hmac-SHA256': signature,
+      'X-Shopify-Webhook-Id': id,
+      'X-Shopify-Topic': 'orders/create',
+    });
+
+  /** Source: developers.facebook.com, "Webhooks: Get Started". */
+  const meta = (body: string, signature = `sha256=${hmac(SECRETS.META_SECRET, body, 'hex')}`) =>
+    engine.post('/channels/meta', body, { 'X-Hub-Signature-256': signature });
+  function verifyMeta(token: string, challenge = '1158201444') {
+    const query = { 'hub.mode': 'subscribe', 'hub.challenge': challenge, 'hub.verify_token': token };
+    return engine.get(`/channels/meta?${new URLSearchParams(query).toString()}`);
+  }
+
+  /** Source: learn.microsoft.com, "Receive change notifications through webhooks". */
+  function graph(states: readonly unknown[], query = '?mailbox=sales') {
+    const value = states.map((clientState) => ({ changeType: 'created', clientState }));
+    return engine.post(`/channels/graph${query}`, { value });
+  }
+
+  it("Shopify's order is taken once, and only with the signature of its bytes", async () => {
+    await receive(recipe('shopify'));
+    const body = '{ "id": 820982911946154508, "note": "Zoë" }';
+    const [first, again, other] = [
+      await shopify(body, 'a'),
+      await shopify(body, 'a'),
+      await shopify(body, 'b'),
+    ];
+    assert.deepEqual(
+      [first, again, other].map((each) => [each.status, each.body.duplicate]),
+      [
+        [200, false],
+        [200, true],
+        [200, false],
+      ],
+    );
+    assert.equal((await shopify('{"id":1}', 'a')).body.duplicate, true);
+    assert.deepEqual(refusal(await shopify(body, 'c', hmac('guess', body, 'base64'))), [
+      401,
+      'CREDENTIALS_INVALID',
+    ]);
+    assert.deepEqual(refusal(await shopify(body, 'c', '')), [401, 'CREDENTIALS_REQUIRED']);
+    const inHex = await shopify(body, 'c', hmac('the shop, its secret', body, 'hex'));
+    assert.match(inHex.body.detail, /in base64, with no prefix/);
+  });
+
+  it("Meta's handshake needs the verify token, and its answer is text that no browser runs", async () => {
+    await receive(recipe('meta'));
+    assert.equal((await verifyMeta(SECRETS.META_VERIFY_TOKEN)).body, '1158201444');
+    const { status, body, headers } = await verifyMeta(SECRETS.META_VERIFY_TOKEN, '<script>ä()</script>');
+    assert.deepEqual(
+      [status, body, headers.get('content-type'), headers.get('x-content-type-options')],
+      [200, '<script>ä()</script>', 'text/plain; charset=utf-8', 'nosniff'],
+    );
+    assert.match(headers.get('content-security-policy'), /sandbox/);
+    assert.deepEqual(refusal(await verifyMeta('verify me')), [401, 'CREDENTIALS_INVALID']);
+    assert.deepEqual(refusal(await engine.get('/channels/meta?hub.challenge=1')), [
+      401,
+      'CREDENTIALS_REQUIRED',
+    ]);
+    assert.deepEqual(refusal(await engine.get('/channels/meta')), [400, 'QUERY_INVALID']);
+    assert.equal((await engine.post('/channels/meta?hub.challenge=1', {})).status, 401);
+    assert.equal((await engine.get('/channels/shopify?hub.challenge=1')).status, 405);
+    assert.doesNotMatch(log.lines.join(), /verify.me/);
+  });
+
+  it("Meta's update gets 200, and its repetition is a duplicate", async () => {
+    await receive(recipe('meta'));
+    const update = (time: number) => `{"object":"user","entry":[{"time":${time},"name":"\\u00e4"}]}`;
+    const inCapitals = `sha256=${hmac(SECRETS.META_SECRET, update(1), 'hex').toUpperCase()}`;
+    const answers = [await meta(update(1)), await meta(update(1), inCapitals), await meta(update(2))];
+    assert.deepEqual(
+      answers.map(({ status, body }) => [status, body.duplicate]),
+      [
+        [200, false],
+        [200, true],
+        [200, false],
+      ],
+    );
+    assert.match(
+      (await meta('{}', hmac(SECRETS.META_SECRET, '{}', 'hex'))).body.detail,
+      /the prefix "sha256="/,
+    );
+  });
+
+  it("a handshake's token must be allowed and set", async () => {
+    const withToken = (reference: string) => ({
+      ...recipe('meta'),
+      handshake: {
+        method: 'GET',
+        echo: 'hub.challenge',
+        token: { parameter: 'hub.verify_token', reference },
+      },
+    });
+    await assert.rejects(receive(withToken('env:OTHER')), /SECRET_FORBIDDEN/);
+    await receive(withToken('env:UNSET'));
+    assert.deepEqual(refusal(await verifyMeta('')), [503, 'AUTH_UNRESOLVED']);
+    assert.ok(log.lines.some((line) => /secret-unresolved.*env:UNSET/.test(line)));
+  });
+
+  it("Graph's validation gets its decoded token, and a message is never taken for one", async () => {
+    await receive(recipe('graph'));
+    const path = '/channels/graph?mailbox=sales&validationToken=Validation%3a+Testing+client';
+    const { status, body } = await engine.post(path, '', { 'content-type': 'text/plain; charset=utf-8' });
+    assert.deepEqual([status, body], [200, 'Validation: Testing client']);
+    assert.deepEqual(refusal(await graph(['state-of-graph'], '?validationToken=a')), [400, 'QUERY_INVALID']);
+    assert.equal((await engine.get(path)).status, 405);
+    assert.equal((await graph(['state-of-graph'])).status, 200);
+  });
+
+  it("each of Graph's notifications needs the client state, which the process never sees", async () => {
+    await echoing('graph');
+    const { data } = (await graph(['state-of-graph', 'next-state-of-graph'])).body;
+    assert.deepEqual(data, { value: [{ changeType: 'created' }, { changeType: 'created' }] });
+    assert.deepEqual(refusal(await graph(['state-of-graph', 'guess'])), [401, 'CREDENTIALS_INVALID']);
+    for (const states of [[], [undefined], ['state-of-graph', null], [['state-of-graph']]])
+      assert.deepEqual(refusal(await graph(states)), [401, 'CREDENTIALS_REQUIRED']);
+    const item = '{"clientState":"state-of-graph"}';
+    for (const body of [
+      '',
+      '[]',
+      `{"value":[${item}`,
+      `{"value":[${item}],"value":[${item}]}`,
+      `[{"value":${item}},{"value":[]}]`,
+    ]) {
+      const answer = await engine.post('/channels/graph', body);
+      assert.deepEqual(refusal(answer), [401, 'CREDENTIALS_REQUIRED'], body);
+      assert.doesNotMatch(JSON.stringify(answer.body), /state-of-graph/);
+    }
+    const exact = await fetch(`${engine.url}/channels/graph`, {
+      method: 'POST',
+      headers: { 'content-type': 'application/json', 'content-encoding': 'gzip' },
+      body: gzipSync(`{"value":[${item}],"n":820982911946154508.01}`),
+    });
+    assert.match(await exact.text(), /"data":\{"value":\[\{\}\],"n":820982911946154508.01\}/);
+    const batch = { path: '/channels/graph', messages: [{ idempotencyKey: 'a', body: '{}' }] };
+    assert.equal((await engine.post('/sutra/messages/batch', batch)).status, 400);
+  });
+
+  it('only the listed query parameters become data, also of a large message', async () => {
+    await echoing('graph', { query: ['mailbox', 'id'] });
+    const send = (query: string) => graph(['state-of-graph'], query);
+    const { query } = (await send('?mailbox=Zo%C3%AB+%26&code=private&x=%FF')).body;
+    assert.deepEqual(query, { mailbox: 'Zoë &', id: null });
+    for (const invalid of ['?id=1&id=2', '?id=%FF', '?id=%00'])
+      assert.deepEqual(refusal(await send(invalid)), [400, 'QUERY_INVALID']);
+    const large = await graph(Array(20_000).fill('state-of-graph'), '?id=7');
+    assert.deepEqual(large.body.query, { mailbox: null, id: '7' });
+    await receive({ ...recipe('graph'), query: ['id'], 'dedup-key': 'event.query.id' });
+    const repeats = [await send('?id=1'), await send('?id=1'), await send('?id=2')];
+    assert.deepEqual(
+      repeats.map(({ body }) => body.duplicate),
+      [false, true, false],
+    );
+  });
+
+  it('a buffered message keeps its query, and a variable named event stays the payload', async () => {
+    const files = filesOf(
+      {
+        name: 'paid',
+        transport: 'http',
+        bind: 'POST /paid',
+        'ack-mode': 'on-persist',
+        query: ['id'],
+        buffer: 'PT1H',
+      },
+      `{ wait: paid, alias: { id: { expression: =id, message: =event.query.id } } }, { set: { paid: =event.query.id } }, { wait: { timer: PT1H } }`,
+    );
+    await engine.deploy(files);
+    assert.equal((await engine.post('/paid?id=7', {})).body.instanceId, null);
+    const { instanceId } = (await engine.post('/sutra/processes/paid/start', { variables: { id: '7' } }))
+      .body;
+    await engine.until(instanceId, ({ variables }) => variables['paid'] === '7');
+    await engine.deploy(
+      filesOf(
+        { name: 'own', transport: 'http', bind: 'POST /own', query: ['id'] },
+        '{ start: own, variable: event }, { reply: =event }',
+      ),
+    );
+    assert.deepEqual((await engine.post('/own?id=7', { a: 1 })).body, { a: 1 });
+  });
+
+  it('a dead letter has the query but not the secret, and its replay needs neither again', async () => {
+    const channel = recipe('graph');
+    await engine.deploy(filesOf(channel, '{ start: graph, type: other }, { set: { a: 1 } }'));
+    const { status, body } = await graph(['state-of-graph'], '?mailbox=sales&code=private');
+    assert.deepEqual([status, body.instanceId], [200, null]);
+    const letter = JSON.stringify((await engine.get(`/admin/dead-letters/${body.deadLetterId}`)).body);
+    assert.match(letter, /changeType/);
+    assert.doesNotMatch(letter + log.lines.join(), /clientState"|state-of-graph|private/);
+    await receive(channel, '{ set: { mailbox: =event.query.mailbox } }, { wait: { timer: PT1H } }');
+    const replayed = await engine.post(`/admin/dead-letters/${body.deadLetterId}/replay`, undefined);
+    assert.equal((await engine.instance(replayed.body.instanceId)).variables.mailbox, 'sales');
+  });
+
+  it('in edition 6 a signed event is acknowledged if, and only if, its dead letter is stored', async () => {
+    const { buffer: _, ...channel } = recipe('stripe');
+    const deploy = (keys, edition = 6) =>
+      engine.deploy(
+        filesOf({ ...channel, ...keys }, '{ start: stripe, type: invoice.paid }, { set: { a: 1 } }', edition),
+      );
+    function stripe(id: string, secret = SECRETS.STRIPE_WEBHOOK_SECRET) {
+      const payload = JSON.stringify({ id, type: 'invoice.created' });
+      const signature = Stripe.webhooks.generateTestHeaderString({ payload, secret });
+      return engine.post('/channels/stripe', payload, { 'stripe-signature': signature, 'message-type': 'x' });
+    }
+    await deploy({}, 5);
+    const refused = await stripe('evt_1');
+    assert.deepEqual([refused.status, typeof refused.body.attributes.deadLetterId], [422, 'string']);
+    await deploy({ auth: undefined });
+    assert.equal((await stripe('evt_2')).status, 422);
+    await deploy({ 'dead-letters': false });
+    assert.equal((await stripe('evt_3')).status, 422);
+    await deploy({});
+    assert.equal((await stripe('evt_3', 'guess')).status, 401);
+    const { status, body } = await stripe('evt_1');
+    const { deadLetterId } = refused.body.attributes;
+    assert.deepEqual(
+      [status, body],
+      [202, { instanceId: null, deadLetterId, code: refused.body.code, duplicate: false }],
+    );
+    const untilFull = [await stripe('evt_3'), await stripe('evt_4'), await stripe('evt_5')];
+    assert.deepEqual(
+      untilFull.map((each) => each.status),
+      [202, 202, 422],
+    );
+    assert.equal((await engine.get('/admin/dead-letters')).body.deadLetters.length, MAX_LETTERS);
+  });
+
+  it('an outgoing channel signs as its keys say', async (context) => {
+    const service = await startService();
+    context.after(() => service.server.close().closeAllConnections());
+    const auth = {
+      kind: 'hmac',
+      reference: 'env:META_SECRET',
+      name: 'X-Sig',
+      prefix: 'HMAC ',
+      encoding: 'base64',
+    };
+    await engine.deploy(
+      filesOf({ name: 'out', transport: 'http', bind: service.url, auth }, '{ send: out, body: "={a: 1}" }'),
+    );
+    await engine.post('/sutra/processes/out/start', {});
+    const { headers, body } = await eventually(() => service.seen[0]);
+    assert.equal(headers['x-sig'], `HMAC ${hmac(SECRETS.META_SECRET, body, 'base64')}`);
+    await receive({ ...recipe('meta'), auth });
+    assert.equal((await engine.post('/channels/meta', body, { 'x-sig': headers['x-sig'] })).status, 200);
+  });
+
+  it("a deployment's OpenAPI document has the handshake, the query and the signature", async () => {
+    const documentOf = async (name: string) =>
+      (await engine.get(`/sutra/deployments/${await receive(recipe(name))}/openapi?format=json`)).body;
+    const inQuery = ({ parameters }) =>
+      parameters.filter((each) => each.in === 'query').map(({ name }) => name);
+    const [ofMeta, ofGraph] = [await documentOf('meta'), await documentOf('graph')];
+    const { get, post } = ofMeta.paths['/channels/meta'];
+    assert.deepEqual(
+      [inQuery(get), Object.keys(post.responses)],
+      [
+        ['hub.challenge', 'hub.verify_token'],
+        ['200', '429', 'default'],
+      ],
+    );
+    assert.match(ofMeta.components.securitySchemes['channel.meta'].description, /hex, after "sha256="/);
+    const notify = ofGraph.paths['/channels/graph'].post;
+    assert.deepEqual([inQuery(notify), notify.security], [['mailbox', 'validationToken'], []]);
+    assert.match(notify.description, /value\.clientState/);
+    assert.doesNotMatch(JSON.stringify([ofMeta, ofGraph]), /META_|GRAPH_/);
+  });
+});

@@ -1,0 +1,65 @@
+/** The keys that describe a webhook need format 8, and each mistake in them is named. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { newKeysIn } from '../../../../definitions/new-keys.ts';
+import { readChannels } from '../../../../definitions/notations/channels/read-channels.ts';
+import { lint } from '../flows/flow-package.ts';
+
+const HMAC = "kind: hmac, reference: 'env:A', name: X-Sig";
+const IN_BODY = "auth: { kind: body-secret, reference: 'env:A', field: a.b }";
+const TOKEN = "token: { parameter: t, reference: 'env:A' }";
+const OUT = "bind: 'https://a.invalid'";
+
+function findingsOf(keys: string) {
+  const content = Buffer.from(`channels: [{ name: in, transport: http, ${keys} }]`);
+  return readChannels({ path: 'channels.yaml', content }, { tenant: 'a', module: 'b', version: '1' }, null, 5)
+    .findings;
+}
+
+test('each key of a webhook needs format 8', () => {
+  for (const keys of [
+    `auth: { ${HMAC}, encoding: hex }`,
+    IN_BODY,
+    'handshake: { method: GET, echo: a }',
+    'query: [a]',
+  ])
+    assert.deepEqual(
+      newKeysIn(findingsOf(keys)).map(({ format }) => format),
+      [8],
+      keys,
+    );
+});
+
+test('a mistake in a key of a webhook is refused with its cause', () => {
+  const mistakes: readonly (readonly [string, RegExp])[] = [
+    [`auth: { ${HMAC} }`, /needs the key encoding/],
+    [`auth: { ${HMAC}, encoding: base32 }`, /one of hex, base64/],
+    [`auth: { ${HMAC}, encoding: hex, header: a }`, /write name/],
+    [`auth: { ${HMAC}, encoding: hex, prefix: é }`, /ASCII/],
+    ["auth: { kind: hmca, reference: 'env:A' }", /hmac, body-secret/],
+    [IN_BODY.replace('a.b', "'a[0].b'"), /a list needs no index/],
+    [`${IN_BODY}, ${OUT}`, /take messages in/],
+    [`${IN_BODY}, codec: xml`, /must be json/],
+    [`handshake: { method: GET, echo: a }, ${OUT}`, /take messages in/],
+    [`handshake: { method: GET, echo: t, ${TOKEN} }`, /parameter of its token/],
+    [
+      'handshake: { method: GET, echo: a, token: { parameter: t, reference: hunter2 } }',
+      /^(?!.*hunter2).*env:NAME/,
+    ],
+    [`handshake: { method: GET, echo: a, ${TOKEN} }, query: [t]`, /is a secret/],
+    ['handshake: { method: POST, echo: a }, query: [a]', /is no message/],
+    ["query: ['a=1']", /name of a query parameter/],
+  ];
+  for (const [keys, cause] of mistakes)
+    assert.match(findingsOf(keys).find(({ severity }) => severity === 'error')?.message ?? '', cause, keys);
+});
+
+test('lint reports a query parameter that is read and not listed', () => {
+  const unlisted = (steps: string) =>
+    lint({ channels: ['{ name: in, transport: http, query: [shop] }'], 'flows/p.yaml': `steps: [${steps}]` })
+      .filter(({ code }) => code.endsWith('QUERY_NOT_LISTED'))
+      .map(({ message }) => /"(\w+)"/.exec(message)?.[1]);
+  assert.deepEqual(unlisted('{ start: in }, { reply: "=[event.query.shop, event.query.shpo]" }'), ['shpo']);
+  assert.deepEqual(unlisted('{ start: in, alias: { id: =event.query.id } }, { reply: =1 }'), ['id']);
+  assert.deepEqual(unlisted('{ start: in }, { reply: "=for event in payload return event.query.a" }'), []);
+});
