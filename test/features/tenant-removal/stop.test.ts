@@ -218,6 +218,8 @@ for (const target of anyDatabase()) {
       await remove(engine, 'default');
       for (const channel of ['mail', 'new'])
         assertRemoved(await engine.post('/sutra/jobs', { channel, input: 1 }));
+      const cancel = { channel: 'mail', key: 'k', idempotencyKey: 'c' };
+      assertRemoved(await engine.post('/sutra/jobs/cancel', cancel));
       assertRemoved(await engine.post('/sutra/signals/news', {}));
       await ok(engine, 'POST', '/sutra/jobs', job('zeta'));
     });
