@@ -15,6 +15,7 @@ import { eventually } from '../../support/eventually.ts';
 
 const YEARLY = `{ timer: '0 0 1 1 *' }`;
 const OVERDUE_AT = new Date(Date.now() - 3 * 3_600_000).toISOString();
+const NEW_YEAR = '2024-01-01T00:00:00Z';
 const pay = (name, at = '""') => `{ call: pay, input: { label: '="${name} " + ${at}' } }`;
 
 const packageOf = (
@@ -311,6 +312,22 @@ for (const target of postgresqlOnly()) {
       }
     });
 
+    it('have the same id if an operator runs their time by hand', async () => {
+      const flows = { nightly: `{ start: ${YEARLY} }, ${pay('nightly')}` };
+      const overdue = async (isHeld) => {
+        const engine = await start(await create(), isHeld);
+        await engine.deploy(packageOf(flows));
+        await sql(engine, `UPDATE deployment SET deployed_at = '2020-01-01Z'`);
+        await sql(engine, `UPDATE start_timer SET due_at = '${NEW_YEAR}'`);
+        return engine;
+      };
+      const { instanceId } = await (await overdue(false)).fetchTask('pay');
+      const held = await overdue(true);
+      const path = `/admin/timer-starts/nightly/run?at=${NEW_YEAR}&acknowledgeDuplicateRisk=true`;
+      assert.equal((await held.post(path)).body.instanceId, instanceId);
+      assert.equal((await held.get('/sutra/hold')).body.overdue.timerStarts, 0);
+    });
+
     it('are left out if an operator skips their overdue times under the hold', async () => {
       const database = await create();
       const held = await start(database, true);
@@ -328,6 +345,8 @@ for (const target of postgresqlOnly()) {
       const { skippedAt, nextAt } = await skip('nightly/skip?tenant=acme');
       assert.deepEqual([skippedAt, new Date(nextAt) > new Date()], [OVERDUE_AT, true]);
       assert.equal((await skip('nightly/skip?tenant=acme')).code, 'SUTRA.TIMER_START.NOT_OVERDUE');
+      const again = await skip(`nightly/run?tenant=acme&at=${NEW_YEAR}`);
+      assert.match(again.detail, /lost in a restore/);
       const { stdout } = await sutra(['timer-start', 'skip', 'past', '--tenant', 'acme', '--url', held.url]);
       assert.equal(stdout, 'skipped the times since 2020-01-01T00:00:00.000Z; no later time\n');
       for (const { elementId } of (await held.get('/sutra/timer-starts?tenant=acme&processId=twice')).body
