@@ -334,3 +334,42 @@ describe('webhooks', () => {
     assert.doesNotMatch(JSON.stringify([ofMeta, ofGraph]), /META_|GRAPH_/);
   });
 });
+
+it('with authentication required, a handshake needs no principal and opens no other way in', async (context) => {
+  const admin = { authorization: `Bearer ${'k'.repeat(64)}` };
+  const env = {
+    ...SECRETS,
+    ADMIN_KEY: 'k'.repeat(64),
+    SUTRA_ADMIN_API_KEY: 'env:ADMIN_KEY',
+    SUTRA_ADMIN_OPEN: 'false',
+    SUTRA_AUTH_MODE: 'required',
+    SUTRA_SECRETS_ALLOW: 'env:META_VERIFY_TOKEN,env:GRAPH_CLIENT_STATE',
+    SUTRA_COMPAT_CAMUNDA7: 'true',
+  };
+  const engine = await TestEngine.start({ database: await anyDatabase()[0].open(), env });
+  context.after(() => engine.stop());
+  const files = Object.entries({
+    'package.yaml': "labels: { tenant: default, module: m, version: '1' }",
+    'channels.yaml': JSON.stringify({ channels: [{ ...recipe('meta'), auth: undefined }, recipe('graph')] }),
+    'flows/meta.yaml': 'steps: [{ start: meta }, { set: { a: 1 } }]',
+    'flows/graph.yaml': 'steps: [{ start: graph }, { set: { a: 1 } }]',
+  }).map(([path, text]) => ({ path, text }));
+  assert.equal((await engine.post('/admin/deployments', { files }, admin)).status, 201);
+  const verify = (token: string) =>
+    engine.get(`/channels/meta?hub.challenge=7&hub.verify_token=${encodeURIComponent(token)}`);
+  const answers = [
+    await verify(SECRETS.META_VERIFY_TOKEN),
+    await engine.post('/channels/graph?validationToken=7', ''),
+    await engine.post('/channels/graph', { value: [{ clientState: 'state-of-graph' }] }),
+    await verify('verify me too'),
+    await engine.post('/channels/meta?hub.challenge=7', {}),
+    await engine.post('/engine-rest/message', { messageName: 'graph' }, admin),
+  ];
+  assert.deepEqual(
+    answers.map(({ status }) => status),
+    [200, 200, 200, 401, 401, 401],
+  );
+  const audit = await engine.call('GET', '/admin/audit', undefined, admin);
+  assert.equal(audit.status, 200);
+  assert.doesNotMatch(JSON.stringify(audit.body), /verify|state-of-graph/);
+});

@@ -1,5 +1,6 @@
 /** Applies the remedies for channels and aliases. A setting that only the engine's storage obeys is read from the model. */
 import assert from 'node:assert/strict';
+import { QUERY_HEADER } from '../../../../../base/http/channel-query.ts';
 import { checkedMessage } from '../../../../../engine/codec/checked-message.ts';
 import { PACKAGE } from '../../../notations/flows/flow-package.ts';
 import { calls, flow, IN, KEY, LATER, receive, remedy, start } from './remedy.ts';
@@ -213,3 +214,16 @@ remedy(
   readsCount,
 );
 remedy('--to-edition 6', counting('#n', { $id: '#n' }), ['edition: 5', 'edition: 6'], readsCount);
+
+remedy(
+  'add it to query of the channel',
+  flow('{ start: in }, { call: a, input: { shop: =event.query.shop } }', {
+    channels: ['{ name: in, transport: http, query: [id] }'],
+  }),
+  ['[id]', '[id, shop]'],
+  (p, model) => {
+    const delivery = { headers: { [QUERY_HEADER]: 'shop=acme' }, contentType: null, body: Buffer.from('{}') };
+    const message = checkedMessage(model, model.channels.get('in'), delivery);
+    assert.deepEqual(p.start({ at: 'start', message }).sends.at(-1).body, { shop: 'acme' });
+  },
+);
