@@ -81,6 +81,11 @@ export const behaviours = {
     now: 'A user task whose computed assignee and candidates are all empty raises an incident, unless its model has another engine’s dialect.',
     before: 'The task is created, and is in nobody’s inbox. The log says so once.',
   },
+  'one-content-for-a-key': {
+    since: 6,
+    now: 'A message, start or job is refused with 422 if its sender has used its idempotency key with another body or time.',
+    before: 'It is answered as a duplicate, with a warning.',
+  },
   'own-answers': {
     since: 6,
     now: 'A completion of a user task that leaves out an answer in an object or a row does not take it from an earlier task.',

@@ -424,7 +424,7 @@ function proxiedFetch(secrets: SecretSource, client?: Parameters<typeof nodeFetc
 
 function intakeServices(
   intake: Intake,
-  starts: Omit<StartCommandOptions, 'starts' | 'rate'>,
+  starts: Omit<StartCommandOptions, 'starts' | 'contents' | 'rate'>,
   addJob: AddJob,
 ): Pick<
   Services,
@@ -444,7 +444,12 @@ function intakeServices(
     instances: intake.commands,
     reruns: intake.reruns,
     requests: intake.requests,
-    starts: new StartCommands({ starts: intake.starts, rate: intake.rate, ...starts }),
+    starts: new StartCommands({
+      starts: intake.starts,
+      contents: intake.contents,
+      rate: intake.rate,
+      ...starts,
+    }),
     deadLetters: {
       replay: (id, correction, actor) => intake.deadLetters.replay(id, correction, actor, addJob),
       discard: (id) => intake.deadLetters.discard(id),

@@ -102,6 +102,7 @@ const SET_BY_SERVER: ReadonlySet<string> = new Set([
   'date',
   'x-content-type-options',
   'sutra-duplicate',
+  'sutra-warning',
   'sutra-instance-id',
 ]);
 

@@ -143,15 +143,19 @@ export class BoundHttpIntake implements Source {
     this.#options.meter.add('sutra_http_channel_messages_total', 1, taken.isDuplicate ? DUPLICATE : ACCEPTED);
     const outcome = taken.isOwnRepeat === true ? { ...taken, isDuplicate: false } : taken;
     const sender = binding.kind === 'channel' ? senderOf(binding.credentials.kind) : undefined;
-    if (outcome.instanceId !== null && outcome.ackMode === 'on-persist') return persisted(outcome);
+    if (outcome.instanceId !== null && outcome.ackMode === 'on-persist')
+      return withWarning(persisted(outcome), outcome);
     request.releaseBody?.();
     const isAtWait = binding.kind === 'channel' && binding.endpoint.answersAtWait === true;
     const limitMs = sender?.holdMsByType?.get(messageType) ?? sender?.holdMs ?? Infinity;
     // The sender's clock has also run while the body was read and committed.
     const leftMs = Math.max(0, Math.ceil(limitMs - (performance.now() - arrivedAt)));
     const holdMs = isAtWait ? 0 : Math.min(this.#options.maxHoldMs, leftMs);
-    if (outcome.instanceId === null) return bufferedAnswer(outcome, holdMs, request.signal);
-    return settledAnswer(outcome, await outcome.settled(holdMs, request.signal), isAtWait ? 200 : 202);
+    const answer =
+      outcome.instanceId === null
+        ? await bufferedAnswer(outcome, holdMs, request.signal)
+        : settledAnswer(outcome, await outcome.settled(holdMs, request.signal), isAtWait ? 200 : 202);
+    return withWarning(answer, outcome);
   }
 
   /** This is a separate method, so that a request that is held for its reply does not keep its body in memory. */
@@ -242,6 +246,21 @@ function plainAnswer(text: string, headers: Readonly<Record<string, string>>): H
     contentType: 'text/plain; charset=utf-8',
     body: Buffer.from(text),
     headers,
+  };
+}
+
+/** The process wrote the body of a reply, so there only a header can carry the warning. */
+function withWarning(
+  answer: HttpIntakeAnswer,
+  { warning }: Pick<InboundOutcome, 'warning'>,
+): HttpIntakeAnswer {
+  if (warning === undefined) return answer;
+  const warnings = [warning];
+  if (answer.kind === 'problem') return { ...answer, attributes: { ...answer.attributes, warnings } };
+  if (answer.kind === 'json') return { ...answer, value: { ...answer.value, warnings } };
+  return {
+    ...answer,
+    headers: { ...answer.headers, 'sutra-warning': `${warning.code}: ${warning.message}` },
   };
 }
 

@@ -15,7 +15,7 @@ import { canBeInterrupted, startsParallelPath, undoableCallsOf } from '../model/
 import { computedPeopleOf } from '../model/user-task.ts';
 import { namesWrittenBy, readsAndWrites } from '../model/variables/reads-and-writes.ts';
 import { ANY_JOB_TYPE } from '../model/vendor-model.ts';
-import { transportKindOf } from '../notations/channels/transports.ts';
+import { http, transportKindOf } from '../notations/channels/transports.ts';
 import { isCalledOverHttp, repeatsInDoubt } from './calls/doubtful-requests.ts';
 import { servicesWithCircuit } from './calls/spending-probes.ts';
 import { nodesSendingZones } from './omissions/sent-zones.ts';
@@ -192,6 +192,13 @@ export const editionPlaces: Readonly<Record<LaterBehaviour, EditionPlaces | null
       return bufferMs !== undefined && (ackMode === 'on-complete' || holdsStart);
     }),
     edit: 'write ack-mode: on-persist, if no sender needs a reply',
+  },
+  'one-content-for-a-key': {
+    find: atChannels((channel, model) =>
+      transportKindOf(channel)?.hasWorkers === true
+        ? !isUsedByProcess(channelUsesOf(model), channel.name)
+        : channel.dedupKey === null && transportKindOf(channel) === http && channel.direction !== 'outbound',
+    ),
   },
   'own-answers': {
     find: atNodes(

@@ -68,7 +68,8 @@ function isForm(contentType: string | null, body: Uint8Array): boolean {
   );
 }
 
-function codecOf(channel: DecodedChannel, contentType: string | null, body: Uint8Array): Codec {
+/** @throws EngineError SUTRA.CODEC.CONTENT_TYPE_UNSUPPORTED */
+export function codecOf(channel: DecodedChannel, contentType: string | null, body: Uint8Array): Codec {
   if (channel.codec === null && isForm(contentType, body)) return 'form';
   if (channel.codec === 'form' && isJsonType(mediaType(contentType))) return 'json';
   const codec = codecFor(channel, contentType);

@@ -95,6 +95,7 @@ export class Triage {
       targets: turn.targets,
       isBroadcast: turn.isBroadcast,
       dedup: turn.dedup,
+      content: turn.content,
       settlesOnly: false,
       // A stored message is not a call's own delivery, so the request that it answers must still be withdrawn.
       settlesDelivery: settles !== null && !isStoredMessage(settles),
@@ -224,8 +225,7 @@ export class Triage {
       }
       if (result.kind === 'buffered') return result;
       const dedup = this.#dedupOf(turn);
-      if (result.kind === 'duplicate')
-        return { kind: 'duplicate', instanceId: result.instanceId, key: dedup, task: facts };
+      if (result.kind === 'duplicate') return { ...result, key: dedup, task: facts };
       const recordedFor = result.instanceIds[0] ?? task?.instanceId;
       if (dedup !== null && recordedFor !== undefined) recordKey(inbox, dedup, turn, recordedFor);
       const instances = instancesOf(result.instanceIds, applied);
@@ -256,13 +256,17 @@ function isStoredMessage({ kind }: Settlement): boolean {
 }
 
 function recordKey(inbox: InboxRow[], key: InboxKey, turn: TurnRequest, instanceId: string): void {
-  inbox.push(inboxRowOf(key, instanceId));
+  inbox.push(inboxRowOf(key, instanceId, turn.content?.digest));
   const note = isRequest(turn) ? requestNoteOf(turn) : submissionNote(turn);
   if (note !== null) inbox.push(inboxRowOf(note, instanceId));
 }
 
-function inboxRowOf({ tenant, module, channel, dedupKey }: InboxKey, instanceId: string): InboxRow {
-  return { tenant, module, channel, dedupKey, instanceId };
+function inboxRowOf(
+  { tenant, module, channel, dedupKey }: InboxKey,
+  instanceId: string,
+  contentDigest?: string,
+): InboxRow {
+  return { tenant, module, channel, dedupKey, instanceId, contentDigest };
 }
 
 function instancesOf(ids: readonly string[], applied: Applied): InstanceAfterTurn[] {

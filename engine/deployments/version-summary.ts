@@ -18,6 +18,7 @@ import { callsOf, decisionsIn, tagIn, type Call, type CalledKind } from '../../d
 import { formOfReceivers } from '../../definitions/package/report/changes.ts';
 import { ANYTHING, declaredSensitiveNames, mentionsOf } from '../../definitions/package/sensitive-names.ts';
 import { waitsIn, type ChannelWait } from './channel-waits.ts';
+import { hiddenInputsOf, type HiddenInput } from './hidden-inputs.ts';
 
 /** The value of the binding is null if an expression gives it. */
 export type BoundCall = Omit<Call, 'binding'> & { readonly binding: Pin<string | null> };
@@ -37,6 +38,8 @@ export interface VersionSummary {
   readonly sensitiveNames: readonly string[];
   /** Operators are never shown the values with these names. */
   readonly hiddenNames: readonly string[];
+  /** The hidden parts of each input, by its `InputName`. */
+  readonly hiddenInputs?: Readonly<Record<string, HiddenInput>>;
   /** The key of a message may be sensitive. */
   readonly hasSensitiveKey: boolean;
   /** A hash of the starts and waits, with their keys. */
@@ -83,6 +86,7 @@ function summarise(model: PackageModel): VersionSummary {
     ],
     sensitiveNames: [...sensitiveNames],
     hiddenNames: [...new Set(declaredSensitiveNames(processes))],
+    hiddenInputs: hiddenInputsOf(processes),
     hasSensitiveKey: hasSensitiveKey(model, sensitiveNames),
     receiversDigest: sha256(formOfReceivers(model)).toString('base64url'),
     hasUserTasks: hasUserTasks(model),

@@ -273,6 +273,9 @@ export class DeadLetters {
       headers,
       contentType: correction?.contentType ?? letter.contentType,
       body: correction?.body ?? letter.body,
+      // A corrected body is not the one that its sender would repeat. A letter of a reused key is compared on any channel.
+      ...(correction !== null && { hasSendersKey: false }),
+      ...(letter.code === 'SUTRA.INBOUND.KEY_REUSED' && { hasSendersKey: true }),
     });
   }
 

@@ -47,7 +47,8 @@ import type { Log, Meter } from '../telemetry/observe.ts';
 import type { Tracer } from '../telemetry/tracer.ts';
 import { channelBufferPlan } from '../turns/buffer-plan.ts';
 import { checkBodySize, submissionIdOf } from '../turns/delivery-checks.ts';
-import { planMessage, shardKeyOf, startsOf } from '../turns/message-targets.ts';
+import { KeyContents } from '../turns/key-contents.ts';
+import { inboxKeyOf, planMessage, shardKeyOf, startsOf } from '../turns/message-targets.ts';
 import { orderValuesOf } from '../turns/order-keys.ts';
 import type { LoopbackPort, SettledTurn, TimerPort } from '../turns/ports.ts';
 import { busyError, instanceTarget, settledTurn } from '../turns/turn-answers.ts';
@@ -140,6 +141,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   readonly queued: QueuedMessages;
   readonly notices: Notices;
   readonly outboxRowOf: OutboxRowOf;
+  readonly contents: KeyContents;
   /** This is null if no tenant has a limit on its messages per minute. */
   readonly rate: MessageRate | null;
   readonly #submit: SubmitTurn;
@@ -194,10 +196,11 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     this.#queue = this.#createQueue(batchOptions);
     this.rate = createRate(options);
     this.#held = new BufferedRequests(options.database, this.#watch, options.log);
-    const submit = (this.#submit = this.#createSubmit());
+    this.contents = new KeyContents(options);
+    const submit = (this.#submit = this.contents.logging(this.#createSubmit()));
     this.commands = new InstanceCommands(submit);
     this.tasks = this.#createTasks(submit, batchOptions);
-    this.starts = new ProcessStarts(submit, options.database, options.settings.feel);
+    this.starts = new ProcessStarts(submit, options.database, options.settings.feel, this.contents);
     this.reruns = new Reruns(submit, options);
     this.requests = new StartRequests({ ...options, ...this.#publicationDeps(), submit });
     this.deadLetters = this.#createDeadLetters(submit);
@@ -505,7 +508,9 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     const { isImpatient } = delivery;
     const shardKey = shardKeyOf(key, targets);
     const submissionId = submissionIdOf(delivery.headers);
-    const request = { shardKey, dedup, submissionId, settles: null, targets, isBroadcast, isImpatient };
+    const content = this.contents.ofMessage(route, delivery, plain);
+    const plan = { shardKey, dedup, submissionId, settles: null, targets, isBroadcast, isImpatient };
+    const request = content === undefined ? plan : { content, ...plan };
     const { maxDurationMs } = this.#options.settings.buffer;
     const mayBuffer = arrival === 'awaited' || arrival === 'unawaited';
     let buffer = mayBuffer ? channelBufferPlan(route, delivery, keyed, budget, maxDurationMs) : null;
@@ -536,10 +541,10 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   }
 
   #buffered(answer: BufferedAnswer, heldKey: InboxKey | null = null): BufferedOutcome {
-    const { messageId, isDuplicate } = answer;
+    const { messageId, isDuplicate, warning } = answer;
     this.#options.meter.add('sutra_messages_total', 1, { outcome: isDuplicate ? 'duplicate' : 'buffered' });
     this.buffer.kept(answer);
-    const outcome = { instanceId: null, messageId, isDuplicate };
+    const outcome = { instanceId: null, messageId, isDuplicate, ...(warning && { warning }) };
     return heldKey === null
       ? outcome
       : { answered: this.#held.answerTo({ id: messageId, ...heldKey }), ...outcome };
@@ -563,6 +568,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       return {
         instanceId: answer.instanceId,
         isDuplicate: true,
+        warning: answer.warning,
         ackMode,
         settled: (holdMs, signal) =>
           this.#watch.lookUp(
@@ -588,8 +594,4 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
 function createRate(options: IntakeOptions): MessageRate | null {
   const perMinute = options.settings.tenants.messagesPerMinute;
   return perMinute ? new MessageRate(perMinute, options) : null;
-}
-
-function inboxKeyOf({ tenant, module, channel }: ChannelRoute, dedupKey: string | null): InboxKey | null {
-  return dedupKey === null ? null : { tenant, module, channel: channel.name, dedupKey };
 }

@@ -15,15 +15,23 @@ import type { Stimulus } from '../core/state/stimulus.ts';
 import type { ConditionalStart, ProcessAddress } from '../deployments/start-points.ts';
 import { isStillRunning, type TimerStart } from '../deployments/timer-starts.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
-import type { InboxKey } from '../store/instances/inbox.ts';
+import type { KeyWarning } from '../ports/transport.ts';
 import { isOwnRepeat } from '../store/instances/submissions.ts';
 import type { DueSignal } from '../store/triggers/signals.ts';
 import { noteSkippedStart } from '../store/triggers/skipped-starts.ts';
 import { startTimeKey, type DueStartTimer } from '../store/triggers/start-timers.ts';
+import type { KeyContents } from '../turns/key-contents.ts';
 import type { SettledSignal, SettledTurn, SignalPort, SkippedStart, StartTimerPort } from '../turns/ports.ts';
 import { busyError, instanceTarget, settledTurn } from '../turns/turn-answers.ts';
 import { previewOf, type TurnPreview } from '../turns/turn-preview.ts';
-import { turnFor, type StartTarget, type SubmitTurn, type Target, type TurnAnswer } from '../turns/turn.ts';
+import {
+  turnFor,
+  type StartTarget,
+  type SubmitTurn,
+  type Target,
+  type TurnAnswer,
+  type TurnRequest,
+} from '../turns/turn.ts';
 import { causedByTime } from './caused-starts.ts';
 import { commandCause, type Actor } from './command-cause.ts';
 
@@ -38,6 +46,7 @@ export interface StartedProcess {
   readonly instanceId: string;
   /** Another call has used the idempotency key, and `instanceId` is the instance that was started then. */
   readonly isDuplicate: boolean;
+  readonly warning?: KeyWarning | undefined;
 }
 
 export interface ImportRequest {
@@ -53,6 +62,7 @@ export interface StartedByConditions {
   /** The conditions that could not be evaluated. Their processes were not started. */
   readonly failed: readonly FailedCondition[];
   readonly isDuplicate: boolean;
+  readonly warning?: KeyWarning | undefined;
 }
 
 export interface StartedByCondition extends ProcessAddress {
@@ -77,8 +87,10 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
   readonly #submit: SubmitTurn;
   readonly #database: StatementRunner;
   readonly #costLimits: CostLimits;
+  readonly #contents: KeyContents;
 
-  constructor(submit: SubmitTurn, database: StatementRunner, costLimits: CostLimits) {
+  constructor(submit: SubmitTurn, database: StatementRunner, costLimits: CostLimits, contents: KeyContents) {
+    this.#contents = contents;
     this.#database = database;
     this.#submit = submit;
     this.#costLimits = costLimits;
@@ -97,10 +109,19 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
     const channel = `/sutra/processes/${processId}/start`;
     const dedup = idempotencyKey === null ? null : { tenant, module, channel, dedupKey: idempotencyKey };
     const stimulus = startOf(null, { variables, ...(trace && { trace }), ...(position && { position }) });
-    const answer = await this.#start([startTarget(process, stimulus)], dedup, actor, submissionId);
+    const label = position?.elementIds.toSorted().join(' ') ?? null;
+    const content =
+      dedup === null
+        ? undefined
+        : this.#contents.ofStart([process], { key: dedup.dedupKey, value: variables, label });
+    const answer = await this.#start(
+      [startTarget(process, stimulus)],
+      { dedup, content, submissionId },
+      actor,
+    );
     if (answer.kind === 'duplicate') {
       const isOwn = await isOwnRepeat(this.#database, { dedup, submissionId });
-      return { instanceId: answer.instanceId, isDuplicate: !isOwn };
+      return { instanceId: answer.instanceId, isDuplicate: !isOwn, warning: answer.warning };
     }
     const [first] = answer.instances;
     if (first === undefined) throw new Error('a start was applied to no instance');
@@ -170,8 +191,13 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
       idempotencyKey === null
         ? null
         : { tenant, module: '', channel: '/sutra/conditions', dedupKey: idempotencyKey };
-    const answer = await this.#start(targets, dedup);
-    if (answer.kind === 'duplicate') return { started: [], failed: [], isDuplicate: true };
+    const content =
+      dedup === null
+        ? undefined
+        : this.#contents.ofStart(starts, { key: dedup.dedupKey, value: variables, label: null });
+    const answer = await this.#start(targets, { dedup, content });
+    if (answer.kind === 'duplicate')
+      return { started: [], failed: [], isDuplicate: true, warning: answer.warning };
     const started = holding.map(({ condition: _condition, trigger: _trigger, ...named }, index) => ({
       ...named,
       instanceId: targets[index]?.instanceId ?? '',
@@ -209,7 +235,7 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
       time === undefined ? ownKey : startTimeKey({ startEventId: elementId, ...start }, time.atMs);
     const plain = startTarget(start, startOf(elementId, { trigger, ...(trace && { trace }) }));
     const target = time?.hasStableId === true ? causedByTime(plain, time.atMs) : plain;
-    const answer = await this.#start([target], dedup, actor);
+    const answer = await this.#start([target], { dedup }, actor);
     const isDuplicate = answer.kind === 'duplicate';
     return { instanceId: isDuplicate ? answer.instanceId : target.instanceId, isDuplicate };
   }
@@ -238,13 +264,13 @@ export class ProcessStarts implements StartTimerPort, SignalPort {
   /** @throws EngineError of the refusal. */
   async #start(
     targets: readonly StartTarget[],
-    dedup: InboxKey | null,
+    { dedup, content, submissionId }: Pick<TurnRequest, 'dedup' | 'content' | 'submissionId'>,
     actor: Actor = null,
-    submissionId?: string,
   ): Promise<Extract<TurnAnswer, { kind: 'applied' | 'duplicate' }>> {
     const answer = await this.#submit({
       shardKey: dedup?.dedupKey ?? targets[0]?.instanceId ?? '',
       dedup,
+      content,
       submissionId,
       settles: null,
       targets,

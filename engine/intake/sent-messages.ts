@@ -129,5 +129,13 @@ export function deliveryOf({ tenant, module, channel, headers, body }: SentRow):
       : value,
   ]);
   const contentType = headers['content-type'] ?? 'application/json';
-  return { tenant, module, channel, headers: Object.fromEntries(asSent), contentType, body };
+  return {
+    tenant,
+    module,
+    channel,
+    headers: Object.fromEntries(asSent),
+    contentType,
+    body,
+    hasSendersKey: true,
+  };
 }

@@ -35,6 +35,8 @@ import {
 import { isInScope, wholeTenants, type Scope } from '../ports/scope.ts';
 import type { Database } from '../store/driver/database.ts';
 import { readStartTimers } from '../store/triggers/start-timers.ts';
+import { isOtherContent, keyReused } from '../turns/content-digest.ts';
+import type { KeyContents } from '../turns/key-contents.ts';
 import type {
   ImportRequest,
   ProcessStarts,
@@ -52,6 +54,7 @@ export interface StartCommandOptions {
     ProcessStarts,
     'startProcess' | 'importInstance' | 'startByConditions' | 'runTimerStart'
   >;
+  readonly contents: KeyContents;
   readonly rate: MessageRate | null;
   /** This is called after a commit has queued signal deliveries. */
   readonly wakeSignals: () => void;
@@ -233,15 +236,24 @@ export class StartCommands {
     if (targetTenant === null) return { instances: 0, starts: 0, isDuplicate: false };
     requireWholeTenant(scope, targetTenant);
     this.#options.rate?.take(targetTenant);
+    const { contents } = this.#options;
+    const content =
+      idempotencyKey === null ? undefined : contents.ofSignal(targetTenant, idempotencyKey, payload);
     const signal = {
       tenant: targetTenant,
       name,
       payload,
       idempotencyKey,
+      content,
       submissionId,
       ...(trace && { trace }),
     };
     const thrown = await throwSignal(this.#options.database, signal);
+    const isRefused = content?.isStrict === true && isOtherContent(thrown.warning);
+    contents.log({ tenant: targetTenant, module: '', channel: `/sutra/signals/${name}` }, thrown.warning, {
+      isRefused,
+    });
+    if (isRefused) throw keyReused({ signal: name });
     if (!thrown.isDuplicate && thrown.instances + thrown.starts > 0) this.#options.wakeSignals();
     return thrown;
   }

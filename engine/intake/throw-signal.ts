@@ -9,10 +9,12 @@ import type { TraceContext } from '../../base/http/trace-context.ts';
 import { encodeValue } from '../../definitions/data/values/value-codec.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
+import type { KeyWarning } from '../ports/transport.ts';
 import type { Database } from '../store/driver/database.ts';
-import { insertInboxRows, readInboxReply, recordReplies } from '../store/instances/inbox.ts';
+import { findInboxRows, insertInboxRows, readInboxReply, recordReplies } from '../store/instances/inbox.ts';
 import { isOwnRepeat, submissionNote } from '../store/instances/submissions.ts';
 import { throwSignals, type SignalReach } from '../store/triggers/signals.ts';
+import { compareContent, type KeyContent } from '../turns/content-digest.ts';
 
 export interface SignalFromOutside {
   readonly tenant: string;
@@ -20,6 +22,7 @@ export interface SignalFromOutside {
   readonly payload: Value;
   /** Without a key, a repeated request throws the signal again. */
   readonly idempotencyKey: string | null;
+  readonly content?: KeyContent | undefined;
   readonly submissionId?: string | undefined;
   readonly trace?: TraceContext | undefined;
 }
@@ -27,21 +30,31 @@ export interface SignalFromOutside {
 export interface ThrownFromOutside extends SignalReach {
   /** Another call has used the idempotency key, and the counts are those of the first request. */
   readonly isDuplicate: boolean;
+  readonly warning?: KeyWarning | undefined;
 }
 
 /** Resolves when the signal's deliveries are committed. The caller must then wake the signal loop. */
 export function throwSignal(database: Database, signal: SignalFromOutside): Promise<ThrownFromOutside> {
-  const { tenant, name, payload, idempotencyKey, trace } = signal;
+  const { tenant, name, payload, idempotencyKey, content, trace } = signal;
   const thrown = [{ tenant, name, payload: encodeValue(payload), throwerId: null, trace }];
   return database.transaction(async (runner) => {
     if (idempotencyKey === null) return { ...(await throwSignals(runner, thrown)), isDuplicate: false };
     // No module or channel can have these names, so the key collides with no message's.
     const key = { tenant, module: '', channel: `/sutra/signals/${name}`, dedupKey: idempotencyKey };
     // The insert waits for a concurrent commit of the same key. The instance id is only a placeholder.
-    const recorded = await insertInboxRows(runner, [{ ...key, instanceId: randomUUID(), reply: null }]);
+    const recorded = await insertInboxRows(runner, [
+      { ...key, instanceId: randomUUID(), reply: null, contentDigest: content?.digest },
+    ]);
     const submission = { dedup: key, submissionId: signal.submissionId };
-    if (recorded === 0)
-      return { ...(await earlierReach(runner, key)), isDuplicate: !(await isOwnRepeat(runner, submission)) };
+    if (recorded === 0) {
+      const [first] = (await findInboxRows(runner, [key], [])).rows;
+      const warning = (content && compareContent(content, first?.contentDigest)) ?? undefined;
+      return {
+        ...(await earlierReach(runner, key)),
+        isDuplicate: !(await isOwnRepeat(runner, submission)),
+        warning,
+      };
+    }
     const note = submissionNote(submission);
     if (note !== null) await insertInboxRows(runner, [{ ...note, instanceId: randomUUID(), reply: null }]);
     const reach = await throwSignals(runner, thrown);

@@ -340,6 +340,14 @@ export interface InboundDelivery extends ChannelName {
   readonly body: Uint8Array;
   /** If the message's instance is locked, it is refused as busy instead of waiting. */
   readonly isImpatient?: boolean | undefined;
+  /** A key among the headers is the sender's own choice. Default: true for an HTTP channel that verifies no signature. */
+  readonly hasSendersKey?: boolean;
+}
+
+/** A duplicate is not known to have the content of the first request. The message never quotes either. */
+export interface KeyWarning {
+  readonly code: string;
+  readonly message: string;
 }
 
 /** This describes a message that an instance has taken. A refusal is an `EngineError` thrown by `deliver`. */
@@ -350,6 +358,7 @@ export interface InboundOutcome {
   readonly isDuplicate: boolean;
   /** The duplicate is another try of the call that sent the first message. */
   readonly isOwnRepeat?: boolean;
+  readonly warning?: KeyWarning | undefined;
   /** The start event's own `ack`, else the channel's. */
   readonly ackMode: 'on-persist' | 'on-complete';
   /** Call at once after `deliver`. Resolves when the instance has replied, ended or failed, or when `holdMs` has passed. */
@@ -357,7 +366,7 @@ export interface InboundOutcome {
 }
 
 /** No instance waits for the message yet. It is stored, and will be delivered when one does. */
-export interface BufferedOutcome extends Pick<InboundOutcome, 'isOwnRepeat'> {
+export interface BufferedOutcome extends Pick<InboundOutcome, 'isOwnRepeat' | 'warning'> {
   readonly instanceId: null;
   readonly messageId: string;
   readonly isDuplicate: boolean;

@@ -85,7 +85,7 @@ export const runCodes = {
     httpStatus: 409,
     retry: 'never',
     meaning:
-      'A warning: an earlier job has this idempotency key, but another input or channel. No job was added.',
+      'A warning: an earlier job has this idempotency key, but another input, time or channel. No job was added.',
     remedy: 'If this is other work, add it again with a key of its own.',
   },
   'SUTRA.RUN.AFTER_DEBOUNCED': {

@@ -22,7 +22,7 @@ export interface KeyedRequest extends Pick<JobSettings, 'input' | 'delayMs' | 'r
   readonly after: JobDependency | null;
 }
 
-export interface JobKey extends Pick<KnownJob, 'channel' | 'keyChannel' | 'inputHash'> {
+export interface JobKey extends Pick<KnownJob, 'channel' | 'keyChannel' | 'inputHash' | 'askedTime'> {
   readonly given: string;
   /** Release 0.2.0 ignored the header, and stored the job under this derived key. */
   readonly legacy: string | null;
@@ -33,7 +33,7 @@ export function jobKeyOf(run: RunHead, request: KeyedRequest, headerKey: string 
   const given = idempotencyKey ?? headerKey;
   if (given === null) {
     const derived = derivedKey(run, request);
-    return { channel, given: derived, legacy: null, keyChannel: null, inputHash: null };
+    return { channel, given: derived, legacy: null, keyChannel: null, inputHash: null, askedTime: null };
   }
   const keyChannel = idempotencyKey === null ? channel : null;
   return {
@@ -42,7 +42,14 @@ export function jobKeyOf(run: RunHead, request: KeyedRequest, headerKey: string 
     legacy: keyChannel === null ? null : derivedKey(run, request),
     keyChannel,
     inputHash: keyedHash(run, [channel, input]),
+    askedTime: askedTimeOf(request),
   };
+}
+
+/** A delay is compared as a length, so a repeat may come at any time. */
+function askedTimeOf({ after, delayMs = null, runAtMs = null }: KeyedRequest): string {
+  const time = runAtMs === null ? `in ${delayMs ?? 0}` : `at ${runAtMs}`;
+  return after === null ? time : `${time} after ${after.stepId.toLowerCase()} ${after.status}`;
 }
 
 /** Returns the key under which a job is stored if a different job already has its key. A derived key needs no other. */
@@ -66,9 +73,10 @@ export function findRepeated(key: JobKey, find: (stored: string) => KnownJob | u
   return find(apart) ?? apart;
 }
 
-/** Releases before 0.4.0 stored no hash of the input, so only the channel of their jobs can be compared. */
+/** Compares the time too. Releases before 0.8.0 stored no time, and those before 0.4.0 no hash of the input, but only the channel. */
 export function hasOtherInput(key: JobKey, earlier: KnownJob): boolean {
   if (key.inputHash === null) return false;
+  if (earlier.askedTime !== null && earlier.askedTime !== key.askedTime) return true;
   return earlier.inputHash === null ? earlier.channel !== key.channel : earlier.inputHash !== key.inputHash;
 }
 

@@ -274,12 +274,13 @@ function admit(addition: Addition, { runs, keys, before }: Ledger, hasFormat5: b
     const position = run.stepCount + 1;
     addition.answer = { id, idempotencyKey, isDuplicate: false, hasOtherInput: false };
     const start = after === null ? 'now' : startAfter(previous?.outcome ?? null, after.status);
-    const { keyChannel, inputHash } = key;
+    const { keyChannel, inputHash, askedTime } = key;
     const job = {
       ...jobOf(task, { position, after, start }, hasFormat5),
       idempotencyKey: storedKey,
       keyChannel,
       inputHash,
+      askedTime,
     };
     if (newRun === null) {
       runs.set(runId, { ...run, stepCount: position });
@@ -306,6 +307,7 @@ export function jobOf(
     maxAttempts,
     keyChannel: null,
     inputHash: null,
+    askedTime: null,
     ...place,
   };
 }

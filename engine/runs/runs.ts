@@ -4,6 +4,7 @@ import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { drawRandom } from '../../base/random-bytes.ts';
+import { hasBehaviour } from '../../definitions/edition.ts';
 import { inputViolation } from '../codec/contract-checks.ts';
 import type { Scope } from '../ports/scope.ts';
 import { afterCommit } from '../store/driver/connection-errors.ts';
@@ -139,7 +140,7 @@ export class Runs {
    * @throws EngineError SUTRA.RUN.*
    */
   async enqueue(run: RunHead, request: JobRequest, reach: Scope): Promise<EnqueuedJob> {
-    const { wanted, warnings } = await this.#prepare(run, request, reach);
+    const { wanted, warnings, isStrict } = await this.#prepare(run, request, reach);
     const { hasOtherInput, ...added } = await this.#writer.add(wanted);
     if (added.isDuplicate && isMarkedBy(request.submissionId, added.id))
       return { warnings, ...added, isDuplicate: false };
@@ -147,7 +148,9 @@ export class Runs {
     const { channel } = request;
     const address = { tenant: run.tenant, module: run.module, channel };
     this.#options.log.warn('job.input-differs', { runId: run.id, stepId: added.id, ...address });
-    const message = `no job was added on ${quoteText(channel)}: job ${added.id} has the same idempotency key, but its input or channel differs`;
+    const message = `no job was added on ${quoteText(channel)}: job ${added.id} has the same idempotency key, but its input, time or channel differs`;
+    const attributes = { runId: run.id, stepId: added.id, retryable: false };
+    if (isStrict) throw new EngineError('SUTRA.INBOUND.KEY_REUSED', message, { attributes });
     return { warnings: [...warnings, { code: 'SUTRA.RUN.INPUT_DIFFERS', message }], ...added };
   }
 
@@ -199,7 +202,11 @@ export class Runs {
     run: RunHead,
     request: JobRequest,
     reach: Scope,
-  ): Promise<{ readonly wanted: WantedJob; readonly warnings: readonly JobWarning[] }> {
+  ): Promise<{
+    readonly wanted: WantedJob;
+    readonly warnings: readonly JobWarning[];
+    readonly isStrict: boolean;
+  }> {
     const { channel, input, after, debounce = null } = request;
     const address = { tenant: run.tenant, module: run.module, channel };
     const { served, warnings } = await this.#options.channels.forNewJob(address, reach);
@@ -215,7 +222,8 @@ export class Runs {
       await withFormat(this.#options.database, 3, 'a step with `after` and a time', () => Promise.resolve());
     const keyed = debounce && { ...debounce, key: storedKeyOf(address, debounce.key) };
     const wanted = { task: markedBy(request.submissionId, task), key, after, debounce: keyed, refusal };
-    return { wanted, warnings: [...warnings, ...overCeiling] };
+    const isStrict = hasBehaviour(served.model, 'one-content-for-a-key');
+    return { wanted, warnings: [...warnings, ...overCeiling], isStrict };
   }
 
   /** Validates a job's input, and returns its priority and fairness key. @throws EngineError SUTRA.RUN.INPUT_INVALID */

@@ -115,6 +115,7 @@ import * as startRequests from './migrations/0084-start-requests.ts';
 import * as keyedJobs from './migrations/0085-keyed-jobs.ts';
 import * as pausedTimes from './migrations/0086-paused-times.ts';
 import * as incidentNotices from './migrations/0087-incident-notices.ts';
+import * as keyContents from './migrations/0088-key-contents.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -213,6 +214,7 @@ export const migrations: readonly Migration[] = [
   keyedJobs,
   pausedTimes,
   incidentNotices,
+  keyContents,
 ];
 
 const TAKE_LOCK: Statement = {

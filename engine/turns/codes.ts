@@ -27,6 +27,22 @@ export const intakeCodes = {
     remedy:
       'The work is already under way in attributes.instanceId. Use another value, or onConflict="correlate".',
   },
+  'SUTRA.INBOUND.KEY_REUSED': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning:
+      'An earlier message, start, signal or job has this idempotency key, but other content. It stands, and this one has had no effect. Up to edition 5 this is a warning.',
+    remedy:
+      'If this is other work, send it under a key of its own. A repeat must have the same body and time.',
+  },
+  'SUTRA.INBOUND.CONTENT_NOT_COMPARED': {
+    httpStatus: 409,
+    retry: 'never',
+    meaning:
+      'A warning: the request was taken for a repeat, but it has transient or sensitive values, or its body is no JSON and was read by another version.',
+    remedy:
+      'If this is other work, send it under a key of its own. With sutra.encryption.keys, sensitive values are compared.',
+  },
   'SUTRA.INBOUND.KEY_OF_REQUEST': {
     httpStatus: 422,
     retry: 'after-change',

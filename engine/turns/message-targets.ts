@@ -19,6 +19,7 @@ import type { AliasValue, ReplyAddress } from '../core/state/snapshot.ts';
 import type { InboundMessage } from '../core/state/stimulus.ts';
 import { matchStarts, type ChannelRoute, type StartRoute } from '../deployments/routing.ts';
 import type { AliasKey } from '../store/instances/aliases.ts';
+import type { InboxKey } from '../store/instances/inbox.ts';
 import { instanceOfKey } from './implicit-key.ts';
 import type { AliasTarget, StartTarget, Target } from './turn.ts';
 
@@ -216,4 +217,11 @@ export function shardKeyOf(dedupKey: string | null, targets: readonly Target[]):
   if (dedupKey !== null) return dedupKey;
   if (first?.kind === 'alias') return first.keys[0]?.value ?? '';
   return first?.instanceId ?? '';
+}
+
+export function inboxKeyOf(
+  { tenant, module, channel }: ChannelRoute,
+  dedupKey: string | null,
+): InboxKey | null {
+  return dedupKey === null ? null : { tenant, module, channel: channel.name, dedupKey };
 }

@@ -9,7 +9,7 @@ import type { EngineError } from '../../base/engine-error.ts';
 import type { HistoryEffect, WarningEffect } from '../core/state/effect.ts';
 import type { Stimulus } from '../core/state/stimulus.ts';
 import type { TaskCall, TaskFacts } from '../ports/task-completion.ts';
-import type { PlaceInSequence } from '../ports/transport.ts';
+import type { KeyWarning, PlaceInSequence } from '../ports/transport.ts';
 import type { BufferedMessage } from '../store/buffer/messages.ts';
 import type { LetterKey, LetterStart } from '../store/dead-letters.ts';
 import type { AliasKey } from '../store/instances/aliases.ts';
@@ -18,6 +18,7 @@ import type { RerunLink } from '../store/instances/reruns.ts';
 import type { NewStartRequest } from '../store/instances/start-requests.ts';
 import type { ItemKey, SettledItem } from '../store/operations/items.ts';
 import type { ArmedTime } from '../store/triggers/start-timers.ts';
+import type { KeyContent } from './content-digest.ts';
 import type { JournalEntry } from './instance-work.ts';
 import { notesIn, warningsIn, type DryTurn } from './turn-preview.ts';
 
@@ -212,6 +213,8 @@ export interface TurnRequest {
   /** Turns with the same key run in order, so that the turns of one instance never contend for its lock. */
   readonly shardKey: string;
   readonly dedup: InboxKey | null;
+  /** A sender has chosen the key, so a duplicate is compared with the first request. */
+  readonly content?: KeyContent | undefined;
   /** All tries of one call of a client have the same id. */
   readonly submissionId?: string | undefined;
   readonly settles: Settlement | null;
@@ -258,6 +261,7 @@ export interface BufferedAnswer {
   readonly messageId: string;
   /** The buffer already held the message. */
   readonly isDuplicate: boolean;
+  readonly warning?: KeyWarning;
 }
 
 export type TurnAnswer =
@@ -273,6 +277,7 @@ export type TurnAnswer =
       readonly kind: 'duplicate';
       readonly instanceId: string;
       readonly key: InboxKey | null;
+      readonly warning?: KeyWarning;
       readonly task: TaskFacts | null;
     }
   /** A receipt says that this very completion was accepted before. */

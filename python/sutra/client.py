@@ -159,8 +159,10 @@ class Client:
             is_json = is_json_type(answer.headers["content-type"] or "")
             reply = self._engine.parse_json(answer.body) if is_json else answer.body
             sent = Sent(instance_id, "sutra-duplicate" in answer.headers, None, reply)
+            if warning := answer.headers.get("sutra-warning"):
+                warn_once(warning)
         else:
-            fields = self._fields(answer)
+            fields = _log_warnings(self._fields(answer))
             sent = Sent(fields["instanceId"], fields["duplicate"], fields.get("status"))
         self._warn_if_doubtful(answer, sent.duplicate)
         # Release 0.2.0 ignored this header, so a program may pass the same one on with different messages.
@@ -188,7 +190,7 @@ class Client:
         """Starts a process at its start event without a trigger. Returns the instance's id."""
         path = f"/sutra/processes/{quote(process_id, '')}/start?{urlencode(self._place(tenant, module))}"
         body = self._engine.encode(present(variables=variables, businessKey=business_key))
-        return str(self._fields(self._call(path, body, _key_header(idempotency_key)))["instanceId"])
+        return str(_log_warnings(self._fields(self._call(path, body, _key_header(idempotency_key))))["instanceId"])
 
     def decide(
         self,
@@ -275,7 +277,8 @@ class Client:
         query = present(tenant=self._place(tenant, None).get("tenant"))
         path = f"/sutra/signals/{quote(name, '')}?{urlencode(query)}"
         headers = _key_header(idempotency_key) | (self._submission_header() if idempotency_key else {})
-        return self._first_outcome(self._call(path, self._engine.encode(payload), headers), bool(idempotency_key))
+        answer = self._call(path, self._engine.encode(payload), headers)
+        return _log_warnings(self._first_outcome(answer, bool(idempotency_key)))
 
     def list_user_tasks(
         self,

@@ -120,6 +120,12 @@ export class Client {
         : { instanceId, duplicate: answer.headers.has('sutra-duplicate'), reply: value };
     if (!isObject(sent) || !('instanceId' in sent))
       throw new TypeError(`the answer of ${path} is not that of a channel`);
+    // A key that the client has made up is repeated only with the same body.
+    if (!hasGeneratedKey) {
+      const ofReply = answer.headers.get('sutra-warning');
+      if (ofReply !== null) warnOnce(logToConsole, ofReply);
+      printWarnings(sent);
+    }
     // Release 0.2.0 ignored this header, so a program may pass the same one on with different messages.
     if (sent['duplicate'] === true && hasHeaderKey)
       warnOnce(
@@ -152,7 +158,7 @@ export class Client {
     const { businessKey, signal } = options;
     const path = `/sutra/processes/${encodeURIComponent(processId)}/start`;
     const body = { variables, businessKey };
-    return this.#caller.json({
+    const started = await this.#caller.json<T.Started>({
       method: 'POST',
       path,
       query: this.#place(options),
@@ -162,6 +168,8 @@ export class Client {
       mayShareKey: true,
       hasGeneratedKey: options.idempotencyKey === undefined,
     });
+    if (options.idempotencyKey !== undefined) printWarnings(started);
+    return started;
   }
 
   /** Evaluates a deployed decision by its id or name, and returns its result. */
@@ -267,6 +275,7 @@ export class Client {
       mayShareKey: options.idempotencyKey !== undefined,
       signal: options.signal,
     });
+    if (options.idempotencyKey !== undefined) printWarnings(signalled);
     return firstOutcome(signalled, options.idempotencyKey);
   }
 

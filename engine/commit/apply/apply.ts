@@ -48,10 +48,11 @@ import {
   type TurnSteps,
 } from './ready-turn.ts';
 import { RecordView, type ReadRecord } from './record-view.ts';
+import { RepeatedKeys, type KnownDigests } from './repeated-keys.ts';
 import { echoedKeyOf, partOfStimulus } from './turn-parts.ts';
 import { WorkAdvance, type AdvanceState } from './work-advance.ts';
 
-export interface LockedState extends AdvanceState {
+export interface LockedState extends AdvanceState, KnownDigests {
   readonly instances: ReadonlyMap<string, LockedInstance>;
   /** This holds the snapshot of each locked instance. */
   readonly snapshots: ReadonlyMap<string, Snapshot>;
@@ -122,12 +123,14 @@ class ApplyPass implements TurnSteps {
   readonly #uniqueTaken = new Map<string, string>();
   readonly #processOf: ProcessOf = (deploymentId, id) => this.#state.calls.get(deploymentId, id);
   readonly #size: BatchSize;
+  readonly #repeated: RepeatedKeys;
   readonly #places: ChannelPlaces | null;
 
   constructor(state: LockedState, size: BatchSize) {
     this.#size = size;
     this.#places = state.takenPlaces && new ChannelPlaces(state.takenPlaces);
     this.#state = state;
+    this.#repeated = new RepeatedKeys(state);
     this.records = new RecordView(state.records, state.tableRefusals);
     this.#advance = new WorkAdvance(state, this.records, this.needs);
     this.buffer = state.buffer && new BufferedTurns(this, state.buffer, this.needs);
@@ -140,11 +143,17 @@ class ApplyPass implements TurnSteps {
     const requestedId = note === null || isRequest(turn) ? undefined : this.recordedFor(note);
     if (requestedId !== undefined) return { kind: 'refused', error: takenByRequest(requestedId) };
     const answer =
-      turn.buffer === null || this.buffer === null ? this.route(turn) : this.buffer.apply(turn, turn.buffer);
+      turn.buffer === null || this.buffer === null
+        ? this.compare(turn, this.route(turn))
+        : this.buffer.apply(turn, turn.buffer);
     const [startedId] =
       note !== null && isRequest(turn) && answer.kind === 'applied' ? answer.instanceIds : [];
     if (note !== null && startedId !== undefined) this.record(note, startedId);
     return answer;
+  }
+
+  compare(turn: ReadyTurn, answer: AppliedTurn): AppliedTurn {
+    return this.#repeated.check(turn, answer);
   }
 
   recordedFor(key: InboxKey): string | undefined {

@@ -54,9 +54,11 @@ export class BufferedTurns implements BufferWrites {
   }
 
   apply(turn: ReadyTurn, plan: BufferPlan): AppliedTurn {
-    const answer =
+    const answer = this.#steps.compare(
+      turn,
       this.#duplicate(turn, plan) ??
-      (plan.inboxKeys === null ? this.#toChannel(turn, plan) : this.#publish(turn, plan));
+        (plan.inboxKeys === null ? this.#toChannel(turn, plan) : this.#publish(turn, plan)),
+    );
     const isDone = answer.kind === 'applied' || answer.kind === 'duplicate';
     if (isDone && plan.position !== null && plan.inboxKeys === null) this.deletedIds.push(plan.message.id);
     return answer;
@@ -83,7 +85,8 @@ export class BufferedTurns implements BufferWrites {
     const older = this.#olderThan(plan);
     const answer = older.length === 0 ? this.#steps.route(turn) : null;
     if (answer !== null && (answer.kind !== 'refused' || !isTooEarly(answer.error))) return answer;
-    return this.#keepWaiting(plan, older);
+    const message = { ...plan.message, contentDigest: turn.content?.digest };
+    return this.#keepWaiting({ ...plan, message }, older);
   }
 
   #publish(turn: ReadyTurn, plan: BufferPlan): AppliedTurn {

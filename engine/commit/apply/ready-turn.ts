@@ -2,9 +2,10 @@
 import { EngineError } from '../../../base/engine-error.ts';
 import type { AdvanceResult } from '../../core/state/effect.ts';
 import type { Stimulus } from '../../core/state/stimulus.ts';
-import type { PlaceInSequence } from '../../ports/transport.ts';
+import type { KeyWarning, PlaceInSequence } from '../../ports/transport.ts';
 import type { AliasKey } from '../../store/instances/aliases.ts';
 import type { InboxKey } from '../../store/instances/inbox.ts';
+import type { KeyContent } from '../../turns/content-digest.ts';
 import type { PartChoice } from '../../turns/instance-parts.ts';
 import type { InstanceWork, JournalEntry } from '../../turns/instance-work.ts';
 import type { DryTurn } from '../../turns/turn-preview.ts';
@@ -18,6 +19,7 @@ export interface ReadyTurn {
   /** No instance gets a stimulus, so the turn only settles its row. */
   readonly settlesOnly: boolean;
   readonly dedup: InboxKey | null;
+  readonly content?: KeyContent | undefined;
   /** The turn's own settlement removes the delivery that the message answers. */
   readonly settlesDelivery: boolean;
   /** The part of the snapshot that the turn concerns, if the stimulus does not name it. Otherwise it is null. */
@@ -36,7 +38,7 @@ export type AppliedTurn =
       readonly instanceIds: readonly string[];
       readonly callId?: number | undefined;
     }
-  | { readonly kind: 'duplicate'; readonly instanceId: string }
+  | { readonly kind: 'duplicate'; readonly instanceId: string; readonly warning?: KeyWarning }
   | BufferedAnswer
   | { readonly kind: 'previewed'; readonly turn: DryTurn }
   | { readonly kind: 'busy' }
@@ -60,6 +62,8 @@ export type Attempt =
 export interface TurnSteps {
   /** Applies the turn by the rules of its channel. */
   route(turn: ReadyTurn): AppliedTurn;
+  /** Adds a warning to the answer of a duplicate that has other content, or turns it into a refusal. */
+  compare(turn: ReadyTurn, answer: AppliedTurn): AppliedTurn;
   attempt(target: StartTarget | InstanceTarget, turn: ReadyTurn): Attempt;
   commit(attempts: readonly AcceptedAttempt[], turn: ReadyTurn): AppliedTurn;
   /** The instance that has received the message with this key. */

@@ -230,6 +230,7 @@ export class BatchState implements LockedState {
   readonly uniqueHolders = new Map<string, string | null>();
   readonly migrationTargets = new Set<string>();
   readonly recordedKeys = new Map<string, string>();
+  readonly recordedDigests = new Map<string, string>();
   readonly models = new Map<string, PackageModel>();
   readonly size: BatchSize;
   readonly calls: CallTargets;
@@ -277,7 +278,10 @@ export class BatchState implements LockedState {
   async readInbox(keys: readonly InboxKey[], taskIds: readonly string[]): Promise<void> {
     const { nowMs, rows } = await findInboxRows(this.#runner, keys, taskIds);
     this.time.takeReading(nowMs);
-    for (const row of rows) this.recordedKeys.set(inboxText(row), row.instanceId);
+    for (const row of rows) {
+      this.recordedKeys.set(inboxText(row), row.instanceId);
+      if (row.contentDigest) this.recordedDigests.set(inboxText(row), row.contentDigest);
+    }
   }
 
   /** Returns whether another commit has recorded one of the keys since they were last read. */

@@ -361,8 +361,8 @@ function instanceRowsOf(
 }
 
 function inboxWriteOf(row: InboxRow, reply: StoredReply | null): TurnWrites['inbox'][number] {
-  const { tenant, module, channel, dedupKey, instanceId } = row;
-  return { tenant, module, channel, dedupKey, instanceId, reply };
+  const { tenant, module, channel, dedupKey, instanceId, contentDigest } = row;
+  return { tenant, module, channel, dedupKey, instanceId, reply, contentDigest };
 }
 
 /** The sender of a new instance gets this commit's own answer, so only its duplicates need a note, and only of the end. */

@@ -9,7 +9,7 @@
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { returningCount, returningNothing, returningRows } from '../driver/returning.ts';
 import { RECORDED_INSTANCE } from '../erasure/erased-keys.ts';
-import { INBOX_KEYS, type InboxKey } from '../instances/inbox.ts';
+import { INBOX_KEYS, openDigest, type InboxKey } from '../instances/inbox.ts';
 import { guardKey } from '../instances/writes.ts';
 
 export interface BufferedMessage {
@@ -34,6 +34,9 @@ export interface BufferedMessage {
   readonly isDeadLettered: boolean;
   /** The ids of the instances that the message starts follow from this one. Default: `id`. */
   readonly causeId?: string | null;
+  /** A repetition is compared with this. It is only written, and a message that is read has `hasSendersKey` for it. */
+  readonly contentDigest?: string | undefined;
+  readonly hasSendersKey?: boolean;
 }
 
 export interface StoredMessage extends BufferedMessage {
@@ -47,7 +50,7 @@ export interface BufferedWrite extends BufferedMessage {
 export const MESSAGE_COLUMNS = `id, position, tenant, module, channel, lookup_keys[1] AS "queueKey",
   lookup_keys[2:] AS "waitKeys", correlation_keys AS "correlationKeys", dedup_key AS "dedupKey", headers,
   content_type AS "contentType", body, may_start AS "mayStart", received_by AS "receivedBy",
-  is_dead_lettered AS "isDeadLettered", cause_id AS "causeId"`;
+  is_dead_lettered AS "isDeadLettered", cause_id AS "causeId", content_digest IS NOT NULL AS "hasSendersKey"`;
 
 export type MessageRow = Omit<StoredMessage, 'headers'> & { readonly headers: string };
 
@@ -129,27 +132,30 @@ export const readBufferQueues = returningRows<MessageGroup, [queueKeys: readonly
 export interface BufferedDuplicate extends InboxKey {
   readonly id: string;
   readonly isExpired: boolean;
+  readonly contentDigest: string | null;
 }
 
 /** Uses `buffered_message_dedup`. */
 export const FIND_BUFFERED_DUPLICATES = {
   name: 'find_buffered_duplicates',
   text: `
-SELECT k.tenant, k.module, k.channel, k.dedup_key AS "dedupKey", m.id, m.expires_at <= now() AS "isExpired"
+SELECT k.tenant, k.module, k.channel, k.dedup_key AS "dedupKey", m.id, m.expires_at <= now() AS "isExpired",
+  m.content_digest AS "contentDigest"
 FROM ${INBOX_KEYS.text('many').rows} AS k
 CROSS JOIN LATERAL (
-  SELECT id, expires_at
+  SELECT id, expires_at, content_digest
   FROM buffered_message AS b
   WHERE b.tenant = k.tenant AND b.module = k.module AND b.channel = k.channel AND b.dedup_key = k.dedup_key
   OFFSET 0
 ) AS m`,
 };
 
-export function findBufferedDuplicates(
+export async function findBufferedDuplicates(
   runner: StatementRunner,
   keys: readonly InboxKey[],
 ): Promise<readonly BufferedDuplicate[]> {
-  return runner.run<BufferedDuplicate>(FIND_BUFFERED_DUPLICATES, INBOX_KEYS.values('many', keys));
+  const rows = await runner.run<BufferedDuplicate>(FIND_BUFFERED_DUPLICATES, INBOX_KEYS.values('many', keys));
+  return rows.map((row) => ({ ...row, contentDigest: openDigest(runner.cipher, row) }));
 }
 
 export interface HeldMessage extends InboxKey {
@@ -160,7 +166,10 @@ export interface HeldMessage extends InboxKey {
 export const READ_BUFFERED_PLACES = {
   name: 'read_buffered_places',
   text: `
-SELECT (${RECORDED_INSTANCE}
+SELECT (
+    SELECT found.instance_id
+    FROM (${RECORDED_INSTANCE}
+    ) AS found
     LIMIT 1
   ) AS "instanceId",
   (SELECT true FROM buffered_message WHERE id = k.id) IS NOT NULL AS "isBuffered"
@@ -211,15 +220,15 @@ export const INSERT_BUFFERED_MESSAGES = {
   name: 'insert_buffered_messages',
   text: `
 INSERT INTO buffered_message (id, tenant, module, channel, lookup_keys, correlation_keys, dedup_key, headers,
-  content_type, body, may_start, received_by, is_dead_lettered, cause_id, expires_at, recheck_at)
+  content_type, body, may_start, received_by, is_dead_lettered, cause_id, content_digest, expires_at, recheck_at)
 SELECT m.id, m.tenant, m.module, m.channel, ${list('m.lookup_keys')}, ${list('m.correlation_keys')},
   m.dedup_key, m.headers, m.content_type, m.body, ${list('m.may_start')}, ${list('m.received_by')},
-  m.is_dead_lettered, m.cause_id, now() + m.keep_ms * interval '1 millisecond',
+  m.is_dead_lettered, m.cause_id, m.content_digest, now() + m.keep_ms * interval '1 millisecond',
   CASE WHEN m.received_by = '[]' THEN now() + interval '10 seconds' END
 FROM unnest($1::uuid[], $2::text[], $3::text[], $4::text[], $5::jsonb[], $6::jsonb[], $7::text[], $8::text[],
-  $9::text[], $10::bytea[], $11::jsonb[], $12::jsonb[], $13::boolean[], $14::double precision[], $15::uuid[])
+  $9::text[], $10::bytea[], $11::jsonb[], $12::jsonb[], $13::boolean[], $14::double precision[], $15::uuid[], $16::text[])
   WITH ORDINALITY AS m (id, tenant, module, channel, lookup_keys, correlation_keys, dedup_key, headers,
-    content_type, body, may_start, received_by, is_dead_lettered, keep_ms, cause_id, number)
+    content_type, body, may_start, received_by, is_dead_lettered, keep_ms, cause_id, content_digest, number)
 ORDER BY m.number
 ${guardKey('(tenant, module, channel, dedup_key) WHERE dedup_key IS NOT NULL', 'body')}`,
 };
@@ -245,6 +254,7 @@ export function insertBufferedMessages(
     rows.map((row) => row.isDeadLettered),
     rows.map((row) => row.keepMs),
     rows.map((row) => row.causeId ?? null),
+    rows.map((row) => runner.cipher.seal(row.contentDigest ?? null, row.tenant)),
   ]);
 }
 

@@ -221,7 +221,7 @@ export const tables = {
     sealed: {
       key: { tenant: 'text', module: 'text', channel: 'text', dedup_key: 'text' },
       owner: 'tenant',
-      columns: { reply: 'jsonb' },
+      columns: { reply: 'jsonb', content_digest: 'text' },
     },
     owned: { column: 'instance_id', within: `received_at >= ${SINCE}`, isDispensable: true },
     tenancy: [
@@ -231,7 +231,11 @@ export const tables = {
     ],
   },
   buffered_message: {
-    sealed: { key: { id: 'uuid' }, owner: 'tenant', columns: { headers: 'text', body: 'bytea' } },
+    sealed: {
+      key: { id: 'uuid' },
+      owner: 'tenant',
+      columns: { headers: 'text', body: 'bytea', content_digest: 'text' },
+    },
     searched: { kind: 'buffered-message', isInput: true, erasable: 'true' },
     scope: 'channel',
     hasAuditedIds: true,

@@ -110,7 +110,9 @@ function setAsideSql(prefixes: readonly Buffer[], isDryRun: boolean): string {
     if (!isDryRun && name !== 'inbox')
       return `of_${name} AS (DELETE FROM ${name} AS t ${where} RETURNING ${columns})`;
     const found = `of_${name} AS (SELECT ${columns} FROM ${name} AS t ${where})`;
-    return isDryRun ? found : `${found}, cleared AS (UPDATE inbox AS t SET reply = NULL ${where})`;
+    return isDryRun
+      ? found
+      : `${found}, cleared AS (UPDATE inbox AS t SET reply = NULL, content_digest = NULL ${where})`;
   });
   const all = tables.map((name) => `SELECT name, owner, content FROM of_${name}`).join(' UNION ALL ');
   const kept = isDryRun

@@ -40,6 +40,23 @@ export function sealReply(cipher: PayloadCipher, reply: StoredReply | null, owne
 
 export interface InboxRow extends InboxKey {
   readonly instanceId: string;
+  /** Only a key that a sender has chosen has one (`engine/turns/content-digest.ts`). */
+  readonly contentDigest?: string | null | undefined;
+}
+
+/**
+ * Decrypts a stored digest. It is null if its key is gone: `sutra db rekey` of release 0.7.0 passes digests by, and a repeat must
+ * not fail for that.
+ */
+export function openDigest(
+  cipher: PayloadCipher,
+  { tenant, contentDigest = null }: Pick<InboxRow, 'tenant' | 'contentDigest'>,
+): string | null {
+  try {
+    return cipher.open(contentDigest, tenant);
+  } catch {
+    return null;
+  }
 }
 
 /** Uses `inbox_pkey` and `external_task_pkey`. It always returns a row, so that the turn learns the database's time. */
@@ -47,10 +64,10 @@ export const FIND_INBOX_ROWS = {
   name: 'find_inbox_rows',
   text: `
 SELECT (extract(epoch FROM clock.now_at) * 1000)::float8 AS "nowMs", i.tenant, i.module, i.channel,
-  i.dedup_key AS "dedupKey", i.instance_id AS "instanceId"
+  i.dedup_key AS "dedupKey", i.instance_id AS "instanceId", i.content_digest AS "contentDigest"
 FROM (SELECT date_trunc('milliseconds', now()) AS now_at) AS clock
 LEFT JOIN (
-  SELECT k.tenant, k.module, k.channel, k.dedup_key, found.instance_id
+  SELECT k.tenant, k.module, k.channel, k.dedup_key, found.instance_id, found.content_digest
   FROM (
     SELECT given.tenant, given.module, given.channel, given.dedup_key
     FROM unnest($1::text[], $2::text[], $3::text[], $4::text[]) AS given (tenant, module, channel, dedup_key)
@@ -93,7 +110,9 @@ export async function findInboxRows(
     return { nowMs: clock?.nowMs ?? 0, rows: [] };
   }
   const found = await runner.run<FoundRow>(FIND_INBOX_ROWS, [...INBOX_KEYS.values('many', keys), taskIds]);
-  const rows = found.filter((row) => row.instanceId !== null);
+  const rows = found
+    .filter((row) => row.instanceId !== null)
+    .map((row) => ({ ...row, contentDigest: openDigest(runner.cipher, row) }));
   return { nowMs: found[0]?.nowMs ?? 0, rows };
 }
 
@@ -104,10 +123,10 @@ export async function findInboxRows(
 export const INSERT_INBOX_ROWS = {
   name: 'insert_inbox_rows',
   text: `
-INSERT INTO inbox (tenant, module, channel, dedup_key, instance_id, reply)
-SELECT k.tenant, k.module, k.channel, k.dedup_key, k.instance_id, k.reply
-FROM unnest($1::text[], $2::text[], $3::text[], $4::text[], $5::uuid[], $6::jsonb[])
-  AS k (tenant, module, channel, dedup_key, instance_id, reply)
+INSERT INTO inbox (tenant, module, channel, dedup_key, instance_id, reply, content_digest)
+SELECT k.tenant, k.module, k.channel, k.dedup_key, k.instance_id, k.reply, k.content_digest
+FROM unnest($1::text[], $2::text[], $3::text[], $4::text[], $5::uuid[], $6::jsonb[], $7::text[])
+  AS k (tenant, module, channel, dedup_key, instance_id, reply, content_digest)
 ORDER BY k.tenant, k.module, k.channel, k.dedup_key
 ON CONFLICT DO NOTHING
 RETURNING dedup_key`,
@@ -122,6 +141,7 @@ export async function insertInboxRows(
     ...INBOX_KEYS.values('many', rows),
     rows.map((row) => row.instanceId),
     rows.map((row) => sealReply(runner.cipher, row.reply, row.tenant)),
+    rows.map((row) => runner.cipher.seal(row.contentDigest ?? null, row.tenant)),
   ]);
   return inserted.length;
 }

@@ -169,11 +169,12 @@ const INBOX = clause(
     ...INBOX_KEY_COLUMNS,
     instance_id: ['uuid', (row) => row.instanceId],
     reply: ['jsonb', (row, cipher) => sealReply(cipher, row.reply, row.tenant)],
+    content_digest: ['text', (row, cipher) => cipher.seal(row.contentDigest ?? null, row.tenant)],
   }),
   ({ rows }) => `
 recorded AS (
-  INSERT INTO inbox (tenant, module, channel, dedup_key, instance_id, reply)
-  SELECT k.tenant, k.module, k.channel, k.dedup_key, k.instance_id, k.reply
+  INSERT INTO inbox (tenant, module, channel, dedup_key, instance_id, reply, content_digest)
+  SELECT k.tenant, k.module, k.channel, k.dedup_key, k.instance_id, k.reply, k.content_digest
   FROM ${rows} AS k
   ORDER BY k.tenant, k.module, k.channel, k.dedup_key
   ON CONFLICT DO NOTHING

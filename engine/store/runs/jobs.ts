@@ -32,6 +32,8 @@ export interface KnownJob {
   /** A key from a header holds only for this channel. It is null for a key that holds for the whole run. */
   readonly keyChannel: string | null;
   readonly inputHash: string | null;
+  /** The time that the request has named. It is null for a derived key, and for a job of release 0.7.0 or earlier. */
+  readonly askedTime: string | null;
   /** Release 0.2.0 added the job. */
   readonly isLegacy?: boolean;
 }
@@ -41,10 +43,10 @@ export const FIND_JOBS_BY_KEY: Statement = {
   name: 'find_jobs_by_key',
   text: `
 SELECT s.id, k.run_id AS "runId", k.idempotency_key AS "idempotencyKey", s.channel, s.key_channel AS "keyChannel",
-  s.input_hash AS "inputHash", s.terms -> 'policyVersion' IS NULL AS "isLegacy"
+  s.input_hash AS "inputHash", s.asked_time AS "askedTime", s.terms -> 'policyVersion' IS NULL AS "isLegacy"
 FROM unnest($1::uuid[], $2::text[]) AS k (run_id, idempotency_key)
 CROSS JOIN LATERAL (
-  SELECT id, channel, key_channel, input_hash, terms
+  SELECT id, channel, key_channel, input_hash, asked_time, terms
   FROM run_step
   WHERE run_step.run_id = k.run_id AND run_step.idempotency_key = k.idempotency_key
   OFFSET 0
@@ -104,6 +106,7 @@ const NEW_JOBS = new RowParameters<NewJob>({
   max_attempts: ['integer', (job) => job.maxAttempts],
   key_channel: ['text', (job) => job.keyChannel],
   input_hash: ['text', (job) => job.inputHash],
+  asked_time: ['text', (job) => job.askedTime],
 });
 
 /** Uses `run_pkey`. */
@@ -112,9 +115,9 @@ export const INSERT_JOBS: Statement = {
   text: `
 WITH added AS (
   INSERT INTO run_step (id, run_id, position, idempotency_key, channel, after_id, after_status, is_waiting, terms,
-    max_attempts, key_channel, input_hash, outcome, ended_at)
+    max_attempts, key_channel, input_hash, asked_time, outcome, ended_at)
   SELECT s.id, s.run_id, s.position, s.idempotency_key, s.channel, s.after_id, s.after_status, s.start = 'waiting', s.terms,
-    s.max_attempts, s.key_channel, s.input_hash,
+    s.max_attempts, s.key_channel, s.input_hash, s.asked_time,
     CASE WHEN s.start = 'skipped' THEN 'SKIPPED' END, CASE WHEN s.start = 'skipped' THEN now() END
   FROM ${NEW_JOBS.text('many').rows} AS s
   RETURNING run_id, position

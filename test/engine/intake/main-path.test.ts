@@ -38,7 +38,9 @@ for (const target of testDatabases()) {
       const key = { 'idempotency-key': 'again' };
       const first = await engine.post('/channels/orders', { n: 1 }, key);
       const second = await engine.post('/channels/orders', { n: 2 }, key);
-      assert.deepEqual(second.body, { instanceId: first.body.instanceId, duplicate: true });
+      const { warnings, ...answer } = second.body;
+      assert.deepEqual(answer, { instanceId: first.body.instanceId, duplicate: true });
+      assert.equal(warnings[0]?.code, 'SUTRA.INBOUND.KEY_REUSED');
       const [task] = await engine.fetchTasks('work', { maxTasks: 10 });
       assert.equal(task?.instanceId, first.body.instanceId);
       assert.deepEqual(task.body['payload'], { n: 1 });

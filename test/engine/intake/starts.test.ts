@@ -104,7 +104,9 @@ for (const target of testDatabases()) {
       const first = await byId('mine', {}, { 'idempotency-key': 'k' });
       const again = await byId('mine', { variables: { n: 2 } }, { 'idempotency-key': 'k' });
       assert.equal(again.status, 200);
-      assert.deepEqual(again.body, { instanceId: first.body.instanceId, duplicate: true });
+      const { warnings, ...answer } = again.body;
+      assert.deepEqual(answer, { instanceId: first.body.instanceId, duplicate: true });
+      assert.equal(warnings[0].code, 'SUTRA.INBOUND.KEY_REUSED');
       const other = await byId('implicit', {}, { 'idempotency-key': 'k' });
       assert.equal(other.status, 201, 'the key belongs to the process');
     });

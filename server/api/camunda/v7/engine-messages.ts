@@ -212,7 +212,10 @@ async function deliverToStart(
   const all = withBusinessKey({ ...keys, ...variables }, businessKey);
   const headers = { ...(idempotencyKey === null ? {} : { 'idempotency-key': idempotencyKey }), ...trace };
   const delivery = deliveryOf({ tenant, module, channel }, all, headers);
-  const { instanceId }: InboundOutcome = await services.inbound.deliverNow(delivery);
+  const { instanceId }: InboundOutcome = await services.inbound.deliverNow({
+    ...delivery,
+    hasSendersKey: true,
+  });
   return { kind: 'ProcessDefinition', instanceId, tenant };
 }
 

@@ -65,6 +65,7 @@ export const startRoutes: readonly RestRoute[] = [
       'SUTRA.PROCESS.NOT_FOUND',
       'SUTRA.PROCESS.AMBIGUOUS',
       'SUTRA.PROCESS.NO_START',
+      'SUTRA.INBOUND.KEY_REUSED',
       'SUTRA.CORE.SIGNATURE_MISMATCH',
       'SUTRA.INBOUND.ALIAS_TAKEN',
       'SUTRA.CORE.EXPRESSION_FAILED',
@@ -72,14 +73,18 @@ export const startRoutes: readonly RestRoute[] = [
       ...TURN_CODES,
     ],
     handle: async ({ caller, params, query, body, headers, scope }, { starts }) => {
-      const { instanceId, isDuplicate } = await starts.startProcess(
+      const { instanceId, isDuplicate, warning } = await starts.startProcess(
         { ...params, ...query },
         body,
         keyOf(headers),
         scope,
         requesterOf({ caller, headers }),
       );
-      return jsonAnswer(isDuplicate ? 200 : 201, { instanceId, duplicate: isDuplicate });
+      return jsonAnswer(isDuplicate ? 200 : 201, {
+        instanceId,
+        duplicate: isDuplicate,
+        ...(warning && { warnings: [warning] }),
+      });
     },
   }),
   defineRoute({
@@ -140,9 +145,14 @@ export const startRoutes: readonly RestRoute[] = [
     ),
     takesIdempotencyKey: true,
     answers: { 202: jsonDoc('It is on its way to so many.', 'SignalAnswer') },
-    codes: ['SUTRA.TENANT.AMBIGUOUS', 'SUTRA.TENANT.NOT_FOUND', 'SUTRA.INBOUND.DEDUP_KEY_INVALID'],
+    codes: [
+      'SUTRA.TENANT.AMBIGUOUS',
+      'SUTRA.TENANT.NOT_FOUND',
+      'SUTRA.INBOUND.DEDUP_KEY_INVALID',
+      'SUTRA.INBOUND.KEY_REUSED',
+    ],
     handle: async ({ params, query, body, caller, headers, scope }, { starts }) => {
-      const { isDuplicate, ...reach } = await starts.throwSignal(
+      const { isDuplicate, warning, ...reach } = await starts.throwSignal(
         query.tenant,
         params.name,
         body,
@@ -150,7 +160,7 @@ export const startRoutes: readonly RestRoute[] = [
         scope,
         requesterOf({ caller, headers }),
       );
-      return jsonAnswer(202, { ...reach, duplicate: isDuplicate });
+      return jsonAnswer(202, { ...reach, duplicate: isDuplicate, ...(warning && { warnings: [warning] }) });
     },
   }),
   defineRoute({
@@ -165,16 +175,16 @@ export const startRoutes: readonly RestRoute[] = [
     body: jsonBody('ConditionsRequest', object({ variables })),
     takesIdempotencyKey: true,
     answers: { 200: jsonDoc('What was started; all in one commit.', 'ConditionsAnswer') },
-    codes: ['SUTRA.TENANT.AMBIGUOUS', 'SUTRA.TENANT.NOT_FOUND', ...TURN_CODES],
+    codes: ['SUTRA.TENANT.AMBIGUOUS', 'SUTRA.TENANT.NOT_FOUND', 'SUTRA.INBOUND.KEY_REUSED', ...TURN_CODES],
     handle: async ({ query, body, caller, headers, scope }, { starts }) => {
-      const { isDuplicate, ...found } = await starts.startByConditions(
+      const { isDuplicate, warning, ...found } = await starts.startByConditions(
         query.tenant,
         body.variables,
         keyOf(headers),
         scope,
         requesterOf({ caller, headers }),
       );
-      return jsonAnswer(200, { ...found, duplicate: isDuplicate });
+      return jsonAnswer(200, { ...found, duplicate: isDuplicate, ...(warning && { warnings: [warning] }) });
     },
   }),
 ];

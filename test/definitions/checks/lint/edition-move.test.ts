@@ -190,7 +190,9 @@ test('lint names no change of edition unless it is asked', () => {
 const SET = { set: { isLarge: true } };
 const CHOICE = { choose: [{ when: '=order.total > 1', steps: [SET] }], id: 'size' };
 const FAILURES = /^.*A value that cannot be computed.*\n?/gm;
-const changesTo6 = (files) => changesIn(files, { toEdition: 6 }).replace(FAILURES, '').trim();
+const REUSED_KEYS = /^.*refused with 422 if its sender.*\n?/gm;
+const changesTo6 = (files) =>
+  changesIn(files, { toEdition: 6 }).replace(FAILURES, '').replace(REUSED_KEYS, '').trim();
 const withKeys = (files, keys) => ({
   ...files,
   'package.yaml': JSON.stringify({ ...JSON.parse(files['package.yaml']), ...keys }),
@@ -230,6 +232,14 @@ test('the move to edition 6 names a process that computes values, and no other',
   const failuresIn = (steps) => changesIn(filesOf(steps, { edition: 5 }), { toEdition: 6 }).match(FAILURES);
   assert.match(failuresIn([CHOICE]).join(), /^main: .* guard each value that may be missing/);
   assert.equal(failuresIn([SET]), null);
+});
+
+test('the move to edition 6 names the channels on which a sender chooses the key', () => {
+  const countWith = (...channels) =>
+    changesIn(filesOf([{ call: 'work' }], { edition: 5, channels }), { toEdition: 6 }).match(REUSED_KEYS)
+      .length;
+  assert.equal(countWith({ name: 'keyed', transport: 'http', 'dedup-key': '=payload.id' }), 1);
+  assert.equal(countWith({ name: 'only-jobs', transport: 'pull', task: {} }), 2);
 });
 
 test('the move from edition 4 to 6 has the changes of both editions, and the move to 5 only its own', () => {

@@ -47,7 +47,7 @@ const READABLE = {
   removed_tenant: 'paths',
   replica: 'host release',
   run_channel: 'files',
-  run_step: 'after_status terms key_channel input_hash debounce_key replaced_by previous',
+  run_step: 'after_status terms key_channel input_hash asked_time debounce_key replaced_by previous',
   send_grant: 'role_name',
   send_queue: 'headers body',
   schedule: 'cron time_zone overlap terms',

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { Worker } from '../../../../worker/index.ts';
 import { eventually } from '../../../support/eventually.ts';
 import { demand } from '../fuzz-failure.ts';
-import type { Plan } from './plan.ts';
+import { isOfEdition6, type Plan } from './plan.ts';
 import { quoteInError } from './secrets.ts';
 import { checkStoredRows } from './stored-rows.ts';
 import { elementsFor } from './versions.ts';
@@ -56,7 +56,17 @@ export class ReplicaWorld implements World {
     const request = (replica?: number) => this.#request(message, replica);
     await (isTwice ? this.#stage.atOnce(request) : request());
     await this.#rest();
-    return message.user ? message.answers.some(({ instanceId }) => instanceId) : this.#isRecorded(message);
+    if (message.user) return message.answers.some(({ instanceId }) => instanceId);
+    const isRecorded = await this.#isRecorded(message);
+    if (isRecorded && isOfEdition6(this.#plan) && !this.#plan.movesFrom5) await this.#sendChanged(message);
+    return isRecorded;
+  }
+
+  async #sendChanged({ channel, key, body }: Message): Promise<void> {
+    const path = `/channels/${this.#stage.tenant}/${this.#module}/${channel}`;
+    const answer = await this.#post(path, { ...body, amount: 999 }, { 'idempotency-key': key });
+    const isRefused = answer.body.code === 'SUTRA.INBOUND.KEY_REUSED';
+    demand(isRefused, 'rule 3: a key with other content', JSON.stringify(answer.body));
   }
 
   async enqueue({ id: channel, attempts }): Promise<void> {

@@ -1,0 +1,144 @@
+/** Describes the content of each request whose sender has chosen its key, and logs those that differ from the first. */
+import { NO_KEY } from '../../base/encryption-keys.ts';
+import { getOrAdd } from '../../base/get-or-add.ts';
+import { isSigned } from '../../base/http/channel-auth.ts';
+import type { Value } from '../../definitions/data/values/value.ts';
+import { hasBehaviour } from '../../definitions/edition.ts';
+import { ANY_MESSAGE } from '../../definitions/model/vendor-model.ts';
+import { http, transportKindOf } from '../../definitions/notations/channels/transports.ts';
+import { STRUCTURED_TYPE } from '../codec/cloud-events.ts';
+import { codecOf, mediaType } from '../codec/codec.ts';
+import { headerKeyOf } from '../codec/dedup.ts';
+import type { InboundMessage } from '../core/state/inbound-message.ts';
+import {
+  joinFields,
+  joinHidden,
+  type HiddenFields,
+  type HiddenInput,
+  type InputName,
+} from '../deployments/hidden-inputs.ts';
+import type { DeploymentRegistry } from '../deployments/registry.ts';
+import type { ChannelRoute, LiveDeployment } from '../deployments/routing.ts';
+import type { ProcessAddress } from '../deployments/start-points.ts';
+import { summaryOf } from '../deployments/version-summary.ts';
+import type { StatementRunner } from '../ports/statement-runner.ts';
+import type { InboundDelivery, KeyWarning } from '../ports/transport.ts';
+import type { InboxKey } from '../store/instances/inbox.ts';
+import type { Log } from '../telemetry/observe.ts';
+import { isOtherContent, keyContentOf, type KeyContent, type KeyedValue } from './content-digest.ts';
+import type { SubmitTurn } from './turn.ts';
+
+export interface KeyContentsOptions {
+  readonly database: Pick<StatementRunner, 'cipher'>;
+  readonly deployments: Pick<DeploymentRegistry, 'live' | 'loadedModel'>;
+  readonly log: Log;
+}
+
+export class KeyContents {
+  readonly #options: KeyContentsOptions;
+  readonly #hidden = new WeakMap<readonly LiveDeployment[], Map<string, HiddenInput>>();
+
+  constructor(options: KeyContentsOptions) {
+    this.#options = options;
+  }
+
+  /** Returns undefined unless the message's key is the one in its sender's header. */
+  ofMessage(route: ChannelRoute, delivery: InboundDelivery, message: InboundMessage): KeyContent | undefined {
+    if (message.dedupKey?.expression !== null) return undefined;
+    const { tenant, module, channel, deploymentId } = route;
+    if (!(delivery.hasSendersKey ?? takesSendersKeys(channel))) return undefined;
+    const key = headerKeyOf(channel, message.headers);
+    if (key === null) return undefined;
+    const label = message.headers['message-type'] ?? null;
+    const readBy = isPlainJson(route, delivery, message) ? undefined : deploymentId;
+    const hidden = this.#hiddenIn(tenant, module, [`channel ${channel.name}`, `channel ${ANY_MESSAGE}`]);
+    return keyContentOf({ key, value: message.payload, label, readBy }, hidden, this.#isStrict(deploymentId));
+  }
+
+  /** A start of several processes is refused only if each of their packages asks for that. */
+  ofStart(processes: readonly ProcessAddress[], keyed: KeyedValue): KeyContent {
+    const hidden = processes.map(({ tenant, module, processId }) =>
+      this.#hiddenIn(tenant, module, [`process ${processId}`]),
+    );
+    const isStrict = processes.every(({ deploymentId }) => this.#isStrict(deploymentId));
+    return keyContentOf(keyed, joinFields(hidden), isStrict);
+  }
+
+  /** A signal is for all packages of its tenant, so it is refused only if each of them asks for that. */
+  ofSignal(tenant: string, key: string, value: Value): KeyContent {
+    const packages = this.#options.deployments
+      .live()
+      .filter(
+        ({ state, generatedFor, model }) =>
+          state === 'active' && !generatedFor && model.identity.tenant === tenant,
+      );
+    const isStrict = packages.length > 0 && packages.every(({ id }) => this.#isStrict(id));
+    return keyContentOf({ key, value, label: null }, this.#hiddenIn(tenant, null, ['signal']), isStrict);
+  }
+
+  /** Wraps `submit`, because queued and buffered messages have no sender who would get the answer. */
+  logging(submit: SubmitTurn): SubmitTurn {
+    return (request) => {
+      const { content, dedup } = request;
+      if (content === undefined || dedup === null) return submit(request);
+      return submit(request).then((answer) => {
+        if (answer.kind === 'duplicate') this.log(dedup, answer.warning, { instanceId: answer.instanceId });
+        if (answer.kind === 'buffered') this.log(dedup, answer.warning, { messageId: answer.messageId });
+        if (answer.kind === 'refused') this.log(dedup, answer.error, { isRefused: true });
+        return answer;
+      });
+    };
+  }
+
+  /** The key is not logged, because it may name a person. */
+  log(
+    { tenant, module, channel }: Omit<InboxKey, 'dedupKey'>,
+    warning: KeyWarning | undefined,
+    more: Readonly<Record<string, string | boolean>>,
+  ): void {
+    const { log } = this.#options;
+    if (isOtherContent(warning)) log.warn('key.content-differs', { tenant, module, channel, ...more });
+    else if (warning?.code === 'SUTRA.INBOUND.CONTENT_NOT_COMPARED')
+      log.info('key.content-not-compared', { tenant, module, channel, ...more });
+  }
+
+  #isStrict(deploymentId: string): boolean {
+    const model = this.#options.deployments.loadedModel(deploymentId);
+    return model !== undefined && hasBehaviour(model, 'one-content-for-a-key');
+  }
+
+  /** A digest may cover a sensitive value only if it is stored encrypted. A transient value must leave no trace at all. */
+  #hiddenIn(tenant: string, module: string | null, inputs: readonly InputName[]): HiddenFields {
+    const live = this.#options.deployments.live();
+    const known = getOrAdd(this.#hidden, live, () => new Map<string, HiddenInput>());
+    const { sensitive, transient } = getOrAdd(known, [tenant, module, ...inputs].join('\0'), () =>
+      joinHidden(
+        live
+          .filter(
+            ({ model: { identity } }) =>
+              identity.tenant === tenant && identity.module === (module ?? identity.module),
+          )
+          .flatMap(({ model }) => inputs.flatMap((input) => summaryOf(model).hiddenInputs?.[input] ?? [])),
+      ),
+    );
+    if (sensitive.length === 0) return transient;
+    const [writer = NO_KEY.label] = this.#options.database.cipher.keyLabels?.split(',') ?? [];
+    return writer === NO_KEY.label ? joinFields([sensitive, transient]) : transient;
+  }
+}
+
+/** The id of a signed webhook or of a broker's message names an event, which may come again with other details. */
+function takesSendersKeys(channel: ChannelRoute['channel']): boolean {
+  return transportKindOf(channel) === http && !isSigned(channel.auth?.kind);
+}
+
+/** Any other body gets its shape or its types from the channel's settings and schemas. */
+function isPlainJson(
+  { channel }: ChannelRoute,
+  { contentType, body }: InboundDelivery,
+  { check }: InboundMessage,
+): boolean {
+  if (check?.isUnreadable === true || channel.folder !== undefined) return false;
+  if (channel.eventMode === 'structured' || mediaType(contentType) === STRUCTURED_TYPE) return false;
+  return codecOf(channel, contentType, body) === 'json';
+}

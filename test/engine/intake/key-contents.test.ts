@@ -1,0 +1,307 @@
+/** A sender's idempotency key that comes again with other content is refused or warned of. A true repeat gets the first answer. */
+import assert from 'node:assert/strict';
+import { createHmac } from 'node:crypto';
+import { after, before, describe, it } from 'node:test';
+import fc from 'fast-check';
+import { parseExactJson } from '../../../definitions/data/values/exact-json.ts';
+import { compareContent, keyContentOf } from '../../../engine/turns/content-digest.ts';
+import { Client } from '../../../worker/index.ts';
+import { postgresqlOnly, testDatabases } from '../../support/database.ts';
+import { keysEnv, rekey } from '../../support/encryption.ts';
+import { collectingLog, TestEngine } from '../../support/engine.ts';
+import { eventually } from '../../support/eventually.ts';
+
+const REUSED = 'SUTRA.INBOUND.KEY_REUSED';
+const NOT_COMPARED = 'SUTRA.INBOUND.CONTENT_NOT_COMPARED';
+const ENV = { HOOK_SECRET: 'a secret of the sender' };
+
+function filesOf(tenant, edition, { version = 1, pin = '{ sensitive: true }', rows = 'csv' } = {}) {
+  const http = (name, more = '') =>
+    `  - { name: ${name}, transport: http, bind: POST /${tenant}/${name}, ack-mode: on-persist, ${more} }`;
+  const flow = (name, more = '') => `steps: [{ start: ${name}, variable: got, ${more} }, { end: done }]`;
+  return {
+    'package.yaml': `edition: ${edition}\nlabels: { tenant: ${tenant}, module: shop, version: '${version}' }`,
+    'channels.yaml': `channels:
+${[http('pay'), http('open'), http('cards'), http('codes'), http('early', 'buffer: PT1H')].join('\n')}
+${http('keyed', 'dedup-key: =payload.id')}
+${http('rows', `codec: ${rows}`)}
+${http('hook', "auth: { kind: github, reference: 'env:HOOK_SECRET' }")}
+  - { name: ask, transport: http, bind: POST /${tenant}/ask }
+  - { name: remind, transport: pull, task: {} }`,
+    ...Object.fromEntries(['pay', 'keyed', 'rows', 'hook'].map((name) => [`flows/${name}.yaml`, flow(name)])),
+    'flows/ask.yaml': 'steps: [{ start: ask, variable: got }, { reply: =got }]',
+    'flows/cards.yaml': `variables: { pin: ${pin}, otp: { transient: true } }
+steps: [{ start: cards, merge: true }, { end: done }]`,
+    'flows/codes.yaml': `variables: { got: { transient: true } }\n${flow('codes')}`,
+    'flows/open.yaml': `steps:
+  - { start: open, variable: got }
+  - { wait: early, alias: { ref: { expression: =got.ref, message: =payload.ref } } }`,
+    'flows/direct.yaml': 'steps: [{ end: done }]',
+  };
+}
+
+async function post(engine, path, key, body, more = {}) {
+  const headers = { 'content-type': 'application/json', 'idempotency-key': key, ...more };
+  const text = typeof body === 'string' ? body : JSON.stringify(body);
+  const answer = await fetch(engine.url + path, { method: 'POST', headers, body: text });
+  return { status: answer.status, headers: answer.headers, body: await answer.json() };
+}
+
+function outcomeOf({ status, body }) {
+  if (status >= 400) return `${status} ${body.code}`;
+  return body.warnings?.at(-1).code ?? (body.duplicate ? 'repeat' : 'new');
+}
+
+/** Sends the bodies one after the other under one key. */
+async function outcomes(engine, path, key, bodies, headers = {}) {
+  const found: string[] = [];
+  for (const body of bodies) found.push(outcomeOf(await post(engine, path, key, body, headers)));
+  return found;
+}
+
+it('tells two JSON values apart exactly if they differ', () => {
+  const contentOf = (text) =>
+    keyContentOf({ key: 'k', label: null, value: parseExactJson(Buffer.from(text))['value'] }, [], true);
+  const { value } = fc.letrec((tie) => ({
+    value: fc.oneof(
+      { maxDepth: 2 },
+      fc.constantFrom(null, 1, 11, '1', '', 'a', '1,', true),
+      fc.array(tie('value'), { maxLength: 2 }),
+      fc.dictionary(fc.constantFrom('a', 'b'), tie('value'), { noNullPrototype: true }),
+    ),
+  }));
+  const reversed = (_, node) =>
+    node?.constructor === Object ? Object.fromEntries(Object.entries(node).reverse()) : node;
+  const sorted = (_, node) =>
+    node?.constructor === Object ? Object.fromEntries(Object.entries(node).sort()) : node;
+  fc.assert(
+    fc.property(value, value, (one, other) => {
+      const { digest } = contentOf(JSON.stringify(one));
+      assert.equal(compareContent(contentOf(JSON.stringify(one, reversed, 2)), digest), null);
+      const isSame = JSON.stringify(one, sorted) === JSON.stringify(other, sorted);
+      assert.equal(compareContent(contentOf(JSON.stringify(other)), digest) === null, isSame);
+    }),
+    { numRuns: 1000 },
+  );
+});
+
+for (const target of testDatabases()) {
+  describe(`keys with other content on ${target.name}`, () => {
+    const log = collectingLog();
+    let engine: TestEngine;
+    const sql = async (text, values: string[] = []) =>
+      (await engine.engine.database.knex.raw(text, values)).rows;
+    before(async () => {
+      engine = await TestEngine.start({ database: await target.open(), env: ENV, log });
+      await engine.deploy(filesOf('five', 5));
+      await engine.deploy(filesOf('six', 6));
+    });
+    after(() => engine.stop());
+
+    for (const [tenant, other, otherJob] of [
+      ['five', REUSED, 'SUTRA.RUN.INPUT_DIFFERS'],
+      ['six', `422 ${REUSED}`, `422 ${REUSED}`],
+    ]) {
+      it(`compares a message by its value in edition ${tenant}`, async () => {
+        const bodies = [
+          '{"amount":10,"rate":0.12345678901234567890123,"to":"a"}',
+          '{ "to": "\\u0061", "rate": 123456789012345678901230e-24,\n"amount": 1.00e1 }',
+          '{"amount":999,"rate":0.12345678901234567890123,"to":"a"}',
+          '{"amount":10,"rate":0.12345678901234567890124,"to":"a"}',
+          '{"amount":10,"rate":0.12345678901234567890123,"to":"a"}',
+        ];
+        const path = `/${tenant}/pay`;
+        assert.deepEqual(await outcomes(engine, path, 'p', bodies), [
+          'new',
+          'repeat',
+          other,
+          other,
+          'repeat',
+        ]);
+        assert.deepEqual(await outcomes(engine, path, 'p', [bodies[0]], { 'message-type': 'refund' }), [
+          other,
+        ]);
+        const lines = log.lines.filter((line) =>
+          line.startsWith(`warn key.content-differs {"tenant":"${tenant}"`),
+        );
+        assert.equal(lines.length, 3);
+      });
+
+      it(`compares starts and signals in edition ${tenant}`, async () => {
+        const bodies = [10, 10, 999].map((amount) => ({ variables: { amount } }));
+        for (const path of ['processes/direct/start', 'signals/closed'])
+          assert.deepEqual(await outcomes(engine, `/sutra/${path}?tenant=${tenant}`, 's', bodies), [
+            'new',
+            'repeat',
+            other,
+          ]);
+      });
+
+      it(`compares a job's input and time in edition ${tenant}`, async () => {
+        const job = (more) => ({ tenant, module: 'shop', channel: 'remind', input: { to: 'a' }, ...more });
+        const delayed = [
+          { delay: 'PT1H' },
+          { delay: 'PT60M' },
+          { delay: 'PT2H' },
+          {},
+          { delay: 'PT1H', input: 1 },
+        ];
+        assert.deepEqual(await outcomes(engine, '/sutra/jobs', 'd', delayed.map(job)), [
+          'new',
+          'repeat',
+          otherJob,
+          otherJob,
+          otherJob,
+        ]);
+        const times = ['2040-06-01T09:00:00Z', '2040-06-01T11:00:00+02:00', '2040-05-01T09:00:00Z'];
+        const timed = times.map((runAt) => job({ runAt }));
+        assert.deepEqual(await outcomes(engine, '/sutra/jobs', 't', timed), ['new', 'repeat', otherJob]);
+        await sql('UPDATE run_step SET asked_time = NULL');
+        assert.deepEqual(await outcomes(engine, '/sutra/jobs', 't', [timed[0]]), ['repeat']);
+      });
+
+      it(`compares the items of one batch in edition ${tenant}`, async () => {
+        const batch = async (route, field, bodies, more = {}) => {
+          const items = bodies.map((body) => ({ idempotencyKey: 'b', body: JSON.stringify(body) }));
+          const { answers } = (await post(engine, `/sutra/${route}/batch`, '', { ...more, [field]: items }))
+            .body;
+          return answers.map(({ status, body }) => outcomeOf({ status, body: JSON.parse(body) }));
+        };
+        const bodies = [1, 2, 1].map((amount) => ({ ref: 'nobody', amount }));
+        for (const channel of ['pay', 'early'])
+          assert.deepEqual(await batch('messages', 'messages', bodies, { path: `/${tenant}/${channel}` }), [
+            'new',
+            other,
+            'repeat',
+          ]);
+        const jobs = bodies.map((input) => ({ tenant, module: 'shop', channel: 'remind', input }));
+        assert.deepEqual(await batch('jobs', 'jobs', jobs), ['new', otherJob, 'repeat']);
+      });
+
+      it(`compares a message while it is buffered, and afterwards, in edition ${tenant}`, async () => {
+        const [first, changed] = [1, 2].map((amount) => ({ ref: 'r', amount }));
+        const path = `/${tenant}/early`;
+        assert.deepEqual(await outcomes(engine, path, 'e', [first, first, changed]), [
+          'new',
+          'repeat',
+          other,
+        ]);
+        await engine.ended((await engine.post(`/${tenant}/open`, { ref: 'r' })).body.instanceId);
+        assert.deepEqual(await outcomes(engine, path, 'e', [first, changed]), ['repeat', other]);
+      });
+    }
+
+    it('makes dead letters of queued messages and jobs in edition 6, and refuses their replay', async () => {
+      await sql(`SELECT sutra_grant(current_user::text, 'message', 'six/shop/pay')`);
+      await sql(`SELECT sutra_grant(current_user::text, 'job', 'six/shop/remind')`);
+      for (const amount of [1, 1, 2]) {
+        const job = { channel: 'remind', input: {}, idempotencyKey: 'q', delay: `PT${amount}H` };
+        await sql(`SELECT sutra_send('pay', ?, 'q', tenant => 'six', module => 'shop')`, [
+          `{"amount":${amount}}`,
+        ]);
+        await sql(`SELECT sutra_enqueue(?, 'six', 'shop')`, [JSON.stringify(job)]);
+      }
+      await eventually(async () => (await sql('SELECT id FROM send_queue')).length === 0);
+      const letters = await sql('SELECT id, kind, code FROM dead_letter ORDER BY kind');
+      assert.deepEqual(
+        letters.map(({ kind, code }) => `${kind} ${code}`),
+        [`job ${REUSED}`, `message ${REUSED}`],
+      );
+      for (const { id } of letters)
+        assert.equal((await engine.post(`/admin/dead-letters/${id}/replay`, {})).body.code, REUSED);
+      assert.deepEqual(await outcomes(engine, '/six/pay', 'q', [{ amount: 1 }]), ['repeat']);
+    });
+
+    it("compares neither a dedup-key, a webhook's id, an event's id, nor a key without a digest", async () => {
+      const bodies = [1, 2].map((amount) => JSON.stringify({ id: 'same', amount }));
+      assert.deepEqual(await outcomes(engine, '/six/keyed', 'n', bodies), ['new', 'repeat']);
+      for (const [index, body] of bodies.entries()) {
+        const signature = `sha256=${createHmac('sha256', ENV.HOOK_SECRET).update(body).digest('hex')}`;
+        const signed = { 'x-hub-signature-256': signature, 'x-github-delivery': 'n' };
+        assert.deepEqual(await outcomes(engine, '/six/hook', 'n', [body], signed), [
+          index === 0 ? 'new' : 'repeat',
+        ]);
+        const event = { 'ce-id': 'n', 'ce-source': '/s', 'ce-type': 't', 'ce-specversion': '1.0' };
+        assert.equal(
+          outcomeOf(await engine.post('/six/pay', JSON.parse(body), event)),
+          index === 0 ? 'new' : 'repeat',
+        );
+      }
+      await post(engine, '/six/pay', 'old', bodies[0]);
+      await sql(`UPDATE inbox SET content_digest = NULL WHERE dedup_key = 'old'`);
+      assert.deepEqual(await outcomes(engine, '/six/pay', 'old', bodies), ['repeat', 'repeat']);
+    });
+
+    it('gives the first reply with a warning, which the client prints', async (t) => {
+      const printed = t.mock.method(console, 'error', () => {});
+      const send = (amount) =>
+        new Client({ baseUrl: engine.url }).send('/five/ask', { amount }, { idempotencyKey: 'a' });
+      const first = await send(10);
+      assert.deepEqual(await send(10), { ...first, duplicate: true });
+      assert.equal(printed.mock.callCount(), 0);
+      assert.deepEqual(await send(999), { ...first, duplicate: true });
+      assert.match(printed.mock.calls[0].arguments[0], /KEY_REUSED: An earlier request/);
+    });
+
+    it('stores nothing that depends on a sensitive or transient value, and says that they are not compared', async () => {
+      const card = (amount, secret) => ({ amount, pin: secret, otp: secret });
+      const bodies = [card(1, '1234'), card(1, '9999'), card(2, '1234')];
+      assert.deepEqual(await outcomes(engine, '/six/cards', 'h', bodies), [
+        'new',
+        NOT_COMPARED,
+        `422 ${REUSED}`,
+      ]);
+      await post(engine, '/five/cards', 'h', bodies[1]);
+      await post(engine, '/five/codes', 'w', 1234);
+      await post(engine, '/six/codes', 'w', 9999);
+      for (const key of ['h', 'w'])
+        assert.equal(
+          (await sql('SELECT DISTINCT content_digest FROM inbox WHERE dedup_key = ?', [key])).length,
+          1,
+        );
+    });
+
+    it('refuses no true repeat after a deployment that reads or hides it differently', async () => {
+      const row = () => outcomes(engine, '/moved/rows', 'r', ['a,b\n1,2'], { 'content-type': 'text/csv' });
+      await engine.deploy(filesOf('moved', 6, { pin: '{}' }));
+      await post(engine, '/moved/pay', 'm', { pin: 1 });
+      assert.deepEqual([await row(), await row()], [['new'], ['repeat']]);
+      await engine.deploy(filesOf('moved', 6, { version: 2, rows: 'text' }));
+      assert.deepEqual(await outcomes(engine, '/moved/pay', 'm', [{ pin: 1 }, { pin: 2 }]), [
+        'repeat',
+        `422 ${REUSED}`,
+      ]);
+      assert.deepEqual(await row(), [NOT_COMPARED]);
+    });
+  });
+}
+
+for (const target of postgresqlOnly()) {
+  it(`lets one of two contents take a key on two replicas, and compares after a change of keys, on ${target.name}`, async (t) => {
+    const store = await target.create();
+    const start = async (...ids) =>
+      TestEngine.start({ database: await store.open(), env: { ...ENV, ...keysEnv(...ids) } });
+    let replicas = [await start('first', 'second')];
+    t.after(async () => {
+      await Promise.all(replicas.map((each) => each.stop()));
+      await store.drop();
+    });
+    await replicas[0].deploy(filesOf('six', 6));
+    replicas.push(await start('first', 'second'));
+    const job = (input) => ({ tenant: 'six', module: 'shop', channel: 'remind', input });
+    for (const path of ['/six/pay', '/six/early', '/sutra/jobs', '/sutra/signals/s?tenant=six'])
+      for (const key of ['a', 'b', 'c']) {
+        const bodyOf = (amount) => (path === '/sutra/jobs' ? job(amount) : { ref: key, amount });
+        const answers = await Promise.all(
+          replicas.map((each, amount) => post(each, path, key, bodyOf(amount))),
+        );
+        assert.deepEqual(answers.map(outcomeOf).sort(), [`422 ${REUSED}`, 'new'], path);
+      }
+    await post(replicas[0], '/six/cards', 'k', { pin: '1234' });
+    await Promise.all(replicas.splice(0).map((each) => each.stop()));
+    await rekey(store.env, 'second', 'first');
+    replicas = [await start('second')];
+    const bodies = [{ pin: '1234' }, { pin: '9999' }];
+    assert.deepEqual(await outcomes(replicas[0], '/six/cards', 'k', bodies), ['repeat', `422 ${REUSED}`]);
+  });
+}
