@@ -112,6 +112,19 @@ for (const target of testDatabases())
       assert.doesNotMatch(JSON.stringify(shop.posts()), /tok_/);
     });
 
+    it('links to the run of a job', async () => {
+      const shop = shopOn(stage, 'jobs');
+      await shop.deploy({ channels: [shop.chat(), WORK], flows: { order: [FAILS] } });
+      const { body: run } = await stage.engine.post('/sutra/runs', {
+        name: 'report',
+        tenant: 'jobs',
+        module: 'shop',
+      });
+      await stage.engine.post(`/sutra/runs/${run.id}/steps`, { channel: 'jobs-work', input: {} });
+      await failTask(stage.engine, 'jobs-work');
+      assert.equal((await shop.told(1))[0].link, `${CONSOLE}/runs/${run.id}`);
+    });
+
     it('is followed by no other if it is refused, and can then be retried', async () => {
       const shop = shopOn(stage, 'refused');
       await shop.deploy({ channels: [shop.chat('', '/refuses')], flows: { order: [FAILS] } });
@@ -222,7 +235,7 @@ for (const target of testDatabases())
   });
 
 for (const target of postgresqlOnly())
-  describe('the notices of two replicas', () => {
+  describe('the notice of an incident with the default settings', () => {
     const stage = staged(target, {});
 
     it('warns that the link lacks its address', async () => {
@@ -236,7 +249,26 @@ for (const target of postgresqlOnly())
       assert.equal((await shop.told(1))[0].link, `/console/instances/${instanceId}`);
     });
 
-    it('are ten a minute for a thousand incidents, and count each once', async () => {
+    it('is followed by no other if its flow is run again and fails', async () => {
+      const shop = shopOn(stage, 'again');
+      const alert = ['{ start: $-alerts }', '{ call: $-work }'];
+      await shop.deploy({
+        edition: 5,
+        notify: '$-alerts',
+        channels: [local('alerts'), WORK],
+        flows: { order: [FAILS], alert },
+      });
+      await shop.start();
+      const { instanceId } = await report(stage.engine, 'again-work', 'complete', { result: {} });
+      const { body } = await stage.engine.post(`/admin/instances/${instanceId}/rerun`, {
+        includeTriggered: true,
+      });
+      assert.equal((await failTask(stage.engine, 'again-work')).instanceId, body.rerunAs);
+      await shop.incidents(2);
+      assert.equal(await shop.announcedCount(), 1);
+    });
+
+    it('is sent ten times a minute for a thousand incidents on two replicas, and counts each once', async () => {
       const shop = shopOn(stage, 'flood');
       await shop.deploy({ channels: [shop.chat()], flows: { order: [FAILS], other: [FAILS] } });
       const second = await TestEngine.start({ database: await stage.stored.open() });
