@@ -5,6 +5,7 @@ import type { TurnBudget } from '../../../definitions/feel.ts';
 import { withOffsets } from '../../../definitions/feel/temporal/offsets.ts';
 import type { NOTICE_FIELDS } from '../../../definitions/model/channel-uses.ts';
 import type { ChannelDefinition, PackageModel } from '../../../definitions/model/package-model.ts';
+import { transportKindOf } from '../../../definitions/notations/channels/transports.ts';
 import { evaluateAlone } from '../../core/data/evaluate.ts';
 import { messageOn } from '../../core/data/outgoing-message.ts';
 import type { SendEffect } from '../../core/state/effect.ts';
@@ -86,7 +87,7 @@ export function sendOf(
 ): SendEffect {
   // The codec of a pull channel is for its results.
   const { headers, contentType, body } = messageOn(
-    channel.task === null ? channel : undefined,
+    transportKindOf(channel)?.hasWorkers === true ? undefined : channel,
     { headers: {}, contentType: null, body: notice },
     {
       rules: STRICT,
