@@ -10,6 +10,7 @@ export {
   // The declarations of a program that exports its client must name this type.
   type LaterMethods,
   type PackageClient,
+  type ReplyMethods,
   type TypedClient,
 } from './client/typed-client.ts';
 export type { CheckedHandlers, Handlers, PackageTypes, TypedHandler } from './package-types.ts';

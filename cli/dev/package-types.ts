@@ -1,16 +1,23 @@
 /** Generates the file that `sutra types` writes. Its `Types` has the shape of `PackageTypes` in the SDK. */
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { hasBehaviour } from '../../definitions/edition.ts';
-import type { FlowNode } from '../../definitions/model/model.ts';
-import type { ChannelDefinition, PackageModel } from '../../definitions/model/package-model.ts';
+import { repliesOf } from '../../definitions/model/channel-uses.ts';
+import type { FlowNode, ReplyDefinition } from '../../definitions/model/model.ts';
+import {
+  schemaFileOf,
+  type ChannelDefinition,
+  type PackageModel,
+} from '../../definitions/model/package-model.ts';
 import { ANY_JOB_TYPE } from '../../definitions/model/vendor-model.ts';
 import { transportKindOf } from '../../definitions/notations/channels/transports.ts';
+import { repliesOnChannel } from './channel-replies.ts';
 import { declareSchemas, type SchemaDeclarations } from './schema-declarations.ts';
 import { VariableDeclarations } from './variable-declarations.ts';
 
 export const TYPES_HEADER = '// Written by `sutra types` from the schemas of a package. Do not edit it.\n';
 
 const PATH_BIND = /^\s*POST +(?=\/)/;
+const JSON_TYPE = /^application\/(?:[^;]+\+)?json\s*(?:;|$)/i;
 const UNKNOWN = 'unknown';
 
 export function packageTypes(model: PackageModel): string {
@@ -31,6 +38,7 @@ export function packageTypes(model: PackageModel): string {
   const inbound = channels
     .filter((channel) => channel.direction !== 'outbound' && transportKindOf(channel)?.hasWorkers === false)
     .map((channel) => `${quoted(channel.name)}: ${typeAsJson(names, channel)};`);
+  const replies = replyLines(model, names);
   const processes = [...model.processes.values()];
   const declarations = new VariableDeclarations(model, (folder) => typeOfFolder(names, folder));
   const variables = processes.flatMap((each) => block(quoted(each.id), declarations.linesOf(each)));
@@ -48,6 +56,7 @@ export function packageTypes(model: PackageModel): string {
     tasks,
     messages,
     inbound,
+    ...(replies.length > 0 && { replies }),
     variables,
     starts,
     ...(requiredInputs.length > 0 && { requiredInputs }),
@@ -56,6 +65,23 @@ export function packageTypes(model: PackageModel): string {
     ...(hasBehaviour(model, 'typed-labels') && { modules: [moduleLine(model)] }),
   }).flatMap(([key, lines]) => block(key, lines));
   return [TYPES_HEADER, text, 'export interface Types {', ...indented(members), '}', ''].join('\n');
+}
+
+/** Declares the reply of each path on which every reply is JSON and has a schema. */
+function replyLines(model: PackageModel, names: SchemaDeclarations['names']): string[] {
+  const typeOf = ({ schemaName, contentType, isVerbatim }: ReplyDefinition): string => {
+    const isJson = isVerbatim !== true && JSON_TYPE.test(contentType ?? 'application/json');
+    const folder = isJson ? names.get(schemaName ?? '') : undefined;
+    return folder?.get(schemaFileOf(folder, null) ?? '') ?? UNKNOWN;
+  };
+  if (![...model.processes.values()].flatMap(repliesOf).some((reply) => typeOf(reply) !== UNKNOWN)) return [];
+  return [...model.channels.values()]
+    .filter(({ bind }) => PATH_BIND.test(bind))
+    .flatMap(({ name, bind }) => {
+      const types = new Set(repliesOnChannel(model, name)?.map(typeOf));
+      if (types.size === 0 || types.has(UNKNOWN)) return [];
+      return [`${quoted(bind.replace(PATH_BIND, ''))}: ${[...types].join(' | ')};`];
+    });
 }
 
 /** Declares the completion type of each user task. Tasks of different processes may share an id, and then get a union. */

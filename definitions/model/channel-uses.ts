@@ -4,6 +4,7 @@ import {
   messageTriggersOf,
   type FlowNode,
   type ProcessDefinition,
+  type ReplyDefinition,
   type SendDefinition,
   type SourceDefinition,
 } from './model.ts';
@@ -56,6 +57,10 @@ export function sendsOf(node: FlowNode): readonly SendDefinition[] {
     default:
       return [];
   }
+}
+
+export function repliesOf({ nodes }: ProcessDefinition): readonly ReplyDefinition[] {
+  return [...nodes.values()].flatMap((node) => ('reply' in node && node.reply !== null ? [node.reply] : []));
 }
 
 /** Returns null if the channel depends on the instance's data. */

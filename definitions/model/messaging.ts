@@ -99,6 +99,8 @@ export interface ReplyDefinition {
   readonly contentType: string | null;
   readonly body: CompiledExpression | null;
   readonly headers: readonly HeaderDefinition[];
+  /** The body must satisfy the schema of this folder under `schemas/`. */
+  readonly schemaName?: string;
   /** The reply has the attribute `continue`, which only lint reads. */
   readonly hasContinue?: true;
   readonly place: Place;
@@ -137,4 +139,9 @@ export interface Rendering {
   readonly send: SendDefinition | null;
   /** The rendered text is the task's reply. */
   readonly isReply: boolean;
+}
+
+/** Returns the schema folder that `urn:<folder>` names, with `:` between nested folders. Returns null for any other string. */
+export function schemaNameOf(urn: string): string | null {
+  return /^urn:(?!sutra:)([A-Za-z0-9][\w.-]{0,99}(?::[A-Za-z0-9][\w.-]{0,99}){0,18})$/.exec(urn)?.[1] ?? null;
 }

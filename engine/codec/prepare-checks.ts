@@ -2,6 +2,7 @@
 import { asError } from '../../base/as-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { runInSlices, type Steps } from '../../base/steps.ts';
+import { repliesOf } from '../../definitions/model/channel-uses.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
 import { secretSearchesOf } from './contract-checks.ts';
 import { formValidatorOf } from './form-check.ts';
@@ -30,6 +31,10 @@ function* checkSteps(model: PackageModel): Steps<void> {
     ...(inputs?.values() ?? []),
   ])) {
     const folder = type.kind === 'schema' ? model.schemas.get(type.schemaName) : undefined;
+    if (folder !== undefined) yield* validatorsOf(folder, model);
+  }
+  for (const { schemaName } of [...model.processes.values()].flatMap(repliesOf)) {
+    const folder = model.schemas.get(schemaName ?? '');
     if (folder !== undefined) yield* validatorsOf(folder, model);
   }
   for (const { jsonSchema } of model.forms.values())

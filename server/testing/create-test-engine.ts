@@ -12,6 +12,7 @@ import { openScratchDatabase } from '../../engine/store/embedded/scratch-databas
 import type {
   CheckedHandlers,
   Client,
+  ClientFor,
   FollowingClient,
   Handlers,
   InputCheckingClient,
@@ -47,11 +48,8 @@ const FIXED_ENV = {
 };
 
 /** This cannot be a constraint of one overload, because `typeof createTestEngine<Types>` must meet the constraints of all. */
-type WithRequiredInputs<Types> = Types extends { readonly requiredInputs: infer Inputs }
-  ? object extends Inputs
-    ? never
-    : unknown
-  : never;
+type WithMember<Types, Name extends string> =
+  Types extends Readonly<Record<Name, infer Member>> ? (object extends Member ? never : unknown) : never;
 
 /**
  * Starts an engine on an empty database in memory, and deploys the packages. Call `stop` when the test is over.
@@ -61,9 +59,13 @@ export function createTestEngine<Bodies extends object = Readonly<Record<string,
   options: TestEngineOptions<WorkerOptions<Bodies>['channels']> &
     (Bodies extends PackageTypes ? never : unknown),
 ): Promise<TestEngine<Client> & RaceControls<Client>>;
+/** This form serves the types of a package whose replies have schemas. It does not match without a type argument. */
+export function createTestEngine<Types extends PackageTypes>(
+  options: TestEngineOptions<CheckedHandlers<Types>> & WithMember<Types, 'replies'>,
+): Promise<TestEngine<ClientFor<Types>> & RaceControls<ClientFor<Types>>>;
 /** This form serves the types of a package in which a process has a required input. It does not match without a type argument. */
 export function createTestEngine<Types extends PackageTypes>(
-  options: TestEngineOptions<CheckedHandlers<Types>> & WithRequiredInputs<Types>,
+  options: TestEngineOptions<CheckedHandlers<Types>> & WithMember<Types, 'requiredInputs'>,
 ): Promise<TestEngine<InputCheckingClient<Types>> & RaceControls<InputCheckingClient<Types>>>;
 /** Starts a test engine whose handlers and client are checked against the types that `sutra types` writes. */
 export function createTestEngine<Types extends PackageTypes>(

@@ -13,6 +13,7 @@ const VALUES: Partial<Record<QAttributeKind, string>> = {
   coefficient: 'a number from 1',
   'on-conflict': '`reject` or `correlate`',
   'on-validation': '`route`, `reject` or `error`',
+  schema: '`urn:<folder>`',
   'reply-mode': '`native`',
   'on-no-match': '`error` or `skip`',
   binding: '[a binding](decisions.md#calling-a-decision)',

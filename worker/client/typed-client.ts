@@ -168,13 +168,37 @@ export interface InputCheckingClient<Types extends PackageTypes>
   ): Promise<T.Started>;
 }
 
+/** The types of a package have this member if the replies on one of its paths have schemas. */
+interface WithReplies {
+  readonly replies: object;
+}
+
+type RepliesOf<Types> = MemberOf<Types, 'replies', never>;
+
+/** These signatures stand first in an intersection. A path without a typed reply finds the plain ones behind them. */
+export interface ReplyMethods<Types extends PackageTypes> {
+  send<Path extends keyof Types['messages'] & keyof RepliesOf<Types>>(
+    path: Path,
+    body: Types['messages'][Path],
+    options?: T.SendOptions,
+  ): Promise<T.Sent<RepliesOf<Types>[Path]>>;
+  sendMany<Path extends keyof Types['messages'] & keyof RepliesOf<Types>>(
+    path: Path,
+    messages: readonly T.MessageItem<Types['messages'][Path]>[],
+    options?: T.CallOptions,
+  ): Promise<T.Sent<RepliesOf<Types>[Path]>[]>;
+}
+
 /**
  * The type of `new Client<Types>(…)`. In generic code the compiler replaces a tested type by its constraint, so the second parameter
  * is tested instead of `Types`.
  */
-export type ClientFor<Types extends PackageTypes, Tested = Types> = Tested extends WithRequiredInputs
-  ? InputCheckingClient<Types>
-  : FollowingClient<Types>;
+export type ClientFor<Types extends PackageTypes, Tested = Types> = Tested extends WithReplies
+  ? ReplyMethods<Types> &
+      (Tested extends WithRequiredInputs ? InputCheckingClient<Types> : FollowingClient<Types>)
+  : Tested extends WithRequiredInputs
+    ? InputCheckingClient<Types>
+    : FollowingClient<Types>;
 
 /** It is an interface, so that a program can add members to it as it can to a class. */
 // oxlint-disable-next-line typescript/no-empty-object-type

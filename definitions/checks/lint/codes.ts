@@ -171,6 +171,11 @@ export const lintCodes = {
     'No message can reach a wait. The instance has no correlation key (alias) there, and has sent no request whose key a response could repeat.',
     'Give the wait a `q:alias`, and register its value when the instance starts.',
   ),
+  'SUTRA.LINT.WAIT_HIDDEN_BY_START': mistake(
+    'Advice: a start takes every message that a wait is meant to get, so the message starts another instance or is refused.',
+    'Give the start a unique alias with `on-conflict: correlate`, under the name that the wait has. Or give the wait another channel or message type.',
+    { countsFrom: 6 },
+  ),
   'SUTRA.LINT.ALIAS_CONSTANT': mistake(
     'An alias has the same value in every instance.',
     'Compute it from a value that differs between instances; or write `multi="true"`, if a message is for all that wait.',

@@ -1,6 +1,7 @@
 /** Reports attributes and keys that are accepted but have no effect at their place, such as a dedup key on a wait. */
 import type { Finding, Place } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
+import { repliesOf } from '../../model/channel-uses.ts';
 import {
   messageTriggersOf,
   startPointsOf,
@@ -20,10 +21,6 @@ function idleAt(place: Place, ...reasons: readonly (string | false)[]): readonly
   return reasons.flatMap((reason) =>
     reason === false ? [] : [warning('SUTRA.LINT.ATTRIBUTE_WITHOUT_EFFECT', place, reason)],
   );
-}
-
-function repliesOf({ nodes }: ProcessDefinition): readonly ReplyDefinition[] {
-  return [...nodes.values()].flatMap((node) => ('reply' in node && node.reply !== null ? [node.reply] : []));
 }
 
 export const checkIdleAttributes: ProcessCheck = (process) => {

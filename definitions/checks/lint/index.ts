@@ -41,6 +41,7 @@ import { checkConstantTimers, checkInterruptingCycles, checkMonthsInTimes } from
 import { checkDeadEnds } from './dead-ends.ts';
 import { checkDeadJoins } from './dead-joins.ts';
 import { checkErrorCodes } from './error-codes.ts';
+import { checkHiddenWaits } from './hidden-waits.ts';
 import { checkIdleAttributes, checkIdleKeys } from './idle-attributes.ts';
 import { checkCalledCompensation, checkCompensation } from './idle-compensation.ts';
 import { gaveUp, type LintCheck, type LintContext, type ProcessCheck } from './lint-check.ts';
@@ -83,6 +84,7 @@ const processChecks: readonly ProcessCheck[] = [
 const packageChecks: readonly LintCheck[] = [
   checkCalledCompensation,
   checkMessageWaits,
+  checkHiddenWaits,
   checkAliases,
   checkOneSidedAliases,
   checkDecisionInputs,

@@ -2,6 +2,7 @@
 import type { Finding, Place } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { Steps } from '../../../base/steps.ts';
+import { repliesOf } from '../../model/channel-uses.ts';
 import {
   startPointsOf,
   type CallActivity,
@@ -26,7 +27,12 @@ export function* checkSignatures(
   const typesOf = VariableTypes.ofPackage(facts);
   const findings: Finding[] = [];
   for (const process of parts.processes.values()) {
-    for (const input of process.inputs?.values() ?? []) findings.push(...checkSchema(input, folders));
+    for (const { name, type, place } of process.inputs?.values() ?? []) {
+      if (type.kind === 'schema')
+        findings.push(...checkSchema(`The input ${quoteText(name)}`, type.schemaName, place, folders));
+    }
+    for (const { schemaName, place } of repliesOf(process))
+      if (schemaName !== undefined) findings.push(...checkSchema('This reply', schemaName, place, folders));
     for (const { event, place } of startPointsOf(process))
       findings.push(...mismatches('This start', process, startProblems(process, event), place));
     for (const call of process.nodes.values()) {
@@ -58,14 +64,15 @@ function mismatches(
 }
 
 function checkSchema(
-  { name, type, place }: InputDeclaration,
+  subject: string,
+  schemaName: string,
+  place: Place,
   folders: TypedParts['schemas'],
 ): readonly Finding[] {
-  if (type.kind !== 'schema') return [];
-  const folder = folders.get(type.schemaName);
+  const folder = folders.get(schemaName);
   if (folder !== undefined && (folder.size <= 1 || folder.has('default'))) return [];
   const found = folder === undefined ? 'none' : 'several and no default.json';
-  const message = `The input ${quoteText(name)} needs one JSON Schema, but ${quoteText(`schemas/${type.schemaName}`)} has ${found}.`;
+  const message = `${subject} needs one JSON Schema, but ${quoteText(`schemas/${schemaName}`)} has ${found}.`;
   return [{ code: 'SUTRA.PACKAGE.SCHEMA_UNKNOWN', severity: 'error', message, place }];
 }
 

@@ -18,6 +18,8 @@ export type QAttributeKind =
   | 'channel'
   | 'header-name'
   | 'media-type'
+  /** A folder of `schemas/`, as `urn:<folder>`. */
+  | 'schema'
   | 'boolean'
   /** A FEEL expression, which the element's reader compiles. */
   | 'expression'
@@ -189,6 +191,7 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
       body: optional(feel('value')),
       continue: optional('boolean'),
       mode: optional('reply-mode'),
+      schema: optional('schema', { format: 8 }),
     },
   },
   header: {

@@ -2,6 +2,7 @@
 import { parseDuration } from '../../../base/iso8601.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { RESULT_FORMS } from '../../feel/camunda/names.ts';
+import { schemaNameOf } from '../../model/messaging.ts';
 import type { QAttributeKind } from './q-elements.ts';
 
 /** The longest name of a channel, variable, alias, parameter or header. The engine's tables index these names. */
@@ -42,6 +43,7 @@ const CHECKS: Readonly<Record<QAttributeKind, Check>> = {
     value.length <= MAX_NAME_LENGTH && MEDIA_TYPE.test(value)
       ? null
       : 'is no media type: write it as application/json',
+  schema: (value) => (schemaNameOf(value) === null ? 'is no schema: write urn:<folder of schemas/>' : null),
   boolean: either('true', 'false'),
   expression: (value) => (value.trim() === '' ? 'is blank: write a FEEL expression' : null),
   setting: (value) => (value.trim() === '' ? 'is blank' : null),

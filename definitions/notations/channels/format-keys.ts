@@ -6,12 +6,13 @@ import { CSV_DELIMITERS, type CsvOptions } from '../../data/formats/read-csv.ts'
 import { Shape } from '../../data/formats/shape.ts';
 import { hasBehaviour } from '../../edition.ts';
 import type { Computed } from '../../model/connector.ts';
+import { schemaNameOf } from '../../model/messaging.ts';
 import type { ChannelDefinition, Codec } from '../../model/package-model.ts';
 import { unsupportedIn } from '../original-words.ts';
 import { filledForm, optional, required } from '../yaml/forms.ts';
 import { checked, mapOf, mapped, withSchema } from '../yaml/kinds.ts';
 import { choice, flag, text } from '../yaml/scalars.ts';
-import { computed, schemaNameOf, withVariables } from './kinds.ts';
+import { computed, withVariables } from './kinds.ts';
 
 const CODECS = ['json', 'yaml', 'text', 'bytes', 'xml', 'csv', 'form'] as const satisfies readonly Codec[];
 /** Formats that people ask for, and for which the engine has no decoder. */

@@ -120,8 +120,3 @@ const writtenText: Kind<string> = {
 
 /** An expression after `=`, and otherwise a text. */
 export const computed: Kind<Computed> = either(isExpression, formula, writtenText);
-
-/** Returns the schema folder that `urn:<folder>` names, with `:` between nested folders. Returns null for any other string. */
-export function schemaNameOf(urn: string): string | null {
-  return /^urn:(?!sutra:)([A-Za-z0-9][\w.-]{0,99}(?::[A-Za-z0-9][\w.-]{0,99}){0,18})$/.exec(urn)?.[1] ?? null;
-}

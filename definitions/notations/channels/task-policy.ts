@@ -2,6 +2,7 @@
 import { formatDuration } from '../../../base/iso8601.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { constantOf } from '../../model/constant-values.ts';
+import { schemaNameOf } from '../../model/messaging.ts';
 import type { TaskPolicy } from '../../model/package-model.ts';
 import { DIGEST_FORM, isReleaseDigest } from '../../model/release-digest.ts';
 import { completed, MAX_ATTEMPTS } from '../../model/retry.ts';
@@ -20,7 +21,7 @@ import { filledForm, fillForm, optional, withoutNulls, type Filled } from '../ya
 import { checked, mapOf, mapped, named, type Kind } from '../yaml/kinds.ts';
 import { choice, expression, integer, text } from '../yaml/scalars.ts';
 import type { YamlMapping } from '../yaml/value.ts';
-import { checkAttempts, CONTRADICTS, duration, inRole, schemaNameOf, type ChannelContext } from './kinds.ts';
+import { checkAttempts, CONTRADICTS, duration, inRole, type ChannelContext } from './kinds.ts';
 import { backoff, refuseOlderKeys, retry } from './read-retry.ts';
 
 export const MAX_STICKY_MS = 60_000;

@@ -184,6 +184,7 @@ export interface FlowReply {
   readonly contentType: Written | null;
   readonly body: Written | null;
   readonly headers: readonly Pair[];
+  readonly schema?: Written;
   /** The reply's `continue` flag, or null if it is not written. It has no effect. */
   readonly isContinued: boolean | null;
 }

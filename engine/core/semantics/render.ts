@@ -8,7 +8,7 @@ import { takeAnswer } from '../data/take-answer.ts';
 import { sentValue } from '../messages/sent-value.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
-import { sendReply } from './replies.ts';
+import { replyBody, sendReply } from './replies.ts';
 import { sendMessage } from './send.ts';
 
 /** Renders a template. Any send or reply happens at once, before another branch can overwrite the variable with the result. */
@@ -32,6 +32,8 @@ export function render(
   if (gives === 'text') assign(token.scope, RENDERED_TEXT, result);
   if (gives === 'variables' || node.outputVariable !== null) takeAnswer(step, token, node, result);
   if (send !== null && isReply) tryAhead(step, token, node.reply);
+  // A retry would send the message again, so a reply that breaks its schema must fail before it.
+  if (send !== null && isReply && node.reply?.schemaName !== undefined) replyBody(step, token, node.reply);
   if (send !== null) sendMessage(step, token, send);
   if (isReply) sendReply(step, token, node);
 }

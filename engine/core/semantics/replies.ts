@@ -7,17 +7,20 @@
  * R3 Until a sender other than the first waits, no token carries another request, and a reply names none.
  * R4 Without `repliesOnlyToOwnPath`, R1 has one exception, for a reply that would reach nobody (`held-replies.ts`).
  */
+import type { Value } from '../../../definitions/data/values/value.ts';
 import { messageTriggersOf, type ReplyDefinition } from '../../../definitions/model/model.ts';
 import { verbatim } from '../../../definitions/model/original-body.ts';
 import { evaluateVariables } from '../data/copied-values.ts';
 import { evaluateHeaders } from '../data/evaluate.ts';
 import { replyContent } from '../data/outgoing-message.ts';
 import { sentValue } from '../messages/sent-value.ts';
+import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import { forgetRequests, requestsOf, unite } from '../state/open-requests.ts';
 import type { Step } from '../state/step.ts';
 import type { InboundMessage } from '../state/stimulus.ts';
 import { dropIdleReplies, holdReply } from './held-replies.ts';
+import { channelsAt } from './send.ts';
 
 /** Notes that the token has taken a message whose sender waits. @param earlier the requests that its path had before */
 export function takeRequest(
@@ -33,6 +36,15 @@ export function takeRequest(
   if (owner !== null && graph.node(token.elementId).kind === 'startEvent') owner.requests = token.requests;
 }
 
+/** @throws ElementFailure if the body does not satisfy the reply's schema */
+export function replyBody(step: Step, token: LiveToken, { body, schemaName }: ReplyDefinition): Value {
+  const value = sentValue(step, token, body === null ? null : evaluateVariables(step, token, body));
+  if (schemaName === undefined) return value;
+  const violation = channelsAt(step, token.scope)?.schemaViolation?.(schemaName, value) ?? null;
+  if (violation === null) return value;
+  throw new ElementFailure('SUTRA.CORE.REPLY_INVALID', `the reply of ${token.elementId} ${violation}`);
+}
+
 /** Emits the node's `q:reply`, if any. Without a body the reply is null, so that a caller never sees variables by default. */
 export function sendReply(
   step: Step,
@@ -42,8 +54,7 @@ export function sendReply(
   const definition = node.reply;
   if (definition === null) return;
   const headers = evaluateHeaders(step, token, definition.headers);
-  const value = definition.body === null ? null : evaluateVariables(step, token, definition.body);
-  const given = { contentType: definition.contentType, body: sentValue(step, token, value) };
+  const given = { contentType: definition.contentType, body: replyBody(step, token, definition) };
   const { contentType, body } = replyContent(
     step,
     token.scope,

@@ -1,12 +1,4 @@
-/** The codes that `advance` puts into refusals and failures. */
-
-/** The shape of a row of `CodeTable`; written out because the core imports nothing but the model. */
-interface CoreCodeRow {
-  readonly httpStatus: number;
-  readonly retry: 'safe' | 'never' | 'after-change';
-  readonly meaning: string;
-  readonly remedy: string;
-}
+/** The codes that `advance` puts into refusals and failures. The registry of codes checks that they form a `CodeTable`. */
 
 /** Without `--seen-from`, the command would set the caller's variable for a step of a called flow. */
 const WITH_SET = 'with `sutra instance set <id> --seen-from <element> <name>=<json>`';
@@ -215,6 +207,12 @@ export const coreCodes = {
     retry: 'after-change',
     meaning: "The body of a task does not satisfy the input schema of the channel's contract.",
     remedy: `The instance is kept at the element, and no task was made. Correct the variables ${WITH_SET} and retry it.`,
+  },
+  'SUTRA.CORE.REPLY_INVALID': {
+    httpStatus: 422,
+    retry: 'after-change',
+    meaning: 'The body of a reply does not satisfy its schema.',
+    remedy: `The instance is kept at the element, and nothing was sent. Correct the variables ${WITH_SET} and retry it.`,
   },
   'SUTRA.CORE.JOB_RETRIES_INVALID': {
     httpStatus: 422,
@@ -593,6 +591,6 @@ export const coreCodes = {
     meaning: 'The answer is to an attempt of a call that has failed; another one is or will be made.',
     remedy: 'Nothing was changed. Answer the later attempt, which has a key of its own.',
   },
-} as const satisfies Readonly<Record<string, CoreCodeRow>>;
+} as const;
 
 export type CoreCode = keyof typeof coreCodes;

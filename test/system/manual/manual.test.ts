@@ -303,7 +303,7 @@ for (const setup of SETUPS) {
       'correlates two payments and asks a person',
       async (session, steps) => {
         await session.followAll(steps);
-        assert.match(await newestHistory(session), /messageUnbuffered/);
+        assert.match(await newestHistory(session, '?processId=order'), /messageUnbuffered/);
         assert.match(await newestHistory(session, '?status=completed'), /maria.*"end-done"/);
       },
     );

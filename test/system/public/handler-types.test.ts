@@ -122,3 +122,45 @@ await engine.client.start('book', undefined);
 `;
   assert.equal(compilerErrors(t, projectDir, program), '');
 });
+
+it('a reply with a schema has its type on the paths whose senders can get it', (t) => {
+  const inbound = (name) => ({ name, transport: 'http', bind: `POST /${name}` });
+  const schema = (name) => ({ type: 'object', required: [name], properties: { [name]: { type: 'number' } } });
+  const alias = { id: '=payload.id' };
+  const { model } = compilePackage(
+    filesOf({
+      'channels.yaml': { channels: ['open', 'ask', 'note', 'plain'].map(inbound) },
+      'schemas/opened/default.json': schema('id'),
+      'schemas/balance/default.json': schema('total'),
+      wallet: {
+        steps: [
+          { start: 'open', alias },
+          { id: 'opened', reply: { body: '={id: 1}', schema: 'urn:opened' } },
+          { wait: 'note', alias },
+          { wait: 'ask', alias },
+          { id: 'balance', reply: { body: '={total: 1}', schema: 'urn:balance' } },
+        ],
+      },
+      other: { steps: [{ start: 'plain' }, { reply: '=1' }] },
+    }),
+  );
+  const program = `${packageTypes(model)}
+import { Client, createClient, type FollowingClient } from 'sutra-engine/worker';
+export const client = createClient<Types>({ baseUrl, tenant: 't', module: 'm' });
+export const engine = await createTestEngine<Types>({ handlers: {} });
+const earlier: FollowingClient<Types> = client;
+class Own extends Client<Types> {}
+const numbers: (number | undefined)[] = [
+  (await client.send('/open', {})).reply?.id,
+  (await client.send('/note', {})).reply?.total,
+  (await engine.client.send('/ask', {})).reply?.total,
+  (await client.sendMany('/ask', [{ body: {} }]))[0]?.reply?.total,
+];
+const untyped = await client.send('/plain', {});
+// @ts-expect-error
+untyped.reply?.total;
+// @ts-expect-error
+const text: string | undefined = (await client.send('/ask', {})).reply?.total;
+`;
+  assert.equal(compilerErrors(t, projectDir, program), '');
+});

@@ -4,6 +4,7 @@ import type { XmlElement } from '../../../data/xml/document.ts';
 import { attributeOf, findAttribute } from '../../../data/xml/document.ts';
 import { shown } from '../../../data/xml/shown.ts';
 import { hasBehaviour } from '../../../edition.ts';
+import { schemaNameOf } from '../../../model/messaging.ts';
 import type {
   AliasDefinition,
   ErrorCondition,
@@ -107,12 +108,14 @@ export function requireSend(context: ReadContext, element: XmlElement): SendDefi
 
 export function readReply(context: ReadContext, element: XmlElement): ReplyDefinition | null {
   const reply = qChild(element, 'reply');
+  const schemaName = reply && schemaNameOf(attributeOf(reply, 'schema') ?? '');
   return reply === null
     ? null
     : {
         contentType: attributeOf(reply, 'contentType'),
         ...readBody(context, element, reply),
         headers: readHeaders(context, nestedHeaders(reply)),
+        ...(schemaName !== null && { schemaName }),
         ...(findAttribute(reply, 'continue') !== null && { hasContinue: true as const }),
         place: placeOf(context, reply),
       };

@@ -104,10 +104,11 @@ export function sendOf(make: ElementMaker, message: FlowMessage, place: PlaceSou
 }
 
 export function replyOf(make: ElementMaker, reply: FlowReply, place: PlaceSource): XmlElement {
-  const { contentType, body, headers, isContinued } = reply;
+  const { contentType, body, headers, isContinued, schema = null } = reply;
   const own = {
     contentType,
     body,
+    schema,
     continue: isContinued === null ? null : generated(place, String(isContinued)),
   };
   return make.q('reply', body ?? generated(place), own, headersOf(make, headers));

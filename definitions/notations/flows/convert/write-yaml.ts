@@ -417,6 +417,7 @@ function replyEntries(reply: FlowReply): readonly [Entry, ...Entry[]] {
     ['body', feel(reply.body)],
     ['headers', pairs(reply.headers)],
     ['content-type', text(reply.contentType)],
+    ['schema', text(reply.schema ?? null)],
     ['continue', reply.isContinued ?? undefined],
   ];
 }

@@ -57,6 +57,10 @@ const NEVER_NUMBERS: readonly QAttributeKind[] = ['variable', 'media-type', 'dur
 const SHORT_TEXT = { type: 'string', minLength: 1, maxLength: 255 };
 
 export const name = checkedText('text', 'text', SHORT_TEXT);
+export const schemaUrn = checkedText('a schema, as urn:<folder>', 'schema', {
+  type: 'string',
+  pattern: '^urn:',
+});
 export const code = checkedText('a code', 'text', SHORT_TEXT);
 export const channel = checkedText('the name of a channel', 'channel', {
   ...SHORT_TEXT,

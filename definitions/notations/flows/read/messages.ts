@@ -12,6 +12,7 @@ import {
   headerName,
   mediaType,
   name,
+  schemaUrn,
   variable,
   type Kind,
 } from './kinds.ts';
@@ -168,6 +169,10 @@ export const replyFields = {
   body: optional(expression, 'The payload. Default: null.'),
   headers: optional(headers, 'Headers of the answer.'),
   'content-type': optional(mediaType, 'The media type of the body. Default: application/json.'),
+  schema: optional(
+    schemaUrn,
+    'The folder of schemas/ that the body must satisfy. `sutra types` gives the reply its type.',
+  ),
   continue: optional(flag, 'It has no effect, and gets a warning.'),
 } as const;
 
@@ -177,6 +182,7 @@ export function replyOf(values: FieldValues<typeof replyFields>): FlowReply {
     body: values.body,
     headers: values.headers ?? [],
     isContinued: values.continue,
+    ...(values.schema !== null && { schema: values.schema }),
   };
 }
 

@@ -23,7 +23,7 @@ export const SUPPORTED_ATTRIBUTES = {
   answer: ['channel', 'name', 'merge', 'messageTypeValue', 'messageTypePattern'],
   alias: ['name', 'expression', 'message', 'unique', 'onConflict', 'multi'],
   send: ['channel', 'destination', 'contentType', 'body'],
-  reply: ['contentType', 'body', 'continue', 'mode'],
+  reply: ['contentType', 'body', 'continue', 'mode', 'schema'],
   header: ['name', 'value'],
   param: ['name', 'expression'],
   output: ['variable', 'expression', 'result'],
@@ -92,7 +92,9 @@ export function readFlowMessage(source: BpmnSource, send: XmlElement): FlowMessa
 }
 
 export function readFlowReply(source: BpmnSource, reply: XmlElement): FlowReply {
+  const schema = attribute(source, reply, 'schema');
   return {
+    ...(schema !== null && { schema }),
     contentType: attribute(source, reply, 'contentType'),
     body: attribute(source, reply, 'body'),
     headers: headersIn(source, reply.children),

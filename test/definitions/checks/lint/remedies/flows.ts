@@ -68,11 +68,11 @@ remedy(
 remedy(
   'write type-pattern',
   flow(
-    "{ start: in, alias: { id: =payload.id } }, { wait: in, type: 'paid.*', alias: { id: =payload.id } }, { call: a }",
-    IN,
+    "{ start: in, alias: { id: =payload.id } }, { wait: later, type: 'paid.*', alias: { id: =payload.id } }, { call: a }",
+    LATER,
   ),
   ['type:', 'type-pattern:'],
-  calls((p) => receive(p).deliver('wait-in', { id: 'A' }, 'paid.card'), 'a'),
+  calls((p) => receive(p).deliver('wait-later', { id: 'A' }, 'paid.card'), 'a'),
 );
 remedy(
   'keep only one of the two',

@@ -31,6 +31,27 @@ for (const [advice, key] of [
   );
 }
 
+const CART = '{ start: in, variable: o, alias: { id: o.id } }, { wait: in, alias: { id: payload.id } }';
+const CORRELATING = '{ expression: o.id, unique: true, on-conflict: correlate }';
+const waitsForA = (p) =>
+  assert.deepEqual(
+    waitOf(receive(p)).aliases.map(({ name }) => name),
+    ['id'],
+  );
+remedy('with unique: true and on-conflict: correlate', flow(CART, IN), ['o.id', CORRELATING], waitsForA);
+remedy(
+  'give the wait an alias of that name',
+  flow(
+    CART.replace('o.id', CORRELATING).replace(
+      'id: payload.id',
+      'cart: { expression: o.id, message: payload.id }',
+    ),
+    IN,
+  ),
+  ['cart:', 'id:'],
+  waitsForA,
+);
+
 remedy('give it an assignee', flow('{ user-task: Approve }'), ['Approve', 'Approve, assignee: ann'], (p) =>
   assert.equal(waitOf(start(p)).task.assignee, 'ann'),
 );

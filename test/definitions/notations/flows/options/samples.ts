@@ -17,6 +17,7 @@ const BY_KIND = {
   duration: 'PT7M',
   id: 'given-id',
   'media-type': 'text/html',
+  schema: 'urn:answer',
   variable: 'taken',
   steps: [{ call: 'inner' }],
 };
@@ -183,6 +184,7 @@ export function packageWith({ name }, text) {
     'package.yaml': PACKAGE,
     ...channelFiles(text),
     ...lookUp(NAMED_FILES, name),
+    ...(text.includes('urn:answer') && { 'schemas/answer/default.json': '{}' }),
     [path]: text,
   }).map(([at, content]) => file(content, at));
 }
