@@ -34,6 +34,7 @@ const definitionsForEngine = inDefinitions([
   'dmn/lazy-decisions.ts',
   'dmn/model-parts.ts',
   'dmn/result-rows.ts',
+  'dmn/written-text.ts',
   'model',
   'notations/bpmn/q-values.ts',
   'notations/channels/bind.ts',
