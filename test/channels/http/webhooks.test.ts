@@ -246,6 +246,14 @@ describe('webhooks', () => {
     assert.deepEqual((await engine.post('/own?id=7', { a: 1 })).body, { a: 1 });
   });
 
+  it("a sender's key that comes again with another query is no repeat", async () => {
+    await receive({ name: 'pay', transport: 'http', bind: 'POST /pay', query: ['amount', 'to'] });
+    const pay = (query: string) => engine.post(`/pay?${query}`, {}, { 'idempotency-key': 'k' });
+    await pay('amount=10&to=a');
+    assert.equal((await pay('to=%61&amount=10&unlisted=1')).body.duplicate, true);
+    assert.deepEqual(refusal(await pay('amount=999&to=a')), [422, 'KEY_REUSED']);
+  });
+
   it('a dead letter has the query but not the secret, and its replay needs neither again', async () => {
     const channel = recipe('graph');
     await engine.deploy(filesOf(channel, '{ start: graph, type: other }, { set: { a: 1 } }'));
