@@ -246,11 +246,11 @@ export const WITH_ARGUMENTS: Record<string, Arguments | ((size: number) => Argum
   purge_watched_keys: purging,
   purge_workers: purging,
   record_receivers: { 1: FRESH_IDS, 2: `'{[],[]}'` },
-  write_completion: { ...turn, 16: `'new'`, 21: '2', 23: `'completed'`, 29: '2' },
-  write_keyed_turn: { ...turn, 16: `'new'`, 20: '2' },
-  write_later_turns: { ...turns(1), ...all(13, 18, NONE), ...all(20, 30, NONE) },
+  write_completion: { ...turn, 16: `'new'`, 22: '2', 24: `'completed'`, 30: '2' },
+  write_keyed_turn: { ...turn, 16: `'new'`, 21: '2' },
+  write_later_turns: { ...turns(1), ...all(13, 19, NONE), ...all(21, 31, NONE) },
   write_turn: { ...turn, 14: '2' },
-  write_turns: { ...all(1, 16, NONE), ...turns(17), ...all(29, 34, NONE), ...all(36, 46, NONE) },
+  write_turns: { ...all(1, 16, NONE), ...turns(17), ...all(29, 35, NONE), ...all(37, 47, NONE) },
 };
 
 const LOWERING: Scan = [
