@@ -18,7 +18,7 @@ import type { Position } from '../core/state/position.ts';
 import type { StartTriggersAt } from '../store/deployments.ts';
 import type { LockedStartTimer } from '../store/triggers/start-timers.ts';
 import type { LiveDeployment } from './routing.ts';
-import { firstTimes, startSchedule } from './start-timer-times.ts';
+import { firstTimes, startSchedule } from './timers/start-timer-times.ts';
 
 /** Returns the start triggers that the store arms when the package becomes active. */
 export function startTriggersOf(model: PackageModel): StartTriggersAt {

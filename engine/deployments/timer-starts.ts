@@ -23,7 +23,7 @@ import {
   type TimerInstance,
 } from '../store/triggers/start-timers.ts';
 import { startScheduleOf, type ProcessAddress } from './start-points.ts';
-import { timesAfter } from './start-timer-times.ts';
+import { timesAfter } from './timers/start-timer-times.ts';
 
 export interface TimerStart extends ProcessAddress {
   readonly elementId: string;

@@ -6,13 +6,6 @@ import { InvariantError } from '../../base/invariant-error.ts';
 import { namesPosition, parseStepName } from '../../base/operate/step-names.ts';
 import type { Context, Value } from '../../definitions/data/values/value.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
-import type { GivenTime } from '../deployments/given-times.ts';
-import {
-  admitStartTime,
-  pauseProcess,
-  resumeProcess,
-  type ResumedStarts,
-} from '../deployments/paused-starts.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
 import type { LiveDeployment } from '../deployments/routing.ts';
 import { requireTenant, requireWholeTenant } from '../deployments/scope-checks.ts';
@@ -32,6 +25,13 @@ import {
   type TimerStart,
   type TimerStartFilter,
 } from '../deployments/timer-starts.ts';
+import type { GivenTime } from '../deployments/timers/given-times.ts';
+import {
+  admitStartTime,
+  pauseProcess,
+  resumeProcess,
+  type ResumedStarts,
+} from '../deployments/timers/paused-starts.ts';
 import { isInScope, wholeTenants, type Scope } from '../ports/scope.ts';
 import type { Database } from '../store/driver/database.ts';
 import { readStartTimers } from '../store/triggers/start-timers.ts';

@@ -5,7 +5,7 @@
  *    row to the next time. So no kill and no second replica can lose or double it.
  * S2 Times that passed unnoticed are one occurrence, as they are for a timer.
  * S3 A schedule moves on even if its job is refused. Its row keeps the code.
- * S4 An occurrence and a run for a given time both record the time's key under that lock (`deployments/given-times.ts`).
+ * S4 An occurrence and a run for a given time both record the time's key under that lock (`deployments/timers/given-times.ts`).
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
@@ -23,7 +23,7 @@ import {
   type GivenTime,
   type MissedTimes,
   type Timer,
-} from '../deployments/given-times.ts';
+} from '../deployments/timers/given-times.ts';
 import type { Scope } from '../ports/scope.ts';
 import type { Parking } from '../ports/transport.ts';
 import type { Transaction } from '../store/driver/database.ts';

@@ -1,6 +1,6 @@
 /** The query parameters by which a schedule or a timer start is run for a given time. */
 import { EngineError } from '../../../base/engine-error.ts';
-import type { GivenTime } from '../../../engine/deployments/given-times.ts';
+import type { GivenTime } from '../../../engine/deployments/timers/given-times.ts';
 import { FORMAT_REFUSALS } from '../../../engine/store/format/format.ts';
 import type { Services } from '../services.ts';
 import * as q from './query-parameters.ts';

@@ -3,7 +3,7 @@ import { describe, it } from 'node:test';
 import { EngineError } from '../../../base/engine-error.ts';
 import { compileExpression } from '../../../definitions/feel.ts';
 import type { TimerDefinition } from '../../../definitions/model/model.ts';
-import { firstTimes, timesAfter } from '../../../engine/deployments/start-timer-times.ts';
+import { firstTimes, timesAfter } from '../../../engine/deployments/timers/start-timer-times.ts';
 
 const nowMs = Date.parse('2026-03-01T10:00:00Z');
 const place = { file: 'bpmn/a.bpmn', line: 3 };

@@ -5,7 +5,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
-import { timesAfter } from '../../../engine/deployments/start-timer-times.ts';
+import { timesAfter } from '../../../engine/deployments/timers/start-timer-times.ts';
 import type { StartTimerTimes } from '../../../engine/store/triggers/start-timers.ts';
 import { boundary, start, userTask } from '../../support/model-builder.ts';
 import { timerCycle } from '../../support/model-parts.ts';

@@ -5,7 +5,7 @@ import { compileExpression, TurnBudget } from '../../../../definitions/feel.ts';
 import { parseTimerText } from '../../../../definitions/model/time/timer-text.ts';
 import { firstTimesOf, nextTimesOf } from '../../../../definitions/model/time/timer-times.ts';
 import { compileBpmn } from '../../../../definitions/package/compile/compile-bpmn.ts';
-import { firstTimes } from '../../../../engine/deployments/start-timer-times.ts';
+import { firstTimes } from '../../../../engine/deployments/timers/start-timer-times.ts';
 
 const CAMUNDA7 = 'xmlns:camunda="http://camunda.org/schema/1.0/bpmn"';
 const CAMUNDA8 = 'xmlns:zeebe="http://camunda.org/schema/zeebe/1.0"';

@@ -1,26 +1,28 @@
 /** Pauses and resumes the timer starts of a process, and decides whether one may run for a given time (`given-times.ts`). */
-import { EngineError } from '../../base/engine-error.ts';
-import { startPointsOf } from '../../definitions/model/model.ts';
-import type { PackageModel } from '../../definitions/model/package-model.ts';
-import type { TimerDefinition } from '../../definitions/model/timer-definition.ts';
-import type { StatementRunner } from '../ports/statement-runner.ts';
-import { LOCK_MODULE } from '../store/deployments.ts';
-import type { Database } from '../store/driver/database.ts';
-import { requireFormat } from '../store/format/format.ts';
-import { findTimerLetters, wholeMs, type PastTime } from '../store/triggers/past-times.ts';
+import { EngineError } from '../../../base/engine-error.ts';
+import { startPointsOf } from '../../../definitions/model/model.ts';
+import type { PackageModel } from '../../../definitions/model/package-model.ts';
+import type { TimerDefinition } from '../../../definitions/model/timer-definition.ts';
+import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { LOCK_MODULE } from '../../store/deployments.ts';
+import type { Database } from '../../store/driver/database.ts';
+import { requireFormat } from '../../store/format/format.ts';
+import { findTimerLetters, wholeMs, type PastTime } from '../../store/triggers/past-times.ts';
 import {
   endStartPause,
   pauseStarts,
   readActivation,
   readStartPauses,
   type Pause,
-} from '../store/triggers/start-pauses.ts';
+} from '../../store/triggers/start-pauses.ts';
 import {
   insertStartTimers,
   readStartTimers,
   startTimeKey,
   type StartTimerKey,
-} from '../store/triggers/start-timers.ts';
+} from '../../store/triggers/start-timers.ts';
+import type { ProcessAddress } from '../start-points.ts';
+import type { TimerStart } from '../timer-starts.ts';
 import {
   admitTime,
   missedTimes,
@@ -29,9 +31,7 @@ import {
   type MissedTimes,
   type Timer,
 } from './given-times.ts';
-import type { ProcessAddress } from './start-points.ts';
 import { firstTimes, startTimeAfter, timesSince } from './start-timer-times.ts';
-import type { TimerStart } from './timer-starts.ts';
 
 export interface ResumedStarts {
   readonly wasPaused: boolean;

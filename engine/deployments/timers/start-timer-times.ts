@@ -5,11 +5,11 @@
  * T2 A row stores the next time and the interval after it. The later times of a calendar cycle are computed again from the model
  * and the time of the activation, which give the same schedule each time.
  */
-import { EngineError } from '../../base/engine-error.ts';
-import { Temporal, type Value } from '../../definitions/data/values/value.ts';
-import { TurnBudget } from '../../definitions/feel.ts';
-import { FIRST_DUE_AT_MS, LAST_DUE_AT_MS } from '../../definitions/model/time/local-time.ts';
-import { timeOfValue, WANTED_TIMES } from '../../definitions/model/time/timer-text.ts';
+import { EngineError } from '../../../base/engine-error.ts';
+import { Temporal, type Value } from '../../../definitions/data/values/value.ts';
+import { TurnBudget } from '../../../definitions/feel.ts';
+import { FIRST_DUE_AT_MS, LAST_DUE_AT_MS } from '../../../definitions/model/time/local-time.ts';
+import { timeOfValue, WANTED_TIMES } from '../../../definitions/model/time/timer-text.ts';
 import {
   firstTimesOf,
   repeatedStartOf,
@@ -18,11 +18,11 @@ import {
   writtenTimeOf,
   type Schedule,
   type TimerTimes,
-} from '../../definitions/model/time/timer-times.ts';
-import type { TimerDefinition, TimerTime } from '../../definitions/model/timer-definition.ts';
-import { kindOf } from '../core/data/evaluate.ts';
-import { wholeMs } from '../store/triggers/past-times.ts';
-import type { StartTimerTimes } from '../store/triggers/start-timers.ts';
+} from '../../../definitions/model/time/timer-times.ts';
+import type { TimerDefinition, TimerTime } from '../../../definitions/model/timer-definition.ts';
+import { kindOf } from '../../core/data/evaluate.ts';
+import { wholeMs } from '../../store/triggers/past-times.ts';
+import type { StartTimerTimes } from '../../store/triggers/start-timers.ts';
 
 /**
  * Returns the timer's first due time and its repetitions, or null if its cycle is over. A date in the past fires at once.

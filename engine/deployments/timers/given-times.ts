@@ -5,12 +5,12 @@
  * G2 A time in the future is refused, because its key could expire before the regular firing.
  * G3 If a missing key does not prove that the time has not run, the caller has to accept the risk.
  */
-import { EngineError } from '../../base/engine-error.ts';
-import type { Database } from '../store/driver/database.ts';
-import { withFormat } from '../store/format/format.ts';
-import { findInboxRows, type InboxKey } from '../store/instances/inbox.ts';
-import { readPastTime, type PastTime, type TimeOwner } from '../store/triggers/past-times.ts';
-import type { Pause } from '../store/triggers/start-pauses.ts';
+import { EngineError } from '../../../base/engine-error.ts';
+import type { Database } from '../../store/driver/database.ts';
+import { withFormat } from '../../store/format/format.ts';
+import { findInboxRows, type InboxKey } from '../../store/instances/inbox.ts';
+import { readPastTime, type PastTime, type TimeOwner } from '../../store/triggers/past-times.ts';
+import type { Pause } from '../../store/triggers/start-pauses.ts';
 
 export interface GivenTime {
   readonly atMs: number;
