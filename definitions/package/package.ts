@@ -54,6 +54,7 @@ import { withStores } from './store-uses.ts';
 export type { TaskCeilings } from '../notations/channels/read-channels.ts';
 import { checkResponseCodecs } from '../checks/omissions/response-codecs.ts';
 import { checkQueryReads } from '../checks/omissions/unlisted-query.ts';
+import { checkWebhookKeys } from '../checks/omissions/webhook-keys.ts';
 import { taskOptionAdvice } from '../checks/task-option-advice.ts';
 import { SHARED_FORMS_MODULE } from '../model/user-task.ts';
 import { applyOriginalMeaning } from './compile/original-meaning.ts';
@@ -183,7 +184,12 @@ function* compileUnder(
 }
 
 function adviceOn(model: PackageModel): readonly Finding[] {
-  return [...taskOptionAdvice(model), ...checkResponseCodecs(model), ...checkQueryReads(model)];
+  return [
+    ...taskOptionAdvice(model),
+    ...checkResponseCodecs(model),
+    ...checkQueryReads(model),
+    ...checkWebhookKeys(model),
+  ];
 }
 
 function sharedOptionsOf({

@@ -98,4 +98,9 @@ export const channelsCodes = {
     'Add the parameter to query of the channel, or correct its name.',
     { countsFrom: 6 },
   ),
+  'SUTRA.CHANNELS.WEBHOOK_KEY_MISSING': mistake(
+    'Advice: a channel with auth of the kind hmac or body-secret names no key, so a repeated event is processed twice.',
+    'Add dedup-key, or name the header with the id of the event in idempotency-key-header.',
+    { countsFrom: 6 },
+  ),
 } as const satisfies CodeTable;

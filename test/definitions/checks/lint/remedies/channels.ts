@@ -227,3 +227,16 @@ remedy(
     assert.deepEqual(p.start({ at: 'start', message }).sends.at(-1).body, { shop: 'acme' });
   },
 );
+
+const signed = flow('{ start: in }, { call: a }', {
+  channels: ["{ name: in, transport: http, auth: { kind: body-secret, reference: 'env:A', field: state } }"],
+});
+remedy('add dedup-key', signed, ['http', `http${DEDUP}`], (_, { channels }) =>
+  assert.equal(channels.get('in').dedupKey.text, 'payload.id'),
+);
+remedy(
+  'write idempotency-key-header: Idempotency-Key',
+  signed,
+  ['http', 'http, idempotency-key-header: Idempotency-Key'],
+  calls(receive, 'a'),
+);
