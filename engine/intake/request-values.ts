@@ -14,8 +14,7 @@ import { ANYTHING, mentionsOf, namesComputedFrom } from '../../definitions/packa
 import { declaredSecretsOf } from '../core/hiding/ordinary-data.ts';
 import { countQuoted, shownTextOf } from '../core/hiding/quoted-values.ts';
 import { SensitiveValues } from '../core/hiding/sensitive-values.ts';
-import { isShort } from '../core/hiding/short-fields.ts';
-import { runsIn } from '../core/hiding/short-fields.ts';
+import { isShort, runsIn } from '../core/hiding/short-fields.ts';
 import type { NamedValue } from '../core/state/snapshot.ts';
 import { summaryOf } from '../deployments/version-summary.ts';
 import type { Delivery } from '../ports/transport.ts';
@@ -67,7 +66,7 @@ export function addValuesOfRequest(request: SentRequest, model: PackageModel | n
   // A short value would match anywhere by chance, so it still counts only as a word.
   const named = new SensitiveValues({ findsShort: sender.values.findsShort });
   if (named.findsShort) named.collect(body, sender.names);
-  sender.values.addQuoted(named.collected().filter(isShort));
+  sender.values.addQuoted(sender.ordinary.secretsAmong(named.collected().filter(isShort)));
   words.addTo(sender.values);
 }
 

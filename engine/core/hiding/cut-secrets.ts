@@ -14,7 +14,7 @@ import type { LiveScope } from '../state/live-state.ts';
 import type { NamedValue } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { searchableText, SensitiveValues } from './sensitive-values.ts';
-import { quotationsIn } from './short-fields.ts';
+import { QuotingText } from './short-fields.ts';
 import { MIN_CHARACTERS } from './text-search.ts';
 import { namesIn } from './turn-hiding.ts';
 
@@ -102,7 +102,7 @@ export function noteCutsOfDecision(
 }
 
 function hasWord(text: string, word: string): boolean {
-  return quotationsIn(text, [word, '', { key: '\0' }]).length > 0 || text.includes(`.${word}`);
+  return text.includes(`.${word}`) || new QuotingText(text).has([word, '', { key: '\0' }]);
 }
 
 function mayHaveSecrets(scope: LiveScope): boolean {

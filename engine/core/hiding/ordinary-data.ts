@@ -13,7 +13,7 @@ import { declaredIn } from '../../../definitions/package/sensitive-names.ts';
 import type { NamedValue } from '../state/snapshot.ts';
 import { shownTextOf } from './quoted-values.ts';
 import { searchableText, SensitiveValues } from './sensitive-values.ts';
-import { runsIn, wordsIn } from './short-fields.ts';
+import { isShort, runsIn, wordsIn } from './short-fields.ts';
 import { MIN_CHARACTERS } from './text-search.ts';
 
 export interface ScopeData {
@@ -49,6 +49,8 @@ export class OrdinaryData {
     // A copy of a short field is as short under a name of its own.
     const [, owner, field] = declared ?? value;
     if (field === undefined) return [text, name];
+    // A person may have typed a card's code into a text of the input.
+    if (isShort(value)) return [text, owner, field];
     return [text, owner, this.#isCommon(text) ? { key: field.key, isCommon: true } : field];
   };
 
@@ -134,7 +136,8 @@ export class OrdinaryData {
     if (this.#declared !== undefined) return this.#declared;
     const processes = new Set(this.#scopes.map(({ process }) => process));
     const declared = [REDACTED_VALUES, ...[...processes].flatMap(declaredSecretsOf)];
-    const values = new SensitiveValues();
+    const findsShort = [...processes].some(({ rules }) => rules.hidesUnrecognisedSecrets);
+    const values = new SensitiveValues({ findsShort });
     for (const { variables, names } of this.#scopes)
       values.collectVariables(variables, new Set(declared.filter((name) => names.has(name))));
     values.addQuoted(this.#quoted);

@@ -16,7 +16,7 @@ import { REDACTED, Redactions } from '../messages/redactions.ts';
 import type { NamedValue } from '../state/snapshot.ts';
 import { cutValuesIn, mayBeCut, type Span } from './cut-values.ts';
 import { withoutSpans, WITHHELD_TEXT } from './hidden-spans.ts';
-import { isShort, MAX_SHORT_CHARACTERS, quotationsIn, runsIn, shortValue } from './short-fields.ts';
+import { isShort, MAX_SHORT_CHARACTERS, QuotingText, runsIn, shortValue } from './short-fields.ts';
 import { MIN_CHARACTERS } from './text-search.ts';
 import { ValueTable, type Form } from './value-table.ts';
 
@@ -203,11 +203,12 @@ export class SensitiveValues {
     if (lower.length !== text.length) return [[0, text.length]];
     const isHidden = new Uint8Array(text.length + 1);
     for (const [from, to] of spans) isHidden.fill(1, from, to);
+    const quoting = new QuotingText(lower);
     for (const secret of found) {
       const [{ length }] = secret;
       // The end of a document is not known from its prefix, which may be escaped, or have lost half of a surrogate pair.
       const mayGoOn = length >= PREFIX_CHARACTERS - 1;
-      for (const at of quotationsIn(lower, secret)) isHidden.fill(1, at, mayGoOn ? text.length : at + length);
+      for (const at of quoting.positionsOf(secret)) isHidden.fill(1, at, mayGoOn ? text.length : at + length);
     }
     const joined: Span[] = [];
     let from = isHidden.indexOf(1);
@@ -252,7 +253,8 @@ export class SensitiveValues {
   #quotedInOne(text: string, purpose: Purpose): readonly NamedValue[] {
     if (text === '') return [];
     const found = this.#wanted((table) => table.formsIn(text), purpose);
-    return found.filter((value) => value[2] === undefined || quotationsIn(text, value).length > 0);
+    const quoting = new QuotingText(text);
+    return found.filter((value) => value[2] === undefined || quoting.has(value));
   }
 
   /** Picks forms from all tables, and returns them as the values to search for. */
@@ -263,7 +265,7 @@ export class SensitiveValues {
     };
     for (const table of this.#held) {
       for (const [written, value] of pick(table)) {
-        const narrowed = purpose === 'store' ? this.#narrow(value) : value;
+        const narrowed = purpose === 'store' || isShort(value) ? this.#narrow(value) : value;
         if (purpose === 'view' && !this.#isCrowded() && !isShort(value)) wanted.push([written, value[1]]);
         else if (narrowed !== null) add(written, narrowed);
       }

@@ -58,22 +58,41 @@ export function runsIn(text: string): readonly string[] {
   return text.match(/[\p{L}\d]+/gu) ?? [];
 }
 
-/** Returns the positions at which the text quotes the value. */
-export function quotationsIn(text: string, [form, name, field]: NamedValue): readonly number[] {
-  if (text === form && (form.length >= MIN_CHARACTERS || field?.isCommon !== true)) return [0];
-  if (field?.isCommon === true) {
-    const labels = [field.key, name.toLowerCase()];
-    if (!wordsIn(text).some((word) => labels.includes(word))) return [];
+/** A text that may quote values. It is split into words at most once, however many values are looked for. */
+export class QuotingText {
+  readonly #text: string;
+  #words: ReadonlySet<string> | undefined;
+
+  constructor(text: string) {
+    this.#text = text;
   }
-  const positions: number[] = [];
-  for (let at = text.indexOf(form); at !== -1; at = text.indexOf(form, at + form.length))
-    if (field === undefined || standsOut(text, at, at + form.length, field.key)) positions.push(at);
-  return positions;
+
+  has(value: NamedValue): boolean {
+    return this.positionsOf(value, 1).length > 0;
+  }
+
+  positionsOf([form, name, field]: NamedValue, maxCount = Infinity): readonly number[] {
+    const text = this.#text;
+    if (text === form && (form.length >= MIN_CHARACTERS || field?.isCommon !== true)) return [0];
+    if (field?.isCommon === true && !this.#hasWord(field.key) && !this.#hasWord(name.toLowerCase()))
+      return [];
+    const positions: number[] = [];
+    let at = text.indexOf(form);
+    for (; at !== -1 && positions.length < maxCount; at = text.indexOf(form, at + form.length))
+      if (field === undefined || standsOut(text, at, at + form.length, field.key)) positions.push(at);
+    return positions;
+  }
+
+  #hasWord(word: string): boolean {
+    return (this.#words ??= new Set(wordsIn(this.#text))).has(word);
+  }
 }
 
 /** Whether the span is a word of its own, or follows its key as in "pin-4711". */
 function standsOut(text: string, from: number, to: number, key: string): boolean {
   if (text.endsWith(key, from) || text.endsWith(key, from - 1)) return true;
+  // Most occurrences of a short number are inside a longer one, which needs no pattern.
+  if (/\d\d/.test(text.slice(to - 1, to + 1))) return false;
   const before = text.slice(Math.max(0, from - CONTEXT_CHARACTERS), from);
   const after = text.slice(to, to + CONTEXT_CHARACTERS);
   // A zero stands for a number's last digit, because the patterns cannot take it for a month.

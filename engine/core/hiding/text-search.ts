@@ -10,18 +10,20 @@ const MAX_KEY_LENGTH = 64;
 
 export class TextSearch {
   readonly #wanted: readonly string[];
-  /** Maps the first `#shortest` characters of the keys to the lengths of those keys. */
+  /** Maps the first `MIN_CHARACTERS` of the keys to the lengths of those keys. */
   readonly #keyLengths = new Map<string, Set<number>>();
   readonly #byKey = new Map<string, string[]>();
-  readonly #shortest: number = MIN_CHARACTERS;
+  /** These are `MIN_CHARACTERS`, and the lengths of the keys that are shorter. */
+  readonly #startLengths = new Set([MIN_CHARACTERS]);
 
   constructor(wanted: Iterable<string>) {
     this.#wanted = [...wanted];
     if (this.#wanted.length <= MAX_UNINDEXED) return;
-    for (const { length } of this.#wanted) this.#shortest = Math.min(this.#shortest, Math.max(length, 1));
     for (const each of this.#wanted) {
       const key = each.slice(0, MAX_KEY_LENGTH);
-      getOrAdd(this.#keyLengths, key.slice(0, this.#shortest), () => new Set()).add(key.length);
+      const start = key.slice(0, MIN_CHARACTERS);
+      this.#startLengths.add(start.length);
+      getOrAdd(this.#keyLengths, start, () => new Set()).add(key.length);
       getOrAdd(this.#byKey, key, () => []).push(each);
     }
   }
@@ -34,12 +36,13 @@ export class TextSearch {
 
   #candidatesIn(text: string): readonly string[] {
     const found = new Set<string[]>();
-    for (let at = 0; at <= text.length - this.#shortest; at += 1) {
-      for (const length of this.#keyLengths.get(text.slice(at, at + this.#shortest)) ?? []) {
-        const withKey = this.#byKey.get(text.slice(at, at + length));
-        if (withKey !== undefined) found.add(withKey);
+    for (const startLength of this.#startLengths)
+      for (let at = 0; at <= text.length - startLength; at += 1) {
+        for (const length of this.#keyLengths.get(text.slice(at, at + startLength)) ?? []) {
+          const withKey = this.#byKey.get(text.slice(at, at + length));
+          if (withKey !== undefined) found.add(withKey);
+        }
       }
-    }
     return [...found].flat();
   }
 }

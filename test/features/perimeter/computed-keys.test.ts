@@ -425,3 +425,19 @@ test('edition 6 hides a short secret as a word of a text, also after its variabl
     assert.deepEqual(shown, edition === 6 ? { other, b } : typed);
   }
 });
+
+test('a short secret that the input quotes stays hidden, and short data beside a secret is shown', async () => {
+  const steps = `{ set: { cur: =card.currency, req: '={card: card, amount: order.amount}' } },
+    { call: beside, input: { req: =req } }, { set: { card: null, req: null } }, { user-task: last }`;
+  await deploy('beside', { beside: `variables: { card: { sensitive: true } }\nsteps: [${steps}]` }, '1', 6);
+  const order = { amount: 120, currency: 'EUR', text: 'costs 120 EUR' };
+  const variables = { card: { cvc: '737', currency: 'EUR' }, order, why: 'my code is 737' };
+  const { instanceId } = (await engine.post('/sutra/processes/beside/start', { variables })).body;
+  const task = await engine.fetchTask('beside');
+  const failure = { workerId: 'worker-1', lockToken: task.lockToken, retries: 1, retryTimeout: 'PT0S' };
+  await engine.post(`/sutra/external-tasks/${task.id}/failure`, { ...failure, errorMessage: '120 EUR, 737' });
+  assert.equal((await engine.get(`/sutra/external-tasks/${task.id}`)).body.lastError, '120 EUR, [withheld]');
+  assert.deepEqual((await engine.instance(instanceId)).variables, { order });
+  await engine.complete(await engine.fetchTask('beside'), {});
+  assert.equal((await engine.instance(instanceId)).variables.why, undefined);
+});
