@@ -10,12 +10,14 @@ import { openTab } from './tab.ts';
 
 const ROOMS = {
   'package.yaml': "edition: 6\nlabels: { tenant: acme, module: rooms, version: '1' }",
-  'flows/room.yaml': 'steps: [{ start: { form: room } }, { user-task: Check, assignee: ann }]',
+  'flows/room.yaml':
+    'variables: { pin: { transient: true } }\nsteps: [{ start: { form: room } }, { user-task: Check, assignee: ann }]',
   'forms/room.form': JSON.stringify({
     id: 'room',
     components: [
       { type: 'radio', key: 'stay.room', label: 'Room', values: [{ value: 'r-17', label: 'Large hall' }] },
       { type: 'number', key: 'year', label: 'Year' },
+      { type: 'textfield', key: 'pin', label: 'Door code' },
     ],
   }),
 };
@@ -104,5 +106,16 @@ for (const target of hasBrowser ? anyDatabase() : []) {
     await see('Large hall');
     await go('requests');
     await see('Room: Large hall · Year: 2031');
+
+    // A transient value cannot be compared, so the person is taken to the request that has arrived.
+    await page.locator('a.button', { hasText: 'room' }).click();
+    await page.getByLabel('Door code').fill('4711');
+    await page.route('**/sutra/requests', (route) => route.fetch().then(() => route.abort()), { times: 1 });
+    await send('2032');
+    await see('did not answer');
+    await send('2032');
+    await see('Your earlier request with this number or key has arrived');
+    await see('What you entered');
+    assert.equal(await count(), 3);
   });
 }

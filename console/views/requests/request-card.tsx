@@ -46,7 +46,7 @@ export function RequestCard({ start, ...sending }: Sending & { start: RequestFor
     const { tenant, module, processId, startEventId } = start;
     const submission = await form?.submission(() => Promise.resolve({}));
     if (name === null) localStorage.setItem(NAME, user);
-    await send('/sutra/requests', {
+    const note = await send('/sutra/requests', {
       tenant,
       module,
       processId,
@@ -57,7 +57,7 @@ export function RequestCard({ start, ...sending }: Sending & { start: RequestFor
       throw inPlainWords(thrown, start);
     });
     draft.write(null);
-    return 'Your request was sent.';
+    return note ?? 'Your request was sent.';
   };
   if (error) return <Problem error={error} note="The form could not be shown." />;
   return (

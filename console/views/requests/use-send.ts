@@ -21,12 +21,13 @@ function showInstance(id: string): void {
 
 /**
  * Sends with an idempotency key, which stays the same until the engine has answered. A second click then starts nothing twice.
+ * It resolves to a note for the person if an earlier request stands in place of this one.
  * @param unanswered keeps the key meanwhile. A form whose entries survive a reload needs it.
  */
 export function useSend(
   { onStarted = showInstance, beforeSend, onFailed }: Sending,
   unanswered?: Draft,
-): (url: string, body: unknown, headers?: Record<string, string>) => Promise<void> {
+): (url: string, body: unknown, headers?: Record<string, string>) => Promise<string | null> {
   const keyInDoubt = useRef(unanswered?.read() ?? null);
   const nextKey = useRef(randomText());
   const settle = (): void => {
@@ -45,9 +46,17 @@ export function useSend(
       });
       settle();
       if (typeof instanceId === 'string') onStarted(instanceId);
+      return null;
     } catch (error) {
       onFailed?.();
       const { status = 0, code = null } = error instanceof ApiError ? error : {};
+      // The earlier request has surely arrived. A form that stayed open would invite a second one.
+      const earlierId = error instanceof ApiError ? error.attributes['requestId'] : undefined;
+      if (code === 'SUTRA.PROCESS.REQUEST_CONFLICT' && typeof earlierId === 'string') {
+        settle();
+        onStarted(earlierId);
+        return (error as ApiError).message;
+      }
       const wasInDoubt = keyInDoubt.current !== null;
       // Any other refusal does not tell whether an earlier, unanswered try has started an instance.
       if (wasInDoubt && code === 'SUTRA.PROCESS.REQUEST_CONFLICT') {
