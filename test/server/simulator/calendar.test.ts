@@ -12,7 +12,7 @@ after(closeDatabase);
 for (const [name, count] of Object.entries({
   saga: 3,
   'nightly-batch': 3,
-  claim: 6,
+  claim: 7,
   'expense-approval': 3,
   payment: 4,
   'payment-message': 3,
