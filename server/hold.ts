@@ -23,6 +23,7 @@ import {
   type Replica,
 } from '../engine/store/format/replicas.ts';
 import { readTurnTime } from '../engine/store/instances/inbox.ts';
+import { noteHold } from '../engine/store/triggers/past-times.ts';
 import type { Log } from '../engine/telemetry/observe.ts';
 import { CHANNEL_ROUTE_PATH } from './api/http/channel-route.ts';
 import type { Call, Route } from './api/http/route.ts';
@@ -38,6 +39,7 @@ const WAITING_NOTICE = `Replicas with and without --hold cannot run together. It
 export async function beginHold(database: Database, log: Log): Promise<Date> {
   log.warn('hold.begun', { notice: HELD_NOTICE });
   log.warn('hold.repeats', { notice: REPEATS_NOTICE });
+  await noteHold(database);
   return new Date((await readTurnTime(database)).nowMs);
 }
 

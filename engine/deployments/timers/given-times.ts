@@ -58,7 +58,10 @@ export async function admitTime(
     throw refusal('SUTRA.SCHEDULE.TIME_INVALID', `${at} has not come yet, so ${subject} cannot run for it`);
   const doubt = doubtOf(past) ?? (await ownDoubt(past));
   const reason =
-    doubt ?? (isHeld ? 'it is held, and a restored database lacks the runs after its backup' : null);
+    doubt ??
+    (isHeld || past.isBeforeHold
+      ? 'it has been held, and a restored database lacks the runs after its backup'
+      : null);
   if (reason !== null && !acceptsDuplicate)
     throw refusal(
       'SUTRA.SCHEDULE.TIME_IN_DOUBT',

@@ -76,6 +76,8 @@ CREATE TRIGGER forget_schedule AFTER DELETE ON schedule FOR EACH ROW EXECUTE FUN
 
 -- Null: the database was created with format 8, or has not reached it.
 ALTER TABLE database_format ADD COLUMN format_8_at timestamptz;
+-- The start of the last hold. The database may have been restored then, and lack the runs after its backup.
+ALTER TABLE database_format ADD COLUMN held_at timestamptz;
 UPDATE database_format SET format_8_at = now()
 WHERE number >= 8 AND (SELECT applied_at FROM schema_migration WHERE version = 1) <> now();
 

@@ -27,6 +27,7 @@ export const READ_PAST_TIME = {
   text: `
 SELECT asked.at > now() AS "isFuture",
   f.number < 8 OR (asked.at <= f.format_8_at) IS TRUE AS "isBeforeRecords",
+  (asked.at <= f.held_at) IS TRUE AS "isBeforeHold",
   EXISTS (
     SELECT FROM forgotten_time AS t
     WHERE t.tenant = $1::text AND t.module = $2::text AND t.name IN ($3::text || '/' || $4::text, $3::text || '/')
@@ -42,6 +43,8 @@ export interface PastTime {
   readonly isFuture: boolean;
   /** A release that records no times may have run this one. */
   readonly isBeforeRecords: boolean;
+  /** The database may have been restored since this time. */
+  readonly isBeforeHold: boolean;
   /** The key of this time, or of a later one, has been deleted. */
   readonly isForgotten: boolean;
   /** These timers of the owner have run at this time. */
@@ -57,6 +60,16 @@ export async function readPastTime(
   const values = [tenant, module, kind, name, wholeMs(atMs), timeKey(owner, atMs).channel];
   return onlyRow(await runner.run<PastTime>(READ_PAST_TIME, values));
 }
+
+/** The table has one row. */
+export const NOTE_HOLD = {
+  name: 'note_hold',
+  text: `
+UPDATE database_format
+SET held_at = now()`,
+};
+
+export const noteHold = returningNothing(NOTE_HOLD);
 
 /** Uses the primary key. */
 export const FORGET_START_TIMES = {

@@ -328,6 +328,20 @@ for (const target of postgresqlOnly()) {
       assert.equal((await held.get('/sutra/hold')).body.overdue.timerStarts, 0);
     });
 
+    it('stay in doubt after a hold, because their time may have run after the backup', async () => {
+      const database = await create();
+      const held = await start(database, true);
+      await held.deploy(packageOf({ nightly: `{ start: ${YEARLY} }, ${pay('nightly')}` }));
+      await held.stop();
+      const { body } = await (
+        await start(database, false)
+      ).post(`/admin/timer-starts/nightly/run?at=${NEW_YEAR}`);
+      assert.deepEqual(
+        [body.code, /has been held/.test(body.detail)],
+        ['SUTRA.SCHEDULE.TIME_IN_DOUBT', true],
+      );
+    });
+
     it('are left out if an operator skips their overdue times under the hold', async () => {
       const database = await create();
       const held = await start(database, true);

@@ -48,7 +48,7 @@ export const READ_NOTHING_AGED = names(`
   list_replicas_by_hold list_keeping_erasures lock_kept_lists replace_search
   advance_erasure close_erasure find_erasure lock_erasure_request read_erasure write_erasure begin_key_watch purge_key_watches
   list_stopped_services note_skipped_start read_skipped_starts
-  end_start_pause forget_start_times pause_starts read_activation read_start_pauses
+  end_start_pause forget_start_times note_hold pause_starts read_activation read_start_pauses
   find_accounts list_accounts record_account
   count_sent_notices follow_activation lock_notice_sender
   forget_old_texts list_old_texts list_old_versions
