@@ -2,7 +2,6 @@
 import { NO_KEY } from '../../base/encryption-keys.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { isSigned } from '../../base/http/channel-auth.ts';
-import { QUERY_HEADER } from '../../base/http/channel-query.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
 import { hasBehaviour } from '../../definitions/edition.ts';
 import { ANY_MESSAGE } from '../../definitions/model/vendor-model.ts';
@@ -50,13 +49,13 @@ export class KeyContents {
     if (!(delivery.hasSendersKey ?? takesSendersKeys(channel))) return undefined;
     const key = headerKeyOf(channel, message.headers);
     if (key === null) return undefined;
-    const type = message.headers['message-type'] ?? null;
-    // The query counts as content. Another version may list other parameters.
-    const query = channel.query && delivery.headers[QUERY_HEADER];
-    const label = query === undefined ? type : JSON.stringify([type, query]);
-    const readBy = query === undefined && isPlainJson(route, delivery, message) ? undefined : deploymentId;
+    const label = message.headers['message-type'] ?? null;
+    // The query counts as content, under the names by which a model can hide it. Another version may list other parameters.
+    const { payload, event } = message;
+    const value = channel.query ? { payload, event: { query: event['query'] ?? null } } : payload;
+    const readBy = !channel.query && isPlainJson(route, delivery, message) ? undefined : deploymentId;
     const hidden = this.#hiddenIn(tenant, module, [`channel ${channel.name}`, `channel ${ANY_MESSAGE}`]);
-    return keyContentOf({ key, value: message.payload, label, readBy }, hidden, this.#isStrict(deploymentId));
+    return keyContentOf({ key, value, label, readBy }, hidden, this.#isStrict(deploymentId));
   }
 
   /** A start of several processes is refused only if each of their packages asks for that. */
