@@ -61,14 +61,14 @@ export function isUuid(text: string): boolean {
 }
 
 const VERSION_AT = 14;
-const NOTICE_VERSION = '8';
+const NOTICE_VERSION = '6';
 
 /**
  * Marks the ids of an incident's notice and of everything that it causes: instances, their sends and signals, and dead letters.
  * An incident under such an id sends no notice, so that notices cannot cause each other.
  *
- * The mark is the UUID's version: 8 (custom, RFC 9562 §5.8) in place of 7. A column would not do, because a send may fail after
- * its instance has been deleted.
+ * The mark is the UUID's version: 6 in place of 7. Validators accept it, and 8 already marks called instances. A column would not
+ * do, because a send may fail after its instance has been deleted.
  */
 export function asNoticeId(id: string): string {
   return id.slice(0, VERSION_AT) + NOTICE_VERSION + id.slice(VERSION_AT + 1);

@@ -142,7 +142,7 @@ export interface Settings {
   /** Without this, the replica has no MQTT sessions of its own. */
   readonly mqtt?: { readonly replicaName: string | null };
   /** By default the web console is served. */
-  readonly console?: { readonly isEnabled: boolean };
+  readonly console?: { readonly isEnabled: boolean; readonly url?: string | null };
   /** The lowest level that is logged. Default: `info`. */
   readonly log?: { readonly level: LogLevel };
   /** These settings say which APIs of other systems are served. */

@@ -76,7 +76,7 @@ function timeOf(atMs?: number): string | undefined {
   return atMs === undefined ? atMs : new Date(atMs).toISOString();
 }
 
-/** Derives a user task's id, a version 7 UUID, from the time, the instance's id and the token, as the core has no randomness. */
+/** Derives a user task's id, a UUID, from the time, the instance's id and the token, as the core has no randomness. */
 export function taskIdAt({ context }: Step, token: LiveToken): string {
   const time = Math.floor(context.nowMs).toString(16).padStart(12, '0');
   const { instanceId } = context;

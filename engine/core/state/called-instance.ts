@@ -12,7 +12,7 @@ import type { AdvanceContext } from './stimulus.ts';
 /** The variable that holds the business key, and the alias by which its instance is found. */
 export const BUSINESS_KEY = 'businessKey';
 
-/** The index of the version digit in a UUID. Root instances have version 7; RFC 9562 §5.8 leaves version 8 to applications. */
+/** The index of the version digit in a UUID. Root instances have version 7, or 6 (`asNoticeId`); RFC 9562 §5.8 leaves version 8 to applications. */
 const VERSION_AT = 14;
 
 /** Derives a called instance's id from the root's UUID: the version becomes 8, and `callId` is XORed into the last 32 bits. */

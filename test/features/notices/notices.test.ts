@@ -236,7 +236,7 @@ for (const target of testDatabases())
 
 for (const target of postgresqlOnly())
   describe('the notice of an incident with the default settings', () => {
-    const stage = staged(target, {});
+    const stage = staged(target, { SUTRA_COMPAT_CAMUNDA7: 'true' });
 
     it('warns that the link lacks its address', async () => {
       const shop = shopOn(stage, 'path');
@@ -247,6 +247,19 @@ for (const target of postgresqlOnly())
       assert.ok(body.warnings.some(({ code }) => code === 'SUTRA.DEPLOYMENT.CONSOLE_URL_MISSING'));
       const instanceId = await shop.start();
       assert.equal((await shop.told(1))[0].link, `/console/instances/${instanceId}`);
+    });
+
+    it("starts a flow that Camunda's API does not take for a called instance", async () => {
+      const shop = shopOn(stage, 'found');
+      const flows = { order: [FAILS], alert: ['{ start: $-alerts }', '{ call: $-work }'] };
+      await shop.deploy({ notify: '$-alerts', channels: [local('alerts'), WORK], flows });
+      await shop.start();
+      const { instanceId } = await stage.engine.fetchTask('found-work');
+      const { body } = await stage.engine.get(`/engine-rest/external-task?processInstanceId=${instanceId}`);
+      assert.deepEqual(
+        body.map((task) => task.processInstanceId),
+        [instanceId],
+      );
     });
 
     it('is followed by no other if its flow is run again and fails', async () => {
