@@ -29,8 +29,9 @@ export function printsOf(value: string): readonly Print[] {
     (unit) => `\\u${unit.charCodeAt(0).toString(16).padStart(4, '0')}`,
   );
   const url = encodeURIComponent(value.toWellFormed());
+  const form = new URLSearchParams({ '': value }).toString().slice(1);
   const xml = value.replaceAll('&', '&amp;').replaceAll('<', '&lt;').replaceAll('>', '&gt;');
-  const all = [value, json, ascii, json.replaceAll('/', '\\/'), url, url.replaceAll('%20', '+'), xml];
+  const all = [value, json, ascii, json.replaceAll('/', '\\/'), url, url.replaceAll('%20', '+'), form, xml];
   return [...new Set([...all, value.replaceAll('"', '""')])].map((text) => ({
     checksum: text.split('').reduce((sum, unit) => rolled(sum, unit.charCodeAt(0)), 0),
     ...printOf(text),

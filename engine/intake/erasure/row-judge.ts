@@ -5,7 +5,7 @@ import type { SearchedRow } from '../../store/erasure/searched-rows.ts';
 import { valueIdOf } from '../../store/instances/values.ts';
 import type { AddresseeOptions, Addressees } from './addressees.ts';
 import { fieldsWithValue, mentionOfAny, personPrintOf, type PersonPrint, type Print } from './mentions.ts';
-import { columnText, deliveryOf, payloadJson } from './stored-message.ts';
+import { columnText, deliveryOf, payloadJson, queryJson } from './stored-message.ts';
 
 /** The hashes for which an erasure searches. */
 export interface Sought {
@@ -56,7 +56,7 @@ export function inputJudge(
     const route = deployments.route(delivery.tenant, delivery.module, delivery.channel);
     const json = payloadJson(delivery, route?.channel);
     const claim = await addressees.claimOn(row, delivery);
-    const fields = fieldsIn(json);
+    const fields = fieldsIn(queryJson(delivery) + json);
     if (fields === 'all' && claim !== 'theirs' && (await addressees.reachesOther(row, delivery)))
       return { reason: 'other-addressee', columns: [...columns, 'body'] };
     // A message that also names other people, such as a list of payments, is not erased.

@@ -1,5 +1,6 @@
 /** Reads a row of the dead letters, the buffer or a queue as the message that it holds. */
 import { EngineError } from '../../../base/engine-error.ts';
+import { QUERY_HEADER } from '../../../base/http/channel-query.ts';
 import { formatOf } from '../../../definitions/data/formats/media-format.ts';
 import { stringifyWithValues } from '../../../definitions/data/values/value-codec.ts';
 import { decodeBody, type DecodedChannel } from '../../codec/codec.ts';
@@ -39,6 +40,11 @@ export function payloadJson(
     decodeBody({ ...channel, name, codec, schemaName: null }, contentType, body),
   );
   return payload === null ? Buffer.from(body).toString() : stringifyWithValues(payload);
+}
+
+/** Returns the query parameters that the message has kept, as a JSON object. */
+export function queryJson({ headers }: InboundDelivery): string {
+  return JSON.stringify(Object.fromEntries(new URLSearchParams(headers[QUERY_HEADER])));
 }
 
 /** Many dead letters cannot be read, and that must not stop an erasure. */

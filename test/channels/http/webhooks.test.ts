@@ -8,6 +8,7 @@ import { Stripe } from 'stripe';
 import { parse } from 'yaml';
 import { codeBlocksOf } from '../../support/code-blocks.ts';
 import { anyDatabase } from '../../support/database.ts';
+import { keysEnv } from '../../support/encryption.ts';
 import { collectingLog, TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
 import { startService } from './service.ts';
@@ -42,6 +43,7 @@ describe('webhooks', () => {
     const allowed = [...Object.keys(SECRETS), 'UNSET'].map((name) => `env:${name}`).join();
     const env = {
       ...SECRETS,
+      ...keysEnv('a'),
       SUTRA_SECRETS_ALLOW: allowed,
       SUTRA_DEAD_LETTER_MAX_COUNT: String(MAX_LETTERS),
     };
@@ -265,6 +267,23 @@ describe('webhooks', () => {
     await receive(channel, '{ set: { mailbox: =event.query.mailbox } }, { wait: { timer: PT1H } }');
     const replayed = await engine.post(`/admin/dead-letters/${body.deadLetterId}/replay`, undefined);
     assert.equal((await engine.instance(replayed.body.instanceId)).variables.mailbox, 'sales');
+  });
+
+  it('erasure takes a listed parameter for a field of its message', async () => {
+    const channel = { name: 'left', transport: 'http', bind: 'POST /left', 'ack-mode': 'on-persist' };
+    const wait = '{ wait: left, alias: { id: { expression: =id, message: =event.query.id } } }';
+    await engine.deploy(filesOf({ ...channel, query: ['id', 'name', 'friend'], buffer: 'PT1H' }, wait));
+    const send = async (query: string) => (await engine.post(`/left?${query}`, {})).body.messageId;
+    await send("id=1&name=O'Hara");
+    const others = [await send("id=2&friend=O'Hara"), await send('id=3&name=Butler')];
+    const person = { keyId: 't', subjectName: 'name', value: "O'Hara" };
+    const { body } = await engine.post('/admin/subjects/erase', person);
+    assert.ok(JSON.stringify(body.kept).includes(others[0]));
+    const { messages } = (await engine.get('/admin/buffered-messages?channel=left')).body;
+    assert.deepEqual(
+      messages.map(({ id }) => id),
+      others,
+    );
   });
 
   it('in edition 6 a signed event is acknowledged if, and only if, its dead letter is stored', async () => {
