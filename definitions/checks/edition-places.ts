@@ -1,5 +1,5 @@
-import type { Place } from '../../base/engine-error.ts';
 /** Says where in a package each behaviour from edition 4 on can make a difference, and how to keep the earlier one. */
+import type { Place } from '../../base/engine-error.ts';
 import { isSigned } from '../../base/http/channel-auth.ts';
 import { CHOICE_TYPES, editableFieldsOf } from '../../base/operate/form-fields.ts';
 import { hasPlainReferences } from '../data/formats/plain-references.ts';

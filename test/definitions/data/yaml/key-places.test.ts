@@ -11,7 +11,7 @@ for (const [[path, text], advice] of [
   [channel('effect: once'), /; this one is pull, so write it under task\.$/],
   [channel('lost-lock: spends'), /; it belongs under task\.$/],
   [channel('lost-lok: spends'), /; the nearest is lost-lock, which belongs under task\.$/],
-  [channel('method: GET'), /; it belongs under request\.$/],
+  [channel('method: GET'), /; it belongs under handshake, or under request\.$/],
   [channel('task: { attempts: 3 }'), /; it belongs under task\.retry\.$/],
   [channel('task: { codec: json }'), /; it belongs directly in channel 1\.$/],
   [channel('task: { max-concurrent: 3 }'), /; it belongs under an entry of services\.$/],
