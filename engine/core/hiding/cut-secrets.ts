@@ -14,7 +14,7 @@ import type { LiveScope } from '../state/live-state.ts';
 import type { NamedValue } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { searchableText, SensitiveValues } from './sensitive-values.ts';
-import { QuotingText } from './short-fields.ts';
+import { isShort, QuotingText } from './short-fields.ts';
 import { MIN_CHARACTERS } from './text-search.ts';
 import { namesIn } from './turn-hiding.ts';
 
@@ -29,7 +29,7 @@ interface Input {
   readonly quoted: WeakMap<SensitiveValues, readonly NamedValue[]>;
 }
 
-/** Holds each short secret, and each four characters in a row of a longer one, with the name of its variable. */
+/** Holds each two characters in a row of a short secret, and each four of a longer one, with the name of its variable. */
 type Parts = ReadonlyMap<string, string>;
 
 /** A script's method is mentioned with its language, as `juel substring`. */
@@ -58,22 +58,16 @@ export function noteCutsOfExpression(
   const mentions = mentionsOf(expression);
   // The result of an expression that names a secret is hidden by its name, unless its author has declared it open.
   if ([...namesIn(scope)].some((name) => mentions.has(name))) return;
-  if (mentions.has(ENCODING_FUNCTION)) {
-    const inputs = inputsOf(scope, expression, find);
-    noteComputed(
-      step,
-      result,
-      [...inputs.map(({ fields }) => fields), ...quotedIn(step, scope, inputs)],
-      inputs,
-    );
-  }
   const isCutting = [...mentions].some((name) => CUTTING_FUNCTION.test(name));
-  if (!isCutting && !(mentions.has(DISSOLVED) && spellsHiddenName(scope, result))) return;
+  const isComputing = mentions.has(ENCODING_FUNCTION) || (isCutting && mentions.has('number'));
+  if (!isCutting && !isComputing && !(mentions.has(DISSOLVED) && spellsHiddenName(scope, result))) return;
   const inputs = inputsOf(scope, expression, find);
   // A flattened object has its secrets whole, so only the short ones escape a search.
-  const secrets = isCutting
-    ? [...inputs.map(({ fields }) => fields), ...quotedIn(step, scope, inputs)]
-    : inputs.map(({ fields }) => fields.filter(([text]) => text.length < MIN_CHARACTERS));
+  const secrets =
+    isCutting || isComputing
+      ? [...inputs.map(({ fields }) => fields), ...quotedIn(step, scope, inputs)]
+      : inputs.map(({ fields }) => fields.filter(isShort));
+  if (isComputing) noteComputed(step, result, secrets, inputs);
   noteParts(step, result, secrets, inputs);
 }
 
@@ -95,9 +89,11 @@ export function noteCutsOfDecision(
   const [fields, quoted] = [inputs.map((input) => input.fields), quotedIn(step, scope, inputs)];
   const keys = [...hidden].filter((name) => written.some((text) => hasWord(text, name.toLowerCase())));
   const named = keys.length === 0 ? [] : fields.map((each) => each.filter(([, key]) => keys.includes(key)));
-  const sources = isWritten(ENCODING_FUNCTION) ? [...fields, ...quoted] : named;
+  const isCutting = written.some((text) => CUTTING_CALL.test(text));
+  const isComputing = isWritten(ENCODING_FUNCTION) || (isCutting && isWritten('number('));
+  const sources = isComputing ? [...fields, ...quoted] : named;
   noteComputed(step, result, sources, inputs, (text) => written.some((each) => hasWord(each, text)));
-  const isFlattened = written.some((text) => CUTTING_CALL.test(text)) || spellsHiddenName(scope, result);
+  const isFlattened = isCutting || spellsHiddenName(scope, result);
   noteParts(step, result, [...(isFlattened ? fields : []), ...quoted], inputs);
 }
 
@@ -126,15 +122,18 @@ function noteComputed(
   if (name === undefined) return;
   step.cutSecrets ??= { texts: [], parts: new Map() };
   for (const text of newTextsOf(result, inputs))
-    if (!isConstant(text)) step.cutSecrets.texts.push([text, name]);
+    if (!isConstant(text)) step.cutSecrets.texts.push(listed(text, name));
+}
+
+/** A short result counts only as a word of its own. */
+function listed(text: string, name: string): NamedValue {
+  return text.length < MIN_CHARACTERS ? [text, name, { key: name.toLowerCase() }] : [text, name];
 }
 
 function newTextsOf(result: Value, inputs: readonly Input[]): readonly string[] {
   return textsOf(result).filter(
     (text) =>
-      text.length >= MIN_CHARACTERS &&
-      !/^(?:true|false)$/.test(text) &&
-      !inputs.some(({ others }) => others.has(text)),
+      text.length > 1 && !/^(?:true|false)$/.test(text) && !inputs.some(({ others }) => others.has(text)),
   );
 }
 
@@ -153,7 +152,7 @@ function noteParts(
     const found = tables.flatMap((parts) => partsIn(text, parts));
     if (found[0] === undefined) continue;
     step.cutSecrets ??= { texts: [], parts: new Map() };
-    step.cutSecrets.texts.push([text, found[0][1]]);
+    step.cutSecrets.texts.push(listed(text, found[0][1]));
     for (const [part, name] of found) step.cutSecrets.parts.set(part, name);
   }
 }
@@ -163,9 +162,11 @@ const partsOfLists = new WeakMap<readonly NamedValue[], Parts>();
 function partsOf(secrets: readonly NamedValue[]): Parts {
   return getOrAdd(partsOfLists, secrets, () => {
     const parts = new Map<string, string>();
-    for (const [text, name] of secrets)
-      for (let at = 0; at === 0 || at + MIN_CHARACTERS <= text.length; at += 1)
-        parts.set(text.slice(at, at + MIN_CHARACTERS), name);
+    for (const [text, name] of secrets) {
+      const length = text.length < MIN_CHARACTERS ? 2 : MIN_CHARACTERS;
+      for (let at = 0; at === 0 || at + length <= text.length; at += 1)
+        parts.set(text.slice(at, at + length), name);
+    }
     return parts;
   });
 }

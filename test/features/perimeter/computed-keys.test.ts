@@ -359,15 +359,20 @@ test('a decision shows neither a cut of an object with a secret, nor what it cal
   const order = { id: 'order-7', card: '4539148803436467', total: 1000 };
   for (const [name, text, shown] of [
     ['flat', 'substring(string(order), 26, 12)', undefined],
-    ['calculated', 'number(order.card) * 3', undefined],
+    ['calculated', 'number(order.card, null, null) * 3', undefined],
     ['constant', 'if starts with(order.card, "4") then "visa" else "other"', 'visa'],
     ['beside', 'order.total * 2', 2000],
     ['cut-beside', 'substring(order.id, 1, 5)', 'order'],
   ]) {
     const model = decisionModel(inputData('order') + literal('part', text, { inputs: ['order'] }), 'part');
     const files = { 'rules/part.dmn': model };
-    const variables = await variablesAfter(`dmn-${name}`, '{ decide: part, output: x }', files, { order });
-    assert.equal(variables.x, shown, name);
+    const variables = await variablesAfter(
+      `dmn-${name}`,
+      '{ decide: part, output: x }, { set: { isDone: true } }',
+      files,
+      { order },
+    );
+    assert.deepEqual([variables.x, variables.isDone], [shown, true], name);
   }
 });
 
@@ -440,4 +445,11 @@ test('a short secret that the input quotes stays hidden, and short data beside a
   assert.deepEqual((await engine.instance(instanceId)).variables, { order });
   await engine.complete(await engine.fetchTask('beside'), {});
   assert.equal((await engine.instance(instanceId)).variables.why, undefined);
+});
+
+test("edition 6 hides a part of a card's code, and a number that is calculated from it", async () => {
+  const steps = `{ set: { part: '=substring(note, 10)', next: '=number(substring(note, 9), null, null) + 111' } },
+    { set: { beside: '=substring(note, 1, 2)' } }`;
+  const given = { card: '737', note: 'my code 737' };
+  assert.deepEqual(await variablesAfter('short-cut', steps, {}, given), { beside: 'my', tail: null });
 });
