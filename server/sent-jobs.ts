@@ -21,7 +21,7 @@ import type { SentOutcome, SentPort } from '../engine/turns/ports.ts';
 import { requireJson } from './api/http/json-body.ts';
 import { isJsonObject } from './api/http/parse-request.ts';
 import type { RestBody } from './api/rest/rest-route.ts';
-import { sentChanges } from './api/rest/runs/job-changes.ts';
+import { sentChanges, type WantedChange } from './api/rest/runs/job-changes.ts';
 import { jobBody } from './api/rest/runs/job-fields.ts';
 import type { Services } from './api/services.ts';
 
@@ -111,13 +111,20 @@ export class SentJobs implements SentPort {
     const given = requireJson(parseExactJson(body));
     const change = changeIn(given);
     if (change !== null)
-      return { tenant, module, channel, ...change, idempotencyKey: change.idempotencyKey ?? id };
+      return {
+        tenant,
+        module,
+        channel,
+        ...change,
+        idempotencyKey: change.idempotencyKey ?? id,
+        isQueued: true,
+      };
     const job = this.#body.parse(given);
     if (job.after !== null) throw fieldInvalid('after', 'cannot be used: the job has a run of its own');
     if (job.channel !== channel) throw fieldInvalid('channel', 'is not that of the dead letter');
     const { served } = await runChannels.forNewJob({ tenant, module, channel }, this.#reachOf(tenant));
     runs.check(served, job.input, job.priority);
-    return { tenant, module, job: { ...job, idempotencyKey: job.idempotencyKey ?? id } };
+    return { tenant, module, job: { ...job, idempotencyKey: job.idempotencyKey ?? id, isQueued: true } };
   }
 
   /** The database has checked the sender's grant. */
@@ -134,7 +141,7 @@ export class SentJobs implements SentPort {
 }
 
 /** Returns null unless the row has exactly the form that `sutra_move_job` or `sutra_cancel_job` gives it. */
-function changeIn(given: unknown): Pick<JobChange, 'key' | 'time' | 'idempotencyKey'> | null {
+function changeIn(given: unknown): WantedChange | null {
   if (!isJsonObject(given) || given['input'] !== null || Object.keys(given).length !== 3) return null;
   const action = (['move', 'cancel'] as const).find((name) => isJsonObject(given[name]));
   return action === undefined ? null : sentChanges[action].parse(given[action]);

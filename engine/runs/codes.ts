@@ -35,8 +35,9 @@ export const runCodes = {
   'SUTRA.RUN.BUSY': {
     httpStatus: 503,
     retry: 'safe',
-    meaning: 'A job to cancel stayed locked by another transaction.',
-    remedy: 'The other jobs are cancelled. Repeat the call.',
+    meaning:
+      'A job to cancel stayed locked by another transaction, or an earlier request by SQL for the same key has not taken effect yet.',
+    remedy: 'Repeat the call. If it cancels a run, the other jobs are cancelled.',
   },
   'SUTRA.RUN.INPUT_INVALID': {
     httpStatus: 422,
@@ -95,17 +96,13 @@ export const runCodes = {
       'A job cannot wait for one that has debounce or replace, because a job of another run may replace that one.',
     remedy: "Nothing was changed. Let that job's handler add the next job.",
   },
-  'SUTRA.RUN.TIME_DIFFERS': {
-    httpStatus: 422,
-    retry: 'never',
-    meaning: 'An earlier move of this job has the same idempotency key, but another time.',
-    remedy: 'Nothing was changed. Give each move a key of its own.',
-  },
   'SUTRA.RUN.OUTDATED': {
     httpStatus: 409,
     retry: 'never',
-    meaning: 'The replay of this dead letter could replace, move or cancel a job that was added after it.',
-    remedy: 'Nothing was changed. Discard the dead letter, and make the request again if it still applies.',
+    meaning:
+      'The request could replace, move or cancel a later job. It replays a dead letter, or repeats a job with replace whose run has been deleted.',
+    remedy:
+      'Nothing was changed. If the request still applies, make it again with a new idempotency key. Discard the dead letter.',
   },
   'SUTRA.RUN.TOO_MANY_CHANNELS': {
     httpStatus: 409,

@@ -1,31 +1,47 @@
 /**
- * Moves or cancels the waiting job of an application's key.
+ * Moves or cancels the waiting job of an application's key, and guards its replacement.
  *
  * C1 The key's lock orders changes and replacements. The task's lock decides between a change and a worker's claim.
  * C2 A job that a worker has ever had is left alone, also between two attempts.
  * C3 The answer goes into the inbox in the same commit, even if no job was found. So a repeat never reaches a later job.
+ * C4 A replacement leaves its idempotency key there too, because its run ends when it is replaced, and may then be deleted.
+ * C5 A request over HTTP does not overtake one that an application has committed to the send queue.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
-import type { Transaction } from '../store/driver/database.ts';
+import type { Database, Transaction } from '../store/driver/database.ts';
 import { knownFormat, requireFormat } from '../store/format/format.ts';
 import { insertInboxRows, readInboxReply, type InboxKey } from '../store/instances/inbox.ts';
 import { dropJob, lockDebounceKeys, readKeyHolder, type KeyOutcome } from '../store/runs/debounce.ts';
 import { delayJobs, type DelayedJob, type JobTime } from '../store/runs/jobs.ts';
 import { lockRuns, updateRuns } from '../store/runs/runs.ts';
+import { mayBeQueued } from '../store/send-queue.ts';
 import type { ChannelAddress } from './channel-package.ts';
 import { hashOf, storedKeyOf } from './job-key.ts';
-import type { JobWriterOptions } from './job-writer.ts';
 
 /** The inbox has the answers under this channel. No channel of a package has such a name. */
 const INBOX_CHANNEL = '(job)';
 
-export interface JobChange extends ChannelAddress {
+/** The engine usually takes a row of the send queue within a few milliseconds. The number is a guess. */
+const QUEUE_RETRY_MS = 100;
+
+export interface JobChangeOptions {
+  readonly database: Database;
+  /** Announces that a task of the channel becomes fetchable after `delayMs`. */
+  readonly deferred: (channel: string, delayMs: number) => void;
+}
+
+export interface KeyRequest extends ChannelAddress {
   readonly key: string;
+  /** It holds for this channel, key and action. */
+  readonly idempotencyKey: string;
+  /** The request itself comes from the send queue. */
+  readonly isQueued: boolean;
+}
+
+export interface JobChange extends KeyRequest {
   /** The job's new time, or null to cancel it. */
   readonly time: JobTime | null;
-  /** It holds for this channel, key and action. */
-  readonly idempotencyKey: string | null;
   readonly submissionId?: string | undefined;
 }
 
@@ -35,20 +51,21 @@ export interface ChangedJob extends KeyOutcome {
 
 type FirstAnswer = KeyOutcome & Pick<JobChange, 'time' | 'submissionId'>;
 
-/** @throws EngineError SUTRA.RUN.TIME_DIFFERS */
+/** @throws EngineError SUTRA.INBOUND.KEY_REUSED, SUTRA.RUN.BUSY */
 export async function changeJob(
-  { database, deferred }: Pick<JobWriterOptions, 'database' | 'deferred'>,
+  { database, deferred }: JobChangeOptions,
   change: JobChange,
 ): Promise<ChangedJob> {
   const { time, submissionId } = change;
   const key = storedKeyOf(change, change.key);
-  const inboxKey = inboxKeyOf(change, key);
+  const inboxKey = inboxKeyOf(change, time === null ? 'cancel' : 'move');
   const delayed: DelayedJob[] = [];
   const changed = await database.transaction(async (transaction) => {
     if (knownFormat(database) < 8) await requireFormat(transaction, 8, 'changing a job by its key');
     const [locked] = await lockDebounceKeys(transaction, [key]);
-    const first = inboxKey && (await readAnswer(transaction, inboxKey));
+    const first = await readAnswer(transaction, inboxKey);
     if (first !== null) return repeat(first, change);
+    await refuseOvertaking(transaction, change);
     let answer: KeyOutcome;
     if (locked === undefined || locked.taskId === null) {
       const holder = await readKeyHolder(transaction, key);
@@ -61,23 +78,64 @@ export async function changeJob(
       await updateRuns(transaction, [job.runId]);
       answer = { outcome: time === null ? 'CANCELLED' : 'MOVED', job };
     }
-    if (inboxKey !== null) await recordAnswer(transaction, inboxKey, { ...answer, time, submissionId });
+    await recordAnswer(transaction, inboxKey, { ...answer, time, submissionId });
     return { ...answer, isDuplicate: false };
   });
   for (const { channel, dueInMs } of delayed) deferred(channel, dueInMs);
   return changed;
 }
 
-function inboxKeyOf({ tenant, module, time, idempotencyKey }: JobChange, key: string): InboxKey | null {
-  if (idempotencyKey === null) return null;
-  const dedupKey = hashOf(key, time === null ? 'cancel' : 'move', idempotencyKey);
+/** Without an idempotency key, a repeat could not be told from a new request. @throws EngineError SUTRA.INBOUND.DEDUP_KEY_INVALID */
+export function requireKey(idempotencyKey: string | null): string {
+  if (idempotencyKey !== null) return idempotencyKey;
+  throw new EngineError(
+    'SUTRA.INBOUND.DEDUP_KEY_INVALID',
+    'replacing, moving or cancelling a job needs an idempotencyKey or the header Idempotency-Key, so that a repeat cannot change a later job',
+  );
+}
+
+/**
+ * Admits a new job with `replace`, under the lock of its key (C4, C5).
+ * @param hasOwnRun is false for a job of a larger run, whose idempotency key holds only in that run
+ * @throws EngineError SUTRA.RUN.OUTDATED, SUTRA.RUN.BUSY
+ */
+export async function admitReplacement(
+  transaction: Transaction,
+  request: KeyRequest,
+  hasOwnRun: boolean,
+): Promise<void> {
+  const row = { ...inboxKeyOf(request, 'replace'), instanceId: newId(), reply: null };
+  const [insertedCount] = await Promise.all([
+    hasOwnRun ? insertInboxRows(transaction, [row]) : null,
+    refuseOvertaking(transaction, request),
+  ]);
+  if (insertedCount === 0)
+    throw new EngineError(
+      'SUTRA.RUN.OUTDATED',
+      'no job was added: an earlier job with this key had the same idempotency key, and its run has been deleted',
+    );
+}
+
+async function refuseOvertaking(transaction: Transaction, request: KeyRequest): Promise<void> {
+  const { tenant, module, channel, key, isQueued } = request;
+  if (isQueued || !(await mayBeQueued(transaction, tenant, module, channel, key)).isQueued) return;
+  throw new EngineError(
+    'SUTRA.RUN.BUSY',
+    'a request for this key may still wait in the table send_queue, and must take effect first; try again',
+    { attributes: { retryable: true, retryAfterMs: QUEUE_RETRY_MS } },
+  );
+}
+
+function inboxKeyOf(request: KeyRequest, action: 'replace' | 'move' | 'cancel'): InboxKey {
+  const { tenant, module, key, idempotencyKey } = request;
+  const dedupKey = hashOf(storedKeyOf(request, key), action, idempotencyKey);
   return { tenant, module, channel: INBOX_CHANNEL, dedupKey };
 }
 
 function repeat({ outcome, job, time, submissionId }: FirstAnswer, change: JobChange): ChangedJob {
   if (time?.delayMs !== change.time?.delayMs || time?.runAtMs !== change.time?.runAtMs)
     throw new EngineError(
-      'SUTRA.RUN.TIME_DIFFERS',
+      'SUTRA.INBOUND.KEY_REUSED',
       'no job was moved: an earlier move has the same idempotency key, but another time',
     );
   return { outcome, job, isDuplicate: submissionId === undefined || submissionId !== change.submissionId };

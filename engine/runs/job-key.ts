@@ -8,6 +8,7 @@
 import { createHmac, hash } from 'node:crypto';
 import { sha256 } from '../../base/sha256.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
+import type { Debounce } from '../store/runs/debounce.ts';
 import type { KnownJob, JobDependency } from '../store/runs/jobs.ts';
 import type { RunHead } from '../store/runs/runs.ts';
 import { canonicalJson } from './canonical-json.ts';
@@ -20,6 +21,7 @@ export interface KeyedRequest extends Pick<JobSettings, 'input' | 'delayMs' | 'r
   readonly idempotencyKey: string | null;
   readonly headerKey?: string | null;
   readonly after: JobDependency | null;
+  readonly debounce?: Debounce | null;
 }
 
 export interface JobKey extends Pick<KnownJob, 'channel' | 'keyChannel' | 'inputHash' | 'askedTime'> {
@@ -29,7 +31,7 @@ export interface JobKey extends Pick<KnownJob, 'channel' | 'keyChannel' | 'input
 }
 
 export function jobKeyOf(run: RunHead, request: KeyedRequest, headerKey: string | null): JobKey {
-  const { channel, input, idempotencyKey } = request;
+  const { channel, input, idempotencyKey, debounce } = request;
   const given = idempotencyKey ?? headerKey;
   if (given === null) {
     const derived = derivedKey(run, request);
@@ -41,7 +43,8 @@ export function jobKeyOf(run: RunHead, request: KeyedRequest, headerKey: string 
     given,
     legacy: keyChannel === null ? null : derivedKey(run, request),
     keyChannel,
-    inputHash: keyedHash(run, [channel, input]),
+    // Earlier releases have stored the hashes of debounced jobs without their keys.
+    inputHash: keyedHash(run, [channel, input, ...(debounce?.maxWaitMs === null ? [debounce.key] : [])]),
     askedTime: askedTimeOf(request),
   };
 }

@@ -9,7 +9,7 @@ import { EngineError } from '../../base/engine-error.ts';
 import { allAnswered } from '../commit/write/write.ts';
 import type { Parking, TransactionalSink } from '../ports/transport.ts';
 import { Batcher } from '../relay/batcher.ts';
-import type { Database, Transaction } from '../store/driver/database.ts';
+import type { Transaction } from '../store/driver/database.ts';
 import { knownFormat, requireFormat } from '../store/format/format.ts';
 import { lockDebounceKeys, replaceJob, type Debounce } from '../store/runs/debounce.ts';
 import {
@@ -36,6 +36,7 @@ import {
 } from '../store/runs/runs.ts';
 import { storedTerms } from '../store/runs/stored-terms.ts';
 import { insertTasks } from '../store/tasks/tasks.ts';
+import { admitReplacement, type JobChangeOptions, type KeyRequest } from './job-change.ts';
 import { findRepeated, hasOtherInput, storedForms, type JobKey } from './job-key.ts';
 import type { JobTask } from './job-task.ts';
 import { runNotFound, jobNotFound } from './refusals.ts';
@@ -61,6 +62,8 @@ export interface WantedJob {
   readonly key: JobKey;
   readonly after: JobDependency | null;
   readonly debounce: Debounce | null;
+  /** This is null unless the job has `replace`. */
+  readonly replacement: KeyRequest | null;
   /** This is the answer unless the request repeats an earlier job. */
   readonly refusal: EngineError | null;
 }
@@ -76,7 +79,7 @@ interface Addition extends WantedJob {
   taken?: TakenKey | null;
 }
 
-interface AdmittedJob extends Pick<Addition, 'task' | 'debounce' | 'newRun'> {
+interface AdmittedJob extends Pick<Addition, 'task' | 'debounce' | 'replacement' | 'newRun'> {
   readonly job: NewJob;
 }
 
@@ -88,11 +91,8 @@ interface Ledger {
   readonly before: ReadonlyMap<string, JobStanding>;
 }
 
-export interface JobWriterOptions {
-  readonly database: Database;
+export interface JobWriterOptions extends JobChangeOptions {
   readonly sink: TransactionalSink;
-  /** Announces that a task of the channel becomes fetchable after `delayMs`. */
-  readonly deferred: (channel: string, delayMs: number) => void;
 }
 
 export class JobWriter {
@@ -146,7 +146,7 @@ export class JobWriter {
         // Release 0.3.0 would let a job wait for one that is replaced, and would not show what replaced it.
         if (debounceKeys.length > 0 && knownFormat(database) < 4)
           await requireFormat(transaction, 4, 'a job with `debounce`');
-        if (knownFormat(database) < 8 && additions.some(({ debounce }) => debounce?.maxWaitMs === null))
+        if (knownFormat(database) < 8 && additions.some(({ replacement }) => replacement !== null))
           await requireFormat(transaction, 8, 'a job with `replace`');
         if (knownFormat(database) < 2) await requireFormat(transaction, 2, 'a run');
         const placed = await storeNewRuns(transaction, additions);
@@ -156,6 +156,7 @@ export class JobWriter {
         const hasFormat5 = knownFormat(database) >= 5;
         const added = placed.flatMap((addition) => admit(addition, ledger, hasFormat5) ?? []);
         if (added.length === 0) return;
+        await allAnswered(added.flatMap((job) => replacementOf(transaction, job)));
         const tasksOf = (start: NewJob['start']): JobTask[] =>
           added.filter(({ job }) => job.start === start).map(({ task }) => task);
         const [free, waiting] = [tasksOf('now'), tasksOf('waiting')];
@@ -188,6 +189,10 @@ export class JobWriter {
     }
     for (const { channel, dueInMs } of delayed) deferred(channel, dueInMs);
   }
+}
+
+function replacementOf(transaction: Transaction, { replacement, newRun }: AdmittedJob): Promise<void>[] {
+  return replacement === null ? [] : [admitReplacement(transaction, replacement, newRun !== null)];
 }
 
 function answerOf({ task, answer = runNotFound(task.instanceId) }: Addition): AddedJob {
@@ -239,7 +244,7 @@ async function readLedger(
 
 /** Sets the addition's answer, and returns null if no job is to be written for it. */
 function admit(addition: Addition, { runs, keys, before }: Ledger, hasFormat5: boolean): AdmittedJob | null {
-  const { task, key, after, debounce, newRun } = addition;
+  const { task, key, after, debounce, replacement, newRun } = addition;
   const { id, instanceId: runId } = task;
   const run = newRun === null ? runs.get(runId) : { id: runId, stepCount: 0, isFinished: false };
   // A new run has no earlier job, and no other job of the batch knows its id.
@@ -287,7 +292,7 @@ function admit(addition: Addition, { runs, keys, before }: Ledger, hasFormat5: b
       keys.set(runId + storedKey, job);
     }
     const keyed = idempotencyKey === task.idempotencyKey ? task : { ...task, idempotencyKey };
-    return { job, task: keyed, debounce, newRun };
+    return { job, task: keyed, debounce, replacement, newRun };
   }
   return null;
 }

@@ -13,7 +13,7 @@ import { withFormat } from '../store/format/format.ts';
 import { isMarkedBy, markedBy } from '../store/instances/submissions.ts';
 import { readRun, type RunRow } from '../store/queries/runs.ts';
 import { findCancellableJobs } from '../store/runs/cancel.ts';
-import { readPreviousJob, type Debounce, type KeyOutcome } from '../store/runs/debounce.ts';
+import { readPreviousJob, type KeyOutcome } from '../store/runs/debounce.ts';
 import { endJobs } from '../store/runs/jobs.ts';
 import {
   findRuns,
@@ -29,8 +29,9 @@ import { endAttempts } from '../store/tasks/end-attempts.ts';
 import { lockTasksForCompletion, readTasks } from '../store/tasks/settle.ts';
 import { cancelAttempt } from '../tasks/end-attempt.ts';
 import type { Log } from '../telemetry/observe.ts';
+import type { ChannelAddress } from './channel-package.ts';
 import { checkDelays, type JobCeilings } from './job-ceilings.ts';
-import { changeJob, type ChangedJob, type JobChange } from './job-change.ts';
+import { changeJob, requireKey, type ChangedJob, type JobChange, type KeyRequest } from './job-change.ts';
 import { hashOf, jobKeyOf, storedKeyOf, type KeyedRequest } from './job-key.ts';
 import { jobOrder, type Budget, type JobOrder } from './job-order.ts';
 import { jobTask, type TaskMaking, type JobSettings } from './job-task.ts';
@@ -61,7 +62,8 @@ export interface JobRequest
   extends KeyedRequest, Pick<JobSettings, 'maxAttempts' | 'retry' | 'timeoutMs' | 'trace'> {
   /** A job without a priority gets that of its channel. */
   readonly priority: number | null;
-  readonly debounce?: Debounce | null;
+  /** The request comes from the send queue. */
+  readonly isQueued?: boolean;
   readonly submissionId?: string | undefined;
 }
 
@@ -148,7 +150,8 @@ export class Runs {
     const { channel } = request;
     const address = { tenant: run.tenant, module: run.module, channel };
     this.#options.log.warn('job.input-differs', { runId: run.id, stepId: added.id, ...address });
-    const message = `no job was added on ${quoteText(channel)}: job ${added.id} has the same idempotency key, but its input, time or channel differs`;
+    const parts = `input, time${wanted.replacement === null ? '' : ', key of replace'} or channel`;
+    const message = `no job was added on ${quoteText(channel)}: job ${added.id} has the same idempotency key, but its ${parts} differs`;
     const attributes = { runId: run.id, stepId: added.id, retryable: false };
     if (isStrict) throw new EngineError('SUTRA.INBOUND.KEY_REUSED', message, { attributes });
     return { warnings: [...warnings, { code: 'SUTRA.RUN.INPUT_DIFFERS', message }], ...added };
@@ -221,7 +224,9 @@ export class Runs {
     if (after !== null && task.time !== null)
       await withFormat(this.#options.database, 3, 'a step with `after` and a time', () => Promise.resolve());
     const keyed = debounce && { ...debounce, key: storedKeyOf(address, debounce.key) };
-    const wanted = { task: markedBy(request.submissionId, task), key, after, debounce: keyed, refusal };
+    const replacement = replacementOf(address, request);
+    const marked = markedBy(request.submissionId, task);
+    const wanted = { task: marked, key, after, debounce: keyed, replacement, refusal };
     const isStrict = hasBehaviour(served.model, 'one-content-for-a-key');
     return { wanted, warnings: [...warnings, ...overCeiling], isStrict };
   }
@@ -240,7 +245,7 @@ export class Runs {
     return previous === null ? {} : { previous };
   }
 
-  /** Moves or cancels the waiting job of a key. @throws EngineError SUTRA.RUN.TIME_DIFFERS */
+  /** Moves or cancels the waiting job of a key. @throws EngineError SUTRA.INBOUND.KEY_REUSED, SUTRA.RUN.BUSY */
   change(change: JobChange): Promise<ChangedJob> {
     return changeJob(this.#options, change);
   }
@@ -284,6 +289,12 @@ export class Runs {
     this.#heads.set(head.id, head);
     return head;
   }
+}
+
+function replacementOf(address: ChannelAddress, request: JobRequest): KeyRequest | null {
+  const { debounce, idempotencyKey, headerKey = null, isQueued = false } = request;
+  if (debounce?.maxWaitMs !== null) return null;
+  return { ...address, key: debounce.key, idempotencyKey: requireKey(idempotencyKey ?? headerKey), isQueued };
 }
 
 function settingsOf(request: JobRequest, order: JobOrder, idempotencyKey: string): JobSettings {

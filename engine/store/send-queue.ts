@@ -85,6 +85,30 @@ export const peekSent = returningRows<
   [skippedKeys: readonly string[], maxCount: number, maxBytes: number]
 >(PEEK_SENT);
 
+/** A longer backlog of a channel is not searched. The number is a guess. */
+const MAX_SEARCHED_ROWS = 10_000;
+
+/** Uses `send_queue_channel`. A body is the text of a `jsonb`, so a key has one spelling. A match in a job's input only delays. */
+export const MAY_BE_QUEUED: Statement = {
+  name: 'may_be_queued',
+  text: `
+SELECT count(*) > ${MAX_SEARCHED_ROWS}
+  OR bool_or(position(convert_to('"key": ' || to_jsonb($4::text)::text, 'UTF8') IN body) > 0) IS TRUE AS "isQueued"
+FROM (
+  SELECT body
+  FROM send_queue
+  WHERE kind = 'job' AND tenant = $1::text AND module = $2::text AND channel = $3::text
+  ORDER BY position
+  LIMIT ${MAX_SEARCHED_ROWS + 1}
+) AS queued`,
+};
+
+/** Tells whether a job, move or cancellation with an application's key may wait in the queue. */
+export const mayBeQueued = returningOne<
+  { readonly isQueued: boolean },
+  [tenant: string, module: string, channel: string, key: string]
+>(MAY_BE_QUEUED);
+
 const SELECT_SENT = `
 SELECT id
 FROM send_queue

@@ -121,8 +121,9 @@ export const intakeCodes = {
   'SUTRA.INBOUND.DEDUP_KEY_INVALID': {
     httpStatus: 400,
     retry: 'after-change',
-    meaning: 'The idempotency key is not a string of 1 to 255 storable characters; nothing was kept.',
-    remedy: 'Send a shorter Idempotency-Key, or correct the dedup-key expression.',
+    meaning:
+      'The idempotency key is missing, or is not a string of 1 to 255 storable characters; nothing was kept.',
+    remedy: 'Send an Idempotency-Key of that length, or correct the dedup-key expression.',
   },
   'SUTRA.INBOUND.CAPABILITY_MISMATCH': {
     httpStatus: 415,

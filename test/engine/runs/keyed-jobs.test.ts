@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import fc from 'fast-check';
+import { purgeEndedRuns } from '../../../engine/store/runs/purge.ts';
 import { cancelWaitingJob, Client, moveWaitingJob } from '../../../worker/index.ts';
 import { connect, count, grant, taken } from '../../features/send/shop.ts';
 import { anyDatabase } from '../../support/database.ts';
@@ -18,10 +19,11 @@ const referenceOf = ({ id, runId }) => ({ id, runId });
 for (const target of anyDatabase()) {
   const isShared = target.name !== 'embedded';
   describe(`jobs with a key, encrypted, on ${isShared ? 'two replicas' : 'the embedded database'}`, () => {
-    let store, engines, clients, engine, client;
+    let store, database, engines, clients, engine, client;
     before(async () => {
       store = await (isShared ? target.create() : target.createInProcess());
-      const start = async () => TestEngine.start({ database: await store.open(), env: keysEnv('k1') });
+      const start = async () =>
+        TestEngine.start({ database: (database = await store.open()), env: keysEnv('k1') });
       engine = await start();
       engines = isShared ? [engine, await start()] : [engine];
       clients = [engine, engines.at(-1)].map(({ url }) => new Client({ baseUrl: url }));
@@ -169,14 +171,69 @@ for (const target of anyDatabase()) {
       await move({ ...AT_ONCE, idempotencyKey: 'm' });
       assert.equal(
         refusalOf(await move({ runAt: LATER, idempotencyKey: 'm' })),
-        '422 SUTRA.RUN.TIME_DIFFERS',
+        '422 SUTRA.INBOUND.KEY_REUSED',
       );
+      const job = { channel: 'wrong', input: 1, replace: { key: KEY } };
+      const { id: runId } = await client.createRun('wrong');
+      const keyless = [
+        await move(AT_ONCE),
+        await engine.post('/sutra/jobs/cancel', { channel: 'wrong', key: KEY }),
+        await engine.post('/sutra/jobs', job),
+        await engine.post(`/sutra/runs/${runId}/steps`, job),
+      ];
+      for (const answer of keyless) assert.equal(refusalOf(answer), '400 SUTRA.INBOUND.DEDUP_KEY_INVALID');
+      await engine.post('/sutra/jobs', { ...job, idempotencyKey: 'j' });
+      const other = await engine.post('/sutra/jobs', {
+        ...job,
+        idempotencyKey: 'j',
+        replace: { key: 'other' },
+      });
+      assert.equal(other.body.warnings[0].code, 'SUTRA.RUN.INPUT_DIFFERS');
       await assert.rejects(add('wrong', 1, { ...AT_ONCE, debounce: { key: KEY } }), /beside debounce/);
       await assert.rejects(cancelWaitingJob(client, 'wrong', KEY, AT_ONCE), /has no option "delay"/);
       await assert.rejects(moveWaitingJob(client, 'wrong', KEY, {}), /either a delay or runAt/);
     });
 
+    it('refuses the repeat of a job whose run was purged, and adds the others of its batch', async () => {
+      const request = (input) => ({ runAt: LATER, idempotencyKey: `version-${input}` });
+      await add('purged', 1, request(1));
+      const later = await add('purged', 2, request(2));
+      await database.transaction((transaction) => purgeEndedRuns(transaction, 0, 10_000));
+      const [repeat, other] = await Promise.allSettled([
+        add('purged', 1, request(1)),
+        add('purged', 3, { replace: { key: 'other' } }),
+      ]);
+      assert.deepEqual([repeat.reason.code, other.status], ['SUTRA.RUN.OUTDATED', 'fulfilled']);
+      assert.equal((await client.getStep(later)).status, 'WAITING');
+    });
+
     if (!isShared) return;
+
+    it("lets no request overtake a transaction's, and so tells the outcome of that", async (t) => {
+      await grant(store.url, 'job', 'default/default/mixed');
+      const [app, blocker] = [await connect(store.url), await connect(store.url)];
+      t.after(() => Promise.all([app.end(), blocker.end()]));
+      const key = 'Zoë "7"';
+      const [earlier, once] = [{ replace: { key }, runAt: LATER }, { idempotencyKey: 'c' }];
+      // The queue cannot get past a move whose job is locked.
+      const { id } = await add('mixed', 0, { runAt: LATER });
+      await blocker.query('BEGIN');
+      await blocker.query('SELECT FROM external_task WHERE id = $1 FOR UPDATE', [id]);
+      await app.query('BEGIN');
+      await moveWaitingJob(client.inTransaction(app), 'mixed', KEY, { runAt: LATER });
+      await add('mixed', 1, earlier, client.inTransaction(app));
+      await cancelWaitingJob(client.inTransaction(app), 'mixed', key, once);
+      await app.query('COMMIT');
+      const post = (path, fields) =>
+        engine.post(`/sutra/jobs${path}`, { channel: 'mixed', ...once, ...fields });
+      assert.equal(refusalOf(await post('/cancel', { key })), '503 SUTRA.RUN.BUSY');
+      assert.equal(refusalOf(await post('', { input: 2, ...earlier })), '503 SUTRA.RUN.BUSY');
+      assert.equal((await post('/cancel', { key: 'other' })).body.outcome, 'NOT_FOUND');
+      const asked = cancelWaitingJob(client, 'mixed', key, once);
+      await blocker.query('ROLLBACK');
+      const { outcome, duplicate } = await asked;
+      assert.deepEqual([outcome, duplicate], ['CANCELLED', true]);
+    });
 
     it('follows the order of a transaction, and ignores one that is rolled back', async (t) => {
       await grant(store.url, 'job', 'default/default/by-sql');
@@ -237,7 +294,8 @@ for (const target of anyDatabase()) {
     const job = { channel: 'mail', input: 1, runAt: LATER, replace: { key: KEY } };
     const cancel = (by, fields = {}) =>
       by.post('/sutra/jobs/cancel', { channel: 'mail', key: KEY, ...fields }, { 'idempotency-key': 'c' });
-    const { runId } = (await acme.post('/sutra/jobs', job)).body;
+    const add = (idempotencyKey) => acme.post('/sutra/jobs', { ...job, idempotencyKey });
+    const { runId } = (await add('first')).body;
     assert.equal((await cancel(zeta)).body.outcome, 'NOT_FOUND');
     assert.equal((await cancel(acme, { module: 'other' })).body.outcome, 'NOT_FOUND');
     assert.equal(
@@ -247,8 +305,10 @@ for (const target of anyDatabase()) {
     assert.equal((await cancel(acme, { channel: 'other' })).status, 403);
     assert.equal((await cancel(acme)).body.outcome, 'CANCELLED');
     assert.equal((await admin.post(`/admin/runs/${runId}/erase`, {})).status, 200);
-    assert.equal((await acme.post('/sutra/jobs', job)).body.previous.outcome, 'NOT_FOUND');
+    assert.equal((await add('second')).body.previous.outcome, 'NOT_FOUND');
+    assert.equal(refusalOf(await add('first')), '409 SUTRA.RUN.OUTDATED');
+    assert.equal((await zeta.post('/sutra/jobs', { ...job, idempotencyKey: 'first' })).status, 201);
     assert.equal((await cancel(acme)).body.duplicate, true);
-    assert.equal((await acme.post('/sutra/jobs', job)).body.previous.outcome, 'REPLACED');
+    assert.equal((await add('third')).body.previous.outcome, 'REPLACED');
   });
 }

@@ -195,6 +195,24 @@ for (const target of testDatabases()) {
       assert.deepEqual(await kind.ids(database, 'several'), []);
     });
 
+    it('moves timers past a time that has run, after a deployment and below format 8', async (t) => {
+      const kind = KINDS['timer-start'];
+      const starts = `{ start: [{ timer: "${YEARLY}" }, { timer: "${YEARLY} UTC" }] }`;
+      const timers = () => database.knex('start_timer').where({ process_id: 'twice' });
+      t.after(() => database.knex('database_format').update({ number: 8, format_8_at: null }));
+      for (const number of [8, 7]) {
+        await deploy(admin, 'twice', starts);
+        await database.knex('database_format').update({ number });
+        await database
+          .knex('deployment')
+          .where({ module: 'twice' })
+          .update({ deployed_at: newYear(2019) });
+        await timers().update({ due_at: newYear(2020) });
+        await eventually(async () => (await timers().where('due_at', '>', new Date())).length === 2);
+        assert.equal((await kind.ids(database, 'twice')).length, 2);
+      }
+    });
+
     it('leaves a refused time to its dead letter, whose replay counts as its run', async () => {
       const kind = KINDS['timer-start'];
       const alias = 'alias: { only: { expression: =1, unique: true } }';

@@ -2,7 +2,7 @@
 import type { z } from 'zod';
 import { nameViolation } from '../../../../channels/pull/task-limits.ts';
 import { requirePlace } from '../../../../engine/deployments/scope-checks.ts';
-import type { JobChange } from '../../../../engine/runs/job-change.ts';
+import { requireKey, type JobChange } from '../../../../engine/runs/job-change.ts';
 import { FORMAT_REFUSALS } from '../../../../engine/store/format/format.ts';
 import { submissionIdOf } from '../../../../engine/turns/delivery-checks.ts';
 import { jsonAnswer } from '../../http/answer.ts';
@@ -14,14 +14,14 @@ import { name } from '../tasks/task-requests.ts';
 import { headerKeyOf, timeFields } from './job-fields.ts';
 import { moduleFields, moduleOf } from './run-fields.ts';
 
-type Wanted = Pick<JobChange, 'key' | 'time' | 'idempotencyKey'>;
-type Placed = Wanted & Record<'tenant' | 'module', string | null> & { readonly channel: string };
+export type WantedChange = Pick<JobChange, 'key' | 'time'> & { readonly idempotencyKey: string | null };
+type Placed = WantedChange & Record<'tenant' | 'module', string | null> & { readonly channel: string };
 type GivenTime = Record<keyof typeof timeFields, number | null>;
 
 const keyFields = {
   key: name.describe("The `key` of the job's `replace` or `debounce`."),
   idempotencyKey: nullish(name).describe(
-    'Default: the header `Idempotency-Key`. Without either, a repeated request may change a later job.',
+    'Default: the header `Idempotency-Key`. A request over HTTP needs one of them.',
   ),
 };
 const placeFields = { channel: name, ...moduleFields };
@@ -41,7 +41,7 @@ function cancelled<Given extends object>(given: Given) {
 }
 
 /** `sutra_move_job` and `sutra_cancel_job` put their request into the row of a job, under the name of the action. */
-export const sentChanges: Readonly<Record<'move' | 'cancel', RestBody<Wanted>>> = {
+export const sentChanges: Readonly<Record<'move' | 'cancel', RestBody<WantedChange>>> = {
   move: jsonBody(
     'SentMove',
     object({ ...keyFields, ...timeFields })
@@ -72,6 +72,7 @@ function changeRoute(
       'SUTRA.TENANT.AMBIGUOUS',
       'SUTRA.TENANT.RATE_EXCEEDED',
       'SUTRA.INBOUND.DEDUP_KEY_INVALID',
+      'SUTRA.RUN.BUSY',
       ...codes,
       ...FORMAT_REFUSALS,
     ],
@@ -82,7 +83,8 @@ function changeRoute(
       const { isDuplicate, ...changed } = await runs.change({
         ...given,
         ...address,
-        idempotencyKey: given.idempotencyKey ?? headerKeyOf(headers, nameViolation),
+        idempotencyKey: requireKey(given.idempotencyKey ?? headerKeyOf(headers, nameViolation)),
+        isQueued: false,
         submissionId: submissionIdOf(headers),
       });
       // A request for the wrong module finds nothing, and should learn why.
@@ -102,7 +104,7 @@ export const jobChangeRoutes: readonly RestRoute[] = [
         .check(checkTime)
         .transform(moved),
     ),
-    ['SUTRA.RUN.TIME_DIFFERS'],
+    ['SUTRA.INBOUND.KEY_REUSED'],
   ),
   changeRoute(
     'cancel',

@@ -27,6 +27,8 @@ const DELAYS_PER_MAX_WAIT = 10;
 export const JOB_REFUSALS = [
   'SUTRA.RUN.FINISHED',
   'SUTRA.RUN.FULL',
+  'SUTRA.RUN.BUSY',
+  'SUTRA.RUN.OUTDATED',
   'SUTRA.INBOUND.KEY_REUSED',
   'SUTRA.RUN.INPUT_INVALID',
   'SUTRA.RUN.CHANNEL_INVALID',
@@ -166,7 +168,7 @@ function requestFields(limits: TaskLimits) {
     delay: timeFields.delay,
     debounce: nullish(debounceSettings),
     runAt: timeFields.runAt,
-    replace: nullish(replaceSettings),
+    replace: nullish(replaceSettings).describe('A request over HTTP then needs an idempotency key.'),
   };
 }
 

@@ -100,7 +100,7 @@ export const USUAL = names(`
   recheck_buffered_messages record_replies refuse_dead_letter release_buffered_keys release_locks
   suspect_transfer count_within_key_limits
   release_signal_deliveries release_jobs release_timers remove_data_record reopen_deployments reopen_job
-  drop_job read_key_holder read_previous_job
+  drop_job may_be_queued read_key_holder read_previous_job
   replace_job requeue_delivery reschedule_deliveries resolve_dead_letter_incidents resolve_instance_incidents
   resolve_withdrawn_incidents retire_deployments seal_links sent_exist signal_deliveries_exist
   sweep_streams take_buffer_checks take_buffer_checks_except throw_signals timers_exist update_parts update_records
@@ -300,6 +300,7 @@ export const SCANS: Record<string, Scan> = {
     "It reads a service's delayed tasks, but only after its settings change.",
   ],
   read_lateness: ['send_queue', 'It reads the messages from SQL that wait, only for the metrics.'],
+  may_be_queued: ['send_queue', 'It searches the jobs from SQL that wait on one channel, up to 10,000.'],
   lower_outbox_policies: LOWERING,
   lower_task_policies: LOWERING,
   next_key_opening: ['external_task task_key', 'Only the simulator runs it.'],

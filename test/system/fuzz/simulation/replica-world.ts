@@ -76,9 +76,35 @@ export class ReplicaWorld implements World {
       module: this.#module,
     });
     const retry = attempts && { retry: { attempts } };
-    const job = await this.#post(`/sutra/runs/${run.body.id}/steps`, { channel, input: {}, ...retry });
-    assert.ok(job.status < 300, JSON.stringify(job.body));
+    const add = async (fields = {}): Promise<void> => {
+      const body = { channel, input: {}, ...retry, ...fields };
+      const job = await this.#post(`/sutra/runs/${run.body.id}/steps`, body);
+      assert.ok(job.status < 300, JSON.stringify(job.body));
+    };
+    await (isOfEdition6(this.#plan) && !this.#plan.movesFrom5 ? this.#addByKey(channel, add) : add());
     this.#runIds.push(run.body.id);
+  }
+
+  /** The job replaces a cancelled one and a waiting one, outlasts their repeats, and is moved to now. */
+  async #addByKey(channel: string, add: (fields: object) => Promise<void>): Promise<void> {
+    const post = (path: string, fields: object) =>
+      this.#post(`/sutra/jobs${path}`, {
+        channel,
+        tenant: this.#stage.tenant,
+        module: this.#module,
+        ...fields,
+      });
+    const later = { replace: { key: 'k' }, delay: 'P1D' };
+    const sendEarlier = async (): Promise<void> => {
+      await post('', { input: {}, ...later, idempotencyKey: 'cancelled' });
+      await post('/cancel', { key: 'k', idempotencyKey: 'cancel' });
+      await post('', { input: {}, ...later, idempotencyKey: 'replaced' });
+    };
+    await sendEarlier();
+    await add({ ...later, idempotencyKey: channel });
+    await sendEarlier();
+    const { body } = await post('/move', { key: 'k', delay: 'PT0S', idempotencyKey: 'move' });
+    demand(body.outcome === 'MOVED', 'rule 3: a repeat has changed a later job', JSON.stringify(body));
   }
 
   async fetch(channel: string, lockMs: number, workerId: string, replica?: number): Promise<Attempt | null> {
