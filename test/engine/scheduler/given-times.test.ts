@@ -288,7 +288,7 @@ for (const target of postgresqlOnly()) {
       const sutra = async (...args) => (await sutraOrThrow([noun, ...args, '--url', engine.url])).stdout;
       await kind.set(api, 'held', YEARLY);
       await database.knex(noun === 'schedule' ? noun : 'start_timer').update({ due_at: newYear(2024) });
-      assert.match((await runAt(api, kind, 'held', newYear(2025))).body.detail, /it is held/);
+      assert.match((await runAt(api, kind, 'held', newYear(2025))).body.detail, /has been held/);
       assert.equal(await sutra('pause', 'held'), `paused since ${newYear(2024)}\n`);
       assert.match(
         (await sutraOrThrow([noun, 'list', '--url', engine.url])).stderr,
