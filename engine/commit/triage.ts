@@ -8,6 +8,7 @@
  */
 import type { EngineError } from '../../base/engine-error.ts';
 import { outcomeOf } from '../ports/task-completion.ts';
+import { rekeyedNote } from '../store/buffer/messages.ts';
 import type { InboxKey, InboxRow } from '../store/instances/inbox.ts';
 import { submissionNote } from '../store/instances/submissions.ts';
 import { itemText, type SettledItem } from '../store/operations/items.ts';
@@ -259,6 +260,9 @@ function recordKey(inbox: InboxRow[], key: InboxKey, turn: TurnRequest, instance
   inbox.push(inboxRowOf(key, instanceId, turn.content?.digest));
   const note = isRequest(turn) ? requestNoteOf(turn) : submissionNote(turn);
   if (note !== null) inbox.push(inboxRowOf(note, instanceId));
+  const stored = turn.settles?.kind === 'buffered' ? turn.buffer?.message : undefined;
+  if (stored?.dedupKey && stored.dedupKey !== key.dedupKey)
+    inbox.push(inboxRowOf(rekeyedNote(stored), instanceId));
 }
 
 function inboxRowOf(

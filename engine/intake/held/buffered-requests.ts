@@ -11,7 +11,7 @@ import { WakeLoop } from '../../../base/wake-loop.ts';
 import { UNAWAITED_HEADER } from '../../codec/decode.ts';
 import { requestIdOf } from '../../codec/dedup.ts';
 import type { BufferedOutcome } from '../../ports/transport.ts';
-import { readBufferedPlaces, type HeldMessage } from '../../store/buffer/messages.ts';
+import { readBufferedPlaces, rekeyedNote, type HeldMessage } from '../../store/buffer/messages.ts';
 import type { Database } from '../../store/driver/database.ts';
 import type { Log } from '../../telemetry/observe.ts';
 import type { BufferPlan } from '../../turns/turn.ts';
@@ -108,21 +108,31 @@ export class BufferedRequests {
     // Only a read that begins after a holder's time is up is its last.
     const overdue = new Set(holders.filter(({ isOverdue }) => isOverdue));
     const places = holders.length === 0 ? [] : await readBufferedPlaces(this.#database, holders);
+    const gone: Holder[] = [];
     for (const [index, { instanceId, isBuffered }] of places.entries()) {
       const holder = holders[index];
       if (holder === undefined) continue;
       if (instanceId !== null) holder.finish(instanceId);
-      else if (!isBuffered) holder.finish(givenUp(holder));
+      else if (!isBuffered) gone.push(holder);
       else if (overdue.has(holder)) holder.finish(null);
     }
+    if (gone.length > 0) await this.#finishGone(gone);
     return this.#holders.size === 0 ? null : POLL_MS;
+  }
+
+  /** A message is not lost just because its key is unknown: a new version may have given it another. */
+  async #finishGone(holders: readonly Holder[]): Promise<void> {
+    const notes = holders.map((holder) => ({ id: holder.id, ...rekeyedNote(holder) }));
+    const places = await readBufferedPlaces(this.#database, notes);
+    for (const [index, holder] of holders.entries())
+      holder.finish(places[index]?.instanceId ?? givenUp(holder));
   }
 }
 
 function givenUp({ id, channel }: HeldMessage): EngineError {
   return new EngineError(
     'SUTRA.BUFFER.NOT_TAKEN',
-    `The message ${id} has left the buffer of channel ${channel}, and no instance has taken it under its key.`,
+    `The message ${id} has left the buffer of channel ${channel}, and no instance has taken it.`,
     { attributes: { messageId: id, channel } },
   );
 }

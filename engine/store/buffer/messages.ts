@@ -162,6 +162,11 @@ export interface HeldMessage extends InboxKey {
   readonly id: string;
 }
 
+/** The inbox has this key for a buffered message that was taken under another dedup key than its own, after a deployment. */
+export function rekeyedNote({ id, tenant }: Pick<BufferedMessage, 'id' | 'tenant'>): InboxKey {
+  return { tenant, module: '', channel: '/sutra/rekeyed', dedupKey: id };
+}
+
 /** Uses the primary key and `inbox_pkey`. Both are read in one snapshot, so a message that is being delivered is in one of them. */
 export const READ_BUFFERED_PLACES = {
   name: 'read_buffered_places',

@@ -12,7 +12,7 @@ const ENV = {
 };
 
 /** Each request is booked by a worker, and then answered. One with `isSilent` is answered together with the next. */
-function wallet(module, edition) {
+function wallet(module, edition, more = '') {
   const flow = `steps:
   - start: redeem
     variable: ask
@@ -34,7 +34,7 @@ function wallet(module, edition) {
   return {
     'package.yaml': `labels: { tenant: test, module: ${module}, version: 1.0.0 }\nedition: ${edition}`,
     'channels.yaml': `channels:
-  - { name: redeem, transport: http, bind: POST /${module}, ${buffer}dead-letters: true }
+  - { name: redeem, transport: http, bind: POST /${module}, ${buffer}${more}dead-letters: true }
   - { name: book-${module}, transport: pull }`,
     'flows/wallet.yaml': flow,
   };
@@ -170,6 +170,35 @@ for (const target of testDatabases()) {
       await back.complete(task, {});
       await book('six');
       assert.deepEqual([(await last).body, (await next).body], [{ left: 0 }, { left: 99 }]);
+    });
+
+    it('keeps no reply for a buffered message from SQL, and ignores that mark from an HTTP sender', async () => {
+      const release = await busyWallet('five', 'h');
+      await sql(`SELECT sutra_grant(current_user::text, 'message', 'test/five/redeem')`);
+      await sql(`SELECT sutra_send('redeem', '{"customer": "h", "points": 1}', 'h1', module => 'five')`);
+      await buffered('h', 1);
+      const headers = { 'idempotency-key': 'h2', 'sutra-park-unawaited': 'true' };
+      await front.post('/five', { customer: 'h', points: 2 }, headers);
+      await release();
+      const earlierCount = (await keptRows()).length;
+      await book('five');
+      await book('five');
+      assert.deepEqual((await redeem('five', 'h', 2, 'h2')).body, { left: 92 });
+      assert.equal((await keptRows()).length, earlierCount + 1);
+    });
+
+    it('edition 6 does not tell a held sender that its message is lost if a new version changes its key', async () => {
+      for (const replica of [front, back]) await replica.deploy(wallet('rekeyed', 6));
+      const release = await busyWallet('rekeyed', 'i');
+      const held = redeem('rekeyed', 'i', 95, 'i1');
+      await buffered('i', 1);
+      const next = wallet('rekeyed', 6, 'dedup-key: =string(payload.points), ');
+      for (const replica of [front, back]) await replica.deploy(next);
+      await release();
+      await book('rekeyed');
+      const { status, body } = await held;
+      assert.deepEqual([status, body.status], [200, 'completed']);
+      assert.deepEqual((await redeem('rekeyed', 'i', 95, 'i1')).body, { left: 0 });
     });
 
     it('edition 6 tells a held sender that its message was discarded', async () => {
