@@ -211,6 +211,17 @@ export function namesComposedFrom(names: readonly string[], processes: Processes
   return namesComputedFrom(composed, processes);
 }
 
+/** Returns the fields and variables that are copied into a declared sensitive variable, such as `code` for `pin: =order.code`. */
+export function namesCopiedToSensitive(all: readonly ProcessDefinition[]): ReadonlySet<string> {
+  const declared = all.flatMap(declaredIn).flatMap(({ name, isSensitive }) => (isSensitive ? [name] : []));
+  if (declared.length === 0) return new Set();
+  // The first name that a path mentions is its end.
+  const backwards = derivationsInside(all)
+    .filter(({ isCopy }) => isCopy === true)
+    .map(({ reads, names }) => ({ reads: names, names: reads.slice(0, 1) }));
+  return spread(declared, backwards);
+}
+
 function innerDerivationsOf(processes: Processes): readonly Derivation[] {
   return getOrAdd(innerDerivations, processes, () => derivationsInside([...processes.values()]));
 }

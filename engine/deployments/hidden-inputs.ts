@@ -1,7 +1,11 @@
 /** Finds the parts of a message, a start or a signal that the models take for sensitive or transient. */
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { messageTriggersOf, type FlowNode, type ProcessDefinition } from '../../definitions/model/model.ts';
-import { declaredIn, declaredSensitiveNames } from '../../definitions/package/sensitive-names.ts';
+import {
+  declaredIn,
+  declaredSensitiveNames,
+  namesCopiedToSensitive,
+} from '../../definitions/package/sensitive-names.ts';
 
 /** The names of fields at any depth, or the whole value. */
 export type HiddenFields = readonly string[] | 'all';
@@ -22,7 +26,9 @@ interface Receiver {
 
 /** Inputs that have nothing hidden are left out. */
 export function hiddenInputsOf(processes: readonly ProcessDefinition[]): Record<string, HiddenInput> {
-  const sensitive = [...new Set(declaredSensitiveNames(processes))];
+  const sensitive = [
+    ...new Set([...declaredSensitiveNames(processes), ...namesCopiedToSensitive(processes)]),
+  ];
   const found = new Map<string, HiddenInput[]>();
   for (const process of processes) {
     const transient = declaredIn(process).flatMap(({ name, isTransient }) => (isTransient ? name : []));
