@@ -58,15 +58,22 @@ export class ReplicaWorld implements World {
     await this.#rest();
     if (message.user) return message.answers.some(({ instanceId }) => instanceId);
     const isRecorded = await this.#isRecorded(message);
-    if (isRecorded && isOfEdition6(this.#plan) && !this.#plan.movesFrom5) await this.#sendChanged(message);
+    if (isRecorded) await this.#sendChanged(message);
     return isRecorded;
   }
 
   async #sendChanged({ channel, key, body }: Message): Promise<void> {
+    const isRefused = isOfEdition6(this.#plan) && !this.#plan.movesFrom5;
+    // On any other channel, a duplicate might be held for a reply that the story has yet to bring about.
+    if (!isRefused && channel !== 'begin') return;
     const path = `/channels/${this.#stage.tenant}/${this.#module}/${channel}`;
     const answer = await this.#post(path, { ...body, amount: 999 }, { 'idempotency-key': key });
-    const isRefused = answer.body.code === 'SUTRA.INBOUND.KEY_REUSED';
-    demand(isRefused, 'rule 3: a key with other content', JSON.stringify(answer.body));
+    const { code } = isRefused ? answer.body : (answer.body.warnings?.[0] ?? {});
+    demand(
+      code === 'SUTRA.INBOUND.KEY_REUSED',
+      'rule 3: a key with other content',
+      JSON.stringify(answer.body),
+    );
   }
 
   async enqueue({ id: channel, attempts }): Promise<void> {
