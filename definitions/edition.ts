@@ -83,8 +83,9 @@ export const behaviours = {
   },
   'one-content-for-a-key': {
     since: 6,
-    now: 'A message, start or job is refused with 422 if its sender has used its idempotency key with another body or time.',
-    before: 'It is answered as a duplicate, with a warning.',
+    now: 'A message, start or job is refused with 422 if its sender has used its idempotency key with another body or time. The key of a Camunda 7 message counts at a wait too.',
+    before:
+      'It is answered as a duplicate, with a warning. A Camunda 7 message reaches a wait whatever its key.',
   },
   'own-answers': {
     since: 6,

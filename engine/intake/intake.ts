@@ -13,7 +13,7 @@ import { MemoryGate } from '../../base/memory-gate.ts';
 import type { Settings } from '../../config/settings.ts';
 import { TurnBudget } from '../../definitions/feel.ts';
 import { UNAWAITED_HEADER } from '../codec/decode.ts';
-import { dedupKeyOf, requestIdOf, withKey } from '../codec/dedup.ts';
+import { dedupKeyOf, headerKeyOf, requestIdOf, withKey } from '../codec/dedup.ts';
 import { withEventFacts } from '../codec/event-facts.ts';
 import { MessageReader } from '../codec/thread/message-reader.ts';
 import { runBatch, type BatchOptions } from '../commit/batch.ts';
@@ -46,9 +46,10 @@ import { retryDefaultsOf } from '../tasks/next-attempt.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
 import type { Tracer } from '../telemetry/tracer.ts';
 import { channelBufferPlan } from '../turns/buffer-plan.ts';
+import { KEY_IGNORED } from '../turns/content-digest.ts';
 import { checkBodySize, submissionIdOf } from '../turns/delivery-checks.ts';
 import { KeyContents } from '../turns/key-contents.ts';
-import { inboxKeyOf, planMessage, shardKeyOf, startsOf } from '../turns/message-targets.ts';
+import { addressedTarget, inboxKeyOf, planMessage, shardKeyOf, startsOf } from '../turns/message-targets.ts';
 import { orderValuesOf } from '../turns/order-keys.ts';
 import type { LoopbackPort, SettledTurn, TimerPort } from '../turns/ports.ts';
 import { busyError, instanceTarget, settledTurn } from '../turns/turn-answers.ts';
@@ -397,23 +398,24 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     return answer.kind === 'buffered' ? this.#buffered(answer) : this.#outcome(answer, 'on-persist');
   }
 
-  async deliverTo(instanceId: string, delivery: InboundDelivery, callId?: number): Promise<InboundOutcome> {
+  async deliverTo(
+    instanceId: string,
+    delivery: InboundDelivery,
+    callId?: number,
+    keyed?: InboundDelivery,
+  ): Promise<InboundOutcome> {
     const route = this.#routeOf(delivery);
     this.#queue.admitNew();
-    const { tenant, module, channel } = route;
+    const { channel } = route;
     const message = withKey(await this.#decode(route, delivery), null);
-    const stimulus = {
-      kind: 'message',
-      channel: channel.name,
-      key: null,
-      aliases: [],
-      isAddressed: true,
-      callId,
-      message,
-    } as const;
-    const answer = await this.#queue.submit(
-      turnFor({ kind: 'instance', instanceId, scope: { tenant, module }, stimulus }),
-    );
+    const turn = turnFor(addressedTarget(route, message, instanceId, callId));
+    if (keyed === undefined || !this.contents.keysAddressed(route)) {
+      const outcome = this.#outcome(await this.#queue.submit(turn), channel.ackMode);
+      return keyed === undefined ? outcome : { ...outcome, warning: KEY_IGNORED };
+    }
+    const key = headerKeyOf(channel, keyed.headers);
+    const content = this.contents.ofMessage(route, keyed, withKey(await this.#decode(route, keyed), key));
+    const answer = await this.#submit({ ...turn, dedup: inboxKeyOf(route, key), content });
     return this.#outcome(answer, channel.ackMode);
   }
 

@@ -43,6 +43,14 @@ export const intakeCodes = {
     remedy:
       'If this is other work, send it under a key of its own. With sutra.encryption.keys, sensitive values are compared.',
   },
+  'SUTRA.INBOUND.KEY_IGNORED': {
+    httpStatus: 409,
+    retry: 'never',
+    meaning:
+      'A warning: a Camunda 7 message has reached a waiting instance, and its idempotency key does not protect it from a repeat.',
+    remedy:
+      'Use edition 6, a channel without dedup-key and a request without all, or send the message to its channel.',
+  },
   'SUTRA.INBOUND.KEY_OF_REQUEST': {
     httpStatus: 422,
     retry: 'after-change',
@@ -190,7 +198,7 @@ export const intakeCodes = {
     httpStatus: 410,
     retry: 'after-change',
     meaning:
-      'While its sender waited, a buffered message expired, was discarded or refused, or got another dedup key from a new version.',
+      'While its sender waited, a buffered message expired, was discarded or refused, or was a duplicate under the dedup key of a new version.',
     remedy:
       'If the channel keeps dead letters, look for it there. Otherwise send it again with the same idempotency key.',
   },

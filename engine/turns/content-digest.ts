@@ -50,6 +50,12 @@ const NOT_COMPARED: KeyWarning = {
     'An earlier request has this idempotency key, so this one has had no effect. The two may differ in values that the engine cannot compare.',
 };
 
+export const KEY_IGNORED: KeyWarning = {
+  code: 'SUTRA.INBOUND.KEY_IGNORED',
+  message:
+    'The message was delivered without regard to its idempotency key, so a repeat would be delivered again.',
+};
+
 export function keyContentOf(keyed: KeyedValue, hidden: HiddenFields, isStrict: boolean): KeyContent {
   const { hash, omitted } = hashOf(keyed, hidden);
   const { key, value, label, readBy } = keyed;

@@ -58,6 +58,12 @@ export class KeyContents {
     return keyContentOf({ key, value, label, readBy }, hidden, this.#isStrict(deploymentId));
   }
 
+  /** Whether a message that is addressed to one instance may use its sender's key. That could collide with a `dedup-key`. */
+  keysAddressed({ deploymentId, channel, starts }: ChannelRoute): boolean {
+    const hasOwnKeys = channel.dedupKey !== null || starts.some(({ source }) => source.dedupKey !== null);
+    return !hasOwnKeys && this.#isStrict(deploymentId);
+  }
+
   /** A start of several processes is refused only if each of their packages asks for that. */
   ofStart(processes: readonly ProcessAddress[], keyed: KeyedValue): KeyContent {
     const hidden = processes.map(({ tenant, module, processId }) =>

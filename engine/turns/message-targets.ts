@@ -21,7 +21,7 @@ import { matchStarts, type ChannelRoute, type StartRoute } from '../deployments/
 import type { AliasKey } from '../store/instances/aliases.ts';
 import type { InboxKey } from '../store/instances/inbox.ts';
 import { instanceOfKey } from './implicit-key.ts';
-import type { AliasTarget, StartTarget, Target } from './turn.ts';
+import type { AliasTarget, InstanceTarget, StartTarget, Target } from './turn.ts';
 
 export interface MessagePlan {
   /** The message can trigger these start events. The first may have its own dedup key and acknowledgement mode. */
@@ -217,6 +217,25 @@ export function shardKeyOf(dedupKey: string | null, targets: readonly Target[]):
   if (dedupKey !== null) return dedupKey;
   if (first?.kind === 'alias') return first.keys[0]?.value ?? '';
   return first?.instanceId ?? '';
+}
+
+/** The message goes to this instance regardless of its keys. */
+export function addressedTarget(
+  { tenant, module, channel }: ChannelRoute,
+  message: InboundMessage,
+  instanceId: string,
+  callId: number | undefined,
+): InstanceTarget {
+  const stimulus = {
+    kind: 'message',
+    channel: channel.name,
+    key: null,
+    aliases: [],
+    isAddressed: true,
+    callId,
+    message,
+  } as const;
+  return { kind: 'instance', instanceId, scope: { tenant, module }, stimulus };
 }
 
 export function inboxKeyOf(

@@ -13,7 +13,8 @@ import { eventually } from '../../support/eventually.ts';
 
 const REUSED = 'SUTRA.INBOUND.KEY_REUSED';
 const NOT_COMPARED = 'SUTRA.INBOUND.CONTENT_NOT_COMPARED';
-const ENV = { HOOK_SECRET: 'a secret of the sender' };
+const IGNORED = 'SUTRA.INBOUND.KEY_IGNORED';
+const ENV = { HOOK_SECRET: 'a secret of the sender', SUTRA_COMPAT_CAMUNDA7: 'true' };
 
 function filesOf(tenant, edition, { version = 1, pin = '{ sensitive: true }', rows = 'csv' } = {}) {
   const http = (name, more = '') =>
@@ -22,7 +23,7 @@ function filesOf(tenant, edition, { version = 1, pin = '{ sensitive: true }', ro
   return {
     'package.yaml': `edition: ${edition}\nlabels: { tenant: ${tenant}, module: shop, version: '${version}' }`,
     'channels.yaml': `channels:
-${[http('pay'), http('open'), http('cards'), http('codes'), http('early', 'buffer: PT1H')].join('\n')}
+${[http('pay'), http('open'), http('cards'), http('codes'), http('copies'), http('top-up'), http('early', 'buffer: PT1H')].join('\n')}
 ${http('keyed', 'dedup-key: =payload.id')}
 ${http('rows', `codec: ${rows}`)}
 ${http('hook', "auth: { kind: github, reference: 'env:HOOK_SECRET' }")}
@@ -33,6 +34,13 @@ ${http('hook', "auth: { kind: github, reference: 'env:HOOK_SECRET' }")}
     'flows/cards.yaml': `variables: { pin: ${pin}, otp: { transient: true } }
 steps: [{ start: cards, merge: true }, { end: done }]`,
     'flows/codes.yaml': `variables: { got: { transient: true } }\n${flow('codes')}`,
+    'flows/copies.yaml': `variables: { secret: { sensitive: true } }
+steps: [{ start: copies, variable: got }, { set: { held: =got.card.code } }, { flow: inner, input: { secret: =held } }]`,
+    'flows/wallet.yaml': `steps:
+  - { start: top-up, variable: first, alias: { businessKey: { expression: =first.businessKey, unique: true, on-conflict: correlate } } }
+  - { set: { amount: =first.amount, businessKey: =first.businessKey }, id: open }
+  - { repeat: { while: =true }, steps: [{ wait: top-up, variable: more }, { set: { amount: =amount + more.amount } }] }`,
+    'flows/inner.yaml': 'steps: [{ end: done }]',
     'flows/open.yaml': `steps:
   - { start: open, variable: got }
   - { wait: early, alias: { ref: { expression: =got.ref, message: =payload.ref } } }`,
@@ -191,6 +199,57 @@ for (const target of testDatabases()) {
       });
     }
 
+    it('knows the repeat of a Camunda 7 message at a wait in edition 6, and warns where it does not', async () => {
+      const send = async (tenantId, key, value, more = {}) => {
+        const body = {
+          messageName: 'top-up',
+          tenantId,
+          businessKey: 'w',
+          processVariables: { amount: { value } },
+        };
+        const { status, headers } = await engine.post(
+          '/engine-rest/message',
+          { ...body, ...more },
+          { 'idempotency-key': key },
+        );
+        return headers.get('sutra-warning')?.split(':')[0] ?? status;
+      };
+      const found: unknown[] = [];
+      for (const [key, amount] of [
+        ['a', 1],
+        ['a', 1],
+        ['b', 10],
+        ['b', 10],
+        ['b', 999],
+      ])
+        found.push(await send('six', key, amount));
+      assert.deepEqual(found, [204, 204, 204, 204, 400]);
+      const [{ id }] = (await engine.get('/engine-rest/process-instance?businessKey=w')).body;
+      assert.equal((await engine.get(`/engine-rest/process-instance/${id}/variables`)).body.amount.value, 11);
+      assert.equal(await send('six', 'c', 1, { all: true, processInstanceId: id }), IGNORED);
+      assert.deepEqual([await send('five', 'a', 1), await send('five', 'a', 1)], [204, IGNORED]);
+    });
+
+    it('warns a Camunda 7 client of other content in edition 5', async () => {
+      const start = ['process-definition/key/direct/tenant-id/five/start', {}, 'variables'] as const;
+      for (const [path, more, field] of [
+        start,
+        ['message', { messageName: 'pay', tenantId: 'five' }, 'processVariables'],
+      ] as const) {
+        const send = async (value) =>
+          (
+            await engine.post(
+              `/engine-rest/${path}`,
+              { ...more, [field]: { amount: { value } } },
+              { 'idempotency-key': 'c7' },
+            )
+          ).headers
+            .get('sutra-warning')
+            ?.split(':')[0];
+        assert.deepEqual([await send(10), await send(10), await send(999)], [undefined, undefined, REUSED]);
+      }
+    });
+
     it('makes dead letters of queued messages and jobs in edition 6, and refuses their replay', async () => {
       await sql(`SELECT sutra_grant(current_user::text, 'message', 'six/shop/pay')`);
       await sql(`SELECT sutra_grant(current_user::text, 'job', 'six/shop/remind')`);
@@ -259,6 +318,17 @@ for (const target of testDatabases()) {
           (await sql('SELECT DISTINCT content_digest FROM inbox WHERE dedup_key = ?', [key])).length,
           1,
         );
+    });
+
+    it('leaves out a field that becomes sensitive under another name, and compares those beside it', async () => {
+      const bodies = [{ code: '1234' }, { code: '9999' }, { code: '1234', year: 1 }].map((card) => ({
+        card,
+      }));
+      assert.deepEqual(await outcomes(engine, '/six/copies', 'n', bodies), [
+        'new',
+        NOT_COMPARED,
+        `422 ${REUSED}`,
+      ]);
     });
 
     it('refuses no true repeat after a deployment that reads or hides it differently', async () => {

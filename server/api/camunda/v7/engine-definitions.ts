@@ -10,7 +10,7 @@ import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import { requesterOf } from '../../http/requester.ts';
 import type { Services } from '../../services.ts';
 import { notFound, type CamundaCall } from '../shared/camunda-route.ts';
-import { idempotencyHeaderOf } from '../shared/idempotency-header.ts';
+import { idempotencyHeaderOf, warningHeader } from '../shared/idempotency-header.ts';
 import { readInstanceState } from '../shared/instance-reading.ts';
 import { isLike, MAX_PATTERN_CHARACTERS } from '../shared/like.ts';
 import {
@@ -188,7 +188,7 @@ async function start(services: Services, request: CamundaCall<CamundaFields>): P
   );
   const { tenant, module } = deployment;
   const wanted = { processId: process.id, tenant, module, ...placed };
-  const { instanceId } = await services.starts.startProcess(
+  const { instanceId, warning } = await services.starts.startProcess(
     wanted,
     variables,
     idempotencyHeaderOf(request.headers),
@@ -199,7 +199,7 @@ async function start(services: Services, request: CamundaCall<CamundaFields>): P
   const reading = await afterCommit(readInstanceState(services, instanceId));
   const definitionId = definitionIdOf({ processId: process.id, deploymentId: deployment.id }, model.identity);
   const businessKey = variables[BUSINESS_KEY] ?? null;
-  return jsonAnswer(200, {
+  const view = {
     ...instanceView({
       id: instanceId,
       definitionId,
@@ -213,7 +213,8 @@ async function start(services: Services, request: CamundaCall<CamundaFields>): P
     ...(request.body.flag('withVariablesInReturn') === true
       ? { variables: writeVariables(withSentTimes(process.rules, reading?.variables ?? variables)) }
       : {}),
-  });
+  };
+  return jsonAnswer(200, view, warningHeader(warning));
 }
 
 const INSTRUCTION_FIELDS = ['type', 'activityId', 'transitionId', 'variables'];

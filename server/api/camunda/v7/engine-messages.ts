@@ -23,12 +23,13 @@ import {
   requireWholeTenant,
 } from '../../../../engine/deployments/scope-checks.ts';
 import { isInScope, wholeTenants, type Scope } from '../../../../engine/ports/scope.ts';
-import type { InboundDelivery, InboundOutcome } from '../../../../engine/ports/transport.ts';
+import type { InboundDelivery, KeyWarning } from '../../../../engine/ports/transport.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
+import { KEY_IGNORED } from '../../../../engine/turns/content-digest.ts';
 import { jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { tooWide, type CamundaCall } from '../shared/camunda-route.ts';
-import { idempotencyHeaderOf } from '../shared/idempotency-header.ts';
+import { idempotencyHeaderOf, warningHeader } from '../shared/idempotency-header.ts';
 import { clientIdOf } from '../shared/instance-ids.ts';
 import { readInstanceState } from '../shared/instance-reading.ts';
 import { businessKeyOf, withBusinessKey } from './business-key.ts';
@@ -66,6 +67,7 @@ type Result = {
   readonly kind: 'Execution' | 'ProcessDefinition';
   readonly instanceId: string;
   readonly tenant: string;
+  readonly warning: KeyWarning | undefined;
 };
 
 export const messageRoute = route(
@@ -90,10 +92,11 @@ async function correlate(
   if (areVariablesWanted) caller.authorize('read');
   const shownIn = areVariablesWanted ? { scope: caller.scope('read') } : null;
   const results = await deliverAll(services, wanted, headers);
-  if (!isResultWanted) return noContent;
+  const warned = warningHeader(results.find(({ warning }) => warning !== undefined)?.warning);
+  if (!isResultWanted) return { ...noContent, headers: warned };
   const views = [];
   for (const result of results) views.push(await afterCommit(resultView(services, result, shownIn)));
-  return jsonAnswer(200, views);
+  return jsonAnswer(200, views, warned);
 }
 
 function readCorrelation(
@@ -193,30 +196,35 @@ function checkAnswerSize(waits: readonly FoundWait[], startCount: number, variab
 async function deliverToWait(
   services: Services,
   { instanceId, callId, tenant, module }: FoundWait,
-  { channel, variables, trace }: Correlation,
+  wanted: Correlation,
 ): Promise<Result> {
-  await services.inbound.deliverTo(
-    instanceId,
-    deliveryOf({ tenant, module, channel }, variables, { ...trace }),
-    callId,
-  );
-  return { kind: 'Execution', instanceId: clientIdOf(instanceId, callId), tenant };
+  const { channel, variables, trace, idempotencyKey, isForAll } = wanted;
+  // One key cannot stand for several receivers.
+  const keyed = idempotencyKey === null || isForAll ? undefined : wholeRequest({ tenant, module }, wanted);
+  const delivery = deliveryOf({ tenant, module, channel }, variables, { ...trace });
+  const outcome = await services.inbound.deliverTo(instanceId, delivery, callId, keyed);
+  const warning = idempotencyKey !== null && isForAll ? KEY_IGNORED : outcome.warning;
+  const receiverId = outcome.instanceId === instanceId ? clientIdOf(instanceId, callId) : outcome.instanceId;
+  return { kind: 'Execution', instanceId: receiverId, tenant, warning };
 }
 
-/** The values by which the message is correlated go to the instance that it starts. */
-async function deliverToStart(
-  services: Services,
-  { row: { tenant, module } }: LiveModel,
-  { channel, keys, variables, businessKey, idempotencyKey, trace }: Correlation,
-): Promise<Result> {
-  const all = withBusinessKey({ ...keys, ...variables }, businessKey);
+async function deliverToStart(services: Services, { row }: LiveModel, wanted: Correlation): Promise<Result> {
+  const { instanceId, warning } = await services.inbound.deliverNow(wholeRequest(row, wanted));
+  return { kind: 'ProcessDefinition', instanceId, tenant: row.tenant, warning };
+}
+
+/** The values by which the message is correlated go to the instance that it starts, and count as content under its key. */
+function wholeRequest(
+  { tenant, module }: Pick<InboundDelivery, 'tenant' | 'module'>,
+  { channel, keys, variables, businessKey, processInstanceId, idempotencyKey, trace }: Correlation,
+): InboundDelivery {
+  const values = { ...keys, ...variables };
+  const all = withBusinessKey(
+    processInstanceId === null ? values : { values, processInstanceId },
+    businessKey,
+  );
   const headers = { ...(idempotencyKey === null ? {} : { 'idempotency-key': idempotencyKey }), ...trace };
-  const delivery = deliveryOf({ tenant, module, channel }, all, headers);
-  const { instanceId }: InboundOutcome = await services.inbound.deliverNow({
-    ...delivery,
-    hasSendersKey: true,
-  });
-  return { kind: 'ProcessDefinition', instanceId, tenant };
+  return { ...deliveryOf({ tenant, module, channel }, all, headers), hasSendersKey: true };
 }
 
 function deliveryOf(
