@@ -12,7 +12,7 @@ import { InvariantError } from '../../base/invariant-error.ts';
 import { MemoryGate } from '../../base/memory-gate.ts';
 import type { Settings } from '../../config/settings.ts';
 import { TurnBudget } from '../../definitions/feel.ts';
-import { UNAWAITED_HEADER } from '../codec/decode.ts';
+import { decodeMessage, UNAWAITED_HEADER } from '../codec/decode.ts';
 import { dedupKeyOf, headerKeyOf, requestIdOf, withKey } from '../codec/dedup.ts';
 import { withEventFacts } from '../codec/event-facts.ts';
 import { MessageReader } from '../codec/thread/message-reader.ts';
@@ -414,7 +414,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       return keyed === undefined ? outcome : { ...outcome, warning: KEY_IGNORED };
     }
     const key = headerKeyOf(channel, keyed.headers);
-    const content = this.contents.ofMessage(route, keyed, withKey(await this.#decode(route, keyed), key));
+    const content = this.contents.ofMessage(route, keyed, withKey(decodeMessage(channel, keyed), key));
     const answer = await this.#submit({ ...turn, dedup: inboxKeyOf(route, key), content });
     return this.#outcome(answer, channel.ackMode);
   }

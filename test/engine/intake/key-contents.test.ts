@@ -23,7 +23,7 @@ function filesOf(tenant, edition, { version = 1, pin = '{ sensitive: true }', ro
   return {
     'package.yaml': `edition: ${edition}\nlabels: { tenant: ${tenant}, module: shop, version: '${version}' }`,
     'channels.yaml': `channels:
-${[http('pay'), http('open'), http('cards'), http('codes'), http('copies'), http('top-up'), http('early', 'buffer: PT1H')].join('\n')}
+${[http('pay'), http('open'), http('cards'), http('codes'), http('copies'), http('top-up', "codec: 'urn:top-up'"), http('early', 'buffer: PT1H')].join('\n')}
 ${http('keyed', 'dedup-key: =payload.id')}
 ${http('rows', `codec: ${rows}`)}
 ${http('hook', "auth: { kind: github, reference: 'env:HOOK_SECRET' }")}
@@ -36,6 +36,7 @@ steps: [{ start: cards, merge: true }, { end: done }]`,
     'flows/codes.yaml': `variables: { got: { transient: true } }\n${flow('codes')}`,
     'flows/copies.yaml': `variables: { secret: { sensitive: true } }
 steps: [{ start: copies, variable: got }, { set: { held: =got.card.code } }, { flow: inner, input: { secret: =held } }]`,
+    'schemas/top-up/default.json': JSON.stringify({ type: 'object', required: ['amount'] }),
     'flows/wallet.yaml': `steps:
   - { start: top-up, variable: first, alias: { businessKey: { expression: =first.businessKey, unique: true, on-conflict: correlate } } }
   - { set: { amount: =first.amount, businessKey: =first.businessKey }, id: open }
@@ -226,6 +227,7 @@ for (const target of testDatabases()) {
       assert.deepEqual(found, [204, 204, 204, 204, 400]);
       const [{ id }] = (await engine.get('/engine-rest/process-instance?businessKey=w')).body;
       assert.equal((await engine.get(`/engine-rest/process-instance/${id}/variables`)).body.amount.value, 11);
+      assert.equal(await send('six', 'by id', 1, { processInstanceId: id }), 204);
       assert.equal(await send('six', 'c', 1, { all: true, processInstanceId: id }), IGNORED);
       assert.deepEqual([await send('five', 'a', 1), await send('five', 'a', 1)], [204, IGNORED]);
     });
