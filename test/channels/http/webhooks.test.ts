@@ -4,6 +4,7 @@ import { createHmac } from 'node:crypto';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { gzipSync } from 'node:zlib';
+import fc from 'fast-check';
 import { Stripe } from 'stripe';
 import { parse } from 'yaml';
 import { codeBlocksOf } from '../../support/code-blocks.ts';
@@ -85,6 +86,27 @@ describe('webhooks', () => {
     const value = states.map((clientState) => ({ changeType: 'created', clientState }));
     return engine.post(`/channels/graph${query}`, { value });
   }
+
+  it('any prefix, encoding and query give the flow what was signed, and nothing else passes', async () => {
+    const prefixes = fc.constantFrom('', 'sha256=', 'HMAC v1,', '=');
+    const sent = fc.record({ note: fc.string({ unit: 'grapheme' }), tag: fc.string({ unit: 'grapheme' }) });
+    const play = async (prefix, encoding, { note, tag }) => {
+      const auth = { kind: 'hmac', reference: 'env:META_SECRET', name: 'X-Sig', prefix, encoding };
+      const handshake = { method: 'GET', echo: 'tag' };
+      await receive(
+        { name: 'any', transport: 'http', bind: 'POST /any', auth, handshake, query: ['tag'] },
+        ECHO,
+      );
+      const [path, body] = [`/any?tag=${encodeURIComponent(tag)}`, JSON.stringify({ note })];
+      const signature = { 'X-Sig': prefix + hmac(SECRETS.META_SECRET, body, encoding) };
+      assert.deepEqual((await engine.post(path, body, signature)).body, { data: { note }, query: { tag } });
+      assert.equal((await engine.post(path, `${body} `, signature)).status, 401);
+      assert.equal(await (await fetch(engine.url + path)).text(), tag);
+    };
+    await fc.assert(fc.asyncProperty(prefixes, fc.constantFrom('hex', 'base64'), sent, play), {
+      numRuns: 10,
+    });
+  });
 
   it("Shopify's order is taken once, and only with the signature of its bytes", async () => {
     await receive(recipe('shopify'));

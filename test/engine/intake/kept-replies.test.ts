@@ -1,6 +1,7 @@
 /** A request to a running instance keeps its reply, also if it was stored first or its sender has left. Payloads are encrypted. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
+import fc from 'fast-check';
 import { sweeper } from '../../features/erasure/people.ts';
 import { testDatabases } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
@@ -96,6 +97,32 @@ for (const target of testDatabases()) {
       assert.ok(rows.every(({ reply }) => !reply.includes('bodyBase64')));
       await age('1 year');
       assert.deepEqual(await keptRows(), []);
+    });
+
+    it('gives each buffered sender of any story its own reply, at once or when it asks again', async () => {
+      let storyCount = 0;
+      const play = async (module, amounts) => {
+        const customer = `story-${(storyCount += 1)}`;
+        const ask = (points, index) => redeem(module, customer, points, `${customer} ${index}`);
+        const release = await busyWallet(module, customer);
+        const firsts = [];
+        for (const [index, points] of amounts.entries()) {
+          firsts.push(ask(points, index));
+          await buffered(customer, index + 1);
+        }
+        await release();
+        let left = 95;
+        for (const [index, points] of amounts.entries()) {
+          await book(module);
+          left -= points;
+          const { body } = await firsts[index];
+          assert.deepEqual(module === 'six' ? body : body.buffered, module === 'six' ? { left } : true);
+          assert.deepEqual((await ask(points, index)).body, { left });
+        }
+      };
+      const amounts = fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1, maxLength: 4 });
+      await fc.assert(fc.asyncProperty(fc.constantFrom('five', 'six'), amounts, play), { numRuns: 4 });
+      await age('1 year');
     });
 
     it('stores a reply once for all the requests that it answers, and not at all for those without a key', async () => {

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
+import fc from 'fast-check';
 import { purgeInbox } from '../../../engine/store/maintenance/purge.ts';
 import { createTestEngine } from '../../../server/testing/index.ts';
 import { Client, pauseSchedule, resumeSchedule, runSchedule } from '../../../worker/index.ts';
@@ -103,6 +104,47 @@ it('skips the times of a pause, and keeps the later ones of every kind of timer'
   await engine.advance('PT1H');
   const { missed } = await resumeSchedule(engine.client, 'daily');
   assert.deepEqual([missed.times.length, missed.hasMore], [100, true]);
+});
+
+it('runs each time at most once in any story, and by itself exactly while it is not paused', async (t) => {
+  const engine = await createTestEngine({ at: '2030-03-01T12:00:00Z' });
+  t.after(() => engine.stop());
+  const api = {
+    post: async (path, body) => ({ status: 200, body: await engine.request('POST', path, body) }),
+    call: engine.request.bind(engine),
+  };
+  let [today, storyCount] = [0, 0];
+  const play = async (noun, steps) => {
+    const [name, { path, set }] = [`story${(storyCount += 1)}`, KINDS[noun]];
+    const command = (verb) => engine.request('POST', `${path}/${name}/${verb}`);
+    const ran = new Set();
+    let isPaused = false;
+    await set(api, name, '0 0 * * *');
+    for (const step of steps) {
+      if (step === 'set') await set(api, name, '0 0 * * *');
+      else if (step === 'day') {
+        await engine.advance('P1D');
+        today += 1;
+        if (!isPaused) ran.add(today);
+      } else if (typeof step === 'string') {
+        await command(step);
+        isPaused = step === 'pause';
+      } else {
+        const at = new Date(Date.UTC(2030, 2, 1 + today - step)).toISOString();
+        assert.equal((await command(`run?at=${at}`)).duplicate, ran.has(today - step));
+        ran.add(today - step);
+      }
+    }
+    await command('pause');
+    const list = noun === 'schedule' ? `runs?name=${name}` : `instances?processId=${name}`;
+    const { runs, instances = runs } = await engine.request('GET', `/sutra/${list}`);
+    assert.equal(instances.length, ran.size);
+  };
+  const steps = fc.array(fc.constantFrom('day', 'day', 'pause', 'resume', 'set', 0, 1, 2), {
+    minLength: 10,
+    maxLength: 14,
+  });
+  await fc.assert(fc.asyncProperty(fc.constantFrom(...Object.keys(KINDS)), steps, play), { numRuns: 8 });
 });
 
 for (const target of testDatabases()) {
