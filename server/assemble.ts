@@ -166,7 +166,7 @@ export function assembleParts(deps: EngineDeps): Parts {
   const wakeTimers = (): void => startTimerLoop.wake();
   const deployer = createDeployer(deps, access, registry, transports, paths, wakeTimers);
   const scheduleLoop = createScheduleLoop({ fire: (id) => services.schedules.fire(id), ...intakeParts });
-  const addJob: AddJob = (job, refusedAt) => new SentJobs(services).add(job, refusedAt);
+  const addJob: AddJob = (job) => new SentJobs(services).add(job);
   const services: Services = {
     settings,
     database,

@@ -15,7 +15,6 @@ import type { JobChange } from '../engine/runs/job-change.ts';
 import { storedKeyOf } from '../engine/runs/job-key.ts';
 import { MAX_BATCH_JOBS } from '../engine/runs/job-writer.ts';
 import type { JobRequest, SingleJob } from '../engine/runs/runs.ts';
-import { readKeyHolder } from '../engine/store/runs/debounce.ts';
 import { deleteSent, type SentRow } from '../engine/store/send-queue.ts';
 import type { SentOutcome, SentPort } from '../engine/turns/ports.ts';
 import { requireJson } from './api/http/json-body.ts';
@@ -75,16 +74,14 @@ export class SentJobs implements SentPort {
   }
 
   /** Adds the job of a dead letter that is replayed. @throws EngineError of the refusal */
-  async add(sent: SentJob, refusedAt: Date): Promise<ReplayedLetter> {
+  async add(sent: SentJob): Promise<ReplayedLetter> {
     const checked = await this.#check(sent);
-    if (!('job' in checked))
-      throw new EngineError('SUTRA.RUN.OUTDATED', 'a move or cancellation cannot be replayed; make it again');
-    const { debounce } = checked.job;
-    if (debounce?.maxWaitMs === null) {
-      const holder = await readKeyHolder(this.#services.database, storedKeyOf(sent, debounce.key));
-      if (holder !== null && holder.createdAt >= refusedAt)
-        throw new EngineError('SUTRA.RUN.OUTDATED', 'a later job has the key of this one');
-    }
+    // The application may have replaced or cancelled the key's job since.
+    if (!('job' in checked) || checked.job.debounce?.maxWaitMs === null)
+      throw new EngineError(
+        'SUTRA.RUN.OUTDATED',
+        'a replacement, move or cancellation cannot be replayed; make it again',
+      );
     const { runId, isDuplicate } = await this.#addJob(checked);
     return { instanceId: runId, isDuplicate };
   }

@@ -65,7 +65,7 @@ export interface ReplayedLetter {
 export type SentJob = Pick<SentRow, 'id' | 'tenant' | 'module' | 'channel' | 'body'>;
 
 /** Adds a job idempotently. The result's `instanceId` is the id of the job's run. @throws EngineError if the job is refused */
-export type AddJob = (job: SentJob, refusedAt: Date) => Promise<ReplayedLetter>;
+export type AddJob = (job: SentJob) => Promise<ReplayedLetter>;
 
 type Replaced = 'kept' | 'busy' | 'full';
 
@@ -247,7 +247,7 @@ export class DeadLetters {
     const { id, tenant, module, channel } = letter;
     const body = correction?.body ?? letter.body;
     try {
-      const added = await addJob({ id, tenant, module, channel: channel ?? '', body }, letter.createdAt);
+      const added = await addJob({ id, tenant, module, channel: channel ?? '', body });
       await database.transaction((transaction) =>
         Promise.all([deleteDeadLetters(transaction, [id]), resolveDeadLetterIncidents(transaction, [id])]),
       );

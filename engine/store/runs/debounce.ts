@@ -138,16 +138,15 @@ export const readPreviousJob = returningFirst<{ readonly previous: KeyOutcome | 
 export const READ_KEY_HOLDER: Statement = {
   name: 'read_key_holder',
   text: `
-SELECT created_at AS "createdAt", ${UNCHANGED} AS unchanged
+SELECT ${UNCHANGED} AS unchanged
 FROM run_step
 WHERE debounce_key = $1::text`,
 };
 
 /** Reads the latest job of a key. `unchanged` is the answer if that job does not wait. */
-export const readKeyHolder = returningFirst<
-  { readonly createdAt: Date; readonly unchanged: KeyOutcome },
-  [key: string]
->(READ_KEY_HOLDER);
+export const readKeyHolder = returningFirst<{ readonly unchanged: KeyOutcome }, [key: string]>(
+  READ_KEY_HOLDER,
+);
 
 /** Uses the primary keys. The job keeps its key, so that a later request learns what became of it. */
 export const DROP_JOB: Statement = {

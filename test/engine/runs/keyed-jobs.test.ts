@@ -263,7 +263,7 @@ for (const target of anyDatabase()) {
       await assert.rejects(app.query(`SELECT sutra_move_job('{"channel": "by-sql"}')`), { code: '22023' });
     });
 
-    it('replays no dead letter over a later job', async (t) => {
+    it('replays no dead letter over a later job or cancellation', async (t) => {
       await grant(store.url, 'job', 'default/default/letters');
       const app = await connect(store.url);
       t.after(() => app.end());
@@ -281,7 +281,9 @@ for (const target of anyDatabase()) {
       const move = { channel: 'letters', input: null, move: { key: KEY, runAt: LATER } };
       assert.equal(refusalOf(await replay(ids[0], jobOf(KEY))), '409 SUTRA.RUN.OUTDATED');
       assert.equal(refusalOf(await replay(ids[1], move)), '409 SUTRA.RUN.OUTDATED');
-      assert.equal((await replay(ids[2], jobOf('other'))).status, 200);
+      await cancelWaitingJob(clients[0], 'letters', 'other');
+      assert.equal(refusalOf(await replay(ids[2], jobOf('other'))), '409 SUTRA.RUN.OUTDATED');
+      assert.equal((await replay(ids[2], { channel: 'letters', input: 1 })).status, 200);
     });
   });
 
