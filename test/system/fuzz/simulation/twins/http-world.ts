@@ -9,7 +9,7 @@ import type { HeldRequest } from './held-requests.ts';
 import { TenantWorld } from './tenant-world.ts';
 import { PATIENCE_MS, type Tenant } from './tenant.ts';
 
-const READ_ROW = `SELECT concat_ws(' ', state, visible_at) AS state, (deadline > now()) IS NOT FALSE AS "isAwaited" FROM outbox WHERE id = $1`;
+const READ_ROW = `SELECT concat_ws(' ', state, visible_at, judged_attempt) AS state, (deadline > now()) IS NOT FALSE AS "isAwaited" FROM outbox WHERE id = $1`;
 
 export class HttpWorld extends TenantWorld {
   readonly #fetched = new Set<HeldRequest>();
