@@ -46,6 +46,8 @@ class Sent:
     """The status is set if the channel waits for the instance, and the instance has not replied."""
     reply: Any = None
     """A JSON value, or the bytes of any other type."""
+    warnings: Sequence[Json] = field(default=(), compare=False, kw_only=True, repr=False)
+    """An earlier message has the key, and had other content or could not be compared."""
 
 
 @dataclass(frozen=True)
@@ -163,7 +165,8 @@ class Client:
                 warn_once(warning)
         else:
             fields = _log_warnings(self._fields(answer))
-            sent = Sent(fields["instanceId"], fields["duplicate"], fields.get("status"))
+            warnings = fields.get("warnings", ())
+            sent = Sent(fields["instanceId"], fields["duplicate"], fields.get("status"), warnings=warnings)
         self._warn_if_doubtful(answer, sent.duplicate)
         # Release 0.2.0 ignored this header, so a program may pass the same one on with different messages.
         if sent.duplicate and message.has_header_key:
