@@ -65,7 +65,7 @@ export const attempts: Concerns = {
 export const starts: Concerns = {
   ids: ['answer.instanceId', 'answer.deploymentId'],
   places: ['query', 'answer.started'],
-  freeText: { rows: ['answer'], instanceId: 'instanceId', fields: PREVIEW_TEXT },
+  freeText: { rows: ['answer'], instanceId: 'instanceId', fields: [...PREVIEW_TEXT, 'warnings.message'] },
 };
 
 /** A worker needs the values that operators are not shown, so nothing is hidden from its calls. */
