@@ -44,12 +44,14 @@ for (const target of testDatabases()) {
         .historyTimeToLive;
 
     it('keeps an instance and its history for as long as its process says, up to the ceiling of today', async () => {
-      await restart();
+      // The engine sweeps too, at a random time, so it needs the same settings.
+      const history = { SUTRA_HISTORY_RETENTION: 'P90D' };
+      await restart(history);
       await engine.deploy(withKeys(RETENTION));
       const ids = await Promise.all(['short', 'usual', 'long'].map((process) => start(engine, process, {})));
       const histories = () =>
         Promise.all(ids.map(async (id) => (await engine.get(`/sutra/instances/${id}/history`)).status));
-      const sweep = (env = {}) => sweeper(engine, { SUTRA_HISTORY_RETENTION: 'P90D', ...env }).sweep();
+      const sweep = (env = {}) => sweeper(engine, { ...history, ...env }).sweep();
       await sweep();
       assert.deepEqual(await kept(), ['long', 'short', 'usual']);
       await age('2 hours');
@@ -66,7 +68,7 @@ for (const target of testDatabases()) {
       assert.deepEqual([await kept(), await histories()], [['long'], [404, 200, 200]]);
 
       const lowered = { SUTRA_INSTANCE_MAX_RETENTION: 'P20D' };
-      await restart(lowered);
+      await restart({ ...history, ...lowered });
       assert.match(
         engine.log.lines.join('\n'),
         /retention of long is P30D, over sutra.instance.max-retention; P20D applies/,

@@ -142,14 +142,14 @@ table(
       '- reply: { ▮content: 1 }',
       [
         'FLOWS.KEY_UNKNOWN',
-        '"content" is not a key of reply; its keys are body, headers, content-type, continue, id, name, audit.',
+        '"content" is not a key of reply; its keys are body, headers, content-type, schema, continue, id, name, audit.',
       ],
     ],
     [
       '- reply: =1\n  ▮bdy: 2',
       [
         'FLOWS.KEY_UNKNOWN',
-        '"bdy" is not a key of reply; its keys are headers, content-type, continue, id, name, audit.',
+        '"bdy" is not a key of reply; its keys are headers, content-type, schema, continue, id, name, audit.',
       ],
     ],
     [
@@ -192,7 +192,7 @@ table(
       ['FLOWS.KEY_MISSING', 'send of end needs one of the keys channel, destination.'],
       [
         'FLOWS.VALUE_INVALID',
-        'reply of end must be a FEEL expression, or a mapping of body, headers, content-type, continue.',
+        'reply of end must be a FEEL expression, or a mapping of body, headers, content-type, schema, continue.',
       ],
     ],
     [

@@ -1,8 +1,10 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { DecisionDirectory } from '../../../../definitions/dmn/decision-directory.ts';
+import { CURRENT_EDITION } from '../../../../definitions/edition.ts';
 import type { ProcessDefinition } from '../../../../definitions/model/model.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
+import { rulesOf } from '../../../../definitions/model/rules.ts';
 import { encodePart } from '../../../../engine/core/state/snapshot-codec.ts';
 import type { Part, Snapshot } from '../../../../engine/core/state/snapshot.ts';
 import type { Database } from '../../../../engine/store/driver/database.ts';
@@ -23,6 +25,7 @@ function processWith(id: string, sensitive: readonly string[]): ProcessDefinitio
     children: [],
     start: [],
     eventSubProcessIds: [],
+    rules: rulesOf(CURRENT_EDITION),
     variables: new Map(variables.map((variable) => [variable.name, variable])),
   };
 }
