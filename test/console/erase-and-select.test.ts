@@ -61,8 +61,10 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       await see('Erasure closed.');
       assert.equal((await admin.get(`/sutra/instances/${shared}`)).status, 200);
       assert.equal((await admin.get(`/sutra/instances/${id}`)).status, 404);
+      const { tenant, module } = (await admin.get('/sutra/schedules?name=greeting')).body.schedules[0];
+      await ok(admin, 'POST', `/sutra/schedules/greeting/pause?tenant=${tenant}&module=${module}`);
       await go('schedules');
-      await page.getByRole('row', { name: /greeting.*0 0 1 1 \*.*mail/ }).waitFor();
+      await page.getByRole('row', { name: /greeting.*0 0 1 1 \*.*mail.*Paused/ }).waitFor();
     });
 
     it('changes only the ticked rows, and heeds a filter that was typed but not applied', async () => {
