@@ -15,6 +15,7 @@ import type { JobChange } from '../engine/runs/job-change.ts';
 import { storedKeyOf } from '../engine/runs/job-key.ts';
 import { MAX_BATCH_JOBS } from '../engine/runs/job-writer.ts';
 import type { JobRequest, SingleJob } from '../engine/runs/runs.ts';
+import { replaceKeyOf } from '../engine/store/runs/debounce.ts';
 import { deleteSent, type SentRow } from '../engine/store/send-queue.ts';
 import type { SentOutcome, SentPort } from '../engine/turns/ports.ts';
 import { requireJson } from './api/http/json-body.ts';
@@ -55,7 +56,7 @@ export class SentJobs implements SentPort {
         const { debounce = null } = checked.job;
         if (debounce !== null) {
           const key = storedKeyOf(row, debounce.key);
-          if (debounce.maxWaitMs === null && keys.has(key)) break;
+          if (replaceKeyOf(debounce) !== null && keys.has(key)) break;
           keys.add(key);
         }
         jobs.push(checked);
@@ -77,7 +78,7 @@ export class SentJobs implements SentPort {
   async add(sent: SentJob): Promise<ReplayedLetter> {
     const checked = await this.#check(sent);
     // The application may have replaced or cancelled the key's job since.
-    if (!('job' in checked) || checked.job.debounce?.maxWaitMs === null)
+    if (!('job' in checked) || replaceKeyOf(checked.job.debounce) !== null)
       throw new EngineError(
         'SUTRA.RUN.OUTDATED',
         'a replacement, move or cancellation cannot be replayed; make it again',

@@ -25,7 +25,7 @@ import { bindGuards, bindPaths, qualifiedName, type PathBinding } from './bindin
 import { withoutBodySecret } from './body-secret.ts';
 import { unpack, type Unpack } from './content-encoding.ts';
 import { checkCredentials, type Credentials } from './credentials.ts';
-import { inboundHeaders, replyContentType, replyHeaders } from './headers.ts';
+import { inboundHeaders, replyContentType, replyHeaders, warningHeader } from './headers.ts';
 import { queryHeader } from './query.ts';
 import { withoutQuote } from './responses.ts';
 import { requireSignature, verifySignature } from './signatures.ts';
@@ -249,7 +249,6 @@ function plainAnswer(text: string, headers: Readonly<Record<string, string>>): H
   };
 }
 
-/** The process wrote the body of a reply, so there only a header can carry the warning. */
 function withWarning(
   answer: HttpIntakeAnswer,
   { warning }: Pick<InboundOutcome, 'warning'>,
@@ -260,7 +259,7 @@ function withWarning(
   if (answer.kind === 'json') return { ...answer, value: { ...answer.value, warnings } };
   return {
     ...answer,
-    headers: { ...answer.headers, 'sutra-warning': `${warning.code}: ${warning.message}` },
+    headers: { ...answer.headers, ...warningHeader(warning) },
   };
 }
 

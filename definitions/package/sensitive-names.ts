@@ -183,7 +183,7 @@ function derivationsIn(process: ProcessDefinition, open: readonly string[]): rea
 function computedIn(
   all: readonly ProcessDefinition[],
 ): readonly (PlacedDerivation & { readonly source: string })[] {
-  const declared = all.flatMap(declaredIn).flatMap(({ name, isSensitive }) => (isSensitive ? [name] : []));
+  const declared = all.flatMap(declaredSecretsOf);
   if (declared.length === 0) return [];
   const derivations = derivationsInside(all);
   const reached = spread(declared, derivations);
@@ -213,7 +213,7 @@ export function namesComposedFrom(names: readonly string[], processes: Processes
 
 /** Returns the fields and variables that are copied into a declared sensitive variable, such as `code` for `pin: =order.code`. */
 export function namesCopiedToSensitive(all: readonly ProcessDefinition[]): ReadonlySet<string> {
-  const declared = all.flatMap(declaredIn).flatMap(({ name, isSensitive }) => (isSensitive ? [name] : []));
+  const declared = all.flatMap(declaredSecretsOf);
   if (declared.length === 0) return new Set();
   // The first name that a path mentions is its end.
   const backwards = derivationsInside(all)
@@ -232,6 +232,10 @@ function derivationsInside(all: readonly ProcessDefinition[]): readonly PlacedDe
     .filter(({ isOutward }) => isOutward !== true);
 }
 
+export function declaredSecretsOf(process: ProcessDefinition): readonly string[] {
+  return declaredIn(process).flatMap(({ name, isSensitive }) => (isSensitive ? name : []));
+}
+
 export function openNamesOf(process: ProcessDefinition): readonly string[] {
   return declaredIn(process).flatMap(({ name, isOpen }) => (isOpen === true ? [name] : []));
 }
@@ -244,10 +248,7 @@ function renderedNamesOf(node: FlowNode): readonly string[] {
 
 /** Returns the names whose values operators are never shown: the declared ones, and those that the engine hides like them. */
 export function declaredSensitiveNames(processes: Iterable<ProcessDefinition>): readonly string[] {
-  return [...processes].flatMap((process) => [
-    ...declaredIn(process).flatMap(({ name, isSensitive }) => (isSensitive ? [name] : [])),
-    ...(process.hiddenNames ?? []),
-  ]);
+  return [...processes].flatMap((process) => [...declaredSecretsOf(process), ...(process.hiddenNames ?? [])]);
 }
 
 function hasRedactors({ nodes }: ProcessDefinition): boolean {

@@ -10,8 +10,12 @@ import { sendsOf } from '../../definitions/model/channel-uses.ts';
 import { partsOfConnector, URL_HEADER } from '../../definitions/model/connector.ts';
 import type { FlowNode, ServiceTask } from '../../definitions/model/model.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
-import { ANYTHING, mentionsOf, namesComputedFrom } from '../../definitions/package/sensitive-names.ts';
-import { declaredSecretsOf } from '../core/hiding/ordinary-data.ts';
+import {
+  ANYTHING,
+  declaredSecretsOf,
+  mentionsOf,
+  namesComputedFrom,
+} from '../../definitions/package/sensitive-names.ts';
 import { countQuoted, shownTextOf } from '../core/hiding/quoted-values.ts';
 import { SensitiveValues } from '../core/hiding/sensitive-values.ts';
 import { isShort, runsIn } from '../core/hiding/short-fields.ts';

@@ -8,7 +8,7 @@
 import { createHmac, hash } from 'node:crypto';
 import { sha256 } from '../../base/sha256.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
-import type { Debounce } from '../store/runs/debounce.ts';
+import { replaceKeyOf, type Debounce } from '../store/runs/debounce.ts';
 import type { KnownJob, JobDependency } from '../store/runs/jobs.ts';
 import type { RunHead } from '../store/runs/runs.ts';
 import { canonicalJson } from './canonical-json.ts';
@@ -37,6 +37,7 @@ export function jobKeyOf(run: RunHead, request: KeyedRequest, headerKey: string 
     const derived = derivedKey(run, request);
     return { channel, given: derived, legacy: null, keyChannel: null, inputHash: null, askedTime: null };
   }
+  const replaceKey = replaceKeyOf(debounce);
   const keyChannel = idempotencyKey === null ? channel : null;
   return {
     channel,
@@ -44,7 +45,7 @@ export function jobKeyOf(run: RunHead, request: KeyedRequest, headerKey: string 
     legacy: keyChannel === null ? null : derivedKey(run, request),
     keyChannel,
     // Earlier releases have stored the hashes of debounced jobs without their keys.
-    inputHash: keyedHash(run, [channel, input, ...(debounce?.maxWaitMs === null ? [debounce.key] : [])]),
+    inputHash: keyedHash(run, [channel, input, ...(replaceKey === null ? [] : [replaceKey])]),
     askedTime: askedTimeOf(request),
   };
 }

@@ -13,7 +13,7 @@ import { withFormat } from '../store/format/format.ts';
 import { isMarkedBy, markedBy } from '../store/instances/submissions.ts';
 import { readRun, type RunRow } from '../store/queries/runs.ts';
 import { findCancellableJobs } from '../store/runs/cancel.ts';
-import { readPreviousJob, type KeyOutcome } from '../store/runs/debounce.ts';
+import { readPreviousJob, replaceKeyOf, type KeyOutcome } from '../store/runs/debounce.ts';
 import { endJobs } from '../store/runs/jobs.ts';
 import {
   findRuns,
@@ -240,7 +240,7 @@ export class Runs {
 
   /** Returns what an added job found under the key of its `replace`, as a field of its answer. */
   async previousOf(request: JobRequest, id: string): Promise<{ readonly previous?: KeyOutcome }> {
-    if (request.debounce?.maxWaitMs !== null) return {};
+    if (replaceKeyOf(request.debounce) === null) return {};
     const previous = (await afterCommit(readPreviousJob(this.#options.database, id)))?.previous ?? null;
     return previous === null ? {} : { previous };
   }
@@ -293,8 +293,9 @@ export class Runs {
 
 function replacementOf(address: ChannelAddress, request: JobRequest): KeyRequest | null {
   const { debounce, idempotencyKey, headerKey = null, isQueued = false } = request;
-  if (debounce?.maxWaitMs !== null) return null;
-  return { ...address, key: debounce.key, idempotencyKey: requireKey(idempotencyKey ?? headerKey), isQueued };
+  const key = replaceKeyOf(debounce);
+  if (key === null) return null;
+  return { ...address, key, idempotencyKey: requireKey(idempotencyKey ?? headerKey), isQueued };
 }
 
 function settingsOf(request: JobRequest, order: JobOrder, idempotencyKey: string): JobSettings {

@@ -13,9 +13,10 @@ import {
 } from '../../feel/check/static-type.ts';
 import type { ProcessDefinition, SourceDefinition } from '../../model/model.ts';
 import { MESSAGE_NAMES, readsIn } from '../../model/variables/accesses.ts';
-import { expressionsOf, offersAllVariables, readsAndWrites } from '../../model/variables/reads-and-writes.ts';
+import { expressionsOf, readsAndWrites } from '../../model/variables/reads-and-writes.ts';
 import { MAX_DEPTH, type PackageFacts } from '../types/package-facts.ts';
 import { mismatch, type Mismatch } from './compare-schemas.ts';
+import { inputOf } from './key-sources.ts';
 import { settersOf } from './normal-forms.ts';
 
 type Path = readonly string[];
@@ -76,9 +77,8 @@ export function usesIn(
       if (call.kind !== 'callActivity') continue;
       const called = facts.calledBy(call);
       const passedAt: FieldAt = ([name = '', ...rest]) => {
-        const param = call.params?.findLast((each) => each.name === name);
-        const offered = call.params === null || offersAllVariables(call) ? [name] : null;
-        const path = param === undefined ? offered : pathOf(param.expression.tree);
+        const given = inputOf(call, name);
+        const path = given === 'same' ? [name] : given && pathOf(given.tree);
         return path && fieldAt([...path, ...rest]);
       };
       if (called !== undefined) visit(called, passedAt, [...callers, current]);

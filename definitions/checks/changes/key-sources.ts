@@ -71,7 +71,8 @@ function loopOf(
     : loopOf(process, process.nodes.get(node.parentId), item);
 }
 
-function inputOf(call: FlowNode, variable?: string): CompiledExpression | 'same' | null {
+/** Returns the expression that a call gives a variable, or `same` if it passes the caller's variable of that name. */
+export function inputOf(call: FlowNode, variable?: string): CompiledExpression | 'same' | null {
   if (call.kind !== 'callActivity') return null;
   const param = call.params?.findLast(({ name }) => name === variable);
   return param?.expression ?? (call.params === null || offersAllVariables(call) ? 'same' : null);

@@ -74,8 +74,7 @@ export function decide(
       if (failures.areFatal) throw new ElementFailure('SUTRA.CORE.DECISION_FAILED', cause);
       reportFailure(step, token, cause);
     }
-    const inputs = new Map([...readNames].map((name) => [name, lookup(name) ?? null]));
-    noteCutsOfDecision(step, token.scope, decision, inputs, value);
+    noteCutsOfDecision(step, token.scope, decision, { readNames, lookup }, value);
     return (result = value);
   } finally {
     recordDecision(step, token, node, { decision, deploymentId, lookup, readNames, steps, result });

@@ -76,15 +76,15 @@ export function noteCutsOfDecision(
   step: Step,
   scope: LiveScope,
   decision: Decision,
-  read: ReadonlyMap<string, Value>,
+  { readNames, lookup }: { readonly readNames: Iterable<string>; readonly lookup: Find },
   result: Value,
 ): void {
   if (!mayHaveSecrets(scope)) return;
   const [hidden, written] = [namesIn(scope), writtenTextsOf(decision)];
   const isWritten = (word: string): boolean => written.some((text) => text.includes(word));
   // The model follows an input with a hidden name.
-  const inputs = [...read].flatMap(([name, value]) =>
-    hidden.has(name) ? [] : inputOf(value, [], hidden, null),
+  const inputs = [...readNames].flatMap((name) =>
+    hidden.has(name) ? [] : inputOf(lookup(name) ?? null, [], hidden, null),
   );
   const [fields, quoted] = [inputs.map((input) => input.fields), quotedIn(step, scope, inputs)];
   const keys = [...hidden].filter((name) => written.some((text) => hasWord(text, name.toLowerCase())));

@@ -12,6 +12,7 @@ import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { callsOf } from '../../../definitions/package/calls.ts';
 import { ANYTHING, derivationsAt } from '../../../definitions/package/derivations.ts';
 import {
+  declaredSecretsOf,
   declaredSensitiveNames,
   hidesComputedValues,
   namesComputedFrom,
@@ -21,7 +22,6 @@ import {
 import { mapLeaves } from '../messages/redactions.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { FormerName, FormerNames, Snapshot } from '../state/snapshot.ts';
-import { declaredSecretsOf } from './ordinary-data.ts';
 
 const extended = new WeakMap<ProcessDefinition, Map<string, ProcessDefinition>>();
 

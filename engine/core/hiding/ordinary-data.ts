@@ -9,7 +9,7 @@ import { REDACTED_VALUES } from '../../../definitions/model/messaging.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { namesReadIn, namesWrittenBy } from '../../../definitions/model/variables/reads-and-writes.ts';
 import { neighboursIn, type Path } from '../../../definitions/package/neighbours.ts';
-import { declaredIn } from '../../../definitions/package/sensitive-names.ts';
+import { declaredSecretsOf } from '../../../definitions/package/sensitive-names.ts';
 import type { NamedValue } from '../state/snapshot.ts';
 import { shownTextOf } from './quoted-values.ts';
 import { searchableText, SensitiveValues } from './sensitive-values.ts';
@@ -178,10 +178,6 @@ export class OrdinaryData {
 function propertyOf(value: Value, key: string): Value {
   if (Array.isArray(value)) return (value as readonly Value[]).map((item) => propertyOf(item, key));
   return isContext(value) ? (ownProperty(value, key) ?? null) : null;
-}
-
-export function declaredSecretsOf(process: ProcessDefinition): readonly string[] {
-  return declaredIn(process).flatMap(({ name, isSensitive }) => (isSensitive ? name : []));
 }
 
 const quotingTests = new WeakMap<ProcessDefinition, (name: string) => boolean>();

@@ -220,7 +220,7 @@ export class SensitiveValues {
     return joined;
   }
 
-  /** Returns the values that occur anywhere in a lower-case text, each as it is written there. A short one would by chance. */
+  /** Returns the values that occur anywhere in a lower-case text, each as it is written there. Short values are left out, because most texts contain one by chance. */
   foundIn(text: string): readonly NamedValue[] {
     return this.#wanted((table) => table.formsIn(text), 'store').filter((value) => !isShort(value));
   }

@@ -36,8 +36,8 @@ export function isShort([text]: NamedValue): boolean {
 }
 
 /**
- * A card's code such as 737 counts as a word of its own. `1`, or the `EUR` of a salary, would hide ordinary data and so give
- * itself away, and counts only in a text that names its key.
+ * Decides where a value of under four characters is recognised. A card's code such as 737 is recognised as a word of its own.
+ * A value such as `1` or `EUR` is common in ordinary data, so it is recognised only in a text that also names its key.
  * @param field the value's key inside a sensitive object, or null if the value is sensitive by itself
  */
 export function shortValue(text: string, name: string, field: string | null): NamedValue {

@@ -16,6 +16,11 @@ export interface Debounce {
   readonly maxWaitMs: number | null;
 }
 
+/** Returns the key if the job has `replace`, and null if it has `debounce` or neither. */
+export function replaceKeyOf(debounce: Debounce | null | undefined): string | null {
+  return debounce?.maxWaitMs === null ? debounce.key : null;
+}
+
 /** A job is `ENDED` if it was cancelled or has failed before any worker had it. */
 export const UNCHANGED_OUTCOMES = ['BEGUN', 'ENDED', 'NOT_FOUND'] as const;
 

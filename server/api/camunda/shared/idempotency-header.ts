@@ -1,7 +1,6 @@
 /** Reads a request's `Idempotency-Key`. Camunda's clients do not send one, but it is honoured if a caller does. */
 import type { IncomingHttpHeaders } from 'node:http';
 import { EngineError } from '../../../../base/engine-error.ts';
-import type { KeyWarning } from '../../../../engine/ports/transport.ts';
 
 const MAX_CHARACTERS = 255;
 
@@ -19,9 +18,4 @@ export function idempotencyHeaderOf(headers: IncomingHttpHeaders): string | null
     'SUTRA.COMPAT.REQUEST_INVALID',
     `the header Idempotency-Key must have 1 to ${String(MAX_CHARACTERS)} characters`,
   );
-}
-
-/** Camunda's bodies have no place for a warning about the key, so it goes into a header. */
-export function warningHeader(warning: KeyWarning | undefined): Readonly<Record<string, string>> {
-  return warning === undefined ? {} : { 'sutra-warning': `${warning.code}: ${warning.message}` };
 }

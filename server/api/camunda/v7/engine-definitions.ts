@@ -1,5 +1,6 @@
 /** The `process-definition` routes: list deployed processes and start them. */
 import { quoteText } from '../../../../base/quote-text.ts';
+import { warningHeader } from '../../../../channels/http/headers.ts';
 import type { Context } from '../../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../../definitions/model/model.ts';
 import { withSentTimes } from '../../../../definitions/model/time/sent-times.ts';
@@ -10,7 +11,7 @@ import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import { requesterOf } from '../../http/requester.ts';
 import type { Services } from '../../services.ts';
 import { notFound, type CamundaCall } from '../shared/camunda-route.ts';
-import { idempotencyHeaderOf, warningHeader } from '../shared/idempotency-header.ts';
+import { idempotencyHeaderOf } from '../shared/idempotency-header.ts';
 import { readInstanceState } from '../shared/instance-reading.ts';
 import { isLike, MAX_PATTERN_CHARACTERS } from '../shared/like.ts';
 import {
