@@ -100,9 +100,9 @@ export const runCodes = {
     httpStatus: 409,
     retry: 'never',
     meaning:
-      'The request could replace, move or cancel a later job. It replays a dead letter, or repeats a job with replace or debounce whose run has been deleted. For debounce this is a warning up to edition 5.',
+      'The request could replace, move or cancel a later job. It replays a dead letter, or repeats a job with replace or debounce whose run has been deleted. Up to edition 5 such a job with debounce gets this as a warning, and is added without replacing another.',
     remedy:
-      'If the request still applies, make it again with a new idempotency key, and discard its dead letter. After the warning, add the latest job again.',
+      'If the request still applies, make it again with a new idempotency key, and discard its dead letter.',
   },
   'SUTRA.RUN.TOO_MANY_CHANNELS': {
     httpStatus: 409,

@@ -44,7 +44,7 @@ export interface Replacement extends KeyRequest {
   readonly isDebounced: boolean;
   /** The job comes from a dead letter. */
   readonly isReplay: boolean;
-  /** An outdated job is refused. Otherwise it gets a warning. */
+  /** An outdated job is refused. Otherwise it is added beside the job of its key, with a warning. */
   readonly isStrict: boolean;
 }
 
@@ -126,7 +126,10 @@ export async function admitReplacement(
       ? 'an earlier job with this key had the same idempotency key, and its run has been deleted'
       : 'this job comes from a dead letter, and another one has its key';
   if (isStrict) throw new EngineError('SUTRA.RUN.OUTDATED', `no job was added: ${cause}`);
-  return { code: 'SUTRA.RUN.OUTDATED', message: `the job may have replaced a later one: ${cause}` };
+  return {
+    code: 'SUTRA.RUN.OUTDATED',
+    message: `the job was added, but has replaced none, because that one could be later: ${cause}`,
+  };
 }
 
 async function refuseOvertaking(transaction: Transaction, request: KeyRequest): Promise<void> {

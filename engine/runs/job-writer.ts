@@ -178,8 +178,9 @@ export class JobWriter {
         if (timed.length > 0) writes.push(delayJobs(transaction, timed).then(noteDelayed));
         // A job may also replace one of this very batch, whose run must then end too.
         const changedRunIds = [...earlierRunIds];
+        const outdatedIds = new Set(placed.filter(isOutdated).map(({ task }) => task.id));
         for (const { job, debounce } of added) {
-          if (debounce === null) continue;
+          if (debounce === null || outdatedIds.has(job.id)) continue;
           changedRunIds.push(job.runId);
           const { key, maxWaitMs } = debounce;
           writes.push(replaceJob(transaction, job.id, job.runId, key, maxWaitMs).then(noteDelayed));
@@ -208,6 +209,10 @@ async function checkReplacement(
   const runKey = newRun?.storedKey ?? runs.get(task.instanceId)?.storedKey ?? null;
   const outdated = await admitReplacement(transaction, replacement, runKey);
   if (outdated !== undefined) addition.answer = { ...answer, outdated };
+}
+
+function isOutdated({ answer }: Addition): boolean {
+  return !(answer instanceof EngineError) && answer?.outdated !== undefined;
 }
 
 function answerOf({ task, answer = runNotFound(task.instanceId) }: Addition): AddedJob {

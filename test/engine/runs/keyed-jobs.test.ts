@@ -241,6 +241,7 @@ for (const target of anyDatabase()) {
           JSON.stringify((await engine.post('/sutra/jobs', rekeyed)).body),
           edition === 6 ? /KEY_REUSED/ : /INPUT_DIFFERS/,
         );
+        const latest = (await engine.post('/sutra/jobs', { ...place, ...job, idempotencyKey: 'b' })).body;
         await database.transaction((transaction) => purgeEndedRuns(transaction, 0, 10_000));
         assert.equal(await send('a'), `${edition === 6 ? 409 : 201} SUTRA.RUN.OUTDATED`);
 
@@ -257,10 +258,15 @@ for (const target of anyDatabase()) {
           await engine.post(`/admin/dead-letters/${id}/discard`, {});
           return `${answer.status} ${answer.body.code ?? answer.body.warnings ?? ''}`;
         };
-        await engine.post('/sutra/jobs/cancel', { ...place, key: KEY, idempotencyKey: 'c' });
+        const cancelled = await engine.post('/sutra/jobs/cancel', {
+          ...place,
+          key: KEY,
+          idempotencyKey: 'c',
+        });
+        assert.deepEqual([cancelled.body.outcome, cancelled.body.job.id], ['CANCELLED', latest.id]);
         assert.match(
           await replay(job),
-          edition === 6 ? /^409 SUTRA.RUN.OUTDATED/ : /^200 .*replaced a later one/,
+          edition === 6 ? /^409 SUTRA.RUN.OUTDATED/ : /^200 .*has replaced none/,
         );
         assert.equal(await replay({ ...job, debounce: { key: 'free' } }), '200 ');
         assert.equal(engine.log.lines.filter((line) => line.includes('job.outdated')).length, 2);
