@@ -76,8 +76,9 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       await see('Rerun of');
       await page.goto(`${engine.url}/console/instances?status=terminated`);
       await button('Rerun all').click();
+      await see('running both again would repeat');
+      await page.getByLabel('has started another of them').check();
       await see('The copies may have these effects:');
-      await page.getByLabel('Include instances until now').check();
       await button('Rerun 1 instance').click();
       await engine.until(ids[1], ({ rerunAs }) => rerunAs !== undefined);
     });

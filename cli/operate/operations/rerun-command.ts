@@ -88,7 +88,7 @@ export function rerunCommand(): Command {
     .option('--include-triggered', 'also run an instance again that another one may have started')
     .option(
       '--include-until <instant>',
-      'also run an instance again that started after an earlier rerun, up to this past time',
+      'confirm, for instances up to this past time, that none has started another through an outside system',
     )
     .option('--reason <text>', "the reason, which the copy's history records")
     .hook('preAction', (command) => {

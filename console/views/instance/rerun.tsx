@@ -72,7 +72,8 @@ const CONSENTS = {
   includeUnknown: 'Go ahead although the outcome of a call is unknown',
   includeCopies: 'Include copies',
   includeTriggered: 'Include instances that another instance may have started',
-  includeUntil: 'Include instances until now, although an earlier rerun may have started them',
+  includeUntil:
+    'No instance that is run again, now or earlier, has started another of them through an outside system',
 };
 
 /** Returns the fields of a rerun's request, and their controls. The steps are those of the module's active version. */

@@ -21,24 +21,28 @@ export function checkCopy({ summary: { rerunOf } }: Original, isAllowed: boolean
 }
 
 /**
- * A copy can start an instance through any other system and after any delay, so only the time can rule that out. The operator
- * answers with a past time and not with a flag, because a repeated command then takes nothing that its own copies have started.
+ * An instance can start another through any outside system and after any delay, and no record shows that. So beyond a tenant's
+ * first rerun the operator must rule it out. The answer is a past time and not a flag, because a repeated command then takes
+ * nothing that its own copies have started.
  */
-export function refuseLaterStart({ summary, firstRerunAt }: Original, until: Date | null): void {
+export function refuseUnknownLink({ summary, firstRerunAt }: Original, until: Date | null): void {
   const { createdAt, rerunOf } = summary;
   refuseFutureTime(until);
-  if (rerunOf !== null || firstRerunAt === null || createdAt < firstRerunAt) return;
-  if (until !== null && createdAt <= until) return;
-  throw new EngineError(
-    'SUTRA.RERUN.STARTED_AFTER_RERUN',
-    `a copy may have started the instance, because its tenant has had reruns since ${firstRerunAt.toISOString()}; if its work should be repeated, give includeUntil (--include-until) ${createdAt.toISOString()} or a later time`,
+  if (rerunOf !== null || firstRerunAt === null || (until !== null && createdAt <= until)) return;
+  throw unknownLink(`the tenant has had reruns since ${firstRerunAt.toISOString()}`, createdAt);
+}
+
+export function unknownLink(cause: string, startedAt: Date): EngineError {
+  return new EngineError(
+    'SUTRA.RERUN.MAY_BE_LINKED',
+    `${cause}. If an original or its copy has started another instance through an outside system, running both again would repeat the second's work twice; if that cannot be so, give includeUntil (--include-until) ${startedAt.toISOString()} or a later time`,
   );
 }
 
 export function refuseFutureTime(until: Date | null): void {
   if (until !== null && until.getTime() > databaseNowMs())
     throw new EngineError(
-      'SUTRA.RERUN.STARTED_AFTER_RERUN',
+      'SUTRA.RERUN.MAY_BE_LINKED',
       `includeUntil (--include-until) is ${until.toISOString()}, which would include the instances that the copies start; give a time in the past`,
     );
 }

@@ -21,7 +21,7 @@ import { tagOf } from '../../deployments/version-summary.ts';
 import { countedOn } from '../../turns/message-targets.ts';
 import type { StartTarget } from '../../turns/turn.ts';
 import { startOf, startTarget } from '../process-starts.ts';
-import { checkCopy, checkSender, refuseLaterStart } from './causes.ts';
+import { checkCopy, checkSender, refuseUnknownLink } from './causes.ts';
 import { checkOutcomes, checkSkipped, checkVariables } from './checks.ts';
 import { effectsAhead, nodesAhead, type Callees, type Stretch, type Version } from './effects.ts';
 import { dataMissing, secretsFor, type Original } from './original.ts';
@@ -51,7 +51,6 @@ export function planRerun(
   live: readonly LiveDeployment[],
   { from, includeOnce, includeUnknown, includeCopies, includeTriggered, includeUntil = null }: RerunRequest,
 ): RerunPlan {
-  refuseLaterStart(original, includeUntil);
   const causes = [
     ...checkCopy(original, includeCopies === true),
     ...checkSender(original, includeTriggered === true),
@@ -76,6 +75,7 @@ export function planRerun(
       'SUTRA.RERUN.EFFECT_ONCE',
       `the copy could repeat work with effect: once at ${[...new Set(once.map(({ step }) => step))].join(', ')}; begin after it, or give includeOnce (--include-once)`,
     );
+  refuseUnknownLink(original, includeUntil);
   const { id, deploymentId, businessKey } = original.summary;
   const rerun = { original: { id, deploymentId, businessKey }, from: from ?? null, keys: original.keys };
   return {

@@ -7,11 +7,11 @@ import { sutra } from '../../support/command.ts';
 import { anyDatabase } from '../../support/database.ts';
 import { eventually } from '../../support/eventually.ts';
 import { ADMIN_KEY, startSecured } from '../../support/principals.ts';
-import { ask, shopOn, work } from './shop.ts';
+import { ask, shopOn, untilNow, untilNowOption, work } from './shop.ts';
 
 const NOTE = '{ set: { seen: true }, id: note }';
 const PAY = '{ call: $-pay, id: charge }';
-const [LATER, ONCE] = ['SUTRA.RERUN.STARTED_AFTER_RERUN', 'SUTRA.RERUN.EFFECT_ONCE'];
+const [LINKED, ONCE] = ['SUTRA.RERUN.MAY_BE_LINKED', 'SUTRA.RERUN.EFFECT_ONCE'];
 const TRIGGERS = {
   signal: ['{ signal: ordered }', '{ start: { signal: ordered } }'],
   local: ['{ send: $-next }', '{ start: $-next }'],
@@ -52,20 +52,21 @@ for (const target of anyDatabase())
       const first = await start();
       await rerun(first, { dryRun: true });
       await start();
+      const earlier = untilNowOption();
       const { rerunAs } = await rerun(first);
       const caused = await start();
       await deleteInstances(database, [first, rerunAs], true);
       await deploy([NOTE]);
-      assert.deepEqual(await outcomesOf('--tenant outside --process order'), [LATER, 'done']);
+      assert.deepEqual(await outcomesOf(`--tenant outside --process order ${earlier}`), [LINKED, 'done']);
       assert.ok((await other.rerun(await other.start())).rerunAs);
       assert.match((await rerun(caused, { includeUntil: '2999-01-01T00:00:00Z' })).detail, /in the past/);
       const early = { action: 'rerun', filter: { tenant: 'outside' }, includeUntil: '2999-01-01T00:00:00Z' };
-      assert.equal((await engine.post(OPERATIONS, early)).body.code, LATER);
+      assert.equal((await engine.post(OPERATIONS, early)).body.code, LINKED);
       assert.equal((await rerun(caused, { includeUntil: 'soon' })).status, 400);
       const [, until] = /--include-until\) (\S+)/.exec((await rerun(caused)).detail);
       assert.deepEqual(await outcomesOf(`--tenant outside --include-until ${until}`), ['done']);
       await start();
-      assert.deepEqual(await outcomesOf(`--tenant outside --include-until ${until}`), [LATER]);
+      assert.deepEqual(await outcomesOf(`--tenant outside --include-until ${until}`), [LINKED]);
       await eventually(async () =>
         JSON.stringify((await engine.get('/admin/audit')).body).includes(`"includeUntil":"${until}"`),
       );
@@ -83,9 +84,9 @@ for (const target of anyDatabase())
         );
       assert.match((await run((await list()).map(({ id }) => id).join(' '))).stderr, /SEVERAL_PROCESSES/);
       assert.equal((await list()).length, 2);
-      assert.deepEqual(await outcomesOf('--tenant pair --process order'), ['done']);
+      assert.deepEqual(await outcomesOf(`--tenant pair --process order ${untilNowOption()}`), ['done']);
       assert.match((await run('--tenant pair')).stderr, /SEVERAL_PROCESSES/);
-      assert.deepEqual(await outcomesOf('--tenant pair --process review'), ['done']);
+      assert.deepEqual(await outcomesOf(`--tenant pair --process review ${untilNowOption()}`), ['done']);
     });
 
     it('tells apart two processes that have the same id in different modules', async () => {
@@ -102,27 +103,24 @@ for (const target of anyDatabase())
           /billing\/main, sales\/main.*SEVERAL_PROCESSES/,
         );
       for (const module of ['billing', 'sales'])
-        assert.deepEqual(await outcomesOf(`--tenant twins --module ${module} --process main`), ['done']);
+        assert.deepEqual(
+          await outcomesOf(`--tenant twins --module ${module} --process main ${untilNowOption()}`),
+          ['done'],
+        );
     });
 
-    it('warns once of starts through other systems', async () => {
-      const { deploy, start } = shopOn(engine, 'several');
-      await deploy([NOTE]);
+    it('runs no second instance again until the operator has ruled out a start through another system', async () => {
+      const { deploy, start, rerun, list } = shopOn(engine, 'several');
+      await deploy(['{ send: $-work }']);
       const ids = [await start(), await start()];
-      const countIn = (text) => text.split('Do not run both').length - 1;
-      const printed = async (line) => countIn((await run(line)).stderr);
-      assert.equal(await printed('--tenant several'), 1);
-      assert.equal(await printed(ids.join(' ')), 1);
-      assert.equal(await printed(ids[0]), 1);
-      assert.equal(await printed('--tenant several --limit 1'), 1);
-      for (const dryRun of [true, false]) {
-        const request = { action: 'rerun', filter: { tenant: 'several' }, dryRun };
-        const answered = async (more) =>
-          (await engine.post(OPERATIONS, { ...request, ...more })).body.warnings;
-        assert.equal(countIn((await answered({})).join()), 1);
-        assert.equal(await answered({ limit: 1 }), undefined);
-        assert.equal(await answered({ action: 'retry' }), undefined);
-      }
+      for (const line of ['--tenant several', '--tenant several --dry-run', ids.join(' ')])
+        assert.match((await run(line)).stderr, /outside system.*--include-until.*MAY_BE_LINKED/);
+      assert.equal((await list()).length, 2);
+      assert.equal((await run(ids[0])).stderr.split('Do not run both').length, 2);
+      assert.equal((await rerun(ids[0])).duplicate, true);
+      assert.equal((await rerun(ids[1])).code, LINKED);
+      const [, until] = /--include-until\) (\S+)/.exec((await run('--tenant several')).stderr);
+      assert.deepEqual(await outcomesOf(`--tenant several --include-until ${until}`), ['done']);
     });
 
     for (const [tenant, [send, trigger]] of Object.entries(TRIGGERS)) {
@@ -136,11 +134,14 @@ for (const target of anyDatabase())
         await start();
         await delivered(2);
         const { id } = (await list()).find(({ processId }) => processId === 'review');
-        assert.deepEqual(await outcomesOf(`--tenant ${tenant}`), ['SUTRA.RERUN.HAS_SENDER', 'done']);
+        assert.deepEqual(await outcomesOf(`--tenant ${tenant} ${untilNowOption()}`), [
+          'SUTRA.RERUN.HAS_SENDER',
+          'done',
+        ]);
         await delivered(4);
-        for (const each of await list()) await rerun(each.id);
+        for (const each of await list()) await rerun(each.id, untilNow());
         assert.equal((await list()).length, 4);
-        assert.ok((await rerun(id, { includeTriggered: true })).rerunAs);
+        assert.ok((await rerun(id, { includeTriggered: true, ...untilNow() })).rerunAs);
       });
 
       it(`takes an imported instance for one that a sender may have started: ${tenant}`, async () => {
@@ -211,7 +212,7 @@ for (const target of anyDatabase())
         .body;
       assert.equal((await rerun(instanceId)).code, ONCE);
       assert.match((await rerun(instanceId, { includeOnce: true })).effects.at(-1).message, /perhaps again/);
-      assert.match((await rerun(unpaid)).effects.at(-1).message, /for the first time/);
+      assert.match((await rerun(unpaid, untilNow())).effects.at(-1).message, /for the first time/);
     });
 
     it('copies a copy only when it is named and allowed', async () => {
@@ -275,9 +276,9 @@ for (const target of anyDatabase())
         const [east, west] = [shopOn(own, 'east'), shopOn(own, 'west')];
         for (const shop of [east, west]) await shop.deploy([NOTE]);
         await east.start();
-        await own.post(OPERATIONS, { action: 'rerun', filter: { processId: 'order' } });
+        await own.post(OPERATIONS, { action: 'rerun', filter: { processId: 'order' }, ...untilNow() });
         await eventually(async () => (await east.list()).length === 2);
-        assert.equal((await west.rerun(await west.start())).code, LATER);
+        assert.equal((await west.rerun(await west.start())).code, LINKED);
       } finally {
         await own.stop();
       }

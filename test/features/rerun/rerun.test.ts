@@ -10,7 +10,7 @@ import { anyDatabase } from '../../support/database.ts';
 import { keysEnv } from '../../support/encryption.ts';
 import { eventually } from '../../support/eventually.ts';
 import { ADMIN_KEY, principalWith, startSecured } from '../../support/principals.ts';
-import { ask, shopOn, work } from './shop.ts';
+import { ask, shopOn, untilNow, untilNowOption, work } from './shop.ts';
 
 const NOTE = '{ set: { seen: true }, id: note }';
 const messagesOf = (answer) => answer.effects?.map(({ message }) => message) ?? answer;
@@ -72,19 +72,19 @@ for (const target of anyDatabase())
       await Promise.all([start(), start()]);
       const filter = { tenant: 'bulk', ends: 'done', endedAfter: '2020-01-01T00:00:00Z' };
       const { json } = await checkedCall(engine.url)('POST', OPERATIONS, {
-        json: { action: 'rerun', filter, dryRun: true },
+        json: { action: 'rerun', filter, dryRun: true, ...untilNow() },
         headers: engine.headers,
       });
       assert.deepEqual(
         json.check.effects.map(({ count }) => count),
         [2],
       );
-      const line = `instance rerun --tenant bulk --ends done --ended-after ${filter.endedAfter}`;
+      const line = `instance rerun --tenant bulk --ends done --ended-after ${filter.endedAfter} ${untilNowOption()}`;
       assert.equal((await run(line)).stdout, '2 instances: 2 done\n');
       assert.equal((await run(line)).stdout, '0 instances: 0 done\n');
       assert.match((await run(`${line} --dry-run`)).stderr, /0 of 0/);
       assert.equal((await run(`${line} --from tell`)).stdout, '2 instances: 0 done, 2 refused\n');
-      const again = await reached(engine, await operate(engine, { action: 'rerun', filter }));
+      const again = await reached(engine, await operate(engine, { action: 'rerun', filter, ...untilNow() }));
       assert.deepEqual(
         [countsOf(again), reasonsOf(again)],
         [['done', 4, 2, 2], { 'SUTRA.RERUN.IS_COPY': 2 }],
@@ -148,7 +148,7 @@ for (const target of anyDatabase())
       await cancel(rerunAs);
       assert.equal((await rerun(rerunAs, { includeCopies: true })).code, 'SUTRA.RERUN.EFFECT_ONCE');
       assert.equal((await rerun(undone, { from: 'sign' })).code, 'SUTRA.RERUN.WORK_UNDONE');
-      assert.equal((await rerun(undone, { includeOnce: true })).status, 'running');
+      assert.equal((await rerun(undone, { includeOnce: true, ...untilNow() })).status, 'running');
     });
 
     it('begins at an undone step, and can undo it again', async () => {
@@ -222,7 +222,12 @@ for (const target of anyDatabase())
       const send = async () => (await engine.post('/full', {})).body.instanceId;
       await cancel(await send());
       const [holder] = [await send(), await send()];
-      const id = await operate(engine, { action: 'rerun', filter: { tenant: 'full' }, onlyApplicable: true });
+      const id = await operate(engine, {
+        action: 'rerun',
+        filter: { tenant: 'full' },
+        onlyApplicable: true,
+        ...untilNow(),
+      });
       const row = () => database.knex('operation').where({ id });
       await row().update({ updated_at: database.knex.raw("now() - interval '59.7 seconds'") });
       const { pausedBy } = await reached(engine, id, ({ state }) => state === 'paused');
@@ -273,7 +278,7 @@ for (const target of anyDatabase())
       await deploy([NOTE], { variables: 'customer: { subject-key: true }' });
       const ids = await Promise.all(['ann', 'bob', 'cy', 'di'].map((customer) => start({ customer })));
       await deploy([NOTE]);
-      const copies = await Promise.all(ids.map(async (id) => (await rerun(id)).rerunAs));
+      const copies = await Promise.all(ids.map(async (id) => (await rerun(id, untilNow())).rerunAs));
       await rerun(copies[0], { includeCopies: true });
       await deleteInstances(database, [copies[0], copies[1], ids[2]], true);
       await database.knex('instance_subject').where('instance_id', ids[2]).delete();

@@ -1,8 +1,13 @@
 /** Packages and calls for the tests of reruns. Each test has a tenant of its own. */
 import assert from 'node:assert/strict';
+import { databaseNowMs } from '../../../base/database-time.ts';
 
 export const ask = (id, more = '') => `{ user-task: ${id}, id: ${id}, ${more} }`;
 export const work = (id, more = '') => `{ call: $-work, id: ${id}, ${more} }`;
+
+/** Confirms that none of the instances so far has started another. */
+export const untilNow = () => ({ includeUntil: new Date(databaseNowMs()).toISOString() });
+export const untilNowOption = () => `--include-until ${untilNow().includeUntil}`;
 
 /** In a flow, `$` stands for the tenant. */
 export function shopOn(engine, tenant) {

@@ -8,7 +8,7 @@ import { postgresqlOnly } from '../../support/database.ts';
 import { EngineProcess, freePort } from '../../support/engine-process.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { isFullRun } from '../../support/full-run.ts';
-import { shopOn } from './shop.ts';
+import { shopOn, untilNow } from './shop.ts';
 
 const STEPS = ['{ send: $-work, id: tell }'];
 const act = fc.record({
@@ -34,7 +34,8 @@ for (const target of postgresqlOnly())
     );
     await victim.start();
     const engines = [engine, new TestEngine(victim, null)];
-    const all = (on, tenant, more) => operate(on, { action: 'rerun', filter: { tenant }, ...more });
+    const all = (on, tenant, more) =>
+      operate(on, { action: 'rerun', filter: { tenant }, ...untilNow(), ...more });
     const sentCount = async (tenant) =>
       (await database.knex('external_task').where({ tenant }).select('id')).length;
     const stories = fc.sample(story, {
@@ -51,7 +52,7 @@ for (const target of postgresqlOnly())
         deploy: redeploy,
         all: async ({ replica, from }) => reached(engine, await all(engines[replica], tenant, { from })),
         async one({ replica, index, from }) {
-          const answer = await shopOn(engines[replica], tenant).rerun(ids[index], { from });
+          const answer = await shopOn(engines[replica], tenant).rerun(ids[index], { from, ...untilNow() });
           const { rerunAs, rerunFrom } = await engine.instance(ids[index]);
           assert.equal(
             answer.code ?? answer.rerunAs,

@@ -4,7 +4,6 @@ import { newId } from '../../../../base/new-id.ts';
 import * as lists from '../../../../base/operate/list-filters.ts';
 import { requireTenant } from '../../../../engine/deployments/scope-checks.ts';
 import { readKeptList } from '../../../../engine/intake/erasure/open-erasure.ts';
-import { refuseFutureTime } from '../../../../engine/intake/rerun/causes.ts';
 import type { Scope, ScopeEntry } from '../../../../engine/ports/scope.ts';
 import { closeErasure } from '../../../../engine/store/erasure/erasures.ts';
 import { FORMAT_REFUSALS, requireFormat } from '../../../../engine/store/format/format.ts';
@@ -38,6 +37,7 @@ import { rerunChoicesOf } from '../repair/rerun.ts';
 import { object } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
 import { requireCompensation } from '../routes/instances.ts';
+import { checkInstanceSteps } from '../steps/instances-at.ts';
 import { checkInstances } from './check.ts';
 import {
   grantOf,
@@ -49,7 +49,7 @@ import {
   stopWhenFailing,
   type OperationRequest,
 } from './request.ts';
-import { checkSelection, FROM_START, refuseSeveralProcesses, selectInstances } from './selection.ts';
+import { FROM_START, refuseLinkedOriginals, selectInstances } from './selection.ts';
 
 /** A dry run stops counting, and then checking, after these times, well before proxies and clients give up. */
 const MAX_COUNT_MS = 15_000;
@@ -87,7 +87,7 @@ export const operationRoutes: readonly RestRoute[] = [
     },
     codes: [
       'SUTRA.TENANT.NOT_FOUND',
-      'SUTRA.RERUN.STARTED_AFTER_RERUN',
+      'SUTRA.RERUN.MAY_BE_LINKED',
       'SUTRA.RERUN.SEVERAL_PROCESSES',
       ...FORMAT_REFUSALS,
       ...ADMIN_CODES,
@@ -203,15 +203,13 @@ async function start(
   caller.authorize(grantOf(action));
   const granted = caller.scope(grantOf(action));
   const scope = reachOf(granted, body);
-  // The time could pass during the operation, which would then start copies that its dry run has refused.
-  refuseFutureTime(body.includeUntil);
   if (action === 'rerun') {
     await services.reruns.catchUp();
-    await refuseSeveralProcesses(services, scope, body);
+    await refuseLinkedOriginals(services, scope, body);
   }
   if (body.dryRun) return dryRun(services, granted, body, signal);
   const first = await selectInstances(services, scope, body, FROM_START);
-  const checked = await checkSelection(services, granted, body, { ...first, matched: first.ids.length });
+  const checked = await checkInstanceSteps(services, granted, body.filter, first.ids.length > 0);
   // Any replica may go on with the operation, and one of an earlier release cannot read these filters.
   if (body.filter.ids !== null || body.filter.idSuffix !== null)
     await services.database.transaction((transaction) =>
@@ -269,7 +267,7 @@ async function dryRun(
     isDryRun: true,
     matched: counted.matched,
     isCut: counted.nextCursor !== null,
-    ...(await checkSelection(services, granted, request, counted)),
+    ...(await checkInstanceSteps(services, granted, request.filter, counted.matched > 0)),
     ...(check > 0 && { check: await checkInstances(services, request, sample, timeLimit(MAX_CHECK_MS)) }),
   });
 }

@@ -1,14 +1,13 @@
 /** Selects an operation's instances by paging through the list of instances. */
+import { databaseNowMs } from '../../../../base/database-time.ts';
 import { EngineError } from '../../../../base/engine-error.ts';
-import { OUTSIDE_START_WARNING } from '../../../../base/operate/rerun-words.ts';
 import { tagOf } from '../../../../engine/deployments/version-summary.ts';
-import { alwaysHasSender } from '../../../../engine/intake/rerun/causes.ts';
+import { alwaysHasSender, refuseFutureTime, unknownLink } from '../../../../engine/intake/rerun/causes.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';
 import type { Selection } from '../../../../engine/store/operations/operations.ts';
 import type { Services } from '../../services.ts';
 import { deploymentsWithin } from '../../views/value-search.ts';
 import { findInstances } from '../instance-list.ts';
-import { checkInstanceSteps } from '../steps/instances-at.ts';
 import { isApplicable, type OperationRequest } from './request.ts';
 
 /** One call ends after this many instances, or with the first page after `MAX_MS`. Both are guesses; a call takes some 100 ms. */
@@ -46,25 +45,24 @@ export async function selectInstances(
   return { ids: [...ids], nextCursor: cursor };
 }
 
-/** Returns the warnings about the selected set, for the answer that begins an operation and for its dry run. */
-export async function checkSelection(
+/** @throws EngineError SUTRA.RERUN.SEVERAL_PROCESSES, SUTRA.RERUN.MAY_BE_LINKED */
+export async function refuseLinkedOriginals(
   services: Services,
   scope: Scope,
-  { action, filter }: OperationRequest,
-  { matched, nextCursor }: SelectionStart,
-): Promise<{ readonly warnings?: readonly string[] }> {
-  const checked = await checkInstanceSteps(services, scope, filter, matched > 0);
-  const mayBeSeveral = matched > 1 || nextCursor !== null;
-  if (action !== 'rerun' || !mayBeSeveral) return checked;
-  return { warnings: [...(checked.warnings ?? []), OUTSIDE_START_WARNING] };
+  request: OperationRequest,
+): Promise<void> {
+  // The time could pass during the operation, which would then start copies that its dry run has refused.
+  refuseFutureTime(request.includeUntil);
+  await refuseSeveralProcesses(services, scope, request);
+  if (request.includeUntil === null)
+    throw unknownLink('several instances may be run again at once', new Date(databaseNowMs()));
 }
 
 /**
  * Refuses to run the instances of two processes again at once, before any copy has started. One may have started the other through
  * an outside system, which no record shows. Instances that already have a copy count too, so that a limit changes nothing.
- * @throws EngineError SUTRA.RERUN.SEVERAL_PROCESSES
  */
-export async function refuseSeveralProcesses(
+async function refuseSeveralProcesses(
   services: Services,
   scope: Scope,
   { filter, includeCopies, includeTriggered }: OperationRequest,

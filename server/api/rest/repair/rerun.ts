@@ -18,7 +18,7 @@ export const rerunFields = {
   includeCopies: z.boolean().optional().describe('The original may be a copy itself.'),
   includeTriggered: z.boolean().optional().describe('Another instance may have started the original.'),
   includeUntil: instant(
-    'An original that started up to this past time may be newer than a rerun in its tenant.',
+    'No original that started up to this past time was started by another that is run again, or by a copy. A filter needs this, and so does every rerun after the first of its tenant.',
   ),
 };
 
@@ -66,7 +66,7 @@ export const rerunRoute = defineRoute({
     'SUTRA.RERUN.ALREADY_COPIED',
     'SUTRA.RERUN.IS_COPY',
     'SUTRA.RERUN.HAS_SENDER',
-    'SUTRA.RERUN.STARTED_AFTER_RERUN',
+    'SUTRA.RERUN.MAY_BE_LINKED',
     'SUTRA.RERUN.DATA_MISSING',
     'SUTRA.RERUN.EFFECT_ONCE',
     'SUTRA.RERUN.OUTCOME_UNKNOWN',
