@@ -83,7 +83,7 @@ export const behaviours = {
   },
   'one-content-for-a-key': {
     since: 6,
-    now: 'A message, start or job is refused with 422 if its sender has used its idempotency key with another body or time, or with content that cannot be compared. A repeated or replayed job with `debounce` replaces no later one. The key of a Camunda 7 message counts at a wait too, and cannot be used with `all`.',
+    now: 'A message, start or job is refused with 422 if its sender has used its idempotency key with another body or time, or with content that cannot be compared. So is a repeated or replayed job with `debounce` that could replace a later one. The key of a Camunda 7 message counts at a wait too, and cannot be used with `all`.',
     before:
       'It is answered as a duplicate, with a warning. Such a job is added with a warning, unless its first run still exists. A Camunda 7 message reaches a wait whatever its key.',
   },
@@ -138,8 +138,8 @@ export const behaviours = {
   },
   'unrecognised-secrets': {
     since: 6,
-    now: 'The title or description of a user task is withheld if it cuts or changes a sensitive value, or data that holds one. So is one that quotes a sensitive value that is a boolean or has under four characters. A value is hidden if it is cut from a text or object with a sensitive value in it, and has a part of that. An instance that quotes more former sensitive values than it can remember has all its data withheld from readers.',
-    before: 'Readers see that text and that value, and the quotations beyond the limit.',
+    now: 'The title or description of a user task is withheld if it cuts or changes a sensitive value, or data that holds one. So is one that quotes a sensitive value that is a boolean or has under four characters. A value is hidden if it is cut from a text or object with a sensitive value in it, and has a part of that. A result, message or typed text that may quote a boolean or a very short secret is withheld. An instance that quotes more former sensitive values than it can remember has all its data withheld from readers.',
+    before: 'Readers see those texts and values, and the quotations beyond the limit.',
   },
   'held-buffered-requests': {
     since: 6,
@@ -150,6 +150,11 @@ export const behaviours = {
     since: 6,
     now: 'A signed webhook that is stored as a dead letter is acknowledged, so its sender does not repeat it.',
     before: 'Its sender gets the refusal, and repeats the event.',
+  },
+  'signed-webhook-keys': {
+    since: 6,
+    now: 'A channel with `auth: github` needs a `dedup-key`, because GitHub does not sign the id of a delivery.',
+    before: 'Lint advises on it, and a recorded request is processed again under a new id.',
   },
   'timer-run-parameters': {
     since: 6,

@@ -253,6 +253,7 @@ export const editionPlaces: Readonly<Record<LaterBehaviour, EditionPlaces | null
   // `stepChangesOf` finds these places.
   'flows-as-programs': null,
   // Lint has findings for these, under one edition or the other.
+  'signed-webhook-keys': null,
   'stated-dialects': null,
   'new-findings-count': null,
   'newer-findings-count': null,

@@ -184,12 +184,7 @@ function* compileUnder(
 }
 
 function adviceOn(model: PackageModel): readonly Finding[] {
-  return [
-    ...taskOptionAdvice(model),
-    ...checkResponseCodecs(model),
-    ...checkQueryReads(model),
-    ...checkWebhookKeys(model),
-  ];
+  return [...taskOptionAdvice(model), ...checkResponseCodecs(model), ...checkQueryReads(model)];
 }
 
 function sharedOptionsOf({
@@ -271,6 +266,7 @@ function* checkAcross(
     ...ofSignatures,
     ...crossed.map(inFlowWords),
     ...checkEventConstants(checked.channels),
+    ...checkWebhookKeys(typed),
     ...(noticeChannel && areChannelsComplete ? checkNoticeChannel(noticeChannel, typed) : []),
     ...uses,
   ];

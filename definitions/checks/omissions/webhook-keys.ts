@@ -1,10 +1,14 @@
 /** Reports a channel for webhooks that cannot tell a repeated event from a new one. Stripe, Slack, Svix and Standard Webhooks sign their ids. */
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
+import { hasBehaviour } from '../../edition.ts';
 import { messageTriggersOf } from '../../model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../../model/package-model.ts';
 
-export function checkWebhookKeys({ channels, processes }: PackageModel): readonly Finding[] {
+export function checkWebhookKeys(
+  model: Pick<PackageModel, 'channels' | 'processes'> & Partial<Pick<PackageModel, 'edition'>>,
+): readonly Finding[] {
+  const { channels, processes } = model;
   const isKeyless = (name: string): boolean =>
     [...processes.values()]
       .flatMap(({ nodes }) => [...nodes.values()].flatMap(messageTriggersOf))
@@ -14,7 +18,9 @@ export function checkWebhookKeys({ channels, processes }: PackageModel): readonl
     const problem = direction === 'outbound' || dedupKey !== null ? null : problemOf(channel);
     if (problem === null || !isKeyless(name)) return [];
     const message = `Channel ${quoteText(name)} ${problem}`;
-    return { code: 'SUTRA.CHANNELS.WEBHOOK_KEY_MISSING', severity: 'warning', message, place };
+    const isSpared = channel.auth?.kind === 'github' && !hasBehaviour(model, 'signed-webhook-keys');
+    const severity = isSpared ? 'warning' : 'error';
+    return { code: 'SUTRA.CHANNELS.WEBHOOK_KEY_MISSING', severity, message, place };
   });
 }
 

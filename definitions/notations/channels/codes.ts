@@ -99,7 +99,7 @@ export const channelsCodes = {
     { countsFrom: 6 },
   ),
   'SUTRA.CHANNELS.WEBHOOK_KEY_MISSING': mistake(
-    'Advice: a channel for webhooks has no key that its signature covers, so a repeated event can be processed twice.',
+    'A channel for webhooks has no key that its signature covers, so a repeated event could be processed twice. For GitHub this is advice up to edition 5.',
     'Add a dedup-key from the payload. With hmac, idempotency-key-header can also name the header of the signature.',
     { countsFrom: 6 },
   ),

@@ -76,3 +76,16 @@ test('lint advises on a key that the signature does not cover, unless the author
   assert.deepEqual(adviceOn(`${signed}, dedup-key: =payload.id`), []);
   assert.deepEqual(adviceOn("auth: { kind: stripe, reference: 'env:A' }"), []);
 });
+
+test('a key that the signature does not cover is refused, and for GitHub only from edition 6', () => {
+  const severityOf = (keys: string, edition: number) =>
+    lint({
+      'package.yaml': `edition: ${edition}\nlabels: { tenant: a, module: b, version: '1' }`,
+      channels: [`{ name: in, transport: http, ${keys} }`],
+      'flows/p.yaml': 'steps: [{ start: in }]',
+    }).find(({ code }) => code.endsWith('WEBHOOK_KEY_MISSING'))?.severity;
+  const github = "auth: { kind: github, reference: 'env:A' }";
+  assert.deepEqual([severityOf(github, 5), severityOf(github, 6)], ['warning', 'error']);
+  assert.equal(severityOf(`auth: { ${HMAC}, encoding: hex }, idempotency-key-header: X-Id`, 5), 'error');
+  assert.equal(severityOf(`${github}, dedup-key: '=get value(header, "x-github-delivery")'`, 6), undefined);
+});
