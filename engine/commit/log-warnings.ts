@@ -21,7 +21,9 @@ const IN_ANSWER: ReadonlySet<string> = new Set([
 ]);
 
 const TINY_SECRET =
-  'this sensitive variable holds a boolean, or a value that is too short to be recognised in free text; if a typed reason or a result may quote it, declare that variable as sensitive too; if it is a field that a worker may quote, declare its key too';
+  'this sensitive variable holds a boolean, or a value that is too short to be recognised in free text';
+const TINY_SHOWN = `${TINY_SECRET}; use edition 6, or declare each variable that may quote it as sensitive too`;
+const TINY_HIDDEN = `${TINY_SECRET}, so texts and results that look like it are withheld; to show one, declare its variable with sensitive: false`;
 
 export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void {
   for (const { event, elementId, detail } of warnings ?? []) {
@@ -68,7 +70,9 @@ export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void 
       if (isNew(event)) log.warn(name, { ...where, warning, ...detail });
     } else if (event === 'tinySecret') {
       // The instance is not named, because the length of its secret is a secret too.
-      const fields = { deploymentId: origin.deploymentId, ...detail, warning: TINY_SECRET };
+      const { isHidden, ...names } = detail;
+      const warning = isHidden === true ? TINY_HIDDEN : TINY_SHOWN;
+      const fields = { deploymentId: origin.deploymentId, ...names, warning };
       if (isNew(detail['variable'])) log.warn('secret.too-short', fields);
     } else if (event === 'conditionNull') {
       const warning = 'a condition was not true, because an operand was null';

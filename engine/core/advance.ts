@@ -139,6 +139,7 @@ function apply(
     step.isRepairing = isRepairing;
     step.callsInDoubt.beginTurn(stimulus.kind);
     const keyed = withStoredKey(step, stimulus);
+    step.stimulus = keyed;
     const held =
       resolutionRefusal(step, keyed) ??
       doubtRefusal(step, keyed) ??

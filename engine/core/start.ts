@@ -45,6 +45,7 @@ export function startInstance(
   if (node === undefined)
     throw new InvariantError(`${process.id} has no node ${stimulus.startEventId ?? ''}`);
   const step = new Step(process, context, unstarted(process, node, stimulus, context));
+  step.stimulus = stimulus;
   step.pacedIds = pacedIds;
   if (node !== null && stimulus.message !== null) {
     const admission = admitMessage(

@@ -17,11 +17,12 @@ import {
   mentionsOf,
   namesComputedFrom,
 } from '../../definitions/package/sensitive-names.ts';
+import { joinedCodesOf, lookalikesOf, wordsLike } from '../core/hiding/lookalikes.ts';
 import { countQuoted, shownTextOf } from '../core/hiding/quoted-values.ts';
 import { SensitiveValues } from '../core/hiding/sensitive-values.ts';
 import { isShort, runsIn, shortValue } from '../core/hiding/short-fields.ts';
 import { MIN_CHARACTERS } from '../core/hiding/text-search.ts';
-import { isTiny, joinedCodesOf, lookalikesOf } from '../core/hiding/tiny-secrets.ts';
+import { isTiny } from '../core/hiding/tiny-secrets.ts';
 import { mapLeaves } from '../core/messages/redactions.ts';
 import type { NamedValue } from '../core/state/snapshot.ts';
 import { summaryOf } from '../deployments/version-summary.ts';
@@ -91,11 +92,19 @@ function addShortValues(content: Content, model: PackageModel | null, sender: Se
       : [...declared].flatMap((name) => shortValuesFrom(name, content, model, sender, runsOf))),
   ];
   values.addQuoted(short);
-  // Fields do not count, or a card's month would hide every small number that its worker reports.
   const keys = new Set([...declared].map((name) => name.toLowerCase()));
-  const lookalikes = lookalikesOf(short.filter((each) => isTiny(each) && keys.has(each[2]?.key ?? '')));
-  for (const unknown of [lookalikes, joinedCodesOf(short.filter((each) => !isTiny(each)))])
-    if (unknown !== null) values.addUnknown(unknown);
+  const tiny = short.filter((each) => isTiny(each) && !ordinary.isOrdinaryWord(each[0]));
+  const isDeclared = ([, , field]: NamedValue): boolean => keys.has(field?.key ?? '');
+  // A field counts only as a word of its own, or a card's month would hide a part of every id and date.
+  const fields = tiny.flatMap(([text, name, field]) => ({ text, name, field: field?.key ?? null }));
+  const sent = `${Buffer.from(content.request.body).toString()} ${pathAndQueryOf(content.request).join(' ')}`;
+  const signs = ordinary.tinySecrets().filter(({ text }) => runsIn(text).length === 0 && sent.includes(text));
+  const places = [
+    lookalikesOf(tiny.filter(isDeclared)),
+    wordsLike([...fields, ...signs]),
+    joinedCodesOf(short.filter((each) => !isTiny(each))),
+  ];
+  for (const unknown of places) if (unknown !== null) values.addUnknown(unknown);
   if (model !== null) values.addQuoted(booleansOf(content, model));
 }
 

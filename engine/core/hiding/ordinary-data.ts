@@ -11,10 +11,12 @@ import { namesReadIn, namesWrittenBy } from '../../../definitions/model/variable
 import { neighboursIn, type Path } from '../../../definitions/package/neighbours.ts';
 import { declaredSecretsOf } from '../../../definitions/package/sensitive-names.ts';
 import type { NamedValue } from '../state/snapshot.ts';
+import type { TinySecret } from './lookalikes.ts';
 import { shownTextOf } from './quoted-values.ts';
 import { searchableText, SensitiveValues } from './sensitive-values.ts';
 import { isShort, runsIn, wordsIn } from './short-fields.ts';
 import { MIN_CHARACTERS } from './text-search.ts';
+import { distinct, formerSecretsIn, tinySecretsIn } from './tiny-secrets.ts';
 
 export interface ScopeData {
   readonly variables: Context;
@@ -83,6 +85,18 @@ export class OrdinaryData {
   /** Returns the values of variables that are declared sensitive, as a lower-case text contains them. */
   secretsIn(text: string): readonly NamedValue[] {
     return this.#declaredValues().foundIn(text);
+  }
+
+  /** Lists the tiny values of declared secrets, including those that have gone while a request is unanswered. */
+  tinySecrets(): readonly TinySecret[] {
+    const held = this.#scopes.flatMap(({ variables, process }) => tinySecretsIn(variables, process));
+    const all = distinct([...held, ...formerSecretsIn(this.#quoted)]);
+    return all.filter(({ text }) => !this.isOrdinaryWord(text.toLowerCase()));
+  }
+
+  /** A field of three letters is searched for by its value. If the input has it too, as `EUR`, hiding it would only tell it. */
+  isOrdinaryWord(text: string): boolean {
+    return /^\p{L}{3}$/u.test(text) && this.isInput(text);
   }
 
   hasSecretIn(text: string): boolean {

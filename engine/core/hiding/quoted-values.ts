@@ -6,6 +6,7 @@
 import { LargeValueMemo } from '../../../definitions/data/values/large-value-memo.ts';
 import { isContext, type Value } from '../../../definitions/data/values/value.ts';
 import type { CompensationRecord, NamedValue, Part, Snapshot, Wait } from '../state/snapshot.ts';
+import { isCopy } from './copies.ts';
 import { PREFIX_CHARACTERS, searchableText, SensitiveValues, UNLISTED } from './sensitive-values.ts';
 import { ValueTable } from './value-table.ts';
 
@@ -18,7 +19,7 @@ export interface Candidates {
   /** These dropped values were stored outside the parts, so a part that is not loaded may quote them. */
   readonly droppedShared: readonly NamedValue[];
   readonly inParts: readonly NamedValue[];
-  /** The turn has computed these texts from parts of secrets. */
+  /** The turn has computed these texts from parts of secrets, or has found that they may quote a tiny one. */
   readonly cut: readonly NamedValue[];
   /** These names are sensitive in the whole instance, so whatever stands under them is hidden anyway. */
   readonly rootNames: ReadonlySet<string>;
@@ -36,7 +37,8 @@ export function quotedValuesOf(
     if (wanted.length === 0) return wanted;
     const values = new SensitiveValues();
     values.addQuoted(wanted);
-    return values.quotedIn(shownTextOf(data() as Value, rootNames));
+    // Copies are few, and no search could tell them from ordinary data, so they stay.
+    return [...values.quotedIn(shownTextOf(data() as Value, rootNames)), ...wanted.filter(isCopy)];
   };
   const outsideParts = (): unknown => [
     dataIn(snapshot),

@@ -14,8 +14,10 @@ import { withOffsets, ZONED_DATE_TIME, zonesIn } from '../../../definitions/feel
 import { REDACTED_VALUES } from '../../../definitions/model/messaging.ts';
 import { REDACTED, Redactions } from '../messages/redactions.ts';
 import type { NamedValue } from '../state/snapshot.ts';
+import { Copies } from './copies.ts';
 import { cutValuesIn, mayBeCut, type Span } from './cut-values.ts';
 import { withoutSpans, WITHHELD_TEXT } from './hidden-spans.ts';
+import type { UnknownValues } from './lookalikes.ts';
 import { isShort, MAX_SHORT_CHARACTERS, QuotingText, runsIn, shortValue } from './short-fields.ts';
 import { MIN_CHARACTERS } from './text-search.ts';
 import { ValueTable, type Form } from './value-table.ts';
@@ -40,12 +42,6 @@ interface Options {
   readonly findsShort?: boolean;
 }
 
-/** Finds the places of a lower-case text that may quote a value which is no longer known. */
-export interface UnknownValues {
-  readonly name: string;
-  readonly spansIn: (text: string) => readonly Span[];
-}
-
 /** A loop's turns see the same large variables and the same list of quoted values, so each of them is indexed only once. */
 const tablesOfVariables = new WeakMap<object, Map<string, ValueTable>>();
 const tablesOfLists = new WeakMap<readonly NamedValue[], ValueTable>();
@@ -58,6 +54,7 @@ export class SensitiveValues {
   readonly #redactions = new Redactions();
   readonly #narrow: Narrow;
   readonly #unknown: UnknownValues[] = [];
+  readonly #copies: Copies[] = [];
   #unlisted: NamedValue | undefined;
   readonly findsShort: boolean;
 
@@ -88,7 +85,10 @@ export class SensitiveValues {
   /** Adds values that no variable at hand holds. They do not count for `MAX_SEARCHED`. */
   addQuoted(values: readonly NamedValue[]): void {
     if (values[0]?.[0] === UNLISTED) this.#unlisted = values[0];
-    if (values.length > 0) this.#quoted.push(getOrAdd(tablesOfLists, values, () => new ValueTable(values)));
+    if (values.length === 0) return;
+    this.#quoted.push(getOrAdd(tablesOfLists, values, () => new ValueTable(values)));
+    const copies = Copies.among(values);
+    if (copies !== null) this.#copies.push(copies);
   }
 
   /** Makes `hide`, `hideIn` and `spansIn` cover these places too. */
@@ -165,7 +165,9 @@ export class SensitiveValues {
       const masked = items.map((item) => this.#masked(item, names, purpose));
       return masked.some((item, index) => item !== items[index]) ? masked : items;
     }
-    const found = this.#findAny(isContext(value) ? Object.keys(value) : [searchableText(value)], purpose);
+    const found =
+      this.ownerOfCopy(value) ??
+      this.#findAny(isContext(value) ? Object.keys(value) : [searchableText(value)], purpose);
     if (found !== null) return found === REDACTED_VALUES ? REDACTED : { withheld: found };
     if (!isContext(value)) return value;
     const entries = Object.entries(value).map(
@@ -173,6 +175,11 @@ export class SensitiveValues {
         [key, names.has(key) ? { withheld: key } : this.#masked(inner, names, purpose)] as const,
     );
     return entries.some(([key, inner]) => inner !== value[key]) ? Object.fromEntries(entries) : value;
+  }
+
+  /** Names the tiny secret of which the scalar may be a copy, or may quote one. */
+  ownerOfCopy(value: Value): string | undefined {
+    return this.#copies.map((copies) => copies.ownerOf(value)).find((name) => name !== undefined);
   }
 
   /** Hides the sensitive values in a text that a view shows. */
@@ -197,7 +204,7 @@ export class SensitiveValues {
       fragmented.flatMap(([form, , field]) => (field === undefined ? form : [])),
       MIN_CHARACTERS,
     );
-    const spans = [...cut, ...this.#unknown.flatMap((each) => each.spansIn(lower))];
+    const spans = [...cut, ...[...this.#unknown, ...this.#copies].flatMap((each) => each.spansIn(lower))];
     if (found.length + spans.length === 0) return [];
     // Lower-casing changes the length of a few letters. The match positions would then be wrong, so everything is withheld.
     if (lower.length !== text.length) return [[0, text.length]];

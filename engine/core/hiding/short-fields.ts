@@ -89,7 +89,7 @@ export class QuotingText {
 }
 
 /** Whether the span is a word of its own, or follows its key as in "pin-4711". */
-function standsOut(text: string, from: number, to: number, key: string): boolean {
+export function standsOut(text: string, from: number, to: number, key: string): boolean {
   if (text.endsWith(key, from) || text.endsWith(key, from - 1)) return true;
   // Most occurrences of a short number are inside a longer one, which needs no pattern.
   if (/\d\d/.test(text.slice(to - 1, to + 1))) return false;

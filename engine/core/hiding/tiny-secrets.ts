@@ -1,15 +1,16 @@
-/** Deals with secrets such as `1` or `AB`. A search for one would give it away, as in "attempt [withheld] of 3". */
+/** Finds secrets such as `1`, `AB` or `true`. A search for one would give it away, as in "attempt [withheld] of 3". */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { LargeValueMemo } from '../../../definitions/data/values/large-value-memo.ts';
 import { knownMemorySize } from '../../../definitions/data/values/memory-size.ts';
 import { isContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
+import { REDACTED_VALUES } from '../../../definitions/model/messaging.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { declaredSecretsOf } from '../../../definitions/package/sensitive-names.ts';
 import type { WarningEffect } from '../state/effect.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { NamedValue } from '../state/snapshot.ts';
-import type { Span } from './cut-values.ts';
-import { searchableText, type UnknownValues } from './sensitive-values.ts';
+import type { TinySecret } from './lookalikes.ts';
+import { searchableText } from './sensitive-values.ts';
 import { isShort, runsIn, shortValue } from './short-fields.ts';
 import { MIN_CHARACTERS } from './text-search.ts';
 
@@ -17,47 +18,75 @@ export function isTiny(value: NamedValue): boolean {
   return isShort(value) && value[2]?.isCommon === true;
 }
 
-const SMALL_NUMBER = /(?<!\p{Nd})\p{Nd}{1,2}(?!\p{Nd})/u;
-
-/** Pairs a kind of letter with the words that look like a secret of that kind. */
-const LETTER_LOOKALIKES: readonly (readonly [letter: RegExp, pattern: RegExp])[] = [
-  [/\p{LC}/u, /(?<!\p{LC})\p{LC}{1,2}(?!\p{LC})[+-]?/u],
-  // A script without case may put no spaces between words, so any of its letters could be the secret.
-  [/[\p{Lo}\p{Lm}]/u, /[\p{Lo}\p{Lm}]+/u],
-];
-
-/** Finds every word that could be one of the secrets, so that the hidden places tell nothing. */
-export function lookalikesOf(secrets: readonly NamedValue[]): UnknownValues | null {
-  const [, name] = secrets[0] ?? [];
-  if (name === undefined) return null;
-  const lookalikes = LETTER_LOOKALIKES.filter(([letter]) => secrets.some(([text]) => letter.test(text)));
-  const patterns = [SMALL_NUMBER, ...lookalikes.map(([, pattern]) => pattern)];
-  const pattern = new RegExp(patterns.map(({ source }) => source).join('|'), 'gu');
-  return {
-    name,
-    spansIn: (text) => [...text.matchAll(pattern)].map(({ 0: word, index }) => [index, index + word.length]),
-  };
+/** Lists the values that no search finds, among those that the process declares as sensitive or redacts. */
+export function tinySecretsIn(value: Value, process: ProcessDefinition): readonly TinySecret[] {
+  return unrecognisedIn(value, secretNamesOf(process), process.rules.hidesUnrecognisedSecrets);
 }
 
-const OF_ONE_KIND = /^(?:\p{Nd}{4}|\p{L}{4})$/u;
-
-/** Finds the secrets of three characters also where they are joined to a word, as in "ref737". Digits inside a number, or letters inside a word, are there by chance. */
-export function joinedCodesOf(secrets: readonly NamedValue[]): UnknownValues | null {
-  const [, name] = secrets[0] ?? [];
-  if (name === undefined) return null;
-  const codes = new Set(secrets.map(([text]) => text));
-  const spansIn: UnknownValues['spansIn'] = (text) => {
-    const spans: Span[] = [];
-    for (let from = 0, to = MIN_CHARACTERS - 1; to <= text.length; from += 1, to += 1) {
-      if (!codes.has(text.slice(from, to))) continue;
-      const isInside = [text.substring(from - 1, to), text.substring(from, to + 1)].some((wider) =>
-        OF_ONE_KIND.test(wider),
+/** @param findsShort a search finds most values of three characters */
+export function unrecognisedIn(
+  value: Value,
+  names: ReadonlySet<string>,
+  findsShort: boolean,
+): readonly TinySecret[] {
+  const visit = (node: Value, name: string | null, field: string | null): readonly TinySecret[] => {
+    if (!Array.isArray(node) && !isContext(node))
+      return name === null ? [] : unrecognisedScalar(node, name, field, findsShort);
+    const walk = (): readonly TinySecret[] =>
+      distinct(
+        isContext(node)
+          ? Object.entries(node).flatMap(([key, inner]) =>
+              names.has(key) ? visit(inner, name ?? key, null) : visit(inner, name, key),
+            )
+          : (node as readonly Value[]).flatMap((item) => visit(item, name, field)),
       );
-      if (!isInside) spans.push([from, to]);
-    }
-    return spans;
+    if (knownMemorySize(node) === 0) return walk();
+    const known = knownSecrets.of(node, () => new Map());
+    return getOrAdd(known, JSON.stringify([findsShort, name, field, ...names]), walk);
   };
-  return { name, spansIn };
+  return names.size === 0 ? [] : visit(value, null, null);
+}
+
+/** Each run of a loop may get the same large value, which is walked only once. */
+const knownSecrets = new LargeValueMemo<Map<string, readonly TinySecret[]>>();
+
+function unrecognisedScalar(
+  value: Value,
+  name: string,
+  field: string | null,
+  findsShort: boolean,
+): readonly TinySecret[] {
+  if (typeof value === 'boolean') return [{ text: String(value), name, field }];
+  const lower = searchableText(value);
+  if (lower.length >= MIN_CHARACTERS || lower.trim() === '') return [];
+  if (findsShort && runsIn(lower).length > 0 && !isTiny(shortValue(lower, name, field))) return [];
+  return [{ text: typeof value === 'string' ? value : lower, name, field }];
+}
+
+export function distinct(secrets: readonly TinySecret[]): readonly TinySecret[] {
+  if (secrets.length < 2) return secrets;
+  return [...new Map(secrets.map((each) => [JSON.stringify(each), each])).values()];
+}
+
+/** No text matches a listed value that begins so, because texts are searched in lower case. */
+const FORMER = 'FORMER ';
+
+/** The snapshot lists a secret whose variable has gone, for as long as the answer to a request may quote it. */
+export function asFormer(secret: TinySecret): NamedValue {
+  return [FORMER + JSON.stringify([secret.text, secret.field]), secret.name];
+}
+
+export function formerSecretsIn(listed: readonly NamedValue[]): readonly TinySecret[] {
+  return listed.flatMap(([entry, name]) => {
+    if (!entry.startsWith(FORMER)) return [];
+    const [text, field] = JSON.parse(entry.slice(FORMER.length)) as [string, string | null];
+    return { text, name, field };
+  });
+}
+
+/** Returns the variables that the other state of their scope lacks, or has with another value. */
+export function changedOf(variables: Context, other: Context | undefined): Context {
+  return Object.fromEntries(Object.entries(variables).filter(([name, value]) => other?.[name] !== value));
 }
 
 /** Names each declared variable that this turn has given a value which is not recognised in free text. */
@@ -68,14 +97,13 @@ export function tinySecretWarnings(
 ): readonly WarningEffect[] {
   const warnings = new Map<string, WarningEffect>();
   for (const { id, variables, graph } of scopes) {
-    const processId = graph.process.id;
-    const search = { names: secretNamesOf(graph.process), findsShort: graph.rules.hidesUnrecognisedSecrets };
-    if (search.names.size === 0) continue;
-    const changed = Object.entries(variables).filter(([name, value]) => earlier.get(id)?.[name] !== value);
-    const given = [isFirstTurn ? (earlier.get(id) ?? null) : null, Object.fromEntries(changed)];
-    for (const variable of unrecognisedIn(given, search, null, null)) {
-      const detail = { processId, variable };
-      warnings.set(`${processId} ${variable}`, {
+    const { process } = graph;
+    if (secretNamesOf(process).size === 0) continue;
+    const given = [isFirstTurn ? (earlier.get(id) ?? null) : null, changedOf(variables, earlier.get(id))];
+    for (const { name: variable } of tinySecretsIn(given, process)) {
+      if (variable === REDACTED_VALUES) continue;
+      const detail = { processId: process.id, variable, isHidden: process.rules.hidesUnrecognisedSecrets };
+      warnings.set(`${process.id} ${variable}`, {
         kind: 'warning',
         event: 'tinySecret',
         elementId: null,
@@ -86,52 +114,11 @@ export function tinySecretWarnings(
   return [...warnings.values()];
 }
 
-interface Search {
-  readonly names: ReadonlySet<string>;
-  readonly findsShort: boolean;
-}
-
-/** Each run of a loop may get the same large value, which is walked only once. */
-const knownNames = new LargeValueMemo<Map<string, readonly string[]>>();
-
-/**
- * Returns the names under which the value has a text that no search finds.
- * @param field the value's key inside a sensitive object, or null if the value is sensitive by itself
- */
-function unrecognisedIn(
-  value: Value,
-  search: Search,
-  under: string | null,
-  field: string | null,
-): readonly string[] {
-  const { names, findsShort } = search;
-  if (!Array.isArray(value) && !isContext(value)) {
-    if (under === null) return [];
-    if (typeof value === 'boolean') return [under];
-    const text = searchableText(value);
-    if (text.length >= MIN_CHARACTERS || text.trim() === '') return [];
-    return !findsShort || runsIn(text).length === 0 || isTiny(shortValue(text, under, field)) ? [under] : [];
-  }
-  const walk = (): readonly string[] => {
-    const found = isContext(value)
-      ? Object.entries(value).flatMap(([key, inner]) =>
-          names.has(key)
-            ? unrecognisedIn(inner, search, under ?? key, null)
-            : unrecognisedIn(inner, search, under, key),
-        )
-      : (value as readonly Value[]).flatMap((item) => unrecognisedIn(item, search, under, field));
-    return [...new Set(found)];
-  };
-  if (knownMemorySize(value) === 0) return walk();
-  return getOrAdd(
-    knownNames.of(value, () => new Map()),
-    JSON.stringify([findsShort, under, field, ...names]),
-    walk,
-  );
-}
-
 const secretNames = new WeakMap<ProcessDefinition, ReadonlySet<string>>();
 
 function secretNamesOf(process: ProcessDefinition): ReadonlySet<string> {
-  return getOrAdd(secretNames, process, () => new Set(declaredSecretsOf(process)));
+  return getOrAdd(secretNames, process, () => {
+    const redacted = process.hiddenNames?.filter((name) => name === REDACTED_VALUES) ?? [];
+    return new Set([...declaredSecretsOf(process), ...redacted]);
+  });
 }

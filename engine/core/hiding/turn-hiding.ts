@@ -10,14 +10,25 @@ import { mapLeaves } from '../messages/redactions.ts';
 import type { AdvanceResult, Effect, SendEffect } from '../state/effect.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { NamedValue, Snapshot } from '../state/snapshot.ts';
+import type { Stimulus } from '../state/stimulus.ts';
 import { computedKeysOf, withSecretMarks, type NamesByProcess } from './computed-keys.ts';
 import { formerNamesAfter, hidingProcessOf } from './former-names.ts';
 import { WITHHELD_TEXT } from './hidden-spans.ts';
+import { byValue, ShortWords } from './lookalikes.ts';
+import { lostSecretsIn } from './lost-secrets.ts';
 import { OrdinaryData } from './ordinary-data.ts';
+import { outsideQuotationsOf, type Quotations } from './outside-quotations.ts';
 import { countQuoted, quotedValuesOf, shownTextOf, type Candidates } from './quoted-values.ts';
 import { searchableText, SensitiveValues } from './sensitive-values.ts';
-import { scopesOf, sensitiveValuesOf, type ProcessOf } from './snapshot-values.ts';
-import { tinySecretWarnings } from './tiny-secrets.ts';
+import { scopesOf, secretsOf, type ProcessOf } from './snapshot-values.ts';
+import {
+  asFormer,
+  changedOf,
+  distinct,
+  formerSecretsIn,
+  tinySecretsIn,
+  tinySecretWarnings,
+} from './tiny-secrets.ts';
 
 type Advanced = Extract<AdvanceResult, { readonly kind: 'advanced' }>;
 
@@ -47,13 +58,16 @@ export function hidesUnrecognised(scopes: readonly LiveScope[]): boolean {
   return scopes.some(({ graph }) => graph.rules.hidesUnrecognisedSecrets);
 }
 
+export interface HiddenTurn {
+  readonly before: Snapshot;
+  /** This is null for the second half of a migration. */
+  readonly stimulus: Stimulus | null;
+  readonly cutSecrets: { readonly texts: readonly NamedValue[] } | null;
+}
+
 /** @param scopes all scopes of the turn, including those that it has ended, the root first */
-export function withHiddenValues(
-  result: Advanced,
-  before: Snapshot,
-  scopes: readonly LiveScope[],
-  allCut: readonly NamedValue[],
-): Advanced {
+export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: readonly LiveScope[]): Advanced {
+  const { before } = turn;
   const earlier = before.quotedValues ?? [];
   const isStrict = hidesUnrecognised(scopes);
   const ordinary = ordinaryDataIn(scopes, before);
@@ -64,9 +78,11 @@ export function withHiddenValues(
     for (const list of lists) all.addQuoted(list);
     return all;
   };
+  const { listed, copies } = tinyValuesOf(turn, scopes, result.snapshot, ordinary);
+  const allCut = [...(turn.cutSecrets?.texts ?? []), ...listed];
   const cut = withoutOpen(allCut, scopes, () => valuesWith([found.dropped, earlier]));
   const candidates = { cut, ...found };
-  const formerValues = [candidates.dropped, cut, earlier].filter(({ length }) => length > 0);
+  const formerValues = [candidates.dropped, cut, copies, earlier].filter(({ length }) => length > 0);
   const hasUnseenValues =
     isStrict || formerValues.length > 0 || scopes.some(({ called }) => called !== undefined);
   let known: SensitiveValues | undefined;
@@ -74,26 +90,8 @@ export function withHiddenValues(
   let { failure } = result.snapshot;
   if (failure !== null && failure !== before.failure)
     failure = { ...failure, message: values().hide(failure.message) };
-  const effects = result.effects.map((effect): Effect => {
-    if (effect.kind === 'statusChanged') return { ...effect, failure };
-    if (effect.kind === 'userTaskDone')
-      return {
-        ...effect,
-        title: effect.title && values().hide(effect.title),
-        ...(effect.summary !== undefined && { summary: withHiddenScalars(effect.summary, values()) }),
-      };
-    if (effect.kind === 'send')
-      return {
-        hasSecrets: true,
-        ...(effect.expectsAnswer ? effect : withQuotedCount(effect, scopes, values())),
-      };
-    if (effect.kind !== 'history') return effect;
-    const entry = hasFreeText(effect) ? withHiddenDetails(effect, values()) : effect;
-    // Auditing has looked neither for short values, nor for those that the element does not see, as of a called process.
-    return entry.payload === undefined || !hasUnseenValues
-      ? entry
-      : { ...entry, payload: withHiddenScalars(entry.payload, values()) };
-  });
+  const hiding = { scopes, values, failure, hasUnseenValues };
+  const effects = result.effects.map((effect) => hiddenEffect(effect, hiding));
   // The snapshot before the first turn has no token, but already has the start's variables.
   effects.push(...tinySecretWarnings(scopes, variablesByScope(before), before.tokens.length === 0));
   const quotedValues = quotedValuesOf(result.snapshot, before, candidates, isStrict);
@@ -105,7 +103,56 @@ export function withHiddenValues(
     aliases: withSecretMarks(result.snapshot.aliases, namesByProcessIn(scopes)),
     failure,
   };
-  return { formerValues, ...result, snapshot, effects };
+  const [old = {}, now = {}] = [before.scopes[0]?.variables, result.snapshot.scopes[0]?.variables];
+  return { formerValues, lostNames: lostSecretsIn(old, now, found.rootNames), ...result, snapshot, effects };
+}
+
+interface EffectHiding {
+  readonly scopes: readonly LiveScope[];
+  readonly values: () => SensitiveValues;
+  readonly failure: Snapshot['failure'];
+  readonly hasUnseenValues: boolean;
+}
+
+function hiddenEffect(effect: Effect, { scopes, values, failure, hasUnseenValues }: EffectHiding): Effect {
+  if (effect.kind === 'statusChanged') return { ...effect, failure };
+  if (effect.kind === 'userTaskDone')
+    return {
+      ...effect,
+      title: effect.title && values().hide(effect.title),
+      ...(effect.summary !== undefined && { summary: withHiddenScalars(effect.summary, values()) }),
+    };
+  if (effect.kind === 'send')
+    return {
+      hasSecrets: true,
+      ...(effect.expectsAnswer ? effect : withQuotedCount(effect, scopes, values())),
+    };
+  if (effect.kind !== 'history') return effect;
+  const entry = hasFreeText(effect) ? withHiddenDetails(effect, values()) : effect;
+  // Auditing has looked neither for short values, nor for those that the element does not see, as of a called process.
+  return entry.payload === undefined || !hasUnseenValues
+    ? entry
+    : { ...entry, payload: withHiddenScalars(entry.payload, values()) };
+}
+
+/** Finds what may quote a tiny secret, and lists the tiny secrets that the turn has dropped. */
+function tinyValuesOf(
+  { before, stimulus }: HiddenTurn,
+  scopes: readonly LiveScope[],
+  after: Snapshot,
+  ordinary: OrdinaryData,
+): Quotations {
+  if (stimulus === null || !hidesUnrecognised(scopes)) return { listed: [], copies: [] };
+  const [earlier, stored] = [variablesByScope(before), variablesByScope(after)];
+  const { listed, copies } = outsideQuotationsOf({ stimulus, before, scopes, earlier, ordinary });
+  const dropped = scopes.flatMap((scope) => {
+    const { id, partId, variables } = scope;
+    // The calls of a loop's run end with that run.
+    if (partId !== null && !stored.has(id)) return [];
+    const gone = [earlier.get(id) ?? {}, variables].map((each) => changedOf(each, stored.get(id)));
+    return tinySecretsIn(gone, hidingProcessOf(scope));
+  });
+  return { listed: [...listed, ...distinct(dropped).map(asFormer)], copies };
 }
 
 /** Leaves out the cuts that a variable with `sensitive: false` shows. A text that quotes a secret whole is not shown. */
@@ -136,8 +183,14 @@ export function hiddenCause<Cause extends Entry>(
   processOf: ProcessOf,
 ): Cause | null {
   if (formerValues === undefined || cause === null || !hasFreeText(cause)) return cause;
-  const values = sensitiveValuesOf(snapshot, processOf);
+  const { values, ordinary } = secretsOf(snapshot, processOf);
   for (const list of formerValues) values.addQuoted(list);
+  const { reason } = cause.detail;
+  if (values.findsShort && typeof reason === 'string') {
+    const secrets = [...ordinary.tinySecrets(), ...formerSecretsIn(formerValues.flat())];
+    if (new ShortWords(secrets, byValue).firstIn(reason) !== undefined)
+      return withHiddenDetails({ ...cause, detail: { ...cause.detail, reason: WITHHELD_TEXT } }, values);
+  }
   return withHiddenDetails(cause, values);
 }
 
@@ -154,8 +207,10 @@ function withQuotedCount(
 
 /** The payload keeps its shape, on which the readers of a decision's record rely. */
 function withHiddenScalars(payload: Value, values: SensitiveValues): Value {
+  const isSecret = (leaf: Value): boolean =>
+    values.ownerOfCopy(leaf) !== undefined || values.quotedIn(searchableText(leaf)).length > 0;
   return mapLeaves(payload, '', (name, leaf) =>
-    name === 'withheld' || values.quotedIn(searchableText(leaf)).length === 0 ? leaf : WITHHELD_TEXT,
+    name !== 'withheld' && isSecret(leaf) ? WITHHELD_TEXT : leaf,
   );
 }
 
@@ -198,9 +253,7 @@ function candidatesIn(
     if (scope.partId !== null) inParts.collectVariables(kept, names);
     // The live scope also has the transient variables, which are not stored.
     for (const variables of new Set([earlier.get(scope.id) ?? {}, scope.variables])) {
-      const gone = Object.fromEntries(
-        Object.entries(variables).filter(([name, value]) => kept[name] !== value),
-      );
+      const gone = changedOf(variables, kept);
       dropped.collectVariables(gone, names);
       if (scope.partId === null && variables === earlier.get(scope.id))
         droppedShared.collectVariables(gone, names);

@@ -248,6 +248,8 @@ export type AdvanceResult =
       readonly effects: readonly Effect[];
       /** These sensitive values may no longer be in the snapshot. The lists are absent if the instance has no sensitive data. */
       readonly formerValues?: readonly (readonly NamedValue[])[];
+      /** The instance's own variables have lost a value under each of these sensitive names. */
+      readonly lostNames?: readonly string[];
     }
   /**
    * Nothing has changed, because the turn needs more data. The caller must load it and apply the stimulus again. `needsParts`

@@ -52,7 +52,7 @@ import type {
   Wait,
   WaitOf,
 } from './snapshot.ts';
-import type { AdvanceContext } from './stimulus.ts';
+import type { AdvanceContext, Stimulus } from './stimulus.ts';
 import { TokenQueue } from './token-queue.ts';
 
 /**
@@ -81,6 +81,7 @@ export class Step {
   readonly context: AdvanceContext;
   /** The step began with this snapshot. */
   readonly before: Snapshot;
+  stimulus: Stimulus | null = null;
   /** Holds the turn's time, and limits the work that its expressions and tokens may still do. */
   readonly budget: TurnBudget;
   readonly tokens: Map<number, LiveToken>;
@@ -541,7 +542,7 @@ export class Step {
     const result = { kind: 'advanced', snapshot, effects: this.#netEffects(status, failure) } as const;
     if (this.#endedScopes === null) return result;
     const scopes = [...this.scopes.values(), ...this.#endedScopes];
-    return withHiddenValues(result, this.before, scopes, this.cutSecrets?.texts ?? []);
+    return withHiddenValues(result, this, scopes);
   }
 
   /** Returns the first failure that still needs repair. A failure whose token has since been interrupted does not. */

@@ -412,8 +412,9 @@ test('edition 6 hides a short secret as a word of a text, also after its variabl
     reason: 'the code was 737.',
     bare: '737',
     named: 'has grade B',
-    other: 'plan B for ORD-737-1',
+    unnamed: 'it is B',
     b: 'B',
+    other: 'plan A for ORD-737-1',
   };
   for (const edition of [5, 6]) {
     const name = `short-${edition}`;
@@ -426,8 +427,7 @@ test('edition 6 hides a short secret as a word of a text, also after its variabl
       (await engine.post(`/sutra/user-tasks/${task.id}/complete`, { variables: typed })).status < 300,
     );
     const shown = (await engine.instance(instanceId)).variables;
-    const { other, b } = typed;
-    assert.deepEqual(shown, edition === 6 ? { other, b } : typed);
+    assert.deepEqual(shown, edition === 6 ? { other: typed.other } : typed);
   }
 });
 

@@ -1,4 +1,4 @@
-/** A secret of one or two characters is hidden from the reports of a worker that has had it. Elsewhere the log warns of it. */
+/** A secret of one or two characters is hidden from the reports of a worker that has had it, and the log warns of it. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { Readers } from './readers.ts';
@@ -115,11 +115,27 @@ describe('a tiny secret', () => {
     await assertReport('wiped', id, 'try 2 with 737 for 120', 'try 2 with [withheld] for 120');
   });
 
-  test('hides nothing of a worker that has not had it, and neither does the month of a card', async () => {
-    const steps = [{ call: 'other', input: { card: '=card', month: '=card.month' } }];
-    const id = await begin('other', steps, { age: 17, card: { number: '4111111111111111', month: 2 } });
+  test('hides nothing of a worker that has not had it', async () => {
+    const steps = [{ call: 'other', input: { number: '=card.number' } }];
+    const id = await begin('other', steps, { age: 17, card: { number: '4111111111111111', month: 6 } });
     await assertReport('other', id, QUOTE, QUOTE);
   });
+
+  for (const [name, field, text, expected] of [
+    [
+      'month',
+      6,
+      'ran out in 06, see ORD-06-1 of 2027-01-04',
+      'ran out in [withheld], see ORD-06-1 of 2027-01-04',
+    ],
+    ['country', 'DE', 'cards from DE are barred', 'cards from [withheld] are barred'],
+    ['holder', 'Bob', 'Bob has not paid', '[withheld] has not paid'],
+    ['sign', '+', 'got "+" for a well-known type', 'got \\"[withheld]\\" for a well-known type'],
+  ])
+    test(`that is a field is hidden as a word of its own: ${name}`, async () => {
+      const id = await begin(name, [{ call: name, input: { card: '=card' } }], { card: { kept: field } });
+      await assertReport(name, id, text, expected);
+    });
 
   for (const [edition, expected] of [
     [5, ['age', 'card']],

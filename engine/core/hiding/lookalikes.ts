@@ -1,0 +1,148 @@
+/** Finds the words of a text that could be a tiny secret. All of them are hidden, so that the hidden places tell nothing. */
+import type { NamedValue } from '../state/snapshot.ts';
+import type { Span } from './cut-values.ts';
+import { standsOut } from './short-fields.ts';
+import { MIN_CHARACTERS } from './text-search.ts';
+
+export interface TinySecret {
+  /** The text keeps its case. */
+  readonly text: string;
+  readonly name: string;
+  /** The value's key inside a sensitive object, or null if the value is sensitive by itself. */
+  readonly field: string | null;
+}
+
+/** Finds the places of a lower-case text that may quote a value which is no longer known. */
+export interface UnknownValues {
+  readonly name: string;
+  readonly spansIn: (text: string) => readonly Span[];
+}
+
+const SMALL_NUMBER = /(?<!\p{Nd})\p{Nd}{1,2}(?!\p{Nd})/u;
+
+/** Pairs a kind of letter with the words that look like a secret of that kind. */
+const LETTER_LOOKALIKES: readonly (readonly [letter: RegExp, pattern: RegExp])[] = [
+  [/\p{LC}/u, /(?<!\p{LC})\p{LC}{1,2}(?!\p{LC})[+-]?/u],
+  // A script without case may put no spaces between words, so any of its letters could be the secret.
+  [/[\p{Lo}\p{Lm}]/u, /[\p{Lo}\p{Lm}]+/u],
+];
+
+/** Finds them also where they are joined to a word, as in "age17". */
+export function lookalikesOf(secrets: readonly NamedValue[]): UnknownValues | null {
+  const [, name] = secrets[0] ?? [];
+  if (name === undefined) return null;
+  const lookalikes = LETTER_LOOKALIKES.filter(([letter]) => secrets.some(([text]) => letter.test(text)));
+  const patterns = [SMALL_NUMBER, ...lookalikes.map(([, pattern]) => pattern)];
+  const pattern = new RegExp(patterns.map(({ source }) => source).join('|'), 'gu');
+  return {
+    name,
+    spansIn: (text) => [...text.matchAll(pattern)].map(({ 0: word, index }) => [index, index + word.length]),
+  };
+}
+
+const OF_ONE_KIND = /^(?:\p{Nd}{4}|\p{L}{4})$/u;
+
+/** Finds the secrets of three characters also where they are joined to a word, as in "ref737". Digits inside a number, or letters inside a word, are there by chance. */
+export function joinedCodesOf(secrets: readonly NamedValue[]): UnknownValues | null {
+  const [, name] = secrets[0] ?? [];
+  if (name === undefined) return null;
+  const codes = new Set(secrets.map(([text]) => text));
+  const spansIn: UnknownValues['spansIn'] = (text) => {
+    const spans: Span[] = [];
+    for (let from = 0, to = MIN_CHARACTERS - 1; to <= text.length; from += 1, to += 1) {
+      if (!codes.has(text.slice(from, to))) continue;
+      const isInside = [text.substring(from - 1, to), text.substring(from, to + 1)].some((wider) =>
+        OF_ONE_KIND.test(wider),
+      );
+      if (!isInside) spans.push([from, to]);
+    }
+    return spans;
+  };
+  return { name, spansIn };
+}
+
+const CASELESS = /[\p{Lo}\p{Lm}]/u;
+const SIGNS = /^[^\p{L}\p{Nd}]+$/u;
+
+const SHORT_WORD = new RegExp(
+  [
+    /(?<![\p{LC}\p{Nd}])(?:\p{LC}\p{Nd}|\p{Nd}\p{LC})(?![\p{LC}\p{Nd}])/u,
+    SMALL_NUMBER,
+    /(?<!\p{LC})(?:\p{LC}{1,3}|true|false)(?!\p{LC})/u,
+    /[\p{Lo}\p{Lm}]+/u,
+    // Other signs beside a word are its punctuation.
+    /(?<![^\s"'(=:])[^\p{L}\p{Nd}\s"']{1,3}(?![^\s"'),.;])|[+-](?![\p{L}\p{Nd}])/u,
+  ]
+    .map(({ source }) => source)
+    .join('|'),
+  'giu',
+);
+
+/** Says which words stand for each other. */
+type Grouping = (word: string) => readonly string[];
+
+/** Words of three letters are too many to hide, so each is a group of its own. */
+export const byShape: Grouping = (word) => {
+  if (CASELESS.test(word)) return ['without case'];
+  if (SIGNS.test(word)) return ['sign'];
+  if (/^\p{Nd}+$/u.test(word)) return ['number'];
+  if (/^(?:true|false)$/.test(word)) return ['boolean'];
+  if (word.length >= MIN_CHARACTERS - 1) return [word];
+  return [word === word.toUpperCase() ? 'capitals' : 'letters'];
+};
+
+/** A month is written as 6 or 06. A script without case has no spaces, so each of its letters counts. */
+export const byValue: Grouping = (word) =>
+  CASELESS.test(word) ? Array.from(word) : [word.replace(/^0(?=\d)/, '')];
+
+/** Finds only the words that stand by themselves, and not those inside an id or a date. */
+export class ShortWords {
+  readonly #grouping: Grouping;
+  readonly #secrets = new Map<string, TinySecret>();
+
+  constructor(secrets: readonly TinySecret[], grouping: Grouping) {
+    this.#grouping = grouping;
+    for (const secret of secrets) {
+      const { text, field } = secret;
+      // The country `IT` is not the word "it".
+      const written = field !== null && text === text.toUpperCase() ? text : text.toLowerCase();
+      const words = SIGNS.test(text) ? [text.trim()] : (written.match(/[\p{L}\p{Nd}]+/gu) ?? []);
+      for (const group of words.flatMap(grouping)) this.#secrets.set(group, secret);
+    }
+  }
+
+  *in(text: string): Generator<readonly [Span, TinySecret]> {
+    if (this.#secrets.size === 0) return;
+    const lower = text.toLowerCase();
+    for (const { 0: word, index: from } of text.matchAll(SHORT_WORD)) {
+      const to = from + word.length;
+      const forms = [word, word.toLowerCase(), ...(word.match(/\p{Nd}+/u) ?? [])];
+      const [secret] = forms.flatMap(this.#grouping).flatMap((group) => this.#secrets.get(group) ?? []);
+      if (secret === undefined) continue;
+      // Lower-casing changes the length of a few letters, and the positions would then be wrong.
+      const needsNoGap = CASELESS.test(word) || SIGNS.test(word) || lower.length !== text.length;
+      if (needsNoGap || standsOut(lower, from, to, (secret.field ?? secret.name).toLowerCase()))
+        yield [[from, to], secret];
+    }
+  }
+
+  firstIn(text: string): TinySecret | undefined {
+    for (const [, secret] of this.in(text)) return secret;
+    return undefined;
+  }
+}
+
+/** A text that is only one such word, as a progress of 50 or the key `id`, quotes nothing. */
+export function wordsLike(secrets: readonly TinySecret[]): UnknownValues | null {
+  const [first] = secrets;
+  if (first === undefined) return null;
+  const words = new ShortWords(
+    secrets.map((each) => ({ ...each, text: each.text.toLowerCase() })),
+    byShape,
+  );
+  return {
+    name: first.name,
+    spansIn: (text) =>
+      [...words.in(text)].flatMap(([span]) => (span[1] - span[0] < text.length ? [span] : [])),
+  };
+}

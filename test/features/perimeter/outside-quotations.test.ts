@@ -1,0 +1,155 @@
+/** In edition 6 no view shows a result, a message or a typed text that quotes a tiny secret. Other data is shown. */
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import fc from 'fast-check';
+import { Readers } from './readers.ts';
+
+const card = { number: '4111111111111111', month: 6, country: 'IT' };
+
+describe('a value from outside, beside a tiny secret', () => {
+  const readers = new Readers();
+  let count = 0;
+
+  async function begin(stepsOf, given, { edition = 6, declared = {} } = {}) {
+    const name = `case-${String.fromCodePoint(97 + (count % 26), 97 + Math.floor(count / 26))}`;
+    count += 1;
+    const variables = { age: { sensitive: true }, card: { sensitive: true }, ...declared };
+    const steps = [...stepsOf(name), { 'user-task': 'Look' }];
+    await readers.deploy(name, { [name]: { variables, steps } }, 1, { edition });
+    return { name, id: await readers.start(name, given) };
+  }
+
+  const variablesOf = async (id) => (await readers.get(`/sutra/instances/${id}`)).variables;
+  const asking = (input) => (call) => [{ call, input, output: 'answer' }];
+
+  async function answered(stepsOf, given, result, options?) {
+    const { name, id } = await begin(stepsOf, given, options);
+    await readers.answer(name, result);
+    return id;
+  }
+
+  async function typed(given, variables) {
+    const { id } = await begin(() => [{ 'user-task': 'Decide' }], given);
+    const { userTasks } = await readers.get(`/sutra/user-tasks?instanceId=${id}`);
+    await readers.post(`/sutra/user-tasks/${userTasks[0].id}/complete`, { variables });
+    return id;
+  }
+
+  for (const [given, text] of [
+    [{ age: 17 }, 'refused at 17 already'],
+    [{ age: 17 }, 'refused at 17yo already'],
+    [{ age: true }, 'refused as True already'],
+    [{ age: 'B-' }, 'refused with b- already'],
+    [{ age: 'A1' }, 'refused with A1 already'],
+    [{ age: '+' }, 'refused with Rh+ already'],
+    [{ age: '李明' }, 'refused 客户李明不存在'],
+    [{ card }, 'refused since 06 already'],
+    [{ card }, 'refused from IT already'],
+  ] as const) {
+    test(`is withheld from a worker: ${text}`, async () => {
+      const id = await answered(asking(undefined), given, { why: text, state: 'declined' });
+      assert.doesNotMatch(await readers.read(id), /refused /);
+      assert.equal((await variablesOf(id)).answer.state, 'declined');
+    });
+
+    test(`is withheld from a person: ${text}`, async () => {
+      const id = await typed(given, { why: text, approved: true, parts: 17, other: 'pay it in 2 parts' });
+      assert.doesNotMatch(await readers.read(id), /refused /);
+      const { approved, parts, other } = await variablesOf(id);
+      assert.deepEqual([approved, parts, other], [true, 17, 'pay it in 2 parts']);
+    });
+
+    test(`is withheld from an operator's reason: ${text}`, async () => {
+      const { id } = await begin(() => [], given);
+      await readers.post(`/sutra/instances/${id}/cancel`, { reason: text });
+      assert.doesNotMatch(await readers.read(id), /refused /);
+    });
+  }
+
+  test("is shown or withheld whatever the secret's value, if a program has written it", async () => {
+    const result = { step: 'attempt 1 of 3', tries: 1, reference: 'ORD-1-3', day: '2027-01-03', amount: 120 };
+    for (const age of [1, 17]) {
+      const id = await answered(asking({ years: '=age' }), { age }, result);
+      const withheld = { withheld: 'age' };
+      assert.deepEqual((await variablesOf(id)).answer, { ...result, step: withheld, tries: withheld });
+    }
+  });
+
+  test('looks the same for any two secrets of one shape, whatever a worker makes of them', async () => {
+    const secrets = fc.constantFrom([3, 17], [true, false], ['B', 'AB'], ['+', '-']);
+    const words = fc.array(fc.constantFrom('$', 'attempt', '3', 'AB', 'true', 'ORD-17', '120'), {
+      minLength: 1,
+      maxLength: 4,
+    });
+    const story = fc.tuple(
+      secrets,
+      fc.array(words, { minLength: 1, maxLength: 3 }),
+      fc.constantFrom(' ', ', ', ': '),
+    );
+    for (const [pair, texts, gap] of fc.sample(story, { seed: 1, numRuns: 12 })) {
+      const shown = [];
+      for (const age of pair) {
+        const written = texts.map((each) => each.join(gap).replaceAll('$', String(age)));
+        shown.push(await variablesOf(await answered(asking({ years: '=age' }), { age }, { written })));
+      }
+      assert.deepEqual(shown[0], shown[1], JSON.stringify([pair, texts]));
+    }
+  });
+
+  for (const age of [17, false, 'B'])
+    test(`is hidden if it is a copy of ${age}, with what the model makes of it`, async () => {
+      const stepsOf = (name) => [
+        ...asking({ years: '=age' })(name),
+        { set: { again: '=answer.echo', line: '="given as " + string(answer.echo)' } },
+        { 'user-task': 'Check', title: '="given as " + string(answer.echo)' },
+      ];
+      const id = await answered(stepsOf, { age }, { echo: age });
+      assert.doesNotMatch(await readers.read(id), new RegExp(`(given as |"(echo|again)":"?)${age}`));
+    });
+
+  test("is hidden if its key names a card's field, and no other number is", async () => {
+    const id = await answered(asking({ card: '=card' }), { card, quantity: 2 }, { exp_month: 6, tries: 1 });
+    assert.deepEqual(await variablesOf(id), {
+      quantity: 2,
+      answer: { exp_month: { withheld: 'card' }, tries: 1 },
+    });
+  });
+
+  test('is withheld if the same turn cuts it', async () => {
+    const stepsOf = (name) => [
+      ...asking({ years: '=age' })(name),
+      { set: { cut: '=substring(answer.why, 1, 14)' } },
+    ];
+    const id = await answered(stepsOf, { age: 17 }, { why: 'refused at 17 already' });
+    assert.doesNotMatch(await readers.read(id), /refused /);
+  });
+
+  test('is withheld if the secret goes before the answer comes, or after it', async () => {
+    const early = await begin(asking({ years: '=age' }), { age: true });
+    await readers.post(`/sutra/instances/${early.id}/variables`, { variables: { age: null } });
+    await readers.answer(early.name, { why: 'refused as true' });
+    const stepsOf = (name) => [...asking({ years: '=age' })(name), { set: { age: '=null' } }];
+    const late = await answered(stepsOf, { age: 17 }, { why: 'refused at 17' });
+    await readers.post(`/sutra/instances/${late}/variables`, { variables: { more: 'work' } });
+    for (const id of [early.id, late]) assert.doesNotMatch(await readers.read(id), /refused /);
+  });
+
+  test('is withheld from the input that brings the secret, unless that is a field', async () => {
+    const { id } = await begin(() => [], { age: 17, note: 'only 17 so far', quantity: 17 });
+    assert.deepEqual(await variablesOf(id), { quantity: 17 });
+    const street = '6 Main Street';
+    const ordered = await answered(asking(undefined), { card, street }, { street });
+    assert.deepEqual(await variablesOf(ordered), { street, answer: { street } });
+  });
+
+  const result = { why: 'refused at 17 already', tries: 17 };
+  for (const [when, input, options] of [
+    ['the request has lacked the secret', { id: '=orderId' }, {}],
+    ['its variable is declared open', { years: '=age' }, { declared: { answer: { sensitive: false } } }],
+    ['the package has edition 5', { years: '=age' }, { edition: 5 }],
+  ] as const)
+    test(`is shown if ${when}`, async () => {
+      const id = await answered(asking(input), { age: 17, orderId: 'ORD-1' }, result, options);
+      assert.deepEqual((await variablesOf(id)).answer, result);
+    });
+});
