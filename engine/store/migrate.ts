@@ -116,6 +116,7 @@ import * as keyedJobs from './migrations/0085-keyed-jobs.ts';
 import * as pausedTimes from './migrations/0086-paused-times.ts';
 import * as incidentNotices from './migrations/0087-incident-notices.ts';
 import * as keyContents from './migrations/0088-key-contents.ts';
+import * as secretDigests from './migrations/0089-secret-digests.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -215,6 +216,7 @@ export const migrations: readonly Migration[] = [
   pausedTimes,
   incidentNotices,
   keyContents,
+  secretDigests,
 ];
 
 const TAKE_LOCK: Statement = {

@@ -39,7 +39,7 @@ export const intakeCodes = {
     httpStatus: 422,
     retry: 'never',
     meaning:
-      'An earlier request has this idempotency key, and the engine cannot tell whether it had the same content. It stands, and this one has had no effect. This is a warning up to edition 5, and if the earlier content was never recorded.',
+      'An earlier request has this idempotency key, and the engine cannot tell whether it had the same content. It stands, and this one has had no effect. Up to edition 5 this is a warning.',
     remedy:
       'Use a new key only if this is other work. To have repeats with secrets answered, set sutra.encryption.keys, or give each try the same Sutra-Submission-Id.',
   },
@@ -90,13 +90,13 @@ export const intakeCodes = {
     meaning: 'The instance is a copy. It is left alone, so that a repeated command repeats no work.',
     remedy: 'Name the copy by its id, and give `includeCopies` (--include-copies).',
   },
-  'SUTRA.RERUN.STARTED_AFTER_RERUN': {
+  'SUTRA.RERUN.MAY_BE_LINKED': {
     httpStatus: 409,
     retry: 'after-change',
     meaning:
-      'The instance is newer than a rerun in its tenant, so a copy may have started it. Nothing was started.',
+      'Several instances are run again, at once or in turn. One may have started another through an outside system, which the engine cannot see. Nothing was started.',
     remedy:
-      'If its work should be repeated, give `includeUntil` (--include-until) a past time that is not before its start.',
+      'If none has, give `includeUntil` (--include-until) a past time that is not before the start of the latest. Otherwise run only the first again.',
   },
   'SUTRA.RERUN.DATA_MISSING': {
     httpStatus: 409,

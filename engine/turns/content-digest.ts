@@ -4,6 +4,7 @@
  * K1 The digest is of the decoded value, so key order, white space and the spelling of numbers do not count.
  * K2 Whoever reads a digest can test guesses against it. So an unencrypted one leaves out the secrets that the model or the
  *    retention drops early.
+ *    It names the secrets that it covers, and is cleared if its instance loses one of them all the same (store/instances/inbox.ts).
  * K3 A stored digest names what it has left out, and a repeat is digested in the same way, whatever has been deployed since.
  * K4 A strict package refuses a request that may differ in such a value, unless it is another try of the same submission.
  */
@@ -41,10 +42,17 @@ export interface KeyContent extends KeyedValue {
   readonly isOnlyCompared?: true;
 }
 
+export interface DigestSecrets {
+  readonly omitted: HiddenFields;
+  /** These are hashed although the digest is not encrypted. */
+  readonly covered: HiddenFields;
+}
+
 interface DigestTerms extends Pick<KeyedValue, 'submissionId'> {
   readonly deploymentId?: string | undefined;
   readonly bytesHash?: string;
   readonly omitted?: HiddenFields | undefined;
+  readonly covered?: HiddenFields;
   /** The hash covers these query parameters. */
   readonly parameters?: readonly string[] | undefined;
 }
@@ -66,10 +74,7 @@ const NOT_COMPARED: KeyWarning = {
     'An earlier request with this idempotency key has arrived, so this one has had no effect. The two may differ in values that the engine cannot compare.',
 };
 
-/**
- * The first request has been erased, or was taken by an earlier release or by a channel that listed fewer query parameters.
- * No sender could avoid that, so it is never a refusal.
- */
+/** The first request has been erased, or was taken by an earlier release or by a channel that listed fewer query parameters. */
 const NOT_RECORDED: KeyWarning = {
   code: NOT_COMPARED.code,
   message:
@@ -82,33 +87,35 @@ export const KEY_IGNORED: KeyWarning = {
     'The message was delivered without regard to its idempotency key, so a repeat would be delivered again.',
 };
 
-export function keyContentOf(keyed: KeyedValue, hidden: HiddenFields, isStrict: boolean): KeyContent {
+export function keyContentOf(keyed: KeyedValue, secrets: DigestSecrets, isStrict: boolean): KeyContent {
   const { key, value, label, query, reading, submissionId } = keyed;
   const parameters = query && Object.keys(query);
-  const { hash, omitted } = hashOf(keyed, hidden, parameters);
+  const { hash, omitted, covered } = hashOf(keyed, secrets, parameters);
   // A hash of the bytes would cover the omitted values too.
-  const ofBody: DigestTerms | undefined =
+  const ofBody =
     omitted.length === 0 ? reading : { omitted, submissionId, deploymentId: reading?.deploymentId };
-  const terms = parameters === undefined ? ofBody : { ...ofBody, parameters };
-  const digest = terms === undefined ? hash : hash + JSON.stringify(terms);
+  const terms: DigestTerms = { ...ofBody, parameters, ...(covered.length > 0 && { covered }) };
+  const termsJson = JSON.stringify(terms);
+  const digest = termsJson === '{}' ? hash : hash + termsJson;
   return { key, value, label, query, reading, submissionId, digest, isStrict };
 }
 
 /** Returns null for a true repeat. */
 export function compareContent(content: KeyContent, first: string | null | undefined): KeyWarning | null {
-  if (first === null || first === undefined) return NOT_RECORDED;
   const { key, query = {}, reading, submissionId, digest } = content;
+  // A client that has made up a key for one call gives that key as its submission's id.
+  if (first === null || first === undefined) return submissionId === key ? null : NOT_RECORDED;
   const {
     omitted = [],
     parameters = [],
     ...terms
   } = JSON.parse(first.slice(HASH_LENGTH) || '{}') as DigestTerms;
   if (reading !== undefined && reading.bytesHash === terms.bytesHash) return null;
-  const agrees = first === digest || first.startsWith(hashOf(content, omitted, parameters).hash);
+  const agrees =
+    first === digest || first.startsWith(hashOf(content, { omitted, covered: [] }, parameters).hash);
   const isReadAlike =
     terms.deploymentId === reading?.deploymentId && parameters.every((name) => Object.hasOwn(query, name));
   if (!agrees && isReadAlike) return DIFFERS;
-  // A client that has made up a key for one call gives that key as its submission's id.
   const isSameCall = submissionId !== undefined && [key, terms.submissionId].includes(submissionId);
   if (isSameCall) return null;
   if (!agrees || omitted.length > 0) return NOT_COMPARED;
@@ -136,7 +143,7 @@ export function refusalOfContent(
   warning: KeyWarning | undefined,
   first: Readonly<Record<string, string>>,
 ): EngineError | null {
-  if (content?.isStrict !== true || warning === undefined || warning === NOT_RECORDED) return null;
+  if (content?.isStrict !== true || warning === undefined) return null;
   return new EngineError(warning.code, warning.message, { attributes: { ...first, retryable: false } });
 }
 
@@ -149,11 +156,11 @@ export function bytesHashOf(context: readonly unknown[], body: Uint8Array): stri
 /** The result names only those hidden fields that the value has. */
 function hashOf(
   { key, label, value, query }: KeyedValue,
-  hidden: HiddenFields,
+  { omitted: hidden, covered: hashed }: DigestSecrets,
   parameters: readonly string[] = [],
-): { readonly hash: string; readonly omitted: HiddenFields } {
+): DigestSecrets & { readonly hash: string } {
   const hash = createHash('sha256');
-  const omitted = new Set<string>();
+  const [omitted, covered] = [new Set<string>(), new Set<string>()];
   let pending = JSON.stringify([key, label]);
   const write = (node: Value): void => {
     if (Array.isArray(node)) {
@@ -165,6 +172,7 @@ function hashOf(
       for (const name of Object.keys(node).sort()) {
         if (hidden.includes(name)) omitted.add(name);
         else {
+          if (hashed !== 'all' && hashed.includes(name)) covered.add(name);
           pending += JSON.stringify(name);
           write(node[name] as Value);
         }
@@ -179,5 +187,6 @@ function hashOf(
   const event = { query: Object.fromEntries(parameters.map((name) => [name, query?.[name] ?? null])) };
   if (hidden !== 'all') write(parameters.length === 0 ? value : { payload: value, event });
   const text = hash.update(pending).digest().toString('base64url', 0, HASH_BYTES);
-  return { hash: text, omitted: hidden === 'all' ? hidden : [...omitted] };
+  if (hidden === 'all') return { hash: text, omitted: hidden, covered: [] };
+  return { hash: text, omitted: [...omitted], covered: hashed === 'all' ? hashed : [...covered] };
 }

@@ -113,6 +113,8 @@ export class InstanceWork {
   /** This batch starts the instance as a copy of another. */
   rerun: RerunLink | null = null;
   startRequest: NewStartRequest | null = null;
+  /** The instance has lost values under these sensitive names. */
+  lostNames: Set<string> | null = null;
   /** This maps the id of each request to its first reply in this batch. The writes do not replace the reply of an earlier commit. */
   replies: Map<string, StoredReply> | null = null;
 

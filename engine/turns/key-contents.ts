@@ -17,13 +17,7 @@ import { codecOf, mediaType } from '../codec/codec.ts';
 import { decodeMessage } from '../codec/decode.ts';
 import { dedupKeyOf, headerKeyOf, withKey } from '../codec/dedup.ts';
 import type { InboundMessage } from '../core/state/inbound-message.ts';
-import {
-  joinFields,
-  joinHidden,
-  type HiddenFields,
-  type HiddenInput,
-  type InputName,
-} from '../deployments/hidden-inputs.ts';
+import { joinFields, joinHidden, type HiddenInput, type InputName } from '../deployments/hidden-inputs.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
 import type { ChannelRoute, LiveDeployment } from '../deployments/routing.ts';
 import type { ProcessAddress } from '../deployments/start-points.ts';
@@ -39,6 +33,7 @@ import {
   keyContentOf,
   mayBeRepeat,
   refusalOfContent,
+  type DigestSecrets,
   type KeyContent,
   type KeyedValue,
 } from './content-digest.ts';
@@ -52,6 +47,8 @@ export interface KeyContentsOptions {
   readonly settings: Pick<Settings, 'feel' | 'inbox' | 'instance'>;
   readonly log: Log;
 }
+
+const NO_SECRETS: DigestSecrets = { omitted: [], covered: [] };
 
 export class KeyContents {
   readonly #options: KeyContentsOptions;
@@ -80,7 +77,7 @@ export class KeyContents {
       : { deploymentId, bytesHash: bytesHashOf(context, body) };
     const inputs = [`channel ${channel.name}`, `channel ${ANY_MESSAGE}`] as const;
     const keyed = { key, value, label, query, reading, submissionId: submissionIdOf(headers) };
-    return keyContentOf(keyed, this.omittedOf(tenant, module, inputs, payload), this.isStrict(deploymentId));
+    return keyContentOf(keyed, this.secretsOf(tenant, module, inputs, payload), this.isStrict(deploymentId));
   }
 
   /** Keys a message for one instance as if it had started one, because its repeat may find the instance that it has started. */
@@ -147,11 +144,13 @@ export class KeyContents {
 
   /** A start of several processes is refused only if each of their packages asks for that. */
   ofStart(processes: readonly ProcessAddress[], keyed: KeyedValue): KeyContent {
-    const omitted = processes.map(({ tenant, module, processId }) =>
-      this.omittedOf(tenant, module, [`process ${processId}`], keyed.value),
+    const all = processes.map(({ tenant, module, processId }) =>
+      this.secretsOf(tenant, module, [`process ${processId}`], keyed.value),
     );
+    const omitted = joinFields(all.map((each) => each.omitted));
+    const covered = joinFields(all.map((each) => each.covered));
     const isStrict = processes.every(({ deploymentId }) => this.isStrict(deploymentId));
-    return keyContentOf(keyed, joinFields(omitted), isStrict);
+    return keyContentOf(keyed, { omitted, covered }, isStrict);
   }
 
   /** A signal is for all packages of its tenant, so it is refused only if each of them asks for that. */
@@ -163,7 +162,7 @@ export class KeyContents {
           state === 'active' && !generatedFor && model.identity.tenant === tenant,
       );
     const isStrict = packages.length > 0 && packages.every(({ id }) => this.isStrict(id));
-    return keyContentOf(keyed, this.omittedOf(tenant, null, ['signal'], keyed.value), isStrict);
+    return keyContentOf(keyed, this.secretsOf(tenant, null, ['signal'], keyed.value), isStrict);
   }
 
   /** Wraps `submit`, because queued and buffered messages have no sender who would get the answer. */
@@ -197,15 +196,22 @@ export class KeyContents {
     return model !== undefined && hasBehaviour(model, 'one-content-for-a-key');
   }
 
-  /** Names the secrets that an unencrypted digest leaves out, because the model or the retention drops them before the key expires. */
-  omittedOf(tenant: string, module: string | null, inputs: readonly InputName[], value: Value): HiddenFields {
+  /** An unencrypted digest leaves out the secrets that the model or the retention drops before the key expires. */
+  secretsOf(
+    tenant: string,
+    module: string | null,
+    inputs: readonly InputName[],
+    value: Value,
+  ): DigestSecrets {
     const { sensitive, transient, overwritten } = this.#hiddenIn(tenant, module, inputs);
-    if (sensitive.length + transient.length === 0) return transient;
+    if (sensitive.length + transient.length === 0) return NO_SECRETS;
     const [writer = NO_KEY.label] = this.#options.database.cipher.keyLabels?.split(',') ?? [];
-    if (writer !== NO_KEY.label) return [];
+    if (writer !== NO_KEY.label) return NO_SECRETS;
     const mayGo =
       overwritten === 'all' || (isContext(value) && overwritten.some((name) => Object.hasOwn(value, name)));
-    return mayGo ? joinFields([sensitive, transient]) : transient;
+    return mayGo
+      ? { omitted: joinFields([sensitive, transient]), covered: [] }
+      : { omitted: transient, covered: sensitive };
   }
 
   #hiddenIn(tenant: string, module: string | null, inputs: readonly InputName[]): HiddenInput {

@@ -412,6 +412,7 @@ class ApplyPass implements TurnSteps {
       const snapshot = withReachedEnds(work.snapshot, stimulus, result, model);
       work.apply(snapshot, result.effects, hiddenCause(turn.cause, result, this.#processOf), choice);
       work.noteTrace(stimulus);
+      for (const name of result.lostNames ?? []) (work.lostNames ??= new Set()).add(name);
       if (result.snapshot.status === 'terminated' && result.effects.some(isCancellation)) work.cancel();
       this.works.set(work.origin.id, work);
     }

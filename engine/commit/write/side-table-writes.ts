@@ -4,6 +4,7 @@ import { calledInstanceId } from '../../core/state/called-instance.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { deleteCalls, insertCalls, upsertCalledInstances } from '../../store/instances/calls.ts';
 import { writeRecords, type RecordWrite } from '../../store/instances/data-records.ts';
+import { clearDigestsOf } from '../../store/instances/inbox.ts';
 import { deleteAllParts, deleteParts, insertParts, updateParts } from '../../store/instances/parts.ts';
 import type { InstanceWork } from '../../turns/instance-work.ts';
 import { mayCall } from '../apply/call-targets.ts';
@@ -93,4 +94,14 @@ export function writeDataRecords(
       if (!isWhole) throw new WriteConflict('another commit made one of the records');
     }),
   ];
+}
+
+/** Send this after the inbox's rows, because one batch may both take a secret and overwrite it. */
+export function writeLostSecrets(
+  runner: StatementRunner,
+  works: readonly InstanceWork[],
+): Promise<unknown>[] {
+  return works.flatMap(({ origin, lostNames }) =>
+    lostNames === null ? [] : clearDigestsOf(runner, origin.id, [...lostNames]),
+  );
 }

@@ -61,7 +61,13 @@ import { writeMigrations } from './migration-writes.ts';
 import type { OutboxRowOf } from './outbox-row.ts';
 import { park, sentRows, type DirectSinks } from './outgoing.ts';
 import { activeElementsOf, businessKeyOf } from './search-columns.ts';
-import { writeCalledInstances, writeCalls, writeDataRecords, writeParts } from './side-table-writes.ts';
+import {
+  writeCalledInstances,
+  writeCalls,
+  writeDataRecords,
+  writeLostSecrets,
+  writeParts,
+} from './side-table-writes.ts';
 import { StoredValues } from './stored-values.ts';
 import { writeKeyPrints, writeReruns, writeSubjects } from './subject-writes.ts';
 import { writeEnds, writeRuns } from './task-writes.ts';
@@ -156,9 +162,7 @@ export function writeBatch(
     ...park(transaction, changed, sent.direct, options.parkings),
     ...writeDeliveries(transaction, sent.outbox, settled),
     ...writeEnds(transaction, settled.ends),
-    ...writeInterruptions(transaction, changed),
-    ...writeBlocks(transaction, changed),
-    ...writeTerminations(transaction, changed),
+    ...writeRareChanges(transaction, changed),
     ...(userTasks === null ? [] : writeUserTasks(transaction, userTasks)),
   ];
   const withdrawals = writeWithdrawals(transaction, changed);
@@ -194,6 +198,15 @@ export function writeBatch(
     letters: await letters.counts,
     waiting,
   }));
+}
+
+function writeRareChanges(transaction: Transaction, works: readonly InstanceWork[]): Promise<unknown>[] {
+  return [
+    ...writeInterruptions(transaction, works),
+    ...writeBlocks(transaction, works),
+    ...writeTerminations(transaction, works),
+    ...writeLostSecrets(transaction, works),
+  ];
 }
 
 function earliestOf(timers: readonly TimerRow[]): number | null {

@@ -20,13 +20,8 @@ export interface RequestContent {
   readonly entered: Context;
 }
 
-export interface StoredRequest extends RequestContent {
-  /** The digest of the submission, which tells a repeat from another request with the same key. */
-  readonly fingerprint: string;
-}
-
-export function storedContentOf({ data }: StartRequestRow): StoredRequest {
-  return parseWithValues(data) as StoredRequest;
+export function storedContentOf({ data }: StartRequestRow): RequestContent {
+  return parseWithValues(data) as RequestContent;
 }
 
 export function requestContentOf(

@@ -18,7 +18,7 @@ import type { InputName } from '../../deployments/hidden-inputs.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { InboxKey } from '../../store/instances/inbox.ts';
 import { readStartRequest } from '../../store/instances/start-requests.ts';
-import { compareContent, isOtherContent, keyContentOf, type KeyContent } from '../../turns/content-digest.ts';
+import { isOtherContent, keyContentOf, mayBeRepeat, type KeyContent } from '../../turns/content-digest.ts';
 import type { KeyContents } from '../../turns/key-contents.ts';
 import { countedOn } from '../../turns/message-targets.ts';
 import { busyError } from '../../turns/turn-answers.ts';
@@ -26,7 +26,7 @@ import { turnFor, type StartTarget, type SubmitTurn } from '../../turns/turn.ts'
 import { commandCause } from '../command-cause.ts';
 import { startOf, startTarget, type Requester, type StartedProcess } from '../process-starts.ts';
 import type { PublicationDeps } from '../publications.ts';
-import { requestContentOf, storedContentOf } from './request-content.ts';
+import { requestContentOf } from './request-content.ts';
 import type { RequestStart } from './request-starts.ts';
 
 interface StartRequestOptions extends PublicationDeps {
@@ -58,7 +58,7 @@ export class StartRequests {
 
   /** @throws EngineError SUTRA.PROCESS.REQUEST_CONFLICT, and the refusals of a start */
   async make(start: RequestStart, form: FilledForm, { actor, trace }: Requester): Promise<StartedProcess> {
-    const { database, submit, budget } = this.#options;
+    const { submit, budget } = this.#options;
     const { fields, startedBy, owner, idempotencyKey } = form;
     const { model, process, source } = start;
     const { tenant, module } = model.identity;
@@ -73,33 +73,42 @@ export class StartRequests {
         : await this.#asMessage(byId, start.node.id, source, ownKey);
     const dedup =
       modelKey ?? (ownKey === null ? null : { tenant, module, channel: '/sutra/requests', dedupKey: ownKey });
-    const compared = this.#keyContentOf(start, form);
-    const content = { ...requestContentOf(start, fields, budget()), fingerprint: compared.digest };
+    const content = requestContentOf(start, fields, budget());
     const answer = await submit({
       ...turnFor({
         ...target,
         request: { id: target.instanceId, owner, data: stringifyWithValues(content) },
       }),
-      ...(dedup && { dedup, shardKey: dedup.dedupKey }),
+      ...(dedup && { dedup, shardKey: dedup.dedupKey, content: this.#keyContentOf(start, form) }),
       cause: commandCause({ command: 'start', reason: null }, actor),
     });
     if (answer.kind === 'applied') return { instanceId: target.instanceId, isDuplicate: false };
-    if (answer.kind === 'refused')
-      throw answer.error.code === 'SUTRA.INBOUND.ALIAS_TAKEN' ? conflict() : answer.error;
+    if (answer.kind === 'refused') throw await this.#refusalOf(answer.error, owner);
     if (answer.kind !== 'duplicate') throw busyError('');
-    // A key may outlive its request. Then nothing tells whether this is a repeat.
-    const first = await readStartRequest(database, answer.instanceId);
-    if (first?.owner !== owner) throw conflict();
-    const warning = compareContent(compared, storedContentOf(first).fingerprint);
-    if (warning !== null) throw isOtherContent(warning) ? conflict() : unconfirmedRepeat(first.id);
-    return { instanceId: first.id, isDuplicate: true };
+    const requestId = await this.#ownRequestId(answer.instanceId, owner);
+    if (requestId === null) throw conflict();
+    return { instanceId: requestId, isDuplicate: true };
+  }
+
+  async #refusalOf(error: EngineError, owner: string): Promise<EngineError> {
+    if (error.code === 'SUTRA.INBOUND.ALIAS_TAKEN' || isOtherContent(error)) return conflict();
+    if (!mayBeRepeat(error)) return error;
+    const requestId = await this.#ownRequestId(error.attributes['instanceId'], owner);
+    return requestId === null ? conflict() : unconfirmedRepeat(requestId);
+  }
+
+  /** A key may outlive its request, or belong to another person's. */
+  async #ownRequestId(instanceId: unknown, owner: string): Promise<string | null> {
+    if (typeof instanceId !== 'string') return null;
+    const first = await readStartRequest(this.#options.database, instanceId);
+    return first?.owner === owner ? first.id : null;
   }
 
   #keyContentOf({ model, process, node, source }: RequestStart, { fields, owner }: FilledForm): KeyContent {
     const { tenant, module } = model.identity;
     const input: InputName = source === null ? `process ${process.id}` : `channel ${source.channel}`;
     const keyed = { key: owner, label: `${process.id} ${node.id}`, value: withoutEmpty(fields) };
-    return keyContentOf(keyed, this.#options.contents.omittedOf(tenant, module, [input], fields), true);
+    return keyContentOf(keyed, this.#options.contents.secretsOf(tenant, module, [input], fields), true);
   }
 
   /** Turns a start by id into one whose message has the same fields (Q1). */

@@ -174,6 +174,32 @@ export async function recordReplies(
   ]);
 }
 
+/**
+ * Builds SQL that clears the digests against which a guess of these instances' secrets could be tested. A locked row is being
+ * deleted or encrypted. Uses `inbox_secret_digest`.
+ */
+export const clearSecretDigests = (instanceIds: string, condition = 'true'): string => `
+  UPDATE inbox SET content_digest = NULL
+  WHERE ctid = ANY (ARRAY(
+    SELECT ctid FROM inbox
+    WHERE instance_id = ANY (${instanceIds}) AND strpos(content_digest, '"covered":') > 0 AND ${condition}
+    FOR UPDATE SKIP LOCKED
+  ))`;
+
+/** A digest ends with the JSON of its terms (engine/turns/content-digest.ts). Its `covered` is a list of names, or "all". */
+export const CLEAR_SECRET_DIGESTS = {
+  name: 'clear_secret_digests',
+  text: clearSecretDigests(
+    'ARRAY[$1::uuid]',
+    `CASE WHEN strpos(content_digest, '"covered":') > 0
+      THEN jsonb_exists_any(substr(content_digest, strpos(content_digest, '{'))::jsonb -> 'covered', $2::text[] || 'all'::text)
+    END`,
+  ),
+};
+
+export const clearDigestsOf =
+  returningNothing<[instanceId: string, lostNames: readonly string[]]>(CLEAR_SECRET_DIGESTS);
+
 /** Uses `inbox_pkey`. */
 export const READ_INBOX_REPLY = {
   name: 'read_inbox_reply',

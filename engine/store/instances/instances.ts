@@ -2,6 +2,7 @@
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { returningIdSet, returningNothing, returningRows } from '../driver/returning.ts';
 import { leaveSubjects } from '../erasure/subjects.ts';
+import { clearSecretDigests } from './inbox.ts';
 import { openingPacked, openPacked } from './packed-text.ts';
 import { dropValues } from './values.ts';
 
@@ -102,6 +103,7 @@ WITH gone AS (DELETE FROM instance WHERE id = ANY($1::uuid[]) RETURNING id),${dr
 terms AS (DELETE FROM instance_term WHERE instance_id = ANY($1::uuid[])),
 requests AS (DELETE FROM start_request WHERE instance_id = ANY($1::uuid[])),
 events AS (UPDATE instance_event SET gone_at = now() WHERE instance_id = ANY($1::uuid[])),
+digests AS (${clearSecretDigests('$1::uuid[]')}),
 called AS (DELETE FROM called_instance WHERE instance_id = ANY($1::uuid[])),${leaveSubjects('$1::uuid[]')}
 DELETE FROM history
 USING gone

@@ -9,6 +9,7 @@ import { tableNamesWith } from '../catalogue/selections.ts';
 import type { Statement } from '../driver/database.ts';
 import { returningNothing, returningOne, returningRows } from '../driver/returning.ts';
 import { leaveSubjects } from '../erasure/subjects.ts';
+import { clearSecretDigests } from '../instances/inbox.ts';
 import { IS_REPLY_NOTE, noteEnds } from '../instances/outcomes.ts';
 import { dropValues } from '../instances/values.ts';
 import { isKeyFree } from '../tasks/key-limits.ts';
@@ -176,6 +177,7 @@ const afterInstances = (
 ), requests AS (
   DELETE FROM start_request
   WHERE instance_id = ANY(ARRAY(SELECT id FROM gone))
+), digests AS (${clearSecretDigests('ARRAY(SELECT id FROM gone)')}
 ), summaries AS (
   UPDATE ended_user_task SET summary = NULL
   WHERE instance_id = ANY(ARRAY(SELECT id FROM gone)) AND summary IS NOT NULL

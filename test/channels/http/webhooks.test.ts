@@ -94,7 +94,15 @@ describe('webhooks', () => {
       const auth = { kind: 'hmac', reference: 'env:META_SECRET', name: 'X-Sig', prefix, encoding };
       const handshake = { method: 'GET', echo: 'tag' };
       await receive(
-        { name: 'any', transport: 'http', bind: 'POST /any', auth, handshake, query: ['tag'] },
+        {
+          name: 'any',
+          transport: 'http',
+          bind: 'POST /any',
+          auth,
+          handshake,
+          query: ['tag'],
+          'idempotency-key-header': 'Idempotency-Key',
+        },
         ECHO,
       );
       const [path, body] = [`/any?tag=${encodeURIComponent(tag)}`, JSON.stringify({ note })];
@@ -309,9 +317,9 @@ describe('webhooks', () => {
     await list(['amount']);
     await tip('listed', 'amount=1&to=a');
     await list(['to', 'amount']);
-    assert.deepEqual(await tip('unlisted', 'amount=1'), [202, 'CONTENT_NOT_COMPARED']);
+    assert.deepEqual(await tip('unlisted', 'amount=1'), [422, 'CONTENT_NOT_COMPARED']);
     assert.deepEqual(await tip('unlisted', 'amount=1', { more: 1 }), [422, 'KEY_REUSED']);
-    assert.deepEqual(await tip('listed', 'amount=1&to=a'), [202, 'CONTENT_NOT_COMPARED']);
+    assert.deepEqual(await tip('listed', 'amount=1&to=a'), [422, 'CONTENT_NOT_COMPARED']);
     assert.deepEqual(await tip('listed', 'amount=9&to=a'), [422, 'KEY_REUSED']);
     await list(['to']);
     assert.deepEqual(await tip('listed', 'amount=9&to=a'), [422, 'CONTENT_NOT_COMPARED']);
@@ -399,7 +407,7 @@ describe('webhooks', () => {
     await engine.post('/sutra/processes/out/start', {});
     const { headers, body } = await eventually(() => service.seen[0]);
     assert.equal(headers['x-sig'], `HMAC ${hmac(SECRETS.META_SECRET, body, 'base64')}`);
-    await receive({ ...recipe('meta'), auth });
+    await receive({ ...recipe('meta'), auth, 'idempotency-key-header': auth.name });
     assert.equal((await engine.post('/channels/meta', body, { 'x-sig': headers['x-sig'] })).status, 200);
   });
 

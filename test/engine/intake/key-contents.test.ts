@@ -27,7 +27,7 @@ function filesOf(tenant, edition, { version = 1, pin = '{ sensitive: true }', ro
 ${[http('pay'), http('open'), http('cards'), http('codes', 'dead-letters: true'), http('copies'), http('top-up', "codec: 'urn:top-up'"), http('early', 'buffer: PT1H')].join('\n')}
 ${http('keyed', 'dedup-key: =payload.id')}
 ${http('rows', `codec: ${rows}`)}
-${http('hook', "auth: { kind: github, reference: 'env:HOOK_SECRET' }")}
+${http('hook', `auth: { kind: github, reference: 'env:HOOK_SECRET' }${edition < 6 ? '' : ', dedup-key: =payload.id'}`)}
   - { name: ask, transport: http, bind: POST /${tenant}/ask }
   - { name: remind, transport: pull, task: {} }`,
     ...Object.fromEntries(['pay', 'keyed', 'rows', 'hook'].map((name) => [`flows/${name}.yaml`, flow(name)])),
@@ -70,8 +70,9 @@ async function outcomes(engine, path, key, bodies, headers = {}) {
 }
 
 it('tells two JSON values apart exactly if they differ', () => {
+  const none = { omitted: [], covered: [] };
   const contentOf = (text) =>
-    keyContentOf({ key: 'k', label: null, value: parseExactJson(Buffer.from(text))['value'] }, [], true);
+    keyContentOf({ key: 'k', label: null, value: parseExactJson(Buffer.from(text))['value'] }, none, true);
   const { value } = fc.letrec((tie) => ({
     value: fc.oneof(
       { maxDepth: 2 },
@@ -277,13 +278,13 @@ for (const target of testDatabases()) {
       assert.equal((await engine.post(`/admin/dead-letters/${letters[1].id}/replay`, {})).body.code, REUSED);
     });
 
-    it("compares neither a dedup-key, a webhook's id, an event's id, nor a key without a digest", async () => {
+    it("compares neither a dedup-key, a webhook's id nor an event's id", async () => {
       const bodies = [1, 2].map((amount) => JSON.stringify({ id: 'same', amount }));
       assert.deepEqual(await outcomes(engine, '/six/keyed', 'n', bodies), ['new', 'repeat']);
       for (const [index, body] of bodies.entries()) {
         const signature = `sha256=${createHmac('sha256', ENV.HOOK_SECRET).update(body).digest('hex')}`;
         const signed = { 'x-hub-signature-256': signature, 'x-github-delivery': 'n' };
-        assert.deepEqual(await outcomes(engine, '/six/hook', 'n', [body], signed), [
+        assert.deepEqual(await outcomes(engine, '/five/hook', 'n', [body], signed), [
           index === 0 ? 'new' : 'repeat',
         ]);
         const event = { 'ce-id': 'n', 'ce-source': '/s', 'ce-type': 't', 'ce-specversion': '1.0' };
@@ -292,9 +293,6 @@ for (const target of testDatabases()) {
           index === 0 ? 'new' : 'repeat',
         );
       }
-      await post(engine, '/six/pay', 'old', bodies[0]);
-      await sql(`UPDATE inbox SET content_digest = NULL WHERE dedup_key = 'old'`);
-      assert.deepEqual(await outcomes(engine, '/six/pay', 'old', bodies), [NOT_COMPARED, NOT_COMPARED]);
     });
 
     it('gives the first reply with a warning, which the client prints', async (t) => {

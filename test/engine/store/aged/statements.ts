@@ -57,7 +57,7 @@ export const READ_NOTHING_AGED = names(`
 export const USUAL = names(`
   add_history_entry adjust_task block_instance check_audit_entries check_audit_links
   forget_messages mark_delivery_probe mark_task_probe
-  claim_gated_deliveries clear_delivery_doubt next_later_delivery
+  claim_gated_deliveries clear_delivery_doubt clear_secret_digests next_later_delivery
   claim_next_delivery close_audit_entry count_backlog count_buffered_messages
   find_parts_of_keys claim_camunda_keys keep_ended_user_tasks read_kept_summary read_camunda_keys
   count_channel_places count_current_attempts count_instance_parts count_instance_rows count_item_failures

@@ -1,0 +1,100 @@
+/** No digest outlives a secret that it covers, and edition 6 refuses a repeat for which there is no digest. */
+import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
+import { after, before, describe, it } from 'node:test';
+import { deleteInstances } from '../../../engine/store/instances/instances.ts';
+import { purgeInstances } from '../../../engine/store/maintenance/purge.ts';
+import { testDatabases } from '../../support/database.ts';
+import { TestEngine } from '../../support/engine.ts';
+
+const NOT_COMPARED = 'SUTRA.INBOUND.CONTENT_NOT_COMPARED';
+const KEY = randomUUID();
+const SENT = { order: { pin: 737, amount: 10 } };
+
+const filesOf = (tenant, edition) => ({
+  'package.yaml': `edition: ${edition}\nlabels: { tenant: ${tenant}, module: shop, version: '1' }`,
+  'channels.yaml': `channels:
+  - { name: pay, transport: http, bind: POST /${tenant}/pay, ack-mode: on-persist }
+  - { name: whole, transport: http, bind: POST /${tenant}/whole, ack-mode: on-persist }
+  - { name: ${tenant}-work, transport: pull }`,
+  'flows/pay.yaml': `variables: { pin: { sensitive: true }, otp: { sensitive: true } }
+steps: [{ start: pay, merge: true }, { call: ${tenant}-work, merge: true }, { user-task: Look }]`,
+  'flows/whole.yaml': `variables: { got: { sensitive: true } }
+steps: [{ start: whole, variable: got }, { user-task: Look }]`,
+});
+
+for (const target of testDatabases())
+  describe(`a digest on ${target.name}`, () => {
+    let engine, database;
+    before(async () => {
+      database = await target.open();
+      engine = await TestEngine.start({ database });
+    });
+    after(() => engine.stop());
+
+    async function begin(tenant, { edition = 6, channel = 'pay', sent = SENT } = {}) {
+      await engine.deploy(filesOf(tenant, edition));
+      const send = async (more = {}) => {
+        const { status, body } = await engine.post(`/${tenant}/${channel}`, sent, {
+          'idempotency-key': KEY,
+          ...more,
+        });
+        return { ...body, outcome: [status, body.code ?? body.warnings?.[0].code].join(' ').trim() };
+      };
+      const { instanceId: id } = await send();
+      const set = async (variables) =>
+        assert.equal((await engine.post(`/sutra/instances/${id}/variables`, { variables })).status, 200);
+      const isKept = async () =>
+        (await database.knex('inbox').where({ tenant, dedup_key: KEY }).first()).content_digest !== null;
+      return { id, send, set, isKept };
+    }
+
+    for (const [tenant, options, variables] of [
+      ['field', {}, { order: { amount: 10 } }],
+      ['older', { edition: 5 }, { order: { pin: 123, amount: 10 } }],
+      ['whole', { channel: 'whole' }, { got: null }],
+    ] as const)
+      it(`goes when an operator overwrites its secret: ${tenant}`, async () => {
+        const { send, set, isKept } = await begin(tenant, options);
+        await set({ note: 'unrelated' });
+        assert.equal((await send()).outcome, '202');
+        await set(variables);
+        assert.equal(await isKept(), false);
+        assert.equal((await send()).outcome, `${'edition' in options ? 202 : 422} ${NOT_COMPARED}`);
+        assert.equal((await send({ 'sutra-submission-id': KEY })).outcome, '202');
+      });
+
+    it("goes when a worker's result overwrites its secret", async () => {
+      const { isKept } = await begin('merged');
+      await engine.complete(await engine.fetchTask('merged-work'), { order: null });
+      assert.equal(await isKept(), false);
+    });
+
+    it('stays if its secret is written again, or if another secret goes', async () => {
+      const { send, set } = await begin('echoed');
+      await engine.complete(await engine.fetchTask('echoed-work'), {
+        order: { pin: 737, amount: 9 },
+        otp: 1,
+      });
+      await set({ otp: null });
+      assert.equal((await send()).outcome, '202');
+    });
+
+    for (const [tenant, remove] of [
+      ['purged', () => database.transaction((transaction) => purgeInstances(transaction, 0, 100))],
+      ['deleted', (ids) => deleteInstances(database, ids, false)],
+    ] as const)
+      it(`goes with its instance, unless it covers no secret: ${tenant}`, async () => {
+        const both = [await begin(tenant), await begin(`${tenant}-plain`, { sent: { amount: 10 } })];
+        for (const { id } of both) await engine.post(`/sutra/instances/${id}/cancel`, {});
+        await remove(both.map(({ id }) => id));
+        assert.deepEqual(await Promise.all(both.map(({ isKept }) => isKept())), [false, true]);
+      });
+
+    it('is missed after an erasure, so that a repeat is refused', async () => {
+      const { id, send } = await begin('erased', { sent: { amount: 10 } });
+      await engine.post(`/sutra/instances/${id}/cancel`, {});
+      assert.ok((await engine.post(`/admin/instances/${id}/erase`, {})).status < 300);
+      assert.equal((await send()).outcome, `422 ${NOT_COMPARED}`);
+    });
+  });
