@@ -55,13 +55,16 @@ for (const target of testDatabases()) {
         assert.deepEqual([body.code ?? outcome, (await engine.get(path)).status], expected);
       });
 
-    it("does not refuse a sender's repeat for differing from an operator's correction", async () => {
+    it("does not call a sender's repeat other work for differing from an operator's correction", async () => {
       const { deadLetterId } = (await pay('six', 'fixed', { sum: 1 })).body.attributes;
       const replayed = await engine.post(`/admin/dead-letters/${deadLetterId}/replay`, {
         body: { amount: 1 },
       });
       const { status, body } = await pay('six', 'fixed', { sum: 1, amount: 1 });
-      assert.deepEqual([status, body.instanceId], [202, replayed.body.instanceId]);
+      assert.deepEqual(
+        [status, body.code, body.attributes.instanceId],
+        [422, 'SUTRA.INBOUND.CONTENT_NOT_COMPARED', replayed.body.instanceId],
+      );
     });
 
     it('compares a dead letter that came by SQL to a channel without HTTP', async () => {

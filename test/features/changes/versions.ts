@@ -285,6 +285,7 @@ export function bookingSchemaOf({ note }) {
 function channelsOf(version) {
   const inbound = (channel) => {
     const of = (name) => version[`${channel}.${name}`];
+    const isKeyNeeded = ['hmac', 'body-secret'].includes(of('auth')?.kind) && !of('dedup')['dedup-key'];
     return {
       name: of('name'),
       transport: 'http',
@@ -298,6 +299,7 @@ function channelsOf(version) {
       'payload-cap-bytes': of('cap'),
       'cloudevents-mode': of('events'),
       'dead-letters': of('deadLetters'),
+      ...(isKeyNeeded && { 'idempotency-key-header': 'Idempotency-Key' }),
       ...of('dedup'),
     };
   };

@@ -49,8 +49,8 @@ describe('webhooks in a scenario', () => {
   const hooks = {
     'package.yaml': "{ edition: 6, labels: { tenant: t, module: hooks, version: '1' } }",
     'channels.yaml': `channels:
-  - { name: graph, transport: http, query: [id], auth: { kind: body-secret, reference: 'env:A', field: value.state } }
-  - { name: shop, transport: http, dead-letters: true, auth: { kind: hmac, reference: 'env:A', name: X-Sig, encoding: base64 } }`,
+  - { name: graph, transport: http, query: [id], idempotency-key-header: Idempotency-Key, auth: { kind: body-secret, reference: 'env:A', field: value.state } }
+  - { name: shop, transport: http, dead-letters: true, idempotency-key-header: X-Sig, auth: { kind: hmac, reference: 'env:A', name: X-Sig, encoding: base64 } }`,
     'flows/graph.yaml': 'steps: [{ start: graph }, { set: { id: =event.query.id } }]',
     'flows/shop.yaml': 'steps: [{ start: shop }, { set: { id: 1 } }]',
   };

@@ -194,10 +194,14 @@ for (const [name, [before, after, expected]] of Object.entries(changes)) {
 
 const unique = { expression: '=invoice.id', unique: true };
 const onInvoices = (invoices) => ({ invoices });
+const SENDERS_KEY = { 'idempotency-key-header': 'Idempotency-Key' };
 const hmac = (keys = {}) =>
-  onInvoices({ auth: { kind: 'hmac', reference: 'env:A', name: 'X-Sig', encoding: 'hex', ...keys } });
+  onInvoices({
+    ...SENDERS_KEY,
+    auth: { kind: 'hmac', reference: 'env:A', name: 'X-Sig', encoding: 'hex', ...keys },
+  });
 const bodySecret = (field: string) =>
-  onInvoices({ auth: { kind: 'body-secret', reference: 'env:A', field } });
+  onInvoices({ ...SENDERS_KEY, auth: { kind: 'body-secret', reference: 'env:A', field } });
 const handshake = (echo: string) => onInvoices({ handshake: { method: 'GET', echo } });
 const bearer = (name) => onInvoices({ auth: { kind: 'bearer', reference: `env:${name}` } });
 const kafka = (more) =>
