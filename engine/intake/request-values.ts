@@ -22,7 +22,7 @@ import { countQuoted, shownTextOf } from '../core/hiding/quoted-values.ts';
 import { SensitiveValues } from '../core/hiding/sensitive-values.ts';
 import { isShort, runsIn, shortValue } from '../core/hiding/short-fields.ts';
 import { MIN_CHARACTERS } from '../core/hiding/text-search.ts';
-import { isTiny } from '../core/hiding/tiny-secrets.ts';
+import { isTiny, tinySecretsAmong } from '../core/hiding/tiny-secrets.ts';
 import { mapLeaves } from '../core/messages/redactions.ts';
 import type { NamedValue } from '../core/state/snapshot.ts';
 import { summaryOf } from '../deployments/version-summary.ts';
@@ -95,13 +95,18 @@ function addShortValues(content: Content, model: PackageModel | null, sender: Se
   const keys = new Set([...declared].map((name) => name.toLowerCase()));
   const tiny = short.filter((each) => isTiny(each) && !ordinary.isOrdinaryWord(each[0]));
   const isDeclared = ([, , field]: NamedValue): boolean => keys.has(field?.key ?? '');
-  // A field counts only as a word of its own, or a card's month would hide a part of every id and date.
-  const fields = tiny.flatMap(([text, name, field]) => ({ text, name, field: field?.key ?? null }));
-  const sent = `${Buffer.from(content.request.body).toString()} ${pathAndQueryOf(content.request).join(' ')}`;
-  const signs = ordinary.tinySecrets().filter(({ text }) => runsIn(text).length === 0 && sent.includes(text));
+  const isSent = (text: string): boolean =>
+    [content.body, ...pathAndQueryOf(content.request)].some((part) =>
+      shownTextOf(part, new Set()).includes(text),
+    );
+  const signs = [
+    ...ordinary.tinySecrets().filter(({ text }) => runsIn(text).length === 0 && isSent(text)),
+    ...ordinary.formerSecrets().filter(({ text }) => runsIn(text).length === 0),
+  ];
   const places = [
     lookalikesOf(tiny.filter(isDeclared)),
-    wordsLike([...fields, ...signs]),
+    // A field counts only as a word of its own, or a card's month would hide a part of every id and date.
+    wordsLike([...tinySecretsAmong(tiny), ...signs]),
     joinedCodesOf(short.filter((each) => !isTiny(each))),
   ];
   for (const unknown of places) if (unknown !== null) values.addUnknown(unknown);

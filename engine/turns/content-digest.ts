@@ -3,8 +3,7 @@
  *
  * K1 The digest is of the decoded value, so key order, white space and the spelling of numbers do not count.
  * K2 Whoever reads a digest can test guesses against it. So an unencrypted one leaves out the secrets that the model or the
- *    retention drops early.
- *    It names the secrets that it covers, and is cleared if its instance loses one of them all the same (store/instances/inbox.ts).
+ *    retention drops early. It names the others, and is cleared if its instance loses one of them (store/instances/inbox.ts).
  * K3 A stored digest names what it has left out, and a repeat is digested in the same way, whatever has been deployed since.
  * K4 A strict package refuses a request that may differ in such a value, unless it is another try of the same submission.
  */

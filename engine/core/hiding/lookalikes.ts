@@ -91,6 +91,15 @@ export const byShape: Grouping = (word) => {
   return [word === word.toUpperCase() ? 'capitals' : 'letters'];
 };
 
+/** Returns a text of the same shape, which tells nothing of the value. */
+export function sampleLike(text: string): string {
+  if (/^(?:true|false)$/.test(text)) return 'true';
+  if (SIGNS.test(text)) return '+';
+  if (CASELESS.test(text)) return '一';
+  if (!/\p{LC}/u.test(text)) return '0';
+  return text === text.toUpperCase() ? 'A' : 'a';
+}
+
 /** A month is written as 6 or 06. A script without case has no spaces, so each of its letters counts. */
 export const byValue: Grouping = (word) =>
   CASELESS.test(word) ? Array.from(word) : [word.replace(/^0(?=\d)/, '')];

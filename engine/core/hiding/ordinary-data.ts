@@ -16,7 +16,7 @@ import { shownTextOf } from './quoted-values.ts';
 import { searchableText, SensitiveValues } from './sensitive-values.ts';
 import { isShort, runsIn, wordsIn } from './short-fields.ts';
 import { MIN_CHARACTERS } from './text-search.ts';
-import { distinct, formerSecretsIn, tinySecretsIn } from './tiny-secrets.ts';
+import { distinct, formerSecretsIn, tinySecretsAmong, tinySecretsIn } from './tiny-secrets.ts';
 
 export interface ScopeData {
   readonly variables: Context;
@@ -87,11 +87,16 @@ export class OrdinaryData {
     return this.#declaredValues().foundIn(text);
   }
 
-  /** Lists the tiny values of declared secrets, including those that have gone while a request is unanswered. */
+  /** Lists the tiny values of declared secrets, including those that the snapshot still lists. */
   tinySecrets(): readonly TinySecret[] {
     const held = this.#scopes.flatMap(({ variables, process }) => tinySecretsIn(variables, process));
-    const all = distinct([...held, ...formerSecretsIn(this.#quoted)]);
+    const all = distinct([...held, ...tinySecretsAmong(this.#quoted)]);
     return all.filter(({ text }) => !this.isOrdinaryWord(text.toLowerCase()));
+  }
+
+  /** Lists a sample for each tiny secret that has gone while a request is unanswered. */
+  formerSecrets(): readonly TinySecret[] {
+    return formerSecretsIn(this.#quoted);
   }
 
   /** A field of three letters is searched for by its value. If the input has it too, as `EUR`, hiding it would only tell it. */

@@ -25,7 +25,7 @@ import type { OrdinaryData } from './ordinary-data.ts';
 import { shownTextOf } from './quoted-values.ts';
 import { searchableText } from './sensitive-values.ts';
 import { MIN_CHARACTERS } from './text-search.ts';
-import { changedOf, formerSecretsIn, tinySecretsIn } from './tiny-secrets.ts';
+import { changedOf, tinySecretsIn } from './tiny-secrets.ts';
 
 export interface Turn {
   readonly stimulus: Stimulus;
@@ -124,8 +124,9 @@ function leavesOf(value: Value, names: ReadonlySet<string>, key = ''): readonly 
 function secretsKnownTo({ source, requestKey = null }: Arrival, turn: Turn): readonly TinySecret[] {
   const all = turn.ordinary.tinySecrets();
   if (source === 'start') return all.filter(({ field }) => field === null);
-  if (all.length === 0 || requestKey === null || mayHaveHeldSecret(requestKey, turn)) return all;
-  return formerSecretsIn(turn.before.quotedValues ?? []);
+  if (source === 'person') return all;
+  const isKnown = all.length > 0 && (requestKey === null || mayHaveHeldSecret(requestKey, turn));
+  return [...(isKnown ? all : []), ...turn.ordinary.formerSecrets()];
 }
 
 function mayHaveHeldSecret(requestKey: string, { before, scopes }: Turn): boolean {

@@ -9,7 +9,7 @@ import { declaredSecretsOf } from '../../../definitions/package/sensitive-names.
 import type { WarningEffect } from '../state/effect.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { NamedValue } from '../state/snapshot.ts';
-import type { TinySecret } from './lookalikes.ts';
+import { sampleLike, type TinySecret } from './lookalikes.ts';
 import { searchableText } from './sensitive-values.ts';
 import { isShort, runsIn, shortValue } from './short-fields.ts';
 import { MIN_CHARACTERS } from './text-search.ts';
@@ -18,17 +18,13 @@ export function isTiny(value: NamedValue): boolean {
   return isShort(value) && value[2]?.isCommon === true;
 }
 
-/** Lists the values that no search finds, among those that the process declares as sensitive or redacts. */
-export function tinySecretsIn(value: Value, process: ProcessDefinition): readonly TinySecret[] {
-  return unrecognisedIn(value, secretNamesOf(process), process.rules.hidesUnrecognisedSecrets);
+export function tinySecretsAmong(values: readonly NamedValue[]): readonly TinySecret[] {
+  return values.filter(isTiny).map(([text, name, field]) => ({ text, name, field: field?.key ?? null }));
 }
 
-/** @param findsShort a search finds most values of three characters */
-export function unrecognisedIn(
-  value: Value,
-  names: ReadonlySet<string>,
-  findsShort: boolean,
-): readonly TinySecret[] {
+/** Lists the values that no search finds, among those that the process declares as sensitive or redacts. */
+export function tinySecretsIn(value: Value, process: ProcessDefinition): readonly TinySecret[] {
+  const [names, findsShort] = [secretNamesOf(process), process.rules.hidesUnrecognisedSecrets];
   const visit = (node: Value, name: string | null, field: string | null): readonly TinySecret[] => {
     if (!Array.isArray(node) && !isContext(node))
       return name === null ? [] : unrecognisedScalar(node, name, field, findsShort);
@@ -71,9 +67,9 @@ export function distinct(secrets: readonly TinySecret[]): readonly TinySecret[] 
 /** No text matches a listed value that begins so, because texts are searched in lower case. */
 const FORMER = 'FORMER ';
 
-/** The snapshot lists a secret whose variable has gone, for as long as the answer to a request may quote it. */
-export function asFormer(secret: TinySecret): NamedValue {
-  return [FORMER + JSON.stringify([secret.text, secret.field]), secret.name];
+/** When a secret goes, the snapshot lists its shape for as long as an answer may quote it. The value may be transient, and is not kept. */
+export function asFormer({ text, name, field }: TinySecret): NamedValue {
+  return [FORMER + JSON.stringify([sampleLike(text), field]), name];
 }
 
 export function formerSecretsIn(listed: readonly NamedValue[]): readonly TinySecret[] {

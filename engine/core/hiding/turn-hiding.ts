@@ -14,7 +14,7 @@ import type { Stimulus } from '../state/stimulus.ts';
 import { computedKeysOf, withSecretMarks, type NamesByProcess } from './computed-keys.ts';
 import { formerNamesAfter, hidingProcessOf } from './former-names.ts';
 import { WITHHELD_TEXT } from './hidden-spans.ts';
-import { byValue, ShortWords } from './lookalikes.ts';
+import { byShape, byValue, ShortWords } from './lookalikes.ts';
 import { lostSecretsIn } from './lost-secrets.ts';
 import { OrdinaryData } from './ordinary-data.ts';
 import { outsideQuotationsOf, type Quotations } from './outside-quotations.ts';
@@ -187,8 +187,9 @@ export function hiddenCause<Cause extends Entry>(
   for (const list of formerValues) values.addQuoted(list);
   const { reason } = cause.detail;
   if (values.findsShort && typeof reason === 'string') {
-    const secrets = [...ordinary.tinySecrets(), ...formerSecretsIn(formerValues.flat())];
-    if (new ShortWords(secrets, byValue).firstIn(reason) !== undefined)
+    const held = new ShortWords(ordinary.tinySecrets(), byValue);
+    const gone = new ShortWords(formerSecretsIn(formerValues.flat()), byShape);
+    if ((held.firstIn(reason) ?? gone.firstIn(reason)) !== undefined)
       return withHiddenDetails({ ...cause, detail: { ...cause.detail, reason: WITHHELD_TEXT } }, values);
   }
   return withHiddenDetails(cause, values);

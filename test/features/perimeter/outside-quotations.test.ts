@@ -134,6 +134,25 @@ describe('a value from outside, beside a tiny secret', () => {
     for (const id of [early.id, late]) assert.doesNotMatch(await readers.read(id), /refused /);
   });
 
+  test('is withheld beside a transient secret, which is not stored for that', async () => {
+    const declared = { age: { sensitive: true, transient: true } };
+    const { name, id } = await begin(asking({ years: '=age' }), { age: 'Qz' }, { declared });
+    const rows = await readers.engine.engine.database.knex('instance').where({ id });
+    assert.match(JSON.stringify(rows), /FORMER/);
+    assert.doesNotMatch(JSON.stringify(rows), /qz/i);
+    await readers.answer(name, { why: 'refused with Qz' });
+    assert.doesNotMatch(await readers.read(id), /refused /);
+  });
+
+  test('is withheld from the reason for which an operator removes the secret', async () => {
+    const { id } = await begin(() => [], { age: true });
+    await readers.post(`/sutra/instances/${id}/variables`, {
+      variables: { age: null },
+      reason: 'refused as true',
+    });
+    assert.doesNotMatch(await readers.read(id), /refused /);
+  });
+
   test('is withheld from the input that brings the secret, unless that is a field', async () => {
     const { id } = await begin(() => [], { age: 17, note: 'only 17 so far', quantity: 17 });
     assert.deepEqual(await variablesOf(id), { quantity: 17 });
