@@ -202,6 +202,22 @@ export function namesComputedFrom(names: readonly string[], processes: Processes
   return spread(names, innerDerivationsOf(processes));
 }
 
+const ownDerivations = new WeakMap<ProcessDefinition, readonly Derivation[]>();
+
+/** Returns only the further variables, for processes that need not be of one package. */
+export function namesComputedIn(
+  processes: readonly ProcessDefinition[],
+  names: readonly string[],
+): readonly string[] {
+  const derivations = processes.flatMap((process) =>
+    getOrAdd(ownDerivations, process, () => derivationsInside([process])),
+  );
+  // A name with a colon stands for a channel or a store.
+  return [...spread(names, derivations)]
+    .slice(new Set(names).size)
+    .filter((name) => name !== ANYTHING && !name.includes(':'));
+}
+
 /** Returns the variables that are computed from those of the given names, and are more than copies of them. */
 export function namesComposedFrom(names: readonly string[], processes: Processes): ReadonlySet<string> {
   const reached = namesComputedFrom(names, processes);

@@ -17,7 +17,13 @@ import {
   mentionsOf,
   namesComputedFrom,
 } from '../../definitions/package/sensitive-names.ts';
-import { joinedCodesOf, lookalikesOf, wordsLike } from '../core/hiding/lookalikes.ts';
+import {
+  joinedCodesOf,
+  lookalikesOf,
+  matchesOf,
+  wordsLike,
+  type UnknownValues,
+} from '../core/hiding/lookalikes.ts';
 import { countQuoted, shownTextOf } from '../core/hiding/quoted-values.ts';
 import { SensitiveValues } from '../core/hiding/sensitive-values.ts';
 import { isShort, runsIn, shortValue } from '../core/hiding/short-fields.ts';
@@ -106,22 +112,22 @@ function addShortValues(content: Content, model: PackageModel | null, sender: Se
   const places = [
     lookalikesOf(tiny.filter(isDeclared)),
     // A field counts only as a word of its own, or a card's month would hide a part of every id and date.
-    wordsLike([...tinySecretsAmong(tiny), ...signs]),
+    wordsLike([...tinySecretsAmong(tiny), ...signs, ...ordinary.copiedSecrets()]),
+    model && booleansOf(content, model),
     joinedCodesOf(short.filter((each) => !isTiny(each))),
   ];
   for (const unknown of places) if (unknown !== null) values.addUnknown(unknown);
-  if (model !== null) values.addQuoted(booleansOf(content, model));
 }
 
-const BOOLEANS = ['true', 'false'];
+const BOOLEAN = /(?<!\p{L})(?:true|false)(?!\p{L})/gu;
 
 /** If the request may hold a sensitive boolean, both words are hidden, so that the hidden one cannot be told. */
-function booleansOf(content: Content, model: PackageModel): readonly NamedValue[] {
-  if (!/true|false/.test(Buffer.from(content.request.body).toString())) return [];
+function booleansOf(content: Content, model: PackageModel): UnknownValues | null {
+  if (!/true|false/.test(Buffer.from(content.request.body).toString())) return null;
   const body = mapLeaves(content.body, '', (_, leaf) => (typeof leaf === 'boolean' ? String(leaf) : leaf));
   const texts = textsFrom(summaryOf(model).hiddenNames, { ...content, body }, model);
   const [, name] = texts.find(([text]) => /\b(?:true|false)\b/.test(text)) ?? [];
-  return name === undefined ? [] : BOOLEANS.map((word) => [word, name, { key: name.toLowerCase() }]);
+  return name === undefined ? null : matchesOf(BOOLEAN, name);
 }
 
 /** Collects the request's texts, however short, that may come from one of the names. */

@@ -33,7 +33,10 @@ export function lookalikesOf(secrets: readonly NamedValue[]): UnknownValues | nu
   if (name === undefined) return null;
   const lookalikes = LETTER_LOOKALIKES.filter(([letter]) => secrets.some(([text]) => letter.test(text)));
   const patterns = [SMALL_NUMBER, ...lookalikes.map(([, pattern]) => pattern)];
-  const pattern = new RegExp(patterns.map(({ source }) => source).join('|'), 'gu');
+  return matchesOf(new RegExp(patterns.map(({ source }) => source).join('|'), 'gu'), name);
+}
+
+export function matchesOf(pattern: RegExp, name: string): UnknownValues {
   return {
     name,
     spansIn: (text) => [...text.matchAll(pattern)].map(({ 0: word, index }) => [index, index + word.length]),
@@ -62,21 +65,23 @@ export function joinedCodesOf(secrets: readonly NamedValue[]): UnknownValues | n
 }
 
 const CASELESS = /[\p{Lo}\p{Lm}]/u;
+export const THREE_LETTERS = /^\p{L}{3}$/u;
 const SIGNS = /^[^\p{L}\p{Nd}]+$/u;
 
-const SHORT_WORD = new RegExp(
-  [
-    /(?<![\p{LC}\p{Nd}])(?:\p{LC}\p{Nd}|\p{Nd}\p{LC})(?![\p{LC}\p{Nd}])/u,
-    SMALL_NUMBER,
-    /(?<!\p{LC})(?:\p{LC}{1,3}|true|false)(?!\p{LC})/u,
-    /[\p{Lo}\p{Lm}]+/u,
-    // Other signs beside a word are its punctuation.
-    /(?<![^\s"'(=:])[^\p{L}\p{Nd}\s"']{1,3}(?![^\s"'),.;])|[+-](?![\p{L}\p{Nd}])/u,
-  ]
-    .map(({ source }) => source)
-    .join('|'),
-  'giu',
-);
+/** Pairs a kind of secret with the words that could be one. A long text is searched only for the kinds at hand. */
+const SHORT_WORDS: readonly (readonly [secret: RegExp, words: RegExp])[] = [
+  [/\p{LC}/u, /(?<![\p{LC}\p{Nd}])(?:\p{LC}\p{Nd}|\p{Nd}\p{LC})(?![\p{LC}\p{Nd}])/u],
+  // The parts of a time of day do not count.
+  [/\p{Nd}/u, /(?<!\p{Nd}:?)\p{Nd}{1,2}(?!:?\p{Nd})/u],
+  [/^(?:true|false)$/, /(?<!\p{LC})(?:true|false)(?!\p{LC})/u],
+  [/^(?!true$|false$).*\p{LC}/u, /(?<!\p{LC})\p{LC}{1,3}(?!\p{LC})/u],
+  [CASELESS, /[\p{Lo}\p{Lm}]+/u],
+  // Other signs beside a word are its punctuation.
+  [SIGNS, /(?<![^\s"'(=:])[^\p{L}\p{Nd}\s"']{1,3}(?![^\s"'),.;])|[+-](?![\p{L}\p{Nd}])/u],
+];
+
+/** The hyphen in "17-year-old" makes no id. */
+const HYPHEN_BEFORE_UNIT = /(?<=\d)-(?=\p{Ll}{2,}(?![-_]?[\p{Ll}]*\d))/gu;
 
 /** Says which words stand for each other. */
 type Grouping = (word: string) => readonly string[];
@@ -97,6 +102,7 @@ export function sampleLike(text: string): string {
   if (SIGNS.test(text)) return '+';
   if (CASELESS.test(text)) return '一';
   if (!/\p{LC}/u.test(text)) return '0';
+  if (THREE_LETTERS.test(text)) return 'xxx';
   return text === text.toUpperCase() ? 'A' : 'a';
 }
 
@@ -108,9 +114,12 @@ export const byValue: Grouping = (word) =>
 export class ShortWords {
   readonly #grouping: Grouping;
   readonly #secrets = new Map<string, TinySecret>();
+  readonly #pattern: RegExp;
 
   constructor(secrets: readonly TinySecret[], grouping: Grouping) {
     this.#grouping = grouping;
+    const kinds = SHORT_WORDS.filter(([kind]) => secrets.some(({ text }) => kind.test(text)));
+    this.#pattern = new RegExp(kinds.map(([, { source }]) => source).join('|'), 'giu');
     for (const secret of secrets) {
       const { text, field } = secret;
       // The country `IT` is not the word "it".
@@ -122,8 +131,8 @@ export class ShortWords {
 
   *in(text: string): Generator<readonly [Span, TinySecret]> {
     if (this.#secrets.size === 0) return;
-    const lower = text.toLowerCase();
-    for (const { 0: word, index: from } of text.matchAll(SHORT_WORD)) {
+    const lower = text.toLowerCase().replace(HYPHEN_BEFORE_UNIT, ' ');
+    for (const { 0: word, index: from } of text.matchAll(this.#pattern)) {
       const to = from + word.length;
       const forms = [word, word.toLowerCase(), ...(word.match(/\p{Nd}+/u) ?? [])];
       const [secret] = forms.flatMap(this.#grouping).flatMap((group) => this.#secrets.get(group) ?? []);
@@ -141,7 +150,7 @@ export class ShortWords {
   }
 }
 
-/** A text that is only one such word, as a progress of 50 or the key `id`, quotes nothing. */
+/** A text that is only one such word does not count, or a card's month would hide a progress of 50. */
 export function wordsLike(secrets: readonly TinySecret[]): UnknownValues | null {
   const [first] = secrets;
   if (first === undefined) return null;

@@ -11,7 +11,8 @@ import { namesReadIn, namesWrittenBy } from '../../../definitions/model/variable
 import { neighboursIn, type Path } from '../../../definitions/package/neighbours.ts';
 import { declaredSecretsOf } from '../../../definitions/package/sensitive-names.ts';
 import type { NamedValue } from '../state/snapshot.ts';
-import type { TinySecret } from './lookalikes.ts';
+import { copiesIn } from './copies.ts';
+import { THREE_LETTERS, type TinySecret } from './lookalikes.ts';
 import { shownTextOf } from './quoted-values.ts';
 import { searchableText, SensitiveValues } from './sensitive-values.ts';
 import { isShort, runsIn, wordsIn } from './short-fields.ts';
@@ -87,9 +88,11 @@ export class OrdinaryData {
     return this.#declaredValues().foundIn(text);
   }
 
-  /** Lists the tiny values of declared secrets, including those that the snapshot still lists. */
+  /** Lists the tiny values under hidden names, including those that the snapshot still lists. */
   tinySecrets(): readonly TinySecret[] {
-    const held = this.#scopes.flatMap(({ variables, process }) => tinySecretsIn(variables, process));
+    const held = this.#scopes.flatMap(({ variables, process, names }) =>
+      tinySecretsIn(variables, process, names),
+    );
     const all = distinct([...held, ...tinySecretsAmong(this.#quoted)]);
     return all.filter(({ text }) => !this.isOrdinaryWord(text.toLowerCase()));
   }
@@ -99,9 +102,14 @@ export class OrdinaryData {
     return formerSecretsIn(this.#quoted);
   }
 
+  /** Lists a sample for each tiny secret of which the instance may have a copy. */
+  copiedSecrets(): readonly TinySecret[] {
+    return copiesIn(this.#quoted).map(({ of }) => of);
+  }
+
   /** A field of three letters is searched for by its value. If the input has it too, as `EUR`, hiding it would only tell it. */
   isOrdinaryWord(text: string): boolean {
-    return /^\p{L}{3}$/u.test(text) && this.isInput(text);
+    return THREE_LETTERS.test(text) && this.isInput(text);
   }
 
   hasSecretIn(text: string): boolean {

@@ -1,181 +1,241 @@
 /**
- * No view can recognise a tiny secret, so a turn lists each value from outside that may quote one (quoted-values.ts).
+ * No view can recognise a tiny secret, so a turn lists each text from outside that may quote one (quoted-values.ts), and each key
+ * under which a copy may stand (copies.ts).
  *
- * Q1 A program's texts can be guessed, so hiding only the true quotations would tell the secret. They are judged by their shape.
- * Q2 What a person types cannot be guessed. It is withheld only if it has the secret itself.
- * Q3 Nearly every sensitive object has a tiny field. So a field is not looked for in the input that brings it, nor in the answer
- *    to a request that lacked it.
- * Q4 An answer's bare value is listed if it looks like a secret that is sensitive by itself, or if its key names a tiny field.
+ * - A program's texts can be guessed, so hiding only the true quotations would tell the secret. They are judged by their shape.
+ * - What a person types cannot be guessed. It is withheld only if it has the secret itself.
+ * - Nearly every sensitive object has a tiny field. So a field is not looked for in the input that brings it, and a bare value
+ *   counts as its copy only if its key names the field.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { isContext, ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
-import { readsAndWrites } from '../../../definitions/model/variables/reads-and-writes.ts';
+import type { FlowNode, ProcessDefinition } from '../../../definitions/model/model.ts';
+import { namesWrittenBy, readsAndWrites } from '../../../definitions/model/variables/reads-and-writes.ts';
 import {
+  declaredSecretsOf,
   declaredSensitiveNames,
   mentionsOf,
+  namesComputedIn,
   openNamesOf,
 } from '../../../definitions/package/sensitive-names.ts';
 import type { LiveScope } from '../state/live-state.ts';
-import type { NamedValue, Snapshot } from '../state/snapshot.ts';
+import type { NamedValue, Snapshot, Wait } from '../state/snapshot.ts';
 import type { Stimulus } from '../state/stimulus.ts';
-import { copyTextOf } from './copies.ts';
+import { arrivalOf, type Arrival } from './arrivals.ts';
+import { asCopy, copiesIn, isBare, textOfScalar, type Copy } from './copies.ts';
 import { hidingProcessOf } from './former-names.ts';
 import { byShape, byValue, ShortWords, type TinySecret } from './lookalikes.ts';
 import type { OrdinaryData } from './ordinary-data.ts';
 import { shownTextOf } from './quoted-values.ts';
-import { searchableText } from './sensitive-values.ts';
-import { MIN_CHARACTERS } from './text-search.ts';
 import { changedOf, tinySecretsIn } from './tiny-secrets.ts';
 
 export interface Turn {
   readonly stimulus: Stimulus;
   readonly before: Snapshot;
+  readonly after: Snapshot;
   readonly scopes: readonly LiveScope[];
   /** Holds the variables of each scope before the turn. */
   readonly earlier: ReadonlyMap<number, Context>;
   readonly ordinary: OrdinaryData;
 }
 
-export interface Quotations {
-  /** These are for the snapshot's list. */
-  readonly listed: readonly NamedValue[];
-  /** The turn's history may have these, also if no variable has taken them. */
-  readonly copies: readonly NamedValue[];
-}
+/** If a result has more keys with copies, the variable that takes it is listed instead. The number is a guess. */
+const MAX_KEYS = 100;
 
-interface Arrival {
-  readonly source: 'start' | 'program' | 'person';
-  readonly value: Value;
-  /** Only the texts of this value count, because a message's length or version is no copy. */
-  readonly details?: Value;
-  readonly requestKey?: string | null;
-}
+type Leaf = readonly [key: string | null, text: string];
 
-export function outsideQuotationsOf(turn: Turn): Quotations {
-  const { stimulus, scopes, earlier } = turn;
-  const arrival = arrivalOf(stimulus);
-  const secrets = arrival === null ? [] : secretsKnownTo(arrival, turn);
-  if (arrival === null || secrets.length === 0) return { listed: [], copies: [] };
-  const { source, value, details = null } = arrival;
-  const processes = [...new Set(scopes.map(hidingProcessOf))];
-  const hidden = new Set(declaredSensitiveNames(processes));
-  const words = new ShortWords(secrets, source === 'person' ? byValue : byShape);
-  // A text that the instance already has was judged when it came.
-  let oldTexts: ReadonlySet<string> | undefined;
-  const isOld = (text: string): boolean =>
-    (oldTexts ??= new Set(shownTextOf([...earlier.values()], hidden).split('\0'))).has(text);
-  const quotationsAmong = (leaves: readonly Leaf[]): readonly NamedValue[] =>
-    leaves.flatMap(([, leaf]) => {
-      if (typeof leaf !== 'string' || isBare(leaf)) return [];
-      const [secret, text] = [words.firstIn(leaf), leaf.toLowerCase()];
-      return secret === undefined || (source !== 'start' && isOld(text)) ? [] : [[text, secret.name]];
-    });
-  const leaves = leavesOf(value, hidden);
-  const quotations = quotationsAmong([...leaves, ...leavesOf(details, hidden)]);
-  const copies = source === 'start' ? [] : copiesAmong(leaves, secrets, source === 'person');
-  if (quotations.length + copies.length === 0) return { listed: [], copies };
-  const changed = scopes.map(({ id, variables }) => changedOf(variables, earlier.get(id)));
-  const written = leavesOf(changed, new Set([...hidden, ...processes.flatMap(openNamesOf)]));
-  const stored = new Set(written.map(([, leaf]) => copyTextOf(leaf)));
-  // A failed instance keeps an answer, and a later turn writes it.
-  const isKept = turn.before.status === 'failed';
-  const listed = [
-    ...quotations,
-    // The same turn may have cut or changed a quotation.
-    ...(quotations.length === 0 ? [] : quotationsAmong(written)),
-    ...copies.filter(([text]) => isKept || stored.has(text)),
-  ];
-  return { listed, copies };
-}
+export class OutsideQuotations {
+  readonly #turn: Turn;
+  readonly #processes: readonly ProcessDefinition[];
+  readonly #hidden: ReadonlySet<string>;
+  readonly #knownCopies: readonly Copy[];
 
-function isBare(text: string): boolean {
-  return text.length < MIN_CHARACTERS || /^(?:true|false)$/i.test(text);
-}
-
-/** A person's own number or Yes is no copy, but a reason may consist of the secret alone. */
-function copiesAmong(
-  leaves: readonly Leaf[],
-  secrets: readonly TinySecret[],
-  isTyped: boolean,
-): readonly NamedValue[] {
-  const wordsByKey = new Map<string, ShortWords>();
-  return leaves.flatMap(([key, leaf]): readonly NamedValue[] => {
-    const text = typeof leaf === 'string' || typeof leaf === 'boolean' ? String(leaf) : searchableText(leaf);
-    if (!isBare(text) || (isTyped && typeof leaf !== 'string')) return [];
-    const isMeant = ({ field }: TinySecret): boolean =>
-      field === null || key.toLowerCase().includes(field.toLowerCase());
-    const grouping = isTyped ? byValue : byShape;
-    const words = getOrAdd(wordsByKey, key, () => new ShortWords(secrets.filter(isMeant), grouping));
-    const secret = words.firstIn(text);
-    return secret === undefined ? [] : [[copyTextOf(leaf), secret.name]];
-  });
-}
-
-type Leaf = readonly [key: string, leaf: Value];
-
-function leavesOf(value: Value, names: ReadonlySet<string>, key = ''): readonly Leaf[] {
-  if (Array.isArray(value)) return (value as readonly Value[]).flatMap((item) => leavesOf(item, names, key));
-  if (!isContext(value)) return [[key, value]];
-  return Object.entries(value).flatMap(([name, inner]) =>
-    names.has(name) ? [] : leavesOf(inner, names, name),
-  );
-}
-
-function secretsKnownTo({ source, requestKey = null }: Arrival, turn: Turn): readonly TinySecret[] {
-  const all = turn.ordinary.tinySecrets();
-  if (source === 'start') return all.filter(({ field }) => field === null);
-  if (source === 'person') return all;
-  const isKnown = all.length > 0 && (requestKey === null || mayHaveHeldSecret(requestKey, turn));
-  return [...(isKnown ? all : []), ...turn.ordinary.formerSecrets()];
-}
-
-function mayHaveHeldSecret(requestKey: string, { before, scopes }: Turn): boolean {
-  const { elementId = '' } =
-    [before, ...(before.parts ?? [])]
-      .flatMap(({ waits }) => waits)
-      .find((wait) => wait.kind === 'call' && wait.idempotencyKey === requestKey) ?? {};
-  const calls = [...new Set(scopes.map(hidingProcessOf))].flatMap(({ nodes }) => nodes.get(elementId) ?? []);
-  const reads = calls.map(readsAndWrites);
-  // A request from before a migration was built by another model.
-  if (reads.length === 0 || reads.some(({ readsAll }) => readsAll) || before.formerNames?.requests)
-    return true;
-  const read = reads.flatMap(({ expressions }) => expressions.flatMap((each) => [...mentionsOf(each)]));
-  return scopes.some((scope) => {
-    const process = hidingProcessOf(scope);
-    const isSecret = (name: string): boolean =>
-      process.sensitiveNames?.has(name) === true ||
-      tinySecretsIn(ownProperty(scope.variables, name) ?? null, process).length > 0;
-    return read.some(isSecret);
-  });
-}
-
-function arrivalOf(stimulus: Stimulus): Arrival | null {
-  switch (stimulus.kind) {
-    case 'start': {
-      const { message, signal = null, variables } = stimulus;
-      const sent = message && [message.payload, message.headers, message.event];
-      return { source: 'start', value: [sent, signal, variables] };
-    }
-    case 'message': {
-      const { payload, headers, event } = stimulus.message;
-      return { source: 'program', value: payload, details: [headers, event], requestKey: stimulus.key };
-    }
-    case 'signal':
-      return { source: 'program', value: stimulus.payload };
-    case 'callError':
-      return { source: 'program', value: [stimulus.variables, stimulus.message], requestKey: stimulus.key };
-    case 'callFailed':
-      return { source: 'program', value: stimulus.message, requestKey: stimulus.key };
-    case 'setCallVariables':
-    case 'callSuspended':
-      return { source: 'program', value: stimulus.variables ?? null, requestKey: stimulus.key };
-    case 'resolveCall':
-      return { source: 'program', value: stimulus.undo?.result ?? null };
-    case 'block':
-    case 'cancel':
-    case 'cancelCall':
-      return { source: 'person', value: stimulus.reason };
-    default:
-      return 'variables' in stimulus ? { source: 'person', value: stimulus.variables } : null;
+  constructor(turn: Turn) {
+    this.#turn = turn;
+    this.#processes = [...new Set(turn.scopes.map(hidingProcessOf))];
+    this.#hidden = new Set(declaredSensitiveNames(this.#processes));
+    this.#knownCopies = copiesIn(turn.before.quotedValues ?? []);
   }
+
+  /** Returns what the turn must add to the snapshot's list. */
+  find(): readonly NamedValue[] {
+    const arrival = arrivalOf(this.#turn.stimulus);
+    const secrets = arrival === null ? [] : this.#secretsKnownTo(arrival);
+    const isRelevant = arrival !== null && secrets.length > 0;
+    const texts = isRelevant ? this.#textsOf(arrival, secrets) : [];
+    const arrived = isRelevant && arrival.source !== 'start' ? this.#copiesOf(arrival, secrets) : [];
+    // The turn may have entered a called process, which computes further variables.
+    const copies = [...arrived, ...this.#computedFrom([...this.#knownCopies, ...arrived])];
+    const listed = new Set(this.#turn.before.quotedValues?.map(([text]) => text));
+    return [
+      ...texts,
+      ...this.#codeOf(arrival),
+      ...copies.map(asCopy).filter(([text]) => !listed.has(text)),
+      ...this.#titlesWith([...this.#knownCopies, ...copies]),
+    ];
+  }
+
+  #secretsKnownTo({ source, requestKey = null }: Arrival): readonly TinySecret[] {
+    const { ordinary } = this.#turn;
+    const held = ordinary.tinySecrets();
+    if (source === 'person') return held;
+    if (source === 'start') {
+      const declared = this.#processes.flatMap(declaredSecretsOf);
+      return held.filter(({ name, field }) => field === null && declared.includes(name));
+    }
+    const isKnown = held.length > 0 && (requestKey === null || this.#mayHaveHeldSecret(requestKey));
+    return [...(isKnown ? held : []), ...ordinary.formerSecrets(), ...this.#knownCopies.map(({ of }) => of)];
+  }
+
+  #mayHaveHeldSecret(requestKey: string): boolean {
+    const { before, scopes } = this.#turn;
+    const reads = this.#callsOf(requestKey).map(readsAndWrites);
+    // A request from before a migration was built by another model.
+    if (reads.length === 0 || reads.some(({ readsAll }) => readsAll) || before.formerNames?.requests)
+      return true;
+    const read = reads.flatMap(({ expressions }) => expressions.flatMap((each) => [...mentionsOf(each)]));
+    return scopes.some((scope) => {
+      const process = hidingProcessOf(scope);
+      const isSecret = (name: string): boolean =>
+        process.sensitiveNames?.has(name) === true ||
+        tinySecretsIn(ownProperty(scope.variables, name) ?? null, process).length > 0;
+      return read.some(isSecret);
+    });
+  }
+
+  #callsOf(requestKey: string | null | undefined): readonly FlowNode[] {
+    const call = waitsOf(this.#turn.before).find(
+      (wait) => wait.kind === 'call' && wait.idempotencyKey === requestKey,
+    );
+    return call === undefined ? [] : this.#nodesOf(call);
+  }
+
+  #nodesOf({ elementId }: Wait): readonly FlowNode[] {
+    return this.#processes.flatMap(({ nodes }) => nodes.get(elementId) ?? []);
+  }
+
+  #textsOf(
+    { source, value, details = null }: Arrival,
+    secrets: readonly TinySecret[],
+  ): readonly NamedValue[] {
+    const words = new ShortWords(secrets, source === 'person' ? byValue : byShape);
+    const judged = new Set<string>();
+    const quotationsIn = (data: Value): readonly NamedValue[] =>
+      leavesOf(data, this.#hidden).flatMap(([, text]): readonly NamedValue[] => {
+        const secret = isBare(text) || judged.has(text) ? undefined : words.firstIn(text);
+        judged.add(text);
+        return secret === undefined ? [] : [[text.toLowerCase(), secret.name]];
+      });
+    const arrived = quotationsIn([value, details]);
+    if (arrived.length === 0) return arrived;
+    // The same turn may have cut or changed such a text.
+    const all = [...arrived, ...quotationsIn(this.#written())];
+    if (source === 'start') return all;
+    // A text that the instance already has was judged when it came.
+    const old = new Set(shownTextOf([...this.#turn.earlier.values()], this.#hidden).split('\0'));
+    return all.filter(([text]) => !old.has(text));
+  }
+
+  /** A handler may put the code into a variable. One that is only a small number counts as a copy instead. */
+  #codeOf(arrival: Arrival | null): readonly NamedValue[] {
+    const [code = '', [name = '']] = [arrival?.secretCode?.toLowerCase(), this.#hidden];
+    if (/^(?:\p{Nd}{0,2}|\p{L}{1,2}|true|false)$/u.test(code)) return [];
+    return [isBare(code) ? [code, name, { key: name.toLowerCase() }] : [code, name]];
+  }
+
+  #written(): readonly Context[] {
+    return this.#turn.scopes.map(({ id, variables }) => changedOf(variables, this.#turn.earlier.get(id)));
+  }
+
+  #copiesOf({ source, value, requestKey }: Arrival, secrets: readonly TinySecret[]): readonly Copy[] {
+    const grouping = source === 'person' ? byValue : byShape;
+    const byField = new Map<string, TinySecret[]>();
+    for (const secret of secrets) getOrAdd(byField, secret.field?.toLowerCase() ?? '', () => []).push(secret);
+    const wordsByField = [...byField].map(([field, own]) => [field, new ShortWords(own, grouping)] as const);
+    // A person's own number or Yes is no copy, but a reason may consist of the secret alone.
+    const leaves = leavesOf(value, this.#hidden, source === 'person').filter(([, text]) => isBare(text));
+    const found = new Map<string | null, TinySecret>();
+    for (const [key, text] of leaves) {
+      const lower = key?.toLowerCase() ?? '';
+      for (const [field, words] of found.has(key) ? [] : wordsByField) {
+        const secret = lower.includes(field) ? words.firstIn(text) : undefined;
+        if (secret !== undefined) found.set(key, secret);
+      }
+    }
+    if (found.size === 0) return [];
+    const receivers = this.#receiversOf(requestKey, found);
+    const open = this.#processes.flatMap(openNamesOf);
+    if (receivers.length > 0 && receivers.every((name) => open.includes(name))) return [];
+    const isCrowded = found.size > MAX_KEYS && receivers.length > 0;
+    const copies = [...found].flatMap(([key, of]) => (key === null || isCrowded ? [] : { key, of }));
+    const whole = [...new Set(found.values())].flatMap((of) => receivers.map((key) => ({ key, of })));
+    // What is computed from a whole result, such as its text, may have lost the key.
+    return [...copies, ...(found.has(null) || isCrowded ? whole : []), ...this.#computedFrom(whole)];
+  }
+
+  /** Names the variables that take the value. A failed instance keeps an answer for a later turn, so the model is asked too. */
+  #receiversOf(
+    requestKey: string | null | undefined,
+    found: ReadonlyMap<string | null, TinySecret>,
+  ): readonly string[] {
+    const words = new ShortWords([...found.values()], byShape);
+    const hasCopy = (value: Value): boolean =>
+      leavesOf(value, this.#hidden).some(
+        ([key, text]) => found.has(key) && (key !== null || words.firstIn(text) !== undefined),
+      );
+    const written = this.#written().flatMap((each) => Object.entries(each));
+    const named = this.#callsOf(requestKey).flatMap((node) => namesWrittenBy(node).after);
+    return [...new Set([...named, ...written.flatMap(([name, value]) => (hasCopy(value) ? name : []))])];
+  }
+
+  #computedFrom(copies: readonly Copy[]): readonly Copy[] {
+    const groups = new Map<string, Copy[]>();
+    for (const copy of copies) getOrAdd(groups, JSON.stringify(copy.of), () => []).push(copy);
+    return [...groups.values()].flatMap((group) => {
+      const [keys, { of }] = [group.map(({ key }) => key), group[0] as Copy];
+      return namesComputedIn(this.#processes, keys).map((key) => ({ key, of }));
+    });
+  }
+
+  #titlesWith(copies: readonly Copy[]): readonly NamedValue[] {
+    if (copies.length === 0) return [];
+    const { before, after } = this.#turn;
+    const words = new ShortWords(
+      copies.map(({ of }) => of),
+      byShape,
+    );
+    const readsCopy = (node: FlowNode): boolean =>
+      readsAndWrites(node).expressions.some((each) => copies.some(({ key }) => mentionsOf(each).has(key)));
+    return waitsOf(after).flatMap((wait) => {
+      if (wait.kind !== 'user-task' || wait.id < before.nextSequence || !this.#nodesOf(wait).some(readsCopy))
+        return [];
+      return [wait.task?.title ?? '', wait.task?.description ?? ''].flatMap((text): readonly NamedValue[] => {
+        const secret = words.firstIn(text);
+        return secret === undefined ? [] : [[text.toLowerCase(), secret.name]];
+      });
+    });
+  }
+}
+
+function waitsOf(snapshot: Snapshot): readonly Wait[] {
+  return [snapshot, ...(snapshot.parts ?? [])].flatMap(({ waits }) => waits);
+}
+
+/** Lists the scalars outside the hidden names, each with its key. A key of several words is such a text too. */
+function leavesOf(value: Value, hidden: ReadonlySet<string>, onlyStrings = false): readonly Leaf[] {
+  const leaves: Leaf[] = [];
+  const visit = (node: Value, key: string | null): void => {
+    if (Array.isArray(node)) for (const item of node as readonly Value[]) visit(item, key);
+    else if (isContext(node))
+      for (const [name, inner] of Object.entries(node)) {
+        if (name.includes(' ')) leaves.push([key, name]);
+        if (!hidden.has(name)) visit(inner, name);
+      }
+    else {
+      const text = onlyStrings && typeof node !== 'string' ? null : textOfScalar(node);
+      if (text !== null) leaves.push([key, text]);
+    }
+  };
+  visit(value, null);
+  return leaves;
 }

@@ -37,7 +37,7 @@ export function quotedValuesOf(
     if (wanted.length === 0) return wanted;
     const values = new SensitiveValues();
     values.addQuoted(wanted);
-    // Copies are few, and no search could tell them from ordinary data, so they stay.
+    // The keys of copies are few, and stay for the instance's life.
     return [...values.quotedIn(shownTextOf(data() as Value, rootNames)), ...wanted.filter(isCopy)];
   };
   const outsideParts = (): unknown => [

@@ -40,6 +40,8 @@ interface Options {
   readonly narrow?: Narrow;
   /** Values under `MIN_CHARACTERS` are collected too, and recognised as words (short-fields.ts). */
   readonly findsShort?: boolean;
+  /** These variables have `sensitive: false`. */
+  readonly openNames?: readonly string[];
 }
 
 /** A loop's turns see the same large variables and the same list of quoted values, so each of them is indexed only once. */
@@ -55,10 +57,12 @@ export class SensitiveValues {
   readonly #narrow: Narrow;
   readonly #unknown: UnknownValues[] = [];
   readonly #copies: Copies[] = [];
+  readonly #openNames: readonly string[];
   #unlisted: NamedValue | undefined;
   readonly findsShort: boolean;
 
-  constructor({ narrow = (value) => value, findsShort = false }: Options = {}) {
+  constructor({ narrow = (value) => value, findsShort = false, openNames = [] }: Options = {}) {
+    this.#openNames = openNames;
     this.#narrow = narrow;
     this.findsShort = findsShort;
   }
@@ -150,12 +154,12 @@ export class SensitiveValues {
    * @param name the variable that holds the value
    */
   mask(value: Value, names: ReadonlySet<string>, name?: string): Value {
-    return this.#masked(this.#redactions.applied(value, name), names, 'view');
+    return this.#masked(this.withoutCopies(this.#redactions.applied(value, name), name), names, 'view');
   }
 
   /** Does the same as `mask`, for a value that is about to be stored. */
   hideIn(value: Value, names: ReadonlySet<string>): Value {
-    return this.#masked(this.#redactions.applied(value), names, 'store');
+    return this.#masked(this.withoutCopies(this.#redactions.applied(value), undefined), names, 'store');
   }
 
   #masked(value: Value, names: ReadonlySet<string>, purpose: Purpose): Value {
@@ -165,9 +169,10 @@ export class SensitiveValues {
       const masked = items.map((item) => this.#masked(item, names, purpose));
       return masked.some((item, index) => item !== items[index]) ? masked : items;
     }
-    const found =
-      this.ownerOfCopy(value) ??
-      this.#findAny(isContext(value) ? Object.keys(value) : [searchableText(value)], purpose);
+    // A report hides the words of a sensitive boolean, and so the boolean itself.
+    const isWord = typeof value === 'boolean' && this.findsShort && purpose === 'store';
+    const texts = isContext(value) ? Object.keys(value) : [isWord ? String(value) : searchableText(value)];
+    const found = this.#findAny(texts, purpose);
     if (found !== null) return found === REDACTED_VALUES ? REDACTED : { withheld: found };
     if (!isContext(value)) return value;
     const entries = Object.entries(value).map(
@@ -177,9 +182,14 @@ export class SensitiveValues {
     return entries.some(([key, inner]) => inner !== value[key]) ? Object.fromEntries(entries) : value;
   }
 
-  /** Names the tiny secret of which the scalar may be a copy, or may quote one. */
-  ownerOfCopy(value: Value): string | undefined {
-    return this.#copies.map((copies) => copies.ownerOf(value)).find((name) => name !== undefined);
+  /** Hides what may be a copy of a tiny secret. Without a name, any of the value's keys may have one. */
+  withoutCopies(
+    value: Value,
+    name: string | undefined,
+    placeholder = (withheld: string): Value => ({ withheld }),
+  ): Value {
+    if (name !== undefined && this.#openNames.includes(name)) return value;
+    return this.#copies.reduce((rest, copies) => copies.hiddenIn(rest, name ?? null, placeholder), value);
   }
 
   /** Hides the sensitive values in a text that a view shows. */
@@ -204,7 +214,7 @@ export class SensitiveValues {
       fragmented.flatMap(([form, , field]) => (field === undefined ? form : [])),
       MIN_CHARACTERS,
     );
-    const spans = [...cut, ...[...this.#unknown, ...this.#copies].flatMap((each) => each.spansIn(lower))];
+    const spans = [...cut, ...this.#unknown.flatMap((each) => each.spansIn(lower))];
     if (found.length + spans.length === 0) return [];
     // Lower-casing changes the length of a few letters. The match positions would then be wrong, so everything is withheld.
     if (lower.length !== text.length) return [[0, text.length]];

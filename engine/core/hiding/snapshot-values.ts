@@ -1,6 +1,6 @@
 /** Finds the sensitive names and values of a stored instance. */
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
-import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
+import { declaredSensitiveNames, openNamesOf } from '../../../definitions/package/sensitive-names.ts';
 import type { ProcessReference } from '../state/interrupted-call.ts';
 import type { Part, Scope, Snapshot } from '../state/snapshot.ts';
 import { computedKeysOf, withSecretMarks, type NamesByProcess } from './computed-keys.ts';
@@ -62,7 +62,8 @@ export function secretsOf(snapshot: Snapshot, processOf: ProcessOf): Secrets {
   // Without all the models, nothing is known to be ordinary.
   const ordinary = new OrdinaryData(known.length === scopes.length ? known : [], quotedValues);
   const findsShort = known.some(({ process }) => process.rules.hidesUnrecognisedSecrets);
-  const values = new SensitiveValues({ narrow: ordinary.narrow, findsShort });
+  const openNames = [...new Set(known.map(({ process }) => process))].flatMap(openNamesOf);
+  const values = new SensitiveValues({ narrow: ordinary.narrow, findsShort, openNames });
   for (const scope of scopes)
     values.collectVariables(scope.variables, sensitive.of(scope) ?? new Set(Object.keys(scope.variables)));
   values.addQuoted(quotedValues);

@@ -3,9 +3,8 @@ import { getOrAdd } from '../../../base/get-or-add.ts';
 import { LargeValueMemo } from '../../../definitions/data/values/large-value-memo.ts';
 import { knownMemorySize } from '../../../definitions/data/values/memory-size.ts';
 import { isContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
-import { REDACTED_VALUES } from '../../../definitions/model/messaging.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
-import { declaredSecretsOf } from '../../../definitions/package/sensitive-names.ts';
+import { declaredSecretsOf, declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
 import type { WarningEffect } from '../state/effect.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { NamedValue } from '../state/snapshot.ts';
@@ -22,9 +21,13 @@ export function tinySecretsAmong(values: readonly NamedValue[]): readonly TinySe
   return values.filter(isTiny).map(([text, name, field]) => ({ text, name, field: field?.key ?? null }));
 }
 
-/** Lists the values that no search finds, among those that the process declares as sensitive or redacts. */
-export function tinySecretsIn(value: Value, process: ProcessDefinition): readonly TinySecret[] {
-  const [names, findsShort] = [secretNamesOf(process), process.rules.hidesUnrecognisedSecrets];
+/** Lists the values that no search finds, among those that the process hides. */
+export function tinySecretsIn(
+  value: Value,
+  process: ProcessDefinition,
+  names = secretNamesOf(process),
+): readonly TinySecret[] {
+  const findsShort = process.rules.hidesUnrecognisedSecrets;
   const visit = (node: Value, name: string | null, field: string | null): readonly TinySecret[] => {
     if (!Array.isArray(node) && !isContext(node))
       return name === null ? [] : unrecognisedScalar(node, name, field, findsShort);
@@ -94,10 +97,10 @@ export function tinySecretWarnings(
   const warnings = new Map<string, WarningEffect>();
   for (const { id, variables, graph } of scopes) {
     const { process } = graph;
-    if (secretNamesOf(process).size === 0) continue;
+    const declared = getOrAdd(declaredNames, process, () => new Set(declaredSecretsOf(process)));
+    if (declared.size === 0) continue;
     const given = [isFirstTurn ? (earlier.get(id) ?? null) : null, changedOf(variables, earlier.get(id))];
-    for (const { name: variable } of tinySecretsIn(given, process)) {
-      if (variable === REDACTED_VALUES) continue;
+    for (const { name: variable } of tinySecretsIn(given, process, declared)) {
       const detail = { processId: process.id, variable, isHidden: process.rules.hidesUnrecognisedSecrets };
       warnings.set(`${process.id} ${variable}`, {
         kind: 'warning',
@@ -110,11 +113,9 @@ export function tinySecretWarnings(
   return [...warnings.values()];
 }
 
+const declaredNames = new WeakMap<ProcessDefinition, ReadonlySet<string>>();
 const secretNames = new WeakMap<ProcessDefinition, ReadonlySet<string>>();
 
 function secretNamesOf(process: ProcessDefinition): ReadonlySet<string> {
-  return getOrAdd(secretNames, process, () => {
-    const redacted = process.hiddenNames?.filter((name) => name === REDACTED_VALUES) ?? [];
-    return new Set([...declaredSecretsOf(process), ...redacted]);
-  });
+  return getOrAdd(secretNames, process, () => new Set(declaredSensitiveNames([process])));
 }

@@ -17,7 +17,7 @@ import { WITHHELD_TEXT } from './hidden-spans.ts';
 import { byShape, byValue, ShortWords } from './lookalikes.ts';
 import { lostSecretsIn } from './lost-secrets.ts';
 import { OrdinaryData } from './ordinary-data.ts';
-import { outsideQuotationsOf, type Quotations } from './outside-quotations.ts';
+import { OutsideQuotations } from './outside-quotations.ts';
 import { countQuoted, quotedValuesOf, shownTextOf, type Candidates } from './quoted-values.ts';
 import { searchableText, SensitiveValues } from './sensitive-values.ts';
 import { scopesOf, secretsOf, type ProcessOf } from './snapshot-values.ts';
@@ -78,11 +78,11 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
     for (const list of lists) all.addQuoted(list);
     return all;
   };
-  const { listed, copies } = tinyValuesOf(turn, scopes, result.snapshot, ordinary);
+  const listed = tinyValuesOf(turn, scopes, result.snapshot, ordinary);
   const allCut = [...(turn.cutSecrets?.texts ?? []), ...listed];
   const cut = withoutOpen(allCut, scopes, () => valuesWith([found.dropped, earlier]));
   const candidates = { cut, ...found };
-  const formerValues = [candidates.dropped, cut, copies, earlier].filter(({ length }) => length > 0);
+  const formerValues = [candidates.dropped, cut, earlier].filter(({ length }) => length > 0);
   const hasUnseenValues =
     isStrict || formerValues.length > 0 || scopes.some(({ called }) => called !== undefined);
   let known: SensitiveValues | undefined;
@@ -120,7 +120,9 @@ function hiddenEffect(effect: Effect, { scopes, values, failure, hasUnseenValues
     return {
       ...effect,
       title: effect.title && values().hide(effect.title),
-      ...(effect.summary !== undefined && { summary: withHiddenScalars(effect.summary, values()) }),
+      ...(effect.summary !== undefined && {
+        summary: withHiddenScalars(effect.summary, values(), 'summary'),
+      }),
     };
   if (effect.kind === 'send')
     return {
@@ -141,10 +143,10 @@ function tinyValuesOf(
   scopes: readonly LiveScope[],
   after: Snapshot,
   ordinary: OrdinaryData,
-): Quotations {
-  if (stimulus === null || !hidesUnrecognised(scopes)) return { listed: [], copies: [] };
+): readonly NamedValue[] {
+  if (stimulus === null || !hidesUnrecognised(scopes)) return [];
   const [earlier, stored] = [variablesByScope(before), variablesByScope(after)];
-  const { listed, copies } = outsideQuotationsOf({ stimulus, before, scopes, earlier, ordinary });
+  const found = new OutsideQuotations({ stimulus, before, after, scopes, earlier, ordinary }).find();
   const dropped = scopes.flatMap((scope) => {
     const { id, partId, variables } = scope;
     // The calls of a loop's run end with that run.
@@ -152,7 +154,7 @@ function tinyValuesOf(
     const gone = [earlier.get(id) ?? {}, variables].map((each) => changedOf(each, stored.get(id)));
     return tinySecretsIn(gone, hidingProcessOf(scope));
   });
-  return { listed: [...listed, ...distinct(dropped).map(asFormer)], copies };
+  return [...found, ...distinct(dropped).map(asFormer)];
 }
 
 /** Leaves out the cuts that a variable with `sensitive: false` shows. A text that quotes a secret whole is not shown. */
@@ -207,11 +209,12 @@ function withQuotedCount(
 }
 
 /** The payload keeps its shape, on which the readers of a decision's record rely. */
-function withHiddenScalars(payload: Value, values: SensitiveValues): Value {
-  const isSecret = (leaf: Value): boolean =>
-    values.ownerOfCopy(leaf) !== undefined || values.quotedIn(searchableText(leaf)).length > 0;
-  return mapLeaves(payload, '', (name, leaf) =>
-    name !== 'withheld' && isSecret(leaf) ? WITHHELD_TEXT : leaf,
+function withHiddenScalars(payload: Value, values: SensitiveValues, name?: string): Value {
+  return mapLeaves(
+    values.withoutCopies(payload, name, () => WITHHELD_TEXT),
+    '',
+    (key, leaf) =>
+      key === 'withheld' || values.quotedIn(searchableText(leaf)).length === 0 ? leaf : WITHHELD_TEXT,
   );
 }
 

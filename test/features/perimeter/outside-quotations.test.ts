@@ -38,6 +38,7 @@ describe('a value from outside, beside a tiny secret', () => {
   for (const [given, text] of [
     [{ age: 17 }, 'refused at 17 already'],
     [{ age: 17 }, 'refused at 17yo already'],
+    [{ age: 17 }, 'refused a 17-year-old'],
     [{ age: true }, 'refused as True already'],
     [{ age: 'B-' }, 'refused with b- already'],
     [{ age: 'A1' }, 'refused with A1 already'],
@@ -90,7 +91,8 @@ describe('a value from outside, beside a tiny secret', () => {
       const shown = [];
       for (const age of pair) {
         const written = texts.map((each) => each.join(gap).replaceAll('$', String(age)));
-        shown.push(await variablesOf(await answered(asking({ years: '=age' }), { age }, { written })));
+        const given = { age, known: pair };
+        shown.push(await variablesOf(await answered(asking({ years: '=age' }), given, { written })));
       }
       assert.deepEqual(shown[0], shown[1], JSON.stringify([pair, texts]));
     }
@@ -113,6 +115,64 @@ describe('a value from outside, beside a tiny secret', () => {
       quantity: 2,
       answer: { exp_month: { withheld: 'card' }, tries: 1 },
     });
+  });
+
+  test('hides no equal value elsewhere, which would tell the secret', async () => {
+    const given = { age: 17, seats: [16, 17, 18], isPaid: true };
+    const stepsOf = (name) => [
+      ...asking({ years: '=age' })(name),
+      { set: { next: '=seats[1] + 1' } },
+      { 'user-task': 'Check', title: '="Take seat " + string(seats[2])' },
+    ];
+    const id = await answered(stepsOf, given, { years: 17 });
+    const { seats, isPaid } = given;
+    assert.deepEqual(await variablesOf(id), {
+      seats,
+      isPaid,
+      next: 17,
+      answer: { years: { withheld: 'age' } },
+    });
+    assert.match(await readers.read(id), /Take seat 17/);
+  });
+
+  test('is hidden if it is a whole result, or is passed on to another worker', async () => {
+    const stepsOf = (name) => [
+      ...asking({ years: '=age' })(name),
+      { call: name, id: 'again', input: { given: '=answer' }, headers: { 'X-Given': '=answer' } },
+    ];
+    const { name, id } = await begin(stepsOf, { age: 17 });
+    await readers.answer(name, 17);
+    await readers.complain(name, 'refused at 17');
+    assert.doesNotMatch(await readers.read(id), /refused at 17|(answer|given)\\?":\\?"?17/i);
+  });
+
+  test('is hidden beside a value that is computed from a secret', async () => {
+    const stepsOf = (name) => [{ set: { years: '=2027 - age' } }, ...asking({ given: '=years' })(name)];
+    const id = await answered(stepsOf, { age: 1980 }, { why: 'refused at 47', echo: 47 });
+    assert.doesNotMatch(await readers.read(id), /refused |echo":47/);
+  });
+
+  for (const code of ['47', 'E47', 'E-47'])
+    test(`is hidden if it is the code of an error: ${code}`, async () => {
+      const stepsOf = (call) => [
+        {
+          try: [{ call, input: { years: '=age' } }],
+          'on-error': [{ 'code-variable': 'code', steps: [{ set: { seen: 120 } }] }],
+        },
+      ];
+      const { name, id } = await begin(stepsOf, { age: 47 });
+      await readers.report(await readers.engine.fetchTask(name), 'bpmn-error', { errorCode: code });
+      assert.deepEqual(await variablesOf(id), { seen: 120 });
+    });
+
+  test('is withheld if it is a key, and shown if it is a time', async () => {
+    const at = '2027-01-04T10:15:00+01:00';
+    const id = await answered(
+      asking({ years: '=age' }),
+      { age: 17 },
+      { notes: { 'refused at 17': 'x' }, at },
+    );
+    assert.deepEqual((await variablesOf(id)).answer, { notes: { withheld: 'age' }, at });
   });
 
   test('is withheld if the same turn cuts it', async () => {

@@ -55,6 +55,11 @@ describe('a tiny secret', () => {
     const id = await begin('flag', requests.renamed('flag'), { age: true });
     await assertReport('flag', id, 'got true and not false', 'got [withheld] and not [withheld]');
     assert.ok(readers.engine.log.lines.some((line) => /secret.too-short.*"flag"/.test(line)));
+    const bare = await begin('bare', requests.renamed('bare'), { age: true });
+    await readers.report(await readers.engine.fetchTask('bare'), 'progress', {
+      progress: { seen: true, as: 'age_true' },
+    });
+    assert.doesNotMatch(await readers.read(bare), /seen":true|age_true/);
     const plain = await begin('plain', requests.all('plain'), { age: 'seventeen', isNew: true });
     await assertReport('plain', plain, 'got true', 'got true');
   });
