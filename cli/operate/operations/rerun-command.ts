@@ -56,8 +56,9 @@ const rerun: ChangeCommand = {
   operation: (options) => ({ action: 'rerun', ...fieldsOf(options) }),
   prepare: async (client, ids, options) => {
     await checkProcesses(client, ids, options);
-    // The engine's own warning comes only after the operation has begun, and is then not printed again.
-    if (options.dryRun !== true) noteFilterWarnings(client, {}, { warnings: [OUTSIDE_START_WARNING] });
+    // Only a tenant's first rerun needs no confirmation. A dry run prints the warning among its notes.
+    if (options.dryRun !== true && ids.length === 1 && options['includeUntil'] === undefined)
+      noteFilterWarnings(client, {}, { warnings: [OUTSIDE_START_WARNING] });
     return options;
   },
   preview: {

@@ -28,14 +28,23 @@ export function checkCopy({ summary: { rerunOf } }: Original, isAllowed: boolean
 export function refuseUnknownLink({ summary, firstRerunAt }: Original, until: Date | null): void {
   const { createdAt, rerunOf } = summary;
   refuseFutureTime(until);
-  if (rerunOf !== null || firstRerunAt === null || (until !== null && createdAt <= until)) return;
+  if (rerunOf !== null || firstRerunAt === null || isConfirmed(createdAt, until)) return;
   throw unknownLink(`the tenant has had reruns since ${firstRerunAt.toISOString()}`, createdAt);
 }
 
-export function unknownLink(cause: string, startedAt: Date): EngineError {
+export function isConfirmed(startedAt: Date, until: Date | null): boolean {
+  return until !== null && startedAt <= until;
+}
+
+/** @param startedAt is null for a filter. The present time is not offered, because a repeated command would take what its copies have started. */
+export function unknownLink(cause: string, startedAt: Date | null): EngineError {
+  const time =
+    startedAt === null
+      ? 'a past time, such as that of the repair'
+      : `${startedAt.toISOString()} or a later time`;
   return new EngineError(
     'SUTRA.RERUN.MAY_BE_LINKED',
-    `${cause}. If an original or its copy has started another instance through an outside system, running both again would repeat the second's work twice; if that cannot be so, give includeUntil (--include-until) ${startedAt.toISOString()} or a later time`,
+    `${cause}. If an original or its copy has started another instance through an outside system, running both again would repeat the second's work twice; if that cannot be so, give includeUntil (--include-until) ${time}`,
   );
 }
 

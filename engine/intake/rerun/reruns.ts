@@ -9,11 +9,12 @@ import { EngineError } from '../../../base/engine-error.ts';
 import { effectText, RERUN_NOTES, type RerunEffect } from '../../../base/operate/rerun-words.ts';
 import { isInScope, type Scope } from '../../ports/scope.ts';
 import { withFormat } from '../../store/format/format.ts';
-import { markFirstRerun } from '../../store/instances/reruns.ts';
+import { markFirstRerun, readRerunFacts } from '../../store/instances/reruns.ts';
 import { readInstance, type InstanceRow } from '../../store/queries/instances.ts';
 import { busyError } from '../../turns/turn-answers.ts';
 import { turnFor, type SubmitTurn, type TurnAnswer } from '../../turns/turn.ts';
 import { commandCause, type Actor } from '../command-cause.ts';
+import { isConfirmed, unknownLink } from './causes.ts';
 import { checkFirstTurn } from './checks.ts';
 import { notFound, readOriginal, type RerunOptions } from './original.ts';
 import { planRerun, versionIn, type RerunPlan, type RerunRequest } from './plan.ts';
@@ -63,8 +64,7 @@ export class Reruns {
       const { target, start } = plan;
       // A replica of release 0.7.0 would erase only one of the two instances.
       await withFormat(this.#options.database, 8, 'a rerun', () => Promise.resolve());
-      // The mark comes first, so that it is older than anything that the copy starts.
-      await markFirstRerun(this.#options.database, target.deploymentId);
+      await this.#mark(row, target.deploymentId, request);
       const { reason, from: rerunFrom = null } = request;
       const command = { command: 'rerun', reason, rerunOf: id, rerunFrom, startId: start?.nodeId ?? null };
       const item = {
@@ -82,6 +82,16 @@ export class Reruns {
       if (answer.kind !== 'applied') throw refusalOf(id, answer);
       return { ...preview, rerunAs: target.instanceId, status: answer.instances[0]?.status };
     });
+  }
+
+  /** The mark is older than anything that the copy starts. Of several unconfirmed reruns at once, at most one has the only mark. */
+  async #mark(row: InstanceRow, deploymentId: string, { includeUntil = null }: RerunRequest): Promise<void> {
+    const { database } = this.#options;
+    const marked = await markFirstRerun(database, deploymentId);
+    if (row.rerunOf !== null || isConfirmed(row.createdAt, includeUntil)) return;
+    const { markCount } = await readRerunFacts(database, row.tenant, row.createdAt);
+    if (marked.length === 0 || markCount > 1)
+      throw unknownLink('another rerun of the tenant has just begun', row.createdAt);
   }
 
   async #unlessCopied(

@@ -1,7 +1,7 @@
 /** Links an ended instance and its copy, for operators and for erasure (migration 79). */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
-import { returningIds, returningNothing, returningOne, returningRows } from '../driver/returning.ts';
+import { returningIds, returningOne, returningRows } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { keyData, printOf } from '../erasure/instance-keys.ts';
 import { valueIdOf } from './values.ts';
@@ -49,23 +49,30 @@ export const readErasureKeys = returningRows<ErasureKey, [instanceId: string]>(R
 /** Uses the primary key. Only the first rerun on a deployment changes and locks its row. */
 export const MARK_FIRST_RERUN: Statement = {
   name: 'mark_first_rerun',
-  text: `UPDATE deployment SET first_rerun_at = now() WHERE id = $1::text AND first_rerun_at IS NULL`,
+  text: `UPDATE deployment SET first_rerun_at = now() WHERE id = $1::text AND first_rerun_at IS NULL RETURNING id`,
 };
 
-export const markFirstRerun = returningNothing<[deploymentId: string]>(MARK_FIRST_RERUN);
+/** Returns no row if the deployment had the mark already. */
+export const markFirstRerun = returningRows<{ readonly id: string }, [deploymentId: string]>(
+  MARK_FIRST_RERUN,
+);
 
 /** The deployments are those that had not retired at $2. Later ones count too, because a rollback overwrites `deployed_at`. */
 export const READ_RERUN_FACTS: Statement = {
   name: 'read_rerun_facts',
   text: `
-SELECT min(first_rerun_at) AS "firstRerunAt",
+SELECT min(first_rerun_at) AS "firstRerunAt", count(first_rerun_at)::int AS "markCount",
   COALESCE(json_agg(id) FILTER (WHERE retired_at IS NULL OR retired_at >= $2::timestamptz), '[]') AS "deploymentIds"
 FROM deployment
 WHERE tenant = $1::text`,
 };
 
 export const readRerunFacts = returningOne<
-  { readonly firstRerunAt: Date | null; readonly deploymentIds: readonly string[] },
+  {
+    readonly firstRerunAt: Date | null;
+    readonly markCount: number;
+    readonly deploymentIds: readonly string[];
+  },
   [tenant: string, since: Date]
 >(READ_RERUN_FACTS);
 

@@ -119,8 +119,15 @@ for (const target of anyDatabase())
       assert.equal((await run(ids[0])).stderr.split('Do not run both').length, 2);
       assert.equal((await rerun(ids[0])).duplicate, true);
       assert.equal((await rerun(ids[1])).code, LINKED);
-      const [, until] = /--include-until\) (\S+)/.exec((await run('--tenant several')).stderr);
-      assert.deepEqual(await outcomesOf(`--tenant several --include-until ${until}`), ['done']);
+      assert.deepEqual(await outcomesOf(`--tenant several ${untilNowOption()}`), ['done']);
+    });
+
+    it('takes only one of several first reruns that come at once', async () => {
+      const { deploy, start, rerun } = shopOn(engine, 'racing');
+      await deploy([NOTE]);
+      const ids = await Promise.all(Array.from({ length: 6 }, () => start()));
+      const answers = await Promise.all(ids.map((id) => rerun(id)));
+      assert.equal(answers.filter(({ code }) => code === LINKED).length, 5);
     });
 
     for (const [tenant, [send, trigger]] of Object.entries(TRIGGERS)) {

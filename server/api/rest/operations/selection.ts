@@ -1,5 +1,4 @@
 /** Selects an operation's instances by paging through the list of instances. */
-import { databaseNowMs } from '../../../../base/database-time.ts';
 import { EngineError } from '../../../../base/engine-error.ts';
 import { tagOf } from '../../../../engine/deployments/version-summary.ts';
 import { alwaysHasSender, refuseFutureTime, unknownLink } from '../../../../engine/intake/rerun/causes.ts';
@@ -54,8 +53,7 @@ export async function refuseLinkedOriginals(
   // The time could pass during the operation, which would then start copies that its dry run has refused.
   refuseFutureTime(request.includeUntil);
   await refuseSeveralProcesses(services, scope, request);
-  if (request.includeUntil === null)
-    throw unknownLink('several instances may be run again at once', new Date(databaseNowMs()));
+  if (request.includeUntil === null) throw unknownLink('a filter or a list can take several instances', null);
 }
 
 /**
