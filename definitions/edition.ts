@@ -153,7 +153,7 @@ export const behaviours = {
   },
   'signed-webhook-keys': {
     since: 6,
-    now: 'A channel with `auth: github` needs a `dedup-key`, because GitHub does not sign the id of a delivery.',
+    now: 'A signed webhook is refused if it takes its key from a header that is not signed, as one with `auth: github` does by default.',
     before: 'Lint advises on it, and a recorded request is processed again under a new id.',
   },
   'timer-run-parameters': {

@@ -77,7 +77,8 @@ export function signatureAsKey(
   keyHeader: string | undefined,
   body: Uint8Array,
 ): Readonly<Record<string, string>> {
-  return kind === 'hmac' && keyHeader === headerName ? { [keyHeader]: sha256(body).toString('hex') } : {};
+  const signsOnlyBody = kind === 'hmac' || kind === 'github';
+  return signsOnlyBody && keyHeader === headerName ? { [keyHeader]: sha256(body).toString('hex') } : {};
 }
 
 function isShortText(value: unknown): value is string {

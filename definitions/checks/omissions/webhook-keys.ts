@@ -1,9 +1,15 @@
 /** Reports a channel for webhooks that cannot tell a repeated event from a new one. Stripe, Slack, Svix and Standard Webhooks sign their ids. */
 import type { Finding } from '../../../base/engine-error.ts';
+import { isSigned } from '../../../base/http/channel-auth.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { hasBehaviour } from '../../edition.ts';
 import { messageTriggersOf } from '../../model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../../model/package-model.ts';
+
+const SIGNED_IDS: Readonly<Record<string, readonly string[]>> = {
+  svix: ['svix-id'],
+  'standard-webhooks': ['webhook-id'],
+};
 
 export function checkWebhookKeys(
   model: Pick<PackageModel, 'channels' | 'processes'> & Partial<Pick<PackageModel, 'edition'>>,
@@ -18,18 +24,30 @@ export function checkWebhookKeys(
     const problem = direction === 'outbound' || dedupKey !== null ? null : problemOf(channel);
     if (problem === null || !isKeyless(name)) return [];
     const message = `Channel ${quoteText(name)} ${problem}`;
-    const isSpared = channel.auth?.kind === 'github' && !hasBehaviour(model, 'signed-webhook-keys');
-    const severity = isSpared ? 'warning' : 'error';
+    const isRefused = isGeneric(channel) || hasBehaviour(model, 'signed-webhook-keys');
+    const severity = isRefused ? 'error' : 'warning';
     return { code: 'SUTRA.CHANNELS.WEBHOOK_KEY_MISSING', severity, message, place };
   });
 }
 
-function problemOf({ auth, keyHeader }: ChannelDefinition): string | null {
-  if (keyHeader === undefined && (auth?.kind === 'hmac' || auth?.kind === 'body-secret'))
+/** These kinds know no id of their sender. No release has had them, so they are refused in every edition. */
+function isGeneric({ auth }: ChannelDefinition): boolean {
+  return auth?.kind === 'hmac' || auth?.kind === 'body-secret';
+}
+
+function problemOf(channel: ChannelDefinition): string | null {
+  if (channel.keyHeader === undefined && isGeneric(channel))
     return `names no key, so an event that its sender repeats is processed twice; add dedup-key with a field of the payload. If a repeat does no harm, write idempotency-key-header: Idempotency-Key.`;
-  const isUnsigned =
-    auth?.kind === 'github' || (auth?.kind === 'hmac' && keyHeader !== auth.name?.toLowerCase());
-  if (!isUnsigned || keyHeader === 'idempotency-key') return null;
-  const header = keyHeader ?? 'x-github-delivery';
+  const header = unsignedHeaderOf(channel);
+  if (header === null) return null;
   return `takes its key from the header ${header}, which is not signed, so a recorded request is processed again under a new id; add dedup-key with a field of the payload. To trust the header, write dedup-key: =get value(header, "${header}").`;
+}
+
+function unsignedHeaderOf({ auth, keyHeader = 'idempotency-key' }: ChannelDefinition): string | null {
+  if (auth === null || !isSigned(auth.kind) || auth.kind === 'body-secret') return null;
+  const isGitHub = auth.kind === 'github';
+  if (keyHeader === 'idempotency-key') return isGitHub ? 'x-github-delivery' : null;
+  if (isGitHub || auth.kind === 'hmac')
+    return keyHeader === (auth.name?.toLowerCase() ?? 'x-hub-signature-256') ? null : keyHeader;
+  return SIGNED_IDS[auth.kind]?.includes(keyHeader) === true ? null : keyHeader;
 }

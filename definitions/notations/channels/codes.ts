@@ -99,8 +99,8 @@ export const channelsCodes = {
     { countsFrom: 6 },
   ),
   'SUTRA.CHANNELS.WEBHOOK_KEY_MISSING': mistake(
-    'A channel for webhooks has no key that its signature covers, so a repeated event could be processed twice. For GitHub this is advice up to edition 5.',
-    'Add a dedup-key from the payload. With hmac, idempotency-key-header can also name the header of the signature.',
+    'A channel for webhooks has no key that its signature covers, so a repeated event could be processed twice. Up to edition 5 this is advice, except for hmac and body-secret.',
+    'Add a dedup-key from the payload. With hmac and github, idempotency-key-header can also name the header of the signature.',
     { countsFrom: 6 },
   ),
 } as const satisfies CodeTable;

@@ -86,6 +86,10 @@ test('a key that the signature does not cover is refused, and for GitHub only fr
     }).find(({ code }) => code.endsWith('WEBHOOK_KEY_MISSING'))?.severity;
   const github = "auth: { kind: github, reference: 'env:A' }";
   assert.deepEqual([severityOf(github, 5), severityOf(github, 6)], ['warning', 'error']);
+  assert.equal(severityOf(`${github}, idempotency-key-header: Idempotency-Key`, 6), 'error');
+  assert.equal(severityOf(`${github}, idempotency-key-header: X-Hub-Signature-256`, 6), undefined);
+  const stripe = "auth: { kind: stripe, reference: 'env:A' }, idempotency-key-header: X-Id";
+  assert.deepEqual([severityOf(stripe, 5), severityOf(stripe, 6)], ['warning', 'error']);
   assert.equal(severityOf(`auth: { ${HMAC}, encoding: hex }, idempotency-key-header: X-Id`, 5), 'error');
   assert.equal(severityOf(`${github}, dedup-key: '=get value(header, "x-github-delivery")'`, 6), undefined);
 });
