@@ -10,7 +10,9 @@ import { namesWrittenBy, outputMappingsOf } from '../../definitions/model/variab
 import { reachedFrom, writeGraphOf } from '../../definitions/model/variables/write-graph.ts';
 import {
   declaredIn,
+  declaredSecretsOf,
   declaredSensitiveNames,
+  namesComputedIn,
   namesCopiedToSensitive,
 } from '../../definitions/package/sensitive-names.ts';
 
@@ -20,6 +22,8 @@ export type HiddenFields = readonly string[] | 'all';
 export interface HiddenInput {
   readonly sensitive: HiddenFields;
   readonly transient: HiddenFields;
+  /** These sensitive variables take the whole value, or a copy of a field that has another name. */
+  readonly holders: readonly string[];
   /** An instance may lose these top-level fields before it is deleted. */
   readonly overwritten: HiddenFields;
 }
@@ -39,9 +43,11 @@ interface Receiver {
 
 /** Inputs that have nothing hidden are left out. */
 export function hiddenInputsOf(processes: readonly ProcessDefinition[]): Record<string, HiddenInput> {
-  const sensitive = [
-    ...new Set([...declaredSensitiveNames(processes), ...namesCopiedToSensitive(processes)]),
-  ];
+  const declared = declaredSensitiveNames(processes);
+  const copied = [...namesCopiedToSensitive(processes)].filter((name) => !declared.includes(name));
+  const sensitive = [...new Set([...declared, ...copied])];
+  const secrets = processes.flatMap(declaredSecretsOf);
+  const copies = namesComputedIn(processes, copied).filter((name) => secrets.includes(name));
   const found = new Map<string, HiddenInput[]>();
   for (const process of processes) {
     const transient = declaredIn(process).flatMap(({ name, isTransient }) => (isTransient ? name : []));
@@ -54,6 +60,7 @@ export function hiddenInputsOf(processes: readonly ProcessDefinition[]): Record<
       const hidden = {
         sensitive: hasRedactors === true ? 'all' : among(sensitive),
         transient: among(transient),
+        holders: [...declared.filter((name) => variables.includes(name)), ...copies],
       } as const;
       if (hidden.sensitive.length + hidden.transient.length > 0)
         getOrAdd(found, input, () => []).push({ ...hidden, overwritten: overwrittenOf(process, receiver) });
@@ -66,6 +73,7 @@ export function joinHidden(inputs: readonly HiddenInput[]): HiddenInput {
   return {
     sensitive: joinFields(inputs.map(({ sensitive }) => sensitive)),
     transient: joinFields(inputs.map(({ transient }) => transient)),
+    holders: [...new Set(inputs.flatMap(({ holders }) => holders))],
     overwritten: joinFields(inputs.map(({ overwritten }) => overwritten)),
   };
 }

@@ -102,7 +102,7 @@ export const runCodes = {
     meaning:
       'The request could replace, move or cancel a later job. It replays a dead letter, or repeats a job with replace or debounce whose run has been deleted. Up to edition 5 such a job with debounce gets this as a warning, and is added without replacing another.',
     remedy:
-      'If the request still applies, make it again with a new idempotency key, and discard its dead letter.',
+      'If the request still applies, make it again with a new idempotency key, and discard its dead letter. After the warning, cancel the added job by its id if it is stale.',
   },
   'SUTRA.RUN.TOO_MANY_CHANNELS': {
     httpStatus: 409,

@@ -13,6 +13,7 @@ import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
 import { isContext, type Context, type Value } from '../../definitions/data/values/value.ts';
 import type { HiddenFields } from '../deployments/hidden-inputs.ts';
 import type { KeyWarning } from '../ports/transport.ts';
+import { CLEARED_DIGEST } from '../store/instances/inbox.ts';
 
 export interface KeyedValue {
   /** It salts the digest, so that equal bodies under different keys do not look alike. */
@@ -39,19 +40,26 @@ export interface KeyContent extends KeyedValue {
   readonly isStrict: boolean;
   /** The content is compared with an earlier one, but its digest is not stored. */
   readonly isOnlyCompared?: true;
+  /** The key is the id of a webhook or of a broker's message, for which no digest is stored. */
+  readonly isEventId?: true;
 }
 
 export interface DigestSecrets {
   readonly omitted: HiddenFields;
   /** These are hashed although the digest is not encrypted. */
   readonly covered: HiddenFields;
+  /** These variables hold covered values under other names. */
+  readonly holders: readonly string[];
 }
+
+export const NO_SECRETS: DigestSecrets = { omitted: [], covered: [], holders: [] };
 
 interface DigestTerms extends Pick<KeyedValue, 'submissionId'> {
   readonly deploymentId?: string | undefined;
   readonly bytesHash?: string;
   readonly omitted?: HiddenFields | undefined;
-  readonly covered?: HiddenFields;
+  /** The digest is cleared if its instance loses a value under one of these names. */
+  readonly covered?: readonly string[];
   /** The hash covers these query parameters. */
   readonly parameters?: readonly string[] | undefined;
 }
@@ -73,7 +81,7 @@ const NOT_COMPARED: KeyWarning = {
     'An earlier request with this idempotency key has arrived, so this one has had no effect. The two may differ in values that the engine cannot compare.',
 };
 
-/** The first request has been erased, or was taken by an earlier release or by a channel that listed fewer query parameters. */
+/** The digest was erased or cleared, or never stored: by an earlier release, for a corrected dead letter or for a new query parameter. */
 const NOT_RECORDED: KeyWarning = {
   code: NOT_COMPARED.code,
   message:
@@ -93,7 +101,7 @@ export function keyContentOf(keyed: KeyedValue, secrets: DigestSecrets, isStrict
   // A hash of the bytes would cover the omitted values too.
   const ofBody =
     omitted.length === 0 ? reading : { omitted, submissionId, deploymentId: reading?.deploymentId };
-  const terms: DigestTerms = { ...ofBody, parameters, ...(covered.length > 0 && { covered }) };
+  const terms: DigestTerms = { ...ofBody, parameters, ...(covered !== null && { covered, submissionId }) };
   const termsJson = JSON.stringify(terms);
   const digest = termsJson === '{}' ? hash : hash + termsJson;
   return { key, value, label, query, reading, submissionId, digest, isStrict };
@@ -102,8 +110,12 @@ export function keyContentOf(keyed: KeyedValue, secrets: DigestSecrets, isStrict
 /** Returns null for a true repeat. */
 export function compareContent(content: KeyContent, first: string | null | undefined): KeyWarning | null {
   const { key, query = {}, reading, submissionId, digest } = content;
-  // A client that has made up a key for one call gives that key as its submission's id.
-  if (first === null || first === undefined) return submissionId === key ? null : NOT_RECORDED;
+  if (first === null || first === undefined || first.startsWith(CLEARED_DIGEST)) {
+    // A client that has made up a key for one call gives that key as its submission's id.
+    const isSame =
+      submissionId !== undefined && (submissionId === key || first === CLEARED_DIGEST + submissionId);
+    return isSame || content.isEventId === true ? null : NOT_RECORDED;
+  }
   const {
     omitted = [],
     parameters = [],
@@ -111,7 +123,7 @@ export function compareContent(content: KeyContent, first: string | null | undef
   } = JSON.parse(first.slice(HASH_LENGTH) || '{}') as DigestTerms;
   if (reading !== undefined && reading.bytesHash === terms.bytesHash) return null;
   const agrees =
-    first === digest || first.startsWith(hashOf(content, { omitted, covered: [] }, parameters).hash);
+    first === digest || first.startsWith(hashOf(content, { ...NO_SECRETS, omitted }, parameters).hash);
   const isReadAlike =
     terms.deploymentId === reading?.deploymentId && parameters.every((name) => Object.hasOwn(query, name));
   if (!agrees && isReadAlike) return DIFFERS;
@@ -155,9 +167,9 @@ export function bytesHashOf(context: readonly unknown[], body: Uint8Array): stri
 /** The result names only those hidden fields that the value has. */
 function hashOf(
   { key, label, value, query }: KeyedValue,
-  { omitted: hidden, covered: hashed }: DigestSecrets,
+  { omitted: hidden, covered: hashed, holders }: DigestSecrets,
   parameters: readonly string[] = [],
-): DigestSecrets & { readonly hash: string } {
+): { readonly hash: string; readonly omitted: HiddenFields; readonly covered: readonly string[] | null } {
   const hash = createHash('sha256');
   const [omitted, covered] = [new Set<string>(), new Set<string>()];
   let pending = JSON.stringify([key, label]);
@@ -186,6 +198,7 @@ function hashOf(
   const event = { query: Object.fromEntries(parameters.map((name) => [name, query?.[name] ?? null])) };
   if (hidden !== 'all') write(parameters.length === 0 ? value : { payload: value, event });
   const text = hash.update(pending).digest().toString('base64url', 0, HASH_BYTES);
-  if (hidden === 'all') return { hash: text, omitted: hidden, covered: [] };
-  return { hash: text, omitted: [...omitted], covered: hashed === 'all' ? hashed : [...covered] };
+  if (hidden === 'all') return { hash: text, omitted: hidden, covered: null };
+  const hasSecret = hashed === 'all' || covered.size > 0;
+  return { hash: text, omitted: [...omitted], covered: hasSecret ? [...covered, ...holders] : null };
 }

@@ -11,7 +11,7 @@ import { isContext, type Value } from '../../definitions/data/values/value.ts';
 import { hasBehaviour } from '../../definitions/edition.ts';
 import { TurnBudget } from '../../definitions/feel.ts';
 import { ANY_MESSAGE } from '../../definitions/model/vendor-model.ts';
-import { http, transportKindOf } from '../../definitions/notations/channels/transports.ts';
+import { http, local, transportKindOf } from '../../definitions/notations/channels/transports.ts';
 import { STRUCTURED_TYPE } from '../codec/cloud-events.ts';
 import { codecOf, mediaType } from '../codec/codec.ts';
 import { decodeMessage } from '../codec/decode.ts';
@@ -32,6 +32,7 @@ import {
   isOtherContent,
   keyContentOf,
   mayBeRepeat,
+  NO_SECRETS,
   refusalOfContent,
   type DigestSecrets,
   type KeyContent,
@@ -47,8 +48,6 @@ export interface KeyContentsOptions {
   readonly settings: Pick<Settings, 'feel' | 'inbox' | 'instance'>;
   readonly log: Log;
 }
-
-const NO_SECRETS: DigestSecrets = { omitted: [], covered: [] };
 
 export class KeyContents {
   readonly #options: KeyContentsOptions;
@@ -150,7 +149,11 @@ export class KeyContents {
     const omitted = joinFields(all.map((each) => each.omitted));
     const covered = joinFields(all.map((each) => each.covered));
     const isStrict = processes.every(({ deploymentId }) => this.isStrict(deploymentId));
-    return keyContentOf(keyed, { omitted, covered }, isStrict);
+    return keyContentOf(
+      keyed,
+      { omitted, covered, holders: all.flatMap(({ holders }) => holders) },
+      isStrict,
+    );
   }
 
   /** A signal is for all packages of its tenant, so it is refused only if each of them asks for that. */
@@ -203,15 +206,15 @@ export class KeyContents {
     inputs: readonly InputName[],
     value: Value,
   ): DigestSecrets {
-    const { sensitive, transient, overwritten } = this.#hiddenIn(tenant, module, inputs);
+    const { sensitive, transient, holders, overwritten } = this.#hiddenIn(tenant, module, inputs);
     if (sensitive.length + transient.length === 0) return NO_SECRETS;
     const [writer = NO_KEY.label] = this.#options.database.cipher.keyLabels?.split(',') ?? [];
     if (writer !== NO_KEY.label) return NO_SECRETS;
     const mayGo =
       overwritten === 'all' || (isContext(value) && overwritten.some((name) => Object.hasOwn(value, name)));
     return mayGo
-      ? { omitted: joinFields([sensitive, transient]), covered: [] }
-      : { omitted: transient, covered: sensitive };
+      ? { ...NO_SECRETS, omitted: joinFields([sensitive, transient]) }
+      : { omitted: transient, covered: sensitive, holders };
   }
 
   #hiddenIn(tenant: string, module: string | null, inputs: readonly InputName[]): HiddenInput {
@@ -233,14 +236,17 @@ export class KeyContents {
   }
 }
 
-/**
- * A dead letter is compared on any channel, because it may have come by SQL. Its digest is stored only if a sender would repeat it:
- * a corrected body is not the sender's, and an event's id may come again with other details.
- */
+/** A dead letter is compared on any channel, because it may have come by SQL. A corrected body is not the sender's, so its digest is not stored. */
 export function asReplay({ channel }: ChannelRoute, request: TurnRequest, isCorrected: boolean): TurnRequest {
   const { content } = request;
-  if (content === undefined || (!isCorrected && takesSendersKeys(channel))) return request;
-  return { ...request, content: { ...content, isOnlyCompared: true } };
+  if (content === undefined) return request;
+  const transport = transportKindOf(channel);
+  const isEventId =
+    transport === http ? isSigned(channel.auth?.kind) : transport !== local && transport?.hasWorkers !== true;
+  return {
+    ...request,
+    content: { ...content, ...(isCorrected && { isOnlyCompared: true }), ...(isEventId && { isEventId }) },
+  };
 }
 
 /** Whether the sender or the model gives a message of this route a key. */

@@ -174,26 +174,31 @@ export async function recordReplies(
   ]);
 }
 
+/** A cleared digest is null, or this and the id of its submission, by which that submission's own retry is still known. */
+export const CLEARED_DIGEST = 'submission ';
+
+/** A digest ends with the JSON of its terms (engine/turns/content-digest.ts). */
+const TERMS = `substr(content_digest, strpos(content_digest, '{'))::jsonb`;
+const COVERS_SECRET = `strpos(content_digest, '"covered":') > 0`;
+
 /**
- * Builds SQL that clears the digests against which a guess of these instances' secrets could be tested. A locked row is being
- * deleted or encrypted. Uses `inbox_secret_digest`.
+ * Builds SQL that clears the digests against which a guess of these instances' secrets could be tested. The instance is locked,
+ * so a row that another transaction has locked is being deleted or encrypted. Uses `inbox_secret_digest`.
  */
 export const clearSecretDigests = (instanceIds: string, condition = 'true'): string => `
-  UPDATE inbox SET content_digest = NULL
+  UPDATE inbox SET content_digest = '${CLEARED_DIGEST}' || (${TERMS} ->> 'submissionId')
   WHERE ctid = ANY (ARRAY(
     SELECT ctid FROM inbox
-    WHERE instance_id = ANY (${instanceIds}) AND strpos(content_digest, '"covered":') > 0 AND ${condition}
+    WHERE instance_id = ANY (${instanceIds}) AND ${COVERS_SECRET} AND ${condition}
     FOR UPDATE SKIP LOCKED
   ))`;
 
-/** A digest ends with the JSON of its terms (engine/turns/content-digest.ts). Its `covered` is a list of names, or "all". */
+/** The CASE keeps the cast away from digests that have no terms. */
 export const CLEAR_SECRET_DIGESTS = {
   name: 'clear_secret_digests',
   text: clearSecretDigests(
     'ARRAY[$1::uuid]',
-    `CASE WHEN strpos(content_digest, '"covered":') > 0
-      THEN jsonb_exists_any(substr(content_digest, strpos(content_digest, '{'))::jsonb -> 'covered', $2::text[] || 'all'::text)
-    END`,
+    `CASE WHEN ${COVERS_SECRET} THEN jsonb_exists_any(${TERMS} -> 'covered', $2::text[]) END`,
   ),
 };
 

@@ -4,7 +4,7 @@ import { createHmac, randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import fc from 'fast-check';
 import { parseExactJson } from '../../../definitions/data/values/exact-json.ts';
-import { compareContent, keyContentOf } from '../../../engine/turns/content-digest.ts';
+import { compareContent, keyContentOf, NO_SECRETS } from '../../../engine/turns/content-digest.ts';
 import { Client } from '../../../worker/index.ts';
 import { postgresqlOnly, testDatabases } from '../../support/database.ts';
 import { keysEnv, rekey } from '../../support/encryption.ts';
@@ -70,9 +70,12 @@ async function outcomes(engine, path, key, bodies, headers = {}) {
 }
 
 it('tells two JSON values apart exactly if they differ', () => {
-  const none = { omitted: [], covered: [] };
   const contentOf = (text) =>
-    keyContentOf({ key: 'k', label: null, value: parseExactJson(Buffer.from(text))['value'] }, none, true);
+    keyContentOf(
+      { key: 'k', label: null, value: parseExactJson(Buffer.from(text))['value'] },
+      NO_SECRETS,
+      true,
+    );
   const { value } = fc.letrec((tie) => ({
     value: fc.oneof(
       { maxDepth: 2 },

@@ -1,11 +1,12 @@
 /** A replayed dead letter and a Camunda 7 correlation key count as content under an idempotency key. */
 import assert from 'node:assert/strict';
-import { randomUUID } from 'node:crypto';
+import { createHmac, randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import { testDatabases } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
 
+const HOOK = 'whsec_test';
 const REUSED = 'SUTRA.INBOUND.KEY_REUSED';
 
 function filesOf(tenant: string, edition: number): Record<string, string> {
@@ -29,7 +30,7 @@ for (const target of testDatabases()) {
     before(async () => {
       engine = await TestEngine.start({
         database: await target.open(),
-        env: { SUTRA_COMPAT_CAMUNDA7: 'true' },
+        env: { SUTRA_COMPAT_CAMUNDA7: 'true', HOOK },
       });
       await engine.deploy(filesOf('five', 5));
       await engine.deploy(filesOf('six', 6));
@@ -85,6 +86,39 @@ for (const target of testDatabases()) {
       await engine.post('/sutra/processes/bill/start?tenant=six', { variables: { ref: 'b' } });
       const { body } = await engine.post(`${path}/replay`, {});
       assert.deepEqual([body.code, (await engine.get(path)).status], [REUSED, 200]);
+    });
+
+    it('knows the repeat of a message by SQL whose dead letter was retried', async () => {
+      const sql = async (text: string) => (await engine.engine.database.knex.raw(text)).rows;
+      await sql(`SELECT sutra_grant(current_user::text, 'message', 'six/shop/paid')`);
+      const send = async () => {
+        const [{ id }] = await sql(
+          `SELECT sutra_send('paid', '{"ref":"c"}', 'again', tenant => 'six', module => 'shop') AS id`,
+        );
+        await eventually(async () => (await sql('SELECT id FROM send_queue')).length === 0);
+        return `/admin/dead-letters/${id}`;
+      };
+      const path = await send();
+      await engine.post('/sutra/processes/bill/start?tenant=six', { variables: { ref: 'c' } });
+      assert.equal((await engine.post(`${path}/replay`, {})).status, 200);
+      assert.equal((await engine.get(await send())).status, 404);
+    });
+
+    it('deletes the dead letter of a webhook whose event has come again meanwhile', async () => {
+      await engine.deploy({
+        'package.yaml': "edition: 6\nlabels: { tenant: hooked, module: shop, version: '1' }",
+        'channels.yaml': `channels:
+  - { name: paid, transport: http, bind: POST /hooked, dead-letters: true, auth: { kind: stripe, reference: 'env:HOOK' } }`,
+        'flows/bill.yaml': filesOf('hooked', 6)['flows/bill.yaml'],
+      });
+      const [time, body] = [Math.floor(Date.now() / 1000), JSON.stringify({ id: 'evt', ref: 'a' })];
+      const signature = `t=${time},v1=${createHmac('sha256', HOOK).update(`${time}.${body}`).digest('hex')}`;
+      const send = () => engine.post('/hooked', body, { 'stripe-signature': signature });
+      await send();
+      const [{ id }] = await engine.engine.database.knex('dead_letter').where({ tenant: 'hooked' });
+      await engine.post('/sutra/processes/bill/start?tenant=hooked', { variables: { ref: 'a' } });
+      await send();
+      assert.equal((await engine.post(`/admin/dead-letters/${id}/replay`, {})).body.duplicate, true);
     });
 
     it("lets no Camunda 7 message with one tenant's known dedup-key reach another, unless it names that one", async () => {

@@ -16,10 +16,13 @@ const filesOf = (tenant, edition) => ({
   'channels.yaml': `channels:
   - { name: pay, transport: http, bind: POST /${tenant}/pay, ack-mode: on-persist }
   - { name: whole, transport: http, bind: POST /${tenant}/whole, ack-mode: on-persist }
+  - { name: copy, transport: http, bind: POST /${tenant}/copy, ack-mode: on-persist }
   - { name: ${tenant}-work, transport: pull }`,
   'flows/pay.yaml': `variables: { pin: { sensitive: true }, otp: { sensitive: true } }
 steps: [{ start: pay, merge: true }, { call: ${tenant}-work, merge: true }, { user-task: Look }]`,
-  'flows/whole.yaml': `variables: { got: { sensitive: true } }
+  'flows/copy.yaml': `variables: { card: { sensitive: true } }
+steps: [{ start: copy, variable: sent }, { set: { card: =sent.number } }, { user-task: Look }]`,
+  'flows/whole.yaml': `variables: { got: { sensitive: true }, otp: { sensitive: true } }
 steps: [{ start: whole, variable: got }, { user-task: Look }]`,
 });
 
@@ -32,7 +35,7 @@ for (const target of testDatabases())
     });
     after(() => engine.stop());
 
-    async function begin(tenant, { edition = 6, channel = 'pay', sent = SENT } = {}) {
+    async function begin(tenant, { edition = 6, channel = 'pay', sent = SENT, headers = {} } = {}) {
       await engine.deploy(filesOf(tenant, edition));
       const send = async (more = {}) => {
         const { status, body } = await engine.post(`/${tenant}/${channel}`, sent, {
@@ -41,7 +44,7 @@ for (const target of testDatabases())
         });
         return { ...body, outcome: [status, body.code ?? body.warnings?.[0].code].join(' ').trim() };
       };
-      const { instanceId: id } = await send();
+      const { instanceId: id } = await send(headers);
       const set = async (variables) =>
         assert.equal((await engine.post(`/sutra/instances/${id}/variables`, { variables })).status, 200);
       const isKept = async () =>
@@ -53,16 +56,26 @@ for (const target of testDatabases())
       ['field', {}, { order: { amount: 10 } }],
       ['older', { edition: 5 }, { order: { pin: 123, amount: 10 } }],
       ['whole', { channel: 'whole' }, { got: null }],
+      ['copied', { channel: 'copy', sent: { number: '471108' } }, { sent: null, card: null }],
     ] as const)
       it(`goes when an operator overwrites its secret: ${tenant}`, async () => {
         const { send, set, isKept } = await begin(tenant, options);
-        await set({ note: 'unrelated' });
+        await set({ otp: 'unrelated' });
+        await set({ otp: null });
         assert.equal((await send()).outcome, '202');
         await set(variables);
         assert.equal(await isKept(), false);
         assert.equal((await send()).outcome, `${'edition' in options ? 202 : 422} ${NOT_COMPARED}`);
         assert.equal((await send({ 'sutra-submission-id': KEY })).outcome, '202');
       });
+
+    it("still knows its own submission's retry when it has gone", async () => {
+      const headers = { 'sutra-submission-id': randomUUID() };
+      const { send, set } = await begin('retried', { headers });
+      await set({ order: null });
+      assert.equal((await send(headers)).outcome, '202');
+      assert.equal((await send({ 'sutra-submission-id': randomUUID() })).outcome, `422 ${NOT_COMPARED}`);
+    });
 
     it("goes when a worker's result overwrites its secret", async () => {
       const { isKept } = await begin('merged');
