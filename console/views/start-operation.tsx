@@ -116,6 +116,9 @@ const optionsOf = (elements: ProcessDiagram['elements'], none: string) => [
   ...elements.map(({ id, name }) => [id, name || id] as const),
 ];
 
+const UNCONFIRMED =
+  'If one instance has started another through an outside system, running both again would repeat work twice. Tick the last box if none has.';
+
 type ActionForm = Partial<Pick<FormProps, 'filter' | 'fields' | 'children'>>;
 
 function Choice(
@@ -138,7 +141,8 @@ function Choice(
   const lacking: ActionForm | null = elements ? null : { fields: 'Filter the list by a process first.' };
   const forms: Record<ActionName, ActionForm> = {
     retry: {},
-    rerun,
+    rerun:
+      'includeUntil' in rerun.fields && rerun.fields.includeUntil ? rerun : { ...rerun, fields: UNCONFIRMED },
     cancel: {
       fields: cancelFields(compensates),
       children: <CancelChoice compensates={compensates} onChange={setCompensates} />,
