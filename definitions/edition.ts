@@ -153,7 +153,7 @@ export const behaviours = {
   },
   'signed-webhook-keys': {
     since: 6,
-    now: 'A signed webhook is refused if it takes its key from a header that is not signed, as one with `auth: github` does by default.',
+    now: 'A signed webhook is refused if it takes its key from a header that is not signed, as one with `auth: github` does by default. Such a channel can take the header of its signature instead.',
     before: 'Lint advises on it, and a recorded request is processed again under a new id.',
   },
   'timer-run-parameters': {

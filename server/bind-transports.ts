@@ -67,6 +67,7 @@ function endpointsOf(
         handshake: channel.handshake,
         query: channel.query,
         acknowledgesDeadLetters: hasBehaviour(deployment.model, 'acknowledged-dead-letters'),
+        takesSignatureAsKey: auth?.kind === 'hmac' || hasBehaviour(deployment.model, 'signed-webhook-keys'),
         answersAtWait: channel.answersAtWait,
         codec: channel.codec,
         keyHeader: channel.keyHeader,

@@ -201,7 +201,7 @@ export class BoundHttpIntake implements Source {
     const headers = Object.assign(
       inboundHeaders(request.headers, credentials.headerName),
       webhook?.headers,
-      signing && signatureAsKey(signing, endpoint.keyHeader, body),
+      endpoint.takesSignatureAsKey === true && signing && signatureAsKey(signing, endpoint.keyHeader, body),
       endpoint.query && queryHeader(request.rawQuery ?? '', endpoint.query),
     );
     return inbound.deliver({

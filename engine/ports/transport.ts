@@ -278,6 +278,8 @@ export interface ChannelEndpoint {
   readonly query?: readonly string[] | undefined;
   /** A signed webhook that is stored as a dead letter gets a receipt in place of its refusal. */
   readonly acknowledgesDeadLetters?: boolean;
+  /** `keyHeader` may name the header of a signature that covers only the body. */
+  readonly takesSignatureAsKey?: boolean;
   readonly answersAtWait?: true | undefined;
   readonly codec?: string | null | undefined;
   readonly keyHeader?: string | undefined;

@@ -6,26 +6,23 @@ import { hasBehaviour } from '../../edition.ts';
 import { messageTriggersOf } from '../../model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../../model/package-model.ts';
 
-const SIGNED_IDS: Readonly<Record<string, readonly string[]>> = {
-  svix: ['svix-id'],
-  'standard-webhooks': ['webhook-id'],
-};
+const SIGNED_IDS: Readonly<Record<string, string>> = { svix: 'svix-id', 'standard-webhooks': 'webhook-id' };
 
 export function checkWebhookKeys(
   model: Pick<PackageModel, 'channels' | 'processes'> & Partial<Pick<PackageModel, 'edition'>>,
 ): readonly Finding[] {
   const { channels, processes } = model;
+  const isStrict = hasBehaviour(model, 'signed-webhook-keys');
   const isKeyless = (name: string): boolean =>
     [...processes.values()]
       .flatMap(({ nodes }) => [...nodes.values()].flatMap(messageTriggersOf))
       .some(({ source }) => source.channel === name && source.dedupKey === null);
   return [...channels.values()].flatMap((channel): Finding | [] => {
     const { name, direction, dedupKey, place } = channel;
-    const problem = direction === 'outbound' || dedupKey !== null ? null : problemOf(channel);
+    const problem = direction === 'outbound' || dedupKey !== null ? null : problemOf(channel, isStrict);
     if (problem === null || !isKeyless(name)) return [];
     const message = `Channel ${quoteText(name)} ${problem}`;
-    const isRefused = isGeneric(channel) || hasBehaviour(model, 'signed-webhook-keys');
-    const severity = isRefused ? 'error' : 'warning';
+    const severity = isStrict || isGeneric(channel) ? 'error' : 'warning';
     return { code: 'SUTRA.CHANNELS.WEBHOOK_KEY_MISSING', severity, message, place };
   });
 }
@@ -35,19 +32,24 @@ function isGeneric({ auth }: ChannelDefinition): boolean {
   return auth?.kind === 'hmac' || auth?.kind === 'body-secret';
 }
 
-function problemOf(channel: ChannelDefinition): string | null {
+function problemOf(channel: ChannelDefinition, isStrict: boolean): string | null {
   if (channel.keyHeader === undefined && isGeneric(channel))
     return `names no key, so an event that its sender repeats is processed twice; add dedup-key with a field of the payload. If a repeat does no harm, write idempotency-key-header: Idempotency-Key.`;
-  const header = unsignedHeaderOf(channel);
+  const header = unsignedHeaderOf(channel, isStrict);
   if (header === null) return null;
   return `takes its key from the header ${header}, which is not signed, so a recorded request is processed again under a new id; add dedup-key with a field of the payload. To trust the header, write dedup-key: =get value(header, "${header}").`;
 }
 
-function unsignedHeaderOf({ auth, keyHeader = 'idempotency-key' }: ChannelDefinition): string | null {
+function unsignedHeaderOf(
+  { auth, keyHeader = 'idempotency-key' }: ChannelDefinition,
+  isStrict: boolean,
+): string | null {
   if (auth === null || !isSigned(auth.kind) || auth.kind === 'body-secret') return null;
-  const isGitHub = auth.kind === 'github';
-  if (keyHeader === 'idempotency-key') return isGitHub ? 'x-github-delivery' : null;
-  if (isGitHub || auth.kind === 'hmac')
-    return keyHeader === (auth.name?.toLowerCase() ?? 'x-hub-signature-256') ? null : keyHeader;
-  return SIGNED_IDS[auth.kind]?.includes(keyHeader) === true ? null : keyHeader;
+  const isSignature = keyHeader === (auth.name?.toLowerCase() ?? 'x-hub-signature-256');
+  if (auth.kind === 'github') {
+    if (isSignature && isStrict) return null;
+    return isSignature || keyHeader === 'idempotency-key' ? 'x-github-delivery' : keyHeader;
+  }
+  const isSignedId = auth.kind === 'hmac' ? isSignature : SIGNED_IDS[auth.kind] === keyHeader;
+  return isSignedId || keyHeader === 'idempotency-key' ? null : keyHeader;
 }

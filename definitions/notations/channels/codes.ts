@@ -100,7 +100,7 @@ export const channelsCodes = {
   ),
   'SUTRA.CHANNELS.WEBHOOK_KEY_MISSING': mistake(
     'A channel for webhooks has no key that its signature covers, so a repeated event could be processed twice. Up to edition 5 this is advice, except for hmac and body-secret.',
-    'Add a dedup-key from the payload. With hmac and github, idempotency-key-header can also name the header of the signature.',
+    'Add a dedup-key from the payload. With hmac, and with github in edition 6, idempotency-key-header can also name the header of the signature.',
     { countsFrom: 6 },
   ),
 } as const satisfies CodeTable;

@@ -391,26 +391,28 @@ describe('webhooks', () => {
     assert.equal((await engine.get('/admin/dead-letters')).body.deadLetters.length, MAX_LETTERS);
   });
 
-  it("GitHub's event is taken once under any id, if its signature is the key", async () => {
-    const auth = { kind: 'github', reference: 'env:META_SECRET' };
-    await receive({
-      name: 'hub',
-      transport: 'http',
-      bind: 'POST /hub',
-      'ack-mode': 'on-persist',
-      auth,
-      'idempotency-key-header': 'X-Hub-Signature-256',
+  for (const edition of [5, 6])
+    it(`GitHub's signature is the key only from edition 6: ${edition}`, async () => {
+      const name = `hub${edition}`;
+      const auth = { kind: 'github', reference: 'env:META_SECRET' };
+      const channel = { name, transport: 'http', bind: `POST /${name}`, 'ack-mode': 'on-persist', auth };
+      await engine.deploy(
+        filesOf(
+          { ...channel, 'idempotency-key-header': 'X-Hub-Signature-256' },
+          `{ start: ${name} }`,
+          edition,
+        ),
+      );
+      const isRepeat = async (body: string, id: string) => {
+        const signature = `sha256=${hmac(SECRETS.META_SECRET, body, 'hex')}`;
+        const headers = { 'x-hub-signature-256': signature, 'x-github-delivery': id };
+        return (await engine.post(`/${name}`, body, headers)).body.duplicate;
+      };
+      assert.deepEqual(
+        [await isRepeat('{"a":1}', '1'), await isRepeat('{"a":1}', '2'), await isRepeat('{"a":2}', '3')],
+        [false, edition === 6, false],
+      );
     });
-    const isRepeat = async (body: string, id: string) => {
-      const signature = `sha256=${hmac(SECRETS.META_SECRET, body, 'hex')}`;
-      return (await engine.post('/hub', body, { 'x-hub-signature-256': signature, 'x-github-delivery': id }))
-        .body.duplicate;
-    };
-    assert.deepEqual(
-      [await isRepeat('{"a":1}', '1'), await isRepeat('{"a":1}', '2'), await isRepeat('{"a":2}', '3')],
-      [false, true, false],
-    );
-  });
 
   it('an outgoing channel signs as its keys say', async (context) => {
     const service = await startService();
