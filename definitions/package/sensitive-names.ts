@@ -204,18 +204,44 @@ export function namesComputedFrom(names: readonly string[], processes: Processes
 
 const ownDerivations = new WeakMap<ProcessDefinition, readonly Derivation[]>();
 
-/** Returns only the further variables, for processes that need not be of one package. */
+function derivationsAmong(processes: readonly ProcessDefinition[]): readonly Derivation[] {
+  return processes.flatMap((process) =>
+    getOrAdd(ownDerivations, process, () => derivationsIn(process, openNamesOf(process))),
+  );
+}
+
+/** A name with a colon stands for a channel or a store. */
+function isVariableName(name: string): boolean {
+  return name !== ANYTHING && !name.includes(':');
+}
+
+/** Returns only the further variables and inputs of calls, for processes that need not be of one package. */
 export function namesComputedIn(
   processes: readonly ProcessDefinition[],
   names: readonly string[],
 ): readonly string[] {
-  const derivations = processes.flatMap((process) =>
-    getOrAdd(ownDerivations, process, () => derivationsInside([process])),
+  return [...spread(names, derivationsAmong(processes))].slice(new Set(names).size).filter(isVariableName);
+}
+
+/** Does the same, but leaves out plain copies, and each expression that names one of the fields. */
+export function namesRenderedIn(
+  processes: readonly ProcessDefinition[],
+  names: readonly string[],
+  fields: ReadonlySet<string>,
+): readonly string[] {
+  const derivations = derivationsAmong(processes).filter(
+    ({ reads }) => !reads.some((name) => fields.has(name)),
   );
-  // A name with a colon stands for a channel or a store.
-  return [...spread(names, derivations)]
-    .slice(new Set(names).size)
-    .filter((name) => name !== ANYTHING && !name.includes(':'));
+  const reached = spread(names, derivations);
+  const rendered = derivations.filter(
+    ({ reads, isCopy }) => isCopy !== true && reads.some((name) => reached.has(name)),
+  );
+  return [
+    ...spread(
+      rendered.flatMap((each) => each.names),
+      derivations,
+    ),
+  ].filter(isVariableName);
 }
 
 /** Returns the variables that are computed from those of the given names, and are more than copies of them. */

@@ -16,10 +16,15 @@ export interface Copy {
   readonly key: string;
   /** Only the shape of this secret is listed. */
   readonly of: TinySecret;
+  /** A `computed` value comes from a copy, and is hidden whatever its shape. A `rendered` one comes from a whole result. */
+  readonly kind: 'arrived' | 'computed' | 'rendered';
 }
 
-export function asCopy({ key, of: { text, name, field } }: Copy): NamedValue {
-  return [COPY + JSON.stringify([key, sampleLike(text), field]), name];
+type Entry = readonly [key: string, kind: Copy['kind'], sample: string, field: string | null];
+
+export function asCopy({ key, kind, of: { text, name, field } }: Copy): NamedValue {
+  const entry: Entry = [key, kind, sampleLike(text), field];
+  return [COPY + JSON.stringify(entry), name];
 }
 
 export function isCopy([text]: NamedValue): boolean {
@@ -28,8 +33,8 @@ export function isCopy([text]: NamedValue): boolean {
 
 export function copiesIn(listed: readonly NamedValue[]): readonly Copy[] {
   return listed.filter(isCopy).map(([entry, name]) => {
-    const [key, text, field] = JSON.parse(entry.slice(COPY.length)) as [string, string, string | null];
-    return { key, of: { text, name, field } };
+    const [key, kind, text, field] = JSON.parse(entry.slice(COPY.length)) as Entry;
+    return { key, kind, of: { text, name, field } };
   });
 }
 
@@ -44,10 +49,14 @@ export function isBare(text: string): boolean {
   return text.length < MIN_CHARACTERS || /^(?:true|false)$/i.test(text);
 }
 
+export function isSmallNumber(text: string): boolean {
+  return /^\p{Nd}{1,2}$/u.test(text);
+}
+
 const copiesOfLists = new WeakMap<readonly NamedValue[], Copies>();
 
 export class Copies {
-  readonly #byKey: ReadonlyMap<string, TinySecret>;
+  readonly #byKey: ReadonlyMap<string, Copy>;
   readonly #words: ShortWords;
 
   static among(listed: readonly NamedValue[]): Copies | null {
@@ -56,7 +65,8 @@ export class Copies {
   }
 
   private constructor(copies: readonly Copy[]) {
-    this.#byKey = new Map(copies.map(({ key, of }) => [key, of]));
+    const computed = copies.filter(({ kind }) => kind === 'computed');
+    this.#byKey = new Map([...copies, ...computed].map((copy) => [copy.key, copy]));
     this.#words = new ShortWords(
       copies.map(({ of }) => of),
       byShape,
@@ -68,27 +78,35 @@ export class Copies {
    * @param key is null for data such as a request's body, in which a copy may stand under any key
    */
   hiddenIn(value: Value, key: string | null, placeholder: (name: string) => Value): Value {
-    const visit = (node: Value, own: string | null, isInDoubt: boolean): Value => {
-      const secret = own === null ? undefined : this.#byKey.get(own);
-      const mayBeCopy = isInDoubt || secret !== undefined;
+    const visit = (node: Value, own: string | null, outer: Copy | undefined): Value => {
+      const copy = outer?.kind === 'computed' || own === null ? outer : (this.#byKey.get(own) ?? outer);
       if (Array.isArray(node)) {
         const items = node as readonly Value[];
-        const changed = items.map((item) => visit(item, own, mayBeCopy));
+        const changed = items.map((item) => visit(item, null, copy));
         return changed.some((item, index) => item !== items[index]) ? changed : items;
       }
-      if (isContext(node)) {
-        const entries = Object.entries(node).map(
-          ([name, inner]) => [name, visit(inner, name, mayBeCopy)] as const,
-        );
-        return entries.some(([name, inner]) => inner !== node[name]) ? Object.fromEntries(entries) : node;
-      }
-      const text = mayBeCopy ? textOfScalar(node) : null;
-      if (text === null) return node;
-      // A field of three letters has no shape by which it could be found elsewhere.
-      const isField = THREE_LETTERS.test(secret?.text ?? '') && THREE_LETTERS.test(text);
-      const found = isField ? secret : this.#words.firstIn(text);
-      return found === undefined ? node : placeholder(found.name);
+      if (copy?.kind === 'computed' && node !== null && !isContext(node)) return placeholder(copy.of.name);
+      const texts = isContext(node) ? Object.keys(node).filter(isSmallNumber) : [textOfScalar(node) ?? ''];
+      const [found] = texts.flatMap((text) => this.#secretIn(text, copy?.of, key === null) ?? []);
+      if (found !== undefined) return placeholder(found.name);
+      if (!isContext(node)) return node;
+      const entries = Object.entries(node).map(([name, inner]) => [name, visit(inner, name, copy)] as const);
+      return entries.some(([name, inner]) => inner !== node[name]) ? Object.fromEntries(entries) : node;
     };
-    return visit(value, key, key === null);
+    return visit(value, key, undefined);
+  }
+
+  /** @param listed the secret of the listed key under which the text stands */
+  #secretIn(text: string, listed: TinySecret | undefined, isInDoubt: boolean): TinySecret | undefined {
+    if (listed === undefined) {
+      // A flattened object has the key in its text.
+      const hasKey = (): boolean =>
+        [...this.#byKey.keys()].some((key) => text.includes(`${key}:`) || text.includes(`${key}":`));
+      return isInDoubt || (text.includes(':') && hasKey()) ? this.#words.firstIn(text) : undefined;
+    }
+    // A field of three letters has no shape by which it could be found elsewhere.
+    return THREE_LETTERS.test(listed.text) && THREE_LETTERS.test(text)
+      ? listed
+      : this.#words.firstJoinedIn(text);
   }
 }

@@ -14,7 +14,7 @@ import type { LiveScope } from '../state/live-state.ts';
 import type { NamedValue } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { searchableText, SensitiveValues } from './sensitive-values.ts';
-import { isShort, QuotingText } from './short-fields.ts';
+import { isShort, listed, QuotingText } from './short-fields.ts';
 import { MIN_CHARACTERS } from './text-search.ts';
 import { namesIn } from './turn-hiding.ts';
 
@@ -123,11 +123,6 @@ function noteComputed(
   step.cutSecrets ??= { texts: [], parts: new Map() };
   for (const text of newTextsOf(result, inputs))
     if (!isConstant(text)) step.cutSecrets.texts.push(listed(text, name));
-}
-
-/** A short result counts only as a word of its own. */
-function listed(text: string, name: string): NamedValue {
-  return text.length < MIN_CHARACTERS ? [text, name, { key: name.toLowerCase() }] : [text, name];
 }
 
 function newTextsOf(result: Value, inputs: readonly Input[]): readonly string[] {

@@ -71,8 +71,8 @@ const SIGNS = /^[^\p{L}\p{Nd}]+$/u;
 /** Pairs a kind of secret with the words that could be one. A long text is searched only for the kinds at hand. */
 const SHORT_WORDS: readonly (readonly [secret: RegExp, words: RegExp])[] = [
   [/\p{LC}/u, /(?<![\p{LC}\p{Nd}])(?:\p{LC}\p{Nd}|\p{Nd}\p{LC})(?![\p{LC}\p{Nd}])/u],
-  // The parts of a time of day do not count.
-  [/\p{Nd}/u, /(?<!\p{Nd}:?)\p{Nd}{1,2}(?!:?\p{Nd})/u],
+  // The parts of a time of day do not count, nor do thousands.
+  [/\p{Nd}/u, /(?<!\p{Nd}:?)\p{Nd}{1,2}(?!:?\p{Nd}|,\d{3}(?!\d))/u],
   [/^(?:true|false)$/, /(?<!\p{LC})(?:true|false)(?!\p{LC})/u],
   [/^(?!true$|false$).*\p{LC}/u, /(?<!\p{LC})\p{LC}{1,3}(?!\p{LC})/u],
   [CASELESS, /[\p{Lo}\p{Lm}]+/u],
@@ -81,7 +81,9 @@ const SHORT_WORDS: readonly (readonly [secret: RegExp, words: RegExp])[] = [
 ];
 
 /** The hyphen in "17-year-old" makes no id. */
-const HYPHEN_BEFORE_UNIT = /(?<=\d)-(?=\p{Ll}{2,}(?![-_]?[\p{Ll}]*\d))/gu;
+const HYPHEN_BEFORE_UNIT = /(?<=\d)-(?=\p{Ll}{2}(?![\p{Ll}_-]{0,20}\d))/gu;
+const AMOUNT = /^[\d,]+\.\d\d$/;
+const JOINTS = /(?<=\p{L})(?=\p{Nd})|(?<=\p{Nd})(?=\p{L})|(?<=[\p{L}\p{Nd}])[-_/.:](?=[\p{L}\p{Nd}])/gu;
 
 /** Says which words stand for each other. */
 type Grouping = (word: string) => readonly string[];
@@ -132,11 +134,12 @@ export class ShortWords {
   *in(text: string): Generator<readonly [Span, TinySecret]> {
     if (this.#secrets.size === 0) return;
     const lower = text.toLowerCase().replace(HYPHEN_BEFORE_UNIT, ' ');
+    const isAmount = AMOUNT.test(text);
     for (const { 0: word, index: from } of text.matchAll(this.#pattern)) {
       const to = from + word.length;
       const forms = [word, word.toLowerCase(), ...(word.match(/\p{Nd}+/u) ?? [])];
       const [secret] = forms.flatMap(this.#grouping).flatMap((group) => this.#secrets.get(group) ?? []);
-      if (secret === undefined) continue;
+      if (secret === undefined || (secret.field !== null && isAmount)) continue;
       // Lower-casing changes the length of a few letters, and the positions would then be wrong.
       const needsNoGap = CASELESS.test(word) || SIGNS.test(word) || lower.length !== text.length;
       if (needsNoGap || standsOut(lower, from, to, (secret.field ?? secret.name).toLowerCase()))
@@ -147,6 +150,11 @@ export class ShortWords {
   firstIn(text: string): TinySecret | undefined {
     for (const [, secret] of this.in(text)) return secret;
     return undefined;
+  }
+
+  /** The model may join a value to other words, as in "Review-17". */
+  firstJoinedIn(text: string): TinySecret | undefined {
+    return this.firstIn(text) ?? this.firstIn(text.replace(JOINTS, ' '));
   }
 }
 

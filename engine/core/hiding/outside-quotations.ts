@@ -9,24 +9,28 @@
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { isContext, ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
+import type { CompiledExpression } from '../../../definitions/feel.ts';
 import type { FlowNode, ProcessDefinition } from '../../../definitions/model/model.ts';
 import { namesWrittenBy, readsAndWrites } from '../../../definitions/model/variables/reads-and-writes.ts';
 import {
   declaredSecretsOf,
   declaredSensitiveNames,
   mentionsOf,
+  namesChangedIn,
   namesComputedIn,
+  namesRenderedIn,
   openNamesOf,
 } from '../../../definitions/package/sensitive-names.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { NamedValue, Snapshot, Wait } from '../state/snapshot.ts';
 import type { Stimulus } from '../state/stimulus.ts';
 import { arrivalOf, type Arrival } from './arrivals.ts';
-import { asCopy, copiesIn, isBare, textOfScalar, type Copy } from './copies.ts';
-import { hidingProcessOf } from './former-names.ts';
-import { byShape, byValue, ShortWords, type TinySecret } from './lookalikes.ts';
+import { asCopy, copiesIn, isBare, isSmallNumber, textOfScalar, type Copy } from './copies.ts';
+import { hidingProcessOf, keysIn } from './former-names.ts';
+import { byShape, byValue, ShortWords, THREE_LETTERS, type TinySecret } from './lookalikes.ts';
 import type { OrdinaryData } from './ordinary-data.ts';
 import { shownTextOf } from './quoted-values.ts';
+import { listed } from './short-fields.ts';
 import { changedOf, tinySecretsIn } from './tiny-secrets.ts';
 
 export interface Turn {
@@ -66,11 +70,11 @@ export class OutsideQuotations {
     const arrived = isRelevant && arrival.source !== 'start' ? this.#copiesOf(arrival, secrets) : [];
     // The turn may have entered a called process, which computes further variables.
     const copies = [...arrived, ...this.#computedFrom([...this.#knownCopies, ...arrived])];
-    const listed = new Set(this.#turn.before.quotedValues?.map(([text]) => text));
+    const known = new Set(this.#turn.before.quotedValues?.map(([text]) => text));
     return [
       ...texts,
       ...this.#codeOf(arrival),
-      ...copies.map(asCopy).filter(([text]) => !listed.has(text)),
+      ...copies.map(asCopy).filter(([text]) => !known.has(text)),
       ...this.#titlesWith([...this.#knownCopies, ...copies]),
     ];
   }
@@ -140,7 +144,7 @@ export class OutsideQuotations {
   #codeOf(arrival: Arrival | null): readonly NamedValue[] {
     const [code = '', [name = '']] = [arrival?.secretCode?.toLowerCase(), this.#hidden];
     if (/^(?:\p{Nd}{0,2}|\p{L}{1,2}|true|false)$/u.test(code)) return [];
-    return [isBare(code) ? [code, name, { key: name.toLowerCase() }] : [code, name]];
+    return [listed(code, name)];
   }
 
   #written(): readonly Context[] {
@@ -150,15 +154,19 @@ export class OutsideQuotations {
   #copiesOf({ source, value, requestKey }: Arrival, secrets: readonly TinySecret[]): readonly Copy[] {
     const grouping = source === 'person' ? byValue : byShape;
     const byField = new Map<string, TinySecret[]>();
-    for (const secret of secrets) getOrAdd(byField, secret.field?.toLowerCase() ?? '', () => []).push(secret);
+    for (const secret of secrets) {
+      // Three letters are found by their value, under any key.
+      const field = secret.field === null || THREE_LETTERS.test(secret.text) ? '' : wordsOfKey(secret.field);
+      getOrAdd(byField, field, () => []).push(secret);
+    }
     const wordsByField = [...byField].map(([field, own]) => [field, new ShortWords(own, grouping)] as const);
     // A person's own number or Yes is no copy, but a reason may consist of the secret alone.
     const leaves = leavesOf(value, this.#hidden, source === 'person').filter(([, text]) => isBare(text));
     const found = new Map<string | null, TinySecret>();
     for (const [key, text] of leaves) {
-      const lower = key?.toLowerCase() ?? '';
+      const named = wordsOfKey(key ?? '');
       for (const [field, words] of found.has(key) ? [] : wordsByField) {
-        const secret = lower.includes(field) ? words.firstIn(text) : undefined;
+        const secret = named.includes(field) ? words.firstIn(text) : undefined;
         if (secret !== undefined) found.set(key, secret);
       }
     }
@@ -167,10 +175,17 @@ export class OutsideQuotations {
     const open = this.#processes.flatMap(openNamesOf);
     if (receivers.length > 0 && receivers.every((name) => open.includes(name))) return [];
     const isCrowded = found.size > MAX_KEYS && receivers.length > 0;
-    const copies = [...found].flatMap(([key, of]) => (key === null || isCrowded ? [] : { key, of }));
-    const whole = [...new Set(found.values())].flatMap((of) => receivers.map((key) => ({ key, of })));
-    // What is computed from a whole result, such as its text, may have lost the key.
-    return [...copies, ...(found.has(null) || isCrowded ? whole : []), ...this.#computedFrom(whole)];
+    const keyed = [...found].flatMap(([key, of]) => (key === null || isCrowded ? [] : { key, of }));
+    const shapes = [...new Set(found.values())];
+    const whole = found.has(null) || isCrowded ? receivers : [];
+    // What is made from a whole result, as by a template, may have lost the key. The result's other fields have no copy.
+    const others = new Set([...keysIn(value)].filter((key) => !found.has(key) && !receivers.includes(key)));
+    const rendered = namesRenderedIn(this.#processes, receivers, others);
+    return [
+      ...keyed.map((copy): Copy => ({ ...copy, kind: 'arrived' })),
+      ...shapes.flatMap((of) => whole.map((key): Copy => ({ key, of, kind: 'arrived' }))),
+      ...shapes.flatMap((of) => rendered.map((key): Copy => ({ key, of, kind: 'rendered' }))),
+    ];
   }
 
   /** Names the variables that take the value. A failed instance keeps an answer for a later turn, so the model is asked too. */
@@ -189,12 +204,12 @@ export class OutsideQuotations {
   }
 
   #computedFrom(copies: readonly Copy[]): readonly Copy[] {
-    const groups = new Map<string, Copy[]>();
-    for (const copy of copies) getOrAdd(groups, JSON.stringify(copy.of), () => []).push(copy);
-    return [...groups.values()].flatMap((group) => {
-      const [keys, { of }] = [group.map(({ key }) => key), group[0] as Copy];
-      return namesComputedIn(this.#processes, keys).map((key) => ({ key, of }));
-    });
+    const groups = new Map<string, { readonly of: TinySecret; readonly keys: string[] }>();
+    for (const { key, kind, of } of copies)
+      if (kind !== 'rendered') getOrAdd(groups, JSON.stringify(of), () => ({ of, keys: [] })).keys.push(key);
+    return [...groups.values()].flatMap(({ of, keys }) =>
+      namesComputedIn(this.#processes, keys).map((key): Copy => ({ key, of, kind: 'computed' })),
+    );
   }
 
   #titlesWith(copies: readonly Copy[]): readonly NamedValue[] {
@@ -204,31 +219,46 @@ export class OutsideQuotations {
       copies.map(({ of }) => of),
       byShape,
     );
-    const readsCopy = (node: FlowNode): boolean =>
-      readsAndWrites(node).expressions.some((each) => copies.some(({ key }) => mentionsOf(each).has(key)));
+    const secretIn = (text: string, source: CompiledExpression): TinySecret | undefined => {
+      const read = copies.filter(({ key }) => mentionsOf(source).has(key));
+      if (read.length === 0) return undefined;
+      const changed = namesChangedIn(source);
+      return (
+        read.find(({ key, kind }) => kind === 'computed' || changed.includes(key))?.of ??
+        words.firstJoinedIn(text)
+      );
+    };
     return waitsOf(after).flatMap((wait) => {
-      if (wait.kind !== 'user-task' || wait.id < before.nextSequence || !this.#nodesOf(wait).some(readsCopy))
-        return [];
-      return [wait.task?.title ?? '', wait.task?.description ?? ''].flatMap((text): readonly NamedValue[] => {
-        const secret = words.firstIn(text);
-        return secret === undefined ? [] : [[text.toLowerCase(), secret.name]];
+      if (wait.kind !== 'user-task' || wait.id < before.nextSequence) return [];
+      const settings = this.#nodesOf(wait).flatMap(
+        (node) => (node.kind === 'userTask' && node.details?.settings) || [],
+      );
+      return settings.flatMap(([setting, source]) => {
+        const text = setting === 'title' || setting === 'description' ? wait.task?.[setting] : null;
+        const secret = text && typeof source !== 'string' ? secretIn(text, source) : undefined;
+        return text && secret ? [listed(text.toLowerCase(), secret.name)] : [];
       });
     });
   }
+}
+
+/** Turns `exp_month` or `expMonth` into " exp month ", in which " month " is found. */
+function wordsOfKey(key: string): string {
+  return ` ${key.replace(/(?<=\p{Ll})(?=\p{Lu})|[-_ ]+/gu, ' ').toLowerCase()} `;
 }
 
 function waitsOf(snapshot: Snapshot): readonly Wait[] {
   return [snapshot, ...(snapshot.parts ?? [])].flatMap(({ waits }) => waits);
 }
 
-/** Lists the scalars outside the hidden names, each with its key. A key of several words is such a text too. */
+/** Lists the scalars outside the hidden names, each with its key. A key that is a sentence or a small number counts too. */
 function leavesOf(value: Value, hidden: ReadonlySet<string>, onlyStrings = false): readonly Leaf[] {
   const leaves: Leaf[] = [];
   const visit = (node: Value, key: string | null): void => {
     if (Array.isArray(node)) for (const item of node as readonly Value[]) visit(item, key);
     else if (isContext(node))
       for (const [name, inner] of Object.entries(node)) {
-        if (name.includes(' ')) leaves.push([key, name]);
+        if (name.includes(' ') || isSmallNumber(name)) leaves.push([key, name]);
         if (!hidden.has(name)) visit(inner, name);
       }
     else {

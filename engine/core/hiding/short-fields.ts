@@ -46,6 +46,11 @@ export function shortValue(text: string, name: string, field: string | null): Na
   return [text, name, isDistinct ? { key } : { key, isCommon: true }];
 }
 
+/** Returns the entry by which a text is hidden. A short one counts only as a word of its own. */
+export function listed(text: string, name: string): NamedValue {
+  return text.length < MIN_CHARACTERS ? [text, name, { key: name.toLowerCase() }] : [text, name];
+}
+
 function separated(text: string): string {
   return SEPARATORS.reduce((rest, separator) => rest.replace(separator, ' '), text);
 }

@@ -3,23 +3,23 @@
  * This cannot wait until somebody reads them, because the variables by which a value is recognised may be gone by then.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
-import { ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
+import { ownProperty, type Context } from '../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { declaredSensitiveNames, openNamesOf } from '../../../definitions/package/sensitive-names.ts';
-import { mapLeaves } from '../messages/redactions.ts';
 import type { AdvanceResult, Effect, SendEffect } from '../state/effect.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { NamedValue, Snapshot } from '../state/snapshot.ts';
 import type { Stimulus } from '../state/stimulus.ts';
 import { computedKeysOf, withSecretMarks, type NamesByProcess } from './computed-keys.ts';
 import { formerNamesAfter, hidingProcessOf } from './former-names.ts';
+import { withHiddenDecision, withHiddenScalars } from './hidden-payloads.ts';
 import { WITHHELD_TEXT } from './hidden-spans.ts';
 import { byShape, byValue, ShortWords } from './lookalikes.ts';
 import { lostSecretsIn } from './lost-secrets.ts';
 import { OrdinaryData } from './ordinary-data.ts';
 import { OutsideQuotations } from './outside-quotations.ts';
 import { countQuoted, quotedValuesOf, shownTextOf, type Candidates } from './quoted-values.ts';
-import { searchableText, SensitiveValues } from './sensitive-values.ts';
+import { SensitiveValues } from './sensitive-values.ts';
 import { scopesOf, secretsOf, type ProcessOf } from './snapshot-values.ts';
 import {
   asFormer,
@@ -132,9 +132,9 @@ function hiddenEffect(effect: Effect, { scopes, values, failure, hasUnseenValues
   if (effect.kind !== 'history') return effect;
   const entry = hasFreeText(effect) ? withHiddenDetails(effect, values()) : effect;
   // Auditing has looked neither for short values, nor for those that the element does not see, as of a called process.
-  return entry.payload === undefined || !hasUnseenValues
-    ? entry
-    : { ...entry, payload: withHiddenScalars(entry.payload, values()) };
+  if (entry.payload === undefined || !hasUnseenValues) return entry;
+  const hide = entry.event === 'decided' ? withHiddenDecision : withHiddenScalars;
+  return { ...entry, payload: hide(entry.payload, values()) };
 }
 
 /** Finds what may quote a tiny secret, and lists the tiny secrets that the turn has dropped. */
@@ -206,16 +206,6 @@ function withQuotedCount(
   const names = sender && hidingProcessOf(sender).sensitiveNames;
   const quotedCount = countQuoted(send.body, values, names ?? NO_NAMES);
   return quotedCount === 0 ? send : { quotedCount, ...send };
-}
-
-/** The payload keeps its shape, on which the readers of a decision's record rely. */
-function withHiddenScalars(payload: Value, values: SensitiveValues, name?: string): Value {
-  return mapLeaves(
-    values.withoutCopies(payload, name, () => WITHHELD_TEXT),
-    '',
-    (key, leaf) =>
-      key === 'withheld' || values.quotedIn(searchableText(leaf)).length === 0 ? leaf : WITHHELD_TEXT,
-  );
 }
 
 function hasFreeText({ detail }: Entry): boolean {

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
+import { rules } from '../../server/api/decisions/loans.ts';
 import { Readers } from './readers.ts';
 
 const card = { number: '4111111111111111', month: 6, country: 'IT' };
@@ -10,12 +11,12 @@ describe('a value from outside, beside a tiny secret', () => {
   const readers = new Readers();
   let count = 0;
 
-  async function begin(stepsOf, given, { edition = 6, declared = {} } = {}) {
+  async function begin(stepsOf, given, { edition = 6, declared = {}, files = {} } = {}) {
     const name = `case-${String.fromCodePoint(97 + (count % 26), 97 + Math.floor(count / 26))}`;
     count += 1;
     const variables = { age: { sensitive: true }, card: { sensitive: true }, ...declared };
     const steps = [...stepsOf(name), { 'user-task': 'Look' }];
-    await readers.deploy(name, { [name]: { variables, steps } }, 1, { edition });
+    await readers.deploy(name, { [name]: { variables, steps } }, 1, { edition, files });
     return { name, id: await readers.start(name, given) };
   }
 
@@ -173,6 +174,63 @@ describe('a value from outside, beside a tiny secret', () => {
       { notes: { 'refused at 17': 'x' }, at },
     );
     assert.deepEqual((await variablesOf(id)).answer, { notes: { withheld: 'age' }, at });
+  });
+
+  test('is hidden where the model joins a copy to a word, or flattens its result', async () => {
+    const joined = '="Review-" + string(answer.years)';
+    const stepsOf = (name) => [
+      ...asking({ given: '=age' })(name),
+      { set: { label: joined, flat: '=string(answer) + string(answer.amount)' } },
+      { 'user-task': 'Check', title: joined },
+      { call: name, id: 'again', input: { text: joined } },
+    ];
+    const id = await answered(stepsOf, { age: 47 }, { years: 47, amount: 120 });
+    assert.doesNotMatch(await readers.read(id), /Review-47|years\\*"?: ?47/);
+    const { userTasks } = await readers.get(`/sutra/user-tasks?instanceId=${id}`);
+    await readers.post(`/sutra/user-tasks/${userTasks[0].id}/complete`, {});
+    assert.doesNotMatch(await readers.read(id), /Review-47/);
+  });
+
+  test('is hidden in whatever the model calculates from a copy', async () => {
+    const stepsOf = (name) => [
+      ...asking({ given: '=age' })(name),
+      { set: { months: '=answer.years * 12', twice: '=answer.amount * 2' } },
+      { 'user-task': 'Check', title: '="Months: " + string(answer.years * 12)' },
+    ];
+    const id = await answered(stepsOf, { age: 47 }, { years: 47, amount: 120 });
+    assert.doesNotMatch(await readers.read(id), /months\\*"?: ?564/i);
+    assert.equal((await variablesOf(id)).twice, 240);
+  });
+
+  test('is hidden if it is a field of three letters, or a key, also in the history', async () => {
+    const stepsOf = (call) => [{ call, output: 'answer', audit: true }];
+    const result = { who: 'Bob', notes: { 'refused at 47': 'x' }, counts: { 47: 'kept' } };
+    const id = await answered(stepsOf, { age: 47, card: { holder: 'Bob' } }, result);
+    assert.doesNotMatch(await readers.read(id), /Bob|refused |"47"/);
+  });
+
+  test("is shown if it is an amount beside a card's month", async () => {
+    const stepsOf = (name) => [...asking({ card: '=card' })(name), { set: { due: '=answer.amount' } }];
+    const amounts = { amount: 25, paid: 20, text: '25.00' };
+    const id = await answered(stepsOf, { card: { month: 7, id: 3 } }, { expMonth: 7, ...amounts });
+    assert.deepEqual(await variablesOf(id), {
+      due: 25,
+      answer: { expMonth: { withheld: 'card' }, ...amounts },
+    });
+  });
+
+  test("leaves the numbers of a decision's matched rules", async () => {
+    const stepsOf = (name) => [...asking({ given: '=age' })(name), { decide: 'risk', output: 'risk' }];
+    const files = { 'rules/loans.dmn': rules() };
+    const id = await answered(stepsOf, { age: 47, score: 700 }, { years: 47 }, { files });
+    const { decisions } = await readers.get(`/sutra/instances/${id}/decisions`);
+    assert.deepEqual(decisions[0].steps[0].matches, [{ rule: 2, value: 'sound' }]);
+  });
+
+  test('is shown if it is a very long word after a hyphen', async () => {
+    const note = `123-${'a'.repeat(500_000)}1`;
+    const { id } = await begin(() => [], { age: 47, note });
+    assert.deepEqual(await variablesOf(id), { note });
   });
 
   test('is withheld if the same turn cuts it', async () => {
