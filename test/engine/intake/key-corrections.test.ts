@@ -164,6 +164,26 @@ for (const target of testDatabases()) {
         assert.match((await send(other)).message, /No process definition or execution matches/);
     });
 
+    it('knows another try of a Camunda 7 message with a secret by its submission', async () => {
+      const variables = 'variables: { pin: { transient: true } }';
+      await engine.deploy({
+        'package.yaml': "edition: 6\nlabels: { tenant: tried, module: shop, version: '1' }",
+        'channels.yaml': 'channels: [{ name: opened, transport: http }, { name: closed, transport: http }]',
+        'flows/safe.yaml': `${variables}\nsteps: [{ start: opened, merge: true }, { wait: closed, merge: true }]`,
+      });
+      for (const messageName of ['opened', 'closed']) {
+        const message = { messageName, processVariables: { pin: { value: '4711' } } };
+        const send = async (id: string) => {
+          const headers = { 'idempotency-key': 'k', 'sutra-submission-id': id };
+          const { status, body } = await engine.post('/engine-rest/message', message, headers);
+          return body?.message ?? status;
+        };
+        const first = randomUUID();
+        assert.deepEqual([await send(first), await send(first)], [204, 204]);
+        for (const other of [randomUUID(), 'no UUID']) assert.match(await send(other), /cannot compare/);
+      }
+    });
+
     it('compares a Camunda 7 correlation key that the variables overwrite', async () => {
       const open = async (shelf: string) =>
         (await engine.post('/sutra/processes/parcel/start?tenant=six', { variables: { shelf } })).body

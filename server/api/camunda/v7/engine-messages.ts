@@ -12,6 +12,7 @@
 import { EngineError } from '../../../../base/engine-error.ts';
 import { heapLimits } from '../../../../base/heap-limits.ts';
 import { traceOf } from '../../../../base/http/trace-context.ts';
+import { isUuid } from '../../../../base/new-id.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import { warningHeader } from '../../../../channels/http/headers.ts';
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
@@ -27,6 +28,7 @@ import {
 import { isInScope, wholeTenants, type Scope } from '../../../../engine/ports/scope.ts';
 import type { InboundDelivery, KeyWarning } from '../../../../engine/ports/transport.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
+import { SUBMISSION_HEADER } from '../../../../engine/store/instances/submissions.ts';
 import { jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { tooWide, type CamundaCall } from '../shared/camunda-route.ts';
@@ -82,7 +84,7 @@ async function correlate(
   services: Services,
   { body: fields, headers, caller, scope }: CamundaCall<CamundaFields>,
 ): Promise<Answer> {
-  const wanted = { scope, trace: traceOf(headers), ...readCorrelation(fields, idempotencyHeaderOf(headers)) };
+  const wanted = { scope, trace: traceOf(headers), ...readCorrelation(fields, headers) };
   requireChannel(scope, wanted.channel);
   const isResultWanted = fields.flag('resultEnabled') === true;
   const { areVariablesWanted } = wanted;
@@ -102,8 +104,10 @@ async function correlate(
 
 function readCorrelation(
   fields: CamundaFields,
-  idempotencyKey: string | null,
+  headers: CamundaCall['headers'],
 ): Omit<Correlation, 'scope' | 'trace'> {
+  const idempotencyKey = idempotencyHeaderOf(headers);
+  const submissionId = headers[SUBMISSION_HEADER];
   const messageName = fields.text('messageName');
   if (messageName === null) throw requestInvalid('messageName', 'is required');
   for (const name of ['localCorrelationKeys', 'processVariablesLocal', 'processVariablesToTriggeredScope']) {
@@ -127,6 +131,8 @@ function readCorrelation(
     isForAll: fields.flag('all') === true,
     areVariablesWanted: fields.flag('variablesInResultEnabled') === true,
     idempotencyKey,
+    // Release 0.7.0 takes any value of this header here, so a malformed one cannot be refused.
+    submissionId: typeof submissionId === 'string' && isUuid(submissionId) ? submissionId : null,
   };
 }
 
@@ -299,7 +305,16 @@ async function deliverToStart(services: Services, { row }: LiveModel, wanted: Co
 /** The values by which the message is correlated go to the instance that it starts, and count as content under its key. */
 function wholeRequest(
   { tenant, module }: Pick<InboundDelivery, 'tenant' | 'module'>,
-  { channel, keys, variables, businessKey, processInstanceId, idempotencyKey, trace }: Correlation,
+  {
+    channel,
+    keys,
+    variables,
+    businessKey,
+    processInstanceId,
+    idempotencyKey,
+    submissionId,
+    trace,
+  }: Correlation,
 ): InboundDelivery {
   const address = processInstanceId === null ? {} : { '(processInstanceId)': processInstanceId };
   const values: Context = { ...keys, ...variables, ...address };
@@ -307,7 +322,11 @@ function wholeRequest(
   const hasOther = Object.hasOwn(values, BUSINESS_KEY) && values[BUSINESS_KEY] !== businessKey;
   const all =
     businessKey === null ? values : { ...values, [hasOther ? '(businessKey)' : BUSINESS_KEY]: businessKey };
-  const headers = { ...(idempotencyKey === null ? {} : { 'idempotency-key': idempotencyKey }), ...trace };
+  const headers = {
+    ...(idempotencyKey !== null && { 'idempotency-key': idempotencyKey }),
+    ...(submissionId !== null && { [SUBMISSION_HEADER]: submissionId }),
+    ...trace,
+  };
   // A correlation key chooses the receiver, even if a variable of its name replaces it in the body.
   const replaced = Object.entries(keys).filter(([name]) => Object.hasOwn(variables, name));
   return {

@@ -33,6 +33,7 @@ export interface Correlation {
   readonly isForAll: boolean;
   readonly areVariablesWanted: boolean;
   readonly idempotencyKey: string | null;
+  readonly submissionId: string | null;
   readonly scope: Scope;
   readonly trace: TraceContext | null;
 }
