@@ -270,6 +270,13 @@ for (const target of anyDatabase()) {
         );
         assert.equal(await replay({ ...job, debounce: { key: 'free' } }), '200 ');
         assert.equal(engine.log.lines.filter((line) => line.includes('job.outdated')).length, 2);
+        const plain = { channel: place.channel, input: 10, delay: 'PT1H', idempotencyKey: 'plain' };
+        await engine.post('/sutra/jobs', { ...place, ...plain });
+        assert.equal(await replay(plain), '200 ');
+        assert.match(
+          await replay({ ...plain, input: 999 }),
+          edition === 6 ? /^422 .*KEY_REUSED/ : /^200 .*no job was added/,
+        );
       });
 
     if (!isShared) return;
