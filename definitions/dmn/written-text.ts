@@ -4,13 +4,44 @@ import type { Decision } from './decisions.ts';
 import type { DmnModel } from './model.ts';
 
 const textsOfModels = new WeakMap<DmnModel, string>();
+const pathsOfModels = new WeakMap<DmnModel, readonly (readonly string[])[]>();
 
 /** Returns one lower-case text for each file that the decision may use. */
-export function writtenTextsOf({ sources, place }: Decision): readonly string[] {
-  const own = sources.find(({ file }) => file === place.file);
-  return (own?.imports.length === 0 ? [own] : sources).map((model) =>
+export function writtenTextsOf(decision: Decision): readonly string[] {
+  return modelsOf(decision).map((model) =>
     getOrAdd(textsOfModels, model, () => expressionsIn(model).join('\n').toLowerCase()),
   );
+}
+
+/** Returns the fields that the decision may read, such as `age` for `applicant.age`. */
+export function fieldsNamedIn(decision: Decision): readonly string[] {
+  const fields = modelsOf(decision).flatMap((model) => {
+    const unread = unreadInputsOf(decision, model);
+    const paths = getOrAdd(pathsOfModels, model, () => pathsIn(model));
+    return paths.flatMap(([root = '', ...rest]) => (unread.has(root) ? [] : rest));
+  });
+  return [...new Set(fields)];
+}
+
+function pathsIn(model: DmnModel): readonly (readonly string[])[] {
+  const words = new Set(expressionsIn(model).flatMap((text) => text.match(/[\p{L}\p{N}_.]+/gu) ?? []));
+  return [...words].filter((word) => word.includes('.')).map((word) => word.split('.'));
+}
+
+/** Only other decisions of the file read these inputs. That is not known if a name can stand for something else. */
+function unreadInputsOf({ inputs, place }: Decision, model: DmnModel): ReadonlySet<string> {
+  const isPlain =
+    model.file === place.file &&
+    model.isOpen !== true &&
+    model.imports.length + model.knowledgeModels.length === 0;
+  const unread = new Set(isPlain ? model.inputs.map(({ name }) => name) : []);
+  for (const { name } of inputs) unread.delete(name);
+  return unread;
+}
+
+function modelsOf({ sources, place }: Decision): readonly DmnModel[] {
+  const own = sources.find(({ file }) => file === place.file);
+  return own?.imports.length === 0 ? [own] : sources;
 }
 
 function expressionsIn(model: DmnModel): readonly string[] {

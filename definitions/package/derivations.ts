@@ -1,5 +1,6 @@
 /** Works out which names of a package's data derive from which others, by the rules of sensitive-names.ts. */
 import { getOrAdd } from '../../base/get-or-add.ts';
+import { fieldsNamedIn } from '../dmn/written-text.ts';
 import type { CompiledExpression } from '../feel.ts';
 import { argumentValues, childExpressions, type Expression } from '../feel/ast.ts';
 import { ALL_VARIABLES } from '../feel/camunda/names.ts';
@@ -55,6 +56,15 @@ export function derivationsAt(node: FlowNode): readonly Derivation[] {
     ...ofStores(node),
     ...ofRequests(node),
   ];
+}
+
+/** A decision's input may be an ordinary object with a sensitive field, which even a constant result can tell. */
+export function derivationsFromFields(node: FlowNode): readonly Derivation[] {
+  return readsAndWrites(node).writes.flatMap(({ origin, path }) =>
+    origin.kind === 'decision' && origin.decision
+      ? { reads: fieldsNamedIn(origin.decision), names: [path.at(-1) ?? ANYTHING] }
+      : [],
+  );
 }
 
 export function derivationsOfResult({ result = [] }: ProcessDefinition): readonly Derivation[] {

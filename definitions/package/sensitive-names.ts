@@ -30,6 +30,7 @@ import { asAdvice, newFinding } from '../new-findings.ts';
 import {
   ANYTHING,
   derivationsAt,
+  derivationsFromFields,
   derivationsOfResult,
   DISSOLVED,
   mentionsOf,
@@ -167,15 +168,18 @@ interface PlacedDerivation extends Derivation {
 
 /** The `result` has no node of its own, so the first one stands for it. */
 function derivationsIn(process: ProcessDefinition, open: readonly string[]): readonly PlacedDerivation[] {
+  const followsFields = hasBehaviour(process, 'unrecognised-secrets');
   return [...process.nodes.values()].flatMap((node) =>
-    [...derivationsAt(node), ...(node.id === process.children[0] ? derivationsOfResult(process) : [])].map(
-      (each) => ({
-        process,
-        node,
-        ...each,
-        names: each.names.filter((name) => !open.includes(name)),
-      }),
-    ),
+    [
+      ...derivationsAt(node),
+      ...(followsFields ? derivationsFromFields(node) : []),
+      ...(node.id === process.children[0] ? derivationsOfResult(process) : []),
+    ].map((each) => ({
+      process,
+      node,
+      ...each,
+      names: each.names.filter((name) => !open.includes(name)),
+    })),
   );
 }
 
@@ -221,27 +225,6 @@ export function namesComputedIn(
   names: readonly string[],
 ): readonly string[] {
   return [...spread(names, derivationsAmong(processes))].slice(new Set(names).size).filter(isVariableName);
-}
-
-/** Does the same, but leaves out plain copies, and each expression that names one of the fields. */
-export function namesRenderedIn(
-  processes: readonly ProcessDefinition[],
-  names: readonly string[],
-  fields: ReadonlySet<string>,
-): readonly string[] {
-  const derivations = derivationsAmong(processes).filter(
-    ({ reads }) => !reads.some((name) => fields.has(name)),
-  );
-  const reached = spread(names, derivations);
-  const rendered = derivations.filter(
-    ({ reads, isCopy }) => isCopy !== true && reads.some((name) => reached.has(name)),
-  );
-  return [
-    ...spread(
-      rendered.flatMap((each) => each.names),
-      derivations,
-    ),
-  ].filter(isVariableName);
 }
 
 /** Returns the variables that are computed from those of the given names, and are more than copies of them. */

@@ -34,6 +34,7 @@ import {
 } from './barrier.ts';
 import { cancelCall } from './cancel-call.ts';
 import { cancel } from './cancel.ts';
+import { withCopyNames } from './hiding/former-names.ts';
 import { withStoredKey } from './keys/echoed-key.ts';
 import { beginSeries } from './keys/places.ts';
 import { resolveCall, takeLateReport } from './late-reports.ts';
@@ -131,6 +132,27 @@ function apply(
   if (snapshot.instanceId !== context.instanceId || snapshot.processId !== process.id) {
     throw new InvariantError(`the snapshot is not one of ${context.instanceId} of the process ${process.id}`);
   }
+  const result = applyToStored(process, snapshot, stimulus, context, limits);
+  const names = result.kind === 'advanced' ? (result.copyNames ?? []) : [];
+  if (names.length === 0) return result;
+  // The turn has stored texts and computed values without knowing that these names are sensitive.
+  const processes = context.calls?.packageOf?.(context.deploymentId)?.processes;
+  return applyToStored(
+    process,
+    withCopyNames(snapshot, names, process, processes),
+    stimulus,
+    context,
+    limits,
+  );
+}
+
+function applyToStored(
+  process: ProcessDefinition,
+  snapshot: Snapshot,
+  stimulus: Exclude<Stimulus, { readonly kind: 'start' }>,
+  context: AdvanceContext,
+  limits: Pick<Step, 'pacedIds' | 'sizeError'>,
+): AdvanceResult {
   const applyOnce = (isRepairing: boolean): AdvanceResult => {
     const step = new Step(process, context, snapshot);
     beginSeries(step, context.lastTurnAtMs);

@@ -112,8 +112,8 @@ function addShortValues(content: Content, model: PackageModel | null, sender: Se
   const places = [
     lookalikesOf(tiny.filter(isDeclared)),
     // A field counts only as a word of its own, or a card's month would hide a part of every id and date.
-    wordsLike([...tinySecretsAmong(tiny), ...signs, ...ordinary.copiedSecrets()]),
-    model && booleansOf(content, model),
+    wordsLike([...tinySecretsAmong(tiny), ...signs]),
+    model && booleansOf(content, model, sender),
     joinedCodesOf(short.filter((each) => !isTiny(each))),
   ];
   for (const unknown of places) if (unknown !== null) values.addUnknown(unknown);
@@ -122,10 +122,10 @@ function addShortValues(content: Content, model: PackageModel | null, sender: Se
 const BOOLEAN = /(?<!\p{L})(?:true|false)(?!\p{L})/gu;
 
 /** If the request may hold a sensitive boolean, both words are hidden, so that the hidden one cannot be told. */
-function booleansOf(content: Content, model: PackageModel): UnknownValues | null {
+function booleansOf(content: Content, model: PackageModel, { formerNames }: Sender): UnknownValues | null {
   if (!/true|false/.test(Buffer.from(content.request.body).toString())) return null;
   const body = mapLeaves(content.body, '', (_, leaf) => (typeof leaf === 'boolean' ? String(leaf) : leaf));
-  const texts = textsFrom(summaryOf(model).hiddenNames, { ...content, body }, model);
+  const texts = textsFrom([...summaryOf(model).hiddenNames, ...formerNames], { ...content, body }, model);
   const [, name] = texts.find(([text]) => /\b(?:true|false)\b/.test(text)) ?? [];
   return name === undefined ? null : matchesOf(BOOLEAN, name);
 }

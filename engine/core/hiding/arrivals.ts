@@ -1,6 +1,8 @@
 /** Says what a stimulus brings into an instance from outside, and who has written it. */
-import type { Value } from '../../../definitions/data/values/value.ts';
+import { isFeelNumber } from '../../../definitions/data/values/number.ts';
+import { isContext, type Value } from '../../../definitions/data/values/value.ts';
 import type { Stimulus } from '../state/stimulus.ts';
+import { MIN_CHARACTERS } from './text-search.ts';
 
 export interface Arrival {
   readonly source: 'start' | 'program' | 'person';
@@ -43,4 +45,29 @@ export function arrivalOf(stimulus: Stimulus): Arrival | null {
     default:
       return 'variables' in stimulus ? { source: 'person', value: stimulus.variables } : null;
   }
+}
+
+type Leaf = readonly [key: string | null, text: string];
+
+/** Lists the scalars outside the hidden names, each with its key. A key that is a sentence or a small number counts too. */
+export function leavesOf(value: Value, hidden: ReadonlySet<string>, onlyStrings = false): readonly Leaf[] {
+  const leaves: Leaf[] = [];
+  const visit = (node: Value, key: string | null): void => {
+    if (Array.isArray(node)) for (const item of node as readonly Value[]) visit(item, key);
+    else if (isContext(node))
+      for (const [name, inner] of Object.entries(node)) {
+        if (name.includes(' ') || /^\p{Nd}{1,2}$/u.test(name)) leaves.push([key, name]);
+        if (!hidden.has(name)) visit(inner, name);
+      }
+    else if (typeof node === 'string') leaves.push([key, node]);
+    else if (!onlyStrings && (typeof node === 'boolean' || isFeelNumber(node)))
+      leaves.push([key, String(node)]);
+  };
+  visit(value, null);
+  return leaves;
+}
+
+/** Whether the text may be a tiny secret itself, and not a sentence that quotes one. */
+export function isBare(text: string): boolean {
+  return text.length < MIN_CHARACTERS || /^(?:true|false)$/i.test(text);
 }

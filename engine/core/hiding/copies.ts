@@ -1,112 +1,140 @@
 /**
  * A worker may return a tiny secret under another key. Hiding that value wherever it stands would tell it, as in the seats 16,
- * [withheld] and 18. So the snapshot lists the key, and views hide whatever looks like the secret under it.
+ * [withheld] and 18. So the instance takes the key for a sensitive name (former-names.ts), and the turn runs again with it.
+ *
+ * It takes the receiving variables instead if the value has no key, if other data has that key too, or if the keys are many.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
-import { isFeelNumber } from '../../../definitions/data/values/number.ts';
-import { isContext, type Value } from '../../../definitions/data/values/value.ts';
-import type { NamedValue } from '../state/snapshot.ts';
-import { byShape, sampleLike, ShortWords, THREE_LETTERS, type TinySecret } from './lookalikes.ts';
-import { MIN_CHARACTERS } from './text-search.ts';
+import { isContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
+import type { ProcessDefinition } from '../../../definitions/model/model.ts';
+import { openNamesOf } from '../../../definitions/package/sensitive-names.ts';
+import type { FormerName, Snapshot } from '../state/snapshot.ts';
+import { isBare, leavesOf, type Arrival } from './arrivals.ts';
+import { keysIn } from './former-names.ts';
+import { byShape, byValue, ShortWords, THREE_LETTERS, type TinySecret } from './lookalikes.ts';
 
-/** No text matches a listed value that begins so, because texts are searched in lower case. */
-const COPY = 'COPY ';
+/** The number is a guess. It keeps the list short if a result is a table with a key for each product. */
+const MAX_NAMES = 20;
 
-export interface Copy {
-  readonly key: string;
-  /** Only the shape of this secret is listed. */
-  readonly of: TinySecret;
-  /** A `computed` value comes from a copy, and is hidden whatever its shape. A `rendered` one comes from a whole result. */
-  readonly kind: 'arrived' | 'computed' | 'rendered';
+/** Maps each key with a possible copy to its secret. A value outside any object has the key null. */
+type Found = ReadonlyMap<string | null, TinySecret>;
+
+export interface Destination {
+  readonly before: Snapshot;
+  readonly processes: readonly ProcessDefinition[];
+  readonly hidden: ReadonlySet<string>;
+  /** The variables of each scope before the turn, and those that the turn has written. */
+  readonly earlier: readonly Context[];
+  readonly written: readonly Context[];
+  /** The call writes these variables, perhaps only after a repair. */
+  readonly outputs: readonly string[];
 }
 
-type Entry = readonly [key: string, kind: Copy['kind'], sample: string, field: string | null];
-
-export function asCopy({ key, kind, of: { text, name, field } }: Copy): NamedValue {
-  const entry: Entry = [key, kind, sampleLike(text), field];
-  return [COPY + JSON.stringify(entry), name];
+export interface Copies {
+  /** The instance does not hide these names yet. */
+  readonly names: readonly FormerName[];
+  /** No name hides the copies under these keys in the arrival itself. */
+  readonly unnamed: Found;
 }
 
-export function isCopy([text]: NamedValue): boolean {
-  return text.startsWith(COPY);
+export const NO_COPIES: Copies = { names: [], unnamed: new Map() };
+
+export function copiesOf(arrival: Arrival, secrets: readonly TinySecret[], to: Destination): Copies {
+  const found = keysWithCopies(arrival, secrets, to.hidden);
+  if (found.size === 0) return NO_COPIES;
+  const open = to.processes.flatMap(openNamesOf);
+  const receivers = receiversOf(found, to);
+  const closed = [...receivers].filter((name) => !open.includes(name));
+  if (receivers.size > 0 && closed.length === 0) return NO_COPIES;
+  const named = (name: string, field: string | null): readonly FormerName[] =>
+    to.processes.map(({ id }) => ({ processId: id, name, isComputed: false, copyOf: { field } }));
+  const keys = [...found].flatMap(([key, { field }]) =>
+    key === null || (open.includes(key) && receivers.has(key)) ? [] : { key, field },
+  );
+  const unhidden = closed.filter((name) => !to.hidden.has(name));
+  // A failed instance keeps a merged result for a later turn, in which its keys become variables.
+  const isKept = receivers.size === 0 && to.before.status === 'failed';
+  const takesKeys =
+    isKept ||
+    (unhidden.length > 0 &&
+      !found.has(null) &&
+      areFree(
+        keys.map(({ key }) => key),
+        receivers,
+        to,
+      ));
+  return takesKeys
+    ? { ...NO_COPIES, names: keys.flatMap(({ key, field }) => named(key, field)) }
+    : { names: unhidden.flatMap((name) => named(name, found.get(name)?.field ?? null)), unnamed: found };
 }
 
-export function copiesIn(listed: readonly NamedValue[]): readonly Copy[] {
-  return listed.filter(isCopy).map(([entry, name]) => {
-    const [key, kind, text, field] = JSON.parse(entry.slice(COPY.length)) as Entry;
-    return { key, kind, of: { text, name, field } };
-  });
+/** Whether the payload of a history entry may show a copy that no name hides. */
+export function showsCopy(payload: Value, { unnamed }: Copies): boolean {
+  if (unnamed.size === 0) return false;
+  return isContext(payload) || !unnamed.has(null)
+    ? [...keysIn(payload)].some((key) => unnamed.has(key))
+    : true;
 }
 
-/** Returns null for a value that can neither be a tiny secret nor quote one, such as a date. */
-export function textOfScalar(value: Value): string | null {
-  return typeof value === 'string' || typeof value === 'boolean' || isFeelNumber(value)
-    ? String(value)
-    : null;
-}
-
-export function isBare(text: string): boolean {
-  return text.length < MIN_CHARACTERS || /^(?:true|false)$/i.test(text);
-}
-
-export function isSmallNumber(text: string): boolean {
-  return /^\p{Nd}{1,2}$/u.test(text);
-}
-
-const copiesOfLists = new WeakMap<readonly NamedValue[], Copies>();
-
-export class Copies {
-  readonly #byKey: ReadonlyMap<string, Copy>;
-  readonly #words: ShortWords;
-
-  static among(listed: readonly NamedValue[]): Copies | null {
-    const copies = getOrAdd(copiesOfLists, listed, () => new Copies(copiesIn(listed)));
-    return copies.#byKey.size === 0 ? null : copies;
+function keysWithCopies(
+  { source, value }: Arrival,
+  secrets: readonly TinySecret[],
+  hidden: ReadonlySet<string>,
+): Found {
+  const byField = new Map<string, TinySecret[]>();
+  for (const secret of secrets) {
+    // Three letters are found by their value, under any key.
+    const field = secret.field === null || THREE_LETTERS.test(secret.text) ? '' : wordsOfKey(secret.field);
+    getOrAdd(byField, field, () => []).push(secret);
   }
-
-  private constructor(copies: readonly Copy[]) {
-    const computed = copies.filter(({ kind }) => kind === 'computed');
-    this.#byKey = new Map([...copies, ...computed].map((copy) => [copy.key, copy]));
-    this.#words = new ShortWords(
-      copies.map(({ of }) => of),
-      byShape,
+  const grouping = source === 'person' ? byValue : byShape;
+  const wordsByField = [...byField]
+    .toSorted(([one], [other]) => one.length - other.length)
+    .map(([field, own]) => [field, new ShortWords(own, grouping)] as const);
+  const textsByKey = new Map<string | null, Set<string>>();
+  // A person's own number or Yes is no copy, but a reason may consist of the secret alone.
+  for (const [key, text] of leavesOf(value, hidden, source === 'person'))
+    if (isBare(text)) getOrAdd(textsByKey, key, () => new Set()).add(text);
+  const found = new Map<string | null, TinySecret>();
+  for (const [key, texts] of textsByKey) {
+    const keyWords = wordsOfKey(key ?? '');
+    const [secret] = wordsByField.flatMap(([field, words]) =>
+      namesField(keyWords, field) ? [...texts].flatMap((text) => words.firstIn(text) ?? []) : [],
     );
+    if (secret !== undefined) found.set(key, secret);
   }
+  return found;
+}
 
-  /**
-   * Returns the same object if nothing is hidden.
-   * @param key is null for data such as a request's body, in which a copy may stand under any key
-   */
-  hiddenIn(value: Value, key: string | null, placeholder: (name: string) => Value): Value {
-    const visit = (node: Value, own: string | null, outer: Copy | undefined): Value => {
-      const copy = outer?.kind === 'computed' || own === null ? outer : (this.#byKey.get(own) ?? outer);
-      if (Array.isArray(node)) {
-        const items = node as readonly Value[];
-        const changed = items.map((item) => visit(item, null, copy));
-        return changed.some((item, index) => item !== items[index]) ? changed : items;
-      }
-      if (copy?.kind === 'computed' && node !== null && !isContext(node)) return placeholder(copy.of.name);
-      const texts = isContext(node) ? Object.keys(node).filter(isSmallNumber) : [textOfScalar(node) ?? ''];
-      const [found] = texts.flatMap((text) => this.#secretIn(text, copy?.of, key === null) ?? []);
-      if (found !== undefined) return placeholder(found.name);
-      if (!isContext(node)) return node;
-      const entries = Object.entries(node).map(([name, inner]) => [name, visit(inner, name, copy)] as const);
-      return entries.some(([name, inner]) => inner !== node[name]) ? Object.fromEntries(entries) : node;
-    };
-    return visit(value, key, undefined);
-  }
+/** Turns `exp_month` or `expMonth` into " exp month ", in which " month " is found. */
+function wordsOfKey(key: string): string {
+  return ` ${key.replace(/(?<=\p{Ll})(?=\p{Lu})|[-_. ]+/gu, ' ').toLowerCase()} `;
+}
 
-  /** @param listed the secret of the listed key under which the text stands */
-  #secretIn(text: string, listed: TinySecret | undefined, isInDoubt: boolean): TinySecret | undefined {
-    if (listed === undefined) {
-      // A flattened object has the key in its text.
-      const hasKey = (): boolean =>
-        [...this.#byKey.keys()].some((key) => text.includes(`${key}:`) || text.includes(`${key}":`));
-      return isInDoubt || (text.includes(':') && hasKey()) ? this.#words.firstIn(text) : undefined;
-    }
-    // A field of three letters has no shape by which it could be found elsewhere.
-    return THREE_LETTERS.test(listed.text) && THREE_LETTERS.test(text)
-      ? listed
-      : this.#words.firstJoinedIn(text);
-  }
+/** `expmonth` names the field `month`, but `paid` does not name `id`. */
+function namesField(keyWords: string, field: string): boolean {
+  const letters = field.replaceAll(' ', '');
+  return keyWords.includes(field) || (letters.length > 3 && keyWords.replaceAll(' ', '').includes(letters));
+}
+
+function receiversOf(found: Found, { hidden, written, outputs }: Destination): ReadonlySet<string> {
+  const words = new ShortWords([...found.values()], byShape);
+  const hasCopy = (name: string, value: Value): boolean =>
+    found.has(name) ||
+    leavesOf(value, hidden).some(
+      ([key, text]) => found.has(key) && (key !== null || words.firstIn(text) !== undefined),
+    );
+  const variables = written.flatMap((each) => Object.entries(each));
+  return new Set([...outputs, ...variables.flatMap(([name, value]) => (hasCopy(name, value) ? name : []))]);
+}
+
+/** Whether the keys can be hidden without hiding other data, such as `order.id` beside a result's `id`. */
+function areFree(keys: readonly string[], receivers: ReadonlySet<string>, to: Destination): boolean {
+  const listed = new Set(to.before.formerNames?.variables.map(({ name }) => name));
+  if (listed.size + keys.length > MAX_NAMES) return false;
+  const others = to.earlier.map((variables) =>
+    Object.fromEntries(Object.entries(variables).filter(([name]) => !receivers.has(name))),
+  );
+  const taken = keysIn(others, to.hidden, new Set(to.processes.flatMap(openNamesOf)));
+  return !keys.some((key) => taken.has(key));
 }

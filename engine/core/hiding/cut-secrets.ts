@@ -13,8 +13,9 @@ import { mapLeaves } from '../messages/redactions.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { NamedValue } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
+import { isBare } from './arrivals.ts';
 import { searchableText, SensitiveValues } from './sensitive-values.ts';
-import { isShort, listed, QuotingText } from './short-fields.ts';
+import { listed, QuotingText } from './short-fields.ts';
 import { MIN_CHARACTERS } from './text-search.ts';
 import { namesIn } from './turn-hiding.ts';
 
@@ -36,6 +37,8 @@ type Parts = ReadonlyMap<string, string>;
 const CUTTING_FUNCTION = /^(?:(?:\w+ )?substring|substring (?:before|after)|replace|split|extract)$/;
 const CUTTING_CALL = /\b(?:substring(?:\s+before|\s+after)?|replace|split|extract)\s*\(/;
 const ENCODING_FUNCTION = 'to base64';
+/** The result of this function may have an object's values without their keys. */
+const UNPACKING_FUNCTION = 'get entries';
 
 export function readsSecret(
   step: Step,
@@ -60,13 +63,15 @@ export function noteCutsOfExpression(
   if ([...namesIn(scope)].some((name) => mentions.has(name))) return;
   const isCutting = [...mentions].some((name) => CUTTING_FUNCTION.test(name));
   const isComputing = mentions.has(ENCODING_FUNCTION) || (isCutting && mentions.has('number'));
-  if (!isCutting && !isComputing && !(mentions.has(DISSOLVED) && spellsHiddenName(scope, result))) return;
+  const isFlattening =
+    mentions.has(DISSOLVED) && (mentions.has(UNPACKING_FUNCTION) || spellsHiddenName(scope, result));
+  if (!isCutting && !isComputing && !isFlattening) return;
   const inputs = inputsOf(scope, expression, find);
-  // A flattened object has its secrets whole, so only the short ones escape a search.
+  // A flattened object has its secrets whole, so only the short ones and booleans escape a search.
   const secrets =
     isCutting || isComputing
       ? [...inputs.map(({ fields }) => fields), ...quotedIn(step, scope, inputs)]
-      : inputs.map(({ fields }) => fields.filter(isShort));
+      : inputs.map(({ fields }) => fields.filter(([text]) => isBare(text)));
   if (isComputing) noteComputed(step, result, secrets, inputs);
   noteParts(step, result, secrets, inputs);
 }

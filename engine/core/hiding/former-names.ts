@@ -4,8 +4,10 @@
  *
  * - A name is listed only while the instance has data under it or its source. The new version can take it back with `sensitive: false`.
  * - A name leaves the list when its variable gets an unrelated value, because the new version may use it for ordinary data.
+ * - The list also has the names under which a tiny secret may have come back (copies.ts). Those never leave it.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
+import { SizedCache } from '../../../base/sized-cache.ts';
 import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
 import { isContext, type Value } from '../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
@@ -23,31 +25,80 @@ import { mapLeaves } from '../messages/redactions.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { FormerName, FormerNames, Snapshot } from '../state/snapshot.ts';
 
-const extended = new WeakMap<ProcessDefinition, Map<string, ProcessDefinition>>();
+/** The keys of results can become names, so a process may get any number of lists. The number is a guess. */
+const MAX_CACHED_NAMES = 10_000;
+
+const ofLists = new WeakMap<FormerNames, Map<ProcessDefinition, ProcessDefinition>>();
+const extended = new WeakMap<ProcessDefinition, SizedCache<{ process: ProcessDefinition; length: number }>>();
+const copiedFields = new WeakMap<ProcessDefinition, ReadonlyMap<string, string>>();
 
 /** Returns the process with its former names, and with the names that it derives from them. It is for hiding, and never runs. */
 export function withFormerNames(
   process: ProcessDefinition,
   former: FormerNames | undefined,
 ): ProcessDefinition {
-  const own = former?.variables.filter(({ processId }) => processId === process.id);
-  if (own === undefined || own.length === 0) return process;
-  const known = getOrAdd(extended, process, () => new Map<string, ProcessDefinition>());
-  return getOrAdd(known, JSON.stringify(own), () => {
-    const variables = new Map(process.variables);
-    const hiddenNames = [...(process.hiddenNames ?? [])];
-    for (const { name, isComputed } of own) {
-      if (isComputed) hiddenNames.push(name);
-      else variables.set(name, { name, type: null, isSensitive: true, isTransient: false });
-    }
-    const declaring = { ...process, variables, hiddenNames };
-    const derived = withSensitiveNames(new Map([[process.id, declaring]])).get(process.id);
-    return {
-      ...declaring,
-      hiddenNames: [...new Set([...hiddenNames, ...(derived?.hiddenNames ?? [])])],
-      sensitiveNames: new Set([...(process.sensitiveNames ?? []), ...(derived?.sensitiveNames ?? [])]),
-    };
-  });
+  if (former === undefined) return process;
+  return getOrAdd(
+    getOrAdd(ofLists, former, () => new Map()),
+    process,
+    () => {
+      const own = former.variables.filter(({ processId }) => processId === process.id);
+      if (own.length === 0) return process;
+      const [cache, key] = [
+        getOrAdd(extended, process, () => new SizedCache(MAX_CACHED_NAMES)),
+        JSON.stringify(own),
+      ];
+      const entry = cache.get(key) ?? {
+        process: withNames(process, own),
+        length: own.length + process.nodes.size,
+      };
+      cache.set(key, entry);
+      return entry.process;
+    },
+  );
+}
+
+function withNames(process: ProcessDefinition, names: readonly FormerName[]): ProcessDefinition {
+  const variables = new Map(process.variables);
+  const hiddenNames = [...(process.hiddenNames ?? [])];
+  const fields = new Map<string, string>();
+  for (const { name, isComputed, copyOf } of names) {
+    if (isComputed) hiddenNames.push(name);
+    else variables.set(name, { name, type: null, isSensitive: true, isTransient: false });
+    if (typeof copyOf?.field === 'string') fields.set(name, copyOf.field);
+  }
+  const declaring = { ...process, variables, hiddenNames };
+  const derived = withSensitiveNames(new Map([[process.id, declaring]])).get(process.id);
+  const hiding = {
+    ...declaring,
+    hiddenNames: [...new Set([...hiddenNames, ...(derived?.hiddenNames ?? [])])],
+    sensitiveNames: new Set([...(process.sensitiveNames ?? []), ...(derived?.sensitiveNames ?? [])]),
+  };
+  copiedFields.set(hiding, fields);
+  return hiding;
+}
+
+/** Maps each name that holds a copy of a secret's field to the key of that field. */
+export function copiedFieldsOf(hiding: ProcessDefinition): ReadonlyMap<string, string> | undefined {
+  return copiedFields.get(hiding);
+}
+
+export function copyNamesIn(former: FormerNames | undefined): readonly FormerName[] {
+  return former?.variables.filter(({ copyOf }) => copyOf !== undefined) ?? [];
+}
+
+/** Returns the snapshot with the names of further copies, and with those that called processes compute from them. */
+export function withCopyNames(
+  snapshot: Snapshot,
+  names: readonly FormerName[],
+  root: ProcessDefinition,
+  all: ReadonlyMap<string, ProcessDefinition> | undefined,
+): Snapshot {
+  const earlier = snapshot.formerNames?.variables ?? [];
+  const added = withNamesInCalls([...earlier, ...names], root, all)
+    .slice(earlier.length)
+    .map((each) => ({ copyOf: { field: null }, ...each }));
+  return { ...snapshot, formerNames: { ...snapshot.formerNames, variables: [...earlier, ...added] } };
 }
 
 /** Returns the process by whose names the scope's data is hidden. */
@@ -57,17 +108,24 @@ export function hidingProcessOf(scope: LiveScope): ProcessDefinition {
   return withFormerNames(scope.graph.process, root.formerNames);
 }
 
-/** Lists the names among `held` that one version of a process hides, and that another would show. */
+/** Lists the names that one version of a process hides, and that another would show: those among `held`, and those of copies. */
 export function lostNames(
   from: ProcessDefinition,
+  former: FormerNames | undefined,
   to: ProcessDefinition,
   held: ReadonlySet<string>,
 ): readonly FormerName[] {
-  const settled = [...declaredSensitiveNames([to]), ...openNamesOf(to)];
-  const declared = declaredSecretsOf(from);
-  return [...new Set(declaredSensitiveNames([from]))]
-    .filter((name) => held.has(name) && !settled.includes(name))
-    .map((name) => ({ processId: to.id, name, isComputed: !declared.includes(name) }));
+  const hiding = withFormerNames(from, former);
+  const settled = new Set([...declaredSensitiveNames([to]), ...openNamesOf(to)]);
+  const declared = new Set(declaredSecretsOf(hiding));
+  const own = copyNamesIn(former).filter(({ processId }) => processId === from.id);
+  const copies = new Map(own.map(({ name, copyOf }) => [name, copyOf]));
+  return [...new Set(declaredSensitiveNames([hiding]))]
+    .filter((name) => (held.has(name) || copies.has(name)) && !settled.has(name))
+    .map((name) => {
+      const copyOf = copies.get(name);
+      return { processId: to.id, name, isComputed: !declared.has(name), ...(copyOf && { copyOf }) };
+    });
 }
 
 /**
@@ -108,12 +166,16 @@ export function withNamesInCalls(
 }
 
 /** Collects the keys that have a value, at any depth. A whole snapshot is passed, so that no place for data is forgotten. */
-export function keysIn(data: unknown, keys = new Set<string>()): ReadonlySet<string> {
+export function keysIn(
+  data: unknown,
+  skipped?: ReadonlySet<string>,
+  keys = new Set<string>(),
+): ReadonlySet<string> {
   if (Array.isArray(data)) {
-    for (const item of data) keysIn(item, keys);
+    for (const item of data) keysIn(item, skipped, keys);
   } else if (isContext(data as Value)) {
     for (const [key, inner] of Object.entries(data as object))
-      if (inner !== null) keysIn(inner, keys.add(key));
+      if (inner !== null && skipped?.has(key) !== true) keysIn(inner, skipped, keys.add(key));
   }
   return keys;
 }
@@ -145,7 +207,8 @@ function withoutReplaced(
   const [old = {}, now = {}] = [before.scopes[0]?.variables, after.scopes[0]?.variables];
   const replaced = former.variables
     .filter(
-      ({ processId, name }) => processId === root.id && isUnrelated(old[name] ?? null, now[name] ?? null),
+      ({ processId, name, copyOf }) =>
+        processId === root.id && copyOf === undefined && isUnrelated(old[name] ?? null, now[name] ?? null),
     )
     .map(({ name }) => name)
     .filter((name) => !isComputedFrom(root, name, declaredSensitiveNames([hiding])));
@@ -154,7 +217,7 @@ function withoutReplaced(
   const held = keysIn({ ...after, scopes: [kept, after.scopes.slice(1)] });
   return [
     ...former.variables.filter(({ processId }) => processId !== root.id),
-    ...lostNames(hiding, root, held),
+    ...lostNames(root, former, root, held),
   ];
 }
 

@@ -1,20 +1,13 @@
 /** Hides sensitive values in the data that a turn stores beside an instance: its history's payloads, and the summaries of tasks. */
-import { isContext, ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
+import { isContext, type Value } from '../../../definitions/data/values/value.ts';
 import { mapLeaves } from '../messages/redactions.ts';
 import { WITHHELD_TEXT } from './hidden-spans.ts';
 import { searchableText, type SensitiveValues } from './sensitive-values.ts';
 
 /** The payload keeps its shape, on which the readers of a decision's record rely. */
-export function withHiddenScalars(payload: Value, values: SensitiveValues, name?: string): Value {
-  return mapLeaves(
-    values.withoutCopies(
-      values.findsShort ? withoutQuotingKeys(payload, values) : payload,
-      name,
-      () => WITHHELD_TEXT,
-    ),
-    '',
-    (key, leaf) =>
-      key === 'withheld' || values.quotedIn(searchableText(leaf)).length === 0 ? leaf : WITHHELD_TEXT,
+export function withHiddenScalars(payload: Value, values: SensitiveValues): Value {
+  return mapLeaves(values.findsShort ? withoutQuotingKeys(payload, values) : payload, '', (key, leaf) =>
+    key === 'withheld' || values.quotedIn(searchableText(leaf)).length === 0 ? leaf : WITHHELD_TEXT,
   );
 }
 
@@ -28,19 +21,4 @@ function withoutQuotingKeys(value: Value, values: SensitiveValues): Value {
   return Object.fromEntries(
     Object.entries(value).map(([key, inner]) => [key, withoutQuotingKeys(inner, values)]),
   );
-}
-
-/** The numbers of the matched rules are no data, though they look like a tiny secret. */
-export function withHiddenDecision(record: Value, values: SensitiveValues): Value {
-  const hidden = withHiddenScalars(record, values);
-  const [steps, hiddenSteps] = [record, hidden].map((each) =>
-    isContext(each) ? ownProperty(each, 'steps') : null,
-  );
-  if (!values.findsShort || !Array.isArray(steps) || !Array.isArray(hiddenSteps)) return hidden;
-  const shownSteps = (steps as readonly Context[]).map(({ key = null, rules = null }, index) => ({
-    ...(hiddenSteps[index] as Context),
-    key,
-    rules,
-  }));
-  return { ...(hidden as Context), steps: shownSteps };
 }

@@ -1,4 +1,5 @@
 /** Finds the words of a text that could be a tiny secret. All of them are hidden, so that the hidden places tell nothing. */
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { NamedValue } from '../state/snapshot.ts';
 import type { Span } from './cut-values.ts';
 import { standsOut } from './short-fields.ts';
@@ -71,8 +72,8 @@ const SIGNS = /^[^\p{L}\p{Nd}]+$/u;
 /** Pairs a kind of secret with the words that could be one. A long text is searched only for the kinds at hand. */
 const SHORT_WORDS: readonly (readonly [secret: RegExp, words: RegExp])[] = [
   [/\p{LC}/u, /(?<![\p{LC}\p{Nd}])(?:\p{LC}\p{Nd}|\p{Nd}\p{LC})(?![\p{LC}\p{Nd}])/u],
-  // The parts of a time of day do not count, nor do thousands.
-  [/\p{Nd}/u, /(?<!\p{Nd}:?)\p{Nd}{1,2}(?!:?\p{Nd}|,\d{3}(?!\d))/u],
+  // The parts of a time of day do not count.
+  [/\p{Nd}/u, /(?<!\p{Nd}:?)\p{Nd}{1,2}(?!:?\p{Nd})/u],
   [/^(?:true|false)$/, /(?<!\p{LC})(?:true|false)(?!\p{LC})/u],
   [/^(?!true$|false$).*\p{LC}/u, /(?<!\p{LC})\p{LC}{1,3}(?!\p{LC})/u],
   [CASELESS, /[\p{Lo}\p{Lm}]+/u],
@@ -83,7 +84,9 @@ const SHORT_WORDS: readonly (readonly [secret: RegExp, words: RegExp])[] = [
 /** The hyphen in "17-year-old" makes no id. */
 const HYPHEN_BEFORE_UNIT = /(?<=\d)-(?=\p{Ll}{2}(?![\p{Ll}_-]{0,20}\d))/gu;
 const AMOUNT = /^[\d,]+\.\d\d$/;
-const JOINTS = /(?<=\p{L})(?=\p{Nd})|(?<=\p{Nd})(?=\p{L})|(?<=[\p{L}\p{Nd}])[-_/.:](?=[\p{L}\p{Nd}])/gu;
+const THOUSANDS = /^,\d{3}(?!\d)/;
+/** Each word is tried with this many secrets of its group, whose keys may be joined to it. The number is a guess. */
+const MAX_IN_GROUP = 16;
 
 /** Says which words stand for each other. */
 type Grouping = (word: string) => readonly string[];
@@ -115,19 +118,26 @@ export const byValue: Grouping = (word) =>
 /** Finds only the words that stand by themselves, and not those inside an id or a date. */
 export class ShortWords {
   readonly #grouping: Grouping;
-  readonly #secrets = new Map<string, TinySecret>();
+  readonly #secrets = new Map<string, Map<string, TinySecret>>();
   readonly #pattern: RegExp;
 
   constructor(secrets: readonly TinySecret[], grouping: Grouping) {
     this.#grouping = grouping;
     const kinds = SHORT_WORDS.filter(([kind]) => secrets.some(({ text }) => kind.test(text)));
     this.#pattern = new RegExp(kinds.map(([, { source }]) => source).join('|'), 'giu');
-    for (const secret of secrets) {
+    // Fields come last, because they are excused in more places.
+    for (const secret of secrets.toSorted(
+      (one, other) => Number(one.field !== null) - Number(other.field !== null),
+    )) {
       const { text, field } = secret;
       // The country `IT` is not the word "it".
       const written = field !== null && text === text.toUpperCase() ? text : text.toLowerCase();
       const words = SIGNS.test(text) ? [text.trim()] : (written.match(/[\p{L}\p{Nd}]+/gu) ?? []);
-      for (const group of words.flatMap(grouping)) this.#secrets.set(group, secret);
+      for (const group of words.flatMap(grouping)) {
+        const byKey = getOrAdd(this.#secrets, group, () => new Map());
+        const key = (field ?? secret.name).toLowerCase();
+        if (byKey.size < MAX_IN_GROUP && !byKey.has(key)) byKey.set(key, secret);
+      }
     }
   }
 
@@ -138,23 +148,23 @@ export class ShortWords {
     for (const { 0: word, index: from } of text.matchAll(this.#pattern)) {
       const to = from + word.length;
       const forms = [word, word.toLowerCase(), ...(word.match(/\p{Nd}+/u) ?? [])];
-      const [secret] = forms.flatMap(this.#grouping).flatMap((group) => this.#secrets.get(group) ?? []);
-      if (secret === undefined || (secret.field !== null && isAmount)) continue;
+      const isInAmount = isAmount || THOUSANDS.test(text.slice(to, to + 5));
       // Lower-casing changes the length of a few letters, and the positions would then be wrong.
       const needsNoGap = CASELESS.test(word) || SIGNS.test(word) || lower.length !== text.length;
-      if (needsNoGap || standsOut(lower, from, to, (secret.field ?? secret.name).toLowerCase()))
-        yield [[from, to], secret];
+      const [, secret] =
+        [...new Set(forms.flatMap(this.#grouping))]
+          .flatMap((group) => [...(this.#secrets.get(group) ?? [])])
+          .find(
+            ([key, { field }]) =>
+              (field === null || !isInAmount) && (needsNoGap || standsOut(lower, from, to, key)),
+          ) ?? [];
+      if (secret !== undefined) yield [[from, to], secret];
     }
   }
 
   firstIn(text: string): TinySecret | undefined {
     for (const [, secret] of this.in(text)) return secret;
     return undefined;
-  }
-
-  /** The model may join a value to other words, as in "Review-17". */
-  firstJoinedIn(text: string): TinySecret | undefined {
-    return this.firstIn(text) ?? this.firstIn(text.replace(JOINTS, ' '));
   }
 }
 

@@ -11,7 +11,6 @@ import { namesReadIn, namesWrittenBy } from '../../../definitions/model/variable
 import { neighboursIn, type Path } from '../../../definitions/package/neighbours.ts';
 import { declaredSecretsOf } from '../../../definitions/package/sensitive-names.ts';
 import type { NamedValue } from '../state/snapshot.ts';
-import { copiesIn } from './copies.ts';
 import { THREE_LETTERS, type TinySecret } from './lookalikes.ts';
 import { shownTextOf } from './quoted-values.ts';
 import { searchableText, SensitiveValues } from './sensitive-values.ts';
@@ -100,11 +99,6 @@ export class OrdinaryData {
   /** Lists a sample for each tiny secret that has gone while a request is unanswered. */
   formerSecrets(): readonly TinySecret[] {
     return formerSecretsIn(this.#quoted);
-  }
-
-  /** Lists a sample for each tiny secret of which the instance may have a copy. */
-  copiedSecrets(): readonly TinySecret[] {
-    return copiesIn(this.#quoted).map(({ of }) => of);
   }
 
   /** A field of three letters is searched for by its value. If the input has it too, as `EUR`, hiding it would only tell it. */
@@ -202,7 +196,7 @@ export class OrdinaryData {
   }
 }
 
-function propertyOf(value: Value, key: string): Value {
+export function propertyOf(value: Value, key: string): Value {
   if (Array.isArray(value)) return (value as readonly Value[]).map((item) => propertyOf(item, key));
   return isContext(value) ? (ownProperty(value, key) ?? null) : null;
 }

@@ -6,7 +6,6 @@
 import { LargeValueMemo } from '../../../definitions/data/values/large-value-memo.ts';
 import { isContext, type Value } from '../../../definitions/data/values/value.ts';
 import type { CompensationRecord, NamedValue, Part, Snapshot, Wait } from '../state/snapshot.ts';
-import { isCopy } from './copies.ts';
 import { PREFIX_CHARACTERS, searchableText, SensitiveValues, UNLISTED } from './sensitive-values.ts';
 import { ValueTable } from './value-table.ts';
 
@@ -37,8 +36,7 @@ export function quotedValuesOf(
     if (wanted.length === 0) return wanted;
     const values = new SensitiveValues();
     values.addQuoted(wanted);
-    // The keys of copies are few, and stay for the instance's life.
-    return [...values.quotedIn(shownTextOf(data() as Value, rootNames)), ...wanted.filter(isCopy)];
+    return values.quotedIn(shownTextOf(data() as Value, rootNames));
   };
   const outsideParts = (): unknown => [
     dataIn(snapshot),

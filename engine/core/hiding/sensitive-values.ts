@@ -14,7 +14,6 @@ import { withOffsets, ZONED_DATE_TIME, zonesIn } from '../../../definitions/feel
 import { REDACTED_VALUES } from '../../../definitions/model/messaging.ts';
 import { REDACTED, Redactions } from '../messages/redactions.ts';
 import type { NamedValue } from '../state/snapshot.ts';
-import { Copies } from './copies.ts';
 import { cutValuesIn, mayBeCut, type Span } from './cut-values.ts';
 import { withoutSpans, WITHHELD_TEXT } from './hidden-spans.ts';
 import type { UnknownValues } from './lookalikes.ts';
@@ -40,8 +39,6 @@ interface Options {
   readonly narrow?: Narrow;
   /** Values under `MIN_CHARACTERS` are collected too, and recognised as words (short-fields.ts). */
   readonly findsShort?: boolean;
-  /** These variables have `sensitive: false`. */
-  readonly openNames?: readonly string[];
 }
 
 /** A loop's turns see the same large variables and the same list of quoted values, so each of them is indexed only once. */
@@ -56,13 +53,10 @@ export class SensitiveValues {
   readonly #redactions = new Redactions();
   readonly #narrow: Narrow;
   readonly #unknown: UnknownValues[] = [];
-  readonly #copies: Copies[] = [];
-  readonly #openNames: readonly string[];
   #unlisted: NamedValue | undefined;
   readonly findsShort: boolean;
 
-  constructor({ narrow = (value) => value, findsShort = false, openNames = [] }: Options = {}) {
-    this.#openNames = openNames;
+  constructor({ narrow = (value) => value, findsShort = false }: Options = {}) {
     this.#narrow = narrow;
     this.findsShort = findsShort;
   }
@@ -89,10 +83,7 @@ export class SensitiveValues {
   /** Adds values that no variable at hand holds. They do not count for `MAX_SEARCHED`. */
   addQuoted(values: readonly NamedValue[]): void {
     if (values[0]?.[0] === UNLISTED) this.#unlisted = values[0];
-    if (values.length === 0) return;
-    this.#quoted.push(getOrAdd(tablesOfLists, values, () => new ValueTable(values)));
-    const copies = Copies.among(values);
-    if (copies !== null) this.#copies.push(copies);
+    if (values.length > 0) this.#quoted.push(getOrAdd(tablesOfLists, values, () => new ValueTable(values)));
   }
 
   /** Makes `hide`, `hideIn` and `spansIn` cover these places too. */
@@ -154,12 +145,12 @@ export class SensitiveValues {
    * @param name the variable that holds the value
    */
   mask(value: Value, names: ReadonlySet<string>, name?: string): Value {
-    return this.#masked(this.withoutCopies(this.#redactions.applied(value, name), name), names, 'view');
+    return this.#masked(this.#redactions.applied(value, name), names, 'view');
   }
 
   /** Does the same as `mask`, for a value that is about to be stored. */
   hideIn(value: Value, names: ReadonlySet<string>): Value {
-    return this.#masked(this.withoutCopies(this.#redactions.applied(value), undefined), names, 'store');
+    return this.#masked(this.#redactions.applied(value), names, 'store');
   }
 
   #masked(value: Value, names: ReadonlySet<string>, purpose: Purpose): Value {
@@ -180,16 +171,6 @@ export class SensitiveValues {
         [key, names.has(key) ? { withheld: key } : this.#masked(inner, names, purpose)] as const,
     );
     return entries.some(([key, inner]) => inner !== value[key]) ? Object.fromEntries(entries) : value;
-  }
-
-  /** Hides what may be a copy of a tiny secret. Without a name, any of the value's keys may have one. */
-  withoutCopies(
-    value: Value,
-    name: string | undefined,
-    placeholder = (withheld: string): Value => ({ withheld }),
-  ): Value {
-    if (name !== undefined && this.#openNames.includes(name)) return value;
-    return this.#copies.reduce((rest, copies) => copies.hiddenIn(rest, name ?? null, placeholder), value);
   }
 
   /** Hides the sensitive values in a text that a view shows. */

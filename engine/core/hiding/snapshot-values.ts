@@ -1,6 +1,6 @@
 /** Finds the sensitive names and values of a stored instance. */
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
-import { declaredSensitiveNames, openNamesOf } from '../../../definitions/package/sensitive-names.ts';
+import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
 import type { ProcessReference } from '../state/interrupted-call.ts';
 import type { Part, Scope, Snapshot } from '../state/snapshot.ts';
 import { computedKeysOf, withSecretMarks, type NamesByProcess } from './computed-keys.ts';
@@ -23,7 +23,7 @@ export function hidingProcessesOf({ formerNames }: Snapshot, processOf: ProcessO
 export function formerRequestNames(snapshot: Snapshot, processOf: ProcessOf): readonly string[] {
   const { variables = [], requests } = snapshot.formerNames ?? {};
   const hidingOf = hidingProcessesOf(snapshot, processOf);
-  const derived = variables.flatMap(({ processId }) => [
+  const derived = [...new Set(variables.map(({ processId }) => processId))].flatMap((processId) => [
     ...(hidingOf(snapshot.deploymentId, processId)?.sensitiveNames ?? []),
   ]);
   return [...derived, ...(requests?.names ?? [])];
@@ -62,8 +62,7 @@ export function secretsOf(snapshot: Snapshot, processOf: ProcessOf): Secrets {
   // Without all the models, nothing is known to be ordinary.
   const ordinary = new OrdinaryData(known.length === scopes.length ? known : [], quotedValues);
   const findsShort = known.some(({ process }) => process.rules.hidesUnrecognisedSecrets);
-  const openNames = [...new Set(known.map(({ process }) => process))].flatMap(openNamesOf);
-  const values = new SensitiveValues({ narrow: ordinary.narrow, findsShort, openNames });
+  const values = new SensitiveValues({ narrow: ordinary.narrow, findsShort });
   for (const scope of scopes)
     values.collectVariables(scope.variables, sensitive.of(scope) ?? new Set(Object.keys(scope.variables)));
   values.addQuoted(quotedValues);

@@ -8,6 +8,7 @@ import { declaredSecretsOf, declaredSensitiveNames } from '../../../definitions/
 import type { WarningEffect } from '../state/effect.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { NamedValue } from '../state/snapshot.ts';
+import { copiedFieldsOf } from './former-names.ts';
 import { sampleLike, type TinySecret } from './lookalikes.ts';
 import { searchableText } from './sensitive-values.ts';
 import { isShort, runsIn, shortValue } from './short-fields.ts';
@@ -28,6 +29,7 @@ export function tinySecretsIn(
   names = secretNamesOf(process),
 ): readonly TinySecret[] {
   const findsShort = process.rules.hidesUnrecognisedSecrets;
+  const fields = copiedFieldsOf(process);
   const visit = (node: Value, name: string | null, field: string | null): readonly TinySecret[] => {
     if (!Array.isArray(node) && !isContext(node))
       return name === null ? [] : unrecognisedScalar(node, name, field, findsShort);
@@ -35,13 +37,13 @@ export function tinySecretsIn(
       distinct(
         isContext(node)
           ? Object.entries(node).flatMap(([key, inner]) =>
-              names.has(key) ? visit(inner, name ?? key, null) : visit(inner, name, key),
+              names.has(key) ? visit(inner, name ?? key, fields?.get(key) ?? null) : visit(inner, name, key),
             )
           : (node as readonly Value[]).flatMap((item) => visit(item, name, field)),
       );
     if (knownMemorySize(node) === 0) return walk();
     const known = knownSecrets.of(node, () => new Map());
-    return getOrAdd(known, JSON.stringify([findsShort, name, field, ...names]), walk);
+    return getOrAdd(known, JSON.stringify([findsShort, name, field, ...names, ...(fields ?? [])]), walk);
   };
   return names.size === 0 ? [] : visit(value, null, null);
 }
@@ -65,6 +67,15 @@ function unrecognisedScalar(
 export function distinct(secrets: readonly TinySecret[]): readonly TinySecret[] {
   if (secrets.length < 2) return secrets;
   return [...new Map(secrets.map((each) => [JSON.stringify(each), each])).values()];
+}
+
+/** The number is a guess. A table with a key for each product has more, and each key would be compared with all of them. */
+const MAX_FIELDS = 50;
+
+/** If the secrets have too many fields, each counts as a secret by itself, which hides more. */
+export function withFewFields(secrets: readonly TinySecret[]): readonly TinySecret[] {
+  const fields = new Set(secrets.map(({ field }) => field));
+  return distinct(fields.size > MAX_FIELDS ? secrets.map((each) => ({ ...each, field: null })) : secrets);
 }
 
 /** No text matches a listed value that begins so, because texts are searched in lower case. */

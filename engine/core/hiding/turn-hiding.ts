@@ -11,23 +11,24 @@ import type { LiveScope } from '../state/live-state.ts';
 import type { NamedValue, Snapshot } from '../state/snapshot.ts';
 import type { Stimulus } from '../state/stimulus.ts';
 import { computedKeysOf, withSecretMarks, type NamesByProcess } from './computed-keys.ts';
+import { NO_COPIES, showsCopy, type Copies } from './copies.ts';
 import { formerNamesAfter, hidingProcessOf } from './former-names.ts';
-import { withHiddenDecision, withHiddenScalars } from './hidden-payloads.ts';
+import { withHiddenScalars } from './hidden-payloads.ts';
 import { WITHHELD_TEXT } from './hidden-spans.ts';
 import { byShape, byValue, ShortWords } from './lookalikes.ts';
 import { lostSecretsIn } from './lost-secrets.ts';
 import { OrdinaryData } from './ordinary-data.ts';
-import { OutsideQuotations } from './outside-quotations.ts';
+import { OutsideQuotations, type Quotations } from './outside-quotations.ts';
 import { countQuoted, quotedValuesOf, shownTextOf, type Candidates } from './quoted-values.ts';
 import { SensitiveValues } from './sensitive-values.ts';
 import { scopesOf, secretsOf, type ProcessOf } from './snapshot-values.ts';
 import {
   asFormer,
   changedOf,
-  distinct,
   formerSecretsIn,
   tinySecretsIn,
   tinySecretWarnings,
+  withFewFields,
 } from './tiny-secrets.ts';
 
 type Advanced = Extract<AdvanceResult, { readonly kind: 'advanced' }>;
@@ -78,7 +79,7 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
     for (const list of lists) all.addQuoted(list);
     return all;
   };
-  const listed = tinyValuesOf(turn, scopes, result.snapshot, ordinary);
+  const { texts: listed, copies } = tinyValuesOf(turn, scopes, result.snapshot, ordinary);
   const allCut = [...(turn.cutSecrets?.texts ?? []), ...listed];
   const cut = withoutOpen(allCut, scopes, () => valuesWith([found.dropped, earlier]));
   const candidates = { cut, ...found };
@@ -90,7 +91,7 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
   let { failure } = result.snapshot;
   if (failure !== null && failure !== before.failure)
     failure = { ...failure, message: values().hide(failure.message) };
-  const hiding = { scopes, values, failure, hasUnseenValues };
+  const hiding = { scopes, values, failure, hasUnseenValues, copies };
   const effects = result.effects.map((effect) => hiddenEffect(effect, hiding));
   // The snapshot before the first turn has no token, but already has the start's variables.
   effects.push(...tinySecretWarnings(scopes, variablesByScope(before), before.tokens.length === 0));
@@ -104,7 +105,8 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
     failure,
   };
   const [old = {}, now = {}] = [before.scopes[0]?.variables, result.snapshot.scopes[0]?.variables];
-  return { formerValues, lostNames: lostSecretsIn(old, now, found.rootNames), ...result, snapshot, effects };
+  const lostNames = lostSecretsIn(old, now, found.rootNames);
+  return { formerValues, lostNames, copyNames: copies.names, ...result, snapshot, effects };
 }
 
 interface EffectHiding {
@@ -112,17 +114,17 @@ interface EffectHiding {
   readonly values: () => SensitiveValues;
   readonly failure: Snapshot['failure'];
   readonly hasUnseenValues: boolean;
+  readonly copies: Copies;
 }
 
-function hiddenEffect(effect: Effect, { scopes, values, failure, hasUnseenValues }: EffectHiding): Effect {
+function hiddenEffect(effect: Effect, hiding: EffectHiding): Effect {
+  const { scopes, values, failure, hasUnseenValues, copies } = hiding;
   if (effect.kind === 'statusChanged') return { ...effect, failure };
   if (effect.kind === 'userTaskDone')
     return {
       ...effect,
       title: effect.title && values().hide(effect.title),
-      ...(effect.summary !== undefined && {
-        summary: withHiddenScalars(effect.summary, values(), 'summary'),
-      }),
+      ...(effect.summary !== undefined && { summary: withHiddenScalars(effect.summary, values()) }),
     };
   if (effect.kind === 'send')
     return {
@@ -133,8 +135,9 @@ function hiddenEffect(effect: Effect, { scopes, values, failure, hasUnseenValues
   const entry = hasFreeText(effect) ? withHiddenDetails(effect, values()) : effect;
   // Auditing has looked neither for short values, nor for those that the element does not see, as of a called process.
   if (entry.payload === undefined || !hasUnseenValues) return entry;
-  const hide = entry.event === 'decided' ? withHiddenDecision : withHiddenScalars;
-  return { ...entry, payload: hide(entry.payload, values()) };
+  // A decision reads variables, and their names hide its copies.
+  const isWithheld = entry.event !== 'decided' && showsCopy(entry.payload, copies);
+  return { ...entry, payload: isWithheld ? WITHHELD_TEXT : withHiddenScalars(entry.payload, values()) };
 }
 
 /** Finds what may quote a tiny secret, and lists the tiny secrets that the turn has dropped. */
@@ -143,10 +146,10 @@ function tinyValuesOf(
   scopes: readonly LiveScope[],
   after: Snapshot,
   ordinary: OrdinaryData,
-): readonly NamedValue[] {
-  if (stimulus === null || !hidesUnrecognised(scopes)) return [];
+): Quotations {
+  if (stimulus === null || !hidesUnrecognised(scopes)) return { texts: [], copies: NO_COPIES };
   const [earlier, stored] = [variablesByScope(before), variablesByScope(after)];
-  const found = new OutsideQuotations({ stimulus, before, after, scopes, earlier, ordinary }).find();
+  const found = new OutsideQuotations({ stimulus, before, scopes, earlier, ordinary }).find();
   const dropped = scopes.flatMap((scope) => {
     const { id, partId, variables } = scope;
     // The calls of a loop's run end with that run.
@@ -154,7 +157,8 @@ function tinyValuesOf(
     const gone = [earlier.get(id) ?? {}, variables].map((each) => changedOf(each, stored.get(id)));
     return tinySecretsIn(gone, hidingProcessOf(scope));
   });
-  return [...found, ...distinct(dropped).map(asFormer)];
+  const former = dropped.length === 0 ? [] : withFewFields([...ordinary.formerSecrets(), ...dropped]);
+  return { ...found, texts: [...found.texts, ...former.map(asFormer)] };
 }
 
 /** Leaves out the cuts that a variable with `sensitive: false` shows. A text that quotes a secret whole is not shown. */

@@ -27,7 +27,7 @@ export function withFormerSecrets(
   if (earlier === undefined && versions.every(({ from }) => from.sensitiveNames === undefined))
     return migrated;
   const held = keysIn(snapshot);
-  const lost = versions.flatMap(({ from, to }) => lostNames(from, to, held));
+  const lost = [...used].flatMap(({ from, to }) => lostNames(from.process, earlier, to.process, held));
   const variables = withNamesInCalls(
     lost,
     root,

@@ -4,7 +4,7 @@ import type { StoreTable } from '../../../definitions/model/data-store.ts';
 import type { RetrySettings } from '../../../definitions/model/retry.ts';
 import type { MigrationNote } from '../migration/notes/note.ts';
 import type { InterruptedCall } from './interrupted-call.ts';
-import type { Failure, InstanceStatus, NamedValue, Snapshot } from './snapshot.ts';
+import type { Failure, InstanceStatus, FormerName, NamedValue, Snapshot } from './snapshot.ts';
 
 export type Effect =
   | SendEffect
@@ -250,6 +250,8 @@ export type AdvanceResult =
       readonly formerValues?: readonly (readonly NamedValue[])[];
       /** The instance's own variables have lost a value under each of these sensitive names. */
       readonly lostNames?: readonly string[];
+      /** The turn has brought possible copies of tiny secrets under these names, and must run again with them (hiding/copies.ts). */
+      readonly copyNames?: readonly FormerName[];
     }
   /**
    * Nothing has changed, because the turn needs more data. The caller must load it and apply the stimulus again. `needsParts`

@@ -458,7 +458,7 @@ export interface ShortField {
   readonly isCommon?: true;
 }
 
-/** These names were sensitive in a version from which the instance was migrated (hiding/former-names.ts). */
+/** The instance hides these names although its model does not, as after a migration (hiding/former-names.ts). */
 export interface FormerNames {
   readonly variables: readonly FormerName[];
   /** The old model has built the requests of the calls below this id, and they may hold a secret under these names. */
@@ -469,6 +469,8 @@ export interface FormerName {
   readonly processId: string;
   readonly name: string;
   readonly isComputed: boolean;
+  /** The name may hold a copy of a tiny secret, or of this field of one (hiding/copies.ts). It stays for the instance's life. */
+  readonly copyOf?: { readonly field: string | null };
 }
 
 export interface AliasValue {

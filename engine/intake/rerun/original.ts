@@ -6,7 +6,7 @@ import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { mayCall } from '../../commit/apply/call-targets.ts';
 import { summariseHistories, type ReadHistory } from '../../commit/read/histories.ts';
-import { keysIn, lostNames, withFormerNames, withNamesInCalls } from '../../core/hiding/former-names.ts';
+import { keysIn, lostNames, withNamesInCalls } from '../../core/hiding/former-names.ts';
 import { emptySummary, isImported, type HistorySummary } from '../../core/migration/history-summary.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { DeploymentRegistry } from '../../deployments/registry.ts';
@@ -150,7 +150,7 @@ export function secretsFor(
   processes: ReadonlyMap<string, ProcessDefinition>,
 ): Pick<Snapshot, 'formerNames' | 'quotedValues'> {
   const { formerNames, quotedValues } = snapshot;
-  const lost = lostNames(withFormerNames(process, formerNames), active, keysIn(variables));
+  const lost = lostNames(process, formerNames, active, keysIn(variables));
   const names = new Set([...lost.map(({ name }) => name), ...(quotedValues ?? []).map(([, name]) => name)]);
   if (names.size > 0 && active.sensitiveNames === undefined)
     throw new EngineError(

@@ -60,9 +60,9 @@ export class SensitiveData {
 
   headers(headers: Readonly<Record<string, string>>): Record<string, string> {
     const isDerived = this.#names.has('header') || this.#names.has(ANYTHING);
-    const shown = (value: string): string =>
-      isDerived || this.#values.withoutCopies(value, undefined) !== value ? '[withheld]' : this.text(value);
-    return Object.fromEntries(Object.entries(headers).map(([name, value]) => [name, shown(value)]));
+    return Object.fromEntries(
+      Object.entries(headers).map(([name, value]) => [name, isDerived ? '[withheld]' : this.text(value)]),
+    );
   }
 
   /** Masks the sensitive parts of a value that came from outside, such as a progress note. */

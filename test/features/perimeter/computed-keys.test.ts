@@ -360,7 +360,7 @@ test('a decision shows neither a cut of an object with a secret, nor what it cal
   for (const [name, text, shown] of [
     ['flat', 'substring(string(order), 26, 12)', undefined],
     ['calculated', 'number(order.card, null, null) * 3', undefined],
-    ['constant', 'if starts with(order.card, "4") then "visa" else "other"', 'visa'],
+    ['constant', 'if starts with(order.card, "4") then "visa" else "other"', undefined],
     ['beside', 'order.total * 2', 2000],
     ['cut-beside', 'substring(order.id, 1, 5)', 'order'],
   ]) {

@@ -72,8 +72,8 @@ describe('a value from outside, beside a tiny secret', () => {
     const result = { step: 'attempt 1 of 3', tries: 1, reference: 'ORD-1-3', day: '2027-01-03', amount: 120 };
     for (const age of [1, 17]) {
       const id = await answered(asking({ years: '=age' }), { age }, result);
-      const withheld = { withheld: 'age' };
-      assert.deepEqual((await variablesOf(id)).answer, { ...result, step: withheld, tries: withheld });
+      const [step, tries] = [{ withheld: 'age' }, { withheld: 'tries' }];
+      assert.deepEqual((await variablesOf(id)).answer, { ...result, step, tries });
     }
   });
 
@@ -114,7 +114,7 @@ describe('a value from outside, beside a tiny secret', () => {
     const id = await answered(asking({ card: '=card' }), { card, quantity: 2 }, { exp_month: 6, tries: 1 });
     assert.deepEqual(await variablesOf(id), {
       quantity: 2,
-      answer: { exp_month: { withheld: 'card' }, tries: 1 },
+      answer: { exp_month: { withheld: 'exp_month' }, tries: 1 },
     });
   });
 
@@ -131,7 +131,7 @@ describe('a value from outside, beside a tiny secret', () => {
       seats,
       isPaid,
       next: 17,
-      answer: { years: { withheld: 'age' } },
+      answer: { years: { withheld: 'years' } },
     });
     assert.match(await readers.read(id), /Take seat 17/);
   });
@@ -215,7 +215,7 @@ describe('a value from outside, beside a tiny secret', () => {
     const id = await answered(stepsOf, { card: { month: 7, id: 3 } }, { expMonth: 7, ...amounts });
     assert.deepEqual(await variablesOf(id), {
       due: 25,
-      answer: { expMonth: { withheld: 'card' }, ...amounts },
+      answer: { expMonth: { withheld: 'expMonth' }, ...amounts },
     });
   });
 

@@ -1,0 +1,197 @@
+/** A key under which a worker may have returned a tiny secret is hidden like a declared one, and other data is shown. */
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { decisionModel, inputData, literal } from '../../support/decisions.ts';
+import { Readers } from './readers.ts';
+
+const card = { number: '4111111111111111', month: 6 };
+const QUOTE = { years: 47, reference: 'Q-1001' };
+const OLD = 'if answer.years > 40 then "senior" else "junior"';
+const files = {
+  'rules/band.dmn': decisionModel(inputData('answer') + literal('band', OLD, { inputs: ['answer'] }), 'band'),
+};
+/** Finds the age, and the age in months, outside ids and times. */
+const SECRET = /(?<![\w.:-])(?:47|564)(?![\w:-])|Review-47|senior/;
+
+describe('a copy of a tiny secret', () => {
+  const readers = new Readers();
+  let count = 0;
+
+  /** The flow asks a worker about the age, and then runs the steps. */
+  async function begin(stepsOf, { given = {}, ask = {}, declared = {}, flows = {} } = {}) {
+    const name = `copy-${String.fromCodePoint(97 + (count % 26), 97 + Math.floor(count / 26))}`;
+    count += 1;
+    const variables = { age: { sensitive: true }, card: { sensitive: true }, ...declared };
+    const asking = { call: name, id: 'ask', input: { given: '=age' }, output: 'answer', ...ask };
+    const steps = [asking, ...stepsOf(name), { 'user-task': 'Look' }];
+    const deploy = (version) =>
+      readers.deploy(name, { [name]: { audit: true, variables, steps }, ...flows }, version, {
+        edition: 6,
+        files,
+      });
+    await deploy(1);
+    const id = await readers.start(name, { age: 47, ...given });
+    const shown = async () => (await readers.get(`/sutra/instances/${id}`)).variables;
+    const all = async () =>
+      (await readers.read(id)) + JSON.stringify(await readers.get(`/sutra/instances/${id}/decisions`));
+    return { name, id, deploy, shown, all, answer: (result) => readers.answer(name, result) };
+  }
+
+  const months = { set: { months: '=answer.years * 12' } };
+  const values = 'string join(for each in get entries(answer) return string(each.value), " ")';
+  for (const [place, stepsOf, flows] of [
+    [
+      'a decision',
+      () => [
+        { decide: 'band', output: 'band' },
+        { 'user-task': 'Check', title: '=band' },
+      ],
+    ],
+    ['a key', (call) => [{ call, id: 'again', alias: { key: '="Review-" + string(answer.years)' } }]],
+    ['the values of its object', () => [{ set: { line: `=answer.reference + " " + ${values}` } }]],
+    [
+      'a called flow',
+      () => [{ flow: 'inner', input: { given: '=answer.years' }, output: 'got' }],
+      {
+        inner: {
+          inputs: { given: 'number' },
+          steps: [{ set: { all: '=given * 12' } }],
+          result: { sum: '=all' },
+        },
+      },
+    ],
+  ] as const)
+    test(`does not show through ${place}`, async () => {
+      const { answer, all, shown } = await begin(stepsOf, { flows });
+      await answer(QUOTE);
+      assert.doesNotMatch(await all(), SECRET);
+      assert.equal((await shown()).answer.reference, 'Q-1001');
+    });
+
+  test('does not show in a flattened result if it is a boolean', async () => {
+    const { answer, all } = await begin(() => [{ set: { flat: '=string(answer)' } }], {
+      given: { age: true },
+    });
+    await answer({ smokes: true });
+    assert.doesNotMatch(await all(), /smokes\\*"?: ?true/);
+  });
+
+  for (const [age, expression, text] of [
+    [47, '=answer.years * 12', 'bad 564'],
+    [47, '=answer.years', 'bad 47'],
+    [true, '=answer.years', 'bad true'],
+  ] as const)
+    test(`does not show in the error of the next worker: ${text}`, async () => {
+      const stepsOf = (call) => [{ call, id: 'again', input: { sent: expression } }];
+      const { name, answer, all } = await begin(stepsOf, { given: { age } });
+      await answer({ years: age });
+      await readers.complain(name, text);
+      assert.ok(!(await all()).includes(text));
+    });
+
+  test("is found also beside a card's month", async () => {
+    const { answer, all } = await begin(() => [], { given: { card } });
+    await answer({ amount: '47.00', tag: 'age47', row: 'Erin,47,500' });
+    assert.doesNotMatch(await all(), /47\.00|age47|,47,/);
+  });
+
+  test("hides a card's month under any spelling of its key, and no later amount", async () => {
+    const ask = { input: { card: '=card' } };
+    const stepsOf = (call) => [{ call, id: 'again', input: { all: '=answer' }, output: 'paid' }];
+    const { answer, shown } = await begin(stepsOf, { ask, given: { age: null, card } });
+    await answer({ expmonth: 6, 'exp.month': 6, month: 6, amount: 25 });
+    await answer({ amount: 25 });
+    const { answer: first, paid } = await shown();
+    assert.deepEqual([Object.values(first).filter(Number.isInteger), paid], [[25], { amount: 25 }]);
+  });
+
+  test('hides nothing in the result of a request that has lacked it', async () => {
+    const stepsOf = (call) => [{ call, id: 'again', input: { due: '=answer.premium' }, output: 'paid' }];
+    const { answer, shown } = await begin(stepsOf);
+    const paid = { amount: 25, text: 'sent 2 parcels' };
+    await answer({ premium: 120, tries: 1 });
+    await answer(paid);
+    assert.deepEqual(await shown(), { answer: { premium: 120, tries: { withheld: 'tries' } }, paid });
+  });
+
+  test('hides its whole result if other data has its key, and leaves that data', async () => {
+    const given = { order: { id: 'ORD-1000' }, teams: ['senior desk', 'junior desk'] };
+    const title = '=if answer.id > 40 then "senior" else "junior"';
+    const stepsOf = () => [{ set: { reference: '=order.id' } }, { 'user-task': 'Check', title }];
+    const { id, answer, shown } = await begin(stepsOf, { given });
+    await answer({ id: 47 });
+    assert.deepEqual(await shown(), { ...given, reference: 'ORD-1000' });
+    assert.doesNotMatch((await readers.read(id)).replaceAll('senior desk', ''), SECRET);
+  });
+
+  test('is shown where the model computes an open variable from it', async () => {
+    const { answer, shown } = await begin(() => [months], { declared: { months: { sensitive: false } } });
+    await answer(QUOTE);
+    assert.equal((await shown()).months, 564);
+  });
+
+  for (const [way, ask] of [
+    ['kept', {}],
+    ['merged', { output: undefined, merge: true }],
+    ['discarded', { output: undefined }],
+  ] as const)
+    test(`is hidden under a thousand keys that are ${way}, and other data is shown`, async () => {
+      const { answer, shown, all } = await begin(() => [], { ask, given: { who: 'Erin Smith' } });
+      await answer(
+        Object.fromEntries(Array.from({ length: 1000 }, (_, index) => [`sku${1000 + index}`, 47])),
+      );
+      assert.deepEqual(await shown(), { who: 'Erin Smith' });
+      assert.doesNotMatch(await all(), /sku\d+\\*":47/);
+    });
+
+  test('stays hidden if the next result has another value, and after the secret has gone', async () => {
+    const stepsOf = (call) => [
+      { set: { age: '=null' } },
+      { call, id: 'again', input: { given: '=answer' }, output: 'answer' },
+    ];
+    const { answer, shown } = await begin(stepsOf);
+    await answer(47);
+    await answer(48);
+    assert.deepEqual(await shown(), {});
+  });
+
+  for (const [way, keeping, read] of [
+    ['a variable', { output: 'late' }, '=late.years * 12'],
+    ['a merge', { merge: true }, '=years * 12'],
+  ] as const)
+    test(`is hidden if a failed instance keeps it for ${way}`, async () => {
+      const stepsOf = (call) => [
+        {
+          parallel: [
+            [{ call, id: 'late', input: { given: '=age' }, ...keeping }, { set: { months: read } }],
+            [{ 'user-task': 'Fail' }, { 'for-each': 'item', in: '=items', steps: [{ 'user-task': 'Pack' }] }],
+          ],
+        },
+      ];
+      const { name, id, answer, all } = await begin(stepsOf);
+      await answer({});
+      const task = await readers.engine.fetchTask(name);
+      const { userTasks } = await readers.get(`/sutra/user-tasks?instanceId=${id}`);
+      await readers.post(`/sutra/user-tasks/${userTasks[0].id}/complete`, {});
+      assert.equal((await readers.get(`/sutra/instances/${id}`)).status, 'failed');
+      await readers.report(task, 'complete', { result: QUOTE });
+      await readers.post(`/sutra/instances/${id}/variables`, { variables: { items: [] } });
+      await readers.post(`/admin/instances/${id}/retry`, {});
+      assert.match(await all(), /Q-1001/);
+      assert.doesNotMatch(await all(), SECRET);
+    });
+
+  test('stays hidden after a migration, and in a rerun', async () => {
+    const { id, deploy, answer, all } = await begin(() => [{ 'user-task': 'Check' }, months]);
+    await answer(QUOTE);
+    await readers.post(`/admin/instances/${id}/migrate`, { deploymentId: await deploy(2) });
+    for (const _ of ['Check', 'Look']) {
+      const { userTasks } = await readers.get(`/sutra/user-tasks?instanceId=${id}`);
+      await readers.post(`/sutra/user-tasks/${userTasks[0].id}/complete`, {});
+    }
+    assert.doesNotMatch(await all(), SECRET);
+    const { rerunAs } = await readers.post(`/admin/instances/${id}/rerun`, { from: 'check' });
+    assert.match(await readers.read(rerunAs), /Q-1001/);
+    assert.doesNotMatch(await readers.read(rerunAs), SECRET);
+  });
+});
