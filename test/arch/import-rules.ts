@@ -172,6 +172,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
       'base/http/charset.ts',
       'base/invariant-error.ts',
       'base/sha256.ts',
+      'base/sized-cache.ts',
       'base/operate/ceiling-excess.ts',
       'base/operate/positions.ts',
       'base/operate/step-names.ts',
