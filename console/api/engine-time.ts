@@ -1,7 +1,7 @@
 /** The engine's present time, so that ages and due dates do not depend on the clock of the browser's machine. */
 
 /** The `Date` header is cut to seconds, and a server may reuse it for another second. */
-export const TOLERANCE_MS = 2_000;
+const TOLERANCE_MS = 2_000;
 
 let offsetMs = 0;
 

@@ -117,7 +117,7 @@ const optionsOf = (elements: ProcessDiagram['elements'], none: string) => [
 ];
 
 const UNCONFIRMED =
-  'If one instance has started another through an outside system, running both again would repeat work twice. Tick the last box if none has.';
+  'If one instance has started another through an outside system, running both again would repeat work twice. If none has, enter a time under Include until.';
 
 type ActionForm = Partial<Pick<FormProps, 'filter' | 'fields' | 'children'>>;
 
@@ -135,14 +135,13 @@ function Choice(
     deploymentId === undefined ? null : path`/sutra/deployments/${deploymentId}`,
     'never',
   ).data;
-  const rerun = useRerunChoice(own, String(filter['processId'] ?? ''));
+  const rerun = useRerunChoice(own, String(filter['processId'] ?? ''), Boolean(filter['ids']));
   const migrate = useMigration(filter, own, elements ?? []);
   const move = useMove(filter, elements ?? []);
   const lacking: ActionForm | null = elements ? null : { fields: 'Filter the list by a process first.' };
   const forms: Record<ActionName, ActionForm> = {
     retry: {},
-    rerun:
-      'includeUntil' in rerun.fields && rerun.fields.includeUntil ? rerun : { ...rerun, fields: UNCONFIRMED },
+    rerun: rerun.fields.includeUntil === undefined ? { ...rerun, fields: UNCONFIRMED } : rerun,
     cancel: {
       fields: cancelFields(compensates),
       children: <CancelChoice compensates={compensates} onChange={setCompensates} />,

@@ -77,7 +77,10 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       await page.goto(`${engine.url}/console/instances?status=terminated`);
       await button('Rerun all').click();
       await see('running both again would repeat');
-      await page.getByLabel('has started another of them').check();
+      assert.equal(await page.getByLabel('Include copies').count(), 0);
+      await page.getByLabel('Include until').fill('2020-01-01T00:00:00Z');
+      await see(/started after the time that you gave/);
+      await page.getByLabel('Include until').fill(new Date().toISOString());
       await see('The copies may have these effects:');
       await button('Rerun 1 instance').click();
       await engine.until(ids[1], ({ rerunAs }) => rerunAs !== undefined);

@@ -2,7 +2,6 @@
 import { useState } from 'preact/hooks';
 import { RERUN_NOTES } from '../../../base/operate/rerun-words.ts';
 import { path, post } from '../../api/client.ts';
-import { engineNowMs, TOLERANCE_MS } from '../../api/engine-time.ts';
 import { NO_MOVE_TARGETS, useDiagram } from '../../api/models.ts';
 import type { InstanceDetail, RerunAnswer } from '../../api/responses.ts';
 import { useCan } from '../../api/session.ts';
@@ -24,7 +23,7 @@ export function Rerun({ instance }: { instance: InstanceDetail }) {
 }
 
 function RerunForm({ instance, onClose }: { instance: InstanceDetail; onClose: () => void }) {
-  const { fields, children } = useRerunChoice(instance, instance.processId);
+  const { fields, children } = useRerunChoice(instance, instance.processId, true);
   const url = path`/admin/instances/${instance.id}/rerun`;
   const { data, error } = useLoad(
     JSON.stringify([url, fields]),
@@ -72,34 +71,35 @@ const CONSENTS = {
   includeUnknown: 'Go ahead although the outcome of a call is unknown',
   includeCopies: 'Include copies',
   includeTriggered: 'Include instances that another instance may have started',
-  includeUntil:
-    'No instance that is run again, now or earlier, has started another of them through an outside system',
 };
 
+const UNTIL_HINT =
+  'A past time, such as 2027-01-31T09:00:00Z. It confirms that no instance up to then has started another through an outside system. Give the same time when you repeat this.';
+
 /** Returns the fields of a rerun's request, and their controls. The steps are those of the module's active version. */
-export function useRerunChoice(owner: Parameters<typeof useVersions>[0], processId: string) {
+export function useRerunChoice(owner: Parameters<typeof useVersions>[0], processId: string, hasIds: boolean) {
   const [from, setFrom] = useState('');
-  const [consents, setConsents] = useState<Readonly<Record<string, true | string | undefined>>>({});
-  const toggle = (field: string): void => {
-    // The engine refuses a time that is ahead of its clock.
-    const value = field === 'includeUntil' ? new Date(engineNowMs() - TOLERANCE_MS).toISOString() : true;
-    setConsents({ ...consents, [field]: consents[field] ? undefined : value });
-  };
+  const [until, setUntil] = useState('');
+  const [consents, setConsents] = useState<Readonly<Record<string, true | undefined>>>({});
+  const toggle = (field: string): void =>
+    setConsents({ ...consents, [field]: consents[field] ? undefined : true });
+  const offered = Object.entries(CONSENTS).filter(([field]) => hasIds || field !== 'includeCopies');
   const active = useVersions(owner)?.find(({ state }) => state === 'active');
   const steps = (useDiagram(active?.id, processId).data?.elements ?? [])
     .filter(({ kind }) => !NO_MOVE_TARGETS.has(kind))
     .map(({ id, name }) => [id, name && name !== id ? `${name} (${id})` : id] as const);
   return {
-    fields: { from: from || undefined, ...consents },
+    fields: { from: from || undefined, includeUntil: until.trim() || undefined, ...consents },
     children: (
       <>
         <Select label="Begin at" value={from} options={[['', 'The start'], ...steps]} onChange={setFrom} />
-        {Object.entries(CONSENTS).map(([field, label]) => (
+        {offered.map(([field, label]) => (
           <label class="row" key={field}>
             <input type="checkbox" checked={consents[field] !== undefined} onChange={() => toggle(field)} />
             {label}
           </label>
         ))}
+        <Field label="Include until" hint={UNTIL_HINT} initial={until} onChange={setUntil} />
       </>
     ),
   };

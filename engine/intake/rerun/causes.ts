@@ -29,6 +29,11 @@ export function refuseUnknownLink({ summary, firstRerunAt }: Original, until: Da
   const { createdAt, rerunOf } = summary;
   refuseFutureTime(until);
   if (rerunOf !== null || firstRerunAt === null || isConfirmed(createdAt, until)) return;
+  if (until !== null)
+    throw new EngineError(
+      'SUTRA.RERUN.MAY_BE_LINKED',
+      `the instance started after the time that you gave, at ${createdAt.toISOString()}, so a copy may have started it through an outside system; give a later includeUntil (--include-until) only if none has`,
+    );
   throw unknownLink(`the tenant has had reruns since ${firstRerunAt.toISOString()}`, createdAt);
 }
 
