@@ -19,6 +19,7 @@ import { http, transportKindOf } from '../notations/channels/transports.ts';
 import { isCalledOverHttp, repeatsInDoubt } from './calls/doubtful-requests.ts';
 import { servicesWithCircuit } from './calls/spending-probes.ts';
 import { nodesSendingZones } from './omissions/sent-zones.ts';
+import { GITHUB_ID, namesSignatureOfGitHub } from './omissions/webhook-keys.ts';
 import { formOf } from './types/form-types.ts';
 
 /** @param moved the package under the later edition, or the same model if that edition refuses it */
@@ -241,6 +242,10 @@ export const editionPlaces: Readonly<Record<LaterBehaviour, EditionPlaces | null
     find: atChannels(({ auth, keepsDeadLetters }) => keepsDeadLetters && isSigned(auth?.kind)),
     edit: 'remove dead-letters, if the sender should repeat a refused event',
   },
+  'signed-webhook-keys': {
+    find: atChannels((channel) => channel.dedupKey === null && namesSignatureOfGitHub(channel)),
+    edit: `write dedup-key: =get value(header, "${GITHUB_ID}"), so that earlier events are still known as repeats`,
+  },
   'timer-run-parameters': null,
   'schema-references': {
     find: atChannels(
@@ -253,7 +258,6 @@ export const editionPlaces: Readonly<Record<LaterBehaviour, EditionPlaces | null
   // `stepChangesOf` finds these places.
   'flows-as-programs': null,
   // Lint has findings for these, under one edition or the other.
-  'signed-webhook-keys': null,
   'stated-dialects': null,
   'new-findings-count': null,
   'newer-findings-count': null,

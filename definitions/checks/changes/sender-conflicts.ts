@@ -4,11 +4,13 @@
  */
 import { quoteText } from '../../../base/quote-text.ts';
 import type { Steps } from '../../../base/steps.ts';
+import { hasBehaviour } from '../../edition.ts';
 import { MAX_DEDUP_KEY_LENGTH } from '../../model/messaging.ts';
 import type { ChannelDefinition, PackageModel } from '../../model/package-model.ts';
 import { MESSAGE_NAMES, readsIn } from '../../model/variables/accesses.ts';
 import { normalForm } from '../../model/variables/normal-form.ts';
 import { transportKindOf } from '../../notations/channels/transports.ts';
+import { GITHUB_ID, keyHeaderOf } from '../omissions/webhook-keys.ts';
 import { schemaOfInput } from './call-conflicts.ts';
 import { mayLack, refusalsOf, schemaIn, xsdTextOf } from './channel-conflicts.ts';
 import { addressChanges, intakeChanges } from './channel-settings.ts';
@@ -57,7 +59,7 @@ export function* conflictsOfSenders(before: PackageModel, after: PackageModel): 
       for (const { processId } of ownSenders)
         conflicts.push({ ...about, kind: 'sender', processId, mismatches: misrouted });
       const schema = schemaIn(before, old.schemaName, route.messageType);
-      add('dedup', dedupChanges(old, next, route, schema));
+      add('dedup', dedupChanges([before, old], [after, next], route, schema));
       if (ownSenders.length > 0) continue;
       add('sender', misrouted);
       if (route.next.length === 0) continue;
@@ -295,12 +297,15 @@ function ruleChanges(before: PackageModel, after: PackageModel, { old, next }: R
 }
 
 function dedupChanges(
-  old: ChannelDefinition,
-  next: ChannelDefinition,
+  [before, old]: readonly [PackageModel, ChannelDefinition],
+  [after, next]: readonly [PackageModel, ChannelDefinition],
   route: Route,
   schema: Part | null,
 ): readonly Mismatch[] {
-  const [was, is] = [dedupKeyOf(old, startOf(route.old)), dedupKeyOf(next, startOf(route.next))];
+  const [was, is] = [
+    dedupKeyOf(before, old, startOf(route.old)),
+    dedupKeyOf(after, next, startOf(route.next)),
+  ];
   const [receiver] = route.next;
   const key = startOf(route.next)?.source?.dedupKey ?? next.dedupKey;
   const fault =
@@ -320,14 +325,17 @@ function dedupChanges(
 
 /** The order is that of `engine/codec/dedup.ts`. */
 function dedupKeyOf(
+  model: PackageModel,
   channel: ChannelDefinition,
   start: Receiver | undefined,
 ): { form: string; words: string } {
   const expression = start?.source?.dedupKey ?? channel.dedupKey;
-  const header = channel.keyHeader ?? 'idempotency-key';
-  return expression === null
-    ? { form: header, words: `the header ${quoteText(header)}` }
-    : { form: normalForm(expression, start && messageNamesOf(start)), words: quoteText(expression.text) };
+  const header = keyHeaderOf(channel, hasBehaviour(model, 'signed-webhook-keys'));
+  if (expression === null) return { form: header, words: `the header ${quoteText(header)}` };
+  // Lint offers this expression as the way to keep GitHub's id, which every event has.
+  const readsId = channel.auth?.kind === 'github' && expression.text === `get value(header, "${GITHUB_ID}")`;
+  const form = readsId ? GITHUB_ID : normalForm(expression, start && messageNamesOf(start));
+  return { form, words: quoteText(expression.text) };
 }
 
 function startOf(receivers: readonly Receiver[]): Receiver | undefined {

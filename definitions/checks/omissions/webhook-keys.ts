@@ -6,7 +6,14 @@ import { hasBehaviour } from '../../edition.ts';
 import { messageTriggersOf } from '../../model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../../model/package-model.ts';
 
-const SIGNED_IDS: Readonly<Record<string, string>> = { svix: 'svix-id', 'standard-webhooks': 'webhook-id' };
+export const GITHUB_ID = 'x-github-delivery';
+
+/** These senders put an event's id into a header. Only GitHub does not sign it. */
+const ID_HEADERS: Readonly<Record<string, string>> = {
+  github: GITHUB_ID,
+  svix: 'svix-id',
+  'standard-webhooks': 'webhook-id',
+};
 
 export function checkWebhookKeys(
   model: Pick<PackageModel, 'channels' | 'processes'> & Partial<Pick<PackageModel, 'edition'>>,
@@ -40,16 +47,27 @@ function problemOf(channel: ChannelDefinition, isStrict: boolean): string | null
   return `takes its key from the header ${header}, which is not signed, so a recorded request is processed again under a new id; add dedup-key with a field of the payload. To trust the header, write dedup-key: =get value(header, "${header}").`;
 }
 
-function unsignedHeaderOf(
-  { auth, keyHeader = 'idempotency-key' }: ChannelDefinition,
-  isStrict: boolean,
-): string | null {
+function unsignedHeaderOf(channel: ChannelDefinition, isStrict: boolean): string | null {
+  const { auth } = channel;
   if (auth === null || !isSigned(auth.kind) || auth.kind === 'body-secret') return null;
-  const isSignature = keyHeader === (auth.name?.toLowerCase() ?? 'x-hub-signature-256');
-  if (auth.kind === 'github') {
-    if (isSignature && isStrict) return null;
-    return isSignature || keyHeader === 'idempotency-key' ? 'x-github-delivery' : keyHeader;
-  }
-  const isSignedId = auth.kind === 'hmac' ? isSignature : SIGNED_IDS[auth.kind] === keyHeader;
-  return isSignedId || keyHeader === 'idempotency-key' ? null : keyHeader;
+  const header = keyHeaderOf(channel, isStrict);
+  const signed =
+    auth.kind === 'hmac' || auth.kind === 'github' ? signatureHeaderOf(channel) : ID_HEADERS[auth.kind];
+  return header === signed || header === 'idempotency-key' ? null : header;
+}
+
+function signatureHeaderOf({ auth }: ChannelDefinition): string {
+  return auth?.name?.toLowerCase() ?? 'x-hub-signature-256';
+}
+
+/** Up to edition 5, such a channel takes GitHub's id although it names the signature. */
+export function namesSignatureOfGitHub(channel: ChannelDefinition): boolean {
+  return channel.auth?.kind === 'github' && channel.keyHeader === signatureHeaderOf(channel);
+}
+
+/** Names the header that gives a message its key, unless a `dedup-key` does. */
+export function keyHeaderOf(channel: ChannelDefinition, isStrict: boolean): string {
+  const { auth, keyHeader = 'idempotency-key' } = channel;
+  const takesId = keyHeader === 'idempotency-key' || (!isStrict && namesSignatureOfGitHub(channel));
+  return (takesId ? ID_HEADERS[auth?.kind ?? ''] : undefined) ?? keyHeader;
 }

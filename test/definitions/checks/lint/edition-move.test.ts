@@ -264,3 +264,20 @@ test('the move to edition 6 names the undeclared topics of another engine, but n
   assert.match(changes, /lost-lock: free/);
   assert.doesNotMatch(changes, /strict-conditions/);
 });
+
+test("the move to edition 6 names a channel whose key becomes GitHub's signature", () => {
+  const auth = { kind: 'github', reference: 'env:A' };
+  const changesOf = (keys) => {
+    const channel = {
+      name: 'hook',
+      transport: 'http',
+      auth,
+      'idempotency-key-header': 'X-Hub-Signature-256',
+      ...keys,
+    };
+    const files = { 'flows/hook.yaml': 'steps: [{ start: hook }]' };
+    return changesIn(filesOf([call('a')], { edition: 5, channels: [channel], files }), { toEdition: 6 });
+  };
+  assert.match(changesOf({}), /channels.yaml: .*write dedup-key: =get value/);
+  assert.doesNotMatch(changesOf({ 'dedup-key': '=payload.id' }), /write dedup-key/);
+});
