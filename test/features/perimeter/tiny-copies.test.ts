@@ -181,6 +181,27 @@ describe('a copy of a tiny secret', () => {
       assert.doesNotMatch(await all(), SECRET);
     });
 
+  test('makes a Camunda 7 message for all fail, which would otherwise skip its instance', async () => {
+    const steps = [{ call: 'seats', input: { given: '=age' }, merge: true }, { wait: 'moved' }];
+    const channels = [{ name: 'moved', transport: 'http' }];
+    await readers.deploy('seats', { seats: { variables: { age: { sensitive: true } }, steps } }, 1, {
+      edition: 6,
+      channels,
+    });
+    const book = async (age) => {
+      await readers.start('seats', { age });
+      await readers.answer('seats', { row: 12 });
+    };
+    const message = { messageName: 'moved', correlationKeys: { row: { value: 12 } }, all: true };
+    await book(100);
+    await readers.post('/engine-rest/message', message);
+    for (const age of [100, 47]) await book(age);
+    assert.match(
+      (await readers.engine.post('/engine-rest/message', message)).body.message,
+      /holds a sensitive value/,
+    );
+  });
+
   test('stays hidden after a migration, and in a rerun', async () => {
     const { id, deploy, answer, all } = await begin(() => [{ 'user-task': 'Check' }, months]);
     await answer(QUOTE);

@@ -79,6 +79,7 @@ function waitsOn({ model }: LiveModel, channel: string): boolean {
 /**
  * Returns one entry for each matching wait. A correlation key that is sensitive never matches, or a sender could guess its value.
  * If no other wait matches, such a message is refused, so that it is neither dropped nor starts a second instance.
+ * In edition 6 so is a message for all, because a result can make a variable sensitive in some instances only.
  * @throws EngineError SUTRA.COMPAT.SEARCH_TOO_WIDE, SUTRA.COMPAT.REQUEST_INVALID
  */
 export async function findWaits(
@@ -95,8 +96,12 @@ export async function findWaits(
   const found: FoundWait[] = [];
   const calledIds = new Set<string>();
   const secretKeys = new Set<string>();
+  const strictKeys = new Set<string>();
   const search = async (among: readonly string[]): Promise<void> => {
-    for await (const { ref, summary, variables, messageWaits, isSecret } of instanceStates(services, among)) {
+    for await (const { ref, summary, process, variables, messageWaits, isSecret } of instanceStates(
+      services,
+      among,
+    )) {
       if (summary.status !== 'running') continue;
       const secret = Object.keys(keys).find(isSecret);
       const fits = conditions.every((holds) => holds(variables ?? {}));
@@ -106,6 +111,8 @@ export async function findWaits(
         if (wait.callId !== 0) calledIds.add(clientIdOf(ref.instanceId, wait.callId));
         if (wait.callId !== ref.callId) continue;
         if (secret !== undefined) secretKeys.add(secret);
+        if (secret !== undefined && isForAll && process?.rules.hidesUnrecognisedSecrets)
+          strictKeys.add(secret);
         if (secret !== undefined || !fits) continue;
         const shownBytes = isForAll && areVariablesWanted ? toPlainJson(variables ?? {}).length : 0;
         found.push({ ...ref, tenant: summary.tenant, module, shownBytes });
@@ -115,8 +122,8 @@ export async function findWaits(
   await search(ids);
   // Without an instance id or a business key, only root instances have been searched so far, so search the called ones too.
   if (processInstanceId === null && businessKey === null) await search(bounded([...calledIds]));
-  const [secret] = secretKeys;
-  if (secret === undefined || found.length > 0) return found;
+  const [secret] = found.length > 0 ? strictKeys : secretKeys;
+  if (secret === undefined) return found;
   throw requestInvalid(
     `correlationKeys.${quoteText(secret)}`,
     'holds a sensitive value, by which no instance is found; send the businessKey or another key',
