@@ -130,7 +130,11 @@ export function compareContent(content: KeyContent, first: string | null | undef
   const isSameCall = submissionId !== undefined && [key, terms.submissionId].includes(submissionId);
   if (isSameCall) return null;
   if (!agrees || omitted.length > 0) return NOT_COMPARED;
-  return Object.keys(query).every((name) => parameters.includes(name)) ? null : NOT_RECORDED;
+  // A newly listed parameter that this request lacks brings no data that the first has not brought.
+  const hasNewData = Object.entries(query).some(
+    ([name, given]) => given !== null && !parameters.includes(name),
+  );
+  return hasNewData ? NOT_RECORDED : null;
 }
 
 export function storedDigestOf(content: KeyContent | undefined): string | undefined {

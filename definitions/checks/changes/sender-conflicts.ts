@@ -2,6 +2,7 @@
  * Finds the messages that one version takes, and that the next refuses, misroutes or no longer knows as repeats. The new version
  * takes over every incoming channel at once, so these conflicts need no running instance.
  */
+import { isSigned } from '../../../base/http/channel-auth.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { Steps } from '../../../base/steps.ts';
 import { hasBehaviour } from '../../edition.ts';
@@ -65,6 +66,7 @@ export function* conflictsOfSenders(before: PackageModel, after: PackageModel): 
       if (route.next.length === 0) continue;
       add('sender', receiverChanges(old, next, route));
       add('sender', ruleChanges(before, after, route));
+      add('sender', newlyComparedQuery(old, next, after, route));
       const newSchema = schemaIn(after, next.schemaName, route.messageType);
       add('sender', startKeyChanges(route, comparison, schema));
       add('sender', startInputChanges(before, after, route, schema));
@@ -294,6 +296,24 @@ function ruleChanges(before: PackageModel, after: PackageModel, { old, next }: R
   const known = validatorsOf(before, old);
   const areKnown = validatorsOf(after, next).every((text) => known.includes(text));
   return areKnown ? [] : [mismatch('unknown', 'has a validator that is new or has changed')];
+}
+
+/** The content under a sender's key includes the listed query parameters, and was recorded without the new ones. */
+function newlyComparedQuery(
+  old: ChannelDefinition,
+  next: ChannelDefinition,
+  after: PackageModel,
+  route: Route,
+): readonly Mismatch[] {
+  const hasOwnKey = (startOf(route.next)?.source?.dedupKey ?? next.dedupKey) !== null;
+  if (hasOwnKey || isSigned(next.auth?.kind) || !hasBehaviour(after, 'one-content-for-a-key')) return [];
+  return differences(
+    (next.query ?? []).map(
+      (name) =>
+        old.query?.includes(name) !== true &&
+        `its query now has ${quoteText(name)}, so the repeat of an earlier message with that parameter is refused`,
+    ),
+  );
 }
 
 function dedupChanges(

@@ -321,6 +321,7 @@ describe('webhooks', () => {
     assert.deepEqual(await tip('unlisted', 'amount=1', { more: 1 }), [422, 'KEY_REUSED']);
     assert.deepEqual(await tip('listed', 'amount=1&to=a'), [422, 'CONTENT_NOT_COMPARED']);
     assert.deepEqual(await tip('listed', 'amount=9&to=a'), [422, 'KEY_REUSED']);
+    assert.deepEqual(await tip('listed', 'amount=1'), [202, undefined]);
     await list(['to']);
     assert.deepEqual(await tip('listed', 'amount=9&to=a'), [422, 'CONTENT_NOT_COMPARED']);
     await list(['amount']);

@@ -67,7 +67,7 @@ function inboundTraits(channel, schema) {
       },
       'none > *',
     ),
-    query: trait({ none: undefined, shop: ['shop'], both: ['shop', 'till'] }, 'none > *', 'shop > both'),
+    query: trait({ none: undefined, shop: ['shop'], both: ['shop', 'till'] }),
     codec: trait({ any: undefined, ...named('json', 'yaml', 'form') }),
     cap: trait({ none: undefined, high: 5000, low: 1000 }, '* > none', 'low > high'),
     events: trait(

@@ -1,4 +1,4 @@
-/** The report compares the key that a webhook's channel really takes, which depends on the edition. */
+/** The report compares how a channel knows a repeat, which depends on the edition. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { changeFindings } from '../../../../definitions/package/report/changes.ts';
@@ -25,3 +25,20 @@ for (const [change, before, after, expected] of [
     const lines = changeFindings(before, after).map(({ code, message }) => `${code} ${message}`);
     assert.match(lines.join('\n'), expected);
   });
+
+test('a further query parameter is reported only where it makes a repeat impossible to compare', () => {
+  const findingsOf = (edition, keys = {}) => {
+    const [before, after] = [['a'], ['a', 'b']].map((query) =>
+      modelOf(invoicing({ edition, invoices: { query, ...keys } })),
+    );
+    return changeFindings(before, after)
+      .map(({ message }) => message)
+      .join('\n');
+  };
+  assert.match(findingsOf(6), /its query now has "b", so the repeat of an earlier message/);
+  const signed = { auth: { kind: 'stripe', reference: 'env:A' } };
+  assert.deepEqual(
+    [findingsOf(5), findingsOf(6, signed), findingsOf(6, { 'dedup-key': '=payload.id' })],
+    ['', '', ''],
+  );
+});
