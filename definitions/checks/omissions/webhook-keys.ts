@@ -44,7 +44,10 @@ function problemOf(channel: ChannelDefinition, isStrict: boolean): string | null
     return `names no key, so an event that its sender repeats is processed twice; add dedup-key with a field of the payload. If a repeat does no harm, write idempotency-key-header: Idempotency-Key.`;
   const header = unsignedHeaderOf(channel, isStrict);
   if (header === null) return null;
-  return `takes its key from the header ${header}, which is not signed, so a recorded request is processed again under a new id; add dedup-key with a field of the payload. To trust the header, write dedup-key: =get value(header, "${header}").`;
+  const remedy = namesSignatureOfGitHub(channel)
+    ? 'write edition: 6 in package.yaml, which takes the signature that the channel names.'
+    : `add dedup-key with a field of the payload. To trust the header, write dedup-key: =get value(header, "${header}").`;
+  return `takes its key from the header ${header}, which is not signed, so a recorded request is processed again under a new id; ${remedy}`;
 }
 
 function unsignedHeaderOf(channel: ChannelDefinition, isStrict: boolean): string | null {

@@ -77,6 +77,15 @@ test('lint advises on a key that the signature does not cover, unless the author
   assert.deepEqual(adviceOn("auth: { kind: stripe, reference: 'env:A' }"), []);
 });
 
+test('the advice on a GitHub channel that names the signature is to move to the edition that takes it', () => {
+  const keys = "auth: { kind: github, reference: 'env:A' }, idempotency-key-header: X-Hub-Signature-256";
+  const finding = lint({
+    channels: [`{ name: in, transport: http, ${keys} }`],
+    'flows/p.yaml': 'steps: [{ start: in }]',
+  }).find(({ code }) => code.endsWith('WEBHOOK_KEY_MISSING'));
+  assert.match(finding.message, /write edition: 6/);
+});
+
 test('a key that the signature does not cover is refused, and for GitHub only from edition 6', () => {
   const severityOf = (keys: string, edition: number) =>
     lint({
