@@ -1,6 +1,6 @@
 /** Works out which names of a package's data derive from which others, by the rules of sensitive-names.ts. */
 import { getOrAdd } from '../../base/get-or-add.ts';
-import { fieldsNamedIn } from '../dmn/written-text.ts';
+import { fieldsNamedIn, writtenTextsOf } from '../dmn/written-text.ts';
 import type { CompiledExpression } from '../feel.ts';
 import { argumentValues, childExpressions, type Expression } from '../feel/ast.ts';
 import { ALL_VARIABLES } from '../feel/camunda/names.ts';
@@ -21,6 +21,8 @@ import { ANY_PART } from '../model/variables/template-names.ts';
 export const ANYTHING = '*';
 /** An expression mentions this marker if it flattens a value, so that the result may hold any part of it. */
 export const DISSOLVED = ANY_PART;
+/** These functions can return a field of an object without naming its key. */
+export const UNPACKING_FUNCTIONS = ['get entries', 'get value'];
 /** This stands for the channel of a send that computes its destination. */
 const ANY_CHANNEL = '*';
 
@@ -60,11 +62,12 @@ export function derivationsAt(node: FlowNode): readonly Derivation[] {
 
 /** A decision's input may be an ordinary object with a sensitive field, which even a constant result can tell. */
 export function derivationsFromFields(node: FlowNode): readonly Derivation[] {
-  return readsAndWrites(node).writes.flatMap(({ origin, path }) =>
-    origin.kind === 'decision' && origin.decision
-      ? { reads: fieldsNamedIn(origin.decision), names: [path.at(-1) ?? ANYTHING] }
-      : [],
-  );
+  return readsAndWrites(node).writes.flatMap(({ origin, path }) => {
+    if (origin.kind !== 'decision' || !origin.decision) return [];
+    const written = writtenTextsOf(origin.decision);
+    const unpackers = UNPACKING_FUNCTIONS.filter((name) => written.some((text) => text.includes(name)));
+    return { reads: [...fieldsNamedIn(origin.decision), ...unpackers], names: [path.at(-1) ?? ANYTHING] };
+  });
 }
 
 export function derivationsOfResult({ result = [] }: ProcessDefinition): readonly Derivation[] {
@@ -227,7 +230,7 @@ export function mentionsOf(expression: CompiledExpression): ReadonlySet<string> 
 }
 
 /** These functions return the contents of a context without their property names. */
-const DISSOLVING: ReadonlySet<string> = new Set(['string', 'get entries', 'get value', 'to json']);
+const DISSOLVING: ReadonlySet<string> = new Set(['string', 'to json', ...UNPACKING_FUNCTIONS]);
 /** These expressions give a single value, so their text can hold no hidden property. */
 const SCALARS: ReadonlySet<Expression['kind']> = new Set([
   'number',

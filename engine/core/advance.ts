@@ -123,6 +123,27 @@ function apply(
   context: AdvanceContext,
   limits: Pick<Step, 'pacedIds' | 'sizeError'>,
 ): AdvanceResult {
+  const result = applyWithKnownNames(process, snapshot, stimulus, context, limits);
+  const names = result.kind === 'advanced' ? (result.copyNames ?? []) : [];
+  if (names.length === 0) return result;
+  // The turn has stored texts and computed values without knowing that these names are sensitive.
+  const processes = context.calls?.packageOf?.(context.deploymentId)?.processes;
+  const named = <Holder extends Pick<Snapshot, 'formerNames'>>(holder: Holder): Holder => ({
+    ...holder,
+    formerNames: withCopyNames(holder.formerNames, names, process, processes),
+  });
+  return stimulus.kind === 'start'
+    ? apply(process, null, { ...stimulus, secrets: named(stimulus.secrets ?? {}) }, context, limits)
+    : apply(process, snapshot && named(snapshot), stimulus, context, limits);
+}
+
+function applyWithKnownNames(
+  process: ProcessDefinition,
+  snapshot: Snapshot | null,
+  stimulus: Stimulus,
+  context: AdvanceContext,
+  limits: Pick<Step, 'pacedIds' | 'sizeError'>,
+): AdvanceResult {
   if (stimulus.kind === 'start') {
     if (snapshot !== null)
       throw new InvariantError(`the instance ${context.instanceId} has been started already`);
@@ -132,18 +153,7 @@ function apply(
   if (snapshot.instanceId !== context.instanceId || snapshot.processId !== process.id) {
     throw new InvariantError(`the snapshot is not one of ${context.instanceId} of the process ${process.id}`);
   }
-  const result = applyToStored(process, snapshot, stimulus, context, limits);
-  const names = result.kind === 'advanced' ? (result.copyNames ?? []) : [];
-  if (names.length === 0) return result;
-  // The turn has stored texts and computed values without knowing that these names are sensitive.
-  const processes = context.calls?.packageOf?.(context.deploymentId)?.processes;
-  return applyToStored(
-    process,
-    withCopyNames(snapshot, names, process, processes),
-    stimulus,
-    context,
-    limits,
-  );
+  return applyToStored(process, snapshot, stimulus, context, limits);
 }
 
 function applyToStored(

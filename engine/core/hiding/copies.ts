@@ -2,16 +2,18 @@
  * A worker may return a tiny secret under another key. Hiding that value wherever it stands would tell it, as in the seats 16,
  * [withheld] and 18. So the instance takes the key for a sensitive name (former-names.ts), and the turn runs again with it.
  *
- * It takes the receiving variables instead if the value has no key, if other data has that key too, or if the keys are many.
+ * It takes the receiving variables instead if the value has no key, if other data has a longer value under it, or if the keys are many.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { isContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { openNamesOf } from '../../../definitions/package/sensitive-names.ts';
+import { mapLeaves } from '../messages/redactions.ts';
 import type { FormerName, Snapshot } from '../state/snapshot.ts';
 import { isBare, leavesOf, type Arrival } from './arrivals.ts';
-import { keysIn } from './former-names.ts';
+import { asCopyNames, keysIn } from './former-names.ts';
 import { byShape, byValue, ShortWords, THREE_LETTERS, type TinySecret } from './lookalikes.ts';
+import { searchableText } from './sensitive-values.ts';
 
 /** The number is a guess. It keeps the list short if a result is a table with a key for each product. */
 const MAX_NAMES = 20;
@@ -22,7 +24,9 @@ type Found = ReadonlyMap<string | null, TinySecret>;
 export interface Destination {
   readonly before: Snapshot;
   readonly processes: readonly ProcessDefinition[];
+  /** The receiving scope hides these names, and has declared those with `sensitive: false`. */
   readonly hidden: ReadonlySet<string>;
+  readonly open: readonly string[];
   /** The variables of each scope before the turn, and those that the turn has written. */
   readonly earlier: readonly Context[];
   readonly written: readonly Context[];
@@ -42,17 +46,15 @@ export const NO_COPIES: Copies = { names: [], unnamed: new Map() };
 export function copiesOf(arrival: Arrival, secrets: readonly TinySecret[], to: Destination): Copies {
   const found = keysWithCopies(arrival, secrets, to.hidden);
   if (found.size === 0) return NO_COPIES;
-  const open = to.processes.flatMap(openNamesOf);
+  const { open, processes } = to;
   const receivers = receiversOf(found, to);
   const closed = [...receivers].filter((name) => !open.includes(name));
   if (receivers.size > 0 && closed.length === 0) return NO_COPIES;
-  const named = (name: string, field: string | null): readonly FormerName[] =>
-    to.processes.map(({ id }) => ({ processId: id, name, isComputed: false, copyOf: { field } }));
   const keys = [...found].flatMap(([key, { field }]) =>
     key === null || (open.includes(key) && receivers.has(key)) ? [] : { key, field },
   );
   const unhidden = closed.filter((name) => !to.hidden.has(name));
-  // A failed instance keeps a merged result for a later turn, in which its keys become variables.
+  // A failed instance keeps a result for a later turn, which writes it into the history and may merge it.
   const isKept = receivers.size === 0 && to.before.status === 'failed';
   const takesKeys =
     isKept ||
@@ -64,8 +66,11 @@ export function copiesOf(arrival: Arrival, secrets: readonly TinySecret[], to: D
         to,
       ));
   return takesKeys
-    ? { ...NO_COPIES, names: keys.flatMap(({ key, field }) => named(key, field)) }
-    : { names: unhidden.flatMap((name) => named(name, found.get(name)?.field ?? null)), unnamed: found };
+    ? { ...NO_COPIES, names: keys.flatMap(({ key, field }) => asCopyNames(key, field, processes)) }
+    : {
+        names: unhidden.flatMap((name) => asCopyNames(name, found.get(name)?.field ?? null, processes)),
+        unnamed: found,
+      };
 }
 
 /** Whether the payload of a history entry may show a copy that no name hides. */
@@ -128,13 +133,17 @@ function receiversOf(found: Found, { hidden, written, outputs }: Destination): R
   return new Set([...outputs, ...variables.flatMap(([name, value]) => (hasCopy(name, value) ? name : []))]);
 }
 
-/** Whether the keys can be hidden without hiding other data, such as `order.id` beside a result's `id`. */
+/** Whether the keys can be hidden without hiding longer values, such as `order.id` beside a result's `id`. */
 function areFree(keys: readonly string[], receivers: ReadonlySet<string>, to: Destination): boolean {
   const listed = new Set(to.before.formerNames?.variables.map(({ name }) => name));
   if (listed.size + keys.length > MAX_NAMES) return false;
   const others = to.earlier.map((variables) =>
     Object.fromEntries(Object.entries(variables).filter(([name]) => !receivers.has(name))),
   );
-  const taken = keysIn(others, to.hidden, new Set(to.processes.flatMap(openNamesOf)));
+  const taken = keysIn(withoutTiny(others), to.hidden, new Set(to.processes.flatMap(openNamesOf)));
   return !keys.some((key) => taken.has(key));
+}
+
+function withoutTiny(data: Value): Value {
+  return mapLeaves(data, '', (_, leaf) => (searchableText(leaf).length < 3 ? null : leaf));
 }

@@ -1,6 +1,7 @@
 /**
  * `substring(note, 1, 20)` names no secret, but cuts one if the note quotes it. So does `substring(string(order), 1, 20)`.
  * No search for the secret finds such a result, so the turn lists the result itself as a sensitive value (quoted-values.ts).
+ * `get entries(order)[1].value * 12` may even calculate with a secret, so the instance takes that function for a sensitive name.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { isContext, type Value } from '../../../definitions/data/values/value.ts';
@@ -8,7 +9,7 @@ import type { Decision } from '../../../definitions/dmn/decisions.ts';
 import { writtenTextsOf } from '../../../definitions/dmn/written-text.ts';
 import type { CompiledExpression } from '../../../definitions/feel.ts';
 import { readsIn } from '../../../definitions/model/variables/accesses.ts';
-import { DISSOLVED, mentionsOf } from '../../../definitions/package/sensitive-names.ts';
+import { DISSOLVED, mentionsOf, UNPACKING_FUNCTIONS } from '../../../definitions/package/derivations.ts';
 import { mapLeaves } from '../messages/redactions.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { NamedValue } from '../state/snapshot.ts';
@@ -17,7 +18,7 @@ import { isBare } from './arrivals.ts';
 import { searchableText, SensitiveValues } from './sensitive-values.ts';
 import { listed, QuotingText } from './short-fields.ts';
 import { MIN_CHARACTERS } from './text-search.ts';
-import { namesIn } from './turn-hiding.ts';
+import { namesIn, type CutSecrets } from './turn-hiding.ts';
 
 type Find = (name: string) => Value | undefined;
 
@@ -37,8 +38,6 @@ type Parts = ReadonlyMap<string, string>;
 const CUTTING_FUNCTION = /^(?:(?:\w+ )?substring|substring (?:before|after)|replace|split|extract)$/;
 const CUTTING_CALL = /\b(?:substring(?:\s+before|\s+after)?|replace|split|extract)\s*\(/;
 const ENCODING_FUNCTION = 'to base64';
-/** The result of this function may have an object's values without their keys. */
-const UNPACKING_FUNCTION = 'get entries';
 
 export function readsSecret(
   step: Step,
@@ -63,10 +62,11 @@ export function noteCutsOfExpression(
   if ([...namesIn(scope)].some((name) => mentions.has(name))) return;
   const isCutting = [...mentions].some((name) => CUTTING_FUNCTION.test(name));
   const isComputing = mentions.has(ENCODING_FUNCTION) || (isCutting && mentions.has('number'));
-  const isFlattening =
-    mentions.has(DISSOLVED) && (mentions.has(UNPACKING_FUNCTION) || spellsHiddenName(scope, result));
-  if (!isCutting && !isComputing && !isFlattening) return;
+  const isFlattening = mentions.has(DISSOLVED) && spellsHiddenName(scope, result);
+  const unpackers = mentions.has(DISSOLVED) ? UNPACKING_FUNCTIONS.filter((name) => mentions.has(name)) : [];
+  if (!isCutting && !isComputing && !isFlattening && unpackers.length === 0) return;
   const inputs = inputsOf(scope, expression, find);
+  noteUnpackers(step, unpackers, inputs);
   // A flattened object has its secrets whole, so only the short ones and booleans escape a search.
   const secrets =
     isCutting || isComputing
@@ -94,12 +94,22 @@ export function noteCutsOfDecision(
   const [fields, quoted] = [inputs.map((input) => input.fields), quotedIn(step, scope, inputs)];
   const keys = [...hidden].filter((name) => written.some((text) => hasWord(text, name.toLowerCase())));
   const named = keys.length === 0 ? [] : fields.map((each) => each.filter(([, key]) => keys.includes(key)));
+  noteUnpackers(step, UNPACKING_FUNCTIONS.filter(isWritten), inputs);
   const isCutting = written.some((text) => CUTTING_CALL.test(text));
   const isComputing = isWritten(ENCODING_FUNCTION) || (isCutting && isWritten('number('));
   const sources = isComputing ? [...fields, ...quoted] : named;
   noteComputed(step, result, sources, inputs, (text) => written.some((each) => hasWord(each, text)));
   const isFlattened = isCutting || spellsHiddenName(scope, result);
   noteParts(step, result, [...(isFlattened ? fields : []), ...quoted], inputs);
+}
+
+function cutSecretsOf(step: Step): CutSecrets {
+  return (step.cutSecrets ??= { texts: [], parts: new Map(), unpackers: new Set() });
+}
+
+function noteUnpackers(step: Step, unpackers: readonly string[], inputs: readonly Input[]): void {
+  if (inputs.some(({ fields }) => fields.length > 0))
+    for (const name of unpackers) cutSecretsOf(step).unpackers.add(name);
 }
 
 function hasWord(text: string, word: string): boolean {
@@ -125,9 +135,8 @@ function noteComputed(
 ): void {
   const [, name] = secrets.find(({ length }) => length > 0)?.[0] ?? [];
   if (name === undefined) return;
-  step.cutSecrets ??= { texts: [], parts: new Map() };
   for (const text of newTextsOf(result, inputs))
-    if (!isConstant(text)) step.cutSecrets.texts.push(listed(text, name));
+    if (!isConstant(text)) cutSecretsOf(step).texts.push(listed(text, name));
 }
 
 function newTextsOf(result: Value, inputs: readonly Input[]): readonly string[] {
@@ -151,9 +160,9 @@ function noteParts(
   for (const text of newTextsOf(result, inputs)) {
     const found = tables.flatMap((parts) => partsIn(text, parts));
     if (found[0] === undefined) continue;
-    step.cutSecrets ??= { texts: [], parts: new Map() };
-    step.cutSecrets.texts.push(listed(text, found[0][1]));
-    for (const [part, name] of found) step.cutSecrets.parts.set(part, name);
+    const { texts, parts } = cutSecretsOf(step);
+    texts.push(listed(text, found[0][1]));
+    for (const [part, name] of found) parts.set(part, name);
   }
 }
 

@@ -2,16 +2,21 @@
 import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { Failure } from '../state/snapshot.ts';
-import { hidingProcessOf } from './former-names.ts';
+import { hidingProcessOf, withoutGuesses } from './former-names.ts';
 import { SensitiveValues } from './sensitive-values.ts';
 import { hidesUnrecognised } from './turn-hiding.ts';
 
-/** Redacts the values of variables declared as sensitive, as the operator's views do. Derived names would hide most of the message. */
+/**
+ * Redacts the values of variables declared as sensitive, as the operator's views do. Derived names would hide most of the message.
+ * @param reader a process may choose its path by the message, so it gets the values that only a guess hides
+ */
 export function withoutSensitiveValues<Failed extends Pick<Failure, 'message'>>(
   failure: Failed,
   scopes: readonly LiveScope[],
+  reader: 'process' | 'person' = 'person',
 ): Failed {
-  const processes = [...new Set(scopes.map(hidingProcessOf))];
+  const hiding = [...new Set(scopes.map(hidingProcessOf))];
+  const processes = reader === 'process' ? hiding.map(withoutGuesses) : hiding;
   const names = new Set(
     declaredSensitiveNames(processes.filter((each) => each.sensitiveNames !== undefined)),
   );

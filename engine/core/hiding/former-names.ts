@@ -4,7 +4,8 @@
  *
  * - A name is listed only while the instance has data under it or its source. The new version can take it back with `sensitive: false`.
  * - A name leaves the list when its variable gets an unrelated value, because the new version may use it for ordinary data.
- * - The list also has the names under which a tiny secret may have come back (copies.ts). Those never leave it.
+ * - The list also has the names under which a tiny secret may have come back (copies.ts), and each function that has taken
+ *   a secret from its key (cut-secrets.ts). Those never leave it.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { SizedCache } from '../../../base/sized-cache.ts';
@@ -30,6 +31,7 @@ const MAX_CACHED_NAMES = 10_000;
 
 const ofLists = new WeakMap<FormerNames, Map<ProcessDefinition, ProcessDefinition>>();
 const extended = new WeakMap<ProcessDefinition, SizedCache<{ process: ProcessDefinition; length: number }>>();
+const unguessed = new WeakMap<ProcessDefinition, ProcessDefinition>();
 const copiedFields = new WeakMap<ProcessDefinition, ReadonlyMap<string, string>>();
 
 /** Returns the process with its former names, and with the names that it derives from them. It is for hiding, and never runs. */
@@ -75,7 +77,14 @@ function withNames(process: ProcessDefinition, names: readonly FormerName[]): Pr
     sensitiveNames: new Set([...(process.sensitiveNames ?? []), ...(derived?.sensitiveNames ?? [])]),
   };
   copiedFields.set(hiding, fields);
+  const certain = names.filter(({ copyOf }) => copyOf === undefined);
+  if (certain.length < names.length) unguessed.set(hiding, withFormerNames(process, { variables: certain }));
   return hiding;
+}
+
+/** Takes the names of possible copies out of a hiding process. They are guesses, which must not change what an instance does. */
+export function withoutGuesses(hiding: ProcessDefinition): ProcessDefinition {
+  return unguessed.get(hiding) ?? hiding;
 }
 
 /** Maps each name that holds a copy of a secret's field to the key of that field. */
@@ -83,22 +92,42 @@ export function copiedFieldsOf(hiding: ProcessDefinition): ReadonlyMap<string, s
   return copiedFields.get(hiding);
 }
 
+/** Returns the entries that make a name sensitive in all the processes. */
+export function asCopyNames(
+  name: string,
+  field: string | null,
+  processes: readonly ProcessDefinition[],
+): readonly FormerName[] {
+  return processes.map(({ id }) => ({ processId: id, name, isComputed: false, copyOf: { field } }));
+}
+
+/** Leaves out the names that are listed as copies already. */
+export function newCopyNames(
+  names: readonly FormerName[],
+  former: FormerNames | undefined,
+): readonly FormerName[] {
+  if (names.length === 0) return names;
+  const idOf = ({ processId, name }: FormerName): string => JSON.stringify([processId, name]);
+  const listed = new Set(copyNamesIn(former).map(idOf));
+  return names.filter((each) => !listed.has(idOf(each)));
+}
+
 export function copyNamesIn(former: FormerNames | undefined): readonly FormerName[] {
   return former?.variables.filter(({ copyOf }) => copyOf !== undefined) ?? [];
 }
 
-/** Returns the snapshot with the names of further copies, and with those that called processes compute from them. */
+/** Adds the names of further copies, and those that called processes compute from them. */
 export function withCopyNames(
-  snapshot: Snapshot,
+  former: FormerNames | undefined,
   names: readonly FormerName[],
   root: ProcessDefinition,
   all: ReadonlyMap<string, ProcessDefinition> | undefined,
-): Snapshot {
-  const earlier = snapshot.formerNames?.variables ?? [];
+): FormerNames {
+  const earlier = former?.variables ?? [];
   const added = withNamesInCalls([...earlier, ...names], root, all)
     .slice(earlier.length)
     .map((each) => ({ copyOf: { field: null }, ...each }));
-  return { ...snapshot, formerNames: { ...snapshot.formerNames, variables: [...earlier, ...added] } };
+  return { ...former, variables: [...earlier, ...added] };
 }
 
 /** Returns the process by whose names the scope's data is hidden. */

@@ -9,8 +9,10 @@ import { REDACTED_VALUES } from '../../../definitions/model/messaging.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { namesReadIn, namesWrittenBy } from '../../../definitions/model/variables/reads-and-writes.ts';
 import { neighboursIn, type Path } from '../../../definitions/package/neighbours.ts';
-import { declaredSecretsOf } from '../../../definitions/package/sensitive-names.ts';
+import { declaredSecretsOf, declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
 import type { NamedValue } from '../state/snapshot.ts';
+import { isBare } from './arrivals.ts';
+import { withoutGuesses } from './former-names.ts';
 import { THREE_LETTERS, type TinySecret } from './lookalikes.ts';
 import { shownTextOf } from './quoted-values.ts';
 import { searchableText, SensitiveValues } from './sensitive-values.ts';
@@ -34,6 +36,7 @@ export class OrdinaryData {
   readonly #scopes: readonly ScopeData[];
   readonly #quoted: readonly NamedValue[];
   #declared: SensitiveValues | undefined;
+  #certain: SensitiveValues | null | undefined;
   #neighbours: readonly Texts[] | undefined;
   #inputs: readonly Contents[] | undefined;
 
@@ -45,6 +48,7 @@ export class OrdinaryData {
 
   /** Returns null for a secret's neighbour, such as the order's id in a computed `{card: card, order: order.id}`. */
   readonly narrow = (value: NamedValue): NamedValue | null => {
+    if (this.isEcho(value)) return null;
     const [text, name] = value;
     const declared = this.#declaredValues().get(text);
     if (declared === undefined && this.#neighbourTexts().some((texts) => texts.has(text))) return null;
@@ -55,6 +59,13 @@ export class OrdinaryData {
     if (isShort(value)) return [text, owner, field];
     return [text, owner, this.#isCommon(text) ? { key: field.key, isCommon: true } : field];
   };
+
+  /** Whether the value is an input that a result repeats, such as the order's id, and is hidden only for a possible copy beside it. */
+  isEcho([text]: NamedValue): boolean {
+    const certain = this.#certainValues();
+    if (certain === null || isBare(text) || certain.get(text) !== undefined) return false;
+    return this.isInput(text) && this.#declaredValues().get(text) !== undefined;
+  }
 
   secretsAmong(values: readonly NamedValue[]): readonly NamedValue[] {
     return values.map(this.narrow).filter((value) => value !== null);
@@ -163,6 +174,20 @@ export class OrdinaryData {
       values.collectVariables(variables, new Set(declared.filter((name) => names.has(name))));
     values.addQuoted(this.#quoted);
     return (this.#declared = values);
+  }
+
+  /** Collects the values that are hidden without the names of possible copies. Returns null if there is no such name. */
+  #certainValues(): SensitiveValues | null {
+    if (this.#certain !== undefined) return this.#certain;
+    const processes = [...new Set(this.#scopes.map(({ process }) => process))];
+    if (processes.every((each) => withoutGuesses(each) === each)) return (this.#certain = null);
+    const [values, names] = [
+      new SensitiveValues(),
+      new Set(declaredSensitiveNames(processes.map(withoutGuesses))),
+    ];
+    for (const { variables } of this.#scopes) values.collectVariables(variables, names);
+    values.addQuoted(this.#quoted);
+    return (this.#certain = values);
   }
 
   #neighbourTexts(): readonly Texts[] {

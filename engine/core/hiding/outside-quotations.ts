@@ -15,6 +15,7 @@ import {
   declaredSecretsOf,
   declaredSensitiveNames,
   mentionsOf,
+  openNamesOf,
 } from '../../../definitions/package/sensitive-names.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { NamedValue, Snapshot } from '../state/snapshot.ts';
@@ -45,21 +46,30 @@ export interface Quotations {
 
 export class OutsideQuotations {
   readonly #turn: Turn;
-  readonly #processes: readonly ProcessDefinition[];
+  readonly #arrival: Arrival | null;
+  /** The arrival answers the call at this node. */
+  readonly #call: FlowNode | undefined;
+  /** One of these has received the arrival. A flow that the turn has only entered may use the same names otherwise. */
+  readonly #receivers: readonly LiveScope[];
   readonly #hidden: ReadonlySet<string>;
 
   constructor(turn: Turn) {
     this.#turn = turn;
-    this.#processes = [...new Set(turn.scopes.map(({ graph }) => graph.process))];
+    this.#arrival = arrivalOf(turn.stimulus);
+    const call = callOf(turn, this.#arrival?.requestKey);
+    this.#call = call?.node;
+    this.#receivers = call === null ? changedScopesOf(turn) : [call.scope];
     // The other former names do not count, because this very turn may end them.
     const lasting = { variables: copyNamesIn(turn.before.formerNames) };
     this.#hidden = new Set(
-      declaredSensitiveNames(this.#processes.map((each) => withFormerNames(each, lasting))),
+      this.#commonTo((scope) =>
+        declaredSensitiveNames(processesAround(scope).map((each) => withFormerNames(each, lasting))),
+      ),
     );
   }
 
   find(): Quotations {
-    const arrival = arrivalOf(this.#turn.stimulus);
+    const arrival = this.#arrival;
     const secrets = arrival === null ? [] : this.#secretsKnownTo(arrival);
     const code = this.#codeOf(arrival);
     if (arrival === null || secrets.length === 0) return { texts: code, copies: NO_COPIES };
@@ -67,13 +77,22 @@ export class OutsideQuotations {
     if (arrival.source === 'start') return { texts, copies: NO_COPIES };
     const copies = copiesOf(arrival, withFewFields(secrets), {
       before: this.#turn.before,
-      processes: this.#processes,
+      processes: [...new Set(this.#turn.scopes.map(({ graph }) => graph.process))],
       hidden: this.#hidden,
+      open: this.#commonTo(({ graph }) => openNamesOf(graph.process)),
       earlier: [...this.#turn.earlier.values()],
       written: this.#written(),
-      outputs: this.#callsOf(arrival.requestKey).flatMap((node) => namesWrittenBy(node).after),
+      outputs: this.#call ? namesWrittenBy(this.#call).after : [],
     });
     return { texts, copies };
+  }
+
+  #commonTo(namesOf: (scope: LiveScope) => readonly string[]): readonly string[] {
+    const byProcess = new Map(this.#receivers.map((scope) => [scope.graph.process, scope]));
+    const [first = [], ...others] = [...byProcess.values()].map(namesOf);
+    return others
+      .map((names) => new Set(names))
+      .reduce((all, names) => all.filter((name) => names.has(name)), first);
   }
 
   #secretsKnownTo({ source, requestKey = null }: Arrival): readonly TinySecret[] {
@@ -84,17 +103,16 @@ export class OutsideQuotations {
       const declared = this.#turn.scopes.map(hidingProcessOf).flatMap(declaredSecretsOf);
       return held.filter(({ name, field }) => field === null && declared.includes(name));
     }
-    const isKnown = held.length > 0 && (requestKey === null || this.#mayHaveHeldSecret(requestKey));
+    const isKnown = held.length > 0 && (requestKey === null || this.#mayHaveHeldSecret());
     return [...(isKnown ? held : []), ...ordinary.formerSecrets()];
   }
 
-  #mayHaveHeldSecret(requestKey: string): boolean {
+  #mayHaveHeldSecret(): boolean {
     const { before, scopes } = this.#turn;
-    const reads = this.#callsOf(requestKey).map(readsAndWrites);
+    const reads = this.#call && readsAndWrites(this.#call);
     // A request from before a migration was built by another model.
-    if (reads.length === 0 || reads.some(({ readsAll }) => readsAll) || before.formerNames?.requests)
-      return true;
-    const expressions = reads.flatMap((each) => each.expressions);
+    if (reads === undefined || reads.readsAll || before.formerNames?.requests) return true;
+    const { expressions } = reads;
     const [mentions, paths] = [expressions.flatMap((each) => [...mentionsOf(each)]), readsIn(expressions)];
     return scopes.some((scope) => {
       const process = hidingProcessOf(scope);
@@ -103,14 +121,6 @@ export class OutsideQuotations {
         paths.some(({ path }) => tinySecretsIn(path.reduce(propertyOf, scope.variables), process).length > 0)
       );
     });
-  }
-
-  #callsOf(requestKey: string | null | undefined): readonly FlowNode[] {
-    const { before } = this.#turn;
-    const call = [before, ...(before.parts ?? [])]
-      .flatMap(({ waits }) => waits)
-      .find((wait) => wait.kind === 'call' && wait.idempotencyKey === requestKey);
-    return call === undefined ? [] : this.#processes.flatMap(({ nodes }) => nodes.get(call.elementId) ?? []);
   }
 
   #textsOf(
@@ -137,12 +147,42 @@ export class OutsideQuotations {
 
   /** A handler may put the code into a variable. One that is only a small number counts as a copy instead. */
   #codeOf(arrival: Arrival | null): readonly NamedValue[] {
-    const [code = '', [name = '']] = [arrival?.secretCode?.toLowerCase(), this.#hidden];
+    const code = arrival?.secretCode?.toLowerCase() ?? '';
     if (/^(?:\p{Nd}{0,2}|\p{L}{1,2}|true|false)$/u.test(code)) return [];
+    const [name = ''] = declaredSensitiveNames(this.#turn.scopes.map(hidingProcessOf));
     return [listed(code, name)];
   }
 
   #written(): readonly Context[] {
     return this.#turn.scopes.map(({ id, variables }) => changedOf(variables, this.#turn.earlier.get(id)));
   }
+}
+
+function callOf(
+  { before, scopes }: Turn,
+  requestKey: string | null | undefined,
+): { readonly scope: LiveScope; readonly node: FlowNode } | null {
+  for (const { waits, tokens } of [before, ...(before.parts ?? [])]) {
+    const call = waits.find((wait) => wait.kind === 'call' && wait.idempotencyKey === requestKey);
+    if (call === undefined) continue;
+    const scopeId = tokens.find(({ id }) => id === call.tokenId)?.scopeId;
+    const scope = scopes.find(({ id }) => id === scopeId);
+    const node = scope?.graph.process.nodes.get(call.elementId);
+    if (scope && node) return { scope, node };
+  }
+  return null;
+}
+
+/** Returns the scopes that were there before the turn and have a changed variable, or else the root. */
+function changedScopesOf({ scopes, earlier }: Turn): readonly LiveScope[] {
+  const changed = scopes.filter(
+    ({ id, variables }) => earlier.has(id) && Object.keys(changedOf(variables, earlier.get(id))).length > 0,
+  );
+  return changed.length > 0 ? changed : scopes.slice(0, 1);
+}
+
+function processesAround(scope: LiveScope | null): readonly ProcessDefinition[] {
+  const all = new Set<ProcessDefinition>();
+  for (let each = scope; each !== null; each = each.parent) all.add(each.graph.process);
+  return [...all];
 }

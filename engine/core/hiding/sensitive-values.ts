@@ -32,11 +32,16 @@ export const PREFIX_CHARACTERS = 4_096;
 
 type Purpose = 'view' | 'store';
 
-/** Returns a collected value as it must be searched for, or null if it is no secret. */
-type Narrow = (value: NamedValue) => NamedValue | null;
+/** ordinary-data.ts says what these do. */
+interface Ordinary {
+  narrow(value: NamedValue): NamedValue | null;
+  isEcho(value: NamedValue): boolean;
+}
+
+const NOTHING_ORDINARY: Ordinary = { narrow: (value) => value, isEcho: () => false };
 
 interface Options {
-  readonly narrow?: Narrow;
+  readonly ordinary?: Ordinary;
   /** Values under `MIN_CHARACTERS` are collected too, and recognised as words (short-fields.ts). */
   readonly findsShort?: boolean;
 }
@@ -51,13 +56,13 @@ export class SensitiveValues {
   readonly #held = new Set([this.#own]);
   readonly #quoted: ValueTable[] = [];
   readonly #redactions = new Redactions();
-  readonly #narrow: Narrow;
+  readonly #ordinary: Ordinary;
   readonly #unknown: UnknownValues[] = [];
   #unlisted: NamedValue | undefined;
   readonly findsShort: boolean;
 
-  constructor({ narrow = (value) => value, findsShort = false }: Options = {}) {
-    this.#narrow = narrow;
+  constructor({ ordinary = NOTHING_ORDINARY, findsShort = false }: Options = {}) {
+    this.#ordinary = ordinary;
     this.findsShort = findsShort;
   }
 
@@ -241,7 +246,8 @@ export class SensitiveValues {
   /** Whether the variable's value is, as a whole, a sensitive one, or has a field that a redactor hides. */
   has(value: Value, name: string): boolean {
     const found = this.get(searchableText(value));
-    return (found !== undefined && !isShort(found)) || this.#redactions.applied(value, name) !== value;
+    const isSecret = found !== undefined && !isShort(found) && !this.#ordinary.isEcho(found);
+    return isSecret || this.#redactions.applied(value, name) !== value;
   }
 
   #isCrowded(): boolean {
@@ -263,7 +269,8 @@ export class SensitiveValues {
     };
     for (const table of this.#held) {
       for (const [written, value] of pick(table)) {
-        const narrowed = purpose === 'store' || isShort(value) ? this.#narrow(value) : value;
+        if (this.#ordinary.isEcho(value)) continue;
+        const narrowed = purpose === 'store' || isShort(value) ? this.#ordinary.narrow(value) : value;
         if (purpose === 'view' && !this.#isCrowded() && !isShort(value)) wanted.push([written, value[1]]);
         else if (narrowed !== null) add(written, narrowed);
       }

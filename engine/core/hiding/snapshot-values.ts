@@ -62,11 +62,12 @@ export function secretsOf(snapshot: Snapshot, processOf: ProcessOf): Secrets {
   // Without all the models, nothing is known to be ordinary.
   const ordinary = new OrdinaryData(known.length === scopes.length ? known : [], quotedValues);
   const findsShort = known.some(({ process }) => process.rules.hidesUnrecognisedSecrets);
-  const values = new SensitiveValues({ narrow: ordinary.narrow, findsShort });
+  const values = new SensitiveValues({ ordinary, findsShort });
   for (const scope of scopes)
     values.collectVariables(scope.variables, sensitive.of(scope) ?? new Set(Object.keys(scope.variables)));
   values.addQuoted(quotedValues);
-  values.addQuoted(computedKeysOf(snapshot.aliases, namesByProcessOf(known)));
+  const keys = computedKeysOf(snapshot.aliases, namesByProcessOf(known));
+  values.addQuoted(keys.filter((key) => !ordinary.isEcho(key)));
   return { values, ordinary };
 }
 

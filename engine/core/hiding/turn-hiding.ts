@@ -8,11 +8,11 @@ import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { declaredSensitiveNames, openNamesOf } from '../../../definitions/package/sensitive-names.ts';
 import type { AdvanceResult, Effect, SendEffect } from '../state/effect.ts';
 import type { LiveScope } from '../state/live-state.ts';
-import type { NamedValue, Snapshot } from '../state/snapshot.ts';
+import type { FormerName, NamedValue, Snapshot } from '../state/snapshot.ts';
 import type { Stimulus } from '../state/stimulus.ts';
 import { computedKeysOf, withSecretMarks, type NamesByProcess } from './computed-keys.ts';
 import { NO_COPIES, showsCopy, type Copies } from './copies.ts';
-import { formerNamesAfter, hidingProcessOf } from './former-names.ts';
+import { asCopyNames, formerNamesAfter, hidingProcessOf, newCopyNames } from './former-names.ts';
 import { withHiddenScalars } from './hidden-payloads.ts';
 import { WITHHELD_TEXT } from './hidden-spans.ts';
 import { byShape, byValue, ShortWords } from './lookalikes.ts';
@@ -59,11 +59,20 @@ export function hidesUnrecognised(scopes: readonly LiveScope[]): boolean {
   return scopes.some(({ graph }) => graph.rules.hidesUnrecognisedSecrets);
 }
 
+/** What a turn has computed from secrets without naming them (cut-secrets.ts). */
+export interface CutSecrets {
+  /** These texts show these parts of secrets. */
+  readonly texts: NamedValue[];
+  readonly parts: Map<string, string>;
+  /** These functions have read an object with a sensitive field. */
+  readonly unpackers: Set<string>;
+}
+
 export interface HiddenTurn {
   readonly before: Snapshot;
   /** This is null for the second half of a migration. */
   readonly stimulus: Stimulus | null;
-  readonly cutSecrets: { readonly texts: readonly NamedValue[] } | null;
+  readonly cutSecrets: CutSecrets | null;
 }
 
 /** @param scopes all scopes of the turn, including those that it has ended, the root first */
@@ -74,7 +83,7 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
   const ordinary = ordinaryDataIn(scopes, before);
   const found = candidatesIn(scopes, before, result.snapshot, ordinary);
   const valuesWith = (lists: readonly (readonly NamedValue[])[]): SensitiveValues => {
-    const all = new SensitiveValues({ narrow: ordinary.narrow, findsShort: isStrict });
+    const all = new SensitiveValues({ ordinary, findsShort: isStrict });
     for (const scope of scopes) all.collectVariables(scope.variables, namesIn(scope));
     for (const list of lists) all.addQuoted(list);
     return all;
@@ -106,7 +115,15 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
   };
   const [old = {}, now = {}] = [before.scopes[0]?.variables, result.snapshot.scopes[0]?.variables];
   const lostNames = lostSecretsIn(old, now, found.rootNames);
-  return { formerValues, lostNames, copyNames: copies.names, ...result, snapshot, effects };
+  const copyNames = newCopyNames([...copies.names, ...unpackerNamesOf(turn, scopes)], before.formerNames);
+  return { formerValues, lostNames, copyNames, ...result, snapshot, effects };
+}
+
+/** An expression mentions the functions that it calls, so their names hide whatever is computed with them. */
+function unpackerNamesOf({ cutSecrets }: HiddenTurn, scopes: readonly LiveScope[]): readonly FormerName[] {
+  return [...(cutSecrets?.unpackers ?? [])].flatMap((name) =>
+    asCopyNames(name, null, [...new Set(scopes.map(({ graph }) => graph.process))]),
+  );
 }
 
 interface EffectHiding {

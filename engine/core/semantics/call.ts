@@ -264,9 +264,11 @@ export function redactedMessages(
   message: string,
   shownMessage: string | null = null,
 ): Pick<BpmnError, 'message' | 'shownMessage'> {
-  const redacted = (text: string): string =>
-    withoutSensitiveValues({ message: text }, [...step.scopes.values()]).message;
-  return { message: redacted(message), shownMessage: redacted(shownMessage ?? message) };
+  const scopes = [...step.scopes.values()];
+  return {
+    ...withoutSensitiveValues({ message }, scopes, 'process'),
+    shownMessage: withoutSensitiveValues({ message: shownMessage ?? message }, scopes).message,
+  };
 }
 
 /** Fails a call's attempt because no response came in time. The last attempt throws a BPMN error that the model can catch. */

@@ -15,7 +15,7 @@ import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { CallsInDoubt } from '../calls/calls-in-doubt.ts';
 import { partsBytesAfter } from '../data/instance-size.ts';
 import { storedContents } from '../data/stored-contents.ts';
-import { hasSensitiveScope, withHiddenValues } from '../hiding/turn-hiding.ts';
+import { hasSensitiveScope, withHiddenValues, type CutSecrets } from '../hiding/turn-hiding.ts';
 import { hasStableKeys, joinPaths, placeScope } from '../keys/places.ts';
 import { Agenda } from './agenda.ts';
 import { calledGraph, calledInstanceEffect, isCalledInstance } from './called-instance.ts';
@@ -42,16 +42,7 @@ import {
 import { inheritRequests } from './open-requests.ts';
 import type { Placement } from './placement.ts';
 import { RecordBook } from './record-book.ts';
-import type {
-  AliasValue,
-  Failure,
-  InstanceStatus,
-  NamedValue,
-  Scope,
-  Snapshot,
-  Wait,
-  WaitOf,
-} from './snapshot.ts';
+import type { AliasValue, Failure, InstanceStatus, Scope, Snapshot, Wait, WaitOf } from './snapshot.ts';
 import type { AdvanceContext, Stimulus } from './stimulus.ts';
 import { TokenQueue } from './token-queue.ts';
 
@@ -136,8 +127,7 @@ export class Step {
   #unsentKeys: Set<string> | null = null;
   /** The scopes that this turn has ended. It is null unless the instance has sensitive data. */
   #endedScopes: LiveScope[] | null = null;
-  /** The turn has computed these texts, which show these parts of secrets (hiding/cut-secrets.ts). */
-  cutSecrets: { readonly texts: NamedValue[]; readonly parts: Map<string, string> } | null = null;
+  cutSecrets: CutSecrets | null = null;
   /** Whether the instance's own deployment has subject keys. It is null until a scope ends. */
   #hasSubjectKeys: boolean | null = null;
   #records: RecordBook | null = null;

@@ -7,11 +7,16 @@ import { Readers } from './readers.ts';
 const card = { number: '4111111111111111', month: 6 };
 const QUOTE = { years: 47, reference: 'Q-1001' };
 const OLD = 'if answer.years > 40 then "senior" else "junior"';
+const FIRST = 'sum(get entries(answer).value[item instance of number]) * 12';
 const files = {
   'rules/band.dmn': decisionModel(inputData('answer') + literal('band', OLD, { inputs: ['answer'] }), 'band'),
+  'rules/first.dmn': decisionModel(
+    inputData('answer') + literal('first', FIRST, { inputs: ['answer'] }),
+    'first',
+  ),
 };
 /** Finds the age, and the age in months, outside ids and times. */
-const SECRET = /(?<![\w.:-])(?:47|564)(?![\w:-])|Review-47|senior/;
+const SECRET = /(?<![\w.-]|\d:)(?:47|564)(?![\w:-])|Review-47|senior/;
 
 describe('a copy of a tiny secret', () => {
   const readers = new Readers();
@@ -49,6 +54,17 @@ describe('a copy of a tiny secret', () => {
     ],
     ['a key', (call) => [{ call, id: 'again', alias: { key: '="Review-" + string(answer.years)' } }]],
     ['the values of its object', () => [{ set: { line: `=answer.reference + " " + ${values}` } }]],
+    ['a calculation with those values', () => [{ set: { all: `=${FIRST}` } }]],
+    ['a decision that calculates with them', () => [{ decide: 'first', output: 'all' }]],
+    ['a computed field name', () => [{ set: { all: '=get value(answer, "ye" + "ars") * 12' } }]],
+    ...[true, false].map(
+      (sensitive) =>
+        [
+          `a flow that it enters, and that declares the same name with sensitive: ${sensitive}`,
+          () => [months, { flow: 'own' }],
+          { own: { variables: { answer: { sensitive } }, inputs: {}, steps: [{ 'user-task': 'Wait' }] } },
+        ] as const,
+    ),
     [
       'a called flow',
       () => [{ flow: 'inner', input: { given: '=answer.years' }, output: 'got' }],
@@ -124,6 +140,89 @@ describe('a copy of a tiny secret', () => {
     assert.doesNotMatch((await readers.read(id)).replaceAll('senior desk', ''), SECRET);
   });
 
+  test('is judged by the declaration of the called flow that receives it', async () => {
+    const inner = {
+      variables: { got: { sensitive: false } },
+      inputs: { given: 'number' },
+      steps: [{ call: 'inside', input: { given: '=given' }, output: 'got' }, { 'user-task': 'Check' }],
+    };
+    const outer = {
+      variables: { age: { sensitive: true } },
+      steps: [{ flow: 'inner', input: { given: '=age' } }],
+    };
+    await readers.deploy('inside', { inside: outer, inner }, 1, { edition: 6 });
+    const id = await readers.start('inside', { age: 47 });
+    await readers.answer('inside', { tries: 1 });
+    assert.match(await readers.read(id), /"got":\{"tries":1\}/);
+  });
+
+  test('is not unpacked from the input of the start, and other objects are', async () => {
+    const set = { first: '=get entries(person)[1].value' };
+    const flow = { variables: { smokes: { sensitive: true } }, steps: [{ set }, { 'user-task': 'Check' }] };
+    await readers.deploy('unpacked', { unpacked: flow }, 1, { edition: 6 });
+    const firstOf = async (person) =>
+      (await readers.get(`/sutra/instances/${await readers.start('unpacked', { person })}`)).variables.first;
+    assert.deepEqual([await firstOf({ smokes: true }), await firstOf({ swims: true })], [undefined, true]);
+  });
+
+  for (const [way, result, keys] of [
+    ['key', { qty: 2, reference: 'ORD-1000', ticket: 'T-5000' }, { reference: 'ORD-1000', ticket: 'T-5000' }],
+    ['whole result', { id: 3, reference: 'ORD-1000' }, { reference: 'ORD-1000' }],
+  ] as const)
+    test(`changes no path and no correlation if its ${way} is hidden`, async () => {
+      const name = `paths-${way.at(0)}`;
+      const steps = [
+        { call: name, id: 'ask', input: { given: '=age' }, output: 'answer' },
+        { set: { ticket: '=answer.ticket', again: '=answer.reference' } },
+        {
+          try: [{ call: name, id: 'ship', input: { id: '=order.id' }, retry: { attempts: 1 } }],
+          'on-error': {
+            code: 'SUTRA.EXTERNAL_TASK.TERMINAL',
+            'message-variable': 'why',
+            steps: [{ call: name, id: 'tell', input: { why: '=why' } }],
+          },
+        },
+        { wait: `${name}-paid` },
+      ];
+      await readers.deploy(name, { [name]: { variables: { age: { sensitive: true } }, steps } }, 1, {
+        edition: 6,
+        channels: [{ name: `${name}-paid`, transport: 'http' }],
+      });
+      const given = { reference: 'ORD-1000', order: { id: 'ORD-1000', qty: 2 } };
+      const id = await readers.start(name, { age: 47, ...given });
+      await readers.answer(name, result);
+      await readers.complain(name, 'order ORD-1000 is unknown');
+      const task = await readers.engine.fetchTask(name);
+      assert.deepEqual(task.body, { why: 'order ORD-1000 is unknown' });
+      await readers.report(task, 'complete', { result: {} });
+      const { variables } = await readers.get(`/sutra/instances/${id}`);
+      assert.deepEqual([variables.reference, variables.order.id], ['ORD-1000', 'ORD-1000']);
+      const correlationKeys = Object.fromEntries(
+        Object.entries(keys).map(([key, value]) => [key, { value }]),
+      );
+      await readers.post('/engine-rest/message', { messageName: `${name}-paid`, correlationKeys });
+      assert.equal((await readers.get(`/sutra/instances/${id}`)).status, 'completed');
+    });
+
+  test('leaves a declared secret hidden that the input and the result both repeat', async () => {
+    const given = { card, note: card.number, order: { id: 'ORD-1000' } };
+    const { answer, all } = await begin(() => [], { given });
+    await answer({ id: 47, paidBy: card.number });
+    assert.ok(!(await all()).includes(card.number));
+  });
+
+  test('leaves a value hidden that is computed from it and comes back in a merged result', async () => {
+    const stepsOf = (call) => [
+      { set: { band: `=${OLD}` } },
+      { call, id: 'again', input: { sent: '=band' }, merge: true },
+      { set: { isKnown: '=group != null' } },
+    ];
+    const { answer, shown } = await begin(stepsOf);
+    await answer(QUOTE);
+    await answer({ group: 'senior' });
+    assert.equal((await shown()).group, undefined);
+  });
+
   test('is shown where the model computes an open variable from it', async () => {
     const { answer, shown } = await begin(() => [months], { declared: { months: { sensitive: false } } });
     await answer(QUOTE);
@@ -158,6 +257,7 @@ describe('a copy of a tiny secret', () => {
   for (const [way, keeping, read] of [
     ['a variable', { output: 'late' }, '=late.years * 12'],
     ['a merge', { merge: true }, '=years * 12'],
+    ['its history', {}, '=1000'],
   ] as const)
     test(`is hidden if a failed instance keeps it for ${way}`, async () => {
       const stepsOf = (call) => [
