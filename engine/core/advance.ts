@@ -34,7 +34,7 @@ import {
 } from './barrier.ts';
 import { cancelCall } from './cancel-call.ts';
 import { cancel } from './cancel.ts';
-import { withCopyNames } from './hiding/former-names.ts';
+import { newCopyNames, withCopyNames } from './hiding/former-names.ts';
 import { withStoredKey } from './keys/echoed-key.ts';
 import { beginSeries } from './keys/places.ts';
 import { resolveCall, takeLateReport } from './late-reports.ts';
@@ -124,13 +124,14 @@ function apply(
   limits: Pick<Step, 'pacedIds' | 'sizeError'>,
 ): AdvanceResult {
   const result = applyWithKnownNames(process, snapshot, stimulus, context, limits);
-  const names = result.kind === 'advanced' ? (result.copyNames ?? []) : [];
+  const known = (stimulus.kind === 'start' ? stimulus.secrets : snapshot)?.formerNames;
+  const names = result.kind === 'advanced' ? newCopyNames(result.copyNames ?? [], known) : [];
   if (names.length === 0) return result;
   // The turn has stored texts and computed values without knowing that these names are sensitive.
   const processes = context.calls?.packageOf?.(context.deploymentId)?.processes;
   const named = <Holder extends Pick<Snapshot, 'formerNames'>>(holder: Holder): Holder => ({
     ...holder,
-    formerNames: withCopyNames(holder.formerNames, names, process, processes),
+    formerNames: withCopyNames(known, names, process, processes),
   });
   return stimulus.kind === 'start'
     ? apply(process, null, { ...stimulus, secrets: named(stimulus.secrets ?? {}) }, context, limits)

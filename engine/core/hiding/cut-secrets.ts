@@ -59,7 +59,7 @@ export function noteCutsOfExpression(
   if (!mayHaveSecrets(scope)) return;
   const mentions = mentionsOf(expression);
   // The result of an expression that names a secret is hidden by its name, unless its author has declared it open.
-  if ([...namesIn(scope)].some((name) => mentions.has(name))) return;
+  if ([...namesIn(scope)].some((name) => mentions.has(name) && !UNPACKING_FUNCTIONS.includes(name))) return;
   const isCutting = [...mentions].some((name) => CUTTING_FUNCTION.test(name));
   const isComputing = mentions.has(ENCODING_FUNCTION) || (isCutting && mentions.has('number'));
   const isFlattening = mentions.has(DISSOLVED) && spellsHiddenName(scope, result);

@@ -12,7 +12,7 @@ import type { FormerName, NamedValue, Snapshot } from '../state/snapshot.ts';
 import type { Stimulus } from '../state/stimulus.ts';
 import { computedKeysOf, withSecretMarks, type NamesByProcess } from './computed-keys.ts';
 import { NO_COPIES, showsCopy, type Copies } from './copies.ts';
-import { asCopyNames, formerNamesAfter, hidingProcessOf, newCopyNames } from './former-names.ts';
+import { asCopyNames, formerNamesAfter, hidingProcessOf } from './former-names.ts';
 import { withHiddenScalars } from './hidden-payloads.ts';
 import { WITHHELD_TEXT } from './hidden-spans.ts';
 import { byShape, byValue, ShortWords } from './lookalikes.ts';
@@ -115,7 +115,7 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
   };
   const [old = {}, now = {}] = [before.scopes[0]?.variables, result.snapshot.scopes[0]?.variables];
   const lostNames = lostSecretsIn(old, now, found.rootNames);
-  const copyNames = newCopyNames([...copies.names, ...unpackerNamesOf(turn, scopes)], before.formerNames);
+  const copyNames = [...copies.names, ...unpackerNamesOf(turn, scopes)];
   return { formerValues, lostNames, copyNames, ...result, snapshot, effects };
 }
 

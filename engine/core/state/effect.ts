@@ -250,7 +250,7 @@ export type AdvanceResult =
       readonly formerValues?: readonly (readonly NamedValue[])[];
       /** The instance's own variables have lost a value under each of these sensitive names. */
       readonly lostNames?: readonly string[];
-      /** The turn has brought possible copies of tiny secrets under these names, and must run again with them (hiding/copies.ts). */
+      /** The turn must run again if any of these names was not yet sensitive (hiding/copies.ts, hiding/cut-secrets.ts). */
       readonly copyNames?: readonly FormerName[];
     }
   /**

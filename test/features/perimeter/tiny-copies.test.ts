@@ -302,6 +302,28 @@ describe('a copy of a tiny secret', () => {
     );
   });
 
+  test('is not unpacked by a called flow that a migration enters', async () => {
+    const variables = { age: { sensitive: true } };
+    const inner = {
+      inputs: { given: 'Any' },
+      steps: [{ set: { all: '=get entries(given)[1].value * 12' } }, { 'user-task': 'Pack' }],
+    };
+    const deploy = (version, until) => {
+      const steps = [
+        { wait: { condition: until }, id: 'hold' },
+        { flow: 'inner', input: { given: '=person' } },
+      ];
+      return readers.deploy('entered', { entered: { variables, steps }, inner }, version, { edition: 6 });
+    };
+    await deploy(1, '=person = null');
+    const id = await readers.start('entered', { person: { age: 47 } });
+    await readers.post(`/admin/instances/${id}/migrate`, {
+      deploymentId: await deploy(2, '=person != null'),
+    });
+    assert.match(await readers.read(id), /Pack/);
+    assert.doesNotMatch(await readers.read(id), SECRET);
+  });
+
   test('stays hidden after a migration, and in a rerun', async () => {
     const { id, deploy, answer, all } = await begin(() => [{ 'user-task': 'Check' }, months]);
     await answer(QUOTE);
