@@ -219,7 +219,12 @@ export function mentionsOf(expression: CompiledExpression): ReadonlySet<string> 
   const known = mentionedNames.get(expression);
   if (known !== undefined) return known;
   const names = new Set<string>();
+  const callees = new Set<Expression>();
   visit(expression.tree, (node) => {
+    if (node.kind === 'invocation') callees.add(node.callee);
+    // A function that is passed on as a value may be called under any name.
+    if (node.kind === 'name' && UNPACKING_FUNCTIONS.includes(node.name) && !callees.has(node))
+      names.add(DISSOLVED);
     if (node.kind === 'name') names.add(node.name === ALL_VARIABLES ? DISSOLVED : node.name);
     else if (node.kind === 'path') names.add(node.property.name);
     else if (node.kind === 'string') names.add(node.value);

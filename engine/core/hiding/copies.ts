@@ -127,7 +127,7 @@ function receiversOf(found: Found, { hidden, written, outputs }: Destination): R
   const hasCopy = (name: string, value: Value): boolean =>
     found.has(name) ||
     leavesOf(value, hidden).some(
-      ([key, text]) => found.has(key) && (key !== null || words.firstIn(text) !== undefined),
+      ([key, text]) => found.has(key) && (key === null ? words.firstIn(text) !== undefined : isBare(text)),
     );
   const variables = written.flatMap((each) => Object.entries(each));
   return new Set([...outputs, ...variables.flatMap(([name, value]) => (hasCopy(name, value) ? name : []))]);

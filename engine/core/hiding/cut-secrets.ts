@@ -58,8 +58,11 @@ export function noteCutsOfExpression(
 ): void {
   if (!mayHaveSecrets(scope)) return;
   const mentions = mentionsOf(expression);
+  const named = [...namesIn(scope)].filter((name) => mentions.has(name));
+  if (named[0] !== undefined && searchableText(result) !== '')
+    cutSecretsOf(step).results.push(listed(searchableText(result), named[0]));
   // The result of an expression that names a secret is hidden by its name, unless its author has declared it open.
-  if ([...namesIn(scope)].some((name) => mentions.has(name) && !UNPACKING_FUNCTIONS.includes(name))) return;
+  if (named.some((name) => !UNPACKING_FUNCTIONS.includes(name))) return;
   const isCutting = [...mentions].some((name) => CUTTING_FUNCTION.test(name));
   const isComputing = mentions.has(ENCODING_FUNCTION) || (isCutting && mentions.has('number'));
   const isFlattening = mentions.has(DISSOLVED) && spellsHiddenName(scope, result);
@@ -74,6 +77,18 @@ export function noteCutsOfExpression(
       : inputs.map(({ fields }) => fields.filter(([text]) => isBare(text)));
   if (isComputing) noteComputed(step, result, secrets, inputs);
   noteParts(step, result, secrets, inputs);
+}
+
+export function forgetResults({ cutSecrets }: Step): void {
+  if (cutSecrets !== null) cutSecrets.results = [];
+}
+
+/** A failure may quote what its element has computed, such as a destination that is no channel. */
+export function withoutResults({ cutSecrets }: Step, message: string): string {
+  if (cutSecrets === null) return message;
+  const values = new SensitiveValues({ findsShort: true });
+  values.addQuoted([...cutSecrets.results]);
+  return values.hide(message);
 }
 
 /** Only the words of a decision's files are inspected, so any of its results may come from any of its inputs. */
@@ -104,7 +119,7 @@ export function noteCutsOfDecision(
 }
 
 function cutSecretsOf(step: Step): CutSecrets {
-  return (step.cutSecrets ??= { texts: [], parts: new Map(), unpackers: new Set() });
+  return (step.cutSecrets ??= { texts: [], parts: new Map(), unpackers: new Set(), results: [] });
 }
 
 function noteUnpackers(step: Step, unpackers: readonly string[], inputs: readonly Input[]): void {

@@ -82,7 +82,7 @@ function withNames(process: ProcessDefinition, names: readonly FormerName[]): Pr
   return hiding;
 }
 
-/** Takes the names of possible copies out of a hiding process. They are guesses, which must not change what an instance does. */
+/** Takes out the names that only may stand for a secret: those of possible copies, and of unpacking functions. */
 export function withoutGuesses(hiding: ProcessDefinition): ProcessDefinition {
   return unguessed.get(hiding) ?? hiding;
 }

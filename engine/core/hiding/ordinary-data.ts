@@ -8,11 +8,12 @@ import { isContext, ownProperty, type Context, type Value } from '../../../defin
 import { REDACTED_VALUES } from '../../../definitions/model/messaging.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { namesReadIn, namesWrittenBy } from '../../../definitions/model/variables/reads-and-writes.ts';
+import { UNPACKING_FUNCTIONS } from '../../../definitions/package/derivations.ts';
 import { neighboursIn, type Path } from '../../../definitions/package/neighbours.ts';
 import { declaredSecretsOf, declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
 import type { NamedValue } from '../state/snapshot.ts';
 import { isBare } from './arrivals.ts';
-import { withoutGuesses } from './former-names.ts';
+import { keysIn, withoutGuesses } from './former-names.ts';
 import { THREE_LETTERS, type TinySecret } from './lookalikes.ts';
 import { shownTextOf } from './quoted-values.ts';
 import { searchableText, SensitiveValues } from './sensitive-values.ts';
@@ -39,6 +40,7 @@ export class OrdinaryData {
   #certain: SensitiveValues | null | undefined;
   #neighbours: readonly Texts[] | undefined;
   #inputs: readonly Contents[] | undefined;
+  #unpacked: readonly Contents[] | undefined;
 
   /** @param scopes the first one is the root, as it was before the turn */
   constructor(scopes: readonly ScopeData[], quoted: readonly NamedValue[]) {
@@ -60,10 +62,11 @@ export class OrdinaryData {
     return [text, owner, this.#isCommon(text) ? { key: field.key, isCommon: true } : field];
   };
 
-  /** Whether the value is an input that a result repeats, such as the order's id, and is hidden only for a possible copy beside it. */
+  /** Whether the value is an input, such as the order's id, that only a guess hides where a result repeats it or a function unpacks it. */
   isEcho([text]: NamedValue): boolean {
     const certain = this.#certainValues();
     if (certain === null || isBare(text) || certain.get(text) !== undefined) return false;
+    if (this.#unpackedContents().some(({ texts }) => texts.has(text))) return true;
     return this.isInput(text) && this.#declaredValues().get(text) !== undefined;
   }
 
@@ -176,7 +179,7 @@ export class OrdinaryData {
     return (this.#declared = values);
   }
 
-  /** Collects the values that are hidden without the names of possible copies. Returns null if there is no such name. */
+  /** Collects the values that are hidden without guessed names. Returns null if there is no such name. */
   #certainValues(): SensitiveValues | null {
     if (this.#certain !== undefined) return this.#certain;
     const processes = [...new Set(this.#scopes.map(({ process }) => process))];
@@ -212,12 +215,24 @@ export class OrdinaryData {
   }
 
   #inputContents(): readonly Contents[] {
+    return (this.#inputs ??= this.#contentsOfInputs(() => true));
+  }
+
+  /** Reads the inputs with a sensitive field, if the instance has unpacked any object that has one (cut-secrets.ts). */
+  #unpackedContents(): readonly Contents[] {
+    return (this.#unpacked ??= this.#contentsOfInputs(
+      (value, names) =>
+        UNPACKING_FUNCTIONS.some((name) => names.has(name)) &&
+        [...keysIn(value)].some((key) => names.has(key)),
+    ));
+  }
+
+  #contentsOfInputs(isWanted: (value: Value, names: ReadonlySet<string>) => boolean): readonly Contents[] {
     const [root] = this.#scopes;
     if (root === undefined) return [];
-    this.#inputs ??= Object.entries(root.variables)
+    return Object.entries(root.variables)
       .filter(([name]) => !root.names.has(name) && !mayQuoteIn(root.process)(name))
-      .map(([, value]) => contentsOf(value, root.names));
-    return this.#inputs;
+      .flatMap(([, value]) => (isWanted(value, root.names) ? contentsOf(value, root.names) : []));
   }
 }
 

@@ -32,9 +32,10 @@ export const PREFIX_CHARACTERS = 4_096;
 
 type Purpose = 'view' | 'store';
 
-/** ordinary-data.ts says what these do. */
 interface Ordinary {
+  /** Returns a collected value as it must be searched for in a stored text, or null if it is no secret. */
   narrow(value: NamedValue): NamedValue | null;
+  /** Whether not even a view needs to search for the value. */
   isEcho(value: NamedValue): boolean;
 }
 

@@ -59,13 +59,15 @@ export function hidesUnrecognised(scopes: readonly LiveScope[]): boolean {
   return scopes.some(({ graph }) => graph.rules.hidesUnrecognisedSecrets);
 }
 
-/** What a turn has computed from secrets without naming them (cut-secrets.ts). */
+/** What a turn has computed from secrets (cut-secrets.ts). */
 export interface CutSecrets {
   /** These texts show these parts of secrets. */
   readonly texts: NamedValue[];
   readonly parts: Map<string, string>;
   /** These functions have read an object with a sensitive field. */
   readonly unpackers: Set<string>;
+  /** The running element has computed these values from secrets that it names. No variable may hold them. */
+  results: NamedValue[];
 }
 
 export interface HiddenTurn {

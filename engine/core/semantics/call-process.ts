@@ -17,8 +17,7 @@ import { evaluateCopy } from '../data/copied-values.ts';
 import { evaluate, holds, kindOf } from '../data/evaluate.ts';
 import { visibleContext } from '../data/scope-variables.ts';
 import { recordCall } from '../data/step-records.ts';
-import { hidingProcessOf, withoutGuesses } from '../hiding/former-names.ts';
-import { ordinaryDataIn } from '../hiding/turn-hiding.ts';
+import { hidingProcessOf } from '../hiding/former-names.ts';
 import { BUSINESS_KEY, calledInstanceEffect } from '../state/called-instance.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import { graphOf } from '../state/graph.ts';
@@ -53,7 +52,7 @@ export function startCalledProcess(step: Step, token: LiveToken, node: CallActiv
   mergeUnfitCall(step, scope);
   recordCall(step, token, node, 'inputRecorded', { called: scope, variables: given });
   if (node.isInstance === true)
-    step.effects.push(calledInstanceEffect(scope, 'running', givenBusinessKey(step, token, node, scope)));
+    step.effects.push(calledInstanceEffect(scope, 'running', givenBusinessKey(token, node, scope)));
   if (deploymentId !== step.context.deploymentId) {
     step.effects.push({ kind: 'deploymentCalled', deploymentId });
   }
@@ -94,24 +93,17 @@ function givenVariables(
 
 /** Returns the business key that a call passes by name. It is null if the key is sensitive, or only copied with all variables. */
 function givenBusinessKey(
-  step: Step,
   token: LiveToken,
   { params, paramsUnderAll, data }: CallActivity,
   called: LiveScope,
 ): string | null {
   const names = [...data.locals, ...(params ?? []).map(({ name }) => name)];
   if ((params === null || paramsUnderAll !== undefined) && !names.includes(BUSINESS_KEY)) return null;
+  const isSensitive = [token.scope, called]
+    .map(hidingProcessOf)
+    .some((process) => [BUSINESS_KEY, ANYTHING].some((name) => process.sensitiveNames?.has(name) === true));
   const key = aliasText(ownProperty(called.variables, BUSINESS_KEY) ?? null);
-  if (key.kind !== 'text' || key.text === '') return null;
-  const processes = [token.scope, called].map(hidingProcessOf);
-  if (!processes.some(hidesBusinessKey)) return key.text;
-  if (processes.map(withoutGuesses).some(hidesBusinessKey)) return null;
-  const [ordinary, text] = [ordinaryDataIn([...step.scopes.values()], step.before), key.text.toLowerCase()];
-  return ordinary.isInput(text) && !ordinary.hasSecretIn(text) ? key.text : null;
-}
-
-function hidesBusinessKey({ sensitiveNames }: ProcessDefinition): boolean {
-  return [BUSINESS_KEY, ANYTHING].some((name) => sensitiveNames?.has(name) === true);
+  return key.kind === 'text' && key.text !== '' && !isSensitive ? key.text : null;
 }
 
 /** Copies the results of a finished called process to its caller, and takes its scope from the token. @throws ElementFailure */

@@ -56,6 +56,18 @@ describe('a copy of a tiny secret', () => {
     ['the values of its object', () => [{ set: { line: `=answer.reference + " " + ${values}` } }]],
     ['a calculation with those values', () => [{ set: { all: `=${FIRST}` } }]],
     ['a decision that calculates with them', () => [{ decide: 'first', output: 'all' }]],
+    [
+      'a function under another name',
+      () => [{ set: { all: `={f: get entries, r: ${FIRST.replace('get entries', 'f')}}.r` } }],
+    ],
+    [
+      'a failure that quotes a destination',
+      () => [{ send: { destination: '="desk " + string(answer.years * 12)' } }],
+    ],
+    [
+      'a failure that quotes an unpacked destination',
+      () => [{ send: { destination: `="desk " + string(${FIRST})` } }],
+    ],
     ['a computed field name', () => [{ set: { all: '=get value(answer, "ye" + "ars") * 12' } }]],
     ...[true, false].map(
       (sensitive) =>
@@ -204,6 +216,33 @@ describe('a copy of a tiny secret', () => {
       assert.equal((await readers.get(`/sutra/instances/${id}`)).status, 'completed');
     });
 
+  test('leaves a failure whole that quotes an ordinary value', async () => {
+    const { answer, all } = await begin(() => [months, { send: { destination: '=answer.reference' } }]);
+    await answer(QUOTE);
+    assert.match(await all(), /is Q-1001, and/);
+  });
+
+  test('leaves an input that a called flow gets under the same name', async () => {
+    const order = { id: 'ORD-1000' };
+    const flows = { same: { inputs: { order: 'Any' }, steps: [{ 'user-task': 'Pack' }] } };
+    const { answer, shown } = await begin(() => [{ flow: 'same', input: { order: '=order' } }], {
+      given: { order },
+      flows,
+    });
+    await answer({ id: 3 });
+    assert.deepEqual(await shown(), { order });
+  });
+
+  test('leaves the ordinary fields of an input that is unpacked', async () => {
+    const given = { reference: 'ORD-1000', order: { id: 'ORD-1000', card } };
+    const { answer, shown, all } = await begin(() => [{ set: { all: '=get entries(order).value' } }], {
+      given,
+    });
+    await answer({});
+    assert.equal((await shown()).reference, 'ORD-1000');
+    assert.ok(!(await all()).includes(card.number));
+  });
+
   test('leaves a declared secret hidden that the input and the result both repeat', async () => {
     const given = { card, note: card.number, order: { id: 'ORD-1000' } };
     const { answer, all } = await begin(() => [], { given });
@@ -288,12 +327,17 @@ describe('a copy of a tiny secret', () => {
       edition: 6,
       channels,
     });
-    const book = async (age) => {
-      await readers.start('seats', { age });
+    const book = async (age, hall = 'east') => {
+      await readers.start('seats', { age, hall });
       await readers.answer('seats', { row: 12 });
     };
-    const message = { messageName: 'moved', correlationKeys: { row: { value: 12 } }, all: true };
+    const message = {
+      messageName: 'moved',
+      correlationKeys: { hall: { value: 'east' }, row: { value: 12 } },
+      all: true,
+    };
     await book(100);
+    await book(47, 'west');
     await readers.post('/engine-rest/message', message);
     for (const age of [100, 47]) await book(age);
     assert.match(
@@ -305,15 +349,18 @@ describe('a copy of a tiny secret', () => {
   test('is not unpacked by a called flow that a migration enters', async () => {
     const variables = { age: { sensitive: true } };
     const inner = {
-      inputs: { given: 'Any' },
-      steps: [{ set: { all: '=get entries(given)[1].value * 12' } }, { 'user-task': 'Pack' }],
+      inputs: { answer: 'Any' },
+      steps: [{ decide: 'first', output: 'all' }, { 'user-task': 'Pack' }],
     };
     const deploy = (version, until) => {
       const steps = [
         { wait: { condition: until }, id: 'hold' },
-        { flow: 'inner', input: { given: '=person' } },
+        { flow: 'inner', input: { answer: '=person' } },
       ];
-      return readers.deploy('entered', { entered: { variables, steps }, inner }, version, { edition: 6 });
+      return readers.deploy('entered', { entered: { variables, steps }, inner }, version, {
+        edition: 6,
+        files,
+      });
     };
     await deploy(1, '=person = null');
     const id = await readers.start('entered', { person: { age: 47 } });

@@ -105,13 +105,17 @@ export async function findWaits(
       if (summary.status !== 'running') continue;
       const secret = Object.keys(keys).find(isSecret);
       const fits = conditions.every((holds) => holds(variables ?? {}));
+      const mayFit = (): boolean => {
+        const shown = Object.fromEntries(Object.entries(keys).filter(([name]) => !isSecret(name)));
+        return equalToAll(withoutNotes(shown)).every((holds) => holds(variables ?? {}));
+      };
       for (const wait of messageWaits) {
         const module = moduleOf.get(wait.deploymentId);
         if (wait.channel !== channel || module === undefined) continue;
         if (wait.callId !== 0) calledIds.add(clientIdOf(ref.instanceId, wait.callId));
         if (wait.callId !== ref.callId) continue;
         if (secret !== undefined) secretKeys.add(secret);
-        if (secret !== undefined && isForAll && process?.rules.hidesUnrecognisedSecrets)
+        if (secret !== undefined && isForAll && process?.rules.hidesUnrecognisedSecrets && mayFit())
           strictKeys.add(secret);
         if (secret !== undefined || !fits) continue;
         const shownBytes = isForAll && areVariablesWanted ? toPlainJson(variables ?? {}).length : 0;
