@@ -65,8 +65,8 @@ export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void 
       if (isNew(status)) log.warn('call.response-cannot-come', { ...where, warning, ...detail });
     } else if (event === 'expressionFailed') {
       logFailedExpression(log, step, { ...where, ...detail });
-    } else if (event === 'taskForNobody' || event === 'zoneSent') {
-      const [name, warning] = event === 'zoneSent' ? zoneWarning(detail['hasDate'] === true) : FOR_NOBODY;
+    } else if (event === 'taskForNobody' || event === 'businessKeyHidden' || event === 'zoneSent') {
+      const [name, warning] = event === 'zoneSent' ? zoneWarning(detail['hasDate'] === true) : FIXED[event];
       if (isNew(event)) log.warn(name, { ...where, warning, ...detail });
     } else if (event === 'tinySecret') {
       // The instance is not named, because the length of its secret is a secret too.
@@ -90,10 +90,13 @@ export function logFailedExpression(log: Log, step: string, fields: Readonly<Rec
   if (isFirst(log, `${step} ${EXPRESSION_FAILED}`)) log.warn(EXPRESSION_FAILED, { warning, ...fields });
 }
 
-const FOR_NOBODY = [
-  'user-task.for-nobody',
-  'no user sees this task; edition 6 raises an incident instead',
-] as const;
+const FIXED = {
+  taskForNobody: ['user-task.for-nobody', 'no user sees this task; edition 6 raises an incident instead'],
+  businessKeyHidden: [
+    'call.business-key-hidden',
+    'the called instance gets no business key, so no message finds it by one, because the key may come from a sensitive value; if it may be seen, declare its source with sensitive: false',
+  ],
+} as const;
 
 function zoneWarning(hasDate: boolean): readonly [name: string, warning: string] {
   const remedy = hasDate

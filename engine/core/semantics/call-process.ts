@@ -52,7 +52,7 @@ export function startCalledProcess(step: Step, token: LiveToken, node: CallActiv
   mergeUnfitCall(step, scope);
   recordCall(step, token, node, 'inputRecorded', { called: scope, variables: given });
   if (node.isInstance === true)
-    step.effects.push(calledInstanceEffect(scope, 'running', givenBusinessKey(token, node, scope)));
+    step.effects.push(calledInstanceEffect(scope, 'running', givenBusinessKey(step, token, node, scope)));
   if (deploymentId !== step.context.deploymentId) {
     step.effects.push({ kind: 'deploymentCalled', deploymentId });
   }
@@ -93,6 +93,7 @@ function givenVariables(
 
 /** Returns the business key that a call passes by name. It is null if the key is sensitive, or only copied with all variables. */
 function givenBusinessKey(
+  step: Step,
   token: LiveToken,
   { params, paramsUnderAll, data }: CallActivity,
   called: LiveScope,
@@ -103,7 +104,11 @@ function givenBusinessKey(
     .map(hidingProcessOf)
     .some((process) => [BUSINESS_KEY, ANYTHING].some((name) => process.sensitiveNames?.has(name) === true));
   const key = aliasText(ownProperty(called.variables, BUSINESS_KEY) ?? null);
-  return key.kind === 'text' && key.text !== '' && !isSensitive ? key.text : null;
+  if (key.kind !== 'text' || key.text === '') return null;
+  if (!isSensitive) return key.text;
+  const detail = { processId: token.scope.graph.process.id };
+  step.effects.push({ kind: 'warning', event: 'businessKeyHidden', elementId: token.elementId, detail });
+  return null;
 }
 
 /** Copies the results of a finished called process to its caller, and takes its scope from the token. @throws ElementFailure */

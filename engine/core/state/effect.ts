@@ -166,6 +166,7 @@ export interface WarningEffect extends Pick<HistoryEffect, 'elementId' | 'detail
     | 'conditionNull'
     | 'expressionFailed'
     | 'taskForNobody'
+    | 'businessKeyHidden'
     | 'zoneSent'
     | 'tinySecret'
     | 'wideLoop'

@@ -8,6 +8,10 @@ const card = { number: '4111111111111111', month: 6 };
 const QUOTE = { years: 47, reference: 'Q-1001' };
 const OLD = 'if answer.years > 40 then "senior" else "junior"';
 const FIRST = 'sum(get entries(answer).value[item instance of number]) * 12';
+const bpmn = (id, step) =>
+  `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:camunda="http://camunda.org/schema/1.0/bpmn" id="all" targetNamespace="urn:test">
+    <process id="${id}" isExecutable="true"><startEvent id="start"/>${step}<sequenceFlow id="on" sourceRef="start" targetRef="step"/></process>
+  </definitions>`;
 const files = {
   'rules/band.dmn': decisionModel(inputData('answer') + literal('band', OLD, { inputs: ['answer'] }), 'band'),
   'rules/first.dmn': decisionModel(
@@ -23,7 +27,7 @@ describe('a copy of a tiny secret', () => {
   let count = 0;
 
   /** The flow asks a worker about the age, and then runs the steps. */
-  async function begin(stepsOf, { given = {}, ask = {}, declared = {}, flows = {} } = {}) {
+  async function begin(stepsOf, { given = {}, ask = {}, declared = {}, flows = {}, models = {} } = {}) {
     const name = `copy-${String.fromCodePoint(97 + (count % 26), 97 + Math.floor(count / 26))}`;
     count += 1;
     const variables = { age: { sensitive: true }, card: { sensitive: true }, ...declared };
@@ -32,7 +36,7 @@ describe('a copy of a tiny secret', () => {
     const deploy = (version) =>
       readers.deploy(name, { [name]: { audit: true, variables, steps }, ...flows }, version, {
         edition: 6,
-        files,
+        files: { ...files, ...models },
       });
     await deploy(1);
     const id = await readers.start(name, { age: 47, ...given });
@@ -215,6 +219,25 @@ describe('a copy of a tiny secret', () => {
       await readers.post('/engine-rest/message', { messageName: `${name}-paid`, correlationKeys });
       assert.equal((await readers.get(`/sutra/instances/${id}`)).status, 'completed');
     });
+
+  test('becomes no business key of a called instance, and the log says so', async () => {
+    const given = '<extensionElements><camunda:in businessKey="${answer.years}"/></extensionElements>';
+    const models = {
+      'bpmn/outer.bpmn': bpmn(
+        'outer',
+        `<callActivity id="step" calledElement="keyed">${given}</callActivity>`,
+      ),
+      'bpmn/keyed.bpmn': bpmn('keyed', '<userTask id="step" camunda:assignee="ann"/>'),
+    };
+    const stepsOf = () => [{ flow: 'outer', input: { answer: '=answer' } }];
+    const isWarned = () => readers.engine.log.lines.some((line) => line.includes('call.business-key-hidden'));
+    const countOf = async (key) =>
+      (await readers.get(`/engine-rest/process-instance/count?businessKey=${key}`)).count;
+    await (await begin(stepsOf, { models })).answer({ years: 1000 });
+    assert.deepEqual([await countOf(1000), isWarned()], [1, false]);
+    await (await begin(stepsOf, { models })).answer(QUOTE);
+    assert.deepEqual([await countOf(47), isWarned()], [0, true]);
+  });
 
   test('leaves a failure whole that quotes an ordinary value', async () => {
     const { answer, all } = await begin(() => [months, { send: { destination: '=answer.reference' } }]);
