@@ -13,6 +13,15 @@ export function writtenTextsOf(decision: Decision): readonly string[] {
   );
 }
 
+/** Returns those of the functions that the decision may call. A single word counts only before a parenthesis. */
+export function calledIn(decision: Decision, functions: readonly string[]): readonly string[] {
+  const texts = writtenTextsOf(decision);
+  return functions.filter((name) => {
+    const pattern = new RegExp(name.includes(' ') ? name.replace(' ', '\\s+') : `\\b${name}\\s*\\(`);
+    return texts.some((text) => pattern.test(text));
+  });
+}
+
 /** Returns the fields that the decision may read, such as `age` for `applicant.age`. */
 export function fieldsNamedIn(decision: Decision): readonly string[] {
   const fields = modelsOf(decision).flatMap((model) => {

@@ -1,6 +1,6 @@
 /** Works out which names of a package's data derive from which others, by the rules of sensitive-names.ts. */
 import { getOrAdd } from '../../base/get-or-add.ts';
-import { fieldsNamedIn, writtenTextsOf } from '../dmn/written-text.ts';
+import { calledIn, fieldsNamedIn } from '../dmn/written-text.ts';
 import type { CompiledExpression } from '../feel.ts';
 import { argumentValues, childExpressions, type Expression } from '../feel/ast.ts';
 import { ALL_VARIABLES } from '../feel/camunda/names.ts';
@@ -23,6 +23,15 @@ export const ANYTHING = '*';
 export const DISSOLVED = ANY_PART;
 /** These functions can return a field of an object without naming its key. */
 export const UNPACKING_FUNCTIONS = ['get entries', 'get value'];
+/** These functions return a part of a text. */
+export const CUTTING_FUNCTIONS = [
+  'substring',
+  'substring before',
+  'substring after',
+  'replace',
+  'split',
+  'extract',
+];
 /** This stands for the channel of a send that computes its destination. */
 const ANY_CHANNEL = '*';
 
@@ -64,9 +73,8 @@ export function derivationsAt(node: FlowNode): readonly Derivation[] {
 export function derivationsFromFields(node: FlowNode): readonly Derivation[] {
   return readsAndWrites(node).writes.flatMap(({ origin, path }) => {
     if (origin.kind !== 'decision' || !origin.decision) return [];
-    const written = writtenTextsOf(origin.decision);
-    const unpackers = UNPACKING_FUNCTIONS.filter((name) => written.some((text) => text.includes(name)));
-    return { reads: [...fieldsNamedIn(origin.decision), ...unpackers], names: [path.at(-1) ?? ANYTHING] };
+    const functions = calledIn(origin.decision, [...UNPACKING_FUNCTIONS, ...CUTTING_FUNCTIONS]);
+    return { reads: [...fieldsNamedIn(origin.decision), ...functions], names: [path.at(-1) ?? ANYTHING] };
   });
 }
 

@@ -37,7 +37,6 @@ import {
   beforeWork,
   leaveAsPlanned,
 } from './depth-first/phases.ts';
-import { forgetResults, withoutResults } from './hiding/cut-secrets.ts';
 import { withoutSensitiveValues } from './hiding/failure-message.ts';
 import { leavesAdHoc } from './semantics/ad-hoc.ts';
 import { armBoundaryEvents, armDeadlines } from './semantics/event-waits.ts';
@@ -109,14 +108,13 @@ export function runToQuiescence(step: Step, isFresh = false): void {
 
 /** Runs `work` for a token. If it throws ElementFailure, only that token fails, and the turn continues. */
 export function attempt(step: Step, token: LiveToken, work: () => void): void {
-  forgetResults(step);
   try {
     work();
   } catch (error) {
     if (!(error instanceof ElementFailure)) throw error;
     step.records?.rollBackPhase();
     step.historyIn(token.scope, 'failed', token.elementId, { code: error.code });
-    failToken(step, token, error.code, withoutResults(step, error.message));
+    failToken(step, token, error.code, error.message);
     if (token.phase === 'entering' && token.waits.length === 0) armDeadlines(step, token);
   }
 }

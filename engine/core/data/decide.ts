@@ -13,6 +13,7 @@ import type { ServiceTask } from '../../../definitions/model/model.ts';
 import { stopsAtFailures } from '../../../definitions/model/rules.ts';
 import { bindingAt, textAt, whichIsMissing } from '../calls/call-binding.ts';
 import { noteCutsOfDecision } from '../hiding/cut-secrets.ts';
+import { quotable } from '../hiding/secret-texts.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
@@ -42,7 +43,11 @@ export function calledDecision(
   if (found !== null) return found;
   if (typeof binding === 'string' && own !== null)
     return { decision: own, deploymentId: token.scope.deploymentId };
-  throw new ElementFailure(code, `${token.elementId} calls the decision ${id}${whichIsMissing(binding)}`);
+  const [shownId, missing] = [
+    quotable(step, token, call.decisionId, id),
+    whichIsMissing(step, token, call.binding, binding),
+  ];
+  throw new ElementFailure(code, `${token.elementId} calls the decision ${shownId}${missing}`);
 }
 
 /**

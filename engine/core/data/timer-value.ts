@@ -10,6 +10,7 @@ import {
   type TimerTimes,
 } from '../../../definitions/model/time/timer-times.ts';
 import type { TimerDefinition, TimerTime } from '../../../definitions/model/timer-definition.ts';
+import { quotable } from '../hiding/secret-texts.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { Step } from '../state/step.ts';
 import { evaluate, kindOf, type Site } from './evaluate.ts';
@@ -46,7 +47,9 @@ function evaluated(step: Step, site: Site, timer: TimerDefinition): TimerTime {
   return invalid(
     site,
     timer,
-    value instanceof Temporal ? `the ${value.kind} ${value.text}` : `a ${kindOf(value)}`,
+    value instanceof Temporal
+      ? `the ${value.kind} ${quotable(step, site, timer.expression, value.text)}`
+      : `a ${kindOf(value)}`,
   );
 }
 

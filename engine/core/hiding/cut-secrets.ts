@@ -6,19 +6,27 @@
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { isContext, type Value } from '../../../definitions/data/values/value.ts';
 import type { Decision } from '../../../definitions/dmn/decisions.ts';
-import { writtenTextsOf } from '../../../definitions/dmn/written-text.ts';
+import { calledIn, fieldsNamedIn, writtenTextsOf } from '../../../definitions/dmn/written-text.ts';
 import type { CompiledExpression } from '../../../definitions/feel.ts';
 import { readsIn } from '../../../definitions/model/variables/accesses.ts';
-import { DISSOLVED, mentionsOf, UNPACKING_FUNCTIONS } from '../../../definitions/package/derivations.ts';
+import {
+  CUTTING_FUNCTIONS,
+  DISSOLVED,
+  mentionsOf,
+  UNPACKING_FUNCTIONS,
+} from '../../../definitions/package/derivations.ts';
+import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
 import { mapLeaves } from '../messages/redactions.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { NamedValue } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { isBare } from './arrivals.ts';
+import { hidingProcessOf } from './former-names.ts';
+import type { CutSecrets } from './read-secrets.ts';
 import { searchableText, SensitiveValues } from './sensitive-values.ts';
 import { listed, QuotingText } from './short-fields.ts';
 import { MIN_CHARACTERS } from './text-search.ts';
-import { namesIn, type CutSecrets } from './turn-hiding.ts';
+import { namesIn } from './turn-hiding.ts';
 
 type Find = (name: string) => Value | undefined;
 
@@ -35,8 +43,7 @@ interface Input {
 type Parts = ReadonlyMap<string, string>;
 
 /** A script's method is mentioned with its language, as `juel substring`. */
-const CUTTING_FUNCTION = /^(?:(?:\w+ )?substring|substring (?:before|after)|replace|split|extract)$/;
-const CUTTING_CALL = /\b(?:substring(?:\s+before|\s+after)?|replace|split|extract)\s*\(/;
+const CUTTING_METHOD = /^\w+ substring$/;
 const ENCODING_FUNCTION = 'to base64';
 
 export function readsSecret(
@@ -59,17 +66,18 @@ export function noteCutsOfExpression(
   if (!mayHaveSecrets(scope)) return;
   const mentions = mentionsOf(expression);
   const named = [...namesIn(scope)].filter((name) => mentions.has(name));
-  if (named[0] !== undefined && searchableText(result) !== '')
-    cutSecretsOf(step).results.push(listed(searchableText(result), named[0]));
+  noteInherited(step, scope, named);
   // The result of an expression that names a secret is hidden by its name, unless its author has declared it open.
-  if (named.some((name) => !UNPACKING_FUNCTIONS.includes(name))) return;
-  const isCutting = [...mentions].some((name) => CUTTING_FUNCTION.test(name));
+  if (named.some((name) => !UNPACKING_FUNCTIONS.includes(name) && !isCutter(name))) return;
+  const cutters = [...mentions].filter(isCutter);
+  const isCutting = cutters.length > 0;
   const isComputing = mentions.has(ENCODING_FUNCTION) || (isCutting && mentions.has('number'));
   const isFlattening = mentions.has(DISSOLVED) && spellsHiddenName(scope, result);
   const unpackers = mentions.has(DISSOLVED) ? UNPACKING_FUNCTIONS.filter((name) => mentions.has(name)) : [];
   if (!isCutting && !isComputing && !isFlattening && unpackers.length === 0) return;
   const inputs = inputsOf(scope, expression, find);
   noteUnpackers(step, unpackers, inputs);
+  noteCutters(step, cutters, inputs);
   // A flattened object has its secrets whole, so only the short ones and booleans escape a search.
   const secrets =
     isCutting || isComputing
@@ -77,18 +85,6 @@ export function noteCutsOfExpression(
       : inputs.map(({ fields }) => fields.filter(([text]) => isBare(text)));
   if (isComputing) noteComputed(step, result, secrets, inputs);
   noteParts(step, result, secrets, inputs);
-}
-
-export function forgetResults({ cutSecrets }: Step): void {
-  if (cutSecrets !== null) cutSecrets.results = [];
-}
-
-/** A failure may quote what its element has computed, such as a destination that is no channel. */
-export function withoutResults({ cutSecrets }: Step, message: string): string {
-  if (cutSecrets === null) return message;
-  const values = new SensitiveValues({ findsShort: true });
-  values.addQuoted([...cutSecrets.results]);
-  return values.hide(message);
 }
 
 /** Only the words of a decision's files are inspected, so any of its results may come from any of its inputs. */
@@ -109,8 +105,15 @@ export function noteCutsOfDecision(
   const [fields, quoted] = [inputs.map((input) => input.fields), quotedIn(step, scope, inputs)];
   const keys = [...hidden].filter((name) => written.some((text) => hasWord(text, name.toLowerCase())));
   const named = keys.length === 0 ? [] : fields.map((each) => each.filter(([, key]) => keys.includes(key)));
-  noteUnpackers(step, UNPACKING_FUNCTIONS.filter(isWritten), inputs);
-  const isCutting = written.some((text) => CUTTING_CALL.test(text));
+  noteUnpackers(step, calledIn(decision, UNPACKING_FUNCTIONS), inputs);
+  noteInherited(
+    step,
+    scope,
+    [...readNames, ...fieldsNamedIn(decision)].filter((name) => hidden.has(name)),
+  );
+  const cutters = calledIn(decision, CUTTING_FUNCTIONS);
+  noteCutters(step, cutters, inputs);
+  const isCutting = cutters.length > 0;
   const isComputing = isWritten(ENCODING_FUNCTION) || (isCutting && isWritten('number('));
   const sources = isComputing ? [...fields, ...quoted] : named;
   noteComputed(step, result, sources, inputs, (text) => written.some((each) => hasWord(each, text)));
@@ -119,12 +122,39 @@ export function noteCutsOfDecision(
 }
 
 function cutSecretsOf(step: Step): CutSecrets {
-  return (step.cutSecrets ??= { texts: [], parts: new Map(), unpackers: new Set(), results: [] });
+  return (step.cutSecrets ??= {
+    texts: [],
+    parts: new Map(),
+    unpackers: new Set(),
+    cutters: new Map(),
+    inherited: new Map(),
+  });
 }
 
 function noteUnpackers(step: Step, unpackers: readonly string[], inputs: readonly Input[]): void {
   if (inputs.some(({ fields }) => fields.length > 0))
     for (const name of unpackers) cutSecretsOf(step).unpackers.add(name);
+}
+
+function isCutter(name: string): boolean {
+  return CUTTING_FUNCTIONS.includes(name) || CUTTING_METHOD.test(name);
+}
+
+function noteCutters(step: Step, cutters: readonly string[], inputs: readonly Input[]): void {
+  for (const name of cutters)
+    for (const { others } of inputs) getOrAdd(cutSecretsOf(step).cutters, name, () => new Set()).add(others);
+}
+
+/** A package works out its computed names without knowing who calls it. */
+function noteInherited(step: Step, scope: LiveScope, names: readonly string[]): void {
+  if (names.length === 0) return;
+  let caller = scope.parent;
+  while (caller?.deploymentId === scope.deploymentId) caller = caller.parent;
+  if (caller === null) return;
+  const { process } = scope.graph;
+  const own = declaredSensitiveNames([hidingProcessOf(scope)]);
+  for (const name of names.filter((each) => !own.includes(each)))
+    getOrAdd(cutSecretsOf(step).inherited, process, () => new Set()).add(name);
 }
 
 function hasWord(text: string, word: string): boolean {

@@ -4,8 +4,8 @@
  *
  * - A name is listed only while the instance has data under it or its source. The new version can take it back with `sensitive: false`.
  * - A name leaves the list when its variable gets an unrelated value, because the new version may use it for ordinary data.
- * - The list also has the names under which a tiny secret may have come back (copies.ts), and each function that has taken
- *   a secret from its key (cut-secrets.ts). Those never leave it.
+ * - The list also has the names under which a tiny secret may have come back (copies.ts), each function that has taken
+ *   a secret from its key or text, and each secret that a flow of another package has read (cut-secrets.ts). Those never leave it.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { SizedCache } from '../../../base/sized-cache.ts';
@@ -82,7 +82,7 @@ function withNames(process: ProcessDefinition, names: readonly FormerName[]): Pr
   return hiding;
 }
 
-/** Takes out the names that only may stand for a secret: those of possible copies, and of unpacking functions. */
+/** Takes out the names that the instance's turns have added, which are mostly guesses. */
 export function withoutGuesses(hiding: ProcessDefinition): ProcessDefinition {
   return unguessed.get(hiding) ?? hiding;
 }

@@ -62,7 +62,7 @@ export class OrdinaryData {
     return [text, owner, this.#isCommon(text) ? { key: field.key, isCommon: true } : field];
   };
 
-  /** Whether the value is an input, such as the order's id, that only a guess hides where a result repeats it or a function unpacks it. */
+  /** A hidden result, or an unpacked object, may repeat an input such as the order's id. That does not make the input a secret. */
   isEcho([text]: NamedValue): boolean {
     const certain = this.#certainValues();
     if (certain === null || isBare(text) || certain.get(text) !== undefined) return false;

@@ -7,8 +7,20 @@ import { changingPartsOf, mentionsOf, namesChangedIn } from '../../../definition
 import { resolve, type Site } from '../data/evaluate.ts';
 import type { Step } from '../state/step.ts';
 import { readsSecret } from './cut-secrets.ts';
+import { WITHHELD_TEXT } from './hidden-spans.ts';
 import { MIN_CHARACTERS } from './text-search.ts';
 import { namesIn } from './turn-hiding.ts';
+
+/** Returns a computed value as a failure's message may quote it. */
+export function quotable(
+  step: Step,
+  site: Site,
+  source: CompiledExpression | string | null,
+  text: string,
+): string {
+  const isComputed = source !== null && typeof source !== 'string';
+  return isComputed && showsSecret(step, site, source, text) ? WITHHELD_TEXT : text;
+}
 
 export function showsSecret(step: Step, site: Site, source: CompiledExpression, result: Value): boolean {
   if (!site.scope.graph.rules.hidesUnrecognisedSecrets) return false;

@@ -8,11 +8,11 @@ import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { declaredSensitiveNames, openNamesOf } from '../../../definitions/package/sensitive-names.ts';
 import type { AdvanceResult, Effect, SendEffect } from '../state/effect.ts';
 import type { LiveScope } from '../state/live-state.ts';
-import type { FormerName, NamedValue, Snapshot } from '../state/snapshot.ts';
+import type { NamedValue, Snapshot } from '../state/snapshot.ts';
 import type { Stimulus } from '../state/stimulus.ts';
 import { computedKeysOf, withSecretMarks, type NamesByProcess } from './computed-keys.ts';
 import { NO_COPIES, showsCopy, type Copies } from './copies.ts';
-import { asCopyNames, formerNamesAfter, hidingProcessOf } from './former-names.ts';
+import { formerNamesAfter, hidingProcessOf } from './former-names.ts';
 import { withHiddenScalars } from './hidden-payloads.ts';
 import { WITHHELD_TEXT } from './hidden-spans.ts';
 import { byShape, byValue, ShortWords } from './lookalikes.ts';
@@ -20,6 +20,7 @@ import { lostSecretsIn } from './lost-secrets.ts';
 import { OrdinaryData } from './ordinary-data.ts';
 import { OutsideQuotations, type Quotations } from './outside-quotations.ts';
 import { countQuoted, quotedValuesOf, shownTextOf, type Candidates } from './quoted-values.ts';
+import { namesReadAsSecrets, type CutSecrets } from './read-secrets.ts';
 import { SensitiveValues } from './sensitive-values.ts';
 import { scopesOf, secretsOf, type ProcessOf } from './snapshot-values.ts';
 import {
@@ -57,17 +58,6 @@ export function hasSensitiveScope(scopes: Iterable<LiveScope>): boolean {
 
 export function hidesUnrecognised(scopes: readonly LiveScope[]): boolean {
   return scopes.some(({ graph }) => graph.rules.hidesUnrecognisedSecrets);
-}
-
-/** What a turn has computed from secrets (cut-secrets.ts). */
-export interface CutSecrets {
-  /** These texts show these parts of secrets. */
-  readonly texts: NamedValue[];
-  readonly parts: Map<string, string>;
-  /** These functions have read an object with a sensitive field. */
-  readonly unpackers: Set<string>;
-  /** The running element has computed these values from secrets that it names. No variable may hold them. */
-  results: NamedValue[];
 }
 
 export interface HiddenTurn {
@@ -117,15 +107,11 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
   };
   const [old = {}, now = {}] = [before.scopes[0]?.variables, result.snapshot.scopes[0]?.variables];
   const lostNames = lostSecretsIn(old, now, found.rootNames);
-  const copyNames = [...copies.names, ...unpackerNamesOf(turn, scopes)];
+  const copyNames = [
+    ...copies.names,
+    ...namesReadAsSecrets(turn.cutSecrets, { scopes, listed: [cut, earlier], ordinary }),
+  ];
   return { formerValues, lostNames, copyNames, ...result, snapshot, effects };
-}
-
-/** An expression mentions the functions that it calls, so their names hide whatever is computed with them. */
-function unpackerNamesOf({ cutSecrets }: HiddenTurn, scopes: readonly LiveScope[]): readonly FormerName[] {
-  return [...(cutSecrets?.unpackers ?? [])].flatMap((name) =>
-    asCopyNames(name, null, [...new Set(scopes.map(({ graph }) => graph.process))]),
-  );
 }
 
 interface EffectHiding {

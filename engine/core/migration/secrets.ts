@@ -1,7 +1,7 @@
 /** Keeps an instance's sensitive values hidden where the new model would show them (hiding/former-names.ts). */
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { computedKeysOf, withSecretMarks } from '../hiding/computed-keys.ts';
-import { keysIn, lostNames, withFormerNames, withNamesInCalls } from '../hiding/former-names.ts';
+import { copyNamesIn, keysIn, lostNames, withFormerNames, withNamesInCalls } from '../hiding/former-names.ts';
 import { withinLimit } from '../hiding/quoted-values.ts';
 import { MAX_SEARCHED, SensitiveValues } from '../hiding/sensitive-values.ts';
 import { namesByProcessIn, ordinaryDataIn } from '../hiding/turn-hiding.ts';
@@ -28,8 +28,12 @@ export function withFormerSecrets(
     return migrated;
   const held = keysIn(snapshot);
   const lost = [...used].flatMap(({ from, to }) => lostNames(from.process, earlier, to.process, held));
+  // The instance may yet enter these processes, even in this turn.
+  const unused = copyNamesIn(earlier).filter(
+    ({ processId, isComputed }) => !isComputed && !versions.some(({ from }) => from.id === processId),
+  );
   const variables = withNamesInCalls(
-    lost,
+    [...lost, ...unused],
     root,
     step.context.calls?.packageOf?.(pairs.deploymentId)?.processes,
   );

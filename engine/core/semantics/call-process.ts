@@ -18,6 +18,7 @@ import { evaluate, holds, kindOf } from '../data/evaluate.ts';
 import { visibleContext } from '../data/scope-variables.ts';
 import { recordCall } from '../data/step-records.ts';
 import { hidingProcessOf } from '../hiding/former-names.ts';
+import { quotable } from '../hiding/secret-texts.ts';
 import { BUSINESS_KEY, calledInstanceEffect } from '../state/called-instance.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import { graphOf } from '../state/graph.ts';
@@ -157,7 +158,7 @@ function resolve(
   node: CallActivity,
   processId: string,
 ): { readonly deploymentId: string; readonly process: ProcessDefinition } {
-  const { id } = node;
+  const { id, called } = node;
   const binding = bindingAt(step, token, node.binding, 'SUTRA.CORE.CALLED_PROCESS_UNKNOWN');
   const { deploymentId, graph } = token.scope;
   // Without a directory of deployed processes, a process can still call itself.
@@ -165,16 +166,17 @@ function resolve(
     step.context.calls === undefined && graph.process.id === processId
       ? { deploymentId, process: graph.process }
       : (step.context.calls?.resolve(processId, binding, deploymentId) ?? null);
+  if (found !== null && firstNodesOf(found.process).length > 0) return found;
+  const shownId = quotable(step, token, called.kind === 'expression' ? called.expression : null, processId);
   if (found === null) {
     throw new ElementFailure(
       'SUTRA.CORE.CALLED_PROCESS_UNKNOWN',
-      `${id} calls the process ${processId}${whichIsMissing(binding)}`,
+      `${id} calls the process ${shownId}${whichIsMissing(step, token, node.binding, binding)}`,
     );
   }
-  if (firstNodesOf(found.process).length > 0) return found;
   throw new ElementFailure(
     'SUTRA.CORE.CALLED_PROCESS_NOT_STARTABLE',
-    `${id} calls the process ${processId}, which has no none start event`,
+    `${id} calls the process ${shownId}, which has no none start event`,
   );
 }
 

@@ -20,6 +20,7 @@ import { asStored, copiedItems } from '../data/copied-values.ts';
 import { decides, evaluate, kindOf, siteOf, wantsRun } from '../data/evaluate.ts';
 import { assign, lookUp, forget } from '../data/scope-variables.ts';
 import { unwind } from '../depth-first/unwinding.ts';
+import { quotable } from '../hiding/secret-texts.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveLoop, LiveToken } from '../state/live-state.ts';
 import { activeLimitOf, activityAt, outputsInOrder } from '../state/loop-facts.ts';
@@ -157,7 +158,9 @@ function cardinalityOf(step: Step, token: LiveToken, node: Activity, loop: Multi
   const given = evaluate(step, token, loop.cardinality);
   const value = token.scope.graph.rules.convertsCardinality ? asWholeNumber(given) : given;
   if (typeof value !== 'number' || !Number.isInteger(value) || value < 0 || value > MAX_RUNS) {
-    const found = isFeelNumber(value) ? numberLiteral(value) : `a ${kindOf(value)}`;
+    const found = isFeelNumber(value)
+      ? quotable(step, token, loop.cardinality, numberLiteral(value))
+      : `a ${kindOf(value)}`;
     invalid(node, `its cardinality is ${found}, not a whole number from 0 to ${MAX_RUNS}`);
   }
   return value;

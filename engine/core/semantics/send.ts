@@ -15,6 +15,7 @@ import { visibleContext } from '../data/scope-variables.ts';
 import { checkTaskInput } from '../data/task-input.ts';
 import { taskPriority } from '../data/task-priority.ts';
 import { sizeOf } from '../data/value-size.ts';
+import { quotable } from '../hiding/secret-texts.ts';
 import { hasStableKeys, nextPlace } from '../keys/places.ts';
 import type { SendEffect } from '../state/effect.ts';
 import { ElementFailure } from '../state/element-failure.ts';
@@ -125,19 +126,24 @@ function onlyReads(channel: ChannelDefinition | undefined, { headers }: SentRequ
 
 function destinationOf(step: Step, token: LiveToken, definition: SendDefinition): string {
   const value = definition.destination === null ? null : evaluate(step, token, definition.destination);
-  if (typeof value === 'string' && value !== '') return declaredChannel(step, token, value);
+  if (typeof value === 'string' && value !== '') return declaredChannel(step, token, definition, value);
   throw new ElementFailure(
     'SUTRA.CORE.DESTINATION_INVALID',
     `the destination of ${token.elementId} must be the name of a channel and is ${value === '' ? 'empty' : `a ${kindOf(value)}`}`,
   );
 }
 
-function declaredChannel(step: Step, token: LiveToken, channel: string): string {
+function declaredChannel(
+  step: Step,
+  token: LiveToken,
+  { destination }: SendDefinition,
+  channel: string,
+): string {
   const channels = channelsAt(step, token.scope);
   if (channels === undefined || channels.has(channel)) return channel;
   throw new ElementFailure(
     'SUTRA.CORE.CHANNEL_UNKNOWN',
-    `the destination of ${token.elementId} is ${channel}, and the package declares no channel of that name that can be sent to`,
+    `the destination of ${token.elementId} is ${quotable(step, token, destination, channel)}, and the package declares no channel of that name that can be sent to`,
   );
 }
 

@@ -13,6 +13,10 @@ const bpmn = (id, step) =>
     <process id="${id}" isExecutable="true"><startEvent id="start"/>${step}<sequenceFlow id="on" sourceRef="start" targetRef="step"/></process>
   </definitions>`;
 const files = {
+  'rules/cut.dmn': decisionModel(
+    inputData('answer') + literal('cut', 'substring(answer.text, 1, 2)', { inputs: ['answer'] }),
+    'cut',
+  ),
   'rules/band.dmn': decisionModel(inputData('answer') + literal('band', OLD, { inputs: ['answer'] }), 'band'),
   'rules/first.dmn': decisionModel(
     inputData('answer') + literal('first', FIRST, { inputs: ['answer'] }),
@@ -72,6 +76,7 @@ describe('a copy of a tiny secret', () => {
       'a failure that quotes an unpacked destination',
       () => [{ send: { destination: `="desk " + string(${FIRST})` } }],
     ],
+    ['a failure that quotes a called flow', () => [{ flow: '="desk " + string(answer.years * 12)' }]],
     ['a computed field name', () => [{ set: { all: '=get value(answer, "ye" + "ars") * 12' } }]],
     ...[true, false].map(
       (sensitive) =>
@@ -237,6 +242,45 @@ describe('a copy of a tiny secret', () => {
     assert.deepEqual([await countOf(1000), isWarned()], [1, false]);
     await (await begin(stepsOf, { models })).answer(QUOTE);
     assert.deepEqual([await countOf(47), isWarned()], [0, true]);
+  });
+
+  for (const [way, steps] of [
+    ['an expression', [{ set: { text: '=answer.text' } }, { set: { years: '=substring(text, 1, 2)' } }]],
+    ['a decision', [{ decide: 'cut', output: 'years' }]],
+    [
+      'a later turn, after the secret has gone',
+      [
+        { set: { age: '=null' } },
+        { 'user-task': 'Check' },
+        { set: { years: '=substring(answer.text, 1, 2)' } },
+      ],
+    ],
+    ['a called flow', [{ flow: 'cutter', input: { given: '=answer.text' } }]],
+  ] as const)
+    test(`is not cut from a text by ${way}`, async () => {
+      const set = { years: '=substring(given, 1, 2)' };
+      const flows = { cutter: { inputs: { given: 'string' }, steps: [{ set }, { 'user-task': 'Pack' }] } };
+      const { id, answer, all } = await begin(() => steps, { flows });
+      await answer({ text: '47 years' });
+      assert.doesNotMatch(await all(), SECRET);
+      const { userTasks } = await readers.get(`/sutra/user-tasks?instanceId=${id}`);
+      await readers.post(`/sutra/user-tasks/${userTasks[0].id}/complete`, {});
+      assert.doesNotMatch(await all(), SECRET);
+    });
+
+  test('leaves what is cut from an ordinary text', async () => {
+    const { answer, shown } = await begin(() => [{ set: { kind: '=substring(answer.text, 1, 5)' } }]);
+    await answer({ text: 'large parcel', note: '47 years' });
+    assert.equal((await shown()).kind, 'large');
+  });
+
+  test('is not told by a gap in the text of a failed expression', async () => {
+    const stepsOf = (call) => [
+      { call, id: 'again', input: { given: '=age', due: '=answer.reference * 47' } },
+    ];
+    const { answer, all } = await begin(stepsOf);
+    await answer({ reference: 'Q-1001' });
+    assert.match(await all(), /answer\.reference \* 47 cannot/);
   });
 
   test('leaves a failure whole that quotes an ordinary value', async () => {

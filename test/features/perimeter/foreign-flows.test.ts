@@ -1,0 +1,53 @@
+/** A flow of another package does not know which of its inputs its caller has declared sensitive. */
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { decisionModel, inputData, literal } from '../../support/decisions.ts';
+import { Readers } from './readers.ts';
+
+const MONTHS = /(?<![\w.-]|\d:)564(?![\w:-])/;
+const files = {
+  'rules/months.dmn': decisionModel(
+    inputData('given') + literal('months', 'given.age * 12', { inputs: ['given'] }),
+    'months',
+  ),
+};
+
+describe('what a flow of another package computes from a secret', () => {
+  const readers = new Readers();
+
+  for (const [name, given, step] of [
+    ['variable', '=person.age', { set: { months: '=given * 12' } }],
+    ['field', '=person', { set: { months: '=given.age * 12' } }],
+    ['entry', '=person', { set: { months: '=get entries(given)[1].value * 12' } }],
+    ['decision', '=person', { decide: 'months', output: 'months' }],
+  ] as const)
+    for (const way of ['start', 'migration'])
+      test(`is hidden if the flow reads it as a ${name} in the turn of a ${way}`, async () => {
+        const [own, far] = [`own-${name}-${way}`, `far-${name}-${way}`];
+        const steps = [step, { set: { total: '=seats * 1000' } }, { 'user-task': 'Pack' }];
+        const inner = {
+          audit: true,
+          inputs: { given: 'Any', seats: 'number' },
+          steps,
+          result: { all: '=months' },
+        };
+        await readers.deploy(far, { [far]: inner }, 1, { edition: 6, files });
+        const call = { flow: far, input: { given, seats: '=3' }, output: 'got' };
+        const deploy = (version, condition) => {
+          const outer = [{ wait: { condition }, id: 'hold' }, call, { 'user-task': 'Look' }];
+          const flow = { audit: true, variables: { age: { sensitive: true } }, steps: outer };
+          return readers.deploy(own, { [own]: flow }, version, { edition: 6 });
+        };
+        await deploy(1, way === 'start' ? '=person != null' : '=person = null');
+        const id = await readers.start(own, { person: { age: 47 } });
+        if (way === 'migration')
+          await readers.post(`/admin/instances/${id}/migrate`, {
+            deploymentId: await deploy(2, '=person != null'),
+          });
+        assert.match(await readers.read(id), /"total":3000/);
+        assert.doesNotMatch(await readers.read(id), MONTHS);
+        const { userTasks } = await readers.get(`/sutra/user-tasks?instanceId=${id}`);
+        await readers.post(`/sutra/user-tasks/${userTasks[0].id}/complete`, {});
+        assert.doesNotMatch(await readers.read(id), MONTHS);
+      });
+});
