@@ -17,7 +17,6 @@ import { withFormerNames } from '../../../engine/core/hiding/former-names.ts';
 import { WITHHELD_TEXT } from '../../../engine/core/hiding/hidden-spans.ts';
 import type { SensitiveValues } from '../../../engine/core/hiding/sensitive-values.ts';
 import {
-  hidingProcessesOf,
   scopesIn,
   scopesOf,
   SensitiveNames,
@@ -137,14 +136,20 @@ export function withCallIncidents(view: SnapshotView, incidents: readonly Undoab
 }
 
 /** Returns a filter that drops variables that contain a sensitive value (S3), for APIs whose typed values cannot be masked. */
-export function copyFilter(snapshot: Snapshot, processOf: ProcessOf): (variables: Context) => Context {
+export function copyFilter(
+  snapshot: Snapshot,
+  processOf: ProcessOf,
+): (variables: Context, scopeId: number) => Context {
   const values = sensitiveValuesOf(snapshot, processOf);
-  const process = hidingProcessesOf(snapshot, processOf)(snapshot.deploymentId, snapshot.processId);
-  const names = sensitiveNames(process) ?? new Set();
-  return (variables) =>
-    Object.fromEntries(
+  const scopes = scopesOf(snapshot);
+  const sensitive = new SensitiveNames(snapshot, scopes, processOf);
+  const namesByScope = new Map(scopes.map((scope) => [scope.id, sensitive.of(scope)]));
+  return (variables, scopeId) => {
+    const names = namesByScope.get(scopeId) ?? namesByScope.get(0) ?? new Set();
+    return Object.fromEntries(
       Object.entries(variables).filter(([name, value]) => values.mask(value, names, name) === value),
     );
+  };
 }
 
 /**

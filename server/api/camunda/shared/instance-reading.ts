@@ -33,7 +33,7 @@ export interface InstanceReading {
   /** The process's own variables, without the sensitive ones. All are withheld, as null, if the model cannot be read. */
   readonly variables: Context | null;
   /** Drops the variables that hold a sensitive value. Views call it, but the result of a start keeps those variables. */
-  readonly withoutCopies: (variables: Context) => Context;
+  readonly withoutCopies: (variables: Context, innerScopeId?: number) => Context;
   /** Masks the sensitive values in a string, such as a computed name. */
   readonly redact: (text: string) => string;
   /** Whether the variable is sensitive, so that no search may match the instance by its value. */
@@ -117,7 +117,7 @@ async function readingOf(
     stored !== null && countsFromZero(process) ? shiftLoopCounter(stored, -1) : stored;
   // A `loopCounter` of the root's own scope is an ordinary variable.
   const variables = call === null ? view.variables : asSeen(own === undefined ? {} : own.variables);
-  let filter: InstanceReading['withoutCopies'] | undefined;
+  let filter: ReturnType<typeof copyFilter> | undefined;
   let values: SensitiveValues | undefined;
   return {
     ref: { instanceId: root.id, callId },
@@ -127,7 +127,7 @@ async function readingOf(
     variables,
     isSecret: (name) =>
       revealsSensitive(snapshot, processOf, process, name, ownProperty(variables ?? {}, name)),
-    withoutCopies: (shown) => (filter ??= copyFilter(snapshot, processOf))(shown),
+    withoutCopies: (shown, scopeId = callId) => (filter ??= copyFilter(snapshot, processOf))(shown, scopeId),
     redact: (text) => (values ??= sensitiveValuesOf(snapshot, processOf)).redact(text),
     scopes: view.scopes
       .filter(

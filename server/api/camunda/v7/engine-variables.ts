@@ -178,7 +178,8 @@ async function requireVariable(
   if (Object.hasOwn(own, name)) return { name, variables: own, reading };
   // Fall back to the newest inner scope that has the variable, which belongs to a running activity.
   const holder = reading.scopes.findLast(
-    ({ variables }) => variables !== null && Object.hasOwn(reading.withoutCopies(variables), name),
+    (scope) =>
+      scope.variables !== null && Object.hasOwn(reading.withoutCopies(scope.variables, scope.id), name),
   );
   if (holder?.variables === undefined || holder.variables === null) throw variableNotFound(name);
   return { name, variables: holder.variables, reading };

@@ -106,8 +106,8 @@ function byVariables(filter: RequestBody, field: string): readonly Criterion<Fou
     if (!entry.has('value')) throw entry.refusal('value', 'is required');
     return {
       holdsIn: ({ variables, scopes, withoutCopies }) =>
-        [variables, ...scopes.map((scope) => scope.variables)].some((own) => {
-          const value = ownProperty(withoutCopies(own ?? {}), name);
+        [{ id: undefined, variables }, ...scopes].some((own) => {
+          const value = ownProperty(withoutCopies(own.variables ?? {}, own.id), name);
           return value !== undefined && isWanted(toPlainJson(value));
         }),
     };
