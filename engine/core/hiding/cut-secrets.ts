@@ -127,7 +127,7 @@ function cutSecretsOf(step: Step): CutSecrets {
     parts: new Map(),
     unpackers: new Set(),
     cutters: new Map(),
-    inherited: new Map(),
+    foreignNames: new Map(),
   });
 }
 
@@ -150,11 +150,21 @@ function noteInherited(step: Step, scope: LiveScope, names: readonly string[]): 
   if (names.length === 0) return;
   let caller = scope.parent;
   while (caller?.deploymentId === scope.deploymentId) caller = caller.parent;
-  if (caller === null) return;
-  const { process } = scope.graph;
+  if (caller !== null) noteForeignNames(step, scope, names);
+}
+
+/** Nor does the caller know what a flow of another package has computed from its secrets. */
+export function noteReturned(step: Step, caller: LiveScope, called: LiveScope): void {
+  if (caller.deploymentId === called.deploymentId || !mayHaveSecrets(called)) return;
+  const declared = declaredSensitiveNames([called.graph.process]);
+  const gained = declaredSensitiveNames([hidingProcessOf(called)]).filter((name) => !declared.includes(name));
+  noteForeignNames(step, caller, gained);
+}
+
+function noteForeignNames(step: Step, scope: LiveScope, names: readonly string[]): void {
   const own = declaredSensitiveNames([hidingProcessOf(scope)]);
   for (const name of names.filter((each) => !own.includes(each)))
-    getOrAdd(cutSecretsOf(step).inherited, process, () => new Set()).add(name);
+    getOrAdd(cutSecretsOf(step).foreignNames, scope.graph.process, () => new Set()).add(name);
 }
 
 function hasWord(text: string, word: string): boolean {

@@ -5,24 +5,27 @@
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { FormerName, NamedValue } from '../state/snapshot.ts';
+import type { AdvanceContext } from '../state/stimulus.ts';
 import { isBare } from './arrivals.ts';
-import { asCopyNames, keysIn } from './former-names.ts';
+import { asCopyNames, keysIn, withNamesInCalls } from './former-names.ts';
 import type { OrdinaryData } from './ordinary-data.ts';
 
 /** What a turn has computed from secrets (cut-secrets.ts). */
 export interface CutSecrets {
-  /** These texts show these parts of secrets. */
+  /** The results that show a part of a secret. */
   readonly texts: NamedValue[];
+  /** Maps each part that they show to the name of its secret. */
   readonly parts: Map<string, string>;
-  /** These functions have read an object with a sensitive field. */
+  /** The functions that have unpacked an object with a sensitive field. */
   readonly unpackers: Set<string>;
-  /** Each function has cut these sets of texts. */
+  /** Maps the name of each cutting function to the texts of the inputs that it has read. */
   readonly cutters: Map<string, Set<ReadonlySet<string>>>;
-  /** Each process has read these sensitive names of another package. */
-  readonly inherited: Map<ProcessDefinition, Set<string>>;
+  /** Maps a process to the sensitive names that it has got from a flow of another package. */
+  readonly foreignNames: Map<ProcessDefinition, Set<string>>;
 }
 
 interface Turn {
+  readonly context: AdvanceContext;
   readonly scopes: readonly LiveScope[];
   /** These texts are hidden by their value. */
   readonly listed: readonly (readonly NamedValue[])[];
@@ -32,11 +35,13 @@ interface Turn {
 export function namesReadAsSecrets(cuts: CutSecrets | null, turn: Turn): readonly FormerName[] {
   if (cuts === null) return [];
   const functions = [...cuts.unpackers, ...cuttersOfTinySecrets(cuts, turn)];
-  return [...new Set(turn.scopes.map(({ graph }) => graph.process))].flatMap((process) =>
-    [...functions, ...(cuts.inherited.get(process) ?? [])].flatMap((name) =>
-      asCopyNames(name, null, [process]),
-    ),
-  );
+  const deployments = new Map(turn.scopes.map(({ graph, deploymentId }) => [graph.process, deploymentId]));
+  return [...deployments].flatMap(([process, deploymentId]) => {
+    const names = [...functions, ...(cuts.foreignNames.get(process) ?? [])];
+    if (names.length === 0) return [];
+    const own = names.flatMap((name) => asCopyNames(name, null, [process]));
+    return withNamesInCalls(own, process, turn.context.calls?.packageOf?.(deploymentId)?.processes);
+  });
 }
 
 /** A text such as "47 years" is listed whole, so no search finds the tiny secret that is cut from it. */

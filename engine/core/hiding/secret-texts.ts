@@ -18,8 +18,9 @@ export function quotable(
   source: CompiledExpression | string | null,
   text: string,
 ): string {
-  const isComputed = source !== null && typeof source !== 'string';
-  return isComputed && showsSecret(step, site, source, text) ? WITHHELD_TEXT : text;
+  if (source === null || typeof source === 'string') return text;
+  // The text may stand for a sum, which is no string.
+  return [null, text].some((result) => showsSecret(step, site, source, result)) ? WITHHELD_TEXT : text;
 }
 
 export function showsSecret(step: Step, site: Site, source: CompiledExpression, result: Value): boolean {

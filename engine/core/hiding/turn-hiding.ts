@@ -9,7 +9,7 @@ import { declaredSensitiveNames, openNamesOf } from '../../../definitions/packag
 import type { AdvanceResult, Effect, SendEffect } from '../state/effect.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { NamedValue, Snapshot } from '../state/snapshot.ts';
-import type { Stimulus } from '../state/stimulus.ts';
+import type { AdvanceContext, Stimulus } from '../state/stimulus.ts';
 import { computedKeysOf, withSecretMarks, type NamesByProcess } from './computed-keys.ts';
 import { NO_COPIES, showsCopy, type Copies } from './copies.ts';
 import { formerNamesAfter, hidingProcessOf } from './former-names.ts';
@@ -61,6 +61,7 @@ export function hidesUnrecognised(scopes: readonly LiveScope[]): boolean {
 }
 
 export interface HiddenTurn {
+  readonly context: AdvanceContext;
   readonly before: Snapshot;
   /** This is null for the second half of a migration. */
   readonly stimulus: Stimulus | null;
@@ -69,7 +70,7 @@ export interface HiddenTurn {
 
 /** @param scopes all scopes of the turn, including those that it has ended, the root first */
 export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: readonly LiveScope[]): Advanced {
-  const { before } = turn;
+  const { before, context } = turn;
   const earlier = before.quotedValues ?? [];
   const isStrict = hidesUnrecognised(scopes);
   const ordinary = ordinaryDataIn(scopes, before);
@@ -109,7 +110,7 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
   const lostNames = lostSecretsIn(old, now, found.rootNames);
   const copyNames = [
     ...copies.names,
-    ...namesReadAsSecrets(turn.cutSecrets, { scopes, listed: [cut, earlier], ordinary }),
+    ...namesReadAsSecrets(turn.cutSecrets, { context, scopes, listed: [cut, earlier], ordinary }),
   ];
   return { formerValues, lostNames, copyNames, ...result, snapshot, effects };
 }

@@ -28,15 +28,13 @@ export function withFormerSecrets(
     return migrated;
   const held = keysIn(snapshot);
   const lost = [...used].flatMap(({ from, to }) => lostNames(from.process, earlier, to.process, held));
-  // The instance may yet enter these processes, even in this turn.
+  const processes = step.context.calls?.packageOf?.(pairs.deploymentId)?.processes;
+  // The instance may yet enter these processes, even in this turn. Only its own package's computed names are worked out anew.
   const unused = copyNamesIn(earlier).filter(
-    ({ processId, isComputed }) => !isComputed && !versions.some(({ from }) => from.id === processId),
+    ({ processId, isComputed }) =>
+      !(isComputed && processes?.has(processId)) && !versions.some(({ from }) => from.id === processId),
   );
-  const variables = withNamesInCalls(
-    [...lost, ...unused],
-    root,
-    step.context.calls?.packageOf?.(pairs.deploymentId)?.processes,
-  );
+  const variables = withNamesInCalls([...lost, ...unused], root, processes);
   const names = new Set([
     ...(earlier?.requests?.names ?? []),
     ...versions.flatMap(({ from, to }) =>

@@ -4,7 +4,8 @@ import { describe, test } from 'node:test';
 import { decisionModel, inputData, literal } from '../../support/decisions.ts';
 import { Readers } from './readers.ts';
 
-const MONTHS = /(?<![\w.-]|\d:)564(?![\w:-])/;
+/** Finds the age in years, months and quarters, outside ids and times. */
+const AGE = /(?<![\w.-]|\d:)(?:47|564|188)(?![\w:-])/;
 const files = {
   'rules/months.dmn': decisionModel(
     inputData('given') + literal('months', 'given.age * 12', { inputs: ['given'] }),
@@ -19,22 +20,34 @@ describe('what a flow of another package computes from a secret', () => {
     ['variable', '=person.age', { set: { months: '=given * 12' } }],
     ['field', '=person', { set: { months: '=given.age * 12' } }],
     ['entry', '=person', { set: { months: '=get entries(given)[1].value * 12' } }],
+    ['parameter', '=person.age', { flow: 'deeper', input: { years: '=given' }, output: 'back' }],
     ['decision', '=person', { decide: 'months', output: 'months' }],
   ] as const)
     for (const way of ['start', 'migration'])
       test(`is hidden if the flow reads it as a ${name} in the turn of a ${way}`, async () => {
         const [own, far] = [`own-${name}-${way}`, `far-${name}-${way}`];
-        const steps = [step, { set: { total: '=seats * 1000' } }, { 'user-task': 'Pack' }];
+        const taken = name === 'parameter' ? [{ set: { months: '=back.same * 12' } }] : [];
+        const deeper = {
+          inputs: { years: 'number' },
+          steps: [{ set: { kept: '=years' } }],
+          result: { same: '=kept' },
+        };
+        const steps = [step, ...taken, { set: { total: '=seats * 1000' } }, { 'user-task': 'Pack' }];
         const inner = {
           audit: true,
           inputs: { given: 'Any', seats: 'number' },
           steps,
           result: { all: '=months' },
         };
-        await readers.deploy(far, { [far]: inner }, 1, { edition: 6, files });
+        await readers.deploy(far, { [far]: inner, deeper }, 1, { edition: 6, files });
         const call = { flow: far, input: { given, seats: '=3' }, output: 'got' };
         const deploy = (version, condition) => {
-          const outer = [{ wait: { condition }, id: 'hold' }, call, { 'user-task': 'Look' }];
+          const outer = [
+            { wait: { condition }, id: 'hold' },
+            call,
+            { set: { quarters: '=got.all / 3' } },
+            { 'user-task': 'Look' },
+          ];
           const flow = { audit: true, variables: { age: { sensitive: true } }, steps: outer };
           return readers.deploy(own, { [own]: flow }, version, { edition: 6 });
         };
@@ -45,9 +58,9 @@ describe('what a flow of another package computes from a secret', () => {
             deploymentId: await deploy(2, '=person != null'),
           });
         assert.match(await readers.read(id), /"total":3000/);
-        assert.doesNotMatch(await readers.read(id), MONTHS);
+        assert.doesNotMatch(await readers.read(id), AGE);
         const { userTasks } = await readers.get(`/sutra/user-tasks?instanceId=${id}`);
         await readers.post(`/sutra/user-tasks/${userTasks[0].id}/complete`, {});
-        assert.doesNotMatch(await readers.read(id), MONTHS);
+        assert.doesNotMatch(await readers.read(id), AGE);
       });
 });

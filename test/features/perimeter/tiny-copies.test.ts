@@ -274,6 +274,17 @@ describe('a copy of a tiny secret', () => {
     assert.equal((await shown()).kind, 'large');
   });
 
+  test('is not told by a sum that a failure quotes', async () => {
+    const loop =
+      '<multiInstanceLoopCharacteristics><loopCardinality>=answer.years + 900000</loopCardinality></multiInstanceLoopCharacteristics>';
+    const models = {
+      'bpmn/outer.bpmn': bpmn('outer', `<userTask id="step" camunda:assignee="ann">${loop}</userTask>`),
+    };
+    const { answer, all } = await begin(() => [{ flow: 'outer', input: { answer: '=answer' } }], { models });
+    await answer(QUOTE);
+    assert.match(await all(), /its cardinality is \[withheld\]/);
+  });
+
   test('is not told by a gap in the text of a failed expression', async () => {
     const stepsOf = (call) => [
       { call, id: 'again', input: { given: '=age', due: '=answer.reference * 47' } },
