@@ -4,6 +4,8 @@ import type { Decision } from './decisions.ts';
 import type { DmnModel } from './model.ts';
 
 const textsOfModels = new WeakMap<DmnModel, string>();
+const callsOfDecisions = new WeakMap<Decision, Map<string, boolean>>();
+const fieldsOfDecisions = new WeakMap<Decision, readonly string[]>();
 const pathsOfModels = new WeakMap<DmnModel, readonly (readonly string[])[]>();
 
 /** Returns one lower-case text for each file that the decision may use. */
@@ -15,21 +17,25 @@ export function writtenTextsOf(decision: Decision): readonly string[] {
 
 /** Returns those of the functions that the decision may call. A single word counts only before a parenthesis. */
 export function calledIn(decision: Decision, functions: readonly string[]): readonly string[] {
-  const texts = writtenTextsOf(decision);
-  return functions.filter((name) => {
-    const pattern = new RegExp(name.includes(' ') ? name.replace(' ', '\\s+') : `\\b${name}\\s*\\(`);
-    return texts.some((text) => pattern.test(text));
-  });
+  const known = getOrAdd(callsOfDecisions, decision, () => new Map<string, boolean>());
+  return functions.filter((name) => getOrAdd(known, name, () => mayCall(decision, name)));
+}
+
+function mayCall(decision: Decision, name: string): boolean {
+  const pattern = new RegExp(name.includes(' ') ? name.replace(' ', '\\s+') : `\\b${name}\\s*\\(`);
+  return writtenTextsOf(decision).some((text) => pattern.test(text));
 }
 
 /** Returns the fields that the decision may read, such as `age` for `applicant.age`. */
 export function fieldsNamedIn(decision: Decision): readonly string[] {
-  const fields = modelsOf(decision).flatMap((model) => {
-    const unread = unreadInputsOf(decision, model);
-    const paths = getOrAdd(pathsOfModels, model, () => pathsIn(model));
-    return paths.flatMap(([root = '', ...rest]) => (unread.has(root) ? [] : rest));
+  return getOrAdd(fieldsOfDecisions, decision, () => {
+    const fields = modelsOf(decision).flatMap((model) => {
+      const unread = unreadInputsOf(decision, model);
+      const paths = getOrAdd(pathsOfModels, model, () => pathsIn(model));
+      return paths.flatMap(([root = '', ...rest]) => (unread.has(root) ? [] : rest));
+    });
+    return [...new Set(fields)];
   });
-  return [...new Set(fields)];
 }
 
 function pathsIn(model: DmnModel): readonly (readonly string[])[] {

@@ -66,7 +66,8 @@ export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void 
     } else if (event === 'expressionFailed') {
       logFailedExpression(log, step, { ...where, ...detail });
     } else if (event === 'taskForNobody' || event === 'businessKeyHidden' || event === 'zoneSent') {
-      const [name, warning] = event === 'zoneSent' ? zoneWarning(detail['hasDate'] === true) : FIXED[event];
+      const [name, warning] =
+        event === 'zoneSent' ? zoneWarning(detail['hasDate'] === true) : CONSTANT_WARNINGS[event];
       if (isNew(event)) log.warn(name, { ...where, warning, ...detail });
     } else if (event === 'tinySecret') {
       // The instance is not named, because the length of its secret is a secret too.
@@ -90,7 +91,7 @@ export function logFailedExpression(log: Log, step: string, fields: Readonly<Rec
   if (isFirst(log, `${step} ${EXPRESSION_FAILED}`)) log.warn(EXPRESSION_FAILED, { warning, ...fields });
 }
 
-const FIXED = {
+const CONSTANT_WARNINGS = {
   taskForNobody: ['user-task.for-nobody', 'no user sees this task; edition 6 raises an incident instead'],
   businessKeyHidden: [
     'call.business-key-hidden',

@@ -154,16 +154,6 @@ function applyWithKnownNames(
   if (snapshot.instanceId !== context.instanceId || snapshot.processId !== process.id) {
     throw new InvariantError(`the snapshot is not one of ${context.instanceId} of the process ${process.id}`);
   }
-  return applyToStored(process, snapshot, stimulus, context, limits);
-}
-
-function applyToStored(
-  process: ProcessDefinition,
-  snapshot: Snapshot,
-  stimulus: Exclude<Stimulus, { readonly kind: 'start' }>,
-  context: AdvanceContext,
-  limits: Pick<Step, 'pacedIds' | 'sizeError'>,
-): AdvanceResult {
   const applyOnce = (isRepairing: boolean): AdvanceResult => {
     const step = new Step(process, context, snapshot);
     beginSeries(step, context.lastTurnAtMs);

@@ -153,7 +153,7 @@ function noteInherited(step: Step, scope: LiveScope, names: readonly string[]): 
   if (caller !== null) noteForeignNames(step, scope, names);
 }
 
-/** Nor does the caller know what a flow of another package has computed from its secrets. */
+/** A caller's model does not say what a flow of another package computes from its secrets, so the flow passes those names back. */
 export function noteReturned(step: Step, caller: LiveScope, called: LiveScope): void {
   if (caller.deploymentId === called.deploymentId || !mayHaveSecrets(called)) return;
   const declared = declaredSensitiveNames([called.graph.process]);

@@ -44,19 +44,26 @@ export interface Quotations {
   readonly copies: Copies;
 }
 
-export class OutsideQuotations {
+export const NO_QUOTATIONS: Quotations = { texts: [], copies: NO_COPIES };
+
+export function quotationsOf(turn: Turn): Quotations {
+  const arrival = arrivalOf(turn.stimulus);
+  return arrival === null ? NO_QUOTATIONS : new OutsideQuotations(turn, arrival).find();
+}
+
+class OutsideQuotations {
   readonly #turn: Turn;
-  readonly #arrival: Arrival | null;
+  readonly #arrival: Arrival;
   /** The arrival answers the call at this node. */
   readonly #call: FlowNode | undefined;
-  /** One of these has received the arrival. A flow that the turn has only entered may use the same names otherwise. */
+  /** The scopes that may have received the value. A flow that this turn has entered is not among them, as its names mean other data. */
   readonly #receivers: readonly LiveScope[];
   readonly #hidden: ReadonlySet<string>;
 
-  constructor(turn: Turn) {
+  constructor(turn: Turn, arrival: Arrival) {
     this.#turn = turn;
-    this.#arrival = arrivalOf(turn.stimulus);
-    const call = callOf(turn, this.#arrival?.requestKey);
+    this.#arrival = arrival;
+    const call = callOf(turn, arrival.requestKey);
     this.#call = call?.node;
     this.#receivers = call === null ? changedScopesOf(turn) : [call.scope];
     // The other former names do not count, because this very turn may end them.
@@ -70,9 +77,9 @@ export class OutsideQuotations {
 
   find(): Quotations {
     const arrival = this.#arrival;
-    const secrets = arrival === null ? [] : this.#secretsKnownTo(arrival);
+    const secrets = this.#secretsKnownTo(arrival);
     const code = this.#codeOf(arrival);
-    if (arrival === null || secrets.length === 0) return { texts: code, copies: NO_COPIES };
+    if (secrets.length === 0) return { texts: code, copies: NO_COPIES };
     const texts = [...this.#textsOf(arrival, secrets), ...code];
     if (arrival.source === 'start') return { texts, copies: NO_COPIES };
     const copies = copiesOf(arrival, withFewFields(secrets), {
@@ -146,8 +153,8 @@ export class OutsideQuotations {
   }
 
   /** A handler may put the code into a variable. One that is only a small number counts as a copy instead. */
-  #codeOf(arrival: Arrival | null): readonly NamedValue[] {
-    const code = arrival?.secretCode?.toLowerCase() ?? '';
+  #codeOf(arrival: Arrival): readonly NamedValue[] {
+    const code = arrival.secretCode?.toLowerCase() ?? '';
     if (/^(?:\p{Nd}{0,2}|\p{L}{1,2}|true|false)$/u.test(code)) return [];
     const [name = ''] = declaredSensitiveNames(this.#turn.scopes.map(hidingProcessOf));
     return [listed(code, name)];

@@ -54,14 +54,15 @@ function cuttersOfTinySecrets(
     listed.flat().flatMap(([text, name]) => (isBare(text) ? [] : [[text, name]])),
   );
   if (secretsByText.size === 0) return [];
+  const cuts = [...cutters].flatMap(([cutter, inputs]) =>
+    [...inputs]
+      .flatMap((texts) => [...texts].flatMap((text) => secretsByText.get(text) ?? []))
+      .map((secret) => ({ cutter, secret })),
+  );
+  if (cuts.length === 0) return [];
   const tiny = new Set(ordinary.tinySecrets().map(({ name }) => name));
   const held = keysIn(scopes.map(({ variables }) => variables));
-  const mayQuoteTiny = (text: string): boolean => {
-    const name = secretsByText.get(text);
-    // A secret that has gone may have been tiny.
-    return name !== undefined && (tiny.has(name) || !held.has(name));
-  };
-  return [...cutters].flatMap(([name, inputs]) =>
-    [...inputs].some((texts) => [...texts].some(mayQuoteTiny)) ? name : [],
-  );
+  // A secret that has gone may have been tiny.
+  const ofTiny = cuts.filter(({ secret }) => tiny.has(secret) || !held.has(secret));
+  return [...new Set(ofTiny.map(({ cutter }) => cutter))];
 }

@@ -19,7 +19,7 @@ export function quotable(
   text: string,
 ): string {
   if (source === null || typeof source === 'string') return text;
-  // The text may stand for a sum, which is no string.
+  // The value may have been a number or a date, for which `+` adds and does not join. The null asks about that case.
   return [null, text].some((result) => showsSecret(step, site, source, result)) ? WITHHELD_TEXT : text;
 }
 

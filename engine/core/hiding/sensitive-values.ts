@@ -35,7 +35,7 @@ type Purpose = 'view' | 'store';
 interface Ordinary {
   /** Returns a collected value as it must be searched for in a stored text, or null if it is no secret. */
   narrow(value: NamedValue): NamedValue | null;
-  /** Whether not even a view needs to search for the value. */
+  /** Whether the value is only a repeated input, which is not searched for at all. */
   isEcho(value: NamedValue): boolean;
 }
 

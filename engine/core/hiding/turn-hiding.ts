@@ -11,14 +11,14 @@ import type { LiveScope } from '../state/live-state.ts';
 import type { NamedValue, Snapshot } from '../state/snapshot.ts';
 import type { AdvanceContext, Stimulus } from '../state/stimulus.ts';
 import { computedKeysOf, withSecretMarks, type NamesByProcess } from './computed-keys.ts';
-import { NO_COPIES, showsCopy, type Copies } from './copies.ts';
+import { showsCopy, type Copies } from './copies.ts';
 import { formerNamesAfter, hidingProcessOf } from './former-names.ts';
 import { withHiddenScalars } from './hidden-payloads.ts';
 import { WITHHELD_TEXT } from './hidden-spans.ts';
 import { byShape, byValue, ShortWords } from './lookalikes.ts';
 import { lostSecretsIn } from './lost-secrets.ts';
 import { OrdinaryData } from './ordinary-data.ts';
-import { OutsideQuotations, type Quotations } from './outside-quotations.ts';
+import { NO_QUOTATIONS, quotationsOf, type Quotations } from './outside-quotations.ts';
 import { countQuoted, quotedValuesOf, shownTextOf, type Candidates } from './quoted-values.ts';
 import { namesReadAsSecrets, type CutSecrets } from './read-secrets.ts';
 import { SensitiveValues } from './sensitive-values.ts';
@@ -153,9 +153,9 @@ function tinyValuesOf(
   after: Snapshot,
   ordinary: OrdinaryData,
 ): Quotations {
-  if (stimulus === null || !hidesUnrecognised(scopes)) return { texts: [], copies: NO_COPIES };
+  if (stimulus === null || !hidesUnrecognised(scopes)) return NO_QUOTATIONS;
   const [earlier, stored] = [variablesByScope(before), variablesByScope(after)];
-  const found = new OutsideQuotations({ stimulus, before, scopes, earlier, ordinary }).find();
+  const found = quotationsOf({ stimulus, before, scopes, earlier, ordinary });
   const dropped = scopes.flatMap((scope) => {
     const { id, partId, variables } = scope;
     // The calls of a loop's run end with that run.
