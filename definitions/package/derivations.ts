@@ -45,6 +45,8 @@ export interface Derivation {
   readonly isMerged?: true;
   /** The value is the same as one that was read, so it can be recognised. */
   readonly isCopy?: boolean;
+  /** The value is only what an unpacking function has taken from a variable. */
+  readonly isUnpacked?: boolean;
 }
 
 /** Returns the given names, and all names that derive from them. */
@@ -106,8 +108,12 @@ function ofWrite({ path, origin }: Write, node: FlowNode): readonly Derivation[]
   }
   const reads = readsOf(origin, node);
   const expression = 'expression' in origin ? origin.expression : null;
-  if (name !== undefined)
-    return [{ reads, names: [name], isCopy: expression !== null && isPath(expression.tree) }];
+  if (name !== undefined) {
+    const isCopy = expression !== null && isPath(expression.tree);
+    return [
+      { reads, names: [name], isCopy, isUnpacked: expression !== null && onlyUnpacks(expression.tree) },
+    ];
+  }
   // Only a context that is spelled out tells the names of the variables that it becomes.
   return [{ reads, names: expression?.tree.kind === 'context' ? keysIn(expression) : [ANYTHING] }];
 }
@@ -209,6 +215,13 @@ function ofParam({ name, expression }: ParamDefinition): Derivation {
 
 function isPath(node: Expression): boolean {
   return node.kind === 'name' || (node.kind === 'path' && isPath(node.source));
+}
+
+function onlyUnpacks(node: Expression): boolean {
+  if (node.kind === 'path') return onlyUnpacks(node.source);
+  if (node.kind !== 'invocation' || node.callee.kind !== 'name') return false;
+  const isPlain = argumentValues(node.arguments).every((each) => each.kind === 'string' || isPath(each));
+  return isPlain && UNPACKING_FUNCTIONS.includes(node.callee.name);
 }
 
 /** Returns the keys of the contexts that the expression spells out, because they may become variables. */

@@ -35,6 +35,7 @@ import {
   DISSOLVED,
   mentionsOf,
   spread,
+  UNPACKING_FUNCTIONS,
   type Derivation,
 } from './derivations.ts';
 
@@ -231,7 +232,10 @@ export function namesComputedIn(
 export function namesComposedFrom(names: readonly string[], processes: Processes): ReadonlySet<string> {
   const reached = namesComputedFrom(names, processes);
   const composed = innerDerivationsOf(processes)
-    .filter(({ reads, isCopy }) => isCopy !== true && reads.some((name) => reached.has(name)))
+    .filter(({ isCopy }) => isCopy !== true)
+    .filter(({ reads, isUnpacked }) =>
+      reads.some((name) => reached.has(name) && !(isUnpacked && UNPACKING_FUNCTIONS.includes(name))),
+    )
     .flatMap((each) => each.names);
   return namesComputedFrom(composed, processes);
 }

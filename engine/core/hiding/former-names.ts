@@ -18,6 +18,7 @@ import {
   declaredSecretsOf,
   declaredSensitiveNames,
   hidesComputedValues,
+  namesComposedFrom,
   namesComputedFrom,
   openNamesOf,
   withSensitiveNames,
@@ -32,6 +33,7 @@ const MAX_CACHED_NAMES = 10_000;
 const ofLists = new WeakMap<FormerNames, Map<ProcessDefinition, ProcessDefinition>>();
 const extended = new WeakMap<ProcessDefinition, SizedCache<{ process: ProcessDefinition; length: number }>>();
 const unguessed = new WeakMap<ProcessDefinition, ProcessDefinition>();
+const composedNames = new WeakMap<ProcessDefinition, readonly string[]>();
 const copiedFields = new WeakMap<ProcessDefinition, ReadonlyMap<string, string>>();
 
 /** Returns the process with its former names, and with the names that it derives from them. It is for hiding, and never runs. */
@@ -78,8 +80,23 @@ function withNames(process: ProcessDefinition, names: readonly FormerName[]): Pr
   };
   copiedFields.set(hiding, fields);
   const certain = names.filter(({ copyOf }) => copyOf === undefined);
-  if (certain.length < names.length) unguessed.set(hiding, withFormerNames(process, { variables: certain }));
+  if (certain.length === names.length) return hiding;
+  unguessed.set(hiding, withFormerNames(process, { variables: certain }));
+  const guessed = names.filter(({ copyOf }) => copyOf !== undefined);
+  composedNames.set(hiding, [
+    // Another process has computed these, and the list does not say how.
+    ...guessed.flatMap(({ name, isComputed }) => (isComputed ? name : [])),
+    ...namesComposedFrom(
+      guessed.map(({ name }) => name),
+      new Map([[process.id, declaring]]),
+    ),
+  ]);
   return hiding;
+}
+
+/** Returns the hidden variables that are computed from a guessed name, and are more than its copies. */
+export function namesComposedFromGuesses(hiding: ProcessDefinition): readonly string[] {
+  return composedNames.get(hiding) ?? [];
 }
 
 /** Takes out the names that the instance's turns have added, which are mostly guesses. */

@@ -13,7 +13,7 @@ import { neighboursIn, type Path } from '../../../definitions/package/neighbours
 import { declaredSecretsOf, declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
 import type { NamedValue } from '../state/snapshot.ts';
 import { isBare } from './arrivals.ts';
-import { keysIn, withoutGuesses } from './former-names.ts';
+import { keysIn, namesComposedFromGuesses, withoutGuesses } from './former-names.ts';
 import { THREE_LETTERS, type TinySecret } from './lookalikes.ts';
 import { shownTextOf } from './quoted-values.ts';
 import { searchableText, SensitiveValues } from './sensitive-values.ts';
@@ -179,15 +179,16 @@ export class OrdinaryData {
     return (this.#declared = values);
   }
 
-  /** Collects the values that are hidden without guessed names. Returns null if there is no such name. */
+  /** Collects the values that stay hidden even if they are inputs, such as one that the flow has chosen by a secret. Returns null if no name is guessed. */
   #certainValues(): SensitiveValues | null {
     if (this.#certain !== undefined) return this.#certain;
     const processes = [...new Set(this.#scopes.map(({ process }) => process))];
     if (processes.every((each) => withoutGuesses(each) === each)) return (this.#certain = null);
-    const [values, names] = [
-      new SensitiveValues(),
-      new Set(declaredSensitiveNames(processes.map(withoutGuesses))),
-    ];
+    const names = new Set([
+      ...declaredSensitiveNames(processes.map(withoutGuesses)),
+      ...processes.flatMap(namesComposedFromGuesses),
+    ]);
+    const values = new SensitiveValues();
     for (const { variables } of this.#scopes) values.collectVariables(variables, names);
     values.addQuoted(this.#quoted);
     return (this.#certain = values);

@@ -321,6 +321,25 @@ describe('a copy of a tiny secret', () => {
     assert.ok(!(await all()).includes(card.number));
   });
 
+  for (const [way, age, first] of [
+    ['an unpacked secret', 'get value(person, field)', {}],
+    ['a copy, beside an unpacked input', 'answer.years', QUOTE],
+    ['a copy whose result repeats it', 'answer.id', { id: 47, plans: ['PLAN-OLD'] }],
+  ] as const)
+    test(`does not show an input that the flow has chosen by ${way}`, async () => {
+      const given = { field: 'age', person: { id: 'P-1000', age: 47, plans: ['PLAN-OLD', 'PLAN-YOUNG'] } };
+      const stepsOf = (call) => [
+        { set: { size: '=count(get entries(person))' } },
+        { set: { chosen: `={name: if ${age} > 40 then person.plans[1] else person.plans[2]}` } },
+        { call, id: 'book', input: { sent: '=chosen' }, output: 'booked' },
+      ];
+      const { answer, shown } = await begin(stepsOf, { given });
+      await answer(first);
+      await answer({ plan: 'PLAN-OLD' });
+      const { booked, person } = await shown();
+      assert.deepEqual([Object.keys(booked.plan), person.id], [['withheld'], 'P-1000']);
+    });
+
   test('leaves a declared secret hidden that the input and the result both repeat', async () => {
     const given = { card, note: card.number, order: { id: 'ORD-1000' } };
     const { answer, all } = await begin(() => [], { given });
