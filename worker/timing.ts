@@ -8,10 +8,24 @@
 import type { StopSignal } from './stop-signal.ts';
 
 const MAX_TIMER_MS = 2_147_483_647;
+const MAX_PAUSE_MS = 0.5;
+const MAX_CLOCK_READS = 5;
 
 /** Returns milliseconds by a clock that never goes back. */
 export function monotonicNow(): number {
   return performance.now();
+}
+
+/**
+ * Converts a time of the monotonic clock to a date. The date is too early by any pause between the reads of the two clocks, so
+ * they are read again after a pause.
+ */
+export function dateOf(monotonicMs: number): Date {
+  for (let tries = 1; ; tries += 1) {
+    const [before, wallMs, after] = [monotonicNow(), Date.now(), monotonicNow()];
+    if (after - before <= MAX_PAUSE_MS || tries === MAX_CLOCK_READS)
+      return new Date(wallMs + monotonicMs - after);
+  }
 }
 
 /** Resolves after `ms`, or at once when `signal` aborts. Never rejects. */

@@ -16,6 +16,8 @@ Duration = timedelta | str
 _DURATION = re.compile(r"P(?=\d|T\d)(?:(\d+)W)?(?:(\d+)D)?(?:T(?=\d)(?:(\d+)H)?(?:(\d+)M)?(?:(\d+(?:\.\d+)?)S)?)?")
 _NUMBER = r"(\d+(?:\.\d+)?)"
 _ANY_DURATION = re.compile("P(?=.)(?:#Y)?(?:#M)?(?:#W)?(?:#D)?(?:T(?=.)(?:#H)?(?:#M)?(?:#S)?)?".replace("#", _NUMBER))
+_MAX_PAUSE_SECONDS = 0.0005
+_MAX_CLOCK_READS = 5
 _UNIT_SECONDS = (366 * 86400, 31 * 86400, 7 * 86400, 86400, 3600, 60, 1)
 
 
@@ -45,7 +47,12 @@ def timestamp(rfc3339: str) -> float:
 
 
 def rfc3339(monotonic_time: float) -> str:
-    at = datetime.fromtimestamp(time() + monotonic_time - monotonic(), timezone.utc)
+    # The result is too early by any pause between the reads of the two clocks, so they are read again after a pause.
+    for _ in range(_MAX_CLOCK_READS):
+        before, wall, after = monotonic(), time(), monotonic()
+        if after - before <= _MAX_PAUSE_SECONDS:
+            break
+    at = datetime.fromtimestamp(wall + monotonic_time - after, timezone.utc)
     return at.isoformat(timespec="milliseconds")
 
 

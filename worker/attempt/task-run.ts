@@ -40,7 +40,7 @@ import { wholeJson } from '../http/whole-json.ts';
 import type { Running } from '../slots.ts';
 import { Stopper, type StopSignal } from '../stop-signal.ts';
 import type { HandlerContext, LockedTask, LockReference, Task } from '../task.ts';
-import { monotonicNow, startTimer } from '../timing.ts';
+import { dateOf, monotonicNow, startTimer } from '../timing.ts';
 import { BlockedResult, isLostOnTheWay } from './blocked-result.ts';
 import { withLiveMembers, type LiveSource } from './live-members.ts';
 import { graceIntervalMs, LockKeeper } from './lock-keeper.ts';
@@ -509,7 +509,7 @@ export class TaskRun implements Running {
   #showLockEnd(): Date {
     this.#watchesLockEnd ||= this.#keeper.isRunningOut;
     if (this.#isStoppedByLock || this.#watchesLockEnd) this.#look();
-    return new Date(Date.now() + this.#keeper.expiresAt - monotonicNow());
+    return dateOf(this.#keeper.expiresAt);
   }
 
   #errorForHandler(reply: Exclude<Reply, { kind: 'taken' }>): CallError {
