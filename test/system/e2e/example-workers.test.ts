@@ -183,7 +183,9 @@ score_worker.main()`;
         try {
           const instanceId = await order({ orderId: 'slow', amount: 1, country: 'DE' });
           await areScored(worker, [[instanceId, 55]]);
-          assert.doesNotMatch(worker.output, /lost|409/);
+          // The instance's id and the worker's process id may contain these digits by chance.
+          const words = worker.output.replaceAll(instanceId, '').replaceAll(/scorer-py-\d+/g, '');
+          assert.doesNotMatch(words, /lost|409/);
           assert.equal(await worker.end('SIGTERM'), 0, worker.output);
         } finally {
           await worker.end('SIGKILL');
