@@ -1,7 +1,7 @@
 """A worker for Sutra's tasks, and a client that makes them. Only the standard library is needed."""
 
-from ._auth import AccessToken, ClientCredentials
-from ._job import Debounce, Replace
+from ._client.job import Debounce, Replace
+from ._http.auth import AccessToken, ClientCredentials
 from .channel import Channel
 from .client import Client, Enqueued, Sent
 from .create import create_client, create_worker

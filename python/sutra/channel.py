@@ -5,7 +5,7 @@ from collections.abc import Callable
 from dataclasses import KW_ONLY, dataclass, replace
 from typing import Any
 
-from ._time import Duration, seconds_of
+from ._base.time import Duration, seconds_of
 from .errors import NonRetryableError
 from .task import HandlerContext, Task, WorkerHandler
 

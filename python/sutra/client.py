@@ -14,18 +14,18 @@ from time import monotonic, sleep, time_ns
 from typing import Any, Literal
 from urllib.parse import quote, urlencode
 
-from ._auth import Auth
-from ._batch_route import JOBS_PATH, NOT_COMPARED, SUBMISSION_HEADER, Prepared
-from ._call_timer import CallTimer, Default
-from ._engine import PASSING_STATUSES, Engine, Headers, Json, dumps, is_json_type, present, strange
-from ._http import Answer
-from ._job import CallOrder, Debounce, Replace, attempt_fields, job_fields
-from ._job import Retry as Retry
-from ._lists import ListSender, prepare_each
-from ._log import log, warn_once
-from ._process_local import ProcessLocal
-from ._send_batches import SendBatches
-from ._time import Backoff, Duration, seconds_of
+from ._base.log import log, warn_once
+from ._base.process_local import ProcessLocal
+from ._base.time import Backoff, Duration, seconds_of
+from ._client.batch_route import JOBS_PATH, NOT_COMPARED, SUBMISSION_HEADER, Prepared
+from ._client.job import CallOrder, Debounce, Replace, attempt_fields, job_fields
+from ._client.job import Retry as Retry
+from ._client.lists import ListSender, prepare_each
+from ._client.send_batches import SendBatches
+from ._http.auth import Auth
+from ._http.call_timer import CallTimer, Default
+from ._http.engine import PASSING_STATUSES, Engine, Headers, Json, dumps, is_json_type, present, strange
+from ._http.http import Answer
 from .errors import CallError, StepFailedError
 from .transaction import TransactionClient
 

@@ -10,11 +10,11 @@ from collections.abc import Callable, Mapping
 from functools import partial
 from typing import TYPE_CHECKING, Any, Literal, TypedDict
 
-from ._auth import Auth
-from ._engine import Headers
-from ._log import warn_once
-from ._report import Classify
-from ._time import Duration
+from ._attempt.report import Classify
+from ._base.log import warn_once
+from ._base.time import Duration
+from ._http.auth import Auth
+from ._http.engine import Headers
 from .channel import Channel
 from .client import Client
 from .task import Event, QueryHandler, WorkerHandler

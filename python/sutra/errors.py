@@ -4,7 +4,7 @@ from collections.abc import Mapping, Sequence
 from datetime import datetime
 from typing import Any, Literal
 
-from ._time import Duration, delay_of
+from ._base.time import Duration, delay_of
 
 Outcome = Literal["not_started", "failed", "unknown"]
 """Says whether failed work had its effect. After `unknown`, a task with `effect: once` is not retried."""

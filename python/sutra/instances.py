@@ -5,8 +5,8 @@ from collections.abc import Sequence
 from typing import Literal
 from urllib.parse import urlencode
 
-from ._engine import Json, present
-from ._log import warn_once
+from ._base.log import warn_once
+from ._http.engine import Json, present
 from .client import Client
 
 _PATH_UNKNOWN = "the engine is too old to know the paths of steps, so the filter selects nothing"

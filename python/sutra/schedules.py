@@ -3,7 +3,7 @@
 from datetime import datetime
 from urllib.parse import quote, urlencode
 
-from ._engine import Json
+from ._http.engine import Json
 from .client import Client
 
 

@@ -6,7 +6,7 @@ from collections.abc import Callable, Mapping
 from dataclasses import dataclass, field
 from typing import Any, Literal, Protocol
 
-from ._time import Duration
+from ._base.time import Duration
 from .errors import AbortedError
 
 

@@ -10,11 +10,11 @@ from functools import partial
 from importlib import import_module
 from typing import Any
 
-from ._engine import Json, present
-from ._job import Debounce, Replace, Retry, job_fields
-from ._lists import chunks_of, prepare_each
-from ._log import log
-from ._time import Duration
+from ._base.log import log
+from ._base.time import Duration
+from ._client.job import Debounce, Replace, Retry, job_fields
+from ._client.lists import chunks_of, prepare_each
+from ._http.engine import Json, present
 
 _Steps = Generator[Any, Any, Any]
 """Such a generator yields what each call of the driver returns, and gets it back awaited if the driver is async."""

@@ -3,9 +3,9 @@
 from datetime import datetime
 from typing import Any
 
-from ._engine import Json, present
-from ._job import time_fields
-from ._time import Duration
+from ._base.time import Duration
+from ._client.job import time_fields
+from ._http.engine import Json, present
 from .client import Client, _key_or_new, _log_warnings
 from .transaction import TransactionClient
 

@@ -21,21 +21,21 @@ from math import inf
 from time import monotonic
 from typing import Any, Literal, get_args
 
-from ._auth import Auth
-from ._call_timer import Default
-from ._connection import Listener
-from ._engine import REVOKED, Engine, Headers, Json, dumps, present
-from ._failure_log import log_failure
-from ._fetch import Fetcher
-from ._health import FetchRecord
-from ._health import Health as Health
-from ._lock import Lock
-from ._log import log
-from ._loops import ApplicationLoop, result_of
-from ._report import Classify, answer_query
-from ._run import Run
-from ._stream import Stream
-from ._time import Backoff, Duration, Signal, seconds_of, spawn
+from ._attempt.failure_log import log_failure
+from ._attempt.lock import Lock
+from ._attempt.report import Classify, answer_query
+from ._attempt.run import Run
+from ._base.log import log
+from ._base.loops import ApplicationLoop, result_of
+from ._base.time import Backoff, Duration, Signal, seconds_of, spawn
+from ._http.auth import Auth
+from ._http.call_timer import Default
+from ._http.engine import REVOKED, Engine, Headers, Json, dumps, present
+from ._polling.fetch import Fetcher
+from ._polling.health import FetchRecord
+from ._polling.health import Health as Health
+from ._stream.connection import Listener
+from ._stream.stream import Stream
 from .channel import Channel, lock_seconds_of
 from .errors import AbortedError, CallError, DrainError, LockLostError
 from .task import Event, EventName, QueryHandler, Task, WorkerHandler

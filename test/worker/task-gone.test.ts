@@ -33,7 +33,7 @@ it('infers the reason from the code where an earlier engine gives none', () => {
 
 if (hasPython)
   it("takes the removal of a task's tenant for a withdrawal in Python", () => {
-    const program = `from sutra._lock import CallError, loss_of
+    const program = `from sutra._attempt.lock import CallError, loss_of
 print(loss_of(CallError("removed", "SUTRA.TENANT.REMOVED", 410)).why)`;
     assert.equal(execFileSync('python3', ['-c', program], { env: PYTHON_ENV }).toString(), 'cancelled\n');
   });

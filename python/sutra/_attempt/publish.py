@@ -8,8 +8,8 @@ import threading
 from collections.abc import Callable
 from itertools import count
 
-from ._time import spawn
-from .errors import CallError
+from .._base.time import spawn
+from ..errors import CallError
 
 # The engine takes this much JSON in one call.
 _MAX_CALL_BYTES = 64 * 1024

@@ -7,7 +7,7 @@ from collections.abc import Callable
 from math import inf
 from time import monotonic
 
-from .errors import CallError
+from ..errors import CallError
 
 # The engine must have answered every extension for this long. A load balancer needs less to drop a dead replica.
 _PATIENCE_SECONDS = 20

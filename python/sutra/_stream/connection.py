@@ -19,12 +19,12 @@ from functools import partial
 from queue import Empty, SimpleQueue
 from time import monotonic
 
-from ._call_timer import CallTimer
-from ._engine import Json, OverHttp, dumps, error_of
-from ._http import Answer, Http
-from ._time import Signal, seconds_of, spawn
-from ._websocket import MAX_MESSAGE_BYTES, WebSocket
-from .errors import CallError
+from .._base.time import Signal, seconds_of, spawn
+from .._http.call_timer import CallTimer
+from .._http.engine import Json, OverHttp, dumps, error_of
+from .._http.http import Answer, Http
+from ..errors import CallError
+from .websocket import MAX_MESSAGE_BYTES, WebSocket
 
 _VERSION = 1
 _MISSED_PINGS = 3

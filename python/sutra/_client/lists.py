@@ -3,10 +3,10 @@
 from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any, TypeVar
 
-from ._batch_route import MAX_BATCH_COUNT, MAX_BATCH_LENGTH, NOT_COMPARED, BatchRoute, Prepared
-from ._engine import PASSING_STATUSES, Engine
-from ._http import Answer
-from .errors import BulkError, CallError
+from .._http.engine import PASSING_STATUSES, Engine
+from .._http.http import Answer
+from ..errors import BulkError, CallError
+from .batch_route import MAX_BATCH_COUNT, MAX_BATCH_LENGTH, NOT_COMPARED, BatchRoute, Prepared
 
 _Item = TypeVar("_Item")
 _Result = TypeVar("_Result")

@@ -14,15 +14,15 @@ from math import floor, inf
 from time import monotonic, time
 from urllib.parse import quote
 
-from ._arriving import ArrivingLocks
-from ._call_timer import UNKNOWN_DELAY_SECONDS, CallTimer
-from ._engine import Engine, Json, is_refusal, present, strange
-from ._http import Answer
-from ._lock import Lock, loss_of
-from ._log import log
-from ._time import Signal, http_date, iso, seconds_of, spawn, timestamp
-from .errors import CallError
-from .task import Task, read_task
+from .._attempt.lock import Lock, loss_of
+from .._base.log import log
+from .._base.time import Signal, http_date, iso, seconds_of, spawn, timestamp
+from .._http.call_timer import UNKNOWN_DELAY_SECONDS, CallTimer
+from .._http.engine import Engine, Json, is_refusal, present, strange
+from .._http.http import Answer
+from ..errors import CallError
+from ..task import Task, read_task
+from .arriving import ArrivingLocks
 
 # An answer counts as slow if it takes this long from its beginning to its end. The time is a guess.
 _SLOW_ANSWER_SECONDS = 3

@@ -8,7 +8,7 @@ from math import inf
 from time import monotonic
 from typing import TypeVar
 
-from ._time import Signal
+from .._base.time import Signal
 
 LARGE_BODY_BYTES = 65_536
 """A body above this size may take a noticeable time on a slow line."""

@@ -10,14 +10,14 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from time import monotonic
 
-from ._call_timer import LARGE_BODY_BYTES, UNKNOWN_DELAY_SECONDS, CallTimer
-from ._connection import Connection, Listener
-from ._engine import Engine, Json, OverHttp
-from ._http import Answer
-from ._log import log
-from ._time import Backoff, Signal, spawn
-from ._websocket import HandshakeError
-from .errors import CallError
+from .._base.log import log
+from .._base.time import Backoff, Signal, spawn
+from .._http.call_timer import LARGE_BODY_BYTES, UNKNOWN_DELAY_SECONDS, CallTimer
+from .._http.engine import Engine, Json, OverHttp
+from .._http.http import Answer
+from ..errors import CallError
+from .connection import Connection, Listener
+from .websocket import HandshakeError
 
 _PATH = "/sutra/streams"
 # A connection that ends sooner counts as a failure, so that nothing makes the loop spin.

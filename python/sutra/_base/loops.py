@@ -16,8 +16,8 @@ from math import inf
 from time import monotonic
 from typing import ClassVar
 
-from ._log import warn_once
-from ._time import Signal
+from .log import warn_once
+from .time import Signal
 
 
 class LoopEndedError(asyncio.CancelledError):

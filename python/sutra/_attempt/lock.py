@@ -13,10 +13,10 @@ from time import monotonic
 from typing import get_args
 from urllib.parse import quote
 
-from ._call_timer import CallTimer
-from ._engine import REVOKED, Engine, Json, is_refusal, present, strange
-from ._time import Backoff, Signal, iso
-from .errors import AbortedError, CallError, DeadlineError, LockLostError, WhyGone, WithdrawnError
+from .._base.time import Backoff, Signal, iso
+from .._http.call_timer import CallTimer
+from .._http.engine import REVOKED, Engine, Json, is_refusal, present, strange
+from ..errors import AbortedError, CallError, DeadlineError, LockLostError, WhyGone, WithdrawnError
 
 # Maps a refusal's code to its error. The reason is used with an engine before 0.3.0, which gives none.
 _LOSSES: dict[str | None, tuple[type[AbortedError], WhyGone]] = {

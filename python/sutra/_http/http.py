@@ -14,11 +14,11 @@ from time import monotonic
 from typing import Any, cast
 from urllib.parse import urlsplit
 
-from ._call_timer import LARGE_BODY_BYTES, CallTimer
-from ._process_local import ProcessLocal
-from ._proxy import proxy_for, proxy_refusal, unused_proxy_advice
-from ._time import Signal
-from .errors import CallError
+from .._base.process_local import ProcessLocal
+from .._base.time import Signal
+from ..errors import CallError
+from .call_timer import LARGE_BODY_BYTES, CallTimer
+from .proxy import proxy_for, proxy_refusal, unused_proxy_advice
 
 # Many servers close an idle connection after 5 s. We stop using it before that.
 _IDLE_SECONDS = 4

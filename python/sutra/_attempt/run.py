@@ -19,16 +19,12 @@ from contextlib import suppress
 from functools import partial
 from time import monotonic
 
-from ._blocked_result import BlockedResult, ResultBlockedError, is_lost_on_the_way
-from ._engine import Json, is_refusal, is_too_large
-from ._lock import MAX_REPEAT_SECONDS, Lock, loss_of, ran_out, without_new_field
-from ._log import log
-from ._loops import ApplicationLoop, LoopEndedError, result_of
-from ._publish import Publisher
-from ._report import Classify, Report, amended_failure, failure_report, report_of, with_loop_remedy
-from ._time import Duration, Signal, rfc3339, seconds_of, spawn
-from .channel import Channel, call_handler
-from .errors import (
+from .._base.log import log
+from .._base.loops import ApplicationLoop, LoopEndedError, result_of
+from .._base.time import Duration, Signal, rfc3339, seconds_of, spawn
+from .._http.engine import Json, is_refusal, is_too_large
+from ..channel import Channel, call_handler
+from ..errors import (
     AbortedError,
     CallError,
     DeadlineError,
@@ -39,7 +35,11 @@ from .errors import (
     RetryableError,
     WithdrawnError,
 )
-from .task import Event, Task
+from ..task import Event, Task
+from .blocked_result import BlockedResult, ResultBlockedError, is_lost_on_the_way
+from .lock import MAX_REPEAT_SECONDS, Lock, loss_of, ran_out, without_new_field
+from .publish import Publisher
+from .report import Classify, Report, amended_failure, failure_report, report_of, with_loop_remedy
 
 _STOPPED_WITHOUT_RESULT = (
     "the handler was told to stop and returned no result, so it may have skipped or undone its work"

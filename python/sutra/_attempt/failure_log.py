@@ -2,9 +2,9 @@
 
 import traceback
 
-from ._log import log
-from .errors import DrainError, WithdrawnError
-from .task import Event
+from .._base.log import log
+from ..errors import DrainError, WithdrawnError
+from ..task import Event
 
 # This is room for several tracebacks, but not for a whole response that a library has put into a message.
 _MAX_ERROR_LENGTH = 8_000

@@ -13,11 +13,11 @@ from math import inf
 from time import monotonic, time
 from urllib.parse import quote, urlencode, urlsplit
 
-from ._call_timer import CallTimer
-from ._http import Http
-from ._process_local import ProcessLocal
-from ._time import spawn
-from .errors import CallError
+from .._base.process_local import ProcessLocal
+from .._base.time import spawn
+from ..errors import CallError
+from .call_timer import CallTimer
+from .http import Http
 
 _RENEWAL_SECONDS = 10
 # The least time between two renewals while the old token is usable, so that a provider is not flooded.

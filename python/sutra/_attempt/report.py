@@ -8,13 +8,13 @@ from dataclasses import dataclass, replace
 from functools import partial
 from typing import Literal
 
-from ._causes import errors_in, is_of_wrong_loop, is_unanswered
-from ._engine import Engine, Json, present
-from ._log import log, warn_once
-from ._loops import ApplicationLoop, result_of
-from ._time import Signal, iso
-from .errors import BpmnError, NonRetryableError, RetryableError, TaskError
-from .task import Query, QueryHandler, Task, TaskResult
+from .._base.log import log, warn_once
+from .._base.loops import ApplicationLoop, result_of
+from .._base.time import Signal, iso
+from .._http.engine import Engine, Json, present
+from ..errors import BpmnError, NonRetryableError, RetryableError, TaskError
+from ..task import Query, QueryHandler, Task, TaskResult
+from .causes import errors_in, is_of_wrong_loop, is_unanswered
 
 Classify = Callable[[BaseException], TaskError | BpmnError | None]
 

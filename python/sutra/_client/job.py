@@ -7,8 +7,8 @@ from contextlib import contextmanager
 from dataclasses import dataclass
 from datetime import datetime, timedelta, timezone
 
-from ._engine import Json, present
-from ._time import Duration, iso, seconds_of
+from .._base.time import Duration, iso, seconds_of
+from .._http.engine import Json, present
 
 Retry = int | str | Mapping[str, int | float | Duration]
 """A number of attempts, a preset, or some of `preset`, `attempts`, `delay`, `multiplier`, `max_delay` and `jitter`."""

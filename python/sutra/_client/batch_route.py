@@ -9,9 +9,9 @@ from email.message import Message
 from math import inf
 from time import monotonic
 
-from ._engine import PASSING_STATUSES, Engine, Json, dumps, error_of, present
-from ._http import Answer
-from .errors import CallError
+from .._http.engine import PASSING_STATUSES, Engine, Json, dumps, error_of, present
+from .._http.http import Answer
+from ..errors import CallError
 
 JOBS_PATH = "/sutra/jobs"
 NOT_COMPARED = "SUTRA.INBOUND.CONTENT_NOT_COMPARED"

@@ -7,12 +7,12 @@ from collections.abc import Callable, Iterator, Mapping
 from functools import partial
 from typing import Any
 
-from ._auth import Auth, Authorizer
-from ._call_timer import LARGE_BODY_BYTES, CallTimer
-from ._http import Answer, Http
-from ._loops import ApplicationLoop
-from ._time import Signal, retry_after, spawn
-from .errors import CallError
+from .._base.loops import ApplicationLoop
+from .._base.time import Signal, retry_after, spawn
+from ..errors import CallError
+from .auth import Auth, Authorizer
+from .call_timer import LARGE_BODY_BYTES, CallTimer
+from .http import Answer, Http
 
 Json = dict[str, Any]
 Headers = Mapping[str, str] | Callable[[], Mapping[str, str]]

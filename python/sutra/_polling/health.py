@@ -4,7 +4,7 @@ from dataclasses import dataclass, field
 from math import inf
 from time import monotonic
 
-from ._time import rfc3339
+from .._base.time import rfc3339
 
 
 @dataclass(frozen=True)

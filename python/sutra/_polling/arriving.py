@@ -9,9 +9,9 @@ from contextlib import suppress
 from math import inf
 from time import monotonic
 
-from ._engine import Json
-from ._lock import Lock
-from ._time import Signal, seconds_of, spawn
+from .._attempt.lock import Lock
+from .._base.time import Signal, seconds_of, spawn
+from .._http.engine import Json
 
 _OPENING = b'{"locks":'
 

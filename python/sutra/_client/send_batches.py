@@ -12,10 +12,10 @@ from dataclasses import dataclass, field
 from threading import Event, Lock
 from time import monotonic
 
-from ._batch_route import JOBS_PATH, MAX_BATCH_COUNT, MAX_BATCH_LENGTH, BatchRoute, Outcomes, Prepared, fits_batch
-from ._engine import Engine
-from ._http import Answer
-from .errors import CallError
+from .._http.engine import Engine
+from .._http.http import Answer
+from ..errors import CallError
+from .batch_route import JOBS_PATH, MAX_BATCH_COUNT, MAX_BATCH_LENGTH, BatchRoute, Outcomes, Prepared, fits_batch
 
 # A batch waits at most this long for the request before it, which may hang. The time is a guess.
 _MAX_WAIT_SECONDS = 0.01

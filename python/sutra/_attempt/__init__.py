@@ -1,0 +1,1 @@
+"""One attempt at a task: its handler, its lock and its report."""

@@ -1,0 +1,1 @@
+"""Time, threads and logging, which the worker and the clients share."""

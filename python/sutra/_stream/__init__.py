@@ -1,0 +1,1 @@
+"""A worker's WebSocket to the engine."""
