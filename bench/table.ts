@@ -68,6 +68,12 @@ const rows: readonly Row[] = [
     settings: { ...LISTS, listSize: 100, workerCount: 4, maxOpen: 1_000 },
     against: 'pg-boss in bulk',
   },
+  {
+    name: 'items, 100 in a job',
+    peer: 'sutra-jobs',
+    settings: { ...AS_CREATED, itemsPerJob: 100 },
+    against: 'pg-boss in bulk',
+  },
   { name: 'pg-boss in bulk', peer: 'pg-boss', settings: { ...LISTS, batchSize: 1_000 } },
   ...withBaseline({ ...FIVE_CALLS, name: 'five calls, tuned', settings: SMALL }),
   { ...FIVE_CALLS, name: 'five calls', settings: { ...SMALL, ...AS_CREATED } },
@@ -80,6 +86,13 @@ const rows: readonly Row[] = [
     against: 'Restate, 50 kB',
   }),
   { name: 'Restate, 50 kB', peer: 'restate', settings: LARGE },
+  ...withBaseline({
+    name: 'five calls, 50 kB read',
+    peer: 'sutra-sdk',
+    settings: { ...LARGE, readBody: true, concurrency: 64 },
+    against: 'Restate, 50 kB read',
+  }),
+  { name: 'Restate, 50 kB read', peer: 'restate', settings: { ...LARGE, readBody: true } },
 ].filter(({ name }) => options.only.test(name));
 
 async function countRoundTrips(server: Server, { peer, checkout = root }: Row): Promise<number> {

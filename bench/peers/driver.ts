@@ -62,7 +62,8 @@ const handlers: {
     return null;
   },
   async count(): Promise<Count> {
-    return { sent, recorded, progress: settings['fiveCallBytes'] ? begunCount / CALL_COUNT : recorded };
+    const itemCount = recorded * Number(settings['itemsPerJob'] || 1);
+    return { sent, recorded, progress: settings['fiveCallBytes'] ? begunCount / CALL_COUNT : itemCount };
   },
   async unload() {
     isLoaded = false;

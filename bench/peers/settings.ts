@@ -5,6 +5,7 @@
  * `maxOpen` limits the units that are sent but not yet recorded, so that a figure is a sustained rate.
  * `fiveCallBytes` is the size of the five-call order, or 0 for the small order. With `readBody`, each call reads all of it.
  * `listSize` limits a list of `batchSends`. `workerCount` is the number of the SDK's workers, each with `concurrency` slots.
+ * With `itemsPerJob`, a job's input is a list of so many orders, and each of them counts as a unit.
  * `checkout` is the built folder that the engine and the SDK come from.
  */
 import { root } from '../harness/engine-process.ts';
@@ -84,6 +85,7 @@ const table: Readonly<Record<string, (workers: number) => Settings>> = {
     concurrency: isSingle(workers) ? 1 : workers * 4,
     batchSends: false,
     listSize: 1_000,
+    itemsPerJob: 0,
   }),
 
   /** Python's client and worker share one process. Each sender and each slot is a thread. */

@@ -1,5 +1,5 @@
 /** The units of work, which are the same for all peers. */
-import { createHash, randomUUID } from 'node:crypto';
+import { createHash, randomBytes, randomUUID } from 'node:crypto';
 import type { Settings } from './settings.ts';
 
 /** The small order, which has 300 bytes as JSON. */
@@ -18,6 +18,18 @@ export const orderText = JSON.stringify(order);
 export const outcome = { approved: true, score: 72 };
 
 export const outcomeText = JSON.stringify(outcome);
+
+export interface Items {
+  readonly items: readonly object[];
+}
+
+/** Returns a job's input with `count` small orders. Their notes differ, or the database would compress the list to almost nothing. */
+export function itemsOf(count: number): Items {
+  const note = (): string => randomBytes(order.note.length).toString('base64url').slice(0, order.note.length);
+  const items = Array.from({ length: count }, () => ({ ...order, id: randomUUID(), note: note() }));
+  // The channel's schema requires the fields of an order.
+  return { ...order, items };
+}
 
 /** The five-call order goes to this many calls in a row. The setting `fiveCallBytes` selects it and sets its size. */
 export const CALL_COUNT = 5;

@@ -8,7 +8,16 @@ import type { Adapter, AdapterEvents, AdapterOptions } from '../adapter.ts';
 import { batchSends } from '../batch-sends.ts';
 import { FIVE_CALLS_PATH, ORDER_PATH, PLACE, projectOptions, PULL_CHANNEL } from '../project.ts';
 import { numberOf } from '../settings.ts';
-import { LargeOrders, LAST_CALL, order, outcome, scoreOrder, type LargeOrder } from '../unit.ts';
+import {
+  itemsOf,
+  LargeOrders,
+  LAST_CALL,
+  order,
+  outcome,
+  scoreOrder,
+  type Items,
+  type LargeOrder,
+} from '../unit.ts';
 
 export function makeAdapter(options: AdapterOptions, events: AdapterEvents): Adapter {
   const { url: baseUrl, settings, isLatency } = options;
@@ -16,13 +25,16 @@ export function makeAdapter(options: AdapterOptions, events: AdapterEvents): Ada
   const sendsJobs = 'batchSends' in settings;
   const largeOrders = LargeOrders.of(settings);
   const path = largeOrders === null ? ORDER_PATH : FIVE_CALLS_PATH;
+  const itemCount = Number(settings['itemsPerJob'] ?? 0);
+  const input = itemCount === 0 ? order : itemsOf(itemCount);
   let client: Sdk.Client | undefined;
   const workers: Sdk.Worker[] = [];
-  const handler = (task: { readonly body: unknown }): typeof outcome => {
+  const handler = (task: { readonly body: unknown }): object => {
     events.begun();
+    if (itemCount > 0) return { ...outcome, outcomes: (task.body as Items).items.map(() => outcome) };
     return settings['readBody'] ? scoreOrder((task.body as { order: LargeOrder }).order) : outcome;
   };
-  const enqueueInBulk = batchSends(settings, { input: order }, async (jobs) =>
+  const enqueueInBulk = batchSends(settings, { input }, async (jobs) =>
     client?.enqueueMany(PULL_CHANNEL, jobs),
   );
   return {
@@ -57,7 +69,7 @@ export function makeAdapter(options: AdapterOptions, events: AdapterEvents): Ada
     async send() {
       if (!sendsJobs) await client?.send(path, largeOrders?.next() ?? { ...order, id: randomUUID() });
       else if (settings['batchSends'] && !isLatency) await enqueueInBulk();
-      else await client?.enqueue(PULL_CHANNEL, order);
+      else await client?.enqueue(PULL_CHANNEL, input);
     },
     async stop() {
       await Promise.all(workers.map((worker) => worker.stop()));
