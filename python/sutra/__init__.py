@@ -2,9 +2,10 @@
 
 from ._client.job import Debounce, Replace
 from ._http.auth import AccessToken, ClientCredentials
+from .async_client import AsyncClient
 from .channel import Channel
 from .client import Client, Enqueued, Sent
-from .create import create_client, create_worker
+from .create import create_async_client, create_client, create_worker
 from .errors import (
     AbortedError,
     BpmnError,
@@ -29,6 +30,7 @@ from .worker import Health, Worker
 __all__ = [
     "AbortedError",
     "AccessToken",
+    "AsyncClient",
     "BpmnError",
     "BulkError",
     "CallError",
@@ -59,6 +61,7 @@ __all__ = [
     "Worker",
     "WorkerHandler",
     "cancel_waiting_job",
+    "create_async_client",
     "create_client",
     "create_worker",
     "list_instances",

@@ -15,6 +15,7 @@ from ._base.log import warn_once
 from ._base.time import Duration
 from ._http.auth import Auth
 from ._http.engine import Headers
+from .async_client import AsyncClient
 from .channel import Channel
 from .client import Client
 from .task import Event, QueryHandler, WorkerHandler
@@ -91,6 +92,15 @@ def create_client(**options: "Unpack[_ClientOptions]") -> Client:
     It takes the options of `Client`. An invalid option or variable raises `ValueError`.
     """
     return Client(**_with_client_defaults(options))
+
+
+def create_async_client(**options: "Unpack[_ClientOptions]") -> AsyncClient:
+    """Creates a client for asyncio, with the options and defaults of `create_client`.
+
+    async with create_async_client() as client:
+        print(await client.wait_for_result(await client.enqueue("greet", {"name": "Ada"})))
+    """
+    return AsyncClient(**_with_client_defaults(options))
 
 
 def _with_worker_defaults(given: Mapping[str, Any]) -> dict[str, Any]:

@@ -6,14 +6,16 @@ from typing import Literal
 from urllib.parse import urlencode
 
 from ._base.log import warn_once
+from ._client.caller import Caller
+from ._client.for_both import for_both
 from ._http.engine import Json, present
-from .client import Client
 
 _PATH_UNKNOWN = "the engine is too old to know the paths of steps, so the filter selects nothing"
 
 
-def list_instances(
-    client: Client,
+@for_both
+async def list_instances(
+    client: Caller,
     *,
     element_id: str | None = None,
     process_id: str | None = None,
@@ -68,7 +70,7 @@ def list_instances(
         cursor=cursor,
     )
     flags = {name: json.dumps(flag) for name, flag in present(stuck=stuck, waits=waits, partial=partial).items()}
-    page = client._json(f"/sutra/instances?{urlencode(query | flags | client._place(tenant, module))}")
+    page = await client._json(f"/sutra/instances?{urlencode(query | flags | client._place(tenant, module))}")
     # Since release 0.8.0, the answer to a path has `warnings` even if there are none.
     if {"/", ">"} & set((element_id or "") + (failure_element or "")):
         page.setdefault("warnings", [_PATH_UNKNOWN])

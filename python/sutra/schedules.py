@@ -3,22 +3,26 @@
 from datetime import datetime
 from urllib.parse import quote, urlencode
 
+from ._client.caller import Caller
+from ._client.for_both import for_both
 from ._http.engine import Json
-from .client import Client
 
 
-def pause_schedule(client: Client, name: str, *, tenant: str | None = None, module: str | None = None) -> Json:
+@for_both
+async def pause_schedule(client: Caller, name: str, *, tenant: str | None = None, module: str | None = None) -> Json:
     """Returns `pausedAt`. The pause lasts until `resume_schedule`, also if the schedule is set again."""
-    return _command(client, "pause", name, client._place(tenant, module))
+    return await _command(client, "pause", name, client._place(tenant, module))
 
 
-def resume_schedule(client: Client, name: str, *, tenant: str | None = None, module: str | None = None) -> Json:
+@for_both
+async def resume_schedule(client: Caller, name: str, *, tenant: str | None = None, module: str | None = None) -> Json:
     """Goes on with the next time. Returns `wasPaused`, `nextAt`, and the skipped times in `missed`."""
-    return _command(client, "resume", name, client._place(tenant, module))
+    return await _command(client, "resume", name, client._place(tenant, module))
 
 
-def run_schedule(
-    client: Client,
+@for_both
+async def run_schedule(
+    client: Caller,
     name: str,
     *,
     at: datetime | str,
@@ -30,8 +34,8 @@ def run_schedule(
     query = {"at": at.isoformat() if isinstance(at, datetime) else at, **client._place(tenant, module)}
     if acknowledge_duplicate_risk is True:
         query["acknowledgeDuplicateRisk"] = "true"
-    return _command(client, "run", name, query)
+    return await _command(client, "run", name, query)
 
 
-def _command(client: Client, verb: str, name: str, query: Json) -> Json:
-    return client._json(f"/sutra/schedules/{quote(name, '')}/{verb}?{urlencode(query)}", None, "POST")
+async def _command(client: Caller, verb: str, name: str, query: Json) -> Json:
+    return await client._json(f"/sutra/schedules/{quote(name, '')}/{verb}?{urlencode(query)}", None, "POST")

@@ -4,14 +4,17 @@ from datetime import datetime
 from typing import Any
 
 from ._base.time import Duration
+from ._client.caller import Caller, log_warnings
 from ._client.job import time_fields
+from ._client.keys import key_or_new
 from ._http.engine import Json, present
-from .client import Client, _key_or_new, _log_warnings
+from .async_client import AsyncClient
+from .client import Client
 from .transaction import TransactionClient
 
 
 def move_waiting_job(
-    client: Client | TransactionClient,
+    client: Client | AsyncClient | TransactionClient,
     channel: str,
     key: str,
     *,
@@ -32,7 +35,7 @@ def move_waiting_job(
 
 
 def cancel_waiting_job(
-    client: Client | TransactionClient,
+    client: Client | AsyncClient | TransactionClient,
     channel: str,
     key: str,
     *,
@@ -45,7 +48,7 @@ def cancel_waiting_job(
 
 
 def _change(
-    client: Client | TransactionClient,
+    client: Client | AsyncClient | TransactionClient,
     action: str,
     fields: Json,
     idempotency_key: str | None,
@@ -54,7 +57,11 @@ def _change(
 ) -> Any:
     if isinstance(client, TransactionClient):
         return client._change_job(action, fields | present(idempotencyKey=idempotency_key), tenant, module)
-    body = fields | {"idempotencyKey": _key_or_new(idempotency_key)} | client._place(tenant, module)
-    with client._debouncing.get().turn((fields["channel"], str(fields["key"]))):
-        answer = client._call(f"/sutra/jobs/{action}", client._engine.encode(body), client._submission_header())
-    return _log_warnings(client._first_outcome(answer, bool(idempotency_key)))
+    body = fields | {"idempotencyKey": key_or_new(idempotency_key)} | client._place(tenant, module)
+    return client._io_run(_post(client, action, body, bool(idempotency_key)))
+
+
+async def _post(client: Caller, action: str, body: Json, may_share_key: bool) -> Json:
+    async with client._debouncing.get().turn((body["channel"], str(body["key"])), client._io_wait):
+        answer = await client._call(f"/sutra/jobs/{action}", client._engine.encode(body), client._submission_header())
+    return log_warnings(client._first_outcome(answer, may_share_key))

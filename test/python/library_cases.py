@@ -8,6 +8,7 @@ from contextlib import asynccontextmanager
 
 import asyncpg
 import httpx
+import sutra
 import uvicorn
 from fastapi import FastAPI
 from serve_cases import URL, WithJobs
@@ -54,6 +55,36 @@ class LibraryTest(WithJobs):
         await running
         self.assertEqual([self.client.get_step(job)["result"] for job in jobs], [0, 2, 4, 6, 8])
         self.assertEqual(charges, [0, 1, 2, 3, 4])
+
+    async def test_sends_from_the_routes_of_fastapi_with_one_async_client(self):
+        listener, client = socket.create_server(("127.0.0.1", 0)), sutra.create_async_client()
+
+        async def double(task, _):
+            return task.body * 2
+
+        @asynccontextmanager
+        async def lifespan(_):
+            async with client:
+                worker = self.worker(double, transport="stream")
+                serving = asyncio.create_task(worker.serve())
+                yield
+                worker.stop()
+                await serving
+
+        app = FastAPI(lifespan=lifespan)
+
+        @app.post("/doubles/{number}")
+        async def take(number: int):
+            return await client.wait_for_result(await client.enqueue(self.channel, number))
+
+        server = uvicorn.Server(uvicorn.Config(app, log_level="error"))
+        running = asyncio.create_task(server.serve([listener]))
+        url = f"http://127.0.0.1:{listener.getsockname()[1]}"
+        async with httpx.AsyncClient(base_url=url, trust_env=False, timeout=60) as http:
+            answers = await asyncio.gather(*(http.post(f"/doubles/{number}") for number in range(20)))
+        server.should_exit = True
+        await running
+        self.assertEqual([answer.json() for answer in answers], list(range(0, 40, 2)))
 
     async def test_names_serve_when_a_shared_client_meets_another_loop(self):
         http = httpx.AsyncClient(trust_env=False, timeout=60, limits=httpx.Limits(keepalive_expiry=None))

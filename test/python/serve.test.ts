@@ -1,4 +1,4 @@
-/** Runs the tests of Python's `serve()` against a real engine. install-libraries.sh installs what library_cases.py needs. */
+/** Runs the tests of Python's `serve()` and async client against a real engine. install-libraries.sh installs what library_cases.py needs. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { existsSync, readFileSync } from 'node:fs';
@@ -18,17 +18,23 @@ const RISK = `<definitions xmlns="https://www.omg.org/spec/DMN/20191111/MODEL/" 
 <decision id="risk" name="risk"><variable name="risk"/>
 <informationRequirement><requiredInput href="#amount"/></informationRequirement>
 <literalExpression><text>amount * 2</text></literalExpression></decision></definitions>`;
-const suites = [{ file: pythonFile('serve_cases.py'), part: 'python' }];
+const suites = ['serve_cases.py', 'async_client_cases.py'].map((name) => ({
+  file: pythonFile(name),
+  part: 'python',
+}));
 if (existsSync(LIBRARIES)) suites.push({ file: pythonFile('library_cases.py'), part: 'python-async' });
 
 for (const target of hasPython ? postgresqlOnly() : []) {
-  describe(`a Python worker on its application's loop, on ${target.name}`, () => {
+  describe(`the Python SDK on its application's loop, on ${target.name}`, () => {
     let engine, env;
     before(async () => {
       engine = await TestEngine.start({ database: await target.open() });
       await engine.deploy({
         'package.yaml': "labels: { tenant: acme, module: shop, version: '1' }",
         'rules/risk.dmn': RISK,
+        'channels.yaml':
+          'channels: [{ name: orders, transport: http, bind: POST /orders, ack-mode: on-persist }]',
+        'flows/order.yaml': 'steps: [{ start: orders, variable: order }]',
         'flows/idle.yaml': 'steps: [{ wait: { signal: go } }]',
       });
       env = {

@@ -3,7 +3,7 @@
 import json
 import re
 from base64 import b64decode
-from collections.abc import Callable, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Mapping, Sequence
 from dataclasses import dataclass, replace
 from email.message import Message
 from math import inf
@@ -45,7 +45,11 @@ def fits_batch(item: Prepared) -> bool:
 
 class BatchRoute:
     def __init__(
-        self, engine: Engine, call: Callable[[str, bytes], Answer], path: str, goes_alone: Callable[[CallError], bool]
+        self,
+        engine: Engine,
+        call: Callable[[str, bytes], Awaitable[Answer]],
+        path: str,
+        goes_alone: Callable[[CallError], bool],
     ) -> None:
         """`goes_alone` tells whether an item that the engine refuses within a batch is then sent alone."""
         self._engine, self._call, self.path, self._goes_alone = engine, call, path, goes_alone
@@ -54,7 +58,7 @@ class BatchRoute:
     def is_usable(self) -> bool:
         return monotonic() >= self._paused_until
 
-    def post(self, items: Sequence[tuple[int, Prepared]]) -> Outcomes:
+    async def post(self, items: Sequence[tuple[int, Prepared]]) -> Outcomes:
         messages = {
             index: present(
                 idempotencyKey=item.headers["idempotency-key"],
@@ -72,7 +76,7 @@ class BatchRoute:
         else:
             path, body = "/sutra/messages/batch", dumps({"path": self.path, "messages": listed})
         try:
-            batch = self._call(path, body.encode())
+            batch = await self._call(path, body.encode())
             entries = zip(messages, json.loads(batch.body)["answers"], strict=True)
             return {index: self._read(entry, batch) for index, entry in entries}
         except CallError as error:

@@ -2,12 +2,12 @@
 
 import threading
 from collections import deque
-from collections.abc import Hashable, Iterator, Mapping
-from contextlib import contextmanager
+from collections.abc import AsyncIterator, Awaitable, Callable, Hashable, Mapping
+from contextlib import asynccontextmanager
 from dataclasses import dataclass
 from datetime import datetime, timedelta, timezone
 
-from .._base.time import Duration, iso, seconds_of
+from .._base.time import Duration, Signal, iso, seconds_of
 from .._http.engine import Json, present
 
 Retry = int | str | Mapping[str, int | float | Duration]
@@ -60,28 +60,29 @@ def attempt_fields(retry: Retry | None, timeout: Duration | None, priority: int 
 
 
 class CallOrder:
-    """The job that reaches the engine last replaces the others, so threads take turns in the order of their calls."""
+    """The job that reaches the engine last replaces the others, so calls take turns in the order of their start."""
 
     def __init__(self) -> None:
-        self._queues: dict[Hashable, deque[object]] = {}
-        self._changed = threading.Condition()
+        self._queues: dict[Hashable, deque[Signal]] = {}
+        self._state = threading.Lock()
 
-    @contextmanager
-    def turn(self, key: Hashable) -> Iterator[None]:
-        ticket = object()
-        with self._changed:
+    @asynccontextmanager
+    async def turn(self, key: Hashable, wait: Callable[[Signal], Awaitable[None]]) -> AsyncIterator[None]:
+        is_first = Signal()
+        with self._state:
             queue = self._queues.setdefault(key, deque())
-            queue.append(ticket)
+            queue.append(is_first)
+            queue[0].set()
         try:
-            with self._changed:
-                self._changed.wait_for(lambda: queue[0] is ticket)
+            await wait(is_first)
             yield
         finally:
-            with self._changed:
-                queue.remove(ticket)
-                if not queue:
+            with self._state:
+                queue.remove(is_first)
+                if queue:
+                    queue[0].set()
+                else:
                     del self._queues[key]
-                self._changed.notify_all()
 
 
 def time_fields(delay: Duration | None, run_at: datetime | str | None, debounce: Debounce | None = None) -> Json:

@@ -1,6 +1,6 @@
 """Checks the list of `enqueue_many` or `send_many`, and sends it in batches."""
 
-from collections.abc import Callable, Iterable, Iterator, Mapping, Sequence
+from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any, TypeVar
 
 from .._http.engine import PASSING_STATUSES, Engine
@@ -43,14 +43,14 @@ def chunks_of(
 class ListSender:
     """Sends one list to a path. After a batch is refused as such, as by an older engine, the items go one by one."""
 
-    def __init__(self, engine: Engine, call: Callable[[str, bytes], Answer], path: str) -> None:
+    def __init__(self, engine: Engine, call: Callable[[str, bytes], Awaitable[Answer]], path: str) -> None:
         self._route = BatchRoute(engine, call, path, goes_alone=_goes_alone)
 
-    def send(
+    async def send(
         self,
         items: Sequence[_Prepared],
         may_join: Callable[[_Prepared], bool],
-        finish: Callable[[_Prepared, Answer | None], _Result],
+        finish: Callable[[_Prepared, Answer | None], Awaitable[_Result]],
         is_first_alone: bool = False,
     ) -> list[_Result]:
         """`finish` reads an item's answer from its batch, or without one sends the item alone. Raises `BulkError`."""
@@ -60,13 +60,13 @@ class ListSender:
         rest = chunks_of(items[len(head) :], lambda item: len(item.text), MAX_BATCH_COUNT, MAX_BATCH_LENGTH)
         for chunk in (head, *rest):
             joined = [] if has_ended else [(n, item) for n, item in enumerate(chunk) if may_join(item)]
-            answers = self._route.post(joined)
+            answers = await self._route.post(joined)
             for index, item in enumerate(chunk):
                 answer = answers.get(index)
                 try:
                     if isinstance(answer, CallError):
                         raise answer
-                    outcomes.append(None if has_ended and answer is None else finish(item, answer))
+                    outcomes.append(None if has_ended and answer is None else await finish(item, answer))
                 except CallError as error:
                     outcomes.append(error)
                     has_ended |= _ends_list(error)

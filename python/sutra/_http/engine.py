@@ -133,11 +133,11 @@ class Engine:
         may_renew = callable(self._headers) or (self.authorizer is not None and not self.authorizer.is_fixed)
         return error.status != 401 or not may_renew
 
-    def lines(self, path: str, headers: Mapping[str, str], silence: float) -> Iterator[bytes]:
+    def lines(self, path: str, headers: Mapping[str, str], silence: float, cancel: Signal) -> Iterator[bytes]:
         """Yields the lines of a stream of events, and none after a 204. Raises `CallError` for any other answer."""
         ApplicationLoop.warn_if_blocking()
         given = {"accept": "text/event-stream", **self.headers(), **headers}
-        answer = yield from self.http.lines(path, given, silence)
+        answer = yield from self.http.lines(path, given, silence, cancel)
         if answer.status == 401 and self.authorizer is not None:
             self.authorizer.refused(given["authorization"])
         if answer.status == 200 and not answer.body:

@@ -126,7 +126,9 @@ class Http:
         self._idle.get().append((connection, monotonic()))
         return Answer(response.status, response.headers, content, sent_at, headers_at)
 
-    def lines(self, path: str, headers: Mapping[str, str], silence: float) -> Generator[bytes, None, Answer]:
+    def lines(
+        self, path: str, headers: Mapping[str, str], silence: float, cancel: Signal
+    ) -> Generator[bytes, None, Answer]:
         """Yields the whole lines of a stream of events, and returns the answer, which has a body if it is no stream.
 
         Raises `CallError` if the connection breaks, or stays silent for `silence` seconds.
@@ -135,7 +137,8 @@ class Http:
         try:
             self._connect(connection)
             self._send_head(connection, "GET", path, headers)
-            with self._response(connection) as response:
+            interrupt = partial(_interrupt, cast(socket.socket, connection.sock))
+            with cancel.calling(interrupt), self._response(connection) as response:
                 if response.status == 200 and response.headers.get_content_type() == "text/event-stream":
                     yield from (line for line in response if line.endswith(b"\n"))
                 return Answer(response.status, response.headers, _read(response), sent_at, sent_at)

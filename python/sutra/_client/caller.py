@@ -1,0 +1,201 @@
+"""What both clients share: their options, and how a call is made and repeated.
+
+Every call is written once, as a coroutine, and waits only through the methods that `Caller` leaves to its subclasses.
+Those of the blocking client block the thread, so its coroutines never suspend and need no event loop.
+"""
+
+import inspect
+import json
+import ssl
+from collections.abc import Awaitable, Callable, Coroutine, Mapping
+from dataclasses import replace
+from functools import partial
+from math import inf
+from time import monotonic
+from typing import Any, TypeVar
+
+from .._base.log import warn_once
+from .._base.process_local import ProcessLocal
+from .._base.time import Backoff, Duration, Signal, seconds_of
+from .._http.auth import Auth
+from .._http.call_timer import CallTimer, Default
+from .._http.engine import PASSING_STATUSES, Engine, Headers, Json, dumps, present, strange
+from .._http.http import Answer
+from ..errors import CallError
+from ..transaction import TransactionClient
+from .batch_route import SUBMISSION_HEADER, Prepared
+from .job import CallOrder
+from .keys import new_key
+from .send_batches import SendBatches
+
+_Value = TypeVar("_Value")
+
+_CALL_TIMEOUT, _RETRY_FOR = Default("PT40S"), Default("PT30S")
+
+
+class Caller:
+    """Its newer members have unusual names, because programs have subclasses of `Client` with members of their own."""
+
+    _kind_of_batches: type[SendBatches]
+
+    def __init__(
+        self,
+        base_url: str,
+        *,
+        auth: Auth | None = None,
+        tenant: str | None = None,
+        module: str | None = None,
+        call_timeout: Duration = _CALL_TIMEOUT,
+        retry_for: Duration = _RETRY_FOR,
+        headers: Headers | None = None,
+        tls: ssl.SSLContext | None = None,
+        proxy: str | None = None,
+        exact_duplicates: bool = False,
+        batch_sends: bool = False,
+        parse_json: Callable[[bytes], Any] = json.loads,
+        stringify: Callable[[Any], str] = dumps,
+    ) -> None:
+        if batch_sends and callable(headers):
+            raise ValueError("batch_sends cannot be combined with a function as headers: a batch shares its headers")
+        self._engine = Engine(base_url, auth, headers, tls, proxy, parse_json, stringify)
+        self._timeout = seconds_of(call_timeout, "call_timeout", 0.001)
+        self._stall = self._timeout if call_timeout is _CALL_TIMEOUT else None
+        self._retry_for = seconds_of(retry_for, "retry_for")
+        self._is_retry_for_asked = retry_for is not _RETRY_FOR
+        self._has_exact_duplicates = exact_duplicates
+        self._own_place = present(tenant=tenant, module=module)
+        # In batches and debounced calls, threads wait for each other. A forked process lacks its parent's threads.
+        new_batches = partial(self._kind_of_batches, self._engine, partial(self._try, "POST"))
+        self._batches = ProcessLocal(new_batches) if batch_sends else None
+        self._debouncing = ProcessLocal(CallOrder)
+        self._fallback_until = -inf
+
+    def in_transaction(self, transaction: object, *, schema: str | None = None) -> TransactionClient:
+        """Returns a client whose messages and jobs exist only if this transaction of psycopg or SQLAlchemy commits."""
+        return TransactionClient(transaction, schema, self._own_place, self._engine.stringify)
+
+    async def _io_request(self, call: Callable[[Signal | None], Answer]) -> Answer:
+        """Makes a blocking request, which a signal can interrupt."""
+        raise NotImplementedError
+
+    async def _io_read(self, read: Callable[[], _Value], cancel: Signal) -> _Value:
+        """Makes a blocking read from a stream, which `cancel` interrupts."""
+        raise NotImplementedError
+
+    async def _io_wait(self, signal: Signal, seconds: float | None = None) -> None:
+        raise NotImplementedError
+
+    def _io_run(self, work: Coroutine[Any, Any, object]) -> Any:
+        """Returns what a method of this client would: the result of the work, or the work to be awaited."""
+        raise NotImplementedError
+
+    def _place(self, tenant: str | None, module: str | None) -> Json:
+        return self._own_place | present(tenant=tenant, module=module)
+
+    def _submission_header(self, generated_key: str | None = None) -> dict[str, str]:
+        return {SUBMISSION_HEADER: generated_key or new_key()} if self._has_exact_duplicates else {}
+
+    def _first_outcome(self, answer: Answer, may_share_key: bool) -> Json:
+        """Only the client's own repeat can have met a key that no other call may share."""
+        fields = self._fields(answer)
+        is_duplicate = may_share_key and fields["duplicate"]
+        self._warn_if_doubtful(answer, is_duplicate)
+        return {**fields, "duplicate": is_duplicate}
+
+    def _warn_if_doubtful(self, answer: Answer, is_duplicate: bool) -> None:
+        if is_duplicate and answer.follows_lost_answer and not self._has_exact_duplicates:
+            warn_once(
+                "a call was repeated after a lost answer, and may be a duplicate only of itself; "
+                "the option exact_duplicates=True tells the two apart"
+            )
+
+    async def _json(self, path: str, body: Json | None = None, method: str | None = None) -> Json:
+        return self._fields(await self._call(path, None if body is None else self._engine.encode(body), None, method))
+
+    def _fields(self, answer: Answer) -> Json:
+        if fields := self._engine.fields_of(answer):
+            return fields
+        raise strange(answer)
+
+    async def _call(
+        self,
+        path: str,
+        body: bytes | None,
+        headers: Mapping[str, str] | None = None,
+        method: str | None = None,
+        code_of_repeat: str = "",
+    ) -> Answer:
+        method = method or ("GET" if body is None else "POST")
+        return await self._repeat(partial(self._try, method, path, body, headers), code_of_repeat)
+
+    async def _submit(self, path: str, request: Prepared) -> Answer:
+        if self._batches is None:
+            return await self._call(path, request.text.encode(), request.headers)
+        return await self._repeat(partial(self._batches.get().send, path, request))
+
+    async def _try(self, method: str, path: str, body: bytes | None, headers: Mapping[str, str] | None) -> Answer:
+        timer = CallTimer(self._timeout, self._stall)
+        return await self._io_request(partial(self._engine.call, method, path, body, timer, headers=headers))
+
+    async def _repeat(self, try_once: Callable[[], Awaitable[Answer]], code_of_repeat: str = "") -> Answer:
+        """An engine before 0.6.0 refuses a repeat with `code_of_repeat` even if it has taken the first try."""
+        backoff, until, may_renew = Backoff(5), self._asked_retry_end(), self._may_renew()
+        has_lost_answer = False
+        while True:
+            try:
+                answer = await try_once()
+                return replace(answer, follows_lost_answer=True) if has_lost_answer else answer
+            except CallError as error:
+                if has_lost_answer and error.code == code_of_repeat and not error.attributes.get("isKeyUnused"):
+                    raise _with_doubt(error) from None
+                until = until or monotonic() + self._retry_for
+                await wait_to_repeat(self, error, backoff, until, may_renew)
+                has_lost_answer |= error.code is None
+            may_renew = False
+
+    def _asked_retry_end(self) -> float | None:
+        """Returns None for the default, which counts from the first failure, because a timeout alone takes longer."""
+        return monotonic() + self._retry_for if self._is_retry_for_asked else None
+
+    def _may_renew(self) -> bool:
+        authorizer = self._engine.authorizer
+        return authorizer is not None and not authorizer.is_fixed
+
+
+async def call_own(client: Caller, method: str, *arguments: object, **options: object) -> Any:
+    """Calls a public method, which a subclass may have replaced."""
+    result = getattr(client, method)(*arguments, **options)
+    return await result if inspect.iscoroutine(result) else result
+
+
+async def wait_to_repeat(client: Caller, error: CallError, backoff: Backoff, until: float, may_renew: bool) -> None:
+    """Raises the error if another try cannot help, or would come too late."""
+    wait = backoff.next(error.retry_after)
+    may_pass = error.status in PASSING_STATUSES or (error.status == 401 and may_renew)
+    if not may_pass or monotonic() + wait >= until:
+        raise error
+    await client._io_wait(Signal(), wait)
+
+
+async def poll(
+    client: Caller, read: Callable[[], Awaitable[Json]], open_statuses: tuple[str, ...], timeout: Duration
+) -> Json:
+    """A result that comes quickly is seen quickly, and a long wait costs the engine one read a second."""
+    until, wait = monotonic() + seconds_of(timeout, "timeout"), 0.02
+    while (value := await read())["status"] in open_statuses:
+        if monotonic() >= until:
+            raise TimeoutError(f"{value['id']} has not ended in time; it goes on")
+        await client._io_wait(Signal(), max(min(wait, until - monotonic()), 0))
+        wait = min(wait * 1.5, 1)
+    return value
+
+
+def _with_doubt(error: CallError) -> CallError:
+    message = f"{error} (an earlier try of this call got no answer, and may have been accepted)"
+    return CallError(message, error.code, error.status, {**error.attributes, "mayHaveBeenAccepted": True})
+
+
+def log_warnings(answer: Json) -> Json:
+    for warning in answer.get("warnings", ()):
+        warn_once(f"{warning['code']}: {warning['message']}")
+    return answer

@@ -1,0 +1,149 @@
+"""The calls about processes, decisions, instances and user tasks."""
+
+import json
+from collections.abc import Mapping, Sequence
+from contextlib import suppress
+from functools import partial
+from typing import Any, Literal
+from urllib.parse import quote, urlencode
+
+from .._base.time import Duration
+from .._http.engine import Json, present
+from ..errors import CallError
+from .caller import Caller, call_own, log_warnings, poll
+from .keys import confirming, key_header
+
+
+async def start(
+    self: Caller,
+    process_id: str,
+    variables: Mapping[str, Any] | None = None,
+    *,
+    idempotency_key: str | None = None,
+    business_key: str | None = None,
+    tenant: str | None = None,
+    module: str | None = None,
+) -> str:
+    """Starts a process at its start event without a trigger. Returns the instance's id."""
+    path = f"/sutra/processes/{quote(process_id, '')}/start?{urlencode(self._place(tenant, module))}"
+    body = self._engine.encode(present(variables=variables, businessKey=business_key))
+    headers = key_header(idempotency_key) | (self._submission_header() if idempotency_key else {})
+    answer = await confirming(partial(self._call, path, body), headers, not idempotency_key)
+    fields = self._fields(answer)
+    return str((log_warnings(fields) if idempotency_key else fields)["instanceId"])
+
+
+async def decide(
+    self: Caller,
+    decision: str,
+    variables: Mapping[str, Any] | None = None,
+    *,
+    tenant: str | None = None,
+    module: str | None = None,
+) -> Any:
+    """Evaluates a deployed decision, and returns its result. Nothing is stored."""
+    path = f"/sutra/decisions/{quote(decision, '')}/evaluate?{urlencode(self._place(tenant, module))}"
+    return (await self._json(path, {"variables": variables or {}}))["value"]
+
+
+async def get_instance(self: Caller, instance_id: str) -> Json:
+    return await self._json(f"/sutra/instances/{quote(instance_id, '')}")
+
+
+async def wait_for_instance(self: Caller, instance_id: str, timeout: Duration = "PT5M") -> Json:
+    """Returns the instance once it has ended or failed; see its `status`. Raises `TimeoutError`."""
+    return await poll(self, lambda: call_own(self, "get_instance", instance_id), ("running",), timeout)
+
+
+async def find_instances(
+    self: Caller,
+    key: str,
+    *,
+    process_id: str | None = None,
+    status: Literal["running", "failed", "completed", "terminated"] | None = None,
+    ends: str | None = None,
+    ended_after: str | None = None,
+    tenant: str | None = None,
+    module: str | None = None,
+    limit: int | None = None,
+    cursor: str | None = None,
+) -> Json:
+    """Finds instances by their business key, or open ones by an alias. Returns `instances` and `nextCursor`."""
+    # Without a key the route would list every instance, which the caller might then cancel.
+    if not key:
+        raise ValueError("find_instances takes a key, such as A-1")
+    query = present(key=key, processId=process_id, status=status, limit=limit, cursor=cursor)
+    query |= present(ends=ends, endedAfter=ended_after)
+    return await self._json(f"/sutra/instances?{urlencode(query | self._place(tenant, module))}")
+
+
+async def cancel_instance(
+    self: Caller, instance_id: str, *, reason: str | None = None, compensate: bool | None = None
+) -> Json:
+    """Ends an instance where it is, or with `compensate` after its undo steps."""
+    path = f"/sutra/instances/{quote(instance_id, '')}/cancel"
+    body = self._engine.encode(present(reason=reason, compensate=compensate))
+    try:
+        return self._fields(await self._call(path, body, key_header(None), code_of_repeat="SUTRA.CORE.INSTANCE_ENDED"))
+    except CallError as error:
+        # An older engine does not recognise the repeat, but it shows whether the instance is cancelled.
+        if error.attributes.get("mayHaveBeenAccepted"):
+            with suppress(CallError):
+                if (await call_own(self, "get_instance", instance_id))["status"] == "terminated":
+                    return {"instanceId": instance_id, "status": "terminated"}
+        raise
+
+
+async def list_user_tasks(
+    self: Caller,
+    *,
+    process_id: str | None = None,
+    instance_id: str | None = None,
+    element_id: str | None = None,
+    assignee: str | None = None,
+    assigned: bool | None = None,
+    candidate_user: str | None = None,
+    candidate_group: str | None = None,
+    mine: bool | None = None,
+    due_before: str | None = None,
+    due_after: str | None = None,
+    order: Literal["created", "due", "priority"] | None = None,
+    tenant: str | None = None,
+    module: str | None = None,
+    limit: int | None = None,
+    cursor: str | None = None,
+) -> Json:
+    """Returns a page: `userTasks` and `nextCursor`."""
+    query = present(
+        processId=process_id,
+        instanceId=instance_id,
+        elementId=element_id,
+        assignee=assignee,
+        candidateUser=candidate_user,
+        candidateGroup=candidate_group,
+        dueBefore=due_before,
+        dueAfter=due_after,
+        order=order,
+        limit=limit,
+        cursor=cursor,
+    )
+    flags = {name: json.dumps(value) for name, value in present(assigned=assigned, mine=mine).items()}
+    return await self._json(f"/sutra/user-tasks?{urlencode(query | flags | self._place(tenant, module))}")
+
+
+async def get_user_task(self: Caller, task_id: str) -> Json:
+    return await self._json(f"/sutra/user-tasks/{quote(task_id, '')}")
+
+
+async def complete_user_task(
+    self: Caller,
+    task_id: str,
+    variables: Mapping[str, Any] | None = None,
+    *,
+    user: str | None = None,
+    rows: Mapping[str, Sequence[int | None]] | None = None,
+) -> Json:
+    """The engine checks the variables against the task's form."""
+    path = f"/sutra/user-tasks/{quote(task_id, '')}/complete"
+    body = self._engine.encode(present(variables=variables, user=user, rows=rows))
+    return self._fields(await self._call(path, body, key_header(None), code_of_repeat="SUTRA.USER_TASK.NOT_FOUND"))

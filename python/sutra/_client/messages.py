@@ -1,0 +1,125 @@
+"""The calls that send messages and signals."""
+
+from collections.abc import Iterable, Mapping, Sequence
+from dataclasses import dataclass, field, replace
+from functools import partial
+from typing import Any
+from urllib.parse import quote, urlencode
+
+from .._base.log import warn_once
+from .._http.engine import Json, is_json_type, present
+from .._http.http import Answer
+from .batch_route import Prepared
+from .caller import Caller, log_warnings
+from .keys import confirming, key_header, usable_key
+from .lists import ListSender, prepare_each
+
+
+@dataclass(frozen=True)
+class Sent:
+    instance_id: str | None
+    """The id is None if the message is buffered until an instance waits for it."""
+    duplicate: bool
+    status: str | None = None
+    """The status is set if the channel waits for the instance, and the instance has not replied."""
+    reply: Any = None
+    """A JSON value, or the bytes of any other type."""
+    warnings: Sequence[Json] = field(default=(), compare=False, kw_only=True, repr=False)
+    """An earlier message has the key, and had other content or could not be compared."""
+
+
+@dataclass(frozen=True)
+class _Message(Prepared):
+    has_header_key: bool
+    has_generated_key: bool
+
+
+async def send(
+    self: Caller,
+    path: str,
+    body: object,
+    *,
+    idempotency_key: str | None = None,
+    headers: Mapping[str, str] | None = None,
+) -> Sent:
+    """Sends a JSON message to the HTTP channel that is bound to `path`."""
+    _require_path("send", path)
+    return await _send(self, path, _message(self, body, idempotency_key, headers))
+
+
+async def send_many(self: Caller, path: str, messages: Iterable[Mapping[str, Any]]) -> list[Sent]:
+    """Sends a list of messages in few requests. Each is a dictionary with `body` and the options of `send`.
+
+    Returns the results in order, or raises `BulkError` unless all are accepted.
+    """
+    _require_path("send_many", path)
+    prepared, has_replies = prepare_each(messages, partial(_message, self)), False
+
+    async def finish(message: _Message, answer: Answer | None) -> Sent:
+        """A channel that waits for replies gets no batches, because those of an older engine spoil binary data."""
+        nonlocal has_replies
+        sent = await _send(self, path, message, answer)
+        has_replies |= sent.status is not None or sent.reply is not None
+        return sent
+
+    sender = ListSender(self._engine, self._call, path)
+    return await sender.send(prepared, lambda _: not has_replies, finish, is_first_alone=True)
+
+
+def _message(
+    self: Caller, body: object, idempotency_key: str | None = None, headers: Mapping[str, str] | None = None
+) -> _Message:
+    given = {name.lower(): text for name, text in (headers or {}).items()}
+    key = usable_key(given.get("idempotency-key")) if idempotency_key is None else idempotency_key
+    own = key_header(key)
+    # The engine need not store an id that is also the key.
+    own |= self._submission_header(None if key else own["idempotency-key"])
+    return _Message(self._engine.stringify(body), given | own, idempotency_key is None and bool(key), not key)
+
+
+async def _send(self: Caller, path: str, message: _Message, answer: Answer | None = None) -> Sent:
+    """Sends the message unless it has its answer from a batch."""
+    answer = answer or await confirming(
+        lambda headers: self._submit(path, replace(message, headers=headers)),
+        message.headers,
+        message.has_generated_key,
+    )
+    if instance_id := answer.headers["sutra-instance-id"]:
+        is_json = is_json_type(answer.headers["content-type"] or "")
+        reply = self._engine.parse_json(answer.body) if is_json else answer.body
+        sent = Sent(instance_id, "sutra-duplicate" in answer.headers, None, reply)
+        if warning := answer.headers.get("sutra-warning"):
+            code, _, text = warning.partition(": ")
+            sent = replace(sent, warnings=[{"code": code, "message": text}])
+    else:
+        fields = self._fields(answer)
+        warnings = fields.get("warnings", ())
+        sent = Sent(fields["instanceId"], fields["duplicate"], fields.get("status"), warnings=warnings)
+    # A key that the client has made up is repeated only with the same body.
+    if not message.has_generated_key:
+        log_warnings({"warnings": sent.warnings})
+    self._warn_if_doubtful(answer, sent.duplicate)
+    # Release 0.2.0 ignored this header, so a program may pass the same one on with different messages.
+    if sent.duplicate and message.has_header_key:
+        warn_once(
+            f"a message to {path} was dropped as a duplicate, whatever its body; "
+            "the Idempotency-Key among its headers counts as its key"
+        )
+    return sent
+
+
+async def send_signal(
+    self: Caller, name: str, payload: object = None, *, idempotency_key: str | None = None, tenant: str | None = None
+) -> Json:
+    """Sends a signal to every instance of the tenant that waits for it now, and to its start events."""
+    query = present(tenant=self._place(tenant, None).get("tenant"))
+    path = f"/sutra/signals/{quote(name, '')}?{urlencode(query)}"
+    headers = key_header(idempotency_key) | (self._submission_header() if idempotency_key else {})
+    answer = await confirming(partial(self._call, path, self._engine.encode(payload)), headers, not idempotency_key)
+    fields = self._first_outcome(answer, bool(idempotency_key))
+    return log_warnings(fields) if idempotency_key else fields
+
+
+def _require_path(method: str, path: str) -> None:
+    if not path.startswith("/"):
+        raise ValueError(f"{method} takes the path of a channel, such as /channels/orders")
