@@ -48,13 +48,17 @@ const SMALL = { fiveCallBytes: 300 };
 const LARGE = { fiveCallBytes: 50_000 };
 const LISTS = { batchSends: true, senders: 1_000 };
 
+/** The load is that of the row `order`. */
+const ASYNC_PYTHON = { isAsync: true, senders: WORKERS, maxOpen: WORKERS * 4 };
+
 const ORDER = { peer: 'sutra-sdk', against: 'pg-boss' };
 const JOB = { peer: 'sutra-jobs', against: 'pg-boss' };
 const FIVE_CALLS = { peer: 'sutra-sdk', against: 'Restate' };
 
 /** Rows that are compared stand close together, because the machine's speed changes over time. */
 const rows: readonly Row[] = [
-  { ...ORDER, name: 'order, Python', peer: 'sutra-python' },
+  ...withBaseline({ ...ORDER, name: 'order, Python', peer: 'sutra-python' }),
+  { ...ORDER, name: 'order, Python, async', peer: 'sutra-python', settings: ASYNC_PYTHON },
   { ...ORDER, name: 'order, default concurrency', settings: { concurrency: 8 } },
   ...withBaseline({ ...ORDER, name: 'order, tuned' }),
   { ...ORDER, name: 'order', settings: AS_CREATED, countsRoundTrips: true },

@@ -88,11 +88,12 @@ const table: Readonly<Record<string, (workers: number) => Settings>> = {
     itemsPerJob: 0,
   }),
 
-  /** Python's client and worker share one process. Each sender and each slot is a thread. */
+  /** Python's client and worker share one process. With `isAsync` they share an event loop, and otherwise each sender is a thread. */
   'sutra-python': (workers) => ({
     checkout: root,
     processes: 1,
     senders: 16,
+    isAsync: false,
     hasBatches: true,
     maxOpen: workers,
     concurrency: workers,

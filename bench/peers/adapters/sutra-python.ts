@@ -8,7 +8,8 @@ import { ORDER_PATH, PULL_CHANNEL } from '../project.ts';
 import { order, outcome } from '../unit.ts';
 
 export function makeAdapter({ url, settings }: AdapterOptions, events: AdapterEvents): Adapter {
-  const child = spawn('python3', ['-B', join(root, 'bench/peers/adapters/sutra_python.py')], {
+  const program = settings['isAsync'] ? 'sutra_python_async.py' : 'sutra_python.py';
+  const child = spawn('python3', ['-B', join(root, 'bench/peers/adapters', program)], {
     env: {
       PATH: process.env['PATH'],
       PYTHONPATH: join(String(settings['checkout']), 'python'),
