@@ -9,11 +9,11 @@
  */
 import { createHash } from 'node:crypto';
 import { EngineError } from '../../base/engine-error.ts';
-import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
-import { isContext, type Context, type Value } from '../../definitions/data/values/value.ts';
+import type { Context, Value } from '../../definitions/data/values/value.ts';
 import type { HiddenFields } from '../deployments/hidden-inputs.ts';
 import type { KeyWarning } from '../ports/transport.ts';
 import { CLEARED_DIGEST } from '../store/instances/inbox.ts';
+import { hashValue } from './value-hash.ts';
 
 export interface KeyedValue {
   /** It salts the digest, so that equal bodies under different keys do not look alike. */
@@ -67,8 +67,6 @@ interface DigestTerms extends Pick<KeyedValue, 'submissionId'> {
 /** A digest begins with 128 bits in base64url. Its terms follow as JSON, if it has any. */
 const HASH_BYTES = 16;
 const HASH_LENGTH = 22;
-/** A large value is hashed in pieces of this many characters, so that its text is never in the heap. */
-const PIECE_LENGTH = 65_536;
 
 const DIFFERS: KeyWarning = {
   code: 'SUTRA.INBOUND.KEY_REUSED',
@@ -174,34 +172,18 @@ function hashOf(
   { omitted: hidden, covered: hashed, holders }: DigestSecrets,
   parameters: readonly string[] = [],
 ): { readonly hash: string; readonly omitted: HiddenFields; readonly covered: readonly string[] | null } {
-  const hash = createHash('sha256');
+  const hash = createHash('sha256').update(JSON.stringify([key, label]));
   const [omitted, covered] = [new Set<string>(), new Set<string>()];
-  let pending = JSON.stringify([key, label]);
-  const write = (node: Value): void => {
-    if (Array.isArray(node)) {
-      pending += '[';
-      for (const item of node as readonly Value[]) write(item);
-      pending += ']';
-    } else if (isContext(node)) {
-      pending += '{';
-      for (const name of Object.keys(node).sort()) {
-        if (hidden.includes(name)) omitted.add(name);
-        else {
-          if (hashed !== 'all' && hashed.includes(name)) covered.add(name);
-          pending += JSON.stringify(name);
-          write(node[name] as Value);
-        }
-      }
-      pending += '}';
-    } else pending += `${toPlainJson(node)},`;
-    if (pending.length < PIECE_LENGTH) return;
-    hash.update(pending);
-    pending = '';
+  const isHashed = (name: string): boolean => {
+    if (hidden.includes(name)) omitted.add(name);
+    else if (hashed !== 'all' && hashed.includes(name)) covered.add(name);
+    return !omitted.has(name);
   };
   // A model reads the query as `event.query`. The same names here let a hidden `event` or parameter be left out.
   const event = { query: Object.fromEntries(parameters.map((name) => [name, query?.[name] ?? null])) };
-  if (hidden !== 'all') write(parameters.length === 0 ? value : { payload: value, event });
-  const text = hash.update(pending).digest().toString('base64url', 0, HASH_BYTES);
+  if (hidden !== 'all')
+    hashValue(hash, parameters.length === 0 ? value : { payload: value, event }, isHashed);
+  const text = hash.digest().toString('base64url', 0, HASH_BYTES);
   if (hidden === 'all') return { hash: text, omitted: hidden, covered: null };
   const hasSecret = hashed === 'all' || covered.size > 0;
   return { hash: text, omitted: [...omitted], covered: hasSecret ? [...covered, ...holders] : null };
