@@ -6,6 +6,7 @@
  * K2 Work is charged before or while it is done, so a runaway value is stopped while it is still small.
  * K3 The operator sets the limits (`sutra.feel.…`), and they are the same for all evaluations of a turn.
  */
+import { CHARACTERS_PER_UNIT } from '../data/values/memory-size.ts';
 import type { Value } from '../data/values/value.ts';
 import { FeelEvaluationError } from './errors.ts';
 
@@ -39,8 +40,6 @@ export const defaultCostLimits: CostLimits = {
 const BASE_UNITS = 20;
 /** The budget units for creating one list element, which takes memory. */
 const MADE_ELEMENT_UNITS = 3;
-/** Copying, comparing or searching this many characters costs one budget unit. */
-const CHARACTERS_PER_UNIT = 8;
 
 /** Returns the cost of copying, comparing or searching this many characters. */
 export function characterUnits(count: number): number {

@@ -2,10 +2,10 @@
  * Checks that an expression's result is a value that a variable can hold.
  *
  * - Nothing is copied, so the result may share parts with variables.
- * - Ranges and functions are refused. Each part is checked and charged every time it occurs. A large value that was checked
+ * - Ranges and functions are refused. Each part is checked and charged every time it occurs. A large value that was measured
  *   before is not walked again, but costs and fails exactly as if it were.
  */
-import { LargeValueMemo } from '../data/values/large-value-memo.ts';
+import { knownFacts } from '../data/values/memory-size.ts';
 import { isFeelNumber } from '../data/values/number.ts';
 import { Temporal, type Value } from '../data/values/value.ts';
 import { characterUnits, type Meter } from './budget.ts';
@@ -19,9 +19,6 @@ import { isList } from './value-kind.ts';
  */
 const NODE_UNITS = 8;
 
-/** Remembers the cost of walking a large value, and how many levels of lists and contexts it has. */
-const largeResults = new LargeValueMemo<{ readonly units: number; readonly levels: number }>();
-
 /** Checks that a result can be stored. @throws FeelEvaluationError for a function, a range or deep nesting; TurnBudgetError */
 export function toVariableValue(value: FeelValue, meter: Meter): Value {
   check(value, meter, 0);
@@ -29,25 +26,31 @@ export function toVariableValue(value: FeelValue, meter: Meter): Value {
   return value as Value;
 }
 
-/** Checks and charges a value recursively, and returns how deeply its lists and contexts nest. */
-function check(value: FeelValue, meter: Meter, depth: number): number {
+/** Checks and charges a value recursively. */
+function check(value: FeelValue, meter: Meter, depth: number): void {
   meter.spend(typeof value === 'string' ? NODE_UNITS + characterUnits(value.length) : NODE_UNITS);
-  if (value === null || typeof value !== 'object' || value instanceof Temporal || isFeelNumber(value))
-    return 0;
+  if (value === null || typeof value !== 'object' || value instanceof Temporal || isFeelNumber(value)) return;
   if (value instanceof FeelFunction) throw new FeelEvaluationError('the result is a function, not a value');
   if (value instanceof FeelRange) throw new FeelEvaluationError('the result is a range, not a value');
   if (depth >= meter.limits.depth) {
     throw new FeelEvaluationError(`the result is nested deeper than ${meter.limits.depth} levels`);
   }
-  const known = largeResults.get(value);
-  if (known !== undefined && known.units <= meter.unitsLeft && depth + known.levels <= meter.limits.depth) {
-    meter.spend(known.units);
-    return known.levels;
+  for (const item of uncheckedItems(value, meter, depth)) check(item ?? null, meter, depth + 1);
+}
+
+/** Charges for the measured items at once, unless one of them would exceed a limit. Only values are measured, so none is a function. */
+function uncheckedItems(
+  value: readonly FeelValue[] | FeelContext,
+  meter: Meter,
+  depth: number,
+): readonly FeelValue[] {
+  const known = knownFacts(value);
+  if (known !== undefined && depth + known.levels <= meter.limits.depth) {
+    const units = NODE_UNITS * known.innerCount + known.stringUnits;
+    if (units <= meter.unitsLeft) {
+      meter.spend(units);
+      return known.rest as readonly FeelValue[];
+    }
   }
-  const before = meter.unitsLeft;
-  let levels = 1;
-  for (const item of isList(value) ? value : Object.values(value satisfies FeelContext))
-    levels = Math.max(levels, 1 + check(item ?? null, meter, depth + 1));
-  largeResults.offer(value, { units: before - meter.unitsLeft, levels });
-  return levels;
+  return isList(value) ? value : Object.values(value);
 }

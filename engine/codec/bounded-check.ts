@@ -15,8 +15,11 @@ const SMALL = { bodyBytes: 8_192, depth: 8, stringLength: 1_024 } as const;
 /** One string may cause this many steps of backtracking before its check needs the timeout. */
 const SAFE_STEPS = 100_000;
 
+/** The size of a body, or a function that finds it. Only a check that may take long asks for it. */
+export type BodyBytes = number | (() => number);
+
 /** Returns null if the check took too long, or if a pattern or a reference to itself overflowed the stack. */
-export type BoundedCheck = (data: unknown, bodyBytes: number) => boolean | null;
+export type BoundedCheck = (data: unknown, bodyBytes: BodyBytes) => boolean | null;
 
 /** @param limitMs the time that a check may take, and as much again for each MiB of the body */
 export function boundedCheck(
@@ -26,7 +29,8 @@ export function boundedCheck(
 ): BoundedCheck {
   const safeLength = safeStringLength(schema);
   if (safeLength === Infinity) return check;
-  return (data, bodyBytes) => {
+  return (data, size) => {
+    const bodyBytes = typeof size === 'number' ? size : size();
     try {
       return bodyBytes <= SMALL.bodyBytes && isSmall(data, safeLength, SMALL.depth)
         ? check(data)

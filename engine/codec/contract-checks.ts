@@ -9,7 +9,7 @@ import { schemaFileOf, channelOfTask, type PackageModel } from '../../definition
 import { compileSecretSearch } from '../../definitions/package/secret-fields.ts';
 import type { InboundMessage } from '../core/state/inbound-message.ts';
 import type { TaskResult } from '../ports/task-completion.ts';
-import { boundedCheck, type BoundedCheck } from './bounded-check.ts';
+import { boundedCheck, type BodyBytes, type BoundedCheck } from './bounded-check.ts';
 import { decodeMessage } from './decode.ts';
 import { decodedAhead } from './task-result.ts';
 import { issuesOf, validatePayload } from './validate.ts';
@@ -39,14 +39,12 @@ export function schemaViolation(model: PackageModel, schemaName: string, value: 
   }
 }
 
-function asMessage(body: Value): [message: InboundMessage, bodyBytes: number] {
+function asMessage(body: Value): [message: InboundMessage, bodyBytes: BodyBytes] {
   // Facts are remembered only about values that have been measured.
   memorySize(body);
-  // This walk comes first, because it lets the later ones skip the parts that are plain JSON.
-  const bodyBytes = jsonLength(body);
   const payload = asJsonValue(body);
   if (payload !== body) memorySize(payload);
-  return [{ payload, headers: {}, event: {}, messageType: null }, bodyBytes];
+  return [{ payload, headers: {}, event: {}, messageType: null }, () => jsonLength(body)];
 }
 
 type Folder = ReadonlyMap<string, unknown>;

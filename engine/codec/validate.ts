@@ -32,14 +32,14 @@ import {
   type PackageModel,
 } from '../../definitions/model/package-model.ts';
 import type { InboundMessage, Issue } from '../core/state/inbound-message.ts';
-import { boundedCheck } from './bounded-check.ts';
+import { boundedCheck, type BodyBytes } from './bounded-check.ts';
 
 export type Schemas = Pick<PackageModel, 'schemas' | 'edition'>;
 
 type ValidatedChannel = Pick<ChannelDefinition, 'name' | 'schemaName' | 'folder'>;
 
 /** Returns null if the value is valid. */
-export type Validator = (value: Value, bodyBytes: number) => SchemaViolation | 'too-costly' | null;
+export type Validator = (value: Value, bodyBytes: BodyBytes) => SchemaViolation | 'too-costly' | null;
 
 /** With these keywords, a schema that accepts more numbers in one place can accept fewer payloads. */
 const NEGATING = /"(?:not|oneOf|if|maxContains)":/;
@@ -117,7 +117,7 @@ export function validatePayload(
   model: Schemas,
   channel: ValidatedChannel,
   message: InboundMessage,
-  bodyBytes: number,
+  bodyBytes: BodyBytes,
 ): void {
   if (channel.schemaName === null) return;
   const [first] = issuesOf(model, channel, message, bodyBytes);
@@ -139,7 +139,7 @@ export function issuesOf(
   model: Schemas,
   channel: ValidatedChannel,
   message: InboundMessage,
-  bodyBytes: number,
+  bodyBytes: BodyBytes,
 ): readonly (Issue & { readonly keyword?: string })[] {
   if (channel.schemaName === null || (channel.folder?.xsd ?? null) !== null)
     return message.check?.issues ?? [];

@@ -2,6 +2,7 @@
 import { Decimal } from 'decimal.js';
 import { changedEntries, changedList } from './changed-copy.ts';
 import { LargeValueMemo } from './large-value-memo.ts';
+import { knownFacts } from './memory-size.ts';
 import { numberLiteral } from './number-literal.ts';
 import { MAX_JSON_DEPTH } from './plain-json.ts';
 import { tooDeep } from './value-codec.ts';
@@ -9,14 +10,8 @@ import { Temporal, type Value } from './value.ts';
 
 type Entries = Readonly<Record<string, unknown>>;
 
-interface Summary {
-  length: number;
-  /** True if the value holds no `Decimal` and no `Temporal`. */
-  isPlain: boolean;
-}
-
 const jsonValues = new LargeValueMemo<unknown>();
-const summaries = new LargeValueMemo<Readonly<Summary>>();
+const lengths = new LargeValueMemo<number>();
 
 /**
  * Returns what a reader of the value's JSON would get: each date, time and duration is a string. The other parts are not copied.
@@ -43,44 +38,32 @@ function withTemporalTexts(node: unknown, depth: number): unknown {
  * @throws EngineError SUTRA.CODEC.TOO_DEEP
  */
 export function jsonLength(value: Value): number {
-  const total = { length: 0, isPlain: true };
-  add(total, value, 0);
-  return total.length;
+  return lengthOf(value, 0);
 }
 
-/** Returns true if the value is large, and `jsonLength` has found no `Decimal` or `Temporal` in it. It does not walk the value. */
+/** Returns true if the value is large, and was measured without a `Decimal` or `Temporal`. It does not walk the value. */
 export function isKnownPlain(value: object): boolean {
-  return summaries.get(value)?.isPlain === true;
+  const facts = knownFacts(value);
+  return facts !== undefined && facts.decimalCount + facts.temporalCount + facts.rest.length === 0;
 }
 
-function add(total: Summary, value: Value, depth: number): void {
-  if (typeof value === 'string') {
-    total.length += value.length + '""'.length;
-  } else if (typeof value !== 'object' || value === null) {
-    total.length += String(value).length;
-  } else if (value instanceof Decimal || value instanceof Temporal) {
-    total.length += value instanceof Decimal ? numberLiteral(value).length : jsonLength(value.text);
-    total.isPlain = false;
-  } else {
-    const { length, isPlain } = summaries.of(value, () => summaryOf(value, depth));
-    total.length += length;
-    total.isPlain &&= isPlain;
-  }
+function lengthOf(value: Value, depth: number): number {
+  if (typeof value === 'string') return value.length + '""'.length;
+  if (typeof value !== 'object' || value === null) return String(value).length;
+  if (value instanceof Decimal) return numberLiteral(value).length;
+  if (value instanceof Temporal) return lengthOf(value.text, depth);
+  return lengths.of(value, () => collectionLength(value, depth));
 }
 
-function summaryOf(collection: object, depth: number): Summary {
+function collectionLength(collection: object, depth: number): number {
   if (depth > MAX_JSON_DEPTH) throw tooDeep();
-  const total = { length: '['.length, isPlain: true };
+  let length = '['.length;
   if (Array.isArray(collection)) {
-    total.length += collection.length * ','.length;
-    for (const item of collection as readonly Value[]) add(total, item, depth + 1);
+    for (const item of collection as readonly Value[]) length += lengthOf(item, depth + 1) + ','.length;
   } else {
     const entries = collection as Readonly<Record<string, Value>>;
-    for (const key in entries) {
-      total.length += key.length + '"":,'.length;
-      add(total, entries[key] ?? null, depth + 1);
-    }
+    for (const key in entries)
+      length += key.length + '"":,'.length + lengthOf(entries[key] ?? null, depth + 1);
   }
-  total.length = Math.max(total.length, '[]'.length);
-  return total;
+  return Math.max(length, '[]'.length);
 }

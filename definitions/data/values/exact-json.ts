@@ -18,6 +18,7 @@ import {
   type JsonLimits,
   type JsonPath,
 } from './json-problems.ts';
+import { measure } from './memory-size.ts';
 import { mayBeDecimal, readDoubleLiteral } from './number-literal.ts';
 
 export const defaultJsonLimits: JsonLimits = { maxDepth: 200, numbers: 'all' };
@@ -139,7 +140,9 @@ export function parseExactJsonText(text: string, limits: JsonLimits = defaultJso
   } catch {
     return refused(text, limits);
   }
-  if (traits.isSuspect || countKeys(parsed) !== traits.colonCount) {
+  // Measuring counts the keys too, and saves the later walks. A value with stand-ins is not finished yet.
+  const isMeasured = limits.isImmutable === true && spans.length === 0 && text.length >= SOURCE_LENGTH.min;
+  if (traits.isSuspect || (isMeasured ? measure(parsed).keyCount : countKeys(parsed)) !== traits.colonCount) {
     const problem = findJsonProblem(text, limits);
     if (problem !== null) return { ok: false, ...problem };
   }

@@ -24,7 +24,7 @@ export interface JsonProblem {
 export interface JsonLimits {
   /** The caller makes no copy of the values, so more of them fit into the heap. */
   readonly isOnlyCopy?: boolean;
-  /** The caller never changes the value, so its text may be kept for `takeSourceText`. */
+  /** The caller never changes the value, so it may be measured, and its text kept for `takeSourceText`. */
   readonly isImmutable?: boolean;
   /** Lists and objects may nest this deep. */
   readonly maxDepth: number;

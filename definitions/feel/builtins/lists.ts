@@ -6,6 +6,7 @@
  *
  * Source: DMN 1.5, 10.3.4.4, table 75.
  */
+import { appended } from '../../data/values/memory-size.ts';
 import type { FeelNumber } from '../../data/values/number.ts';
 import { equalValues } from '../equality.ts';
 import type { FeelFunction, FeelValue, Run } from '../runtime.ts';
@@ -66,9 +67,9 @@ function sublist(items: List, start: FeelNumber, length: FeelNumber | null, run:
 function append([given, item]: readonly (FeelValue | undefined)[], run: Run): FeelValue {
   const items = readArgument('append', listParameter, given, run);
   if (items === wrong) return null;
-  const appended = givenOf(item);
-  run.meter.makeElements(items.length + appended.length);
-  return [...items, ...appended];
+  const added = givenOf(item);
+  run.meter.makeElements(items.length + added.length);
+  return appended(items, added);
 }
 
 /** Concatenates lists, and treats any other value as a list of one. It warns and returns null if an argument is null. */

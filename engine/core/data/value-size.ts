@@ -1,5 +1,9 @@
 /** Measures values, so that a model whose data grows without end fails instead of filling the memory. */
-import { LargeValueMemo } from '../../../definitions/data/values/large-value-memo.ts';
+import {
+  knownFacts,
+  memorySize,
+  NAME_CHARACTERS_PER_SIZE,
+} from '../../../definitions/data/values/memory-size.ts';
 import { isFeelNumber } from '../../../definitions/data/values/number.ts';
 import { Temporal, type Context, type Value } from '../../../definitions/data/values/value.ts';
 
@@ -14,17 +18,17 @@ export const MAX_VALUE_SIZE = 10 * 1024 * 1024;
  */
 const NODE_SIZE = 3;
 
+/** A result of this size is large enough that its facts are kept. */
+const MEASURED_FROM_SIZE = 8_192;
+
 /**
- * This many characters of a property name count as one. Ordinary names are thus free, and names alone reach the limit only
- * when the value's JSON would exceed V8's longest string.
+ * Whether an expression's result exceeds `MAX_VALUE_SIZE`; measuring stops there. A part that occurs twice counts twice, as it
+ * does in storage. A large result that fits is measured, so a list that grows within one turn is not walked at each step.
  */
-const NAME_CHARACTERS_PER_SIZE = 64;
-
-const largeSizes = new LargeValueMemo<number>();
-
-/** Whether the value exceeds `MAX_VALUE_SIZE`; measuring stops there. A part that occurs twice counts twice, as it does in storage. */
 export function isTooLarge(value: Value): boolean {
-  return sizeLeft(value, MAX_VALUE_SIZE) < 0;
+  const left = sizeLeft(value, MAX_VALUE_SIZE);
+  if (left >= 0 && MAX_VALUE_SIZE - left >= MEASURED_FROM_SIZE) memorySize(value);
+  return left < 0;
 }
 
 /** Returns the size of the value, but at most `MAX_VALUE_SIZE`. */
@@ -38,15 +42,23 @@ function sizeLeft(value: Value, size: number): number {
   if (typeof value === 'string') return left - value.length;
   if (typeof value !== 'object' || value === null || value instanceof Temporal) return left;
   if (isFeelNumber(value)) return left - value.precision();
-  const known = largeSizes.get(value);
-  if (known !== undefined) return size - known;
+  const known = knownFacts(value);
+  if (known !== undefined)
+    return leftAfter(
+      known.rest as readonly Value[],
+      left - NODE_SIZE * known.innerCount - known.characterCount,
+    );
+  if (Array.isArray(value)) return leftAfter(value as readonly Value[], left);
   let rest = left;
-  if (!Array.isArray(value))
-    for (const name in value as Context) rest -= Math.floor(name.length / NAME_CHARACTERS_PER_SIZE);
-  for (const item of Array.isArray(value) ? (value as readonly Value[]) : Object.values(value as Context)) {
-    rest = sizeLeft(item, rest);
-    if (rest < 0) return rest;
+  for (const name in value as Context) rest -= Math.floor(name.length / NAME_CHARACTERS_PER_SIZE);
+  return leftAfter(Object.values(value as Context), rest);
+}
+
+function leftAfter(items: readonly Value[], size: number): number {
+  let left = size;
+  for (const item of items) {
+    left = sizeLeft(item, left);
+    if (left < 0) break;
   }
-  largeSizes.offer(value, size - rest);
-  return rest;
+  return left;
 }

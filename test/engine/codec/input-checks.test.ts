@@ -110,7 +110,7 @@ for (const [kind, price] of Object.entries({ 'plain values': 1.5, dates: DATE, '
   });
 }
 
-test('the first check reads the lines of a plain order once, if the schema does not look at them', () => {
+test('the first check does not read the lines of a measured, plain order, if the schema does not look at them', () => {
   let readCount = 0;
   const counted = Object.defineProperty({}, 'n', { enumerable: true, get: () => (readCount += 1) });
   const order = { lines: [counted, ...Array.from({ length: 800 }, () => ({ n: 1 }))] };
@@ -121,5 +121,5 @@ test('the first check reads the lines of a plain order once, if the schema does 
     schemaViolation(modelOf('{"required": ["due"]}', 5), 's', { due: DATE, id: LONG, order }),
     null,
   );
-  assert.equal(readCount, 1);
+  assert.equal(readCount, 0);
 });
