@@ -29,9 +29,18 @@ export interface Sent {
 export interface SentContent {
   readonly headers: Readonly<Record<string, string>>;
   readonly contentType: string;
-  readonly body: Uint8Array;
+  readonly body: Uint8Array | BodyPieces;
   /** The body's large values are listed in their order. A body that has any is JSON that the engine wrote. */
   readonly bodyValues?: readonly BodyValue[] | undefined;
+}
+
+/** A body with `bodyValues`. Its tasks share the bytes of each value, so nothing is copied until a reader needs it whole. */
+export interface BodyPieces {
+  /** The bytes of the whole body. */
+  readonly length: number;
+  /** These come before, between and after the values, so there is one more of them. */
+  readonly around: readonly Uint8Array[];
+  readonly values: readonly Uint8Array[];
 }
 
 /** A large value of an instance, and where its JSON is in the body of a task. */
@@ -58,6 +67,7 @@ export interface UndoableCall extends Pick<
 
 /** One row of the outbox on its way out. */
 export interface Delivery extends Omit<Sent, 'version' | 'processId'>, SentContent {
+  readonly body: Uint8Array;
   /** Attempts are counted from 1. */
   readonly attempt: number;
   readonly expectsAnswer: boolean;

@@ -19,6 +19,7 @@ import type {
 } from '../../definitions/package/scenarios/scenario.ts';
 import type { LockProof, TaskCompletion } from '../../engine/ports/task-completion.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
+import { wholeBody } from '../../engine/store/tasks/bodies.ts';
 import { readTasks } from '../../engine/store/tasks/settle.ts';
 import { jsonResult } from '../api/json-result.ts';
 import { FUNCTION_FAILED, hasRetry } from '../call-retry.ts';
@@ -96,7 +97,7 @@ export class ScriptedWorkers implements SimulatedWorkers {
     const { book, report } = this.#options;
     for (const task of this.#held) {
       if (task.channel !== step.channel) continue;
-      const request = { attempt: task.generation, ...task };
+      const request = { attempt: task.generation, ...task, body: wholeBody(task.body) };
       try {
         if (step.when !== null && book.evaluate(step.when, request) !== true) continue;
         this.#held.delete(task);
@@ -123,7 +124,7 @@ export class ScriptedWorkers implements SimulatedWorkers {
   }
 
   async #answer(task: LockedTask): Promise<Answer | null> {
-    const request = { attempt: task.generation, ...task };
+    const request = { attempt: task.generation, ...task, body: wholeBody(task.body) };
     let answer: Answer | null = null;
     try {
       answer = this.#options.book.take(request);

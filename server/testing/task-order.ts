@@ -1,5 +1,6 @@
 /** Plays one order of an exploration: it holds every task, and ends one whenever the engine has nothing else to do. */
 import type { LockedTask } from '../../channels/pull/dispatch/claim-plan.ts';
+import { wholeBody } from '../../engine/store/tasks/bodies.ts';
 import { RetryableError } from '../../worker/errors.ts';
 import type { VirtualClock } from '../simulator/virtual-clock.ts';
 import type { AttemptEnds } from './held-tasks.ts';
@@ -82,6 +83,6 @@ async function timeOutAfterWork(ends: AttemptEnds, task: LockedTask): Promise<vo
 }
 
 function shownBody({ body }: LockedTask): string {
-  const text = Buffer.from(body).toString().replaceAll(/\s+/g, ' ');
+  const text = Buffer.from(wholeBody(body)).toString().replaceAll(/\s+/g, ' ');
   return text.length > MAX_BODY_CHARACTERS ? `${text.slice(0, MAX_BODY_CHARACTERS)}…` : text;
 }

@@ -3,6 +3,7 @@ import { toPlainJson, toRememberedJson } from '../../../definitions/data/values/
 import { isContext, type Value } from '../../../definitions/data/values/value.ts';
 import type { SendEffect } from '../../core/state/effect.ts';
 import type { BodyValue, SentContent } from '../../ports/transport.ts';
+import { bodyPieces } from '../../store/tasks/bodies.ts';
 import type { StoredValues } from './stored-values.ts';
 
 /** Values are looked for in this many levels of contexts, as in `{ request: { order: order } }`. Each level costs a walk. */
@@ -20,6 +21,8 @@ export function encodeTaskBody(
     isStored(node) ||
     (levels > 0 && isContext(node) && Object.values(node).some((entry) => holdsValue(entry, levels - 1)));
   if (!holdsValue(body, MAX_LEVELS)) return null;
+  const around: Uint8Array[] = [];
+  const values: Uint8Array[] = [];
   const parts: Uint8Array[] = [];
   const bodyValues: BodyValue[] = [];
   let offset = 0;
@@ -32,7 +35,10 @@ export function encodeTaskBody(
     if (found !== null) {
       const { id, bytes, partOf } = found;
       bodyValues.push({ id, path, offset, length: bytes.length, partOf });
-      return add(bytes);
+      around.push(Buffer.concat(parts.splice(0)));
+      values.push(bytes);
+      offset += bytes.length;
+      return;
     }
     if (isStored(node) || !isContext(node) || !holdsValue(node, MAX_LEVELS - path.length))
       return add(toRememberedJson(node));
@@ -45,6 +51,7 @@ export function encodeTaskBody(
     return add(Buffer.from('}'));
   };
   write(body, []);
-  const content = { contentType: 'application/json', body: Buffer.concat(parts) };
-  return bodyValues.length === 0 ? content : { bodyValues, ...content };
+  const last = Buffer.concat(parts);
+  if (values.length === 0) return { contentType: 'application/json', body: last };
+  return { contentType: 'application/json', body: bodyPieces([...around, last], values), bodyValues };
 }

@@ -11,6 +11,7 @@
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { OutgoingRow } from '../../ports/transport.ts';
 import { returningCount, returningIdSet } from '../driver/returning.ts';
+import { wholeBody } from '../tasks/bodies.ts';
 
 export type OutboxRow = OutgoingRow;
 
@@ -47,7 +48,7 @@ export async function insertOutboxRows(runner: StatementRunner, rows: readonly O
     rows.map((row) => row.idempotencyKey),
     rows.map((row) => runner.cipher.sealJson(JSON.stringify(row.headers), row.id)),
     rows.map((row) => row.contentType),
-    rows.map((row) => runner.cipher.seal(row.body, row.id)),
+    rows.map((row) => runner.cipher.seal(wholeBody(row.body), row.id)),
     rows.map((row) => row.expectsAnswer),
     rows.map((row) => row.retries),
     rows.map((row) => row.priority),

@@ -7,7 +7,7 @@ import type { Connection, Statement } from '../driver/database.ts';
 import { returningNothing, returningRows } from '../driver/returning.ts';
 import { BODY_BYTES } from '../tasks/bodies.ts';
 import { lockEnd } from '../tasks/contract-rules.ts';
-import { openFetched, type FetchedTask, type LivePair } from '../tasks/fetch.ts';
+import { openFetched, type ClaimedRow, type FetchedTask, type LivePair } from '../tasks/fetch.ts';
 import type { NewLock } from '../tasks/tasks.ts';
 
 /** An instance forgets its preferred worker after this long without a sticky task, which also bounds the table's size. */
@@ -122,7 +122,7 @@ export async function lockStickyTask(
   defaultLockDurationMs: number,
 ): Promise<FetchedTask | null> {
   const values = [id, workerId, tokenHash, lockDurationMs, defaultLockDurationMs, deploymentId];
-  const rows = await connection.run<FetchedTask>(LOCK_STICKY_TASK, values);
+  const rows = await connection.run<ClaimedRow>(LOCK_STICKY_TASK, values);
   return (await openFetched(connection, rows))[0] ?? null;
 }
 

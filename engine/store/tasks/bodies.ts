@@ -2,14 +2,15 @@
  * Stores task bodies that refer to their instance's large values, so that a value is stored once for all its tasks. The column
  * `body` then has a line of JSON that says where the values belong, followed by the rest of the body.
  *
- * - Every reader gets the whole body, byte for byte. It is joined from stored bytes; no value is parsed.
+ * - Every reader gets the whole body, byte for byte. It is joined from stored bytes; no value is parsed. A claim leaves it in
+ *   pieces, because a worker's stream sends each value only once.
  * - A value stays as long as a task refers to it (`dropValues` in `../instances/values.ts`).
  * - Only the column `value_bytes` says that a body has this form, so a sender cannot forge a reference.
  */
 import { heapLimits } from '../../../base/heap-limits.ts';
 import { SizedCache } from '../../../base/sized-cache.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
-import type { BodyValue, SentContent } from '../../ports/transport.ts';
+import type { BodyPieces, BodyValue, SentContent } from '../../ports/transport.ts';
 import { isDamage } from '../encryption/open-rows.ts';
 import { forEachValue, READ_TASK_VALUES, type ValueKey } from '../instances/values.ts';
 
@@ -34,19 +35,22 @@ export function storedIdOf({ id, partOf }: BodyValue): string {
 
 /** Returns the content of the column `body`, before encryption. */
 export function storedBody({ body, bodyValues }: SentContent): Uint8Array {
-  if (bodyValues === undefined) return body;
-  return Buffer.concat([Buffer.from(`${JSON.stringify(bodyValues)}\n`), ...partsAround(body, bodyValues)]);
+  if (body instanceof Uint8Array) return body;
+  return Buffer.concat([Buffer.from(`${JSON.stringify(bodyValues)}\n`), ...body.around]);
 }
 
-/** Returns the pieces of a body before, between and after its large values. */
-export function partsAround(body: Uint8Array, bodyValues: readonly BodyValue[]): readonly Uint8Array[] {
-  const parts: Uint8Array[] = [];
-  let position = 0;
-  for (const { offset, length } of bodyValues) {
-    parts.push(body.subarray(position, offset));
-    position = offset + length;
-  }
-  return [...parts, body.subarray(position)];
+export function bodyPieces(around: readonly Uint8Array[], values: readonly Uint8Array[]): BodyPieces {
+  return { length: [...around, ...values].reduce((sum, { length }) => sum + length, 0), around, values };
+}
+
+/** Returns the pieces of a body in their order. */
+export function piecesOf(body: SentContent['body']): readonly Uint8Array[] {
+  if (body instanceof Uint8Array) return [body];
+  return body.around.flatMap((piece, index) => [piece, ...body.values.slice(index, index + 1)]);
+}
+
+export function wholeBody(body: SentContent['body']): Uint8Array {
+  return body instanceof Uint8Array ? body : Buffer.concat(piecesOf(body));
 }
 
 /** A task's row, decrypted. */
@@ -61,12 +65,26 @@ export interface StoredTask {
 /**
  * Gives the tasks their whole bodies. It runs a statement only for values that this process has not cached. A task whose
  * values are gone is left out: it has ended since its row was read.
- * @param onDamage `skip` is for claims: a task with a damaged value is left out too, so that it does not hold up the others
  */
-export async function withWholeBodies<Task extends StoredTask>(
+export function withWholeBodies<Task extends StoredTask>(
   runner: StatementRunner,
   tasks: readonly Task[],
-  onDamage: 'throw' | 'skip' = 'throw',
+): Promise<readonly Task[]> {
+  return withBodies(runner, tasks, 'read');
+}
+
+/** Works like `withWholeBodies`, but joins no pieces. A task with a damaged value is left out too, so that it does not hold up the others. */
+export function withClaimedBodies<Task extends StoredTask & { readonly body: Uint8Array }>(
+  runner: StatementRunner,
+  tasks: readonly Task[],
+): Promise<readonly (Omit<Task, 'body'> & Pick<SentContent, 'body'>)[]> {
+  return withBodies(runner, tasks, 'claim');
+}
+
+async function withBodies<Task extends StoredTask>(
+  runner: StatementRunner,
+  tasks: readonly Task[],
+  purpose: 'read' | 'claim',
 ): Promise<readonly Task[]> {
   if (tasks.every((task) => typeof task.valueBytes !== 'number')) return tasks;
   const found = new Map<string, Buffer>();
@@ -91,7 +109,7 @@ export async function withWholeBodies<Task extends StoredTask>(
       READ_TASK_VALUES,
     );
   const skipDamage = (error: unknown): void => {
-    if (onDamage === 'throw' || !isDamage(error)) throw error;
+    if (purpose === 'read' || !isDamage(error)) throw error;
   };
   await read([...missing.values()]).catch(async (error: unknown) => {
     skipDamage(error);
@@ -100,9 +118,13 @@ export async function withWholeBodies<Task extends StoredTask>(
   return tasks.filter((task, index) => {
     const split = splits[index];
     if (split === undefined) return true;
-    const body = joined(split, found);
-    if (body !== null) Object.assign(task, { body, bodyValues: split.bodyValues });
-    return body !== null;
+    const pieces = withValues(split, found);
+    if (pieces === null) return false;
+    Object.assign(task, {
+      body: purpose === 'claim' ? pieces : wholeBody(pieces),
+      bodyValues: split.bodyValues,
+    });
+    return true;
   });
 }
 
@@ -118,18 +140,19 @@ function splitOf({ body, valueBytes: leftOut }: StoredTask): SplitBody | undefin
   return { bodyValues: JSON.parse(line) as readonly BodyValue[], rest: body.subarray(end + 1) };
 }
 
-function joined({ bodyValues, rest }: SplitBody, found: ReadonlyMap<string, Buffer>): Buffer | null {
-  const parts: Uint8Array[] = [];
+function withValues({ bodyValues, rest }: SplitBody, found: ReadonlyMap<string, Buffer>): BodyPieces | null {
+  const around: Uint8Array[] = [];
+  const values: Uint8Array[] = [];
   let [position, leftOut] = [0, 0];
   for (const value of bodyValues) {
     const { offset, length } = value;
     const start = value.partOf?.offset ?? 0;
     const bytes = found.get(storedIdOf(value))?.subarray(start, start + length);
     if (bytes?.length !== length) return null;
-    parts.push(rest.subarray(position, offset - leftOut), bytes);
+    around.push(rest.subarray(position, offset - leftOut));
+    values.push(bytes);
     position = offset - leftOut;
     leftOut += length;
   }
-  parts.push(rest.subarray(position));
-  return Buffer.concat(parts);
+  return bodyPieces([...around, rest.subarray(position)], values);
 }

@@ -21,7 +21,7 @@ import type { Sent, SentContent } from '../../ports/transport.ts';
 import type { Connection, Statement } from '../driver/database.ts';
 import { returningRows } from '../driver/returning.ts';
 import { opening, withoutDamaged } from '../encryption/open-rows.ts';
-import { withWholeBodies } from './bodies.ts';
+import { withClaimedBodies } from './bodies.ts';
 import {
   CLAIM,
   CLAIM_FROM_POSITIONS,
@@ -128,6 +128,9 @@ export interface FetchedTask extends Sent, SentContent {
   readonly lostLocks: number;
 }
 
+/** The row of a claimed task, whose body may lack its large values. */
+export type ClaimedRow = Omit<FetchedTask, 'body'> & { readonly body: Uint8Array };
+
 export interface FetchResult {
   readonly tasks: readonly FetchedTask[];
   /** The tasks that were picked but not granted, usually because another transaction had locked or taken them. */
@@ -191,10 +194,10 @@ export const FETCH_AND_LOCK_FAIRLY_FROM_POSITIONS: Statement = {
   text: FAIR_CLAIM_FROM_POSITIONS,
 };
 
-const openTasks = opening<FetchedTask>((task) => task.id, ['body'], ['headers']);
+const openTasks = opening<ClaimedRow>((task) => task.id, ['body'], ['headers']);
 
 type FetchRow =
-  | FetchedTask
+  | ClaimedRow
   | {
       readonly id: null;
       readonly contendedId: string | null;
@@ -236,7 +239,7 @@ export async function fetchAndLock(
     pairs.map((pair) => numbers.get(pair.queue)),
     ...moreValues,
   ]);
-  const tasks: FetchedTask[] = [];
+  const tasks: ClaimedRow[] = [];
   const contendedIds: string[] = [];
   const expiredIds: string[] = [];
   const leftover = new Map<string, number>();
@@ -262,9 +265,9 @@ export async function fetchAndLock(
 
 export function openFetched(
   connection: Connection,
-  tasks: readonly FetchedTask[],
+  tasks: readonly ClaimedRow[],
 ): Promise<readonly FetchedTask[]> {
-  return withWholeBodies(connection, withoutDamaged(openTasks, connection.cipher, tasks), 'skip');
+  return withClaimedBodies(connection, withoutDamaged(openTasks, connection.cipher, tasks));
 }
 
 /** Returns whether a queue of the claim has fairness keys. */

@@ -6,6 +6,8 @@ import {
 } from '../../../channels/pull/dispatch/claim-plan.ts';
 import { checkField, countViolation } from '../../../channels/pull/task-limits.ts';
 import { keyOfAttempt, publicKeyOf } from '../../../engine/core/keys/public-key.ts';
+import type { SentContent } from '../../../engine/ports/transport.ts';
+import { wholeBody } from '../../../engine/store/tasks/bodies.ts';
 import type { HeldTask } from '../../../engine/store/workers/held-task.ts';
 import type { Registration } from '../../../engine/store/workers/workers.ts';
 import { taskRefusal } from '../../../engine/tasks/refusals.ts';
@@ -17,7 +19,8 @@ import { proofOf, readProof, workerOf } from './proof.ts';
 import { weaveRoute } from './protocol.ts';
 import { claimRequest, proof, type Proof } from './requests.ts';
 
-type LeasedTask = Pick<HeldTask, 'channel' | 'idempotencyKey' | 'contentType' | 'body' | 'lockExpiresAt'>;
+type LeasedTask = Pick<HeldTask, 'channel' | 'idempotencyKey' | 'contentType' | 'lockExpiresAt'> &
+  Pick<SentContent, 'body'>;
 
 /** A lease must have a deadline. This one applies to a release that was admitted through the native API, on a channel without a timeout. */
 const DEFAULT_ATTEMPT_MS = 86_400_000;
@@ -109,7 +112,8 @@ function leaseJson(held: Proof, task: LeasedTask, deadlineMs: number, { releaseI
     capability: task.channel,
     worker_release_id: releaseId,
   });
-  const input = bodyJson(task)?.toString() ?? JSON.stringify(Buffer.from(task.body).toString('base64'));
+  const input =
+    bodyJson(task)?.toString() ?? JSON.stringify(Buffer.from(wholeBody(task.body)).toString('base64'));
   return `${fields.slice(0, -1)},"input":${input}}`;
 }
 

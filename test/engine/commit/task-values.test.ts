@@ -12,7 +12,7 @@ import { Retention } from '../../../engine/scheduler/retention.ts';
 import { noCipher } from '../../../engine/store/encryption/no-cipher.ts';
 import { rekey } from '../../../engine/store/encryption/rekey.ts';
 import { valueIdOf } from '../../../engine/store/instances/values.ts';
-import { storedBody, valueBytes, withWholeBodies } from '../../../engine/store/tasks/bodies.ts';
+import { storedBody, valueBytes, wholeBody, withWholeBodies } from '../../../engine/store/tasks/bodies.ts';
 import { readReplayableTask } from '../../../engine/store/tasks/replay.ts';
 import { silentLog } from '../../../engine/telemetry/observe.ts';
 import { anyValue } from '../../support/any-value.ts';
@@ -35,6 +35,10 @@ const files = (version = '1') => ({
   'flows/dated.yaml': `steps: [{ set: { order.due: '=date("2026-03-01")' } }, { call: work, input: { order: =order } }]`,
   'flows/hidden.yaml':
     'variables: { card: { sensitive: true } }\nsteps: [{ set: { card: =order } }, { call: work }]',
+  'flows/grow.yaml': `steps:
+  - { call: "registered:grow", id: one, input: { order: =order }, output: first }
+  - { call: "registered:grow", id: two, input: { order: =first }, output: second }
+  - { call: work, input: { order: =order, first: =first, second: =second } }`,
   'flows/echo.yaml': 'steps: [{ call: "registered:echo", input: { order: =order }, output: answer }]',
 });
 
@@ -43,6 +47,12 @@ const newOrder = () => ({
   id: (orderCount += 1),
   lines: Array.from({ length: 200 }, (_, index) => ({ index, note: `"ü\u{1f600}"\n${CANARY}`, price: 0.1 })),
 });
+/** Changes its input, and returns the same object each time after changing that too. */
+const grown = newOrder();
+function grow({ order }) {
+  grown.lines.push(order.lines.pop());
+  return grown;
+}
 const firstBody = (order) => ({ n: 1, order, nested: { again: order } });
 
 it('a body is joined to the bytes that its value encodes to, whichever stored values and parts it has', async () => {
@@ -65,7 +75,8 @@ it('a body is joined to the bytes that its value encodes to, whichever stored va
       const content = encodeTaskBody({ contentType: null, body, expectsAnswer: true }, stored);
       if (content === null) return;
       const expected = encodeBody(null, body).body;
-      assert.deepEqual(content.body, expected);
+      assert.deepEqual(wholeBody(content.body), expected);
+      assert.equal(content.body.length, expected.length);
       for (const { id, offset, length, partOf } of content.bodyValues ?? []) {
         assert.equal(id, valueIdOf(expected.subarray(offset, offset + length)));
         if (partOf !== undefined) partCount += 1;
@@ -91,7 +102,7 @@ for (const target of testDatabases()) {
       engine = await TestEngine.start({
         database: await created.open(),
         env: { SUTRA_COMPAT_CAMUNDA7: 'true', SUTRA_COMPAT_CAMUNDA8: 'true', ...env },
-        registered: { echo: (body) => body },
+        registered: { echo: (body) => body, grow },
       });
     };
     const start = async (process, order) => {
@@ -171,6 +182,17 @@ for (const target of testDatabases()) {
       await cancel(id);
 
       assert.deepEqual((await engine.ended(await start('echo', order))).variables.answer, { order });
+    });
+
+    it('is not misled by a registered function that changes a large input and an earlier result', async () => {
+      const order = newOrder();
+      const first = { ...grown, lines: [...grown.lines, order.lines.at(-1)] };
+      await start('grow', order);
+      await finish('work', {
+        order,
+        first,
+        second: { ...first, lines: [...first.lines, first.lines.at(-1)] },
+      });
     });
 
     it('hides a sensitive value from operators, and not from the worker', async () => {

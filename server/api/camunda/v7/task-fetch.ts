@@ -14,6 +14,7 @@ import { CODE_HEADER } from '../../../../definitions/model/vendor-model.ts';
 import { requireChannel } from '../../../../engine/deployments/scope-checks.ts';
 import { businessKeysOf } from '../../../../engine/store/camunda/instances.ts';
 import { readTaskErrors } from '../../../../engine/store/camunda/tasks.ts';
+import { wholeBody } from '../../../../engine/store/tasks/bodies.ts';
 import type { ChannelTerms } from '../../../../engine/store/tasks/fetch.ts';
 import { tasksFor, tokenRequired, type CallerTasks } from '../../caller-tasks.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
@@ -149,7 +150,7 @@ async function lockedViews(
 /** A body that is no JSON object has no variables. */
 function variablesOf({ contentType, body }: Pick<LockedTask, 'contentType' | 'body'>): Context {
   if (bodyFormOf(contentType) !== 'json') return {};
-  const parsed = parseExactJson(body);
+  const parsed = parseExactJson(wholeBody(body));
   const value = parsed.ok ? (parsed.value as Value) : null;
   return isContext(value) ? value : {};
 }

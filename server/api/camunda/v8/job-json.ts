@@ -8,6 +8,7 @@ import { isUtf8 } from 'node:buffer';
 import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.ts';
 import { parseExactJson } from '../../../../definitions/data/values/exact-json.ts';
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
+import { wholeBody } from '../../../../engine/store/tasks/bodies.ts';
 import { bodyFormOf } from '../../http/media-type.ts';
 import { clientIdOfTask } from '../shared/instance-ids.ts';
 import type { Definition } from './definitions.ts';
@@ -70,8 +71,8 @@ function variablesJson(
 ): string {
   // A body that refers to a large variable is a JSON object that the engine wrote, so it needs no parsing.
   if (fetchVariables === null && bodyValues?.[0]?.path[0] !== undefined)
-    return new TextDecoder().decode(body);
-  const { variables, json } = storedVariables(contentType, body);
+    return new TextDecoder().decode(wholeBody(body));
+  const { variables, json } = storedVariables(contentType, wholeBody(body));
   if (fetchVariables === null) return json ?? toPlainJson(variables);
   const wanted = fetchVariables.filter((name) => Object.hasOwn(variables, name));
   return toPlainJson(Object.fromEntries(wanted.map((name) => [name, variables[name]])));

@@ -7,7 +7,7 @@
  */
 import { SizedCache } from '../../../../base/sized-cache.ts';
 import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.ts';
-import { partsAround, storedIdOf, valueBytes } from '../../../../engine/store/tasks/bodies.ts';
+import { bodyPieces, storedIdOf, valueBytes } from '../../../../engine/store/tasks/bodies.ts';
 import { encodeFetchAnswer } from '../tasks/task-json.ts';
 
 /** The engine tracks this many values for one stream. Each costs it about 150 bytes. */
@@ -32,11 +32,13 @@ export class SentValues {
     const values: Head[] = [];
     const lacking = new Map<string, readonly [bytes: Uint8Array, storedId: string]>();
     tasks.forEach(({ body, bodyValues = [] }, task) => {
-      for (const value of bodyValues) {
-        const { id, path, offset, length } = value;
+      if (body instanceof Uint8Array) return;
+      for (const [index, value] of bodyValues.entries()) {
+        const { id, path } = value;
         values.push({ task, path, id });
-        if (this.#kept.get(id) === undefined)
-          lacking.set(id, [body.subarray(offset, offset + length), storedIdOf(value)]);
+        const bytes = body.values[index];
+        if (bytes !== undefined && this.#kept.get(id) === undefined)
+          lacking.set(id, [bytes, storedIdOf(value)]);
       }
     });
     const forget = this.#dropFinished();
@@ -63,8 +65,8 @@ export class SentValues {
 
 /** Replaces each large value in the task's body with `null`, which keeps the order of the keys. */
 function withoutValues(task: LockedTask): LockedTask {
-  const { body, bodyValues } = task;
-  if (bodyValues === undefined) return task;
-  const parts = partsAround(body, bodyValues).flatMap((part, index) => (index === 0 ? [part] : [NULL, part]));
-  return { ...task, body: Buffer.concat(parts), bodyValues: [] };
+  const { body } = task;
+  if (body instanceof Uint8Array) return task;
+  const nulls = body.values.map(() => NULL);
+  return { ...task, body: bodyPieces(body.around, nulls), bodyValues: [] };
 }

@@ -12,6 +12,7 @@ import {
   type LockedTask,
 } from '../../../../channels/pull/dispatch/claim-plan.ts';
 import { publicKeyOf } from '../../../../engine/core/keys/public-key.ts';
+import { piecesOf } from '../../../../engine/store/tasks/bodies.ts';
 import { bodyJson } from '../../views/task-body.ts';
 
 const HEAD = Buffer.from('{"tasks":[');
@@ -23,10 +24,10 @@ export const LOCKS_FIRST_BYTES = 65_536;
 
 /** Serialises the tasks as `{"tasks":[…]}` in UTF-8. With `wantsLocksFirst`, a large answer begins with a line of its locks. */
 export function encodeFetchAnswer(tasks: readonly LockedTask[], wantsLocksFirst = false): Buffer {
-  const parts: Buffer[] = [HEAD];
+  const parts: Uint8Array[] = [HEAD];
   for (const task of tasks) {
     if (parts.length > 1) parts.push(COMMA);
-    parts.push(...partsOf(task));
+    for (const part of partsOf(task)) parts.push(part);
   }
   parts.push(TAIL);
   if (wantsLocksFirst && parts.reduce((sum, { length }) => sum + length, 0) > LOCKS_FIRST_BYTES) {
@@ -54,7 +55,7 @@ export function encodeTask(task: LockedTask): string {
 }
 
 /** Serialises one task. Its body stays a buffer, because converting a large one to a string and back would dominate the cost. */
-function partsOf(task: LockedTask): readonly Buffer[] {
+function partsOf(task: LockedTask): readonly Uint8Array[] {
   const before = JSON.stringify({
     id: task.id,
     channel: task.channel,
@@ -81,7 +82,9 @@ function partsOf(task: LockedTask): readonly Buffer[] {
     effect: task.terms === null ? undefined : (task.terms.effect ?? 'unknown'),
     attemptDeadline: task.terms === null ? undefined : attemptDeadlineOf(task)?.toISOString(),
   });
+  const head = (name: string): Buffer => Buffer.from(`${before.slice(0, -1)},"${name}":`);
+  if (!(task.body instanceof Uint8Array)) return [head('body'), ...piecesOf(task.body), TASK_END];
   const json = bodyJson(task);
-  const head = Buffer.from(`${before.slice(0, -1)},"${json === null ? 'bodyBase64' : 'body'}":`);
-  return [head, json ?? Buffer.from(`"${Buffer.from(task.body).toString('base64')}"`), TASK_END];
+  if (json !== null) return [head('body'), json, TASK_END];
+  return [head('bodyBase64'), Buffer.from(`"${Buffer.from(task.body).toString('base64')}"`), TASK_END];
 }
