@@ -136,6 +136,11 @@ export const behaviours = {
     now: 'A task or a request over HTTP that fails as the probe of an open circuit uses no attempt, for up to a day.',
     before: 'It uses one, so the work that waits runs out of attempts during a long outage.',
   },
+  'chained-tasks': {
+    since: 6,
+    now: 'The slot that a completion frees may take the next task of the same instance, up to eight times in a row. That task passes older tasks of its deployment that are not more urgent.',
+    before: 'The next task of an instance waits behind all older tasks of its priority.',
+  },
   'unrecognised-secrets': {
     since: 6,
     now: 'The title or description of a user task is withheld if it cuts or changes a sensitive value, or data that holds one. So is one that quotes a sensitive value that is a boolean or has under four characters. A value is hidden if it is cut from a text or object with a sensitive value in it, and has a part of that. A result, message or typed text that may quote a boolean or a very short secret is withheld. An instance that quotes more former sensitive values than it can remember has all its data withheld from readers.',

@@ -20,6 +20,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { asError, isError } from '../base/as-error.ts';
 import { growingDelayMs } from '../base/backoff.ts';
 import { EngineError } from '../base/engine-error.ts';
+import { chainLinkOf } from '../channels/pull/dispatch/chains.ts';
 import type { LockedTask } from '../channels/pull/dispatch/claim-plan.ts';
 import type { FetchDemand } from '../channels/pull/dispatch/open-fetch.ts';
 import { StandingFetch } from '../channels/pull/dispatch/standing-fetch.ts';
@@ -145,6 +146,7 @@ export class RegisteredWorker implements Service {
         // With a ceiling of zero on waits, the loop would spin.
         waitMs: Math.max(tasks.limits.wait.max, MIN_WAIT_MS),
       },
+      chains: tasks.chains,
       fetch: async (part, signal) => (await tasks.fetch(part, signal)).tasks,
       deliver: (fetched) => fetched.forEach((task) => this.#run(task)),
     });
@@ -159,7 +161,10 @@ export class RegisteredWorker implements Service {
       this.#busySlots -= 1;
       this.#fetch?.add(1);
     };
+    let answered: (() => void) | undefined;
     const onResult = (): void => {
+      const link = chainLinkOf(task);
+      if (link !== null) answered = this.#fetch?.keepFor(link);
       if (this.#running.size - this.#busySlots < this.#options.concurrency) freeSlot();
     };
     this.#busySlots += 1;
@@ -169,6 +174,7 @@ export class RegisteredWorker implements Service {
       })
       .finally(() => {
         this.#running.delete(run);
+        answered?.();
         freeSlot();
       });
     this.#running.add(run);

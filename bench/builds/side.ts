@@ -13,6 +13,7 @@ const RUN_UP_MS = 150;
 const COUNTERS = {
   batches: 'sutra_batches_total',
   claims: 'sutra_fetch_claims_total',
+  'chained tasks': 'sutra_chained_tasks_total',
   requests: 'sutra_http_requests_total',
 } as const;
 

@@ -47,6 +47,7 @@ import { claimantOf, taskRefusal } from '../../engine/tasks/refusals.ts';
 import type { Log, Meter } from '../../engine/telemetry/observe.ts';
 import { BrokenTransfers } from './broken-transfers.ts';
 import type { PullCode } from './codes.ts';
+import type { Chains } from './dispatch/chains.ts';
 import { hashToken, newToken, type LockedTask } from './dispatch/claim-plan.ts';
 import type { TaskDispatcher } from './dispatch/dispatcher.ts';
 import { handOut } from './dispatch/hand-out.ts';
@@ -126,6 +127,10 @@ export class TaskService {
   /** Locks last this long after an outage, or zero. Another replica's setting may be the reason. */
   get outageGraceMs(): number {
     return this.#options.database.outageGraceMs ?? 0;
+  }
+
+  get chains(): Chains {
+    return this.#options.dispatcher.chains;
   }
 
   /** Waits for tasks and locks them. An abort ends the wait and locks nothing. @throws EngineError CAPACITY */

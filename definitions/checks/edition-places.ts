@@ -223,6 +223,7 @@ export const editionPlaces: Readonly<Record<LaterBehaviour, EditionPlaces | null
     edit: "write lost-lock: free under the channel's task, which then holds for its jobs too",
   },
   'free-probes': { find: (model) => servicesWithCircuit(model).map(({ place }) => place) },
+  'chained-tasks': null,
   'successes-complete-calls': {
     find: atChannels((channel, model) => channel.connector === undefined && isCalledOverHttp(channel, model)),
     edit: 'if the service acknowledges with another status than 202 and responds later, map that status to wait under response.statuses',

@@ -29,6 +29,8 @@ export interface TaskTerms {
   readonly isReplayForbidden?: true;
   /** An attempt that fails as the probe of an open circuit does not count. */
   readonly hasFreeProbes?: true;
+  /** The task may take the slot that a completion in its instance frees, and may leave its own to the next one. */
+  readonly mayChain?: true;
   /** The task belongs to a step of a run, and has no instance. */
   readonly isStep?: true;
   /** A step keeps the version that its service's policy had when it was added or upgraded, or 0 if there was none. */
@@ -55,6 +57,14 @@ export function probeTermsOf(holder: {
   readonly edition?: Edition | undefined;
 }): Pick<TaskTerms, 'hasFreeProbes'> {
   return hasBehaviour(holder, 'free-probes') ? { hasFreeProbes: true } : {};
+}
+
+/** Adds the term that only the task of an instance has. A channel's contract lacks it, because that holds for jobs too. */
+export function withChainTerm(
+  terms: TaskTerms | undefined,
+  holder: { readonly edition?: Edition | undefined },
+): TaskTerms | undefined {
+  return terms && hasBehaviour(holder, 'chained-tasks') ? { mayChain: true, ...terms } : terms;
 }
 
 /** A job has these defaults in place of a call's. */

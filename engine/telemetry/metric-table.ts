@@ -240,6 +240,10 @@ export const metricTable = {
     kind: 'counter',
     help: 'Sticky tasks that went to their preferred worker.',
   },
+  sutra_chained_tasks_total: {
+    kind: 'counter',
+    help: 'Tasks that took the slot of their instance’s previous task, without a claim.',
+  },
   sutra_fetch_claims_total: {
     kind: 'counter',
     help: 'SQL statements that tried to lock tasks. Concurrent fetches share one.',

@@ -38,6 +38,8 @@ export interface LockedTask extends Omit<FetchedTask, 'group' | 'position'> {
   /** The secret proof of this lock. Never logged; the database has its hash only. */
   readonly lockToken: string;
   readonly tokenHash: Uint8Array;
+  /** The task's place in its chain (`chains.ts`), or 0 if it was handed out in its turn. */
+  readonly chainLength: number;
 }
 
 export interface SlotOwner<Fetch> {
@@ -53,6 +55,7 @@ export function lockedTask(
   row: Omit<FetchedTask, OfLock | 'group' | 'position'>,
   lock: Pick<FetchedTask, OfLock>,
   { token, tokenHash }: SlotOwner<unknown>,
+  chainLength = 0,
 ): LockedTask {
   return {
     id: row.id,
@@ -81,6 +84,7 @@ export function lockedTask(
     lostLocks: lock.lostLocks,
     lockToken: token,
     tokenHash,
+    chainLength,
   };
 }
 

@@ -11,7 +11,7 @@
  * when, must cover all four.
  *
  * D1 Each queue is first come, first served: a wake-up takes the oldest idle fetch, and a claim serves the oldest first.
- *    Only a hand-off may prefer another idle fetch (`value-holders.ts`).
+ *    Only a hand-off may prefer another idle fetch (`value-holders.ts`), or a newer task (`chains.ts`).
  * D2 Parking k tasks wakes at most k fetches here, and other replicas are notified of the rest. A notification of several
  *    tasks wakes more (`withBurstMargin`).
  * D3 Only one claim runs at a time. Fetches that become due meanwhile share the next one.
@@ -33,8 +33,9 @@ import type { Service } from '../../../engine/ports/service.ts';
 import type { OutgoingRow } from '../../../engine/ports/transport.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import type { LivePair } from '../../../engine/store/tasks/fetch.ts';
-import { releaseLocks } from '../../../engine/store/tasks/tasks.ts';
+import { releaseLocks, type Rival } from '../../../engine/store/tasks/tasks.ts';
 import type { Log, Meter } from '../../../engine/telemetry/observe.ts';
+import { Chains, isPlain, rivalsOf } from './chains.ts';
 import { groupKeyOf } from './channel-terms.ts';
 import { MAX_BODY_BYTES, type LockedTask } from './claim-plan.ts';
 import { claimRounds, type ClaimOptions, type ClaimOutcome } from './claim-rounds.ts';
@@ -83,6 +84,7 @@ const CONTENTION_DELAY_MS = 50;
 
 export class TaskDispatcher implements Service {
   readonly services: ServiceGates;
+  readonly chains = new Chains();
   readonly #options: TaskDispatcherOptions;
   readonly #claimOptions: ClaimOptions;
   readonly #live = new LiveQueues();
@@ -236,6 +238,27 @@ export class TaskDispatcher implements Service {
     return preferred;
   }
 
+  /** Whether a row may take a kept slot. While a snapshot keeps many dead tasks, the search for rivals would be slow. */
+  mayChain(row: OutgoingRow): boolean {
+    const queue = this.queueOf(row);
+    if (queue === undefined || this.#options.isClogged?.() === true) return false;
+    return isPlain(queue) && this.#mayHandOff(queue.key);
+  }
+
+  /** Whether a claim could give the row to this fetch without asking a gate. */
+  isOpenTo(fetch: OpenFetch, row: OutgoingRow): boolean {
+    const queue = this.queueOf(row);
+    return queue !== undefined && fetch.queues.includes(queue.key) && !this.#isGated(fetch);
+  }
+
+  /** Lists the tasks that the fetch must take before the row. It leaves out the queues that a claim would leave out. */
+  rivalsOf(fetch: OpenFetch, row: OutgoingRow): readonly Rival[] {
+    const keys = this.#empty.without(fetch.queues, performance.now());
+    const open = keys.filter((key) => !this.services.isClosed(key));
+    const queues = open.flatMap((key) => this.#live.get(key) ?? []);
+    return rivalsOf(row, queues);
+  }
+
   #isGated(fetch: OpenFetch): boolean {
     return this.#claimOptions.gates.some((gate) => gate.concerns(fetch));
   }
@@ -323,6 +346,7 @@ export class TaskDispatcher implements Service {
     const nowMs = performance.now();
     if (isPolling && this.#empty.without(queues, nowMs).length === 0) return resolve([]);
     const isBehindOthers = waitMs > 0 && queues.every((key) => this.#waiting.idleCount(key) > 0);
+    const state = demand.part?.isReserved === true ? 'claiming' : isBehindOthers ? 'idle' : 'due';
     const onGone = (): void => (disconnected.reason === END_WAIT ? this.#expire(fetch) : this.#hungUp(fetch));
     const timer = startLongTimer(waitLengthMs(waitMs, this.#waiting.size, nowMs), () => this.#expire(fetch));
     const finish = (tasks: readonly LockedTask[] = []): void => {
@@ -332,7 +356,7 @@ export class TaskDispatcher implements Service {
     };
     const fetch = openFetch(demand, list, {
       sequence: (this.#sequence += 1),
-      state: isBehindOthers ? 'idle' : 'due',
+      state,
       settle: (tasks) => {
         finish(tasks);
         resolve(tasks);
@@ -345,7 +369,7 @@ export class TaskDispatcher implements Service {
     disconnected.addEventListener('abort', onGone, { once: true });
     this.#waiting.add(fetch);
     if (demand.keepsValues === true) this.#holders.opened(fetch);
-    if (isBehindOthers) return;
+    if (state !== 'due') return;
     if (fetch.canAwaitPoll && this.#empty.without(queues, nowMs).length === 0) {
       this.#goIdle(fetch);
     } else {

@@ -23,6 +23,8 @@ export interface FetchDemand extends FetchTerms {
 export interface FetchPart {
   /** The dispatcher sets this to the part's fetch, whose `maxTasks` may be raised while it is idle or due. */
   fetch: OpenFetch | null;
+  /** The part has kept slots (`chains.ts`), so it is reserved for a hand-off from the start. */
+  readonly isReserved: boolean;
   /** Moves `restCount` slots that the dispatcher has not taken into a new part. */
   split(restCount: number): void;
 }

@@ -14,6 +14,7 @@ import type { EngineError } from '../../../base/engine-error.ts';
 import { newId } from '../../../base/new-id.ts';
 import type { Query } from '../../../engine/store/streams/queries.ts';
 import type { TaskLock } from '../../../engine/store/tasks/tasks.ts';
+import { chainLinkOf, type ChainLink, type Chains } from '../dispatch/chains.ts';
 import type { LockedTask } from '../dispatch/claim-plan.ts';
 import { END_WAIT, type FetchDemand } from '../dispatch/open-fetch.ts';
 import type { QueueAccess } from '../dispatch/queue.ts';
@@ -53,6 +54,7 @@ export type QueryOutcome =
 
 /** A stream uses these services of its replica. */
 export interface StreamHost {
+  readonly chains: Chains;
   /** Resolves when the queries that wait have been offered the free slots. */
   dispatchQueries(): Promise<void>;
   /** Locks the sticky tasks that wait for the worker. `hasMore` says that some are left for a later fetch. */
@@ -88,6 +90,8 @@ export class Stream {
   readonly #host: StreamHost;
   /** The locks that the stream holds, keyed by lock token. */
   readonly #locks = new Map<string, StreamLock>();
+  /** The held tasks that their instance's next one may follow, keyed by task id. */
+  readonly #links = new Map<string, ChainLink>();
   /** The tokens of the tasks whose outcome has not arrived. */
   readonly #working = new Set<string>();
   /** Maps a running query's id to the callback for its outcome, or to null while its slot is only reserved. */
@@ -159,6 +163,12 @@ export class Stream {
     else open.standing.add(count);
   }
 
+  /** Keeps a slot for the chain of a task whose completion begins. Call the result once that is answered. */
+  keepFor(taskId: string): (() => void) | undefined {
+    const link = this.#links.get(taskId);
+    return link && this.#fetch?.standing?.keepFor(link);
+  }
+
   /** The open fetch is answered now, with the tasks that are already being locked for it. */
   endFetch(): void {
     this.#interrupt();
@@ -182,6 +192,8 @@ export class Stream {
   }
 
   forget(lockToken: string): void {
+    const lock = this.#locks.get(lockToken);
+    if (lock !== undefined) this.#links.delete(lock.taskId);
     this.#locks.delete(lockToken);
     this.handled(lockToken);
   }
@@ -257,6 +269,7 @@ export class Stream {
     if (push === null) return this.worker.fetch(demand, signal);
     open.standing = new StandingFetch({
       demand,
+      chains: this.#host.chains,
       fetch: (part, ending) => this.worker.fetch(part, ending),
       deliver: async (tasks) => {
         open.givenCount += tasks.length;
@@ -270,7 +283,11 @@ export class Stream {
   }
 
   async #handOut(tasks: readonly LockedTask[]): Promise<readonly LockedTask[]> {
-    for (const { id: taskId, tokenHash, lockToken } of tasks) this.hold({ taskId, tokenHash }, lockToken);
+    for (const task of tasks) {
+      this.hold({ taskId: task.id, tokenHash: task.tokenHash }, task.lockToken);
+      const link = chainLinkOf(task);
+      if (link !== null) this.#links.set(task.id, link);
+    }
     await this.#host.serving(this, tasks);
     if (this.#state !== 'closed') return tasks;
     await this.release(tasks);

@@ -56,6 +56,7 @@ export class Streams {
     this.sticky = new StickyRouting(options, directory);
     this.queries = new QueryRouter({ database, ...matching }, directory);
     this.#host = {
+      chains: dispatcher.chains,
       dispatchQueries: () => this.queries.dispatch(),
       claimSticky: (demand) => this.sticky.claim(demand),
       serving: (stream, tasks) => {

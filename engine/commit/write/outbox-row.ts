@@ -11,7 +11,12 @@ import {
 } from '../../../definitions/model/package-model.ts';
 import { backoffOfTask } from '../../../definitions/model/retry.ts';
 import type { ServicePolicy } from '../../../definitions/model/service-policy.ts';
-import { DEFAULT_TERMS, editionTermsOf, type TaskTerms } from '../../../definitions/model/task-contract.ts';
+import {
+  DEFAULT_TERMS,
+  editionTermsOf,
+  withChainTerm,
+  type TaskTerms,
+} from '../../../definitions/model/task-contract.ts';
 import { http, pull } from '../../../definitions/notations/channels/transports.ts';
 import { encodeBody } from '../../codec/codec.ts';
 import type { SendEffect } from '../../core/state/effect.ts';
@@ -49,7 +54,8 @@ export function outboxRows(
     const task = channel?.task ?? null;
     const service =
       channel && followsService(send, transport) ? services.ofChannel(model, channel) : undefined;
-    const terms = termsOf(send, task, service?.policy, isTask ? editionTermsOf(model) : undefined);
+    const stated = termsOf(send, task, service?.policy, isTask ? editionTermsOf(model) : undefined);
+    const terms = isTask ? withChainTerm(stated, model) : stated;
     // An undefined delay is not stored. Every release reads a missing key like a null.
     const delays = {
       lockDurationMs: atMost(task?.lockDurationMs, externalTask.maxLockDurationMs),

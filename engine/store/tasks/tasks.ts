@@ -22,6 +22,7 @@ import type { Statement } from '../driver/database.ts';
 import { returningChannelCounts, returningCount } from '../driver/returning.ts';
 import { formOf, RowParameters, type Columns, type Form } from '../driver/row-parameters.ts';
 import { storedBody, storedIdOf } from './bodies.ts';
+import { isQueuedOn } from './claim.ts';
 import { attemptEnd, lockDeadline } from './contract-rules.ts';
 
 /**
@@ -124,10 +125,35 @@ const VALUE_COLUMNS = `, r.value_bytes,
       WHERE v.instance_id = r.instance_id AND v.id = ANY (string_to_array(r.value_keys, ',')))`;
 
 /**
+ * Builds the condition that none of the rivals of row `r` has a task. Its six parameters follow the one numbered `last`.
+ * Uses `external_task_fetch`, and reads only a rival's first task. If that is above `min_priority`, it counts even if it is
+ * not due, because a search of the lower priorities would cost as much as a claim.
+ */
+const hasNoRival = (last: number): string => `
+      AND r.id <> ALL (ARRAY(
+        SELECT chained.id
+        FROM unnest($${last + 1}::uuid[], $${last + 2}::integer[]) AS chained (id, list_no)
+        WHERE chained.list_no = ANY (ARRAY(
+          SELECT rival.list_no
+          FROM unnest($${last + 3}::integer[], $${last + 4}::text[], $${last + 5}::text[], $${last + 6}::bigint[])
+            AS rival (list_no, channel, deployment_id, min_priority)
+          CROSS JOIN LATERAL (
+            SELECT t.priority, t.visible_at
+            FROM external_task AS t
+            WHERE ${isQueuedOn('rival')}
+              AND t.priority >= rival.min_priority
+            ORDER BY t.priority DESC, t.visible_at
+            LIMIT 1
+          ) AS top
+          WHERE top.priority > rival.min_priority OR top.visible_at <= now()
+        ))
+      ))`;
+
+/**
  * Inserts tasks as `PARK_TASKS` does; the reserved headers never leave the core. A row with a lock owner is inserted locked, because its
  * worker is waiting for it. That does not hold once its deadline has passed, when there is no attempt to begin.
  */
-const inserting = (form: Form, tasks = NEW_TASKS): string => `
+const inserting = (form: Form, tasks = NEW_TASKS, hasRivals = false): string => `
 WITH parked AS (
   INSERT INTO external_task (id, deployment_id, tenant, module, version, process_id, channel, instance_id,
     element_id, idempotency_key, expects_answer, task_type, retries, policy, priority, deadline,
@@ -149,7 +175,7 @@ WITH parked AS (
   FROM ${tasks.text(form).rows} AS r
   CROSS JOIN LATERAL (
     SELECT r.lock_owner IS NOT NULL
-      AND (r.deadline_ms IS NULL OR to_timestamp(r.deadline_ms / 1000) > now()) AS is_locked
+      AND (r.deadline_ms IS NULL OR to_timestamp(r.deadline_ms / 1000) > now())${hasRivals ? hasNoRival(tasks.parameterCount + 1) : ''} AS is_locked
   ) AS born
   RETURNING id, lock_owner, visible_at, created_at, deadline
 )
@@ -164,12 +190,30 @@ export const INSERT_TASKS_WITH_VALUES: Statement = {
   text: inserting('many', NEW_TASKS_WITH_VALUES),
 };
 
-/** The lock with which a task is inserted for a waiting worker, unless its deadline has passed. */
+export const INSERT_CHAINED_TASKS: Statement = {
+  name: 'insert_chained_tasks',
+  text: inserting('many', NEW_TASKS, true),
+};
+export const INSERT_CHAINED_TASKS_WITH_VALUES: Statement = {
+  name: 'insert_chained_tasks_with_values',
+  text: inserting('many', NEW_TASKS_WITH_VALUES, true),
+};
+
+/** The fetchable tasks of one channel and deployment that have at least this priority. */
+export interface Rival {
+  readonly channel: string;
+  readonly deploymentId: string;
+  readonly minPriority: number;
+}
+
+/** The lock with which a task is inserted for a waiting worker, unless its deadline has passed or a rival has a task. */
 export interface NewLock {
   readonly workerId: string;
   readonly tokenHash: Uint8Array;
   /** If this is null, the task's own policy counts, or else the default. */
   readonly lockDurationMs: number | null;
+  /** Locks that have the same rivals should share one list, which is then searched once. */
+  readonly rivals?: readonly Rival[] | undefined;
 }
 
 export interface InsertedLock {
@@ -189,14 +233,35 @@ export function insertTasks(
   locks: readonly (NewLock | null)[],
   defaultLockDurationMs: number,
 ): Promise<readonly InsertedLock[]> {
-  const form = formOf(rows);
   const tasks = rows.map((row, index) => ({ row, lock: locks[index] ?? null }));
-  if (rows.some((row) => row.bodyValues !== undefined)) {
+  const hasValues = rows.some((row) => row.bodyValues !== undefined);
+  if (locks.some((lock) => (lock?.rivals?.length ?? 0) > 0)) {
+    const columns = (hasValues ? NEW_TASKS_WITH_VALUES : NEW_TASKS).values('many', tasks, runner.cipher);
+    const statement = hasValues ? INSERT_CHAINED_TASKS_WITH_VALUES : INSERT_CHAINED_TASKS;
+    return runner.run<InsertedLock>(statement, [...columns, defaultLockDurationMs, ...rivalValues(tasks)]);
+  }
+  if (hasValues) {
     const columns = NEW_TASKS_WITH_VALUES.values('many', tasks, runner.cipher);
     return runner.run<InsertedLock>(INSERT_TASKS_WITH_VALUES, [...columns, defaultLockDurationMs]);
   }
+  const form = formOf(rows);
   const values = [...NEW_TASKS.values(form, tasks, runner.cipher), defaultLockDurationMs];
   return runner.run<InsertedLock>(form === 'one' ? INSERT_TASK : INSERT_TASKS, values);
+}
+
+/** Returns the parameters of `hasNoRival`. */
+function rivalValues(tasks: readonly NewTask[]): readonly unknown[] {
+  const chained = tasks.flatMap(({ row, lock }) => (lock?.rivals ? { id: row.id, list: lock.rivals } : []));
+  const lists = [...new Set(chained.map(({ list }) => list))];
+  const rivals = lists.flat();
+  return [
+    chained.map(({ id }) => id),
+    chained.map(({ list }) => lists.indexOf(list)),
+    lists.flatMap((list, listNumber) => list.map(() => listNumber)),
+    rivals.map(({ channel }) => channel),
+    rivals.map(({ deploymentId }) => deploymentId),
+    rivals.map(({ minPriority }) => minPriority),
+  ];
 }
 
 /** Names one lock: a later lock of the same task has another token. */

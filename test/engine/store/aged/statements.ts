@@ -212,6 +212,8 @@ export const WITH_ARGUMENTS: Record<string, Arguments | ((size: number) => Argum
   fetch_and_lock_within_limits: FULL_CLAIM,
   find_load_period: { 1: `'-infinity'`, 2: `'${idOf(1e6)}'`, 3: '100' },
   has_tenant: { 1: `'nobody'` },
+  insert_chained_tasks: { 1: FRESH_IDS, 23: FRESH_IDS, 28: `'{0,1}'` },
+  insert_chained_tasks_with_values: { 1: FRESH_IDS, 23: `'{"{1}","{2}"}'`, 25: FRESH_IDS, 30: `'{0,1}'` },
   insert_dead_letters: { 1: FRESH_IDS, 2: `'{message,message}'`, ...all(7, 11, NULLS), 17: '100' },
   insert_runs: { 1: FRESH_IDS },
   insert_jobs: { 1: FRESH_IDS, 4: NEW_KEYS, 6: NULLS, 7: NULLS },

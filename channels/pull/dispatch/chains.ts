@@ -1,0 +1,134 @@
+/**
+ * Lets the slot that a completion frees take the next task of the same instance, although older tasks wait. A standing fetch
+ * keeps that slot back while the completion commits, and the commit's hand-off fills it. That saves the task's claim.
+ *
+ * C1 Only a task with the term `mayChain` keeps its slot, and only such a task takes a kept slot.
+ * C2 An instance has at most one kept slot on a replica, which takes one task.
+ * C3 At most `MAX_CHAIN_LENGTH` tasks follow one that was handed out in its turn. So no waiting task starves.
+ * C4 A chain passes only tasks of its own deployment that are not more urgent, and have neither a gate nor a fairness key.
+ *    The statement that inserts its task looks for any other, and then inserts it unlocked.
+ * C5 A slot that no task has taken is free once its completion is answered.
+ */
+import { SizedCache } from '../../../base/sized-cache.ts';
+import type { OutgoingRow } from '../../../engine/ports/transport.ts';
+import type { Rival } from '../../../engine/store/tasks/tasks.ts';
+import type { LockedTask } from './claim-plan.ts';
+import type { OpenFetch } from './open-fetch.ts';
+import { gateOf, type Queue } from './queue.ts';
+
+/** A longer chain would save less than a ninth of the claims, and older tasks would wait longer for it. */
+export const MAX_CHAIN_LENGTH = 8;
+
+/**
+ * A slot that is kept in vain has stood empty for a commit, as after the last call of a process. After so many misses in a row,
+ * a step keeps its slot only once in `RETRY_INTERVAL` completions, until that succeeds. Both are guesses.
+ */
+const MAX_MISSES = 8;
+const RETRY_INTERVAL = 32;
+
+/** The size of the cache of misses, in characters of keys. It is a guess that holds several thousand steps. */
+const MAX_REMEMBERED = 512 * 1024;
+
+/** A task that its instance's next one may follow. It has no body, so it is cheap to hold while the task runs. */
+export interface ChainLink {
+  readonly instanceId: string;
+  /** Identifies the task's step among those of all deployments. */
+  readonly step: string;
+  readonly chainLength: number;
+}
+
+/** The standing fetch that a kept slot belongs to. */
+export interface SlotKeeper {
+  readonly channels: readonly string[];
+  /** Opens a fetch for `count` kept slots, which is reserved for a hand-off. Returns null if the keeper has ended. */
+  openReserved(count: number): OpenFetch | null;
+}
+
+export interface KeptSlot {
+  readonly link: ChainLink;
+  readonly keeper: SlotKeeper;
+  /** A `promised` slot is not free yet. A `reserved` one has moved into a fetch, which frees it unless it is `filled`. */
+  state: 'promised' | 'kept' | 'reserved' | 'filled';
+}
+
+/** The new tasks of one deployment that follow in one keeper's slots. */
+export type Followers = ReadonlyMap<OutgoingRow, KeptSlot>;
+
+/** Returns null if no task may follow this one. */
+export function chainLinkOf(task: LockedTask): ChainLink | null {
+  const { terms, chainLength, instanceId } = task;
+  if (terms?.mayChain !== true || chainLength >= MAX_CHAIN_LENGTH) return null;
+  return { instanceId, step: `${task.deploymentId} ${task.processId} ${task.elementId}`, chainLength };
+}
+
+/** Lists the tasks in `queues` that a chain must not pass with this row (C4). */
+export function rivalsOf({ deploymentId: own, priority }: OutgoingRow, queues: readonly Queue[]): Rival[] {
+  return queues.flatMap((queue) =>
+    queue.endpoints.map(({ deploymentId }) => ({
+      channel: queue.channel,
+      deploymentId,
+      minPriority: deploymentId === own && isPlain(queue) ? priority + 1 : priority,
+    })),
+  );
+}
+
+/** Whether only priority and age decide the order of the queue's tasks. */
+export function isPlain(queue: Queue): boolean {
+  return gateOf(queue) === undefined && queue.endpoints[0]?.isFair !== true;
+}
+
+export class Chains {
+  /** The kept slots, by the id of their instance. */
+  readonly #kept = new Map<string, KeptSlot>();
+  /** For each step, the number of completions since its slot was last filled. */
+  readonly #misses = new SizedCache<{ count: number; readonly length: number }>(MAX_REMEMBERED);
+
+  /** Keeps the slot of a task whose completion begins, or returns null. Pass the slot to `end` when that is answered. */
+  keep(link: ChainLink, keeper: SlotKeeper): KeptSlot | null {
+    if (this.#kept.has(link.instanceId)) return null;
+    const misses = this.#misses.get(link.step);
+    if (misses !== undefined && misses.count >= MAX_MISSES && (misses.count += 1) % RETRY_INTERVAL !== 0)
+      return null;
+    const slot: KeptSlot = { link, keeper, state: 'promised' };
+    this.#kept.set(link.instanceId, slot);
+    return slot;
+  }
+
+  end({ link: { instanceId, step }, state }: KeptSlot): void {
+    this.#kept.delete(instanceId);
+    if (state === 'filled') return this.#misses.delete(step);
+    const misses = this.#misses.get(step);
+    if (misses === undefined) this.#misses.set(step, { count: 1, length: step.length });
+    else if (misses.count < MAX_MISSES) misses.count += 1;
+  }
+
+  /**
+   * Finds the kept slots for the rows of one commit. Only the most urgent rows get one, because the insert cannot see the others.
+   * A keeper's rows are all of one deployment, so that they have the same rivals.
+   * @param rows the most urgent first
+   */
+  match(
+    rows: readonly OutgoingRow[],
+    mayHandOff: (row: OutgoingRow) => boolean,
+  ): ReadonlyMap<SlotKeeper, Followers> {
+    const matched = new Map<SlotKeeper, Map<OutgoingRow, KeptSlot>>();
+    for (const row of this.#kept.size === 0 ? [] : rows) {
+      if (row.priority !== rows[0]?.priority) break;
+      const slot = this.#kept.get(row.instanceId);
+      // The step has a next task, so it is not at fault if its slot comes too late.
+      if (slot?.state === 'promised') this.#misses.delete(slot.link.step);
+      if (slot?.state !== 'kept' || !mayChain(row)) continue;
+      if (!slot.keeper.channels.includes(row.channel) || !mayHandOff(row)) continue;
+      const followers = matched.get(slot.keeper) ?? new Map<OutgoingRow, KeptSlot>();
+      const [first = row] = followers.keys();
+      if (first.deploymentId !== row.deploymentId) continue;
+      slot.state = 'reserved';
+      matched.set(slot.keeper, followers.set(row, slot));
+    }
+    return matched;
+  }
+}
+
+function mayChain({ policy }: Pick<LockedTask, 'policy'>): boolean {
+  return policy.contract?.mayChain === true;
+}
