@@ -30,8 +30,8 @@ const options = readArguments('npm run bench:split -- [options]', {
   deletion: flag('also wait until both sides have deleted the removed tenant'),
 });
 
-const serve = (server: OwnPostgres, ...serveFlags: string[]): Promise<EngineProcess> =>
-  startEngine({ ...SETTINGS, SUTRA_DATASOURCE_URL: server.url() }, { serveFlags });
+const serve = (server: OwnPostgres): Promise<EngineProcess> =>
+  startEngine({ ...SETTINGS, SUTRA_DATASOURCE_URL: server.url() });
 
 function cleanedUp(server: OwnPostgres): OwnPostgres {
   onCleanup(() => server.stop('SIGQUIT'));
@@ -104,7 +104,7 @@ async function split(report: Report, name: string, installed: OwnPostgres): Prom
   await sql(old.url(), 'SELECT pg_promote()');
   const standby = cleanedUp(await old.startStandby(DURABLE));
   const first = await serve(old);
-  const variables = { OLD_URL: old.url(), NEW_URL: standby.url(), MOVING, ADMIN_API_KEY: ADMIN_KEY };
+  const variables = { OLD_URL: old.url(), NEW_URL: standby.url() };
   const timed = async <Result>(
     part: string,
     work: () => Promise<Result>,
@@ -121,24 +121,16 @@ async function split(report: Report, name: string, installed: OwnPostgres): Prom
   };
   // The baseline shows how much of the pause is owed to the machine.
   const running = await timed('a plain restart', () => first.stop().then(() => serve(old)));
+  const page = { sutra: [builtCommand], variables };
   const pause = async (): Promise<void> => {
-    await timed('stopping and promoting', async () => {
-      await running.stop();
-      await follow('promote', [builtCommand], variables);
+    await timed('beginning', () => follow('begin', { ...page, words: MOVING }));
+    const started = await timed('promoting and starting', async () => {
+      await follow('promote', page);
+      return serve(standby);
     });
-    const held = await timed('starting held', () =>
-      Promise.all([serve(old, '--hold'), serve(standby, '--hold')]),
-    );
-    const all = { ...variables, OLD_ENGINE: held[0].url, NEW_ENGINE: held[1].url };
-    await timed('removing and checking', async () => {
-      for (const step of ['removeFromNew', 'removeFromOld'] as const) await follow(step, [builtCommand], all);
-      if ((await follow('showOverlap', [builtCommand], all)) !== '')
-        throw new Error('a tenant is on both sides');
-    });
-    await timed('restarting until an order is accepted', async () => {
-      await Promise.all(held.map((engine) => engine.stop()));
-      const [oldEngine, newEngine] = await Promise.all([serve(old), serve(standby)]);
-      await Promise.all([order(oldEngine, STAYING), order(newEngine, MOVING)]);
+    await timed('finishing until an order is accepted', async () => {
+      await follow('finish', page);
+      await Promise.all([order(running, STAYING), order(started, MOVING)]);
     });
   };
   await timed('the whole pause', pause, 30);

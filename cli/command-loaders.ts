@@ -17,6 +17,7 @@ const loaders: ReadonlyMap<string, () => Promise<Command>> = new Map([
   ['explain', async () => (await import('./explain-command.ts')).explainCommand()],
   ['config', async () => (await import('./config-command.ts')).configCommand()],
   ['db', async () => (await import('./db-command.ts')).dbCommand()],
+  ['split', async () => (await import('./split-command.ts')).splitCommand()],
   ['work', async () => (await import('./work/work-command.ts')).workCommand()],
   ['completion', async () => (await import('./completion-command.ts')).completionCommand(listedCommands)],
 ]);

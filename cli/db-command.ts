@@ -5,7 +5,7 @@ import { loadSettings } from '../config/load.ts';
 import type { Settings } from '../config/settings.ts';
 import type { DatabaseReport, Migration, RekeyProgress, RekeyReport } from '../server/database-admin.ts';
 
-interface DbOptions {
+export interface DbOptions {
   readonly config?: string;
   readonly json?: boolean;
   readonly maxWait?: number;
@@ -50,7 +50,7 @@ export function dbCommand(): Command {
     .addCommand(setAside);
 }
 
-function subcommand(name: string): Command {
+export function subcommand(name: string): Command {
   return new Command(name)
     .option(
       '-c, --config <file>',
@@ -93,7 +93,7 @@ async function runSetAside(lostIds: readonly string[], options: DbOptions): Prom
   process.stdout.write(`${text}\n`);
 }
 
-function settingsOf({ config }: DbOptions): Settings {
+export function settingsOf({ config }: DbOptions): Settings {
   return loadSettings(config === undefined ? {} : { configFile: config }).settings;
 }
 
@@ -165,6 +165,18 @@ function formatHealth({ health }: DatabaseReport): string[] {
   ];
 }
 
+function formatGuards({ split, missingGuards = [], restoredGuards = [] }: DatabaseReport): string[] {
+  return [
+    ...(split === undefined
+      ? []
+      : [`split     ${split.description}`, `moving    ${split.moving.join(', ')}`]),
+    ...restoredGuards.map((guard) => `restored  the trigger ${guard}`),
+    ...missingGuards.map(
+      (guard) => `guard     the trigger ${guard} is missing or disabled. Run 'sutra db migrate'`,
+    ),
+  ];
+}
+
 function format(report: DatabaseReport): string {
   const { kind, serverVersion, encoding, isReadOnly, applied, pending } = report;
   const server = `${kind === 'embedded' ? 'embedded ' : ''}PostgreSQL ${serverVersion}`;
@@ -177,6 +189,7 @@ function format(report: DatabaseReport): string {
     ...pending.map((name) => `pending   ${name}`),
     ...report.later.map((name) => `later     ${name} (of a newer release; this one can still start)`),
     ...formatReplicas(report),
+    ...formatGuards(report),
     ...formatKeys(report),
     ...formatHealth(report),
     ...formatVersions(report),
@@ -191,7 +204,7 @@ function format(report: DatabaseReport): string {
   ].join('\n');
 }
 
-function duration(text: string): number {
+export function duration(text: string): number {
   const parsed = parseDuration(text);
   if (parsed.ok) return parsed.ms;
   throw new InvalidArgumentError(`It must be an ISO 8601 duration: ${parsed.message}`);

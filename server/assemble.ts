@@ -300,6 +300,8 @@ function createTransports(
 } {
   const { settings, database, log, simulation } = deps;
   const http = httpTransport(deps, access, meter);
+  // A stream would stay on this side after its host name has moved to the other.
+  registry.removed.onChange((hasSplit) => hasSplit && void pull.streams.moveAll());
   const isActive = (id: string): boolean =>
     registry.live().some((each) => each.id === id && each.state === 'active');
   const brokers =

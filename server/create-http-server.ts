@@ -8,7 +8,7 @@ import { Router } from './api/http/router.ts';
 import { TlsFiles } from './api/http/tls-files.ts';
 import { routeTable } from './api/route-table.ts';
 import type { Services } from './api/services.ts';
-import { refuseRemovedTenants } from './api/tenants/refuse-removed.ts';
+import { leftTenantsWarner, refuseRemovedTenants } from './api/tenants/refuse-removed.ts';
 import { refuseWhileHeld } from './hold.ts';
 
 /** Builds the server without starting it. Tests pass `timeouts` to shorten their waits. */
@@ -23,17 +23,19 @@ export function createHttpServer(
   const heldRefusals = new HeldRefusals({ maxWaitMs });
   const tenantRefusals = new HeldRefusals({ maxWaitMs, busyShare: () => 1 });
   metrics.meter.gauge('sutra_http_refusals_held', () => heldRefusals.count + tenantRefusals.count);
+  const warnWorker = leftTenantsWarner(services.deployments.removed, log);
   const router = new Router({
     heldRefusals,
     tenantRefusals,
     routes: routeTable(services, editor),
     channels: services.httpChannel,
     isEngineKey: (value) => identity.isEngineKey(value),
-    isRemovedPath: (path) => services.deployments.removed.hasPath(path),
+    removedTenantOf: (path) => services.deployments.removed.ofPath(path),
     authenticate: (request, guard) => identity.authenticator.authenticate(request, guard),
     handle: (route, call, exchange) => {
       if (services.heldSince !== undefined) refuseWhileHeld(route, call);
       refuseRemovedTenants(services.deployments.removed, route, call);
+      warnWorker(route, call, exchange);
       return identity.audit.handle(route, call, exchange);
     },
     denied: (denial, error) => identity.audit.denied(denial, error),

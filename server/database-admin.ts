@@ -19,10 +19,18 @@ import { refreshFormat, requireFormat, watchFormat } from '../engine/store/forma
 import { listOldReplicas } from '../engine/store/format/old-releases.ts';
 import { describeReplica, listReplicas, type Replica } from '../engine/store/format/replicas.ts';
 import { listMissingGrants, type MissingGrant } from '../engine/store/installation.ts';
+import {
+  addGuards,
+  describeGuard,
+  findMissingGuards,
+  type Guard,
+} from '../engine/store/maintenance/guards.ts';
 import { readDatabaseHealth, type DatabaseHealth } from '../engine/store/maintenance/health.ts';
 import { findLaggingSequences, type LaggingSequence } from '../engine/store/maintenance/sequences.ts';
 import { finishMigrations, migrate, readMigrationStatus } from '../engine/store/migrate.ts';
 import { openDatabase } from '../engine/store/open-database.ts';
+import { dropFence } from '../engine/store/split/fence.ts';
+import { readLatestSplit, splitView, type SplitView } from '../engine/store/split/splits.ts';
 import { oldTextsNotices } from '../engine/store/tasks/old-texts.ts';
 import { createLog, withLevel } from '../engine/telemetry/log.ts';
 import type { Log } from '../engine/telemetry/observe.ts';
@@ -59,6 +67,12 @@ export interface DatabaseReport {
   readonly versions: LiveVersions | null;
   readonly laggingSequences: readonly LaggingSequence[];
   readonly missingGrants: readonly MissingGrant[];
+  /** The triggers that the database needs and lacks, each as `<trigger> on <table>`. It is absent if there is none. */
+  readonly missingGuards?: readonly string[];
+  /** The triggers that this call has restored. */
+  readonly restoredGuards?: readonly string[];
+  /** The split that is under way, or else the last one. */
+  readonly split?: SplitView;
   /** They name the starts that a restore repeats under other keys, and the tenants whose old texts may show secrets. */
   readonly warnings?: readonly string[];
 }
@@ -83,8 +97,11 @@ export async function administerDatabase(
   const log = withLevel(createLog(), logging.level);
   const database = await openDatabase({ dataDir, log, secrets: processSecrets(), ...datasource });
   try {
-    const { applied = [], hasRaisedFormat = false } =
-      migration === null ? {} : await upgrade(database, migration, log);
+    const {
+      applied = [],
+      hasRaisedFormat = false,
+      restored = [],
+    } = migration === null ? {} : await upgrade(database, migration, log);
     const status = await readMigrationStatus(database);
     const isMigrated = status.pending.length === 0;
     const keys = isMigrated ? await readKeyState(database) : null;
@@ -119,6 +136,8 @@ export async function administerDatabase(
       versions: isMigrated ? await measureLiveVersions(database) : null,
       laggingSequences: isMigrated ? await findLaggingSequences(database, MAX_SEQUENCE_ROWS) : [],
       missingGrants: isMigrated ? await listMissingGrants(database) : [],
+      ...(isMigrated && (await guardsAndSplit(database))),
+      ...(restored.length > 0 && { restoredGuards: restored.map(describeGuard) }),
       ...(warnings.length > 0 && { warnings }),
     };
   } catch (error) {
@@ -126,6 +145,15 @@ export async function administerDatabase(
   } finally {
     await database.close();
   }
+}
+
+async function guardsAndSplit(database: Database): Promise<Pick<DatabaseReport, 'missingGuards' | 'split'>> {
+  const missing = await findMissingGuards(database);
+  const split = await readLatestSplit(database);
+  return {
+    ...(missing.length > 0 && { missingGuards: missing.map(describeGuard) }),
+    ...(split !== null && { split: splitView(split) }),
+  };
 }
 
 /**
@@ -150,7 +178,7 @@ async function keyWarnings(
   }
 }
 
-async function readActiveModels(database: Database, log: Log): Promise<readonly PackageModel[]> {
+export async function readActiveModels(database: Database, log: Log): Promise<readonly PackageModel[]> {
   // The import is lazy, because most calls need no compiler.
   const { DeploymentRegistry } = await import('../engine/deployments/registry.ts');
   const registry = new DeploymentRegistry({ database, log, pollIntervalMs: 0, changed: () => undefined });
@@ -161,6 +189,7 @@ async function readActiveModels(database: Database, log: Log): Promise<readonly 
 async function upgrade(database: Database, { lockWaitMs, raisesFormat }: Migration, log: Log) {
   const applied = await migrate(database, { log, lockWaitMs });
   await finishMigrations(database, { log, lockWaitMs });
+  const restored = await repairGuards(database, lockWaitMs);
   // This is the command for which `by-command` waits.
   watchFormat(database, 'on-use', log);
   const hasRaisedFormat =
@@ -168,7 +197,20 @@ async function upgrade(database: Database, { lockWaitMs, raisesFormat }: Migrati
     (await database.transaction((transaction) =>
       requireFormat(transaction, NEWEST_FORMAT, '--raise-format'),
     ));
-  return { applied, hasRaisedFormat };
+  return { applied, hasRaisedFormat, restored };
+}
+
+/** Adds the missing guards and returns them, and drops those of a split that has ended. */
+async function repairGuards(database: Database, lockWaitMs: number): Promise<readonly Guard[]> {
+  const message = `waited ${lockWaitMs} ms for a session that uses a table`;
+  const patience = {
+    until: performance.now() + lockWaitMs,
+    refusal: () => new EngineError('SUTRA.STORE.MIGRATION_BUSY', message),
+  };
+  const missing = await findMissingGuards(database);
+  await addGuards(database, missing, patience);
+  await dropFence(database, patience);
+  return missing;
 }
 
 export type { RekeyProgress, RekeyReport } from '../engine/store/encryption/rekey.ts';

@@ -31,7 +31,12 @@ import { beginHold, createHoldWatch, requireSameHold } from './hold.ts';
 import { Lifecycle, type ShutdownReport, type ShutdownStep } from './lifecycle.ts';
 import type { EngineHost } from './processes/engine-host.ts';
 import type { RegisteredFunction } from './registered-function.ts';
-import { warnOfLaggingSequences, warnOfOpenAdmin, warnOfUnknownSettings } from './start-warnings.ts';
+import {
+  warnOfLaggingSequences,
+  warnOfMissingGuards,
+  warnOfOpenAdmin,
+  warnOfUnknownSettings,
+} from './start-warnings.ts';
 
 export interface EngineOptions {
   readonly settings: PublicSettings;
@@ -108,6 +113,7 @@ export async function startEngine(given: GivenOptions): Promise<MountableEngine>
     throw withServerReason(error);
   }
   await warnOfLaggingSequences(database, log);
+  await warnOfMissingGuards(database, log);
   // Only `sutra serve` has a host. `sutra dev` and the test engine open the admin routes by themselves.
   if (options.host !== undefined) warnOfOpenAdmin(options.settings, log);
   return startParts(options, database, log);

@@ -2,6 +2,7 @@
 import { unknownFieldsOf, type Settings } from '../config/settings.ts';
 import { errorLabel } from '../engine/scheduler/refusal.ts';
 import type { Database } from '../engine/store/driver/database.ts';
+import { describeGuard, findMissingGuards } from '../engine/store/maintenance/guards.ts';
 import { findLaggingSequences } from '../engine/store/maintenance/sequences.ts';
 import type { Log } from '../engine/telemetry/observe.ts';
 
@@ -34,5 +35,18 @@ export async function warnOfLaggingSequences(database: Database, log: Log): Prom
       log.warn('database.sequence-behind', { notice, ...lagging });
   } catch (error) {
     log.warn('database.sequences-unchecked', { cause: errorLabel(error) });
+  }
+}
+
+/** It never rejects either. */
+export async function warnOfMissingGuards(database: Database, log: Log): Promise<void> {
+  if (database.kind === 'embedded') return;
+  const notice =
+    "the database lacks triggers that refuse the writes of removed tenants or of outdated replicas; run 'sutra db migrate'";
+  try {
+    const guards = (await findMissingGuards(database)).map(describeGuard);
+    if (guards.length > 0) log.warn('database.guards-missing', { notice, guards });
+  } catch (error) {
+    log.warn('database.guards-unchecked', { cause: errorLabel(error) });
   }
 }

@@ -76,6 +76,7 @@ export type DrawnTable = NonNullable<DecisionStep['table']>;
 export type DecisionStep = Decision['steps'][number];
 export type Decision = api.MadeDecision;
 export type Hold = api.Hold;
+export type SplitStatus = api.SplitStatus;
 export type Operation = api.Operation;
 export type SubjectErasure = api.SubjectErasure;
 export type OperationDryRun = api.OperationDryRun;

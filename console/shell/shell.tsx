@@ -14,6 +14,7 @@ import { RetryAllDialog } from '../views/retry-all.tsx';
 import { HoldNotice } from './hold-notice.tsx';
 import { navigate, useLocation } from './location.ts';
 import { RepairsOff, signOut } from './login.tsx';
+import { SplitNotice } from './split-notice.tsx';
 import { toggleTheme } from './theme.ts';
 import { views, type View } from './views.ts';
 
@@ -63,6 +64,7 @@ export function Shell({ me }: { me: Me }) {
       </nav>
       <main id="content" tabIndex={-1}>
         {me.isHeld === true && <HoldNotice />}
+        <SplitNotice />
         {me.name === null && !me.permissions.includes('operate') && <RepairsOff />}
         <Content key={page} view={view} segment={segment} id={id} part={part} />
       </main>

@@ -63,6 +63,7 @@ const HOLDING_CODES: ReadonlySet<string> = new Set([
   ...FORMAT_REFUSALS,
   'SUTRA.DEPLOYMENT.EDITION_UNKNOWN',
   'SUTRA.TENANT.REMOVED',
+  'SUTRA.TENANT.MOVED',
 ]);
 
 /**

@@ -25,6 +25,9 @@ export const advisoryLocks = {
   keptLists: '1937077390, 1',
   /** The function `check_tenant`, which a migration creates, takes it shared. */
   tenantWriters: (tenant: string): string => `1937077400, hashtext(${tenant})`,
+  /** The function `check_split_fence`, which a migration creates, takes it shared. */
+  fence: '1937077410, 1',
+  splitProbe: (number: string): string => `1937077411, ${number}`,
   /** It is taken in the database of a data store's table, which may be another one than the engine's. */
   storeMigrations: "hashtextextended('sutra store migrations', 0)",
 } as const;

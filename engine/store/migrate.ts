@@ -117,6 +117,7 @@ import * as pausedTimes from './migrations/0086-paused-times.ts';
 import * as incidentNotices from './migrations/0087-incident-notices.ts';
 import * as keyContents from './migrations/0088-key-contents.ts';
 import * as secretDigests from './migrations/0089-secret-digests.ts';
+import * as splits from './migrations/0090-splits.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -217,6 +218,7 @@ export const migrations: readonly Migration[] = [
   incidentNotices,
   keyContents,
   secretDigests,
+  splits,
 ];
 
 const TAKE_LOCK: Statement = {

@@ -29,7 +29,7 @@ const countOf = (rows: string): string =>
 
 /**
  * Uses `instance_live_by_process`, `external_task_fetch` and `outbox_deployment`, and scans the schedules and the queue of sends.
- * The limit holds for each tenant, so that a large one does not hide the others. A split removes the tenants of this list, so it
+ * The limit holds for each tenant, so that a large one does not hide the others. Scripts remove the tenants of this list, so it
  * must have every tenant for which the engine could do anything.
  */
 export const COUNT_TENANTS_WORK: Statement = {
@@ -129,7 +129,7 @@ const countTenantsLoad = returningRows<
 export interface TenantList {
   readonly tenants: readonly (LiveWork & Omit<Load, 'tenant'> & { readonly share: number })[];
   /** These are not among `tenants`, so that no script takes them for tenants that this database serves. */
-  readonly removed: readonly Omit<RemovedTenant, 'paths'>[];
+  readonly removed: readonly Omit<RemovedTenant, 'paths' | 'hasMoved'>[];
   readonly since: Date;
   readonly completedWithoutTenant: number;
   readonly isCut: boolean;

@@ -7,7 +7,8 @@
  * K3 A refusal for a task that is out of scope becomes "not found". Only refusals pay for that look-up.
  * K4 The id of a registered worker is checked against its registration, and is then the owner of its locks by itself.
  * K5 What the caller asks for and uses is counted for its scope (`ceiling-use.ts`).
- * K6 "Not found" for a task that went with its tenant becomes "withdrawn", and names that cause.
+ * K6 "Not found" for a task that went with its tenant becomes "withdrawn", and names that cause. After a split it becomes
+ *    "moved", so that the worker repeats its report. The database is asked, because the replica may not know of the split yet.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import type { FetchDemand } from '../../channels/pull/dispatch/open-fetch.ts';
@@ -18,6 +19,7 @@ import { scopeWithin, type WorkerCaller } from '../../channels/pull/workers/work
 import { requireChannel } from '../../engine/deployments/scope-checks.ts';
 import { isInScope, type Scope } from '../../engine/ports/scope.ts';
 import type { LockProof, TaskFacts } from '../../engine/ports/task-completion.ts';
+import { tenantRemoved } from '../../engine/store/driver/connection-errors.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import { readTaskPlaces, tenantsOf } from '../../engine/store/queries/scope.ts';
 import { findRemovedTasks } from '../../engine/store/removal/refusals.ts';
@@ -237,7 +239,6 @@ export class CallerTasks {
     const done = isRegistrationId(workerId)
       ? this.#asRegistered(workerId, () => act(proof))
       : act(this.#owned(proof));
-    if (!this.#mayReword) return done;
     return done.catch(async (error: unknown) => {
       throw (await this.#reworded(new Map([[proof.taskId, error]]))).get(proof.taskId) ?? error;
     });
@@ -254,7 +255,6 @@ export class CallerTasks {
     const outcomes = await (isRegistrationId(workerId)
       ? this.#asRegistered(workerId, () => act(proofs))
       : act(proofs.map((proof) => this.#owned(proof))));
-    if (!this.#mayReword) return outcomes;
     const errors = new Map<string, unknown>();
     for (const [index, outcome] of outcomes.entries()) {
       const taskId = proofs[index]?.taskId ?? '';
@@ -274,24 +274,20 @@ export class CallerTasks {
     });
   }
 
-  get #mayReword(): boolean {
-    return this.#scope !== null || !this.#deps.deployments.removed.isEmpty;
-  }
-
   /** Takes the errors by their tasks' ids, and returns those that the caller gets instead (K3, K6). */
   async #reworded(errors: ReadonlyMap<string, unknown>): Promise<ReadonlyMap<string, EngineError>> {
-    const { database, deployments } = this.#deps;
     const idsWith = (test: (error: unknown) => boolean): string[] =>
       [...errors.keys()].filter((id) => test(errors.get(id)));
     const reworded = new Map<string, EngineError>();
     const revealed = this.#scope === null ? [] : idsWith(revealsTask);
     if (revealed.length > 0)
       for (const id of await this.#hidden(revealed)) reworded.set(id, taskRefusal('NOT_FOUND', id));
-    const missing = deployments.removed.isEmpty ? [] : [...reworded.keys(), ...idsWith(isNotFound)];
+    const missing = [...reworded.keys(), ...idsWith(isNotFound)];
     if (missing.length === 0) return reworded;
     const granted = tenantsOf(this.#scope);
-    for (const { taskId, tenant } of await findRemovedTasks(database, missing))
-      if (granted?.includes(tenant) ?? true) reworded.set(taskId, taskOfRemovedTenant(taskId, tenant));
+    for (const { taskId, tenant, hasMoved } of await findRemovedTasks(this.#deps.database, missing))
+      if (granted?.includes(tenant) ?? true)
+        reworded.set(taskId, hasMoved ? tenantRemoved(tenant, true) : taskOfRemovedTenant(taskId, tenant));
     return reworded;
   }
 

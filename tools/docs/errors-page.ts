@@ -16,6 +16,7 @@ const SECTIONS: Sections = {
     'CODEC.FORMAT_UNKNOWN',
   ],
   'Running a command': ['CLI'],
+  'Splitting an installation': ['SPLIT'],
   'Writing a flow': ['FLOWS'],
   'Writing an expression': ['FEEL'],
   'Drawing a BPMN model': ['BPMN', 'Q', 'XML'],

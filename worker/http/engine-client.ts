@@ -24,6 +24,7 @@ export interface TakenReply {
   readonly serverNowMs: number | null;
   /** The answer to a fetch has this duration if the engine keeps locks through an outage. */
   readonly outageGrace?: string | null;
+  readonly warning?: string | null;
 }
 
 /** The engine has changed nothing and says why. */
@@ -197,6 +198,7 @@ export class EngineClient {
             firstPartAt,
             serverNowMs: Number.isFinite(serverNowMs) ? serverNowMs : null,
             outageGrace: headers.get('sutra-outage-grace'),
+            warning: headers.get('sutra-warning'),
           };
     }
     const code = body?.['code'];

@@ -19,6 +19,7 @@ import type { Settings } from '../options.ts';
 import type { Demand } from '../slots.ts';
 import { readReference, readTask, type LockedTask, type LockReference } from '../task.ts';
 import { monotonicNow } from '../timing.ts';
+import { warnOnce } from '../warn-once.ts';
 import { ArrivingLocks } from './arriving-locks.ts';
 import { needsNewTimeout, withNewTimeout, type FetchedTask } from './fetched-task.ts';
 import type { Poll, PollOutcome } from './poll-loop.ts';
@@ -158,6 +159,7 @@ export class TaskFetcher {
     arriving: ArrivingLocks,
   ): PollOutcome {
     const { onTasks, onUnwanted, lastFreeAt } = this.#options;
+    if (reply.warning) warnOnce(this.#options.log, reply.warning);
     const values = reply.body['tasks'] as readonly unknown[];
     // If the event loop was blocked, the answer may have arrived at any time since it was last free.
     const takenAt = Math.max(reply.sentAt, lastFreeAtStart, Math.min(reply.headersAt, lastFreeAt()));

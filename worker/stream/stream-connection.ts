@@ -309,9 +309,14 @@ export class StreamConnection {
 }
 
 function answerOf({ head, text, fillIn, firstPartAt }: Frame, sentAt: number): HttpAnswer {
-  const { status, date, retryAfter, outageGrace } = head;
+  const { status, date, retryAfter, outageGrace, warning } = head;
   const get = (name: string): string | null => {
-    const value = { date, 'retry-after': retryAfter, 'sutra-outage-grace': outageGrace }[name];
+    const value = {
+      date,
+      'retry-after': retryAfter,
+      'sutra-outage-grace': outageGrace,
+      'sutra-warning': warning,
+    }[name];
     return typeof value === 'string' ? value : null;
   };
   return {

@@ -5,6 +5,7 @@
  */
 import { Poll } from '../../../base/wake-loop.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
+import { findRemovedTasks } from '../../../engine/store/removal/refusals.ts';
 import { findEndedLocks } from '../../../engine/store/streams/locks.ts';
 import { explainTasks } from '../../../engine/tasks/known-tasks.ts';
 import type { Stream, StreamLock } from './stream.ts';
@@ -60,12 +61,16 @@ export class LockWatch {
 
   async #cancel(ended: readonly Watched[]): Promise<void> {
     const explained = await explainTasks(this.#database, ended);
+    const missingIds = ended.filter((_, at) => explained[at]?.task === undefined).map(({ taskId }) => taskId);
+    const removed = missingIds.length === 0 ? [] : await findRemovedTasks(this.#database, missingIds);
+    // The other side of a split has these tasks, with their locks.
+    const movedIds = new Set(removed.filter(({ hasMoved }) => hasMoved).map(({ taskId }) => taskId));
     for (const [index, lock] of ended.entries()) {
       const { stream, lockToken } = lock;
       const refusal = explained[index]?.refusal ?? null;
       if (refusal === null || !stream.locks.has(lockToken)) continue;
       stream.forget(lockToken);
-      stream.worker.cancel(lock, refusal);
+      if (!movedIds.has(lock.taskId)) stream.worker.cancel(lock, refusal);
     }
   }
 }

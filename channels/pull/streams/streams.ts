@@ -148,10 +148,14 @@ export class Streams {
   }
 
   /** Asks every stream's worker to reconnect, and waits until the sockets have closed. */
+  async moveAll(): Promise<void> {
+    await Promise.all([...this.sockets].map((socket) => socket.move()));
+  }
+
   async stop(): Promise<void> {
     if (this.#isStopping) return;
     this.#isStopping = true;
-    await Promise.all([...this.sockets].map((socket) => socket.move()));
+    await this.moveAll();
     await Promise.all([this.queries.stop(), this.#watch.stop()]);
     await this.#directory.stop();
   }

@@ -1052,6 +1052,17 @@ export type SettingList = {
   }> | null;
 };
 
+export type SplitStatus = {
+  split: {
+    id: string;
+    state: "closing" | "fenced" | "taken" | "finished" | "aborted";
+    moving: ReadonlyArray<string>;
+    begunAt: string;
+    endedAt: string | null;
+    description: string;
+  } | null;
+};
+
 export type Step = {
   id: string;
   channel: string;

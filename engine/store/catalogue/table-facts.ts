@@ -62,4 +62,6 @@ export type TableFacts = ErasureFacts & {
   readonly hasAuditedIds?: true;
   /** Rows are claimed from the start of an index, where dead entries gather, so the engine vacuums the table itself. */
   readonly isQueue?: true;
+  /** The table takes writes during a split. It holds no work, and replicas or the split itself need it. */
+  readonly isUnfenced?: true;
 };

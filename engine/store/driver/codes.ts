@@ -24,6 +24,13 @@ export const storeCodes = {
     remedy:
       'Nothing was changed. If the tenant has moved, send the request to its new installation. `sutra tenant admit` lets the name be used here again.',
   },
+  'SUTRA.TENANT.MOVED': {
+    httpStatus: 503,
+    retry: 'after-change',
+    meaning: 'The installation has been split, and the other side serves the tenant.',
+    remedy:
+      "Nothing was changed. Point the tenant's host name to its side, or give the sender or worker that side's address. A repeated request or report then succeeds.",
+  },
   'SUTRA.TENANT.BUSY': {
     httpStatus: 503,
     retry: 'safe',

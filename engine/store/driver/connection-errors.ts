@@ -155,20 +155,35 @@ function statementTimedOut(cause: unknown): EngineError {
   );
 }
 
-export function tenantRemoved(tenant: string): EngineError {
-  const message = `the tenant ${JSON.stringify(tenant)} has been removed from this database`;
-  return new EngineError('SUTRA.TENANT.REMOVED', message, { attributes: { tenant } });
+/** A tenant that has moved gets an error which senders and workers repeat, until their host name leads to its side. */
+export function tenantRemoved(tenant: string, hasMoved = false): EngineError {
+  const subject = `the tenant ${JSON.stringify(tenant)}`;
+  const options = { attributes: { tenant } };
+  return hasMoved
+    ? new EngineError('SUTRA.TENANT.MOVED', `${subject} is served by the other side of a split`, options)
+    : new EngineError('SUTRA.TENANT.REMOVED', `${subject} has been removed from this database`, options);
 }
 
 export function isTenantRemoved(error: unknown): error is EngineError {
-  return error instanceof EngineError && error.code === 'SUTRA.TENANT.REMOVED';
+  return error instanceof EngineError && ['SUTRA.TENANT.REMOVED', 'SUTRA.TENANT.MOVED'].includes(error.code);
+}
+
+/** It has the code of an outage, so that every loop and every client waits for the split's end. */
+function fenced(cause: pg.DatabaseError): EngineError {
+  const attributes = { outcome: 'not-done', causeCode: 'SUTRA.SPLIT.FENCED' };
+  return new EngineError(unavailable, cause.message, { attributes, cause });
+}
+
+export function isFenced(error: unknown): boolean {
+  return error instanceof EngineError && error.attributes['causeCode'] === 'SUTRA.SPLIT.FENCED';
 }
 
 /** The error that callers see: coded when the database cannot be used, else the driver's own. */
 export function asStoreError(error: unknown, outcome: UnavailableOutcome = 'not-done'): unknown {
   if (error instanceof EngineError) return error;
   if (error instanceof pg.DatabaseError && error.code === TENANT_REMOVED)
-    return tenantRemoved(error.detail ?? '');
+    return tenantRemoved(error.detail ?? '', error.constraint === 'has_moved');
+  if (error instanceof pg.DatabaseError && error.constraint === 'split_fence') return fenced(error);
   // These errors mean that nothing was committed, because the server runs no commit after it refuses a statement.
   if (isReadOnly(error)) return persistenceUnavailable('it is read-only', error);
   if (codeOf(error) === IDLE_TOO_LONG) return persistenceUnavailable('it ended the transaction', error);

@@ -8,7 +8,7 @@
 import type { Statement } from './database.ts';
 
 /** A gap of three heartbeats is an outage. A false alarm only delays the tasks of dead workers. */
-const MIN_GAP = `interval '3 seconds'`;
+export const MIN_GAP = `interval '3 seconds'`;
 /** A lock that its worker does not extend gets this many graces, so a dead worker's task returns even if outages repeat. */
 const MAX_GRACES = 3;
 

@@ -18,13 +18,13 @@ export const confirmTenants = returningNothing<[tenants: readonly string[]]>(CON
 export const FIND_REMOVED_TASKS: Statement = {
   name: 'find_removed_tasks',
   text: `
-SELECT t.task_id AS "taskId", t.tenant
+SELECT t.task_id AS "taskId", t.tenant, r.has_moved AS "hasMoved"
 FROM removed_tenant AS r
 CROSS JOIN LATERAL (SELECT tenant, task_id FROM removed_task WHERE tenant = r.tenant AND task_id = ANY ($1::uuid[]) OFFSET 0) AS t`,
 };
 
 /** Finds those of the tasks that a worker held when their tenant was removed. */
 export const findRemovedTasks = returningRows<
-  { readonly taskId: string; readonly tenant: string },
+  { readonly taskId: string; readonly tenant: string; readonly hasMoved: boolean },
   [taskIds: readonly string[]]
 >(FIND_REMOVED_TASKS);

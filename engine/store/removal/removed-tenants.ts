@@ -5,37 +5,34 @@
  * T2 That commit waits for the transactions that have written the tenant's work, so no row appears behind the deletion.
  * T3 It never waits long for a lock, because other tenants' turns queue behind it. It lets go and tries again.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { EngineError } from '../../../base/engine-error.ts';
 import { newId } from '../../../base/new-id.ts';
 import { advisoryLocks } from '../advisory-locks.ts';
 import { isOnlyTenant } from '../catalogue/tenancy.ts';
-import { causeOf, codeOf } from '../driver/connection-errors.ts';
 import type { Connection, Database, Statement } from '../driver/database.ts';
 import { returningFirst, returningRows } from '../driver/returning.ts';
-import { SET_SETTINGS } from '../driver/session-settings.ts';
 import { mustRaiseFormat, requireFormat } from '../format/format.ts';
+import { addGuards, missingAmong, TENANT_GUARDS } from '../maintenance/guards.ts';
 import { insertOperation, type OperationOwner } from '../operations/operations.ts';
-import { FIRST_POSITION, GUARDS } from './plan.ts';
+import { withShortWaits } from '../short-waits.ts';
+import { FIRST_POSITION } from './plan.ts';
 
 const FEATURE = 'the removal of a tenant';
 
-/** The wait is far below the default `deadlock_timeout`, so no replica's transaction is aborted. The other values are guesses. */
-const LOCK_WAIT_MS = 200;
-const RETRY_PAUSE_MS = 300;
+/** The value is a guess. */
 const PATIENCE_MS = 10_000;
-
-const LOCK_NOT_AVAILABLE = '55P03';
 
 export interface RemovedTenant {
   readonly tenant: string;
   readonly operationId: string;
   readonly paths: readonly string[];
   readonly isEmpty: boolean;
+  /** The other side of a split has the tenant. */
+  readonly hasMoved: boolean;
 }
 
 const SELECT_REMOVED = `
-SELECT tenant, operation_id AS "operationId", paths, emptied_at IS NOT NULL AS "isEmpty"
+SELECT tenant, operation_id AS "operationId", paths, emptied_at IS NOT NULL AS "isEmpty", has_moved AS "hasMoved"
 FROM removed_tenant`;
 
 /** Scans the table, which has one row for each removed tenant. */
@@ -52,14 +49,6 @@ export const READ_REMOVED_TENANT: Statement = {
 };
 
 export const readRemovedTenant = returningFirst<RemovedTenant, [tenant: string]>(READ_REMOVED_TENANT);
-
-export const ADD_TENANT_GUARD: Statement = {
-  name: 'add_tenant_guard',
-  text: `
-INSERT INTO tenant_guard (table_name, effect, column_name)
-VALUES ($1::text, $2::text, $3::text)
-ON CONFLICT DO NOTHING`,
-};
 
 export const LOCK_TENANT_WRITERS: Statement = {
   name: 'lock_tenant_writers',
@@ -89,8 +78,8 @@ WHERE state IN ('running', 'paused') AND ${isOnlyTenant('scope')}`,
 export const INSERT_REMOVED_TENANT: Statement = {
   name: 'insert_removed_tenant',
   text: `
-INSERT INTO removed_tenant (tenant, operation_id, paths)
-VALUES ($1::text, $2::uuid, $3::text[])`,
+INSERT INTO removed_tenant (tenant, operation_id, paths, has_moved)
+VALUES ($1::text, $2::uuid, $3::text[], $4::boolean)`,
 };
 
 /**
@@ -104,47 +93,37 @@ export async function stopTenant(
   owner: OperationOwner,
 ): Promise<string> {
   await mustRaiseFormat(database, 7, FEATURE);
-  const until = performance.now() + PATIENCE_MS;
-  for (const { table, effect, column } of GUARDS)
-    await withShortWaits(database, until, (transaction) =>
-      transaction.run(ADD_TENANT_GUARD, [table, effect, column]),
-    );
-  return withShortWaits(database, until, async (transaction) => {
+  const patience = { until: performance.now() + PATIENCE_MS, refusal: tenantBusy };
+  await addGuards(database, await missingAmong(database, TENANT_GUARDS), patience);
+  return withShortWaits(database, patience, async (transaction) => {
     await requireFormat(transaction, 7, FEATURE);
     await transaction.run(LOCK_TENANT_WRITERS, [tenant]);
-    const earlier = await readRemovedTenant(transaction, tenant);
-    if (earlier !== null) return earlier.operationId;
-    const id = newId();
-    // The guard of `deployment` would refuse this after the insert.
-    await transaction.run(STOP_TENANT, [tenant]);
-    await transaction.run(INSERT_REMOVED_TENANT, [tenant, id, paths]);
-    // Only those who may remove a tenant see the operation, so its scope has all tenants.
-    const scope = [{ tenant: null, module: null, channels: null }];
-    const request = JSON.stringify({ filter: { tenant } });
-    const operation = { id, action: 'remove-tenant', request, scope, stopWhenFailing: false, ...owner };
-    await insertOperation(transaction, operation, { ids: [], nextCursor: FIRST_POSITION });
-    return id;
+    return markRemoved(transaction, { tenant, paths, hasMoved: false }, owner);
   });
 }
 
-/** Runs a transaction again until it has got its locks (T3). */
-async function withShortWaits<Result>(
-  database: Database,
-  until: number,
-  work: (transaction: Connection) => Promise<Result>,
-): Promise<Result> {
-  do {
-    try {
-      return await database.transaction(async (transaction) => {
-        await transaction.run(SET_SETTINGS, [['lock_timeout'], [String(LOCK_WAIT_MS)], true]);
-        return work(transaction);
-      });
-    } catch (error) {
-      if (codeOf(causeOf(error)) !== LOCK_NOT_AVAILABLE) throw error;
-    }
-    await sleep(RETRY_PAUSE_MS);
-  } while (performance.now() < until);
-  throw new EngineError(
+/** Does the work of `stopTenant`'s commit. The tables must have their guards, and nobody may be writing the tenant's work (T2). */
+export async function markRemoved(
+  transaction: Connection,
+  { tenant, paths, hasMoved }: Pick<RemovedTenant, 'tenant' | 'paths' | 'hasMoved'>,
+  owner: OperationOwner,
+): Promise<string> {
+  const earlier = await readRemovedTenant(transaction, tenant);
+  if (earlier !== null) return earlier.operationId;
+  const id = newId();
+  // The guard of `deployment` would refuse this after the insert.
+  await transaction.run(STOP_TENANT, [tenant]);
+  await transaction.run(INSERT_REMOVED_TENANT, [tenant, id, paths, hasMoved]);
+  // Only those who may remove a tenant see the operation, so its scope has all tenants.
+  const scope = [{ tenant: null, module: null, channels: null }];
+  const request = JSON.stringify({ filter: { tenant } });
+  const operation = { id, action: 'remove-tenant', request, scope, stopWhenFailing: false, ...owner };
+  await insertOperation(transaction, operation, { ids: [], nextCursor: FIRST_POSITION });
+  return id;
+}
+
+function tenantBusy(): EngineError {
+  return new EngineError(
     'SUTRA.TENANT.BUSY',
     `the tenant was not removed: a transaction that has written work stayed open for ${PATIENCE_MS / 1000} s. ` +
       'It may be that of an application which has called sutra_send or sutra_enqueue',

@@ -44,13 +44,16 @@ export async function takeRemovalStep(database: Database, operationId: string): 
  * Deletes the rows that the engine's loops take from their queues. They can no longer act, but until they are gone the loops
  * meet them ahead of other tenants' rows. So this goes without rests, and leaves to the operation what it does not finish.
  */
-export async function clearQueues(database: Database, operationId: string): Promise<void> {
+export async function clearQueues(
+  database: Pick<Database, 'transaction'>,
+  operationId: string,
+): Promise<void> {
   const walkCount = WALKS.findIndex(({ stage }) => stage === 'links');
   await deleteFor(database, operationId, CLEARING_MS, walkCount);
 }
 
 async function deleteFor(
-  database: Database,
+  database: Pick<Database, 'transaction'>,
   operationId: string,
   ms: number,
   walkCount: number,

@@ -21,6 +21,7 @@ import { deploymentCodes } from '../../../engine/deployments/codes.ts';
 import { relayCodes } from '../../../engine/relay/codes.ts';
 import { runCodes } from '../../../engine/runs/codes.ts';
 import { storeCodes } from '../../../engine/store/driver/codes.ts';
+import { splitCodes } from '../../../engine/store/split/codes.ts';
 import { intakeCodes } from '../../../engine/turns/codes.ts';
 import { compatCodes } from './camunda-codes.ts';
 import { serverCodes } from './codes.ts';
@@ -39,6 +40,7 @@ export const codeTables: ReadonlyArray<readonly [folder: string, table: CodeTabl
   ['definitions/package/scenarios', scenarioCodes],
   ['engine/core/state', coreCodes],
   ['engine/store/driver', storeCodes],
+  ['engine/store/split', splitCodes],
   ['engine/turns', intakeCodes],
   ['engine/relay', relayCodes],
   ['engine/deployments', deploymentCodes],

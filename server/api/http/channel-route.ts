@@ -92,11 +92,11 @@ export function handshakeAnswer(binding: PathBinding, { method, headers }: Incom
 }
 
 /** It does not name the tenant, because the sender has shown no credential. */
-export function removedPathError(): EngineError {
-  return new EngineError(
-    'SUTRA.TENANT.REMOVED',
-    'the tenant of this path has been removed from this database',
-  );
+export function removedPathError({ hasMoved }: { readonly hasMoved: boolean }): EngineError {
+  const subject = 'the tenant of this path';
+  return hasMoved
+    ? new EngineError('SUTRA.TENANT.MOVED', `${subject} is served by the other side of a split`)
+    : new EngineError('SUTRA.TENANT.REMOVED', `${subject} has been removed from this database`);
 }
 
 function withoutKey(call: Call & HttpIntakeRequest): HttpIntakeRequest {

@@ -38,7 +38,7 @@ export interface RouterOptions extends Pipeline {
   readonly channels: HttpIntake;
   readonly isEngineKey: (value: string) => boolean;
   /** Whether a removed tenant had a channel at this path. */
-  readonly isRemovedPath?: (path: string) => boolean;
+  readonly removedTenantOf?: (path: string) => { readonly hasMoved: boolean } | undefined;
 }
 
 /** The routes of one path that bypass Express, one for each method. */
@@ -136,12 +136,13 @@ export class Router {
     const others: Route[] = [];
     this.#routings.set(request, { exchange, others });
     this.#express(request as Express.Request, response as Express.Response, (error?: unknown) => {
+      const removed = request.method === 'POST' ? this.#options.removedTenantOf?.(path) : undefined;
       if (error !== undefined && error !== null)
         void exchange.fail(error instanceof URIError ? urlInvalid() : error);
       else if (echo !== null) void runRoute(this.#options, echo, { path }, exchange);
-      else if (request.method === 'POST' && this.#options.isRemovedPath?.(path) === true) {
+      else if (removed !== undefined) {
         exchange.route = this.#channelRoute.path;
-        void exchange.fail(removedPathError());
+        void exchange.fail(removedPathError(removed));
       } else refuse(exchange, others, channel && this.#channelRoute);
     });
   }

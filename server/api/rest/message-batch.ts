@@ -117,7 +117,8 @@ function endpointOf(
   { scope, body: { path } }: BatchCall,
 ): { readonly tenant: string; readonly module: string } {
   const binding = httpChannel.match(path);
-  if (binding === null && deployments.removed.hasPath(path)) throw removedPathError();
+  const removed = binding === null ? deployments.removed.ofPath(path) : undefined;
+  if (removed !== undefined) throw removedPathError(removed);
   if (binding === null || isReservedPath(path) || !isVisible(binding, scope))
     throw nativeProtocol.noRoute('POST', path, []);
   if (binding.kind === 'ambiguous' || hasOwnAuth(binding)) {

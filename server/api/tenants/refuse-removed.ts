@@ -1,8 +1,10 @@
-/** Refuses a sender, worker or deployer whose request can only be meant for removed tenants. */
+/** Refuses a sender, worker or deployer whose request can only be meant for removed tenants, and warns a worker that has others too. */
 import type { RemovedTenants } from '../../../engine/deployments/removed-tenants.ts';
 import type { Scope } from '../../../engine/ports/scope.ts';
 import { tenantsOf } from '../../../engine/store/queries/scope.ts';
+import type { Log } from '../../../engine/telemetry/observe.ts';
 import { valuesAt } from '../http/concerns.ts';
+import type { Exchange } from '../http/exchange.ts';
 import type { Grant } from '../http/grants.ts';
 import type { Call, Route } from '../http/route.ts';
 import type { Authenticator } from '../identity/authenticator.ts';
@@ -30,6 +32,23 @@ export function dismissRemovedWorkers(removed: RemovedTenants, authenticator: Au
     const granted = tenantsOf(session.scope('tasks:work')) ?? [];
     return granted.length > 0 && granted.every((tenant) => removed.has(tenant));
   });
+}
+
+/** Returns a function that adds the warning to a worker's answers. The log gets it once for each key, because Camunda's clients show no header. */
+export function leftTenantsWarner(
+  removed: RemovedTenants,
+  log: Log,
+): (route: Route, call: Call, exchange: Exchange) => void {
+  const logged = new Set<string | null>();
+  removed.onChange(() => logged.clear());
+  return ({ grant }, { scope, caller }, exchange) => {
+    const warning = grant === 'tasks:work' ? removed.warningFor(scope) : null;
+    if (warning === null) return;
+    exchange.commonHeaders = [...exchange.commonHeaders, ['sutra-warning', warning]];
+    const principal = caller.principal?.name ?? null;
+    if (!logged.has(principal)) log.warn('worker.tenants-left', { principal, notice: warning });
+    logged.add(principal);
+  };
 }
 
 function namedTenants({ concerns: { tenants = [], places = [] } }: Route, call: Call): readonly string[] {

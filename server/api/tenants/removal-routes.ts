@@ -1,6 +1,5 @@
 /** The routes that remove a tenant from the database, and admit its name again. */
 import { EngineError } from '../../../base/engine-error.ts';
-import { inboundPathOf } from '../../../channels/http/bindings.ts';
 import { LABEL, LABEL_RULE } from '../../../definitions/package/identity.ts';
 import type { Scope } from '../../../engine/ports/scope.ts';
 import { afterCommit } from '../../../engine/store/driver/connection-errors.ts';
@@ -22,7 +21,7 @@ import {
   OPTIONAL,
   type RestRoute,
 } from '../rest/rest-route.ts';
-import type { Services } from '../services.ts';
+import { inboundPathsOf } from './inbound-paths.ts';
 
 export const ofTenant = {
   method: 'POST',
@@ -68,7 +67,8 @@ export const removalRoutes: readonly RestRoute[] = [
         const operationId = (await readRemovedTenant(database, tenant))?.operationId ?? null;
         return jsonAnswer(200, { ...answer, operationId, counts: await countTenant(database, tenant) });
       }
-      const operationId = await stopTenant(database, tenant, pathsOf(services, tenant), ownerOf(caller));
+      const models = services.deployments.live().map(({ model }) => model);
+      const operationId = await stopTenant(database, tenant, inboundPathsOf(models, tenant), ownerOf(caller));
       await services.deployments.published();
       await afterCommit(clearQueues(database, operationId)).finally(() => services.operations.wake());
       return jsonAnswer(202, { ...answer, operationId });
@@ -98,13 +98,4 @@ export const removalRoutes: readonly RestRoute[] = [
 export function requireAllTenants(scope: Scope, action = 'removing or admitting a tenant'): void {
   if (scope !== null)
     throw new EngineError('SUTRA.AUTH.FORBIDDEN', `${action} needs the role admin for all tenants`);
-}
-
-function pathsOf({ deployments }: Services, tenant: string): readonly string[] {
-  const paths = deployments
-    .live()
-    .filter(({ model }) => model.identity.tenant === tenant)
-    .flatMap(({ model }) => [...model.channels.values()])
-    .flatMap(({ direction, bind }) => (direction === 'outbound' ? [] : (inboundPathOf(bind) ?? [])));
-  return [...new Set(paths)];
 }

@@ -28,6 +28,7 @@ const BY_CODE: Readonly<Record<string, Refusal>> = {
   // Clients stop on every other error. These changed nothing, so they get the one answer that clients repeat.
   'SUTRA.INTAKE.INSTANCE_BUSY': CAPACITY,
   'SUTRA.INTAKE.STOPPING': CAPACITY,
+  'SUTRA.TENANT.MOVED': CAPACITY,
   'SUTRA.SHUTTING_DOWN': [429, 'WV-REQUEST-CAPACITY'],
 };
 

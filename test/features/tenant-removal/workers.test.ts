@@ -56,6 +56,43 @@ for (const target of anyDatabase()) {
       );
     });
 
+    for (const transport of ['poll', 'stream'])
+      it(`are warned by ${transport} if their key has another tenant too, and other workers are not`, async () => {
+        const admin = await open({}, startSecured);
+        const gone = `gone-${transport}`;
+        const keyOf = async (...tenants) =>
+          (
+            await principalWith(
+              admin,
+              tenants.map((tenant) => ({ role: 'worker', tenant })),
+            )
+          ).headers;
+        const [shared, own] = [await keyOf(gone, 'zeta'), await keyOf('zeta')];
+        await remove(admin, gone);
+        const linesWith = async (headers) => {
+          const lines = [];
+          const log = (line) => lines.push(line);
+          const worker = new Worker({
+            baseUrl: admin.url,
+            headers,
+            transport,
+            channels: { mail: () => 1 },
+            log,
+          });
+          const completed = nextEvent(worker, 'completed');
+          await ok(admin, 'POST', '/sutra/jobs', { tenant: 'zeta', channel: 'mail', input: 1 });
+          await worker.start();
+          await completed.finally(() => worker.stop());
+          return lines.filter((line) => line.includes('TENANT'));
+        };
+        assert.deepEqual([await linesWith(own), await linesWith(admin.headers)], [[], []]);
+        assert.match(
+          (await linesWith(shared)).join('\n'),
+          RegExp(`^.*TENANT.REMOVED: .* of ${gone} here.*$`),
+        );
+        assert.equal(admin.log.lines.filter((line) => line.includes('worker.tenants-left')).length, 1);
+      });
+
     it('are forbidden in the Weave protocol', async () => {
       const admin = await open({ env: WEAVE }, startSecured);
       const worker = await principalWith(

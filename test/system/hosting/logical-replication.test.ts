@@ -6,6 +6,7 @@ import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import { openPgDatabase } from '../../../engine/store/driver/pg-database.ts';
 import { deployCalls, ok, report, shop, storePerson } from '../../features/erasure/people.ts';
+import { remove, untilDone } from '../../features/tenant-removal/tenant-data.ts';
 import { sutraCommand } from '../../support/engine-process.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -17,9 +18,9 @@ const start = async (server) =>
   TestEngine.start({ database: await openPgDatabase({ url: server.url(), poolMax: 4 }) });
 const warningsOf = ({ log }) => log.lines.filter((line) => line.includes('database.sequence'));
 
-async function status(server) {
+async function status(server, verb = 'status') {
   const env = { SUTRA_DATASOURCE_URL: server.url() };
-  return (await run(process.execPath, [...sutraCommand, 'db', 'status'], { env })).stdout;
+  return (await run(process.execPath, [...sutraCommand, 'db', verb], { env })).stdout;
 }
 
 const CHECKSUMS = `
@@ -56,6 +57,8 @@ if (hasServerPrograms) {
       const { busy } = await storePerson(engine, 'before-the-copy', 'r-1');
       await follow('CREATE PUBLICATION');
       await ok(engine, 'POST', `/admin/instances/${busy}/erase`, {});
+      await engine.deploy(shop('gone'));
+      await untilDone(engine, (await remove(engine, 'gone')).operationId);
       const { held } = await storePerson(engine, 'during-the-copy', 'r-2');
       await report(engine, held, 'publish', { values: ['one'] });
       await engine.stop();
@@ -74,6 +77,28 @@ if (hasServerPrograms) {
         ['one', 'two'],
       );
       assert.equal((await engine.complete(held, {})).status, 200);
+    });
+
+    it('has the triggers that were created during the copy named as missing, and restored', async () => {
+      const triggersOf = (server) =>
+        sql(
+          server.url(),
+          'SELECT pg_get_triggerdef(oid), tgenabled FROM pg_trigger WHERE NOT tgisinternal ORDER BY 1',
+        );
+      const missing = (await triggersOf(source)).length - (await triggersOf(destination)).length;
+      assert.ok(missing >= 22);
+      assert.equal(
+        (await status(destination)).match(/^guard +the trigger \w+ on \w+ is missing/gm).length,
+        missing,
+      );
+      assert.equal(engine.log.lines.filter((line) => line.includes('database.guards-missing')).length, 1);
+      assert.equal((await status(destination, 'migrate')).match(/^restored /gm).length, missing);
+      assert.deepEqual(await triggersOf(destination), await triggersOf(source));
+
+      await sql(destination.url(), 'ALTER TABLE run DISABLE TRIGGER refuse_removed_tenant');
+      assert.match(await status(destination), /^guard +the trigger refuse_removed_tenant on run /m);
+      assert.doesNotMatch(await status(destination, 'migrate'), /^guard/m);
+      assert.deepEqual(await triggersOf(destination), await triggersOf(source));
     });
 
     it('has a sequence that was left out named at the start and by the status, with a statement that mends it', async () => {

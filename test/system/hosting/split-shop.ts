@@ -90,12 +90,12 @@ export class Shop {
     );
   }
 
-  async orderBySql(url) {
+  /** An application repeats a transaction that the database refuses, and its operator corrects its URL meanwhile. */
+  async orderBySql(urlOf) {
     const order = this.#nextOrder();
-    await sql(
-      url,
-      `SELECT sutra_send('orders', '${JSON.stringify(order)}', '${order.id}', tenant => '${this.tenant}')`,
-    );
+    const text = `SELECT sutra_send('orders', '${JSON.stringify(order)}', '${order.id}', tenant => '${this.tenant}')`;
+    const isRefused = (error) => ['53000', 'SU410'].includes(error.code) || assert.fail(error);
+    while (await sql(urlOf(), text).then(() => false, isRefused)) await sleep(250);
     this.orders.set(order.id, order);
   }
 

@@ -1,9 +1,13 @@
-/** Splits a working installation in two with the commands of the manual, with authentication, encryption and nginx. */
+/**
+ * Splits a working installation in two with the commands of the manual, with authentication, encryption and nginx. The old replica
+ * is never stopped, and the operator first makes every slip.
+ */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { json } from 'node:stream/consumers';
 import { after, before, describe, it } from 'node:test';
+import pg from 'pg';
 import { Worker } from '../../../worker/index.ts';
 import { keysEnv } from '../../support/encryption.ts';
 import { EngineProcess, freePort, sutraCommand } from '../../support/engine-process.ts';
@@ -58,19 +62,21 @@ if (hasServerPrograms && hasNginx) {
     const ticks = [];
     const stops = [];
     let proxy, receiver, anchor;
+    /** The moving tenants' programs use this side. */
+    let sideOfMoving = 'old';
     let hasPaused = false;
+    /** While this is a list, the receiver keeps its responses in it. */
+    let heldResponses = null;
 
     const originOf = (side) => proxy.url.replace(HOSTS.old, HOSTS[side]);
-    const step = (name, variables = {}) =>
-      follow(name, sutraCommand, {
-        OLD_URL: servers.old.url(),
-        NEW_URL: servers.new.url(),
-        OLD_ENGINE: engines.old.url,
-        NEW_ENGINE: engines.new.url,
-        MOVING: TENANTS.new.join(' '),
-        ADMIN_API_KEY: ADMIN_KEY,
-        ...variables,
+    const step = (name, { old = servers.old, new: copy = servers.new, words = '' } = {}) =>
+      follow(name, {
+        sutra: sutraCommand,
+        variables: { OLD_URL: old.url(), NEW_URL: copy.url() },
+        words: name === 'begin' ? `${TENANTS.new.join(' ')} ${words || '--max-wait PT2M'}` : words,
       });
+    const refused = (code, ...given) =>
+      assert.rejects(step(...given), ({ stderr }) => stderr.includes(`SUTRA.${code}`) || assert.fail(stderr));
     const onBothSides = (work) => Promise.all(SIDES.map(work));
     const patiently = (probe) =>
       eventually(probe, () => [probe, ...SIDES.map((side) => engines[side].errors)].join('\n'), PATIENCE_MS);
@@ -104,7 +110,8 @@ if (hasServerPrograms && hasNginx) {
           id,
           hasPaused,
         });
-        response.writeHead(204).end();
+        if (heldResponses === null) response.writeHead(204).end();
+        else heldResponses.push(response);
       };
       receiver = createServer(
         (request, response) => void record(request, response).catch(() => response.destroy()),
@@ -155,14 +162,35 @@ if (hasServerPrograms && hasNginx) {
       return [...text.matchAll(/^id: ?(.*)$/gm)].map(([, id]) => id);
     }
 
-    /** Sends by SQL until the returned function is called. */
-    function sendBySql(serverOf) {
-      const each = shops.map((shop) =>
-        repeat(() => shop.orderBySql(serverOf(shop).url()), 4 * ORDER_PAUSE_MS),
+    const stateOf = async (server) =>
+      (await sql(server.url(), 'SELECT state FROM split ORDER BY ended_at DESC NULLS FIRST'))[0]?.state;
+    const untilState = (server, state) => patiently(async () => (await stateOf(server)) === state);
+    const anotherStandby = async (name) => (servers[name] = await servers.old.startStandby());
+
+    /** Holds the split's row, so that a command stops before its next commit on this server. */
+    async function holdRow(server) {
+      const client = new pg.Client(server.url());
+      await client.connect();
+      await client.query('BEGIN; SELECT FROM split FOR UPDATE');
+      return () => client.end();
+    }
+
+    async function kill(running) {
+      running.child.kill('SIGKILL');
+      await assert.rejects(running, { signal: 'SIGKILL' });
+    }
+
+    async function assertFenced(server, engine?) {
+      const send = `SELECT sutra_send('orders', '{}', tenant => '${TENANTS.new[0]}')`;
+      await assert.rejects(sql(server.url(), send), { code: '53000', hint: /^SUTRA.SPLIT.FENCED/ });
+      if (engine === undefined) return;
+      const job = JSON.stringify({ tenant: TENANTS.new[0], module: 'shop', channel: 'tick', input: {} });
+      const headers = { authorization: `Bearer ${ADMIN_KEY}`, 'content-type': 'application/json' };
+      const answer = await fetch(`${engine.url}/sutra/jobs`, { method: 'POST', headers, body: job });
+      assert.deepEqual(
+        [answer.status, (await answer.json()).attributes.causeCode],
+        [503, 'SUTRA.SPLIT.FENCED'],
       );
-      const stop = () => Promise.all(each.map((stopOne) => stopOne()));
-      stops.push(stop);
-      return stop;
     }
 
     async function moreOrders() {
@@ -170,24 +198,12 @@ if (hasServerPrograms && hasNginx) {
       await patiently(() => shops.every(({ orders }, at) => orders.size >= wanted[at]));
     }
 
-    /** Makes the mistakes that the page's checks are for, while the moving tenants are on both sides. */
-    async function assertChecksHold() {
-      assert.equal(await step('showOverlap'), `${TENANTS.new.join('\n')}\n`);
-      assert.match(
-        await step('removeFromOld', { OLD_ENGINE: engines.new.url }),
-        /^STOP: both engines use one database/,
-      );
-      const late = `SELECT sutra_send('orders', '{}', tenant => '${TENANTS.new[0]}') AS id`;
-      const [{ id }] = await sql(servers.old.url(), late);
-      assert.match(await step('removeFromOld'), /^STOP: a program has sent by SQL/);
-      await sql(servers.old.url(), `DELETE FROM send_queue WHERE id = '${id}'`);
-    }
-
     before(async () => {
       const receiverUrl = await startReceiver();
       servers.old = await OwnPostgres.start();
       servers.new = await servers.old.startStandby();
-      for (const side of SIDES) {
+      await anotherStandby('abandoned');
+      for (const side of [...SIDES, 'abandoned']) {
         engines[side] = new EngineProcess(await freePort(), {
           ...AUTH_REQUIRED,
           ...keysEnv('k1'),
@@ -212,43 +228,147 @@ if (hasServerPrograms && hasNginx) {
 
     let stopOrders;
 
-    it('follows the page, and delivers nothing during the pause', async () => {
+    it('refuses a promotion without a beginning, swapped sides and an unknown tenant', async () => {
       for (const shop of shops) {
         [shop.approved, shop.declined] = [await lockedOrder(shop, false), await lockedOrder(shop, true)];
         shop.eventIds = await eventIds(shop, shop.approved);
       }
-      stopOrders = shops.map((shop) => repeat(() => shop.order(), ORDER_PAUSE_MS));
+      stopOrders = shops.flatMap((shop) => [
+        repeat(() => shop.order(), ORDER_PAUSE_MS),
+        repeat(
+          () => shop.orderBySql(() => servers[shop.side === 'old' ? 'old' : sideOfMoving].url()),
+          4 * ORDER_PAUSE_MS,
+        ),
+      ]);
       stops.push(...stopOrders);
-      const stopSql = sendBySql(() => servers.old);
       await moreOrders();
       anchor = await patiently(async () => (await admin('old', 'GET', '/admin/audit/verify')).anchor);
 
-      await stopSql();
-      assert.equal(await engines.old.kill('SIGTERM'), 0);
-      hasPaused = true;
-      // These are in the queue of both sides, and the clerk's locks end during the pause.
-      for (const shop of shops) await shop.orderBySql(servers.old.url());
-      await sql(
-        servers.old.url(),
-        `UPDATE external_task SET visible_at = now() WHERE channel = 'approve'`,
-        `UPDATE outage_grace SET seen_at = seen_at - interval '3 seconds'`,
+      const early = { new: await anotherStandby('early') };
+      await step('promote', early);
+      await refused('SPLIT.SIDES_WRONG', 'begin', early);
+      await refused('SPLIT.NOT_BEGUN', 'finish', early);
+      await refused('SPLIT.NOT_BEGUN', 'abort');
+      await refused('SPLIT.SIDES_WRONG', 'begin', { old: servers.new, new: servers.old });
+      await refused('TENANT.NOT_FOUND', 'begin', { words: 'globx' });
+      assert.equal(await stateOf(servers.old), undefined);
+    });
+
+    it('gives up on a standby that lags, and work goes on', async () => {
+      await sql(servers.new.url(), 'SELECT pg_wal_replay_pause()');
+      await refused('SPLIT.STANDBY_BEHIND', 'begin', { words: '--max-wait PT3S' });
+      await moreOrders();
+      await sql(servers.new.url(), 'SELECT pg_wal_replay_resume()');
+    });
+
+    it('keeps a copy fenced that was promoted before it had all work', async () => {
+      const cutOff = { new: await anotherStandby('cutOff') };
+      heldResponses = [];
+      await patiently(() => heldResponses.length > 0);
+      const beginning = step('begin', cutOff);
+      await untilState(cutOff.new, 'closing');
+      await sql(cutOff.new.url(), `ALTER SYSTEM SET primary_conninfo = ''`, 'SELECT pg_reload_conf()');
+      await patiently(
+        async () => (await sql(cutOff.new.url(), 'SELECT FROM pg_stat_wal_receiver')).length === 0,
       );
-      proxy.reload(routing());
-      await step('promote');
-      await onBothSides((side) => engines[side].start('--hold'));
-      if (isFullRun) assert.match(await step('removeFromOld'), /^STOP: the new side must have/);
-      await step('removeFromNew');
-      if (isFullRun) await assertChecksHold();
-      await step('removeFromOld');
-      assert.equal(await step('showOverlap'), '');
+      assert.equal(await stateOf(servers.old), 'closing');
+      for (const response of heldResponses.splice(0)) response.writeHead(204).end();
+      heldResponses = null;
+      await untilState(servers.old, 'fenced');
+      await kill(beginning);
+
+      await step('promote', cutOff);
+      await assertFenced(cutOff.new);
+      await refused('SPLIT.COPY_INCOMPLETE', 'finish', cutOff);
+      await refused('SPLIT.SIDES_WRONG', 'abort', { old: cutOff.new });
+      await step('abort');
+      await moreOrders();
+    });
+
+    it('goes back after the removal on the new side, whose replica does no work', async () => {
+      const abandoned = { new: servers.abandoned };
+      await step('begin', abandoned);
+      await step('promote', abandoned);
+      await engines.abandoned.start();
+      const release = await holdRow(servers.old);
+      const finishing = step('finish', abandoned);
+      await untilState(servers.abandoned, 'taken');
+      await kill(finishing);
+      await release();
+      await step('abort');
+      await step('abort');
+      await refused('SPLIT.COPY_ABANDONED', 'finish', abandoned);
+      await refused('SPLIT.SIDES_WRONG', 'abort', { old: servers.abandoned, words: '--old-failed-over' });
+      await moreOrders();
+      await assertFenced(servers.abandoned, engines.abandoned);
+    });
+
+    it('fences both sides against a forgotten replica, and says so', async () => {
+      await anotherStandby('second');
+      await step('begin');
+      hasPaused = true;
+      await step('begin');
+      await refused('SPLIT.UNDER_WAY', 'begin', { words: TENANTS.old[0] });
+      await refused('SPLIT.NOT_PROMOTED', 'finish');
+      await untilState(servers.second, 'fenced');
+      for (const copy of [servers.new, servers.second]) await step('promote', { new: copy });
+      await engines.new.start();
+      for (const side of SIDES) {
+        await assertFenced(servers[side], engines[side]);
+        // The clerk's locks end during the pause.
+        await sql(
+          servers[side].url(),
+          `SET sutra.splitting = 'on'`,
+          `UPDATE external_task SET visible_at = now() WHERE channel = 'approve'`,
+        );
+      }
+      const { split: old } = await admin('old', 'GET', '/sutra/split');
+      assert.deepEqual([old.state, old.moving], ['fenced', TENANTS.new]);
+      assert.match(old.description, /^The database is fenced/);
+      assert.match((await admin('new', 'GET', '/sutra/split')).split.description, /^This copy is fenced/);
+      const staying = shops.find(({ side }) => side === 'old');
+      assert.deepEqual((await staying.call('GET', '/sutra/split')).body.split.moving, []);
+
+      await refused('SPLIT.SIDES_WRONG', 'finish', { old: servers.new, new: servers.old });
+      await refused('SPLIT.SIDES_WRONG', 'finish', { old: servers.new, words: '--old-failed-over' });
+      await refused('SPLIT.COPY_INCOMPLETE', 'finish', { new: servers.abandoned });
       assert.deepEqual(
         deliveries.filter((each) => each.hasPaused),
         [],
       );
-      await onBothSides(async (side) => {
-        await engines[side].kill('SIGTERM');
-        await engines[side].start();
-      });
+    });
+
+    it('finishes after a kill between its last two commits, and with one copy only', async () => {
+      const releaseOld = await holdRow(servers.old);
+      const finishing = step('finish');
+      await untilState(servers.new, 'taken');
+      const releaseNew = await holdRow(servers.new);
+      await releaseOld();
+      await untilState(servers.old, 'finished');
+      await kill(finishing);
+      await releaseNew();
+      await assertFenced(servers.new, engines.new);
+      await refused('SPLIT.FINISHED', 'abort');
+      await refused('SPLIT.COPY_ABANDONED', 'finish', { new: servers.second });
+      const expected = `old  ${TENANTS.old.join(' ')}\nnew  ${TENANTS.new.join(' ')}\n`;
+      for (let count = 0; count < 2; count++) assert.ok((await step('finish')).stdout.endsWith(expected));
+      await assertFenced(servers.second);
+      for (const side of SIDES)
+        assert.deepEqual(
+          await sql(servers[side].url(), `SELECT FROM pg_trigger WHERE tgname LIKE 'split%'`),
+          [],
+        );
+    });
+
+    it('makes a worker repeat its report while the host name still leads to the old side', async () => {
+      const { approved } = shops.find(({ side }) => side === 'new');
+      const headers = { authorization: `Bearer ${ADMIN_KEY}`, 'content-type': 'application/json' };
+      const body = JSON.stringify({ workerId: 'clerk', lockToken: approved.task.lockToken, result: {} });
+      const url = `${engines.old.url}${TASKS}/${approved.task.id}/complete`;
+      const answer = await fetch(url, { method: 'POST', headers, body });
+      assert.deepEqual([answer.status, (await answer.json()).code], [503, 'SUTRA.TENANT.MOVED']);
+      proxy.reload(routing());
+      sideOfMoving = 'new';
     });
 
     it('recognises a repeated send, and refuses a tenant on the side that it has left', async () => {
@@ -257,11 +377,14 @@ if (hasServerPrograms && hasNginx) {
         assert.equal((await shop.send(order)).body.instanceId, order.instanceId);
         const job = { tenant: shop.tenant, channel: 'tick', input: {} };
         const other = OTHER[shop.side];
-        assert.equal(
-          (await call(originOf(other), ADMIN_KEY, 'POST', '/sutra/jobs', job)).body.code,
-          'SUTRA.TENANT.REMOVED',
-        );
-        await assert.rejects(shop.orderBySql(servers[other].url()), /removed/);
+        const headers = { authorization: `Bearer ${ADMIN_KEY}`, 'content-type': 'application/json' };
+        for (const path of ['/sutra/jobs', `/channels/${shop.tenant}/orders`]) {
+          const request = { method: 'POST', headers, body: JSON.stringify(job) };
+          const answer = await fetch(`${engines[other].url}${path}`, request);
+          assert.deepEqual([answer.status, (await answer.json()).code], [503, 'SUTRA.TENANT.MOVED']);
+        }
+        const send = `SELECT sutra_send('orders', '{}', tenant => '${shop.tenant}')`;
+        await assert.rejects(sql(servers[other].url(), send), { code: 'SU410' });
       }
     });
 
@@ -280,13 +403,12 @@ if (hasServerPrograms && hasNginx) {
     });
 
     it('ends every acknowledged order once, and makes every owed refund', async () => {
-      const stopSql = sendBySql(({ side }) => servers[side]);
       await moreOrders();
-      await Promise.all([stopSql, ...stopOrders].map((stop) => stop()));
+      await Promise.all(stopOrders.map((stop) => stop()));
       for (const { orders, handled } of shops) {
         const ends = () => deliveries.filter(({ id }) => orders.has(id));
         await patiently(() => new Set(ends().map(({ id }) => id)).size === orders.size);
-        assert.equal(new Set(ends().map(({ key }) => key)).size, orders.size);
+        assert.equal(ends().length, orders.size);
         const expected = [...orders].flatMap(([id, { fails, isManual }]) =>
           ['charge', ...(isManual ? [] : ['ship']), ...(fails ? ['refund'] : [])].map(
             (name) => `${name} ${id}`,
@@ -337,7 +459,14 @@ if (hasServerPrograms && hasNginx) {
         const tables = (await tablesWith(servers[side].url(), traces)).filter(
           (name) => name !== 'removed_task',
         );
-        assert.deepEqual(tables, ['audit_entry', 'principal', 'removed_tenant', 'send_grant']);
+        assert.deepEqual(tables, [
+          'audit_entry',
+          'operation',
+          'principal',
+          'removed_tenant',
+          'send_grant',
+          'split',
+        ]);
         const verified = await admin(side, 'GET', `/admin/audit/verify?anchor=${encodeURIComponent(anchor)}`);
         assert.deepEqual([verified.faults, verified.nextCursor], [[], null]);
       }

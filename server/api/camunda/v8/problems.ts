@@ -17,6 +17,7 @@ const SAFE_TO_REPEAT: ReadonlySet<string> = new Set([
   'SUTRA.INTAKE.STOPPING',
   'SUTRA.SHUTTING_DOWN',
   'SUTRA.PERSISTENCE_UNAVAILABLE',
+  'SUTRA.TENANT.MOVED',
 ]);
 
 /** These errors are reported as "not found", because Camunda 8 forgets jobs and instances that have ended. */

@@ -1,12 +1,15 @@
-/** Liveness, readiness, the hold, and the state of connections to brokers. */
+/** Liveness, readiness, the hold, a split, and the state of connections to brokers. */
 import { EngineError } from '../../../../base/engine-error.ts';
 import { within } from '../../../../base/within.ts';
 import { withPublicKey } from '../../../../engine/core/keys/public-key.ts';
 import { isInScope } from '../../../../engine/ports/scope.ts';
 import type { ProcessReports } from '../../../../engine/ports/siblings.ts';
+import { isFenced } from '../../../../engine/store/driver/connection-errors.ts';
 import type { Database } from '../../../../engine/store/driver/database.ts';
 import { probeDatabase } from '../../../../engine/store/queries/deployments.ts';
 import { readOverdue, readRepeats } from '../../../../engine/store/queries/overdue.ts';
+import { tenantsOf } from '../../../../engine/store/queries/scope.ts';
+import { readLatestSplit, splitView } from '../../../../engine/store/split/splits.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import * as about from '../concerns.ts';
@@ -58,6 +61,24 @@ const holdRoute = defineRoute({
       repeats: { count, items: items.map(withPublicKey) },
       ...(warnings.length > 0 && { warnings }),
     });
+  },
+});
+
+const splitRoute = defineRoute({
+  method: 'GET',
+  path: '/sutra/split',
+  concerns: about.nothing,
+  showsNoPayloads: true,
+  grant: 'read',
+  operationId: 'getSplit',
+  tag: 'health',
+  summary: 'Where the split that is under way stands on this database, or how the last one has ended.',
+  answers: { 200: jsonDoc('The split, or null if there has been none.', 'SplitStatus') },
+  handle: async ({ scope }, { database }) => {
+    const split = await readLatestSplit(database);
+    if (split === null) return jsonAnswer(200, { split });
+    const moving = split.moving.filter((tenant) => tenantsOf(scope)?.includes(tenant) ?? true);
+    return jsonAnswer(200, { split: splitView({ ...split, moving }) });
   },
 });
 
@@ -114,6 +135,7 @@ export function healthRoutes(deps: Deps): readonly RestRoute[] {
     }),
     connectionsRoute,
     holdRoute,
+    splitRoute,
   ];
 }
 
@@ -151,8 +173,12 @@ class DatabaseProbe {
     this.#running ??= probeDatabase(this.#database)
       .then(
         () => null,
-        // This route is public, so only an `EngineError` is quoted: its message names no host or database role.
-        (error: unknown) => (error instanceof EngineError ? error.message : 'the database refused the probe'),
+        (error: unknown) => {
+          // All replicas of a fenced database are alike, and a load balancer must still reach the console and the refusal.
+          if (isFenced(error)) return null;
+          // This route is public, so only an `EngineError` is quoted: its message names no host or database role.
+          return error instanceof EngineError ? error.message : 'the database refused the probe';
+        },
       )
       .finally(() => {
         this.#running = null;

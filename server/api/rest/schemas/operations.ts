@@ -1,6 +1,7 @@
-/** JSON Schemas of the responses about operations on sets, about the removal of tenants, and about the hold. */
+/** JSON Schemas of the responses about operations on sets, about the removal of tenants, about a split, and about the hold. */
 import { ITEM_OUTCOMES } from '../../../../engine/store/operations/items.ts';
 import { OPERATION_STATES } from '../../../../engine/store/operations/operations.ts';
+import { SPLIT_STATES } from '../../../../engine/store/split/splits.ts';
 import { kept } from './erasure.ts';
 import { noteFields, notes } from './migration-notes.ts';
 import {
@@ -64,6 +65,18 @@ const operation = {
 };
 
 export const operationSchemas: Readonly<Record<string, Schema>> = {
+  SplitStatus: object({
+    split: orNull(
+      object({
+        id: uuid,
+        state: { enum: SPLIT_STATES },
+        moving: listOf(text),
+        begunAt: instant,
+        endedAt: orNull(instant),
+        description: text,
+      }),
+    ),
+  }),
   Hold: object(
     {
       isHeld: flag,

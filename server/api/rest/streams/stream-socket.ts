@@ -310,7 +310,12 @@ export class StreamSocket implements Movable {
 
   #sendTasks(fields: Readonly<Record<string, unknown>>, tasks: readonly LockedTask[]): void {
     const { outageGraceMs } = this.#deps.tasks;
-    const head = outageGraceMs > 0 ? { ...fields, outageGrace: formatDuration(outageGraceMs) } : fields;
+    const warning = this.#deps.deployments.removed.warningFor(this.#opening.scope);
+    const head = {
+      ...fields,
+      ...(outageGraceMs > 0 && { outageGrace: formatDuration(outageGraceMs) }),
+      ...(warning !== null && { warning }),
+    };
     const kept = this.#isRefusing ? [] : tasks;
     if (this.#values === null) this.#send(head, encodeFetchAnswer(tasks), kept);
     else

@@ -52,9 +52,12 @@ export const READ_NOTHING_AGED = names(`
   find_accounts list_accounts record_account
   count_sent_notices follow_activation lock_notice_sender
   forget_old_texts list_old_texts list_old_versions
+  begin_pause insert_split list_idle_fences lock_fence lock_split read_latest_split read_server_role read_split set_split_state
+  try_probe_lock forget_encryption_guard forget_tenant_guard list_triggers read_guard_needs
 `);
 
 export const USUAL = names(`
+  count_deliveries_in_flight list_lock_holders list_served_tenants
   add_history_entry adjust_task block_instance check_audit_entries check_audit_links
   forget_messages mark_delivery_probe mark_task_probe
   claim_gated_deliveries clear_delivery_doubt clear_secret_digests next_later_delivery
@@ -275,6 +278,15 @@ export const SCANS: Record<string, Scan> = {
     'It counts the ready tasks of a queue by key, only for an autoscaler.',
   ],
   count_buffered_messages: ['buffered_message', 'It counts at most `sutra.buffer.max-count` messages.'],
+  count_deliveries_in_flight: ['outbox', 'It reads the open deliveries, only while a split begins.'],
+  list_lock_holders: [
+    'instance external_task',
+    'It reads the locked and delayed tasks, only while a split begins.',
+  ],
+  list_served_tenants: [
+    'dead_letter schedule',
+    'It reads two tables whose rows have limits, only for a split.',
+  ],
   count_instance_rows: ERASURE,
   forget_messages: [
     'inbox buffered_message',
