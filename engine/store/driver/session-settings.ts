@@ -30,9 +30,9 @@ export const plannerSettings: Readonly<Record<string, string>> = {
   // few small tables without a suitable index are still scanned. The planner may also read an unsuitable index from end to end,
   // which the statements themselves must prevent (test/engine/store/aged).
   enable_seqscan: 'off',
-  // That makes each remaining scan look very costly. The planner would then start worker processes for a UNION of small tables,
-  // which takes longer than the scans.
-  enable_parallel_append: 'off',
+  // That makes each remaining scan look very costly. The planner would then start worker processes, even for a UNION of small
+  // tables. Starting them takes tens of milliseconds, and their cores are needed for turns.
+  max_parallel_workers_per_gather: '0',
   // A custom plan looks cheaper for one or two rows, so PostgreSQL would plan each execution again, which takes longer than
   // running it. All hot statements are written to work well with a generic plan.
   plan_cache_mode: 'force_generic_plan',
