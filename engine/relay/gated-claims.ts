@@ -14,13 +14,7 @@ import type { ChannelGates, Delivery, DeliveryResult, ServiceGate } from '../por
 import type { Connection } from '../store/driver/database.ts';
 import { SMALL_BODY_BYTES, type ClaimRoom } from '../store/outbox/delivery.ts';
 import { claimGatedDeliveries, type WaitingDelivery } from '../store/outbox/gated-delivery.ts';
-import {
-  readListedGates,
-  tryLockGates,
-  withLocks,
-  writeGate,
-  type GateState,
-} from '../store/services/gates.ts';
+import { lockGates, withLocks, writeGate, type GateState } from '../store/services/gates.ts';
 import { markDeliveryProbe } from '../store/services/probes.ts';
 import type { DeliveryPassOptions } from './delivery-pass.ts';
 import type { OutboxScans } from './outbox-scans.ts';
@@ -168,13 +162,10 @@ export class GatedClaims {
     const startedAt = performance.now();
     const endCounts = new Map(this.#endCounts);
     const ids = [...new Set(found.map(({ gateId }) => gateId))];
-    const [locked, read] = await Promise.all([
-      tryLockGates(transaction, ids),
-      readListedGates(transaction, ids),
-    ]);
+    const states = await lockGates(transaction, ids, null, null);
+    const locked = new Set(states.map(({ id }) => id));
     for (const id of ids.filter((each) => !locked.has(each)))
       this.#closed.set(id, { until: performance.now() + BUSY_MS * (0.5 + random() / 2), isUntilEnd: false });
-    const states = read.filter(({ id }) => locked.has(id));
     const chosen = choose(found, states, room);
     const deliveries = chosen.length === 0 ? [] : await claimGatedDeliveries(transaction, chosen);
     const claimed = chosen.filter((row) => deliveries.some(({ id }) => id === row.id));

@@ -65,6 +65,7 @@ export async function claimThrough<Fetch extends WaitingFetch>(
   const met = gates.filter((gate) => fetches.some((fetch) => gate.concerns(fetch)));
   if (met.length + serviceIds.length === 0)
     return { claim: await run(scans, database, planFor(fetches)), stopped: NOBODY };
+  const wantedCount = fetches.reduce((sum, { maxTasks }) => sum + maxTasks, 0);
   return database.transaction(async (transaction) => {
     const enter = (gate: Gate): Promise<Passage> =>
       gate.enter(
@@ -73,7 +74,7 @@ export async function claimThrough<Fetch extends WaitingFetch>(
       );
     const [passages, passage] = await Promise.all([
       Promise.all(met.map(enter)),
-      serviceIds.length === 0 ? null : services.enter(transaction, serviceIds),
+      serviceIds.length === 0 ? null : services.enter(transaction, serviceIds, wantedCount),
     ]);
     const room = new Map(fetches.map((fetch) => [fetch, fetch.maxTasks]));
     const stopped = new Map<Fetch, Stop>();

@@ -13,7 +13,7 @@ import { afterClaim, allowanceOf } from '../../../engine/gates/allowance.ts';
 import { probeOf } from '../../../engine/gates/probes.ts';
 import type { ServiceGate } from '../../../engine/ports/transport.ts';
 import type { Connection } from '../../../engine/store/driver/database.ts';
-import { readGates, tryLockGates, writeGate, type GateState } from '../../../engine/store/services/gates.ts';
+import { lockGates, readGates, writeGate, type GateState } from '../../../engine/store/services/gates.ts';
 import { markTaskProbe } from '../../../engine/store/services/probes.ts';
 import type { FetchedTask } from '../../../engine/store/tasks/fetch.ts';
 import { nextKeyOpeningMs } from '../../../engine/store/tasks/key-limits.ts';
@@ -42,6 +42,9 @@ function noteProbe(
 
 /** A guess at how many tasks a gate lets through when it opens. A claim that leaves tasks behind wakes more fetches. */
 const FETCHES_AT_OPENING = 32;
+
+/** A gate with room drops the ended tasks from its list only this often. The list is written in each claim, so it must stay short. */
+const WRITES_PER_PRUNE = 16;
 
 /** This replica's list of the services that have a gate. No task is handed out while it is too old. */
 export interface ServiceList {
@@ -77,6 +80,8 @@ interface Memory {
   endCount: number;
   /** How many claims in a row found the gate's row locked. */
   busyCount: number;
+  /** How many claims have written the gate's row. */
+  writeCount: number;
 }
 
 export class ServiceGates {
@@ -107,6 +112,7 @@ export class ServiceGates {
         closed: null,
         endCount: 0,
         busyCount: 0,
+        writeCount: 0,
       }));
       memory.queues.push(queue.key);
       if (gate.hasLimit) memory.gate = gate;
@@ -137,8 +143,8 @@ export class ServiceGates {
     }
   }
 
-  /** Locks the rows of the gates without waiting, and then counts. */
-  async enter(transaction: Connection, ids: readonly string[]): Promise<ServicePassage> {
+  /** Locks the rows of the gates without waiting, and then counts. The claim takes at most `wantedCount` tasks. */
+  async enter(transaction: Connection, ids: readonly string[], wantedCount: number): Promise<ServicePassage> {
     const { live, meter } = this.#options;
     meter.add('sutra_service_gate_checks_total', 1);
     const entered = new Map(
@@ -146,11 +152,8 @@ export class ServiceGates {
     );
     const pairsOf = (id: string): ReturnType<LiveQueues['pairsOf']> =>
       live.pairsOf(entered.get(id)?.memory?.queues ?? []);
-    const [locked, read] = await Promise.all([
-      tryLockGates(transaction, ids),
-      readGates(transaction, ids, pairsOf),
-    ]);
-    const states = read.filter(({ id }) => locked.has(id));
+    const states = await lockGates(transaction, ids, pairsOf, this.#isPruneDue(ids) ? null : wantedCount);
+    const locked = new Set(states.map(({ id }) => id));
     for (const [id, { memory }] of entered) {
       if (memory === undefined) continue;
       memory.busyCount = locked.has(id) ? 0 : memory.busyCount + 1;
@@ -164,6 +167,7 @@ export class ServiceGates {
       const { maxConcurrent, perMinute, perSecond } = next.policy;
       const isTracked = (maxConcurrent ?? perMinute ?? perSecond ?? next.probeId) !== null;
       if (!(own.length > 0 && isTracked) && !state.needsRecount) return null;
+      if (memory !== undefined) memory.writeCount += 1;
       return Promise.all([writeGate(transaction, next), noteProbe(transaction, state, own[0])]);
     };
     return {
@@ -183,6 +187,10 @@ export class ServiceGates {
     const keyed = [...live.declared().values()].filter(keyLimitOf).map(({ key }) => key);
     const keyMs = keyed.length === 0 ? null : await nextKeyOpeningMs(connection, live.pairsOf(keyed));
     return keyMs === null ? delays : [keyMs, ...delays];
+  }
+
+  #isPruneDue(ids: readonly string[]): boolean {
+    return ids.some((id) => (this.#byId.get(id)?.writeCount ?? 0) % WRITES_PER_PRUNE === 0);
   }
 
   #of(queue: Queue | undefined): Memory | undefined {

@@ -4,6 +4,7 @@
  * - A claim locks the service's row first and counts in a later statement. Counting in the same statement would use a
  *   snapshot from before the lock, and two replicas could both take the last slot.
  * - The row lists the tasks and deliveries that have passed its gate. Each is looked up, because a lock expires without a statement.
+ *   A claim can spare that while the gate has room for it beside the whole list.
  */
 import type { ServicePolicy } from '../../../definitions/model/service-policy.ts';
 import type { Connection, Statement } from '../driver/database.ts';
@@ -53,8 +54,7 @@ WHERE id = ANY ($1::uuid[])
 FOR UPDATE SKIP LOCKED`,
 };
 
-/** Locks and returns the gates that nobody else has locked. */
-export const tryLockGates = returningIdSet(TRY_LOCK_GATES);
+const tryLockGates = returningIdSet(TRY_LOCK_GATES);
 
 /** Builds a query for the task or delivery with this id, which has no row unless an attempt is under way. */
 const attemptUnderWay = (id: string): string => `
@@ -63,22 +63,45 @@ const attemptUnderWay = (id: string): string => `
     SELECT o.id, o.visible_at FROM outbox AS o WHERE o.id = ${id} AND ${IS_IN_FLIGHT}
     LIMIT 1`;
 
-/** Uses the primary keys of `service`, `external_task` and `outbox`. */
-export const READ_GATES: Statement = {
-  name: 'read_gates',
-  text: `
+/**
+ * Uses the primary keys of `service`, `external_task` and `outbox`. One scan for all listed ids visits a page of rows only once.
+ * Where `isRoomy` holds, none is looked up, and all count.
+ */
+const readingGates = (ids: string, isRoomy: string): string => `
 SELECT s.id, ${epochMs('now()')} AS "nowMs", s.policy, s.paused_at IS NOT NULL AS "isPaused",
-  locks.ids AS "taskIds", ${epochMs('locks.first_expiry')} AS "firstExpiryMs", s.starts, s.failures,
+  CASE WHEN ${isRoomy} THEN to_jsonb(s.task_ids) ELSE locks.ids END AS "taskIds",
+  ${epochMs('locks.first_expiry')} AS "firstExpiryMs", s.starts, s.failures,
   ${epochMs('s.open_until')} AS "openUntilMs", s.probe_id AS "probeId",
   ${epochMs('s.next_start_at')} AS "nextStartMs", EXISTS (${attemptUnderWay('s.probe_id')}) AS "isProbeLocked",
   COALESCE(s.recount_at <= now(), false) AS "needsRecount"
 FROM service AS s
 CROSS JOIN LATERAL (
+  WITH listed AS (
+    SELECT unnest(CASE WHEN ${isRoomy} THEN NULL ELSE s.task_ids END) AS id
+  ), task AS MATERIALIZED (
+    SELECT t.id, t.visible_at, ${IS_LOCKED} AS is_under_way
+    FROM external_task AS t
+    WHERE t.id = ANY (ARRAY(SELECT id FROM listed))
+  ), delivery AS MATERIALIZED (
+    SELECT o.id, o.visible_at, ${IS_IN_FLIGHT} AS is_under_way
+    FROM outbox AS o
+    WHERE o.id = ANY (ARRAY(SELECT id FROM listed EXCEPT SELECT id FROM task WHERE is_under_way))
+  )
   SELECT COALESCE(jsonb_agg(found.id), '[]') AS ids, min(found.visible_at) AS first_expiry
-  FROM unnest(s.task_ids) AS listed (id)
-  CROSS JOIN LATERAL (${attemptUnderWay('listed.id')}) AS found
+  FROM (TABLE task UNION ALL TABLE delivery) AS found
+  WHERE found.is_under_way
 ) AS locks
-WHERE s.id = ANY ($1::uuid[])`,
+WHERE s.id = ANY (${ids})`;
+
+export const READ_GATES: Statement = { name: 'read_gates', text: readingGates('$1::uuid[]', 'false') };
+
+/** It tries the locks again, to pass over the gates that others hold. */
+export const READ_LOCKED_GATES: Statement = {
+  name: 'read_locked_gates',
+  text: readingGates(
+    `ARRAY(${TRY_LOCK_GATES.text})`,
+    `s.recount_at IS NULL AND cardinality(s.task_ids) + $2::integer < (s.policy ->> 'maxConcurrent')::integer`,
+  ),
 };
 
 const lockedOfLevel = (priorities: string): string => `
@@ -115,16 +138,49 @@ export async function readListedGates(
   ids: readonly string[],
 ): Promise<readonly GateState[]> {
   const states = await connection.run<GateState>(READ_GATES, [ids]);
-  return states.map((state) => ({ ...state, needsRecount: false }));
+  return states.map(asListed);
 }
 
-/** @param pairsOf the channels of a service, by its id */
+/** Returns the channels of a service, by its id. */
+type PairsOf = (id: string) => readonly LivePair[];
+
 export async function readGates(
   connection: Connection,
   ids: readonly string[],
-  pairsOf: (id: string) => readonly LivePair[],
+  pairsOf: PairsOf,
 ): Promise<readonly GateState[]> {
-  const states = await connection.run<GateState>(READ_GATES, [ids]);
+  return withRecounts(connection, await connection.run<GateState>(READ_GATES, [ids]), pairsOf);
+}
+
+/**
+ * Locks and reads the gates that nobody else has locked.
+ * @param pairsOf null leaves the locks that a row lacks to the next claim of tasks
+ * @param wantedCount the most that the claim will take. If a gate has room for more, `taskIds` may include attempts that have
+ *   ended. With null it never does.
+ */
+export async function lockGates(
+  transaction: Connection,
+  ids: readonly string[],
+  pairsOf: PairsOf | null,
+  wantedCount: number | null,
+): Promise<readonly GateState[]> {
+  const [locked, read] = await Promise.all([
+    tryLockGates(transaction, ids),
+    transaction.run<GateState>(READ_LOCKED_GATES, [ids, wantedCount]),
+  ]);
+  const states = read.filter(({ id }) => locked.has(id));
+  return pairsOf === null ? states.map(asListed) : withRecounts(transaction, states, pairsOf);
+}
+
+function asListed(state: GateState): GateState {
+  return { ...state, needsRecount: false };
+}
+
+function withRecounts(
+  connection: Connection,
+  states: readonly GateState[],
+  pairsOf: PairsOf,
+): Promise<readonly GateState[]> {
   return Promise.all(
     states.map(async (state) =>
       state.needsRecount ? recounted(connection, state, pairsOf(state.id)) : state,

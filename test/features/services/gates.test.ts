@@ -57,6 +57,21 @@ for (const target of testDatabases()) {
       );
     });
 
+    test('tasks that have ended neither take slots nor pile up in the list of a gate with room', async () => {
+      const it = await stage(engine, 'roomy', { roomy: null }, { roomy: { 'max-concurrent': 30 } });
+      const row = async () => (await database.knex('service').where({ module: 'roomy' }))[0];
+      await it.park(55);
+      await change('roomy', 'recount_at = NULL');
+      const lengths = [];
+      for (let count = 0; count < 20; count += 1) {
+        await engine.complete((await it.poll({ maxTasks: 1 }))[0], {});
+        lengths.push((await row()).task_ids.length);
+      }
+      assert.deepEqual([Math.max(...lengths), (await it.service('roomy')).activeLocks], [16, 0]);
+      assert.equal((await it.poll({ maxTasks: 25 })).length, 25);
+      assert.equal((await it.poll({ maxTasks: 10 })).length, 5);
+    });
+
     const ENDS = {
       completion: (it, task) => engine.complete(task, {}),
       failure: (it, task) => it.fail(task, { retryTimeout: 'PT1H' }),
