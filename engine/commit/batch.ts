@@ -388,9 +388,9 @@ async function applyUnderLocks(ready: readonly ReadyTurn[], state: BatchState): 
     parts,
     echoedKeys,
     bufferPlans,
-    placeKeys,
+    limits,
   } = readSetOf(ready);
-  if (placeKeys.length > 0) await state.readPlaces(placeKeys);
+  if (limits.length > 0) await state.readPlaces(limits);
   if (aliasKeys.length + bufferPlans.length > 0) {
     const [holders] = await Promise.all([state.readAliases(aliasKeys), state.readBuffer(bufferPlans)]);
     instanceIds.push(...holders);

@@ -11,6 +11,8 @@ export const advisoryLocks = {
   module: (tenant: string, module: string): string =>
     `1937077346, hashtext(${tenant} || chr(31) || ${module})`,
   channelPlaces: (channel: string): string => `1937077351, hashtext(${channel})`,
+  placeBlock: (channel: string, block: string): string =>
+    `1937077353, hashtext(${channel} || '/' || ${block})`,
   auditChain: '1937077352, 1',
   /** Erasure and debounce were released with one number. Equal hashes only make one wait, because no transaction takes both. */
   erasureRequest: (request: string): string => `1937077360, hashtext(${request})`,

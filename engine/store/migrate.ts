@@ -118,6 +118,8 @@ import * as incidentNotices from './migrations/0087-incident-notices.ts';
 import * as keyContents from './migrations/0088-key-contents.ts';
 import * as secretDigests from './migrations/0089-secret-digests.ts';
 import * as splits from './migrations/0090-splits.ts';
+import * as channelCounts from './migrations/0091-channel-counts.ts';
+import * as orderedSubjects from './migrations/0092-ordered-subjects.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -219,6 +221,8 @@ export const migrations: readonly Migration[] = [
   keyContents,
   secretDigests,
   splits,
+  channelCounts,
+  orderedSubjects,
 ];
 
 const TAKE_LOCK: Statement = {

@@ -8,6 +8,7 @@ import type { Settlement, TurnRequest, BufferPlan } from '../../turns/turn.ts';
 import { migrationTargetOf } from '../apply/migration-target.ts';
 import type { ReadyTurn } from '../apply/ready-turn.ts';
 import { echoedKeyOf, partOfStimulus } from '../apply/turn-parts.ts';
+import type { StartLimit } from './taken-places.ts';
 
 export interface Known {
   readonly settlements: Settlement[];
@@ -50,8 +51,8 @@ export interface ReadSet {
   readonly parts: PartKey[];
   readonly echoedKeys: EchoedKey[];
   readonly bufferPlans: BufferPlan[];
-  /** These keys belong to the channels that limit their instances. */
-  readonly placeKeys: AliasKey[];
+  /** This has an entry for each start on a channel that limits its instances. */
+  readonly limits: StartLimit[];
 }
 
 /** Collects the rows that the turns need. Call it after the rows that they settle have been locked. */
@@ -64,14 +65,14 @@ export function readSetOf(turns: readonly ReadyTurn[]): ReadSet {
     parts: [],
     echoedKeys: [],
     bufferPlans: [],
-    placeKeys: [],
+    limits: [],
   };
   for (const turn of turns) {
     if (turn.buffer !== null) readSet.bufferPlans.push(turn.buffer);
     for (const target of turn.targets) {
       if (target.kind === 'alias') readSet.aliasKeys.push(...target.keys);
       if (target.kind === 'start') readSet.deploymentIds.push(target.deploymentId);
-      if (target.kind === 'start' && target.limit !== undefined) readSet.placeKeys.push(target.limit.key);
+      if (target.kind === 'start' && target.limit !== undefined) readSet.limits.push(target.limit);
       if (target.kind === 'start' && target.rerun) readSet.instanceIds.push(target.rerun.original.id);
       if (target.kind !== 'instance') continue;
       const { instanceId, stimulus } = target;

@@ -22,7 +22,6 @@ import type { Database } from '../../store/driver/database.ts';
 import { knownFormat } from '../../store/format/format.ts';
 import { findInstancesByAlias, findUniqueConflicts, type AliasKey } from '../../store/instances/aliases.ts';
 import { readCalls } from '../../store/instances/calls.ts';
-import { lockAndCountPlaces } from '../../store/instances/channel-places.ts';
 import {
   readRecords,
   recordText,
@@ -70,6 +69,7 @@ import { summariseHistories, type ReadHistory } from './histories.ts';
 import type { LargeValues, StoredIds } from './large-values.ts';
 import { lockRows } from './lock-rows.ts';
 import type { EchoedKey } from './read-set.ts';
+import { readTakenPlaces, type StartLimit } from './taken-places.ts';
 import { lockTasks, NO_TASKS } from './task-settlements.ts';
 import { signalText, startTimerText, type LockedTriggers } from './trigger-settlements.ts';
 
@@ -301,15 +301,8 @@ export class BatchState implements LockedState {
     await this.buffer.read(plans);
   }
 
-  /** Every commit locks the keys in the same order, so that two commits do not deadlock. */
-  async readPlaces(keys: readonly AliasKey[]): Promise<void> {
-    const wanted = [...new Map(keys.map((key) => [aliasText(key), key]))].sort(([one], [other]) =>
-      one < other ? -1 : 1,
-    );
-    const counts = wanted.map(
-      async ([text, key]) => [text, await lockAndCountPlaces(this.#runner, key)] as const,
-    );
-    this.takenPlaces = new Map(await Promise.all(counts));
+  async readPlaces(limits: readonly StartLimit[]): Promise<void> {
+    this.takenPlaces = await readTakenPlaces(this.#runner, limits);
   }
 
   /** Returns the ids of the instances that hold one of the alias values. */

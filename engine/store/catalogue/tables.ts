@@ -306,6 +306,8 @@ export const tables = {
   called_instance: { owned: { column: 'instance_id' }, scope: 'module', tenancy: 'with-owner' },
   history_end: { owned: { column: 'instance_id', mayOutlive: true }, tenancy: STAYS.ofDeleted },
   alias: { owned: { column: 'instance_id' }, tenancy: { stage: 'rest' } },
+  // It follows `alias`, whose triggers write it.
+  channel_count: { notSearched: ENGINE_STATE, tenancy: { stage: 'rest' } },
   timer: {
     owned: { column: 'instance_id' },
     isQueue: true,

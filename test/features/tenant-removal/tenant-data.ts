@@ -29,7 +29,7 @@ export const sql = async (engine, text, values = []) =>
 export const extras = (tenant, receiver?: string) => ({
   'package.yaml': `labels: { tenant: ${tenant}, module: extras, version: "1" }`,
   'channels.yaml': `channels:
-  - { name: orders, transport: http, bind: POST /${tenant}/extras, ack-mode: on-persist }
+  - { name: orders, transport: http, bind: POST /${tenant}/extras, ack-mode: on-persist, max-concurrent-instances: 100 }
   - { name: keyed, transport: pull, task: { concurrency-key: payload.key, max-concurrent-per-key: 1 } }
   - { name: out, direction: outbound, ${receiver ? `transport: http, bind: "${receiver}/${tenant}"` : 'transport: pull'} }
 `,
