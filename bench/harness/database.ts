@@ -93,6 +93,16 @@ export class Database {
     await this.query('CHECKPOINT');
   }
 
+  /** Changes a setting of the whole server, and the cleanup resets it. */
+  async alterSystem(name: string, value: string): Promise<void> {
+    const alter = async (change: string): Promise<void> => {
+      await this.query(`ALTER SYSTEM ${change}`);
+      await this.query('SELECT pg_reload_conf()');
+    };
+    onCleanup(() => alter(`RESET ${name}`));
+    await alter(`SET ${name} = ${value}`);
+  }
+
   /** The WAL that the whole server has ever written. */
   walBytes(): Promise<number> {
     return this.count("SELECT pg_current_wal_insert_lsn() - '0/0' AS count");
