@@ -197,7 +197,7 @@ Lint follows tokens and values along the paths of a process. It gives this advic
 | \`WRITE_SKIPPED\` | \`payment.id\` is read after a handler, a choice or a \`parallel\` with \`any\` that skips the payment. | a read under a further condition, and declared variables |
 | \`MESSAGE_ADDED_AGAIN\` | A loop adds each payment to a total, and a timeout begins the next round with the old payment. | a value that is only read, compared or sent again |
 | \`CASES_SWAPPED\` | The case \`method = "card"\` calls \`charge-invoice\`, and the case \`"invoice"\` calls \`charge-card\`. | steps that are not named after the values, or that convert, switch or notify |
-| \`LIST_GROWS\` | Each message is appended to a list, in a loop without a bound. | a list of ids |
+| \`LIST_GROWS\` | Each message is appended to a list, in a loop without a bound of 1,000 or less. | a list of ids |
 
 A form's _decision_ is a boolean or a choice with a word such as \`approved\`, \`rejected\` or \`verdict\` in its name or options, in English or German. A question of yes or no is one too, if the form demands nothing else but remarks.
 If a process, a choice or a table is too large to search, lint says with \`TYPES_NOT_FOLLOWED\` what it may miss.

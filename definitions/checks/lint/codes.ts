@@ -106,7 +106,7 @@ export const lintCodes = {
     { countsFrom: 6 },
   ),
   'SUTRA.LINT.LIST_GROWS': mistake(
-    'Advice: each message adds to a list in a loop without a bound. The whole list is stored again each time.',
+    'Advice: each message adds to a list in a loop without a bound of 1,000 or less. The whole list is stored again each time.',
     'Bound the loop, or store the entries elsewhere and keep only their ids.',
     { countsFrom: 6 },
   ),

@@ -1,4 +1,4 @@
-/** Reports a list to which each message adds, in a loop without a bound. A changed variable is stored whole, so the cost is quadratic. */
+/** Reports a list to which each message adds, in a loop without a low bound. A changed variable is stored whole, so the cost is quadratic. */
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { Expression } from '../../feel/ast.ts';
@@ -17,6 +17,8 @@ const ADDING = ['append', 'concatenate', 'flatten', 'insert before', 'union'];
 const KEEPING = ['distinct values', 'flatten', 'reverse', 'sort'];
 /** A list of ids stays small, and is the remedy. */
 const ID = /(?:^id|_id|Id|ID)$/;
+/** A higher count is no useful bound: one more message then writes tens of kilobytes, even if each entry is small. */
+const MAX_BOUND = 1_000;
 
 export function* checkGrowingLists(paths: ProcessPaths): Generator<Finding> {
   const reported = new Set<string>();
@@ -30,7 +32,7 @@ export function* checkGrowingLists(paths: ProcessPaths): Generator<Finding> {
     );
     if (!bodies.some((body) => [...body].some(takesMessage) && !isBounded(paths, body, list))) continue;
     reported.add(list);
-    const message = `${labelOf(write.node)} adds to the list ${quoteText(list)} for each message, without a bound, and the whole list is stored again each time; end the loop at a count of the list, or store the entries elsewhere and keep only their ids`;
+    const message = `${labelOf(write.node)} adds to the list ${quoteText(list)} for each message, and the whole list is stored again each time; end the loop at a count of ${MAX_BOUND} or less, or store the entries elsewhere and keep only their ids`;
     yield warning('SUTRA.LINT.LIST_GROWS', write.node.place, message);
   }
 }
@@ -58,7 +60,8 @@ function grows({ origin, path }: PlacedWrite): boolean {
 /** Lists the sets of nodes with which this one can run any number of times: in its loop, in a cycle, or for each of some events. */
 function repeatedWith(paths: ProcessPaths, node: FlowNode): readonly ReadonlySet<FlowNode>[] {
   const { process } = paths;
-  const isLoop = isActivity(node) && node.loop?.kind === 'standard' && node.loop.maximum === null;
+  const isLoop =
+    isActivity(node) && node.loop?.kind === 'standard' && (node.loop.maximum ?? Infinity) > MAX_BOUND;
   const start = isEventSubProcess(node) ? process.nodes.get(node.variant.startEventId) : undefined;
   const isHandler = start?.kind === 'startEvent' && !start.isInterrupting;
   const upstream = nodesOf(process, [...upstreamOf(process, node.id)]);
@@ -88,6 +91,20 @@ function isBounded(paths: ProcessPaths, body: ReadonlySet<FlowNode>, list: strin
   ]);
   return (
     writes.some((write) => write.path.join('.') === list && !grows(write)) ||
-    readsIn(conditions).some(({ path }) => [list, 'loopCounter', ...counters].includes(path.join('.')))
+    readsIn(conditions.filter((each) => each !== null && !isHighCount(each.tree))).some(({ path }) =>
+      [list, 'loopCounter', ...counters].includes(path.join('.')),
+    )
+  );
+}
+
+/** Whether a condition only compares the length of a list with a number above `MAX_BOUND`. */
+function isHighCount(node: Expression): boolean {
+  if (node.kind !== 'comparison') return false;
+  // A flow's `until: x` is the condition `(x) != true`.
+  if (node.right.kind === 'boolean') return isHighCount(node.left);
+  const sides = [node.left, node.right];
+  return (
+    sides.some((side) => callOf(side)[0] === 'count') &&
+    sides.some((side) => side.kind === 'number' && Number(side.text) > MAX_BOUND)
   );
 }

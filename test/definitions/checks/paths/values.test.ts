@@ -331,6 +331,9 @@ const chat = (loop, steps = `${WAIT}, ${add('append(all, m)')}`) =>
 check('LIST_GROWS', {
   reported: {
     'until a last message': chat('until: =m.isLast'),
+    'with a high at-most': chat('until: =m.isLast, at-most: 1001'),
+    'until a high count': chat('until: =count(all) >= 10000, at-most: 10000'),
+    'below a high count': chat('while: =1001 > count(all)'),
     'by flatten': chat('while: =true', `${WAIT}, ${add('flatten([all, m])')}`),
     'without duplicates': chat('while: =true', `${WAIT}, ${add('distinct values(append(all, m))')}`),
     'in an inner block': chat('while: =true', `{ try: [${add('concatenate(all, [o])')}] }, ${WAIT}`),
@@ -347,6 +350,9 @@ check('LIST_GROWS', {
   },
   quiet: {
     'with at-most': chat('until: =m.isLast, at-most: 9'),
+    'until a count': chat('until: =count(all) >= 1000, at-most: 10000'),
+    'with a high count and a low at-most': chat('until: =count(all) >= 10000, at-most: 1000'),
+    'until a count or a high amount': chat('until: =count(all) >= 9 or m.amount > 5000'),
     'with a counter': chat('until: =n > 9', `${WAIT}, ${add('append(all, m)')}, ${set('n', 'n + 1')}`),
     'if it is cut': chat('while: =true', `${WAIT}, ${add('sublist(append(all, m), -1)')}`),
     'if it is emptied': chat(
