@@ -79,7 +79,7 @@ def create_worker(channels: Mapping[str, WorkerHandler | Channel], **options: "U
         raise ValueError("channels must map names to handlers; give the engine's address as base_url")
     worker = Worker(channels=channels, **_with_worker_defaults(options))
     if "transport" not in options:
-        worker.on("task", _advise_to_poll)
+        worker._listeners.add("task", _advise_to_poll, lambda event: bool(event.task and event.task.effect == "once"))
     return worker
 
 
@@ -160,7 +160,7 @@ def _label(variable: str) -> str | None:
 
 def _advise_to_poll(event: Event) -> None:
     """Only a task tells the worker about its channel's `effect`, so the advice cannot come before the first one."""
-    if event.task is not None and event.task.effect == "once":
+    if event.task is not None:
         warn_once(
             f"the tasks of {event.task.channel} have effect: once, so each one that runs while a stream breaks raises "
             'an incident; give their worker transport="poll", or name another transport to accept that'

@@ -5,33 +5,37 @@
 2. A watchdog replaces a poll loop that has not moved on in time.
 3. `stop` returns within the drain time, the grace and two calls, whatever the handlers do.
 4. Under `serve`, a result that is being reported needs no slot. All runs together are at most twice the slots.
+
+Its coroutines run on the core loop. The watchdog and a drain have threads of their own.
 """
 
 import asyncio
-import inspect
 import json
 import signal
 import ssl
 import threading
 import uuid
 from collections.abc import Callable, Mapping
-from contextlib import suppress
+from dataclasses import dataclass, field
 from functools import partial
 from math import inf
 from time import monotonic
-from typing import Any, Literal, get_args
+from typing import Any, Literal, cast, get_args
 
 from ._attempt.failure_log import log_failure
 from ._attempt.lock import Lock
 from ._attempt.report import Classify, answer_query
 from ._attempt.run import Run
+from ._base.core_loop import Change, begin, post, wait_for
+from ._base.listeners import InThread, Listeners
 from ._base.log import log
-from ._base.loops import ApplicationLoop, result_of
+from ._base.loops import ApplicationLoop
+from ._base.threads import in_pool, until_set
 from ._base.time import Backoff, Duration, Signal, seconds_of, spawn
-from ._http.auth import Auth
+from ._http.auth import Auth, Authorizer
 from ._http.call_timer import Default
 from ._http.engine import REVOKED, Engine, Headers, Json, dumps, present
-from ._polling.fetch import Fetcher
+from ._polling.fetch import Fetcher, Slots
 from ._polling.health import FetchRecord
 from ._polling.health import Health as Health
 from ._stream.connection import Listener
@@ -49,6 +53,12 @@ _READY_CHECK_SECONDS = 0.02
 # A fetch that leaves out a full channel waits only briefly, for longer each time that it gets nothing. Aborting it when
 # the channel has room again could lose the tasks that are just being sent.
 _FIRST_BRIEF_WAIT_SECONDS, _MAX_BRIEF_WAIT_SECONDS = 0.02, 1
+
+
+@dataclass(frozen=True)
+class _PollLoop:
+    cancel: Signal = field(default_factory=Signal)
+    ended: Signal = field(default_factory=Signal)
 
 
 class Worker:
@@ -103,6 +113,8 @@ class Worker:
         self._reserved_slots = _reserved_slots(transport, queries, reserved_slots, concurrency)
         name = worker_id or f"worker-{uuid.uuid4()}"
         place = present(release=release, tenant=tenant, module=module)
+        self._concurrency, self._classify = concurrency - self._reserved_slots, classify
+        are_slots_shared = all(channel.max_tasks is None for channel in self._channels.values())
         self._fetcher = Fetcher(
             engine=Engine(base_url, auth, headers, tls, proxy, parse_json, stringify),
             worker_id=name,
@@ -118,19 +130,21 @@ class Worker:
             registration={"channels": list(channels), "capacity": concurrency, "name": name, **place}
             if place
             else None,
+            slots=Slots(self._concurrency, are_slots_shared, self._room, self._fill_slots),
         )
-        self._concurrency, self._classify = concurrency - self._reserved_slots, classify
         self._queries = dict(queries or {})
         self._sends_stacks = send_stacks
         self._unhealthy_after = seconds_of(unhealthy_after, "unhealthy_after")
         self._drain_timeout = seconds_of(drain_timeout, "drain_timeout")
         self._abort_grace = seconds_of(abort_grace, "abort_grace")
         self._token_margin = seconds_of(token_margin, "token_margin")
-        self._listeners: dict[object, tuple[EventName, Callable[[Event], object]]] = {}
+        self._listeners = Listeners()
+        self._room_changed = Change()
         # Guards the fields below, and is notified when they change.
+        # The core loop takes it, so nothing blocks under it.
         self._changed = threading.Condition()
         self._runs: dict[Run, Lock] = {}
-        self._loop: tuple[threading.Thread, Signal] | None = None
+        self._loop: _PollLoop | None = None
         self._reporting: set[Run] = set()
         self._application: ApplicationLoop | None = None
         self._is_stopping = self._is_drain_cut = False
@@ -157,9 +171,7 @@ class Worker:
             log.warning(
                 "there is no event %r, so its listener is never called; there are %s", name, get_args(EventName)
             )
-        key = object()
-        self._listeners[key] = name, listener
-        return partial(self._listeners.pop, key, None)
+        return self._listeners.add(name, listener)
 
     async def serve(self) -> None:
         """Works until `stop` or a cancellation, and drains. Async handlers run on the caller's event loop.
@@ -174,7 +186,7 @@ class Worker:
                 # An application that ends at once may call `stop` before this coroutine has begun.
                 if self._loop is not None or not self._is_stopping:
                     self.start()
-                self._application = application
+                self._application = self._listeners.application = application
             while not stopped.is_set():
                 try:
                     await stopped.wait()
@@ -220,7 +232,7 @@ class Worker:
         spawn("watchdog", self._watch)
         # Otherwise the first fetch starts it, when the id of a registration is known.
         if self._stream is not None and not self._channels:
-            self._stream.start()
+            post(self._stream.start)
 
     def wait_ready(self, timeout: Duration) -> bool:
         """True once a fetch has succeeded, or a stream is registered."""
@@ -300,12 +312,12 @@ class Worker:
     def _answer(self, name: str, request: bytes) -> bytes:
         return answer_query(self._queries[name], self._fetcher.engine, request, self._application)
 
-    def _registered(self) -> None:
-        self._begin([], Signal())
-        self._emit(Event("registered"))
+    async def _registered(self) -> None:
+        self._fill_slots([], Signal())
+        await self._listeners.emit_from_loop(Event("registered"))
 
     def _rejected(self, error: CallError) -> None:
-        self._emit(Event("rejected", error=error))
+        self._listeners.emit(Event("rejected", error=error))
         if self._stops_on_rejection:
             self._begin_stop(self._drain_timeout, error)
 
@@ -328,8 +340,8 @@ class Worker:
                     run.cancelled(refusal)
 
     def _start_loop(self) -> None:
-        cancel = Signal()
-        self._loop, self._overdue_at = (spawn("poll", lambda: self._poll(cancel)), cancel), inf
+        self._loop, self._overdue_at = (loop := _PollLoop()), inf
+        post(lambda: begin(self._poll(loop.cancel)).add_done_callback(lambda _: loop.ended.set()))
 
     def _watch(self) -> None:
         ticks, was_healthy = 0, True
@@ -339,61 +351,67 @@ class Worker:
             with self._changed:
                 if self._loop is None or self._is_stopping:
                     return
-                thread, cancel = self._loop
                 is_overdue = monotonic() > self._overdue_at and not self._fetcher.is_receiving
-                ticks = ticks + 1 if is_overdue or not thread.is_alive() else 0
-                if ticks >= _OVERDUE_TICKS:
-                    ticks = 0
-                    self._failed(CallError("the poll loop stood still; another takes its place"))
-                    cancel.set()
-                    self._start_loop()
+                ticks = ticks + 1 if is_overdue or self._loop.ended.is_set() else 0
+            if ticks >= _OVERDUE_TICKS:
+                ticks = 0
+                self._replace_poll_loop()
+            with self._changed:
                 trouble = self._trouble()
             if was_healthy != (trouble is None):
                 was_healthy = trouble is None
                 log.warning("%s", "healthy again" if was_healthy else f"not healthy: {trouble}")
-                self._emit(Event("healthy" if was_healthy else "unhealthy", error=trouble))
+                self._listeners.emit(Event("healthy" if was_healthy else "unhealthy", error=trouble))
 
-    def _poll(self, cancel: Signal) -> None:
+    def _replace_poll_loop(self) -> None:
+        self._failed(CallError("the poll loop stood still; another takes its place"))
+        with self._changed:
+            if self._loop is not None and not self._is_stopping:
+                self._loop.cancel.set()
+                self._start_loop()
+
+    async def _poll(self, cancel: Signal) -> None:
         fetcher = self._fetcher
         backoff, hasty, waits = Backoff(fetcher.max_backoff), Backoff(min(fetcher.max_backoff, 1)), False
         brief_wait = _FIRST_BRIEF_WAIT_SECONDS
-        while True:
-            with self._changed:
-                if not cancel.is_set():
-                    self._overdue_at = inf
-                self._changed.wait_for(lambda: self._channel_rooms() or cancel.is_set())
-                if cancel.is_set():
-                    return
-                room, rooms, began = self._room(), self._channel_rooms(), monotonic()
-                self._overdue_at = began + fetcher.poll_timeout + 2 * fetcher.poll_margin + fetcher.max_backoff
+        while not cancel.is_set():
+            self._overdue_at = inf
+            with cancel.calling(partial(post, self._room_changed.tell)):
+                await self._room_changed.until(lambda: self._channel_rooms() or cancel.is_set())
+            if cancel.is_set():
+                return
+            room, rooms, began = self._room(), self._channel_rooms(), monotonic()
+            self._overdue_at = began + fetcher.poll_timeout + 2 * fetcher.poll_margin + fetcher.max_backoff
             max_wait = brief_wait if len(rooms) < len(self._channels) else inf
             try:
-                self._check_token()
-                self._emit(Event("polling"))
+                if self._is_token_ending():
+                    await in_pool(self._refuse_for_token)
+                await self._listeners.emit_from_loop(Event("polling"))
                 # The first fetch, and each after a failure, does not wait: it shows at once whether fetching works.
-                tasks = fetcher.fetch(room, rooms, max_wait if waits else 0, cancel)
-                self._begin(tasks, cancel)
+                task_count = await fetcher.fetch(room, rooms, max_wait if waits else 0, cancel)
             except Exception as error:
                 if not cancel.is_set():
                     waits = False
-                    self._failed(error)
-                    self._emit(Event("poll-failed", error=error))
-                    cancel.wait(backoff.next(error.retry_after if isinstance(error, CallError) else None))
+                    await in_pool(partial(self._failed, error))
+                    await self._listeners.emit_from_loop(Event("poll-failed", error=error))
+                    await until_set(cancel, backoff.next(error.retry_after if isinstance(error, CallError) else None))
                 continue
             backoff.reset()
-            brief_wait = _FIRST_BRIEF_WAIT_SECONDS if tasks else min(2 * brief_wait, _MAX_BRIEF_WAIT_SECONDS)
-            if tasks or not waits or monotonic() - began >= min(0.1, max_wait / 2):
+            brief_wait = _FIRST_BRIEF_WAIT_SECONDS if task_count else min(2 * brief_wait, _MAX_BRIEF_WAIT_SECONDS)
+            if task_count or not waits or monotonic() - began >= min(0.1, max_wait / 2):
                 hasty.reset()
             else:
                 # An engine that shuts down answers at once, and the loop must not spin.
-                cancel.wait(hasty.next())
+                await until_set(cancel, hasty.next())
             waits = True
 
-    def _check_token(self) -> None:
+    def _is_token_ending(self) -> bool:
         """A task that is fetched now might finish after the token has expired, and could not be reported."""
-        authorizer = self._fetcher.engine.authorizer
-        if authorizer is None or authorizer.ends_at - monotonic() >= self._token_margin + self._fetcher.poll_timeout:
-            return
+        authorizer, needed = self._fetcher.engine.authorizer, self._token_margin + self._fetcher.poll_timeout
+        return authorizer is not None and authorizer.ends_at - monotonic() < needed
+
+    def _refuse_for_token(self) -> None:
+        authorizer = cast(Authorizer, self._fetcher.engine.authorizer)
         error = CallError("the access token expires within token_margin and could not be renewed")
         if authorizer.is_fixed:
             self._begin_stop(authorizer.ends_at - monotonic() - _TOKEN_RESERVE_SECONDS, error)
@@ -403,55 +421,59 @@ class Worker:
 
     def _failed(self, error: Exception) -> None:
         with self._changed:
-            if self._fetches.last_error is None:
-                log.warning("a fetch failed and is tried again: %s", error)
+            is_first = self._fetches.last_error is None
             self._fetches.failed(error)
+        if is_first:
+            log.warning("a fetch failed and is tried again: %s", error)
         self._stop_if_revoked(error)
 
-    def _begin(self, tasks: list[tuple[Task, Lock]], cancel: Signal) -> None:
+    def _fill_slots(self, tasks: list[tuple[Task, Lock]], cancel: Signal) -> list[Lock]:
         with self._changed:
             self._fetches.succeeded()
             self._changed.notify_all()
-            if not cancel.is_set():
-                for task, lock in tasks:
-                    for earlier in self._runs:
-                        if earlier.task.id == task.id:
-                            earlier.abort(LockLostError("it was handed out again", "SUTRA.EXTERNAL_TASK.LOCK_LOST"))
-                    run = Run(task, lock, self._ended, self._sends_stacks)
-                    spawn("task", partial(self._work, run))
-                    self._runs[run] = lock
-                return
-        for _, lock in tasks:
-            with suppress(CallError):
-                lock.call("unlock", lock.encode({}))
+            if cancel.is_set():
+                return [lock for _, lock in tasks]
+            ids = {task.id for task, _ in tasks}
+            for earlier in self._runs:
+                if earlier.task.id in ids:
+                    earlier.abort(LockLostError("it was handed out again", "SUTRA.EXTERNAL_TASK.LOCK_LOST"))
+            for task, lock in tasks:
+                self._runs[run := Run(task, lock, self._ended, self._classify, self._sends_stacks)] = lock
+                begin(self._work(run))
+            return []
 
-    def _work(self, run: Run) -> None:
+    async def _work(self, run: Run) -> None:
         try:
-            self._emit(Event("task", run.task))
-            run.work(self._channels[run.task.channel], self._classify, self._application, partial(self._free_slot, run))
+            await run.work(self._channels[run.task.channel], self._listeners, partial(self._free_slot, run))
         finally:
             with self._changed:
                 self._runs.pop(run, None)
                 self._reporting.discard(run)
-                self._changed.notify_all()
+                if not self._runs:
+                    self._changed.notify_all()
+            self._tell_of_room()
 
     def _free_slot(self, run: Run) -> None:
         # Under `run` and `start`, programs may rely on `concurrency` including unreported tasks.
         if self._application is not None:
-            with self._changed:
-                self._reporting.add(run)
-                self._changed.notify_all()
+            self._reporting.add(run)
+            self._tell_of_room()
 
-    def _ended(self, event: Event) -> None:
-        self._emit(event)
-        self._stop_if_revoked(event.error)
+    def _tell_of_room(self) -> None:
+        self._room_changed.tell()
+        self._fetcher.announce_room()
+
+    async def _ended(self, event: Event, in_thread: InThread) -> None:
+        await self._listeners.emit_from_loop(event, in_thread)
+        if _is_revocation(event.error):
+            await in_pool(partial(self._stop_if_revoked, event.error))
 
     def _stop_if_revoked(self, error: BaseException | None) -> None:
-        if isinstance(error, CallError | AbortedError) and error.code == REVOKED:
+        if _is_revocation(error):
             with self._changed:
                 for run in self._runs:
                     run.abort(LockLostError("the worker's registration was revoked", REVOKED))
-            self._begin_stop(0, error)
+            self._begin_stop(0, cast(Exception, error))
 
     def _begin_stop(self, drain_seconds: float, reason: Exception | None) -> None:
         with self._changed:
@@ -459,7 +481,7 @@ class Worker:
                 return
             self._is_stopping, self._stop_reason = True, reason
             if self._loop is not None:
-                self._loop[1].set()
+                self._loop.cancel.set()
             self._changed.notify_all()
         if reason is not None:
             log.warning("stopping: %s", reason)
@@ -469,37 +491,31 @@ class Worker:
         reason = DrainError("the worker stops")
         try:
             if self._stream is not None:
-                self._stream.drain()
+                post(self._stream.drain)
             with self._changed:
                 self._changed.wait_for(lambda: not self._runs or self._is_drain_cut, max(seconds, 0))
                 for run in self._runs:
                     run.abort(reason)
                 self._changed.wait_for(lambda: not self._runs, self._abort_grace)
-                threads = [spawn("unlock", partial(run.give_back, reason)) for run in self._runs]
             until = monotonic() + self._fetcher.call_timeout
-            for thread in threads + ([] if self._loop is None else [self._loop[0]]):
-                thread.join(max(until - monotonic(), 0))
+            wait_for(self._give_back_all(reason))
+            if self._loop is not None:
+                self._loop.ended.wait(max(until - monotonic(), 0))
             if self._stream is not None:
-                self._stream.close()
+                wait_for(self._stream.close())
             self._fetcher.unregister()
             self._fetcher.engine.http.close()
-            self._emit(Event("stopped", error=self._stop_reason))
+            self._listeners.emit(Event("stopped", error=self._stop_reason))
         finally:
             self._stopped.set()
 
-    def _emit(self, event: Event) -> None:
-        for name, listener in list(self._listeners.values()):
-            if name == event.name:
-                self._tell(name, partial(listener, event))
+    async def _give_back_all(self, reason: DrainError) -> None:
+        if calls := [begin(run.give_back(reason)) for run in self._runs]:
+            await asyncio.wait(calls, timeout=self._fetcher.call_timeout)
 
-    def _tell(self, name: EventName, call: Callable[[], object]) -> None:
-        try:
-            if inspect.iscoroutine(result := call()):
-                # The worker's threads must not wait for the application's loop.
-                wait = partial(result_of, lambda: result, Signal(), self._application)
-                spawn("listener", partial(self._tell, name, wait))
-        except (Exception, asyncio.CancelledError) as error:
-            log.warning("a listener of %s failed: %s", name, type(error).__name__)
+
+def _is_revocation(error: BaseException | None) -> bool:
+    return isinstance(error, CallError | AbortedError) and error.code == REVOKED
 
 
 def _reserved_slots(

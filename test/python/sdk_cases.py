@@ -2,11 +2,13 @@
 
 import asyncio
 import base64
+import contextvars
 import json
 import logging
 import multiprocessing
 import os
 import queue
+import sys
 import threading
 import time
 import unittest
@@ -483,6 +485,15 @@ class SdkTest(unittest.TestCase):
         self.assertIsInstance(self.next("lock-lost").error, sutra.DrainError)
         self.assertEqual([task["state"] for task in self.client.get_instance(instance_id)["openTasks"]], ["failed"])
 
+    def test_tells_of_a_task_that_it_gives_back_without_waiting_for_the_engine(self):
+        job, statuses = self.client.enqueue("given-back", None), []
+        options = {"drain_timeout": "PT0S", "abort_grace": "PT1M"}
+        worker = self.work("given-back", lambda _, context: context.aborted.wait() and int("x"), **options)
+        worker.on("lock-lost", lambda _: statuses.append(self.client.get_step(job)["status"]))
+        self.next("task")
+        worker.stop()
+        self.assertEqual([*statuses, self.client.get_step(job)["status"]], ["RUNNING", "QUEUED"])
+
     def test_aborts_a_handler_at_the_deadline_of_its_attempt(self):
         self.work(
             "slow", lambda _, context: context.aborted.wait() and context.raise_if_aborted(), lock_duration="PT1M"
@@ -572,6 +583,71 @@ class SdkTest(unittest.TestCase):
         asked.start()
         self.assertTrue(asked.wait_ready("PT1M"))
         self.assertEqual(self.post(f"{path}/queries/only", None), {"result": None})
+
+    def test_shows_a_handler_the_state_of_its_own_task_and_of_no_earlier_one(self):
+        local, variable, at_ends = threading.local(), contextvars.ContextVar("body", default=None), queue.Queue()
+
+        def handle(task, _):
+            found = [getattr(local, "body", None), variable.get(), local.task_id == task.id]
+            local.body = task.body
+            variable.set(task.body)
+            return found
+
+        worker = sutra.Worker(URL, {"local": handle}, auth=KEY, transport="stream", concurrency=2)
+        worker.on("task", lambda event: setattr(local, "task_id", event.task.id))
+        worker.on("completed", lambda event: at_ends.put((local.body, variable.get()) == (event.task.body,) * 2))
+        self.addCleanup(worker.stop)
+        worker.start()
+        jobs = self.client.enqueue_many("local", [{"input": n} for n in range(20)])
+        self.assertEqual([at_ends.get(timeout=PATIENCE) for _ in jobs], [True] * 20)
+        self.assertEqual([self.client.wait_for_result(job) for job in jobs], [[None, None, True]] * 20)
+
+    def test_gets_many_tasks_with_one_fetch_and_no_more_than_its_slots(self):
+        fetches, counts = [], []
+        jobs = self.client.enqueue_many("standing", [{"input": n} for n in range(60)])
+        worker = sutra.Worker(URL, {"standing": lambda *_: 1}, auth=KEY, transport="stream", concurrency=3)
+        worker.on("polling", fetches.append)
+        worker.on("task", lambda _: counts.append(worker.health().in_flight))
+        self.addCleanup(worker.stop)
+        worker.start()
+        self.assertEqual([self.client.wait_for_result(job) for job in jobs], [1] * 60)
+        self.assertEqual((len(counts), max(counts)), (60, 3))
+        self.assertLess(len(fetches), 10)
+
+    def test_keeps_its_locks_while_listeners_and_the_log_block_or_exit(self):
+        is_extended, is_logging = threading.Event(), threading.Event()
+
+        def hold_line(_record):
+            is_logging.set()
+            return is_extended.wait(PATIENCE)
+
+        def handle(task, context):
+            if task.body == "long":
+                self.assertTrue(is_logging.wait(PATIENCE))
+                first_end = context.lock_expires_at[:19]
+                while context.lock_expires_at[:19] <= first_end:
+                    context.raise_if_aborted()
+                    time.sleep(0.05)
+                is_extended.set()
+            return {"refused": "\0"}.get(task.body, task.body)
+
+        logging.getLogger("sutra").addFilter(hold_line)
+        self.addCleanup(logging.getLogger("sutra").removeFilter, hold_line)
+        worker = self.work("blocked", handle, transport="stream", lock_duration="PT9S")
+        worker.on("completed", lambda event: sys.exit() if event.task.body == "exit" else is_extended.wait(PATIENCE))
+        jobs = self.client.enqueue_many("blocked", [{"input": body} for body in ("exit", "short", "refused", "long")])
+        self.assertEqual(self.client.wait_for_result(jobs[-1], "PT1M"), "long")
+
+    def test_lets_a_forked_process_use_a_context_and_start_a_worker(self):
+        def in_child(context):
+            self.assertTrue(context.progress("from the child"))
+            later.start()
+            self.assertEqual(self.client.wait_for_result(self.client.enqueue("child", None), "PT1M"), os.getpid())
+            later.stop()
+
+        later = sutra.Worker(URL, {"child": lambda *_: os.getpid()}, auth=KEY, transport="stream")
+        self.work("parent", lambda _, context: self.run_forked(lambda _: in_child(context), 1), transport="stream")
+        self.client.wait_for_result(self.client.enqueue("parent", None, max_attempts=1))
 
     def test_limits_one_channel_and_gives_it_a_lock_of_its_own(self):
         for transport in ("poll", "stream"):

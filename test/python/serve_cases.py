@@ -97,6 +97,23 @@ class ServeTest(WithJobs):
             self.assertEqual(await self.result(await self.enqueue(is_async)), [is_async, "shop", True])
             self.assertEqual((await events.get()).outcome, "ACCEPTED")
 
+    async def test_needs_no_thread_for_an_async_handler_and_shares_no_variables_between_tasks(self):
+        variable, begun, opened = contextvars.ContextVar("body", default=None), asyncio.Queue(), asyncio.Event()
+
+        async def handle(task, _):
+            begun.put_nowait(variable.get())
+            variable.set(task.body)
+            await opened.wait()
+
+        jobs = self.client.enqueue_many(self.channel, [{"input": n} for n in range(100)])
+        thread_count = threading.active_count()
+        self.serve(self.worker(handle, transport="stream", concurrency=50))
+        self.assertEqual([await begun.get() for _ in range(50)], [None] * 50)
+        self.assertLess(threading.active_count(), thread_count + 20)
+        opened.set()
+        self.assertEqual([await begun.get() for _ in range(50)], [None] * 50)
+        await self.result(jobs[-1])
+
     async def test_drains_when_it_is_cancelled_or_stopped_on_its_loop(self):
         for is_cancelled in (True, False):
             self.channel += "x"

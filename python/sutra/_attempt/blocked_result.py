@@ -3,7 +3,7 @@
 Between the tries, an extension of the lock shows whether the engine answers, and that it still lacks the result.
 """
 
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable
 from math import inf
 from time import monotonic
 
@@ -24,16 +24,16 @@ def is_lost_on_the_way(error: CallError) -> bool:
 
 
 class BlockedResult:
-    def __init__(self, probe: Callable[[], bool]) -> None:
+    def __init__(self, probe: Callable[[], Awaitable[bool]]) -> None:
         self._probe = probe
         self._probed_at, self._answering_since = monotonic(), inf
 
-    def check(self, error: CallError) -> None:
+    async def check(self, error: CallError) -> None:
         """Takes the error of each try that has failed. Raises `ResultBlockedError`."""
         failed_at = monotonic()
         if is_lost_on_the_way(error) and failed_at - self._probed_at < _PROBE_INTERVAL_SECONDS:
             return
-        is_answering = is_lost_on_the_way(error) and self._probe()
+        is_answering = is_lost_on_the_way(error) and await self._probe()
         self._probed_at = monotonic()
         self._answering_since = min(self._answering_since, self._probed_at) if is_answering else inf
         if failed_at - self._answering_since >= _PATIENCE_SECONDS:

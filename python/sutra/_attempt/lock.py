@@ -1,18 +1,20 @@
-"""The lock of one task: the calls that are made under it, and the thread that extends it.
+"""The lock of one task: the calls that are made under it, and its extensions. They all run on the core loop.
 
 The worker's own extensions have `atLeast`, so one that arrives late does not undo a handler's. An engine before 0.8.0
 keeps whichever it takes last, so of overlapping extensions only the shortest is certain. They are not sent in turn,
 because a call that hangs would then hold up the one that could save the lock.
 """
 
-import threading
-from collections.abc import Callable
+import asyncio
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
 from math import inf
 from time import monotonic
 from typing import get_args
 from urllib.parse import quote
 
+from .._base.core_loop import begin
+from .._base.threads import until_set
 from .._base.time import Backoff, Signal, iso
 from .._http.call_timer import CallTimer
 from .._http.engine import REVOKED, Engine, Json, is_refusal, present, strange
@@ -41,6 +43,8 @@ _PROBE_SECONDS = 5
 # A call is tried at least this often within an outage grace, if the shortest wait allows.
 _TRIES_PER_GRACE = 4
 _MIN_WAIT_SECONDS = 0.1
+# A handler may shorten its lock, so the next extension is planned anew this often.
+_CHECK_SECONDS = 1
 
 
 def loss_of(error: CallError) -> AbortedError | None:
@@ -70,7 +74,7 @@ class _Extension:
     seconds: float
     certain_seconds: float
     """The shortest duration of this extension and those that overlapped it."""
-    ended: threading.Event = field(default_factory=threading.Event)
+    ended: Signal = field(default_factory=Signal)
 
 
 @dataclass
@@ -106,31 +110,34 @@ class Lock:
     _extended_at: float = -inf
     """When the newest extension that the engine has taken was sent."""
     _under_way: tuple[_Extension, ...] = ()
-    _state: threading.Lock = field(default_factory=threading.Lock)
 
     @property
     def _grace_interval(self) -> float:
         return max(self.outage_grace / _TRIES_PER_GRACE, _MIN_WAIT_SECONDS)
 
+    @property
+    def _extension_due_at(self) -> float:
+        return self.expires_at - self.duration * 2 / 3
+
     def encode(self, fields: Json) -> bytes:
         return self.engine.encode({"workerId": self.worker_id, "lockToken": self.token, **fields})
 
-    def call(self, name: str, body: bytes, cancel: Signal | None = None, timer: CallTimer | None = None) -> Json:
+    async def call(self, name: str, body: bytes, cancel: Signal | None = None, timer: CallTimer | None = None) -> Json:
         path = f"/sutra/external-tasks/{quote(self.task_id, '')}/{name}"
         frame = None if name in ("credentials", "publish") else {"type": "call", "call": name, "taskId": self.task_id}
-        answer = self.engine.call("POST", path, body, timer or self.call_timeout, cancel, frame=frame)
+        answer = await self.engine.request("POST", path, body, timer or self.call_timeout, cancel, frame=frame)
         fields = self.engine.fields_of(answer)
         if ("value" not in fields) if name == "credentials" else (fields.get("taskId") != self.task_id):
             raise strange(answer)
         return fields
 
-    def repeat(
+    async def repeat(
         self,
         name: str,
         body: bytes,
         cancel: Signal,
         is_held: bool = True,
-        before_repeat: Callable[[CallError], None] | None = None,
+        before_repeat: Callable[[CallError], Awaitable[None]] | None = None,
     ) -> Json:
         """Sends the same bytes until the engine answers or the lock ends. Without the lock it tries once.
 
@@ -149,7 +156,7 @@ class Lock:
         while True:
             try:
                 timer = CallTimer(self.call_timeout, self.call_stall, lambda: max(self.expires_at, kept_until))
-                return self.call(name, body, cancel, timer)
+                return await self.call(name, body, cancel, timer)
             except CallError as error:
                 is_final = not error.attributes.get("retryable") if is_refusal(error) else False
                 wait = self._capacity_wait(error, refusals) or backoff.next(error.retry_after)
@@ -158,70 +165,76 @@ class Lock:
                 if is_final or error.code == "SUTRA.CREDENTIAL.UNAVAILABLE" or is_late or cancel.is_set():
                     raise
                 if before_repeat is not None:
-                    before_repeat(error)
-                if cancel.wait(wait):
+                    await before_repeat(error)
+                if await until_set(cancel, wait):
                     raise
                 refusals += 1
                 self.had_lost_answer |= not is_refusal(error)
 
-    def extend(self, seconds: float, cancel: Signal) -> None:
+    async def extend(self, seconds: float, cancel: Signal) -> None:
         """Extends the lock by the duration that a handler asks for."""
         self._granted_until = -inf
         sent_at = monotonic()
-        certain_seconds = self._request_extension(seconds, cancel, is_renewal=False)
+        certain_seconds = await self._request_extension(seconds, cancel, is_renewal=False)
         self._granted_until = sent_at + seconds
         if certain_seconds < seconds:
             # A shorter extension may have undone this one, and the handler may be about to block the interpreter.
             for other in self._under_way:
-                other.ended.wait()
-            self._request_extension(seconds, cancel, is_renewal=False)
+                await until_set(other.ended)
+            await self._request_extension(seconds, cancel, is_renewal=False)
 
-    def _request_extension(self, seconds: float, cancel: Signal, timeout: float = inf, *, is_renewal: bool) -> float:
+    async def _request_extension(
+        self, seconds: float, cancel: Signal, timeout: float = inf, *, is_renewal: bool
+    ) -> float:
         """Moves `expires_at`, and returns how many of the seconds are certain."""
         sent_at, extension = monotonic(), _Extension(seconds, seconds)
-        with self._state:
-            for other in self._under_way:
-                other.certain_seconds = min(other.certain_seconds, seconds)
-                extension.certain_seconds = min(extension.certain_seconds, other.seconds)
-            self._under_way += (extension,)
+        for other in self._under_way:
+            other.certain_seconds = min(other.certain_seconds, seconds)
+            extension.certain_seconds = min(extension.certain_seconds, other.seconds)
+        self._under_way += (extension,)
         try:
-            self.send_extension(seconds, cancel, timeout, atLeast=is_renewal or None)
-            with self._state:
-                self._extended_at = max(self._extended_at, sent_at)
-                self.expires_at = self._extended_at + extension.certain_seconds
-                self.is_overdue &= self.expires_at <= monotonic()
+            await self.send_extension(seconds, cancel, timeout, atLeast=is_renewal or None)
+            self._extended_at = max(self._extended_at, sent_at)
+            self.expires_at = self._extended_at + extension.certain_seconds
+            self.is_overdue &= self.expires_at <= monotonic()
         finally:
-            with self._state:
-                self._under_way = tuple(other for other in self._under_way if other is not extension)
+            self._under_way = tuple(other for other in self._under_way if other is not extension)
             extension.ended.set()
         return extension.certain_seconds
 
-    def send_extension(self, seconds: float, cancel: Signal | None, timeout: float, **flags: bool | None) -> None:
+    async def send_extension(self, seconds: float, cancel: Signal | None, timeout: float, **flags: bool | None) -> None:
         """Tries again without each field that an older engine refuses. The timeout covers all tries."""
         flags = {"stopSeen": self.has_seen_stop or None, "arriving": self.is_arriving or None, **flags}
         fields = present(lockDuration=iso(seconds), **flags)
         ends_at = monotonic() + min(timeout, self.call_timeout)
         while True:
             try:
-                self.call("extend-lock", self.encode(fields), cancel, CallTimer(ends_at - monotonic()))
+                await self.call("extend-lock", self.encode(fields), cancel, CallTimer(ends_at - monotonic()))
                 return
             except CallError as error:
                 if (older := without_new_field(fields, error)) is None:
                     raise
                 fields = older
 
-    def probe(self, stop: Signal) -> bool:
+    async def probe(self, stop: Signal) -> bool:
         """Extends the lock ahead of its time, without shortening it. Returns whether the engine has done so."""
         left = self.expires_at - monotonic()
         if stop.is_set() or left <= 0:
             return False
         try:
-            self._request_extension(max(self.duration, left), stop, min(_PROBE_SECONDS, left), is_renewal=True)
+            await self._request_extension(max(self.duration, left), stop, min(_PROBE_SECONDS, left), is_renewal=True)
         except CallError:
             return False
         return True
 
-    def keep(self, stop: Signal, on_lost: Callable[[AbortedError], None]) -> None:
+    def keep_soon(self, stop: Signal, on_lost: Callable[[AbortedError], None]) -> asyncio.TimerHandle:
+        """Begins `keep` once it may have something to do, so that a short task costs only a timer."""
+        seconds = min(self._extension_due_at, self.deadline) - monotonic()
+        return asyncio.get_running_loop().call_later(
+            min(seconds, _CHECK_SECONDS), lambda: begin(self.keep(stop, on_lost))
+        )
+
+    async def keep(self, stop: Signal, on_lost: Callable[[AbortedError], None]) -> None:
         """Extends the lock after each third of its duration, until `stop` is set or the lock is lost.
 
         `on_lost` may set `has_seen_stop`, and the lock is then kept until the engine refuses that too.
@@ -231,10 +244,9 @@ class Lock:
         while not stop.is_set():
             had_seen_stop = self.has_seen_stop
             deadline = inf if had_seen_stop else self.deadline
-            with self._state:
-                now, expires_at = monotonic(), self.expires_at
-                # This is set before `ends_by_clock` is read, so a handler that looks right now misses neither.
-                self.is_overdue = is_overdue = self.outage_grace > 0 and expires_at <= now < deadline
+            now, expires_at = monotonic(), self.expires_at
+            # This is set before `ends_by_clock` is read, so a handler that looks right now misses neither.
+            self.is_overdue = is_overdue = self.outage_grace > 0 and expires_at <= now < deadline
             if now >= deadline:
                 on_lost(DeadlineError("the deadline has passed: the task has reached its timeout"))
                 if self.has_seen_stop:
@@ -243,15 +255,14 @@ class Lock:
             if now >= expires_at and (self.ends_by_clock or not is_overdue):
                 return on_lost(ran_out())
             latest = tried_at + self._grace_interval if is_overdue else expires_at
-            due = min(max(expires_at - self.duration * 2 / 3, not_before), latest, deadline)
+            due = min(max(self._extension_due_at, not_before), latest, deadline)
             if now < due:
-                # The wait is at most a second, because a handler may shorten the lock meanwhile.
-                stop.wait(min(due - now, 1))
+                await until_set(stop, min(due - now, _CHECK_SECONDS))
                 continue
             try:
                 tried_at, seconds = now, max(self.duration, self._granted_until - now)
                 timeout = min(self._grace_interval if is_overdue else expires_at - now, deadline - now)
-                certain_seconds = self._request_extension(seconds, stop, timeout, is_renewal=True)
+                certain_seconds = await self._request_extension(seconds, stop, timeout, is_renewal=True)
                 # While a shorter extension hangs, the next one would always be due at once.
                 not_before = now + certain_seconds / 3 if certain_seconds < self.duration else 0
                 backoff.reset()

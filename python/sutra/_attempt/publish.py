@@ -8,6 +8,7 @@ import threading
 from collections.abc import Callable
 from itertools import count
 
+from .._base.threads import in_pool
 from .._base.time import spawn
 from ..errors import CallError
 
@@ -46,13 +47,13 @@ class Publisher:
             self._thread = self._thread or spawn("publish", self._send_all)
             self._changed.notify_all()
 
-    def close(self) -> None:
+    async def close(self) -> None:
         """Sends the waiting values at once, and takes no more."""
         with self._changed:
             self._is_closed = True
             self._changed.notify_all()
         if self._thread is not None:
-            self._thread.join()
+            await in_pool(self._thread.join)
 
     def _send_all(self) -> None:
         for sequence in count(1):

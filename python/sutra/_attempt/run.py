@@ -9,20 +9,27 @@
 4. The lock is kept while a result travels. If that cannot reach an engine which otherwise answers, the task fails.
 5. A handler that was told that its lock is lost may have stopped halfway, so its outcome is not reported.
 6. Under an outage grace, the lock of a handler that cannot see an abort is kept until that handler looks.
+
+The methods of `HandlerContext` are called in the handler's threads. The coroutines run on the core loop.
 """
 
+import asyncio
 import inspect
 import threading
 from asyncio import CancelledError
-from collections.abc import Callable
+from collections.abc import Awaitable, Callable, Coroutine
 from contextlib import suppress
 from functools import partial
 from time import monotonic
+from typing import Any, TypeVar, cast
 
+from .._base.core_loop import TaskThread, post, wait_for, warn
+from .._base.listeners import InThread, Listeners
 from .._base.log import log
 from .._base.loops import ApplicationLoop, LoopEndedError, result_of
-from .._base.time import Duration, Signal, rfc3339, seconds_of, spawn
-from .._http.engine import Json, is_refusal, is_too_large
+from .._base.threads import in_pool, resolve
+from .._base.time import Duration, Signal, rfc3339, seconds_of
+from .._http.engine import Json, dumps, is_refusal, is_too_large
 from ..channel import Channel, call_handler
 from ..errors import (
     AbortedError,
@@ -55,6 +62,19 @@ _RESULT_AFTER_LOSS = (
 _ROUNDING_SECONDS = 0.002
 
 
+OnEnd = Callable[[Event, InThread], Awaitable[None]]
+"""Gets a run's end, and the thread for listeners that may block."""
+
+_Value = TypeVar("_Value")
+_Handled = tuple[Report, AbortedError | None]
+"""How a handler has ended, and the loss of its lock if it has seen one."""
+
+
+def _wait_for(call: Coroutine[Any, Any, _Value]) -> _Value:
+    ApplicationLoop.warn_if_blocking()
+    return wait_for(call)
+
+
 def _has_result(report: Report) -> bool:
     return "result" in report.fields or "resultBase64" in report.fields
 
@@ -68,13 +88,15 @@ def _ends_lock(task: Task, reason: AbortedError) -> bool:
 class Run:
     """A run is also its handler's `HandlerContext`."""
 
-    def __init__(self, task: Task, lock: Lock, on_end: Callable[[Event], None], sends_stacks: bool) -> None:
+    def __init__(self, task: Task, lock: Lock, on_end: OnEnd, classify: Classify | None, sends_stacks: bool) -> None:
         self.task = task
         self.stop_work = Signal()
         self._reason: AbortedError | None = None
-        self._lock, self._on_end, self._sends_stacks = lock, on_end, sends_stacks
+        self._lock, self._classify, self._sends_stacks = lock, classify, sends_stacks
         self._stop_keeping, self._stop_reporting = Signal(), Signal()
-        self._state, self._giving_back = threading.Lock(), threading.Lock()
+        self._state, self._giving_back = threading.Lock(), asyncio.Lock()
+        self._on_end = on_end
+        self._thread: TaskThread | None = None
         self._has_ended = self._is_reporting = False
         self._can_see_abort = False
         # The handler was stopped because of its lock. A later reason, such as a cancellation, does not change that.
@@ -129,14 +151,14 @@ class Run:
             # Nothing will be reported, so an extension would only hold up the next attempt.
             raise CallError(str(reason))
         try:
-            self._lock.extend(seconds, self._stop_reporting)
+            _wait_for(self._lock.extend(seconds, self._stop_reporting))
         except CallError as error:
             self._refused(error)
             raise
 
     def progress(self, value: object) -> bool:
         try:
-            self._lock.call("progress", self._lock.encode({"progress": value}), self._stop_reporting)
+            _wait_for(self._lock.call("progress", self._lock.encode({"progress": value}), self._stop_reporting))
         except CallError as error:
             if not is_refusal(error):
                 return False
@@ -157,7 +179,7 @@ class Run:
     def _send_values(self, values: bytes, sequence: int) -> None:
         body = self._lock.encode({"sequence": sequence}).rstrip()[:-1] + b',"values":' + values + b"}"
         try:
-            self._lock.repeat("publish", body, self._stop_reporting)
+            _wait_for(self._lock.repeat("publish", body, self._stop_reporting))
         except CallError as error:
             self._abort_if_lost(error)
             if self._reason is not None:
@@ -166,8 +188,9 @@ class Run:
             raise
 
     def credential(self, slot: str) -> str:
+        body = self._lock.encode({"slot": slot})
         try:
-            return str(self._lock.repeat("credentials", self._lock.encode({"slot": slot}), self.stop_work)["value"])
+            return str(_wait_for(self._lock.repeat("credentials", body, self.stop_work))["value"])
         except CallError as error:
             self._refused(error)
             raise
@@ -182,39 +205,67 @@ class Run:
             self._lock.has_seen_stop = self._is_interrupted()
         self.stop_work.set()
 
-    def work(
-        self,
-        channel: Channel,
-        classify: Classify | None,
-        application: ApplicationLoop | None,
-        on_result: Callable[[], None],
-    ) -> None:
+    async def work(self, channel: Channel, listeners: Listeners, on_result: Callable[[], None]) -> None:
         """`on_result` is called before a result is reported, but not for a failure, whose task may return at once."""
+        keeping = self._lock.keep_soon(self._stop_keeping, self._lock_ended)
         try:
-            spawn("lock", lambda: self._lock.keep(self._stop_keeping, self._lock_ended))
-            handle = partial(result_of, partial(self._call_handler, channel), self.stop_work, application)
-            report = report_of(handle, self.task, classify, self._sends_stacks)
-            self._check_watched_end(self._lock.expires_at)
-            # A loss after this moment, while published values are still sent, cannot have cut the work short.
-            seen_loss = self._reason if self._has_seen_loss() else None
-            if application is None:
-                report = with_loop_remedy(report)
-            elif isinstance(report.error, LoopEndedError):
-                self.abort(DrainError("the application's event loop has ended"))
-            self._publisher.close()
-            if seen_loss is not None:
-                if self._lose(seen_loss) and report.call == "complete" and seen_loss.code is None:
-                    log.warning("task %s: %s", self.task.id, _RESULT_AFTER_LOSS)
-                return
-            if self.task.effect is None and report.call == "failure":
-                self._stop_keeping.set()
-            if report.call == "complete":
-                on_result()
-            if not self._has_ended:
-                self._finish(report)
+            await self._attempt(channel, listeners, on_result)
         finally:
+            keeping.cancel()
             self._stop_keeping.set()
-            self._lose(LockLostError("the run ended in a fault"))
+            if not self._has_ended:
+                await self._lose(LockLostError("the run ended in a fault"))
+            if self._thread is not None:
+                self._thread.close()
+
+    async def _attempt(self, channel: Channel, listeners: Listeners, on_result: Callable[[], None]) -> None:
+        application = listeners.application
+        if application is not None and channel.schema is None and inspect.iscoroutinefunction(channel.handler):
+            report, seen_loss = await self._handle_on_loop(channel, listeners, application)
+        else:
+            self._thread = TaskThread()
+            report, seen_loss = await self._thread.call(partial(self._handle_in_thread, channel, listeners))
+        if application is not None and isinstance(report.error, LoopEndedError):
+            self.abort(DrainError("the application's event loop has ended"))
+        await self._publisher.close()
+        if seen_loss is not None:
+            if await self._lose(seen_loss) and report.call == "complete" and seen_loss.code is None:
+                await warn("task %s: %s", self.task.id, _RESULT_AFTER_LOSS)
+            return
+        if self.task.effect is None and report.call == "failure":
+            self._stop_keeping.set()
+        if report.call == "complete":
+            on_result()
+        if not self._has_ended:
+            await self._finish(report)
+
+    async def _handle_on_loop(self, channel: Channel, listeners: Listeners, application: ApplicationLoop) -> _Handled:
+        """An async handler that succeeds needs no thread."""
+
+        async def handle() -> object:
+            return await cast(Awaitable[object], channel.handler(self.task, self))
+
+        await listeners.emit_from_loop(Event("task", self.task))
+        self._look()
+        ended: asyncio.Future[None] = asyncio.get_running_loop().create_future()
+        outcome = application.outcome_of(handle(), self.stop_work)
+        outcome.add_done_callback(lambda _: post(partial(resolve, ended, None)))
+        await ended
+        conclude = partial(self._conclude, outcome.result)
+        return conclude() if outcome.exception() is None else await in_pool(conclude)
+
+    def _handle_in_thread(self, channel: Channel, listeners: Listeners) -> _Handled:
+        listeners.emit(Event("task", self.task))
+        application = listeners.application
+        handle = partial(result_of, partial(self._call_handler, channel), self.stop_work, application)
+        report, seen_loss = self._conclude(handle)
+        return with_loop_remedy(report) if application is None else report, seen_loss
+
+    def _conclude(self, handle: Callable[[], object]) -> _Handled:
+        report = report_of(handle, self.task, self._classify, self._sends_stacks)
+        self._check_watched_end(self._lock.expires_at)
+        # A loss after this moment, while published values are still sent, cannot have cut the work short.
+        return report, self._reason if self._has_seen_loss() else None
 
     def _call_handler(self, channel: Channel) -> object:
         result = call_handler(channel, self.task, self)
@@ -235,7 +286,7 @@ class Run:
                 self._is_stopped_by_lock = True
 
     def _check_watched_end(self, expires_at: float) -> None:
-        """The handler may see the lock's end pass before the thread that keeps the lock does."""
+        """The handler may see the lock's end pass before the core loop does."""
         if self._watches_lock_end and expires_at - monotonic() <= _ROUNDING_SECONDS:
             self._stop_keeping.set()
             self.abort(ran_out())
@@ -247,24 +298,24 @@ class Run:
     def _has_seen_loss(self) -> bool:
         return self._is_stopped_by_lock and self._can_see_abort
 
-    def give_back(self, reason: AbortedError) -> None:
+    async def give_back(self, reason: AbortedError) -> None:
         """Ends the run whatever its handler does, with one call. A second caller waits for that call too."""
-        with self._giving_back:
-            self._give_back(reason)
+        async with self._giving_back:
+            await self._give_back(reason)
 
-    def _give_back(self, reason: AbortedError) -> None:
+    async def _give_back(self, reason: AbortedError) -> None:
         self.abort(reason)
         self._stop_keeping.set()
         self._stop_reporting.set()
         loss = self._reason or reason
-        if not self._lose(loss) or loss.code is not None or self._is_interrupted() or self._has_seen_loss():
+        if not await self._lose(loss) or loss.code is not None or self._is_interrupted() or self._has_seen_loss():
             return
         with suppress(CallError):
             if self.task.effect != "once":
-                self._lock.call("unlock", self._lock.encode({}))
+                await self._lock.call("unlock", self._lock.encode({}))
             elif not self._is_reporting:
                 failure = RetryableError("the worker stopped during the work", outcome="unknown", details="")
-                self._lock.call("failure", self._lock.encode(failure_report(self.task, failure, failure).fields))
+                await self._lock.call("failure", self._lock.encode(failure_report(self.task, failure, failure).fields))
 
     def _lock_ended(self, reason: AbortedError) -> None:
         # The result itself may be what has ended the lock.
@@ -274,113 +325,120 @@ class Run:
     def _is_interrupted(self) -> bool:
         return self.task.undoable and isinstance(self._reason, (WithdrawnError, DeadlineError))
 
-    def _finish(self, report: Report) -> None:
+    async def _finish(self, report: Report) -> None:
         loss, has_seen_stop = self._reason, self._is_interrupted() and self._can_see_abort
         if self.task.undoable and report.call == "complete":
             report = Report(report.call, {**report.fields, "stopSeen": has_seen_stop})
         if isinstance(loss, DeadlineError) and self._can_see_abort and report.call == "complete":
             report = Report(report.call, {**report.fields, "timedOut": True})
         if loss is None and report.unlock_for is not None:
-            self._retry_later(report, report.unlock_for)
+            await self._retry_later(report, report.unlock_for)
         elif loss is None or (isinstance(loss, DrainError) and report.call != "failure"):
-            self._report(report, True)
+            await self._report(report, True)
         elif isinstance(loss, DrainError):
-            self.give_back(loss)
+            await self.give_back(loss)
         elif has_seen_stop and report.call == "complete":
-            self._report(self._after_seen_interruption(report), True)
+            await self._report(await self._after_seen_interruption(report), True)
         elif self._is_interrupted():
             # A handler that the abort has cut short may have had its effect already.
             is_cut_short = report.call == "failure" and isinstance(report.error, (AbortedError, CancelledError))
             fields = {"outcome": "unknown", **report.fields} if is_cut_short else report.fields
-            self._report(Report(report.call, fields, report.error), True)
+            await self._report(Report(report.call, fields, report.error), True)
         elif report.call == "failure":
             # The handler has stopped because it was told to, which is no failure of the work.
-            self._lose(loss)
+            await self._lose(loss)
         elif loss.code is None or (isinstance(loss, WithdrawnError) and (self.task.effect or loss.why == "cancelled")):
-            self._report(report, loss.code is not None)
+            await self._report(report, loss.code is not None)
         else:
-            self._lose(loss)
+            await self._lose(loss)
 
-    def _retry_later(self, report: Report, delay: str) -> None:
+    async def _retry_later(self, report: Report, delay: str) -> None:
         """Unlocks the task with a delay. If the engine refuses that, as one before 0.5.0 does, the failure counts."""
         self._is_reporting, status = True, "PENDING"
         try:
-            self._lock.repeat("unlock", self._lock.encode({"delay": delay}), self._stop_reporting)
+            await self._lock.repeat("unlock", self._lock.encode({"delay": delay}), self._stop_reporting)
         except CallError as error:
             if not self._lock.had_lost_answer:
-                log.warning("task %s: it could not wait for %s: %s", self.task.id, delay, error)
+                await warn("task %s: it could not wait for %s: %s", self.task.id, delay, error)
                 limit = error.attributes.get("limit")
                 is_lowered = isinstance(limit, str) and limit != delay
-                return self._retry_later(report, str(limit)) if is_lowered else self._report(report, True)
+                return await (self._retry_later(report, str(limit)) if is_lowered else self._report(report, True))
             status = "UNKNOWN"
         retries = self.task.retries if status == "PENDING" else None
-        self._end(Event("failed", self.task, status, report.error, retries=retries))
+        await self._end(Event("failed", self.task, status, report.error, retries=retries))
         return None
 
-    def _after_seen_interruption(self, report: Report) -> Report:
+    async def _after_seen_interruption(self, report: Report) -> Report:
         """Up to release 0.3.0 a return after a cancellation was ignored, so a handler may undo its work and return."""
         has_result = _has_result(report)
-        log.warning("task %s: %s", self.task.id, _RESULT_AFTER_STOP if has_result else _STOPPED_WITHOUT_RESULT)
+        await warn("task %s: %s", self.task.id, _RESULT_AFTER_STOP if has_result else _STOPPED_WITHOUT_RESULT)
         failure = RetryableError(_STOPPED_WITHOUT_RESULT, outcome="unknown")
         return report if has_result else failure_report(self.task, failure, failure)
 
-    def _report(self, report: Report, is_held: bool) -> None:
+    async def _report(self, report: Report, is_held: bool) -> None:
         self._is_reporting = True
         if self.task.effect is None and report.call == "failure":
             self._stop_keeping.set()
         try:
-            body = self._lock.encode(report.fields)
+            body = await self._encode(report)
         except Exception as error:
             message = f"the {report.call} cannot be written as JSON: {error}"
             failure = NonRetryableError(message, outcome=self._outcome_without(report))
-            return self._report(failure_report(self.task, failure, error, self._sends_stacks), is_held)
+            return await self._report(failure_report(self.task, failure, error, self._sends_stacks), is_held)
         try:
             watch = None if report.call == "failure" else self._watch_result()
-            answer = self._lock.repeat(report.call, body, self._stop_reporting, is_held, watch)
-            self._end(self._event_of(report, answer))
+            answer = await self._lock.repeat(report.call, body, self._stop_reporting, is_held, watch)
+            await self._end(self._event_of(report, answer))
         except ResultBlockedError as error:
-            log.warning("task %s: %s", self.task.id, error)
+            await warn("task %s: %s", self.task.id, error)
             # Another attempt would repeat the work only to meet the same obstacle.
             failure = NonRetryableError(str(error), details="", outcome="unknown")
-            self._report(failure_report(self.task, failure, failure), is_held)
+            await self._report(failure_report(self.task, failure, failure), is_held)
         except CallError as error:
             loss = loss_of(error)
             if not is_refusal(error):
-                self._lose(self._reason or LockLostError(f"nothing answered the {report.call} in time: {error}"))
+                await self._lose(self._reason or LockLostError(f"nothing answered the {report.call} in time: {error}"))
             elif (older := without_new_field(report.fields, error)) is not None:
-                self._report(Report(report.call, older, report.error), is_held)
+                await self._report(Report(report.call, older, report.error), is_held)
             elif loss is None:
-                self._report_refusal(report, error, is_held)
+                await self._report_refusal(report, error, is_held)
             elif report.call == "failure" and self._lock.had_lost_answer and self.task.effect is None:
                 # Such a failure has no id. If the engine took it the first time, that ended the lock.
-                self._end(Event("failed", self.task, "UNKNOWN", report.error))
+                await self._end(Event("failed", self.task, "UNKNOWN", report.error))
             else:
-                self._lose(loss)
+                await self._lose(loss)
         return None
 
-    def _watch_result(self) -> Callable[[CallError], None]:
+    async def _encode(self, report: Report) -> bytes:
+        """A user's own `stringify` may take long over a result, or need the handler's thread."""
+        encode = partial(self._lock.encode, report.fields)
+        if self._lock.engine.stringify is dumps:
+            return encode()
+        return await (in_pool(encode) if self._thread is None or self._has_ended else self._thread.call(encode))
+
+    def _watch_result(self) -> Callable[[CallError], Awaitable[None]]:
         result = BlockedResult(partial(self._lock.probe, self._stop_keeping))
         kept_until = monotonic() + MAX_REPEAT_SECONDS
 
-        def before_repeat(error: CallError) -> None:
+        async def before_repeat(error: CallError) -> None:
             is_travelling = is_lost_on_the_way(error) and monotonic() < kept_until
             if self.task.effect is None and not is_travelling:
                 self._stop_keeping.set()
-            result.check(error)
+            await result.check(error)
 
         return before_repeat
 
-    def _report_refusal(self, report: Report, refusal: CallError, is_held: bool) -> None:
+    async def _report_refusal(self, report: Report, refusal: CallError, is_held: bool) -> None:
         """The engine has refused a report while the lock still holds. This reports a failure, or amends that one."""
-        log.warning("task %s: its %s was refused: %s", self.task.id, report.call, refusal.code)
+        await warn("task %s: its %s was refused: %s", self.task.id, report.call, refusal.code)
         if report.call != "failure":
             kind = NonRetryableError if refusal.status == 400 or is_too_large(refusal) else RetryableError
             message = f"the engine refused the {report.call}: {refusal}"
             failure = kind(message, details="", outcome=self._outcome_without(report))
-            return self._report(failure_report(self.task, failure, refusal), is_held)
+            return await self._report(failure_report(self.task, failure, refusal), is_held)
         if amended := amended_failure(report.fields, refusal.attributes):
-            return self._report(Report("failure", amended, report.error), is_held)
-        self._lose(LockLostError(f"the failure could not be reported: {refusal}", refusal.code))
+            return await self._report(Report("failure", amended, report.error), is_held)
+        await self._lose(LockLostError(f"the failure could not be reported: {refusal}", refusal.code))
         return None
 
     def _outcome_without(self, report: Report) -> Outcome | None:
@@ -413,13 +471,16 @@ class Run:
         if loss := loss_of(error):
             self.abort(loss)
 
-    def _lose(self, reason: AbortedError) -> bool:
-        return self._end(Event("lock-lost", self.task, None, reason))
+    async def _lose(self, reason: AbortedError) -> bool:
+        return await self._end(Event("lock-lost", self.task, None, reason))
 
-    def _end(self, event: Event) -> bool:
+    async def _end(self, event: Event) -> bool:
         """Ends the run. Returns False if it had already ended."""
-        with self._state:
-            had_ended, self._has_ended = self._has_ended, True
-        if not had_ended:
-            self._on_end(event)
-        return not had_ended
+        if self._has_ended:
+            return False
+        self._has_ended, in_thread = True, cast(InThread, in_pool)
+        # Listeners get the handler's thread, unless a stop has ended the run while that is busy.
+        if self._thread is not None and self._thread.is_idle:
+            in_thread = self._thread.call_last
+        await self._on_end(event, in_thread)
+        return True

@@ -1,7 +1,7 @@
 """Runs async handlers: under `serve` on the application's event loop, and otherwise each on a new loop.
 
-Only handlers run on the application's loop. Fetches, locks, reports and the stream have threads of their own, so a
-blocked loop loses no lock, and a handler that has returned is reported even if the loop is shutting down.
+Only handlers and listeners run on the application's loop. Fetches, locks, reports and the stream are on the core loop,
+so a blocked loop loses no lock, and a handler that has returned is reported even if the loop is shutting down.
 """
 
 import asyncio
@@ -9,13 +9,14 @@ import contextvars
 import inspect
 import signal
 import threading
-from collections.abc import Awaitable, Callable, Iterator
+from collections.abc import Awaitable, Callable, Coroutine, Iterator
 from concurrent.futures import Future
 from contextlib import contextmanager, suppress
 from math import inf
 from time import monotonic
-from typing import ClassVar
+from typing import Any, ClassVar
 
+from .core_loop import Mailbox
 from .log import warn_once
 from .time import Signal
 
@@ -36,13 +37,29 @@ class ApplicationLoop:
         self.is_cancelled = False
         self._begin_stop = begin_stop
         self._probed_at = inf
+        self._mailbox = Mailbox(self.loop, self.variables)
+        # A loop holds its tasks only weakly.
+        self._tasks: set[asyncio.Task[None]] = set()
 
     def call(self, callback: Callable[[], object]) -> bool:
         """Schedules a callback from any thread. Returns False if the loop is closed."""
-        with suppress(RuntimeError):
-            self.loop.call_soon_threadsafe(callback, context=self.variables.copy())
-            return True
-        return False
+        return self._mailbox.post(callback)
+
+    def begin(
+        self, work: Callable[[], Coroutine[Any, Any, None]], on_end: Callable[[asyncio.Task[None]], None] | None = None
+    ) -> bool:
+        """Starts a task from any thread. Returns False if the loop is closed."""
+
+        def create_task() -> None:
+            self._tasks.add(task := self.loop.create_task(work()))
+            task.add_done_callback(end)
+
+        def end(task: asyncio.Task[None]) -> None:
+            self._tasks.discard(task)
+            if on_end is not None:
+                on_end(task)
+
+        return self.call(create_task)
 
     def blocked_seconds(self) -> float:
         """Returns how long the last probe has waited for the loop, and sends another if that one has run."""
@@ -55,8 +72,8 @@ class ApplicationLoop:
             self.call(answer)
         return max(monotonic() - self._probed_at, 0)
 
-    def wait_for(self, work: Awaitable[object], aborted: Signal) -> object:
-        """Blocks the calling thread until `work` has ended on the loop, including its clean-up after a cancellation."""
+    def outcome_of(self, work: Awaitable[object], aborted: Signal) -> Future[object]:
+        """The future is done when `work` has ended on the loop, including its clean-up after a cancellation."""
         outcome: Future[object] = Future()
 
         async def run() -> None:
@@ -79,9 +96,9 @@ class ApplicationLoop:
                 if not outcome.done():
                     outcome.set_exception(LoopEndedError() if is_shutdown else error)
 
-        if not self.call(lambda: self.loop.create_task(run()).add_done_callback(finish)):
-            raise LoopEndedError
-        return outcome.result()
+        if not self.begin(run, finish) and not outcome.done():
+            outcome.set_exception(LoopEndedError())
+        return outcome
 
     @contextmanager
     def serving(self) -> Iterator[None]:
@@ -128,7 +145,7 @@ def result_of(call: Callable[[], object], aborted: Signal, application: Applicat
         return result
     if application is None:
         return asyncio.run(_until_aborted(result, aborted))
-    return application.wait_for(result, aborted)
+    return application.outcome_of(result, aborted).result()
 
 
 async def _until_aborted(work: Awaitable[object], aborted: Signal) -> object:

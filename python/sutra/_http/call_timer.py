@@ -77,10 +77,14 @@ class CallTimer:
             raise TimeoutError(self._problem or "timed out")
         return left
 
+    def next_wait(self) -> float:
+        """Returns how long to wait before the time is checked again, or raises `TimeoutError`."""
+        return min(self.left(), _CHECK_SECONDS)
+
     def wait(self, step: Callable[[float], _Value], not_yet: type[Exception]) -> _Value:
         """Calls `step` with a timeout, and again after each `not_yet`, until the time is over."""
         while True:
-            timeout = min(self.left(), _CHECK_SECONDS)
+            timeout = self.next_wait()
             try:
                 return step(timeout)
             except not_yet as error:

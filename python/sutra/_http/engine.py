@@ -3,26 +3,31 @@
 import json
 import ssl
 import uuid
-from collections.abc import Callable, Iterator, Mapping
+from collections.abc import Awaitable, Callable, Iterator, Mapping
 from functools import partial
 from typing import Any
 
 from .._base.loops import ApplicationLoop
+from .._base.threads import in_pool
 from .._base.time import Signal, retry_after, spawn
 from ..errors import CallError
 from .auth import Auth, Authorizer
 from .call_timer import LARGE_BODY_BYTES, CallTimer
 from .http import Answer, Http
+from .standing import Standing
 
 Json = dict[str, Any]
 Headers = Mapping[str, str] | Callable[[], Mapping[str, str]]
-OverHttp = Callable[[Signal], Answer]
+OverHttp = Callable[[Signal], Awaitable[Answer]]
 """Makes a stream's call over HTTP instead."""
+OnStream = Callable[[Json, bytes, CallTimer, Signal | None, OverHttp, Standing | None], Awaitable[Answer | None]]
+"""Makes a call on the worker's stream, or returns None to leave it to HTTP."""
 
 REVOKED = "SUTRA.WORKER.REVOKED"
 PASSING_STATUSES = (None, 408, 429, 502, 503, 504)
 """A call that gets no answer, or one of these, may succeed later."""
 
+_ENCODER = json.JSONEncoder(allow_nan=False, separators=(",", ":"))
 _PROXY_HINTS = {
     413: ": a proxy takes no body of this size; in nginx, raise client_max_body_size",
     502: ": a proxy got no answer from the engine",
@@ -55,7 +60,7 @@ def present(**fields: object) -> Json:
 
 
 def dumps(value: object) -> str:
-    return json.dumps(value, allow_nan=False, separators=(",", ":"))
+    return _ENCODER.encode(value)
 
 
 class Engine:
@@ -73,8 +78,7 @@ class Engine:
         self.authorizer = None if auth is None else Authorizer(auth, tls, proxy)
         self.parse_json, self.stringify = parse_json, stringify
         self._headers = headers or {}
-        self.stream: Callable[[Json, bytes, CallTimer, Signal | None, OverHttp], Answer | None] | None = None
-        """Makes a call on the worker's stream, or returns None to leave it to HTTP."""
+        self.stream: OnStream | None = None
 
     def encode(self, value: object) -> bytes:
         return self.stringify(value).encode()
@@ -87,19 +91,37 @@ class Engine:
         timeout: float | CallTimer,
         cancel: Signal | None = None,
         headers: Mapping[str, str] | None = None,
-        frame: Json | None = None,
     ) -> Answer:
-        """Returns an answer with a status of 2xx, or raises `CallError`. `frame` makes the same call on a stream."""
+        """Blocks until it returns an answer with a status of 2xx, or raises `CallError`."""
         ApplicationLoop.warn_if_blocking()
         timer = timeout if isinstance(timeout, CallTimer) else CallTimer(timeout)
-        over_http = partial(self.call, method, path, body, timer.seconds)
-        answer = self.stream(frame, body, timer, cancel, over_http) if self.stream and frame and body else None
-        if answer is None:
-            given = {"content-type": "application/json", "accept": "application/json", **self.headers()}
-            more = {name.lower(): text for name, text in (headers or {}).items()}
-            answer = self._watched_call(method, path, body, {**given, **more}, timer, cancel)
-            if answer.status == 401 and self.authorizer is not None:
-                self.authorizer.refused(given["authorization"])
+        given = {"content-type": "application/json", "accept": "application/json", **self.headers()}
+        more = {name.lower(): text for name, text in (headers or {}).items()}
+        answer = self._watched_call(method, path, body, {**given, **more}, timer, cancel)
+        if answer.status == 401 and self.authorizer is not None:
+            self.authorizer.refused(given["authorization"])
+        return self._accepted(answer)
+
+    async def request(
+        self,
+        method: str,
+        path: str,
+        body: bytes | None,
+        timeout: float | CallTimer,
+        cancel: Signal | None = None,
+        headers: Mapping[str, str] | None = None,
+        frame: Json | None = None,
+        standing: Standing | None = None,
+    ) -> Answer:
+        """Does on the core loop what `call` does. `frame` makes the same call on a stream."""
+        timer = timeout if isinstance(timeout, CallTimer) else CallTimer(timeout)
+        if self.stream and frame and body:
+            over_http = partial(self.request, method, path, body, timer.seconds)
+            if answer := await self.stream(frame, body, timer, cancel, over_http, standing):
+                return self._accepted(answer)
+        return await in_pool(partial(self.call, method, path, body, timer, cancel, headers))
+
+    def _accepted(self, answer: Answer) -> Answer:
         if 200 <= answer.status < 300:
             return answer
         raise error_of(answer, self.fields_of(answer))

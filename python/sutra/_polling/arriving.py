@@ -10,7 +10,8 @@ from math import inf
 from time import monotonic
 
 from .._attempt.lock import Lock
-from .._base.time import Signal, seconds_of, spawn
+from .._base.core_loop import post
+from .._base.time import Signal, seconds_of
 from .._http.engine import Json
 
 _OPENING = b'{"locks":'
@@ -24,7 +25,7 @@ class ArrivingLocks:
         self._first_line: bytes | None = b""
 
     def read(self, chunk: bytes) -> None:
-        """Takes the next piece of the answer."""
+        """Takes the next piece of the answer, in the thread that reads it."""
         if self._first_line is None:
             return
         line, end, _ = (self._first_line + chunk).partition(b"\n")
@@ -47,4 +48,4 @@ class ArrivingLocks:
         lock.duration = seconds_of(entry["lockDuration"], "lockDuration")
         lock.expires_at = monotonic() + lock.duration
         self.by_token[lock.token] = lock
-        spawn("lock", lambda: lock.keep(self._stopping, lose))
+        post(lambda: lock.keep_soon(self._stopping, lose))

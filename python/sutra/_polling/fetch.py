@@ -2,10 +2,13 @@
 
 No task begins before the whole answer has arrived. So after a slow answer the worker asks for one task, and then for
 twice as many after each quick one.
+
+On a stream, a fetch that waits is a standing fetch. That needs all channels to share the slots, and a quick line.
 """
 
+import asyncio
 import json
-from collections.abc import Iterable, Mapping
+from collections.abc import Callable, Iterable, Mapping
 from contextlib import closing, suppress
 from dataclasses import dataclass, replace
 from datetime import datetime, timezone
@@ -15,11 +18,13 @@ from time import monotonic, time
 from urllib.parse import quote
 
 from .._attempt.lock import Lock, loss_of
-from .._base.log import log
-from .._base.time import Signal, http_date, iso, seconds_of, spawn, timestamp
-from .._http.call_timer import UNKNOWN_DELAY_SECONDS, CallTimer
+from .._base.core_loop import begin, warn
+from .._base.threads import in_pool
+from .._base.time import Signal, http_date, iso, seconds_of, timestamp
+from .._http.call_timer import LARGE_BODY_BYTES, UNKNOWN_DELAY_SECONDS, CallTimer
 from .._http.engine import Engine, Json, is_refusal, present, strange
 from .._http.http import Answer
+from .._http.standing import Standing
 from ..errors import CallError
 from ..task import Task, read_task
 from .arriving import ArrivingLocks
@@ -28,6 +33,18 @@ from .arriving import ArrivingLocks
 _SLOW_ANSWER_SECONDS = 3
 # A transfer may use a tenth of a timeout, but at most this much. Winning less back is not worth a call.
 _MAX_TOLERATED_SECONDS = 1
+
+
+@dataclass(frozen=True)
+class Slots:
+    """The worker's side of a fetch."""
+
+    count: int
+    are_shared: bool
+    """No channel has a limit of its own."""
+    room: Callable[[], int]
+    fill: Callable[[list[tuple[Task, Lock]], Signal], list[Lock]]
+    """Starts tasks, and returns the locks of those that it has not started."""
 
 
 @dataclass
@@ -47,21 +64,30 @@ class Fetcher:
     max_backoff: float
     registration: Json | None
     """The request that registers the worker, or None once no registration is needed."""
+    slots: Slots
     max_tasks: int = 10_000
     _is_registered: bool = False
     _max_tasks_on_line: int = 10_000
     _delay: float = UNKNOWN_DELAY_SECONDS
     """The last fetch that did not wait for tasks took this long until its answer began."""
     _timer: CallTimer | None = None
+    _standing: Standing | None = None
 
     @property
     def is_receiving(self) -> bool:
         return self._timer is not None and monotonic() < self._timer.moving_until
 
-    def fetch(self, room: int, rooms: Mapping[str, int], max_wait: float, cancel: Signal) -> list[tuple[Task, Lock]]:
-        """`room` is the number of tasks that the worker can start, and `rooms` that for each channel with any."""
+    def announce_room(self) -> None:
+        if self._standing is not None:
+            self._standing.announce_room()
+
+    async def fetch(self, room: int, rooms: Mapping[str, int], max_wait: float, cancel: Signal) -> int:
+        """Starts the tasks that it gets, and returns their number.
+
+        `room` is the number of tasks that the worker can start, and `rooms` that for each channel with any.
+        """
         if self.registration is not None:
-            self._register(cancel)
+            await self._register(cancel)
         wait, room = min(self.poll_timeout, max_wait), min(room, self.max_tasks, self._max_tasks_on_line)
         request = present(
             workerId=self.worker_id,
@@ -74,30 +100,56 @@ class Fetcher:
         arriving = ArrivingLocks(self._lock_of)
         began, margin = monotonic(), self.poll_margin + (self._delay if self.poll_stall else 0)
         self._timer = timer = CallTimer(wait + margin, self.poll_stall, on_chunk=arriving.read)
+        taken_count = 0
+
+        async def take(answer: Answer) -> bool:
+            nonlocal taken_count
+            tasks = await self._tasks_of(answer, self.slots.room() if standing else room)
+            unwanted = self.slots.fill(await self._take(tasks, answer, arriving), cancel)
+            # The tasks leave the room and join this count without a wait in between, so the total is never too high.
+            taken_count += len(tasks)
+            await _unlock_all(unwanted)
+            # An engine under load may answer late, so a busy fetch is ended long before its timeout.
+            return self._may_stand() and monotonic() < began + wait / 2
+
+        standing = Standing(lambda: taken_count + self.slots.room(), take) if wait and self._may_stand() else None
+        self._standing = standing
         try:
             with closing(arriving):
                 headers = {"prefer": "locks-first", "sutra-reports": "broken-transfers"}
-                answer = self.engine.call("POST", path, body, timer, cancel, headers, {"type": "fetch"})
+                frame = {"type": "fetch"}
+                answer = await self.engine.request("POST", path, body, timer, cancel, headers, frame, standing)
         except CallError as error:
             if arriving.by_token or timer.has_moved:
                 self._max_tasks_on_line = 1
-                _unlock_all(arriving.by_token.values(), is_transfer_broken=not cancel.is_set())
+                await _unlock_all(arriving.by_token.values(), is_transfer_broken=not cancel.is_set())
             if not self._learn_ceiling(error):
                 raise
-            return self.fetch(room, rooms, max_wait, cancel)
-        tasks = self.engine.fields_of(answer).get("tasks")
-        if not isinstance(tasks, list) or len(tasks) > room:
-            raise strange(answer)
+            return await self.fetch(room, rooms, max_wait, cancel)
+        await take(answer)
         if wait == 0:
             self._delay = min(round((answer.first_part_at or answer.headers_at) - began, 1), UNKNOWN_DELAY_SECONDS)
-        return self._take(tasks, answer, arriving)
+        return taken_count
+
+    def _may_stand(self) -> bool:
+        is_quick = self._max_tasks_on_line >= min(self.slots.count, self.max_tasks)
+        return self.engine.stream is not None and self.slots.are_shared and is_quick
+
+    async def _tasks_of(self, answer: Answer, room: int) -> list[Json]:
+        """A user's own `parse_json` may take long over a large answer."""
+        read = partial(self.engine.fields_of, answer)
+        is_slow = self.engine.parse_json is not json.loads and len(answer.body) > LARGE_BODY_BYTES
+        tasks = (await in_pool(read) if is_slow else read()).get("tasks")
+        if not isinstance(tasks, list) or len(tasks) > room:
+            raise strange(answer)
+        return tasks
 
     def _entry(self, name: str, max_tasks: int | None) -> str | Json:
         seconds = self.channels[name]
         own = present(maxTasks=max_tasks, lockDuration=seconds and iso(seconds))
         return {"name": name, **own} if own else name
 
-    def _take(self, tasks: list[Json], answer: Answer, arriving: ArrivingLocks) -> list[tuple[Task, Lock]]:
+    async def _take(self, tasks: list[Json], answer: Answer, arriving: ArrivingLocks) -> list[tuple[Task, Lock]]:
         transfer = monotonic() - (answer.first_part_at or answer.headers_at)
         if is_slow := transfer > _SLOW_ANSWER_SECONDS:
             self._max_tasks_on_line = 1
@@ -108,36 +160,35 @@ class Fetcher:
             if kept := arriving.by_token.get(lock.token):
                 lock.expires_at = kept.expires_at
 
-        def renew(index: int) -> None:
-            arrived[index] = _with_new_timeout(*arrived[index], transfer)
+        async def renew(index: int) -> None:
+            arrived[index] = await _with_new_timeout(*arrived[index], transfer)
 
         delayed = [index for index, wire in enumerate(tasks) if _needs_new_timeout(wire, transfer)]
-        for thread in [spawn("lock", partial(renew, index)) for index in delayed]:
-            thread.join()
+        await asyncio.gather(*map(renew, delayed))
         taken, has_travelled = [], is_slow or delayed or arriving.by_token or answer.first_part_at
         for task, lock in arrived:
             if has_travelled and min(lock.expires_at, lock.deadline) <= monotonic():
                 # Another worker may have the task by now.
                 why = "its lock or its timeout ended while it arrived over a slow line"
-                log.warning("task %s: it was not started, because %s, which took %d ms", task.id, why, transfer * 1000)
-                spawn("unlock", partial(_unlock, lock))
+                begin(warn("task %s: it was not started, because %s, which took %d ms", task.id, why, transfer * 1000))
+                begin(_unlock(lock))
             else:
                 taken.append((task, lock))
         return taken
 
-    def give_back(self, late_answer: bytes) -> None:
+    async def give_back(self, late_answer: bytes) -> None:
         """Unlocks the tasks that a stream brought for a fetch that had timed out."""
         with suppress(ValueError, LookupError, TypeError):
-            _unlock_all(map(self._lock_of, json.loads(late_answer)["tasks"]))
+            await _unlock_all(list(map(self._lock_of, json.loads(late_answer)["tasks"])))
 
     def unregister(self) -> None:
         if self._is_registered:
             with suppress(CallError):
                 self.engine.call("DELETE", f"/sutra/workers/{quote(self.worker_id, '')}", None, self.call_timeout)
 
-    def _register(self, cancel: Signal) -> None:
+    async def _register(self, cancel: Signal) -> None:
         body = self.engine.encode(self.registration)
-        answer = self.engine.call("POST", "/sutra/workers", body, self.poll_margin, cancel)
+        answer = await self.engine.request("POST", "/sutra/workers", body, self.poll_margin, cancel)
         worker_id = self.engine.fields_of(answer).get("id")
         if not isinstance(worker_id, str):
             raise strange(answer)
@@ -200,11 +251,11 @@ def _needs_new_timeout(wire: Json, transfer: float) -> bool:
     return transfer > min((timestamp(end) - timestamp(wire["lockedAt"])) / 10, _MAX_TOLERATED_SECONDS)
 
 
-def _with_new_timeout(task: Task, lock: Lock, transfer: float) -> tuple[Task, Lock]:
+async def _with_new_timeout(task: Task, lock: Lock, transfer: float) -> tuple[Task, Lock]:
     """Begins the attempt's timeout anew. The old times stay unless the engine agrees."""
     sent_at = monotonic()
     try:
-        lock.send_extension(lock.duration, None, inf, arriving=True, atLeast=True)
+        await lock.send_extension(lock.duration, None, inf, arriving=True, atLeast=True)
     except CallError as error:
         return task, replace(lock, expires_at=-inf) if loss_of(error) else lock
     old_end = timestamp(task.attempt_deadline or "")
@@ -214,15 +265,14 @@ def _with_new_timeout(task: Task, lock: Lock, transfer: float) -> tuple[Task, Lo
     return replace(task, attempt_deadline=text), lock
 
 
-def _unlock(lock: Lock, is_transfer_broken: bool = False) -> None:
+async def _unlock(lock: Lock, is_transfer_broken: bool = False) -> None:
     try:
-        lock.call("unlock", lock.encode({"transferBroken": True} if is_transfer_broken else {}))
+        await lock.call("unlock", lock.encode({"transferBroken": True} if is_transfer_broken else {}))
     except CallError as error:
         # An engine before 0.7.0 refuses the field.
         if is_transfer_broken and error.attributes.get("field") == "transferBroken":
-            _unlock(lock)
+            await _unlock(lock)
 
 
-def _unlock_all(locks: Iterable[Lock], is_transfer_broken: bool = False) -> None:
-    for thread in [spawn("unlock", partial(_unlock, lock, is_transfer_broken)) for lock in locks]:
-        thread.join()
+async def _unlock_all(locks: Iterable[Lock], is_transfer_broken: bool = False) -> None:
+    await asyncio.gather(*(_unlock(lock, is_transfer_broken) for lock in locks))

@@ -5,24 +5,30 @@
 3. A fetch that is given up still waits for its reply, so that the tasks in it can be given back.
 4. All calls share one line, so each counts as moving while parts come or the engine says that it is receiving.
 5. An extension of a lock may be stuck behind large frames, so it also goes over HTTP if its reply is late.
+6. The engine hears of a standing fetch's new total with the next call, or else in a frame of its own.
+
+Everything here runs on the core loop.
 """
 
 import asyncio
 import itertools
 import json
-import threading
-from collections.abc import Callable, Mapping
+from collections import deque
+from collections.abc import Callable, Coroutine, Mapping
 from contextlib import suppress
 from dataclasses import dataclass
 from email.message import Message
 from functools import partial
-from queue import Empty, SimpleQueue
 from time import monotonic
+from typing import Any
 
-from .._base.time import Signal, seconds_of, spawn
+from .._base.core_loop import Change, TaskThread, begin, post
+from .._base.threads import in_pool, resolve, until_set
+from .._base.time import Signal, seconds_of
 from .._http.call_timer import CallTimer
 from .._http.engine import Json, OverHttp, dumps, error_of
 from .._http.http import Answer, Http
+from .._http.standing import Standing
 from ..errors import CallError
 from .websocket import MAX_MESSAGE_BYTES, WebSocket
 
@@ -38,117 +44,189 @@ class Listener:
 
     registration: Callable[[], Json]
     on_cancel: Callable[[str, CallError], None]
-    on_late_reply: Callable[[bytes], None]
+    on_late_reply: Callable[[bytes], Coroutine[Any, Any, None]]
     answer: Callable[[str, bytes], bytes]
     """Returns the result of a query, by its name and request."""
+
+
+class _Call:
+    """Collects what comes for one call: the frames with the tasks of a standing fetch, and the reply."""
+
+    def __init__(self, timer: CallTimer, standing: Standing | None) -> None:
+        self.timer, self.standing = timer, standing
+        self.announced_total = 0
+        self.pushed: deque[Answer] = deque()
+        self.reply: Answer | CallError | None = None
+        self._woken: asyncio.Future[None] | None = None
+
+    def end(self, reply: Answer | CallError) -> None:
+        self.reply = self.reply or reply
+        self.wake()
+
+    def wake(self) -> None:
+        if self._woken is not None:
+            resolve(self._woken, None)
+
+    async def wait(self) -> None:
+        """Returns when something may have come. Raises `CallError` once the call's time is over."""
+        try:
+            seconds = self.timer.next_wait()
+        except TimeoutError:
+            raise CallError(f"no reply within {self.timer.seconds} s") from None
+        loop = asyncio.get_running_loop()
+        self._woken, timer = loop.create_future(), loop.call_later(seconds, self.wake)
+        await self._woken
+        timer.cancel()
 
 
 class Connection:
     def __init__(self, listener: Listener) -> None:
         self.max_body_bytes = 0
         self.error: Exception | None = None
-        # Guards the fields below, and is notified when the connection's state changes or a query ends.
-        self._changed = threading.Condition()
-        self._is_registered = self._is_leaving = self._is_closed = False
-        self._pending: dict[int, SimpleQueue[Answer | CallError]] = {}
-        self._timers: set[CallTimer] = set()
+        self._is_registered = self._is_leaving = self._is_closed = self._can_stand = False
+        self._changed = Change()
+        self._calls: dict[int, _Call] = {}
+        self._standing_fetch: _Call | None = None
+        self._is_room_due = False
         # The beginning of the next frame's body.
         self._parts = bytearray()
         self._first_part_at: float | None = None
         self._query_count = 0
         self._listener, self._ids = listener, itertools.count(1)
-        self._loop: asyncio.AbstractEventLoop | None = None
         self._socket: WebSocket | None = None
-        self._closing = Signal()
+        self._reading: asyncio.Task[None] | None = None
 
     @property
     def is_open(self) -> bool:
         return self._is_registered and not self._is_leaving and not self._is_closed
 
-    def open(self, http: Http, path: str, headers: Mapping[str, str], timeout: float) -> None:
+    async def open(self, http: Http, path: str, headers: Mapping[str, str], timeout: float) -> None:
         """Returns when the stream is registered, or raises why it is not."""
-        spawn("socket", lambda: asyncio.run(self._run(http, path, headers, timeout)))
-        with self._changed:
-            self._changed.wait_for(lambda: self._is_registered or self._is_leaving or self._is_closed, timeout)
-            if self._is_registered:
-                return
-        self._closing.set()
-        raise self.error or CallError(f"the stream was not registered within {timeout} s{http.advice}")
+        self._reading = begin(self._read(http, path, headers, timeout))
+        begin(self._close_after(self._reading))
+        await self._changed.until(lambda: self._is_registered or self._is_leaving or self._is_closed, timeout)
+        if not self._is_registered:
+            self._stop_reading()
+            raise self.error or CallError(f"the stream was not registered within {timeout} s{http.advice}")
 
-    def wait_until_ended(self) -> None:
-        with self._changed:
-            self._changed.wait_for(lambda: not self.is_open)
+    async def until_ended(self) -> None:
+        await self._changed.until(lambda: not self.is_open)
 
-    def close(self, grace: float) -> None:
+    async def close(self, grace: float) -> None:
         """Queries that are running get `grace` seconds."""
-        with self._changed:
-            self._changed.wait_for(lambda: self._query_count == 0 or self._is_closed, grace)
-        self._closing.set()
-        with self._changed:
-            self._changed.wait_for(lambda: self._is_closed, 2 * _CLOSE_SECONDS)
+        await self._changed.until(lambda: self._query_count == 0 or self._is_closed, grace)
+        self._stop_reading()
+        await self._changed.until(lambda: self._is_closed, 2 * _CLOSE_SECONDS)
 
     def send(self, head: Json, body: bytes | None = None) -> None:
-        frame = dumps(head).encode() + (b"" if body is None else b"\n" + body)
-        if self._loop is not None and self._socket is not None:
-            # The loop may have closed.
-            with suppress(RuntimeError):
-                self._loop.call_soon_threadsafe(self._socket.send, frame)
+        if self._socket is not None:
+            self._socket.send(dumps(head).encode() + (b"" if body is None else b"\n" + body))
 
-    def call(self, head: Json, body: bytes, timer: CallTimer, cancel: Signal | None, over_http: OverHttp) -> Answer:
+    async def call(
+        self,
+        head: Json,
+        body: bytes,
+        timer: CallTimer,
+        cancel: Signal | None,
+        over_http: OverHttp,
+        standing: Standing | None,
+    ) -> Answer:
         """Raises `CallError` if there is no reply."""
-        number, replies = next(self._ids), SimpleQueue[Answer | CallError]()
-        end_fetch = partial(self.send, {"type": "end-fetch"})
-        give_up = end_fetch if head["type"] == "fetch" else partial(replies.put, CallError("the call was given up"))
-        with self._changed:
-            if self._is_closed:
-                raise CallError("the stream broke")
-            self._pending[number] = replies
-            timer.start(len(body))
-            self._timers.add(timer)
-        ended = Signal()
+        number, call = next(self._ids), _Call(timer, standing if self._can_stand else None)
+        self._calls[number] = call
+        timer.start(len(body))
+        if head["type"] == "fetch":
+            self._send_fetch(call, {**head, "id": number}, body)
+            give_up = partial(self._end_fetch, call)
+        else:
+            self.send({**head, "id": number, **self._new_total()}, body)
+            give_up = partial(_give_up, call)
+        ended = Signal() if head.get("call") == "extend-lock" else None
+        if ended is not None:
+            begin(_call_if_late(over_http, min(_LATE_EXTENSION_SECONDS, timer.seconds / 4), ended, call))
         try:
-            self.send({**head, "id": number}, body)
-            if head.get("call") == "extend-lock":
-                delay = min(_LATE_EXTENSION_SECONDS, timer.seconds / 4)
-                spawn("extend", partial(_call_if_late, over_http, delay, ended, replies))
-            with (cancel or Signal()).calling(give_up):
-                reply = timer.wait(lambda timeout: replies.get(timeout=timeout), Empty)
-        except TimeoutError:
-            reply = None
+            with (cancel or Signal()).calling(partial(post, give_up)):
+                return await self._reply_to(call)
+        except Exception:
+            # Nobody else would take the tasks that have come meanwhile.
+            for answer in (*call.pushed, call.reply):
+                if isinstance(answer, Answer):
+                    begin(self._listener.on_late_reply(answer.body))
+            raise
         finally:
-            ended.set()
-            with self._changed:
-                del self._pending[number]
-                self._timers.discard(timer)
+            if ended is not None:
+                ended.set()
+            if call is self._standing_fetch:
+                self._end_fetch(call)
+            del self._calls[number]
             self._leave_if_done()
-        if reply is None:
-            # A reply may have come between the timeout and the call's removal, and nobody else would take its tasks.
-            reply = CallError(f"no reply within {timer.seconds} s") if replies.empty() else replies.get()
-        if isinstance(reply, CallError):
-            raise reply
-        return reply
 
-    async def _run(self, http: Http, path: str, headers: Mapping[str, str], timeout: float) -> None:
-        self._loop = loop = asyncio.get_running_loop()
-        reading = asyncio.ensure_future(self._read(http, path, headers, timeout))
+    async def _reply_to(self, call: _Call) -> Answer:
+        while True:
+            if call.pushed and call.standing is not None:
+                if not await call.standing.take(call.pushed.popleft()):
+                    self._end_fetch(call)
+                # A task that was not started has left its slot free.
+                self._announce_room()
+            elif isinstance(call.reply, CallError):
+                raise call.reply
+            elif call.reply is not None:
+                return call.reply
+            else:
+                await call.wait()
+
+    def _send_fetch(self, call: _Call, head: Json, body: bytes) -> None:
+        self._standing_fetch = None if call.standing is None else call
+        self.send(head if call.standing is None else {**head, "standing": True}, body)
+        if call.standing is not None:
+            call.standing.announce_room = self._announce_room
+            # The body may have asked for less, because of the engine's ceiling.
+            self._announce_room()
+
+    def _end_fetch(self, call: _Call) -> None:
+        if call is self._standing_fetch:
+            self._standing_fetch = None
+        if call.reply is None:
+            self.send({"type": "end-fetch"})
+
+    def _announce_room(self) -> None:
+        """Waits for the end of the loop's turn, so that one frame tells of all the slots that it frees."""
+        if not self._is_room_due:
+            self._is_room_due = True
+            asyncio.get_running_loop().call_soon(self._send_room)
+
+    def _send_room(self) -> None:
+        self._is_room_due = False
+        if total := self._new_total():
+            self.send({"type": "room", **total})
+
+    def _new_total(self) -> Json:
+        fetch = self._standing_fetch
+        if fetch is None or fetch.standing is None or (total := fetch.standing.total()) <= fetch.announced_total:
+            return {}
+        fetch.announced_total = total
+        return {"total": total}
+
+    def _stop_reading(self) -> None:
+        if self._reading is not None:
+            self._reading.cancel()
+
+    async def _close_after(self, reading: asyncio.Task[None]) -> None:
         try:
-            with self._closing.calling(lambda: loop.call_soon_threadsafe(reading.cancel)):
-                await reading
+            await reading
         except asyncio.CancelledError:
             pass
         except Exception as error:
             self.error = error
         if self._socket is not None:
             await self._socket.close(_CLOSE_SECONDS)
-        with self._changed:
-            self._is_closed = True
-            for replies in self._pending.values():
-                replies.put(CallError("the stream broke"))
-            self._changed.notify_all()
+        self._is_closed = True
+        for call in self._calls.values():
+            call.end(CallError("the stream broke"))
+        self._changed.tell()
 
     async def _read(self, http: Http, path: str, headers: Mapping[str, str], connect_timeout: float) -> None:
-        # Opening a tunnel blocks the loop, which has nothing else to do yet.
-        url, tunnel = http.url + path, http.tunnel(connect_timeout)
+        url, tunnel = http.url + path, await in_pool(partial(http.tunnel, connect_timeout))
         self._socket = socket = await WebSocket.connect(url, http.tls, tunnel)
         await socket.handshake(url, headers)
         self.send(
@@ -160,12 +238,11 @@ class Connection:
             head = json.loads(line)
             if head["type"] == "registered":
                 timeout = _MISSED_PINGS * seconds_of(head["pingInterval"], "pingInterval")
-            with self._changed:
-                if head["type"] == "part":
-                    self._take_part(head, body)
-                    continue
-                self._take(head, bytes(self._parts) + body)
-                self._parts, self._first_part_at = bytearray(), None
+            if head["type"] == "part":
+                self._take_part(head, body)
+                continue
+            self._take(head, bytes(self._parts) + body)
+            self._parts, self._first_part_at = bytearray(), None
             self._leave_if_done()
 
     def _take_part(self, head: Json, body: bytes) -> None:
@@ -177,59 +254,68 @@ class Connection:
         self._moved()
 
     def _moved(self) -> None:
-        for timer in self._timers:
-            timer.moved()
+        for call in self._calls.values():
+            call.timer.moved()
 
     def _take(self, head: Json, body: bytes) -> None:
         match head["type"]:
-            case "reply" if head["id"] in self._pending:
-                self._pending[head["id"]].put(_answer_of(head, body, self._first_part_at))
-            case "reply":
-                spawn("unlock", partial(self._listener.on_late_reply, body))
+            case "reply" if head["id"] in self._calls:
+                self._calls[head["id"]].end(_answer_of(head, body, self._first_part_at))
+            case "tasks" if (call := self._calls.get(head["id"])) and call.standing:
+                call.pushed.append(_answer_of({**head, "status": 200}, body, self._first_part_at))
+                call.wake()
+            case "reply" | "tasks":
+                begin(self._listener.on_late_reply(body))
             case "ping":
                 self.send({"type": "pong"})
             case "receiving":
                 self._moved()
             case "cancel":
                 refusal = CallError(head["code"], head["code"], 409, head.get("attributes"))
-                spawn("cancel", partial(self._listener.on_cancel, head["lockToken"], refusal))
+                # The task may have come in the frame before, and must begin first.
+                asyncio.get_running_loop().call_soon(self._listener.on_cancel, head["lockToken"], refusal)
             case "query":
                 self._query_count += 1
-                spawn("query", partial(self._answer, head["queryId"], head["name"], body))
+                begin(self._answer(head["queryId"], head["name"], body))
             case "registered":
                 self.max_body_bytes, self._is_registered = head["maxBodyBytes"], True
-                self._changed.notify_all()
+                self._can_stand = head.get("standing") is True
+                self._changed.tell()
             case "reconnect":
                 self._is_leaving = True
-                self._changed.notify_all()
+                self._changed.tell()
             case "rejected":
                 raise error_of(_answer_of(head, body), json.loads(body))
             case _:
                 raise CallError("the stream brought a frame that no engine sends")
 
-    def _answer(self, query_id: str, name: str, request: bytes) -> None:
+    async def _answer(self, query_id: str, name: str, request: bytes) -> None:
         try:
-            kind, body = "query-result", self._listener.answer(name, request)
+            answer = partial(self._listener.answer, name, request)
+            kind, body = "query-result", await TaskThread().call_last(answer)
             if len(body) > self.max_body_bytes:
                 raise ValueError(f"the result has more than {self.max_body_bytes} bytes")
         # This catches SystemExit too, because every query must be answered.
         except BaseException as error:
             kind, body = "query-failure", dumps({"message": (str(error) or type(error).__name__)[:1_000]}).encode()
         self.send({"type": kind, "queryId": query_id}, body)
-        with self._changed:
-            self._query_count -= 1
-            self._changed.notify_all()
+        self._query_count -= 1
+        self._changed.tell()
         self._leave_if_done()
 
     def _leave_if_done(self) -> None:
-        if self._is_leaving and not self._pending and self._query_count == 0:
-            self._closing.set()
+        if self._is_leaving and not self._calls and self._query_count == 0:
+            self._stop_reading()
 
 
-def _call_if_late(over_http: OverHttp, delay: float, ended: Signal, replies: SimpleQueue[Answer | CallError]) -> None:
-    if not ended.wait(delay):
+def _give_up(call: _Call) -> None:
+    call.end(CallError("the call was given up"))
+
+
+async def _call_if_late(over_http: OverHttp, delay: float, ended: Signal, call: _Call) -> None:
+    if not await until_set(ended, delay):
         with suppress(CallError):
-            replies.put(over_http(ended))
+            call.end(await over_http(ended))
 
 
 def _answer_of(head: Json, body: bytes, first_part_at: float | None = None) -> Answer:

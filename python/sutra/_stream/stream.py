@@ -3,18 +3,23 @@
 1. It connects again after every end, until `close`. Each registration names the locks that the worker still holds.
 2. Only a fetch waits for the stream. A call about a task goes over HTTP while there is none, or if it is too large.
 3. With `falls_back`, fetches go over HTTP too from a failed attempt to connect until the next registration.
+
+Everything here runs on the core loop.
 """
 
-import threading
-from collections.abc import Callable
+import os
+from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
+from functools import partial
 from time import monotonic
 
-from .._base.log import log
-from .._base.time import Backoff, Signal, spawn
+from .._base.core_loop import Change, begin, post, warn
+from .._base.threads import in_pool, until_set
+from .._base.time import Backoff, Signal
 from .._http.call_timer import LARGE_BODY_BYTES, UNKNOWN_DELAY_SECONDS, CallTimer
 from .._http.engine import Engine, Json, OverHttp
 from .._http.http import Answer
+from .._http.standing import Standing
 from ..errors import CallError
 from .connection import Connection, Listener
 from .websocket import HandshakeError
@@ -36,20 +41,22 @@ class Stream:
     allows_for_delay: bool
     poll_margin: float
     max_backoff: float
-    on_registered: Callable[[], None]
+    on_registered: Callable[[], Awaitable[None]]
     on_failed: Callable[[Exception], None]
     on_rejected: Callable[[CallError], None]
+    """This and `on_failed` may block."""
     _rejected_code: str | None = None
     _connection: Connection | None = None
     _failure: Exception | None = None
     """The error of the last attempt to connect, if it failed."""
-    _is_started: bool = False
+    _pid: int | None = None
+    """The process that has started the stream."""
     _is_draining: bool = False
     _takes_large_calls_from: float = 0
     _delay: float = UNKNOWN_DELAY_SECONDS
     """The last registration took this long."""
     _closing: Signal = field(default_factory=Signal)
-    _changed: threading.Condition = field(default_factory=threading.Condition)
+    _changed: Change = field(default_factory=Change)
 
     @property
     def connect_timeout(self) -> float:
@@ -58,26 +65,31 @@ class Stream:
 
     def start(self) -> None:
         """A second call has no effect."""
-        with self._changed:
-            if not self._is_started:
-                self._is_started = True
-                spawn("stream", self._keep_connected)
+        if self._pid is None:
+            self._pid = os.getpid()
+            begin(self._keep_connected())
 
-    def call(
-        self, head: Json, body: bytes, timer: CallTimer, cancel: Signal | None, over_http: OverHttp
+    async def call(
+        self,
+        head: Json,
+        body: bytes,
+        timer: CallTimer,
+        cancel: Signal | None,
+        over_http: OverHttp,
+        standing: Standing | None,
     ) -> Answer | None:
         """Returns None if the call must go over HTTP."""
         is_fetch = head["type"] == "fetch"
         if is_fetch:
             self.start()
-            with (ended := cancel or Signal()).calling(self._wake), self._changed:
-                self._changed.wait_for(lambda: self._open() or self._failure or ended.is_set(), self.connect_timeout)
+            with (ended := cancel or Signal()).calling(partial(post, self._changed.tell)):
+                await self._changed.until(lambda: self._open() or self._failure or ended.is_set(), self.connect_timeout)
         connection, is_large = self._open(), not is_fetch and len(body) > LARGE_BODY_BYTES
         if is_large and monotonic() < self._takes_large_calls_from:
             return None
         if connection is not None and len(body) <= connection.max_body_bytes:
             try:
-                return connection.call(head, body, timer, cancel, over_http)
+                return await connection.call(head, body, timer, cancel, over_http, standing)
             except CallError:
                 # A proxy that refuses large frames would break the stream, and with it every lock, at each attempt.
                 if is_large:
@@ -93,68 +105,62 @@ class Stream:
         if connection := self._open():
             connection.send({"type": "drain"})
 
-    def close(self) -> None:
-        with self._changed:
-            connection = self._connection
-            self._closing.set()
-        if connection is not None:
-            connection.close(_FLUSH_SECONDS)
+    async def close(self) -> None:
+        self._closing.set()
+        if self._connection is not None:
+            await self._connection.close(_FLUSH_SECONDS)
 
     def _open(self) -> Connection | None:
+        """A forked process has a copy of the connection, which it must not use."""
         connection = self._connection
-        return connection if connection is not None and connection.is_open else None
+        return connection if connection is not None and connection.is_open and self._pid == os.getpid() else None
 
-    def _wake(self) -> None:
-        with self._changed:
-            self._changed.notify_all()
-
-    def _keep_connected(self) -> None:
+    async def _keep_connected(self) -> None:
         backoff = Backoff(self.max_backoff)
         while not self._closing.is_set():
             began = monotonic()
             try:
-                self._serve()
+                await self._serve()
                 if monotonic() - began >= _STEADY_SECONDS:
                     backoff.reset()
             except CallError as error:
-                self._failed(error)
+                await self._failed(error)
             except Exception as error:
-                self._failed(CallError(f"no stream: {error!r}{self.engine.http.advice}"))
-            self._closing.wait(backoff.next())
+                await self._failed(CallError(f"no stream: {error!r}{self.engine.http.advice}"))
+            await until_set(self._closing, backoff.next())
 
-    def _serve(self) -> None:
+    async def _serve(self) -> None:
         """Returns when a stream that was registered has ended."""
-        headers, connection = self.engine.headers(), Connection(self.listener)
-        with self._changed:
-            if self._closing.is_set():
-                return
-            self._connection = connection
+        headers = await in_pool(self.engine.headers)
+        if self._closing.is_set():
+            return
+        self._connection = connection = Connection(self.listener)
         began = monotonic()
         try:
-            connection.open(self.engine.http, _PATH, headers, self.connect_timeout)
+            await connection.open(self.engine.http, _PATH, headers, self.connect_timeout)
         except HandshakeError:
             # The same request without the upgrade is refused for the same reason, and renews a refused token.
-            self.engine.call("GET", _PATH, None, self.connect_timeout, self._closing)
+            await self.engine.request("GET", _PATH, None, self.connect_timeout, self._closing)
             raise
         self._failure, self._delay = None, min(round(monotonic() - began, 1), UNKNOWN_DELAY_SECONDS)
         self._rejected_code = None
         if self._is_draining:
             self.drain()
-        self._wake()
-        self.on_registered()
-        connection.wait_until_ended()
+        self._changed.tell()
+        await self.on_registered()
+        await connection.until_ended()
         if isinstance(connection.error, CallError) and connection.error.code is not None:
             raise connection.error
 
-    def _failed(self, error: CallError) -> None:
+    async def _failed(self, error: CallError) -> None:
         is_first, self._failure = self._failure is None, error
-        self._wake()
+        self._changed.tell()
         if self._closing.is_set():
             return
         if not self.falls_back:
-            self.on_failed(error)
+            await in_pool(partial(self.on_failed, error))
             if self.engine.is_permanent(error) and error.code != self._rejected_code:
                 self._rejected_code = error.code
-                self.on_rejected(error)
+                await in_pool(partial(self.on_rejected, error))
         elif is_first:
-            log.warning("polling until a stream can be opened: %s", error)
+            await warn("polling until a stream can be opened: %s", error)

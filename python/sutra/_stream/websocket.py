@@ -1,7 +1,4 @@
-"""The client side of a WebSocket for text messages, which the standard library lacks. Source: RFC 6455.
-
-It runs on asyncio, because one TLS socket must not be read and written by two threads at once.
-"""
+"""The client side of a WebSocket for text messages, which the standard library lacks. Source: RFC 6455."""
 
 import asyncio
 import base64
@@ -30,6 +27,8 @@ class WebSocket:
 
     def __init__(self, reader: asyncio.StreamReader, writer: asyncio.StreamWriter) -> None:
         self._reader, self._writer = reader, writer
+        self._unsent: list[bytes] = []
+        self._mask_keys = io.BytesIO()
 
     @classmethod
     async def connect(cls, url: str, tls: ssl.SSLContext | None, tunnel: socket.socket | None) -> "WebSocket":
@@ -54,7 +53,8 @@ class WebSocket:
             raise HandshakeError("the handshake failed")
 
     def send(self, payload: bytes, opcode: int = _TEXT) -> None:
-        size, key = len(payload), os.urandom(4)
+        """The frames of one turn of the loop leave in one write."""
+        size, key = len(payload), self._mask_key()
         if size < 126:
             length = bytes([_MASKED | size])
         elif size < 2**16:
@@ -63,8 +63,20 @@ class WebSocket:
             length = bytes([_MASKED | 127]) + size.to_bytes(8, "big")
         # The payload is masked as one integer, because a loop over the bytes is slow.
         masked = int.from_bytes(payload, "big") ^ int.from_bytes((key * (size // 4 + 1))[:size], "big")
-        if not self._writer.is_closing():
-            self._writer.write(bytes([_FINAL | opcode]) + length + key + masked.to_bytes(size, "big"))
+        if not self._unsent:
+            asyncio.get_running_loop().call_soon(self._flush)
+        self._unsent.append(bytes([_FINAL | opcode]) + length + key + masked.to_bytes(size, "big"))
+
+    def _mask_key(self) -> bytes:
+        """Keys are drawn in bulk, because each draw hands the interpreter's lock to another thread."""
+        while not (key := self._mask_keys.read(4)):
+            self._mask_keys = io.BytesIO(os.urandom(4_096))
+        return key
+
+    def _flush(self) -> None:
+        frames, self._unsent = self._unsent, []
+        if frames and not self._writer.is_closing():
+            self._writer.write(b"".join(frames))
 
     async def receive(self, timeout: float | None) -> bytes:
         """After a `TimeoutError`, nothing more can be received."""
@@ -98,6 +110,7 @@ class WebSocket:
 
     async def close(self, timeout: float) -> None:
         """Frames that were already sent get `timeout` seconds to leave."""
+        self._flush()
         self._writer.close()
         try:
             await asyncio.wait_for(self._writer.wait_closed(), timeout)
