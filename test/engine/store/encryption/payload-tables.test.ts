@@ -18,6 +18,7 @@ const READABLE = {
   account: 'subject spellings',
   buffered_message: 'lookup_keys correlation_keys may_start received_by',
   ceiling_use: 'caller',
+  channel_count: 'counted_by',
   called_instance: 'business_key',
   contract: 'digest document',
   data_record: 'store key',
