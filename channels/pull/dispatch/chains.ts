@@ -20,20 +20,23 @@ import { gateOf, type Queue } from './queue.ts';
 export const MAX_CHAIN_LENGTH = 8;
 
 /**
- * A slot that is kept in vain has stood empty for a commit, as after the last call of a process. After so many misses in a row,
- * a step keeps its slot only once in `RETRY_INTERVAL` completions, until that succeeds. Both are guesses.
+ * A slot that is kept in vain has stood empty for a commit, as in a process with one call. After so many misses in a row, a
+ * process keeps a slot only once in `RETRY_INTERVAL` completions, until that succeeds. Both are guesses.
+ *
+ * Counting for each step would spare the last call its miss. But the slots that it freed early kept workers at their limit of
+ * unanswered completions, and 2.7 of five calls were chained instead of 3.8.
  */
-const MAX_MISSES = 8;
+const MAX_MISSES = 256;
 const RETRY_INTERVAL = 32;
 
-/** The size of the cache of misses, in characters of keys. It is a guess that holds several thousand steps. */
+/** The size of the cache of misses, in characters of keys. It is a guess that holds several thousand processes. */
 const MAX_REMEMBERED = 512 * 1024;
 
 /** A task that its instance's next one may follow. It has no body, so it is cheap to hold while the task runs. */
 export interface ChainLink {
   readonly instanceId: string;
-  /** Identifies the task's step among those of all deployments. */
-  readonly step: string;
+  /** Identifies the task's process among those of all deployments. */
+  readonly processKey: string;
   readonly chainLength: number;
 }
 
@@ -58,7 +61,7 @@ export type Followers = ReadonlyMap<OutgoingRow, KeptSlot>;
 export function chainLinkOf(task: LockedTask): ChainLink | null {
   const { terms, chainLength, instanceId } = task;
   if (terms?.mayChain !== true || chainLength >= MAX_CHAIN_LENGTH) return null;
-  return { instanceId, step: `${task.deploymentId} ${task.processId} ${task.elementId}`, chainLength };
+  return { instanceId, processKey: `${task.deploymentId} ${task.processId}`, chainLength };
 }
 
 /** Lists the tasks in `queues` that a chain must not pass with this row (C4). */
@@ -80,13 +83,13 @@ export function isPlain(queue: Queue): boolean {
 export class Chains {
   /** The kept slots, by the id of their instance. */
   readonly #kept = new Map<string, KeptSlot>();
-  /** For each step, the number of completions since its slot was last filled. */
+  /** For each process, the number of completions since a kept slot was last filled. */
   readonly #misses = new SizedCache<{ count: number; readonly length: number }>(MAX_REMEMBERED);
 
   /** Keeps the slot of a task whose completion begins, or returns null. Pass the slot to `end` when that is answered. */
   keep(link: ChainLink, keeper: SlotKeeper): KeptSlot | null {
     if (this.#kept.has(link.instanceId)) return null;
-    const misses = this.#misses.get(link.step);
+    const misses = this.#misses.get(link.processKey);
     if (misses !== undefined && misses.count >= MAX_MISSES && (misses.count += 1) % RETRY_INTERVAL !== 0)
       return null;
     const slot: KeptSlot = { link, keeper, state: 'promised' };
@@ -94,11 +97,11 @@ export class Chains {
     return slot;
   }
 
-  end({ link: { instanceId, step }, state }: KeptSlot): void {
+  end({ link: { instanceId, processKey }, state }: KeptSlot): void {
     this.#kept.delete(instanceId);
-    if (state === 'filled') return this.#misses.delete(step);
-    const misses = this.#misses.get(step);
-    if (misses === undefined) this.#misses.set(step, { count: 1, length: step.length });
+    if (state === 'filled') return this.#misses.delete(processKey);
+    const misses = this.#misses.get(processKey);
+    if (misses === undefined) this.#misses.set(processKey, { count: 1, length: processKey.length });
     else if (misses.count < MAX_MISSES) misses.count += 1;
   }
 
@@ -115,8 +118,8 @@ export class Chains {
     for (const row of this.#kept.size === 0 ? [] : rows) {
       if (row.priority !== rows[0]?.priority) break;
       const slot = this.#kept.get(row.instanceId);
-      // The step has a next task, so it is not at fault if its slot comes too late.
-      if (slot?.state === 'promised') this.#misses.delete(slot.link.step);
+      // The instance has a next task, so a slot that comes too late is no reason to stop keeping slots.
+      if (slot?.state === 'promised') this.#misses.delete(slot.link.processKey);
       if (slot?.state !== 'kept' || !mayChain(row)) continue;
       if (!slot.keeper.channels.includes(row.channel) || !mayHandOff(row)) continue;
       const followers = matched.get(slot.keeper) ?? new Map<OutgoingRow, KeptSlot>();

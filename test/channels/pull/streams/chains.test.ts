@@ -168,17 +168,19 @@ for (const target of anyDatabase()) {
       assert.equal(labelOf(await slot.next()), 'older s0');
     });
 
-    it('forms again at a step that has often had no next task', async () => {
+    it('forms again in a process that has often had no next task', async () => {
       const stage = new ChainStage(scene);
       const [s0, s1] = calls(2);
       const start = await stage.deploy([
         s0,
         { choose: [{ when: '=order.name = "long"', steps: [s1] }, { else: [{ set: { n: 1 } }] }] },
       ]);
-      for (let index = 0; index < 50; index += 1) await start(index < 10 ? 'short' : 'long');
+      for (let count = 0; count < 260; count += 20)
+        await Promise.all(Array.from({ length: 20 }, () => start('short')));
+      for (let count = 0; count < 40; count += 1) await start('long');
       const slot = await stage.slot();
-      const seen = await slot.after(await slot.next(), 50);
-      assert.deepEqual(seen.slice(9, 11), ['long s0', 'long s0']);
+      const seen = await slot.after(await slot.next(), 300);
+      assert.deepEqual(seen.slice(259, 261), ['long s0', 'long s0']);
       assert.deepEqual(seen.slice(-4).sort(), ['long s0', 'long s0', 'long s1', 'long s1']);
     });
 
