@@ -69,6 +69,7 @@ worker = sutra.Worker(
     lock_duration=options.get("lockDuration"),
     drain_timeout=options.get("drainTimeout", "PT30S"),
     proxy=options.get("proxy"),
+    auth=options.get("auth"),
     **({"max_backoff": options["maxBackoff"]} if "maxBackoff" in options else {}),
     **({"poll_margin": options["pollMargin"]} if "pollMargin" in options else {}),
     **({"call_timeout": options["callTimeout"]} if "callTimeout" in options else {}),

@@ -7,11 +7,13 @@ import { describe, it } from 'node:test';
 import { gate, replicas } from '../channels/pull/streams/scene.ts';
 import { LOOP, pay, saga, Saga } from '../features/contracts/saga.ts';
 import { Stage } from '../features/contracts/stage.ts';
+import { remove } from '../features/tenant-removal/tenant-data.ts';
 import { certificate } from '../support/certificates.ts';
 import { postgresqlOnly } from '../support/database.ts';
 import { freePort } from '../support/engine-process.ts';
 import { eventually } from '../support/eventually.ts';
 import { listen } from '../support/lines.ts';
+import { ADMIN_KEY, AUTH_REQUIRED, principalWith, SignedIn } from '../support/principals.ts';
 import { hasPython } from './python.ts';
 import { PythonWorker } from './remote-worker.ts';
 
@@ -74,6 +76,35 @@ for (const target of hasPython ? postgresqlOnly() : []) {
       await run.interrupt();
       assert.deepEqual(await run.incidents(run.id), ['CORE.OUTCOME_UNKNOWN']);
     });
+
+    for (const transport of ['poll', 'stream'])
+      it(`logs once, by ${transport}, that a tenant of its key has left`, async (test) => {
+        const admin = new SignedIn(await scene.replica(AUTH_REQUIRED), ADMIN_KEY);
+        const tenants = [`gone-${transport}`, 'zeta'];
+        const { key } = await principalWith(
+          admin,
+          tenants.map((tenant) => ({ role: 'worker', tenant })),
+        );
+        await remove(admin, tenants[0]);
+        for (const input of [1, 2])
+          await admin.post('/sutra/jobs', { tenant: 'zeta', channel: 'mail', input });
+        const [lines, inputs] = [[], []];
+        const worker = new PythonWorker({
+          baseUrl: admin.url,
+          auth: key,
+          transport,
+          channels: { mail: ({ body }) => inputs.push(body) },
+          concurrency: 1,
+          lockDuration: 'PT10M',
+          drainTimeout: 'PT1M',
+          log: (line) => lines.push(line),
+        });
+        test.after(() => worker.stop());
+        await worker.start();
+        await eventually(() => inputs.length === 2);
+        await worker.stop();
+        assert.equal(lines.filter((line) => line.includes(`no tasks of ${tenants[0]} here`)).length, 1);
+      });
 
     it('lasts while pings come, and is replaced once they stop', async (test) => {
       const engine = await scene.replica({ SUTRA_MATCHING_PING_INTERVAL: 'PT1S' });

@@ -72,6 +72,7 @@ class Fetcher:
     """The last fetch that did not wait for tasks took this long until its answer began."""
     _timer: CallTimer | None = None
     _standing: Standing | None = None
+    _last_warning: str | None = None
 
     @property
     def is_receiving(self) -> bool:
@@ -104,6 +105,9 @@ class Fetcher:
 
         async def take(answer: Answer) -> bool:
             nonlocal taken_count
+            if (warning := answer.headers["sutra-warning"]) not in (None, self._last_warning):
+                self._last_warning = warning
+                begin(warn("%s", warning))
             tasks = await self._tasks_of(answer, self.slots.room() if standing else room)
             unwanted = self.slots.fill(await self._take(tasks, answer, arriving), cancel)
             # The tasks leave the room and join this count without a wait in between, so the total is never too high.

@@ -36,6 +36,12 @@ _VERSION = 1
 _MISSED_PINGS = 3
 _CLOSE_SECONDS = 1
 _LATE_EXTENSION_SECONDS = 1
+_HEADER_FIELDS = {
+    "date": "date",
+    "retry-after": "retryAfter",
+    "sutra-outage-grace": "outageGrace",
+    "sutra-warning": "warning",
+}
 
 
 @dataclass(frozen=True)
@@ -320,7 +326,7 @@ async def _call_if_late(over_http: OverHttp, delay: float, ended: Signal, call: 
 
 def _answer_of(head: Json, body: bytes, first_part_at: float | None = None) -> Answer:
     headers = Message()
-    for name, field in (("date", "date"), ("retry-after", "retryAfter"), ("sutra-outage-grace", "outageGrace")):
+    for name, field in _HEADER_FIELDS.items():
         if field in head:
             headers[name] = head[field]
     return Answer(head["status"], headers, body, monotonic(), monotonic(), first_part_at)
