@@ -15,7 +15,7 @@ import { settingsOf, type Settings } from './peers/settings.ts';
 import { COST_FIGURES, perSecond, RATE, rateFigure, recordUsage } from './peers/usage.ts';
 
 const options = readArguments('npm run bench:table -- [options]', {
-  baseline: optional(String, 'a built checkout of 0.6.0 or later, to measure beside this one'),
+  baseline: optional(String, 'a built checkout of 0.7.0 or later, to measure beside this one'),
   only: option((text) => new RegExp(text), '.', 'a pattern for the names of the rows to measure'),
   seconds: option(wholeNumber, '5', 'the length of each measurement'),
   // On two busy cores, the engine is still far from its full rate after ten seconds.
@@ -60,11 +60,11 @@ const rows: readonly Row[] = [
   ...withBaseline({ ...ORDER, name: 'order, Python', peer: 'sutra-python' }),
   { ...ORDER, name: 'order, Python, async', peer: 'sutra-python', settings: ASYNC_PYTHON },
   { ...ORDER, name: 'order, default concurrency', settings: { concurrency: 8 } },
-  ...withBaseline({ ...ORDER, name: 'order, tuned' }),
-  { ...ORDER, name: 'order', settings: AS_CREATED, countsRoundTrips: true },
+  { ...ORDER, name: 'order, tuned' },
+  ...withBaseline({ ...ORDER, name: 'order', settings: AS_CREATED, countsRoundTrips: true }),
   { name: 'pg-boss', peer: 'pg-boss' },
-  { ...JOB, name: 'job', settings: AS_CREATED, countsRoundTrips: true },
-  ...withBaseline({ ...JOB, name: 'job, tuned' }),
+  ...withBaseline({ ...JOB, name: 'job', settings: AS_CREATED, countsRoundTrips: true }),
+  { ...JOB, name: 'job, tuned' },
   {
     name: 'jobs in lists, tuned',
     peer: 'sutra-jobs',
@@ -79,8 +79,8 @@ const rows: readonly Row[] = [
     against: 'pg-boss in bulk',
   },
   { name: 'pg-boss in bulk', peer: 'pg-boss', settings: { ...LISTS, batchSize: 1_000 } },
-  ...withBaseline({ ...FIVE_CALLS, name: 'five calls, tuned', settings: SMALL }),
-  { ...FIVE_CALLS, name: 'five calls', settings: { ...SMALL, ...AS_CREATED } },
+  { ...FIVE_CALLS, name: 'five calls, tuned', settings: SMALL },
+  ...withBaseline({ ...FIVE_CALLS, name: 'five calls', settings: { ...SMALL, ...AS_CREATED } }),
   { name: 'Restate', peer: 'restate', settings: SMALL },
   ...withBaseline({
     name: 'five calls, 50 kB',
