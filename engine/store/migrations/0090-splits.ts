@@ -60,6 +60,7 @@ BEGIN
   RETURN NULL;
 END
 $$;
+REVOKE ALL ON FUNCTION check_split_fence() FROM PUBLIC;
 
 CREATE OR REPLACE FUNCTION raise_tenant_removed(tenant text) RETURNS integer LANGUAGE plpgsql VOLATILE AS $$
 BEGIN

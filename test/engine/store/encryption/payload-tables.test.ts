@@ -19,6 +19,7 @@ const READABLE = {
   buffered_message: 'lookup_keys correlation_keys may_start received_by',
   ceiling_use: 'caller',
   channel_count: 'counted_by',
+  split: 'moving paths side',
   called_instance: 'business_key',
   contract: 'digest document',
   data_record: 'store key',
