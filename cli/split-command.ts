@@ -7,7 +7,7 @@ interface SplitOptions extends DbOptions, SplitUrls {
   readonly oldFailedOver?: true;
 }
 
-/** With this limit, a `begin` that gives up has paused the tenants for well under 30 s. */
+/** Outgoing messages wait meanwhile. The value is a guess at what a request and a healthy standby need. */
 const DEFAULT_WAIT_MS = 15_000;
 const NEW = [
   '--new <url>',
@@ -55,6 +55,9 @@ function ofOldSide(name: string): Command {
 async function runBegin(moving: readonly string[], options: SplitOptions): Promise<void> {
   const settings = settingsOf(options);
   const { begin } = await import('../server/split-admin.ts');
+  process.stderr.write(
+    "Outgoing messages wait from now on. If you interrupt this, repeat it or run 'sutra split abort'.\n",
+  );
   const report = await begin(settings, options, moving, options.maxWait ?? DEFAULT_WAIT_MS);
   print(report, options, [
     'Both sides are fenced, and the standby has all work. All tenants are paused.',
@@ -67,7 +70,9 @@ async function runFinish(options: SplitOptions): Promise<void> {
   const { finish } = await import('../server/split-admin.ts');
   const report = await finish(settings, options, options.oldFailedOver === true);
   print(report, options, [
-    'The split has finished, and both sides are open.',
+    'The split has finished, and both sides are open. The locks of the moved tenants last for 15 minutes,',
+    'so their workers must reach the new side by then. If the sides share a folder of packages, give each its own',
+    'before you add a tenant, which would otherwise run on both.',
     ...Object.entries(report.tenants ?? {}).map(
       ([side, names]) => `${side}  ${names.join(' ') || 'no tenant'}`,
     ),

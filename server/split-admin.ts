@@ -1,11 +1,13 @@
 /** The commands of `sutra split` open the two databases without starting an engine on them. */
+import { EngineError } from '../base/engine-error.ts';
 import { processSecrets } from '../config/load.ts';
 import type { Settings } from '../config/settings.ts';
 import { DEPLOYMENTS_CHANGED } from '../engine/deployments/deployer.ts';
 import { withServerReason } from '../engine/store/driver/connection-errors.ts';
 import type { Database } from '../engine/store/driver/database.ts';
+import { currentUrl } from '../engine/store/driver/pg-login.ts';
 import { watchFormat } from '../engine/store/format/format.ts';
-import { openDatabase } from '../engine/store/open-database.ts';
+import { openDatabase, type OpenDatabaseOptions } from '../engine/store/open-database.ts';
 import { abortSplit } from '../engine/store/split/abort.ts';
 import { beginSplit } from '../engine/store/split/begin.ts';
 import { finishSplit } from '../engine/store/split/finish.ts';
@@ -34,8 +36,8 @@ export function begin(
   moving: readonly string[],
   maxWaitMs: number,
 ): Promise<SplitReport> {
-  return withDatabase(settings, urls.old, (old, log) =>
-    withDatabase(settings, urls.new, async (copy) => {
+  return withDatabase(settings, '--old', urls.old, (old, log) =>
+    withDatabase(settings, '--new', urls.new, async (copy) => {
       const readPaths = (): Promise<Split['paths']> => pathsByTenant(old, log);
       return reportOf(await beginSplit({ old, copy }, { moving, maxWaitMs, readPaths }));
     }),
@@ -44,8 +46,8 @@ export function begin(
 
 export function finish(settings: Settings, urls: SplitUrls, hasFailedOver: boolean): Promise<SplitReport> {
   const onOpened = (database: Database): Promise<void> => database.notify(DEPLOYMENTS_CHANGED, '');
-  return withDatabase(settings, urls.old, (old) =>
-    withDatabase(settings, urls.new, async (copy) => {
+  return withDatabase(settings, '--old', urls.old, (old) =>
+    withDatabase(settings, '--new', urls.new, async (copy) => {
       const finished = await finishSplit({ old, copy }, { hasFailedOver, onOpened });
       return { ...reportOf(finished), tenants: finished.tenants };
     }),
@@ -53,7 +55,7 @@ export function finish(settings: Settings, urls: SplitUrls, hasFailedOver: boole
 }
 
 export function abort(settings: Settings, url: string, hasFailedOver: boolean): Promise<SplitReport> {
-  return withDatabase(settings, url, async (old) => reportOf(await abortSplit(old, hasFailedOver)));
+  return withDatabase(settings, '--old', url, async (old) => reportOf(await abortSplit(old, hasFailedOver)));
 }
 
 function reportOf({ split: { id, state, moving }, warnings }: SplitOutcome): SplitReport {
@@ -66,13 +68,31 @@ async function pathsByTenant(database: Database, log: Log): Promise<Split['paths
   return Object.fromEntries(tenants.map((tenant) => [tenant, inboundPathsOf(models, tenant)]));
 }
 
+/** The password of the settings is left out, because it is that of the replicas' role. */
+async function openSide(
+  options: OpenDatabaseOptions & { readonly url: string },
+  flag: string,
+): Promise<Database> {
+  try {
+    const url = currentUrl({ url: options.url, secrets: processSecrets() });
+    // This spares the probe for a pooler's mode, which a standby refuses. The commands keep nothing in a session.
+    const pooled = `${url}${url.includes('?') ? '&' : '?'}pgbouncer=true`;
+    const database = await openDatabase({ ...options, url: pooled, password: null });
+    return Object.assign(database, { address: database.address?.replace(/[?&]pgbouncer=true$/, '') });
+  } catch (error) {
+    if (!(error instanceof EngineError)) throw error;
+    throw new EngineError(error.code, `${flag}: ${error.message.replace('sutra.datasource.url: ', '')}`);
+  }
+}
+
 async function withDatabase<Result>(
   { datasource, dataDir, log: logging }: Settings,
+  flag: string,
   url: string,
   work: (database: Database, log: Log) => Promise<Result>,
 ): Promise<Result> {
   const log = withLevel(createLog(), logging.level);
-  const database = await openDatabase({ dataDir, log, secrets: processSecrets(), ...datasource, url });
+  const database = await openSide({ ...datasource, dataDir, log, url }, flag);
   try {
     watchFormat(database, datasource.raiseFormat, log);
     return await work(database, log);

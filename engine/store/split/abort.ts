@@ -11,7 +11,7 @@ export async function abortSplit(old: Database, hasFailedOver: boolean): Promise
   if (latest === null)
     throw new EngineError('SUTRA.SPLIT.NOT_BEGUN', `no split has begun on ${String(old.address)}`);
   requireOriginal(old, latest, hasFailedOver);
-  const split = await reopen(old, latest.id);
+  const split = await reopen(old, latest.id, ['closing', 'fenced']);
   if (split.state !== 'aborted')
     throw new EngineError(
       'SUTRA.SPLIT.FINISHED',
@@ -20,12 +20,11 @@ export async function abortSplit(old: Database, hasFailedOver: boolean): Promise
   return { split, warnings: await tidyUp(old) };
 }
 
-/** Aborts the split unless it has been decided (S3), and returns its row. */
-export function reopen(old: Database, id: string): Promise<Split> {
+/** Aborts the split if it is in one of the states (S3), and returns its row. */
+export function reopen(old: Database, id: string, states: readonly Split['state'][]): Promise<Split> {
   return pastFence(old).transaction(async (transaction) => {
     const { state } = await lockSplit(transaction, id);
-    if (state === 'closing' || state === 'fenced')
-      await setSplitState(transaction, id, 'aborted', null, null);
+    if (states.includes(state)) await setSplitState(transaction, id, 'aborted', null, null);
     return lockSplit(transaction, id);
   });
 }

@@ -3,7 +3,8 @@
  *
  * B1 Work goes on until the standby has the split's row. So a standby that lags, or follows another server, pauses nobody.
  * B2 The fence comes at a moment without work that would be done twice (`open-work.ts`).
- * B3 If it fails, it reopens the old side. If it is killed, it can be repeated.
+ * B3 If it fails before the fence, it reopens the old side. It never lifts a fence, because another call may have told the
+ *    operator to promote, and the standby would lose the fence too. If it is killed, it can be repeated.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { EngineError } from '../../../base/engine-error.ts';
@@ -20,6 +21,8 @@ import { reopen } from './abort.ts';
 import { pastFence } from './fence.ts';
 import { findOpenWork, type OpenWork } from './open-work.ts';
 import {
+  hasTenantsOf,
+  isOneDatabase,
   readOldSide,
   readSide,
   requireOriginal,
@@ -70,30 +73,35 @@ SET seen_at = LEAST(seen_at, now() - ${MIN_GAP})`,
 export async function beginSplit(sides: Sides, options: BeginOptions): Promise<SplitOutcome> {
   const { old, copy } = sides;
   const latest = await readOldSide(old);
-  const { isStandby } = await readSide(copy, '--new');
-  const split = latest?.endedAt === null ? latest : await open(sides, isStandby, options);
+  const copied = await readSide(copy, '--new');
+  if (await isOneDatabase(old, copy)) throw sidesWrong('--old and --new name the same database');
+  if (await hasTenantsOf(old, copied.latest))
+    throw new EngineError(
+      'SUTRA.SPLIT.FINISHED',
+      `--new (${String(copy.address)}) is the new side of a finished split, and has the only copy of its tenants: keep it. ` +
+        "If it is still fenced, repeat 'sutra split finish'",
+    );
+  const split = latest?.endedAt === null ? latest : await open(sides, copied.isStandby, options);
   requireOriginal(old, split, false);
   if (split.moving.join() !== sorted(options.moving).join())
     throw new EngineError(
       'SUTRA.SPLIT.UNDER_WAY',
       `a split that moves ${split.moving.join(', ')} is under way: finish or abort it first`,
     );
-  // The operator may have been told to promote, so a repeated call reopens nothing.
-  if (split.state === 'fenced') {
-    await awaitCopy(copy, split.id, 'fenced', options.maxWaitMs);
-    return { split, warnings: (await findOpenWork(old, split.moving)).warnings };
-  }
   try {
-    await awaitCopy(copy, split.id, 'closing', options.maxWaitMs);
+    if (split.state === 'closing') await awaitCopy(copy, split.id, 'closing', options.maxWaitMs);
     const { warnings } = await fence(old, split, options.maxWaitMs);
     await awaitCopy(copy, split.id, 'fenced', options.maxWaitMs);
     return { split: { ...split, state: 'fenced' }, warnings };
   } catch (error) {
-    await reopen(old, split.id);
-    await tidyUp(old);
+    const { state } = await reopen(old, split.id, ['closing']);
+    if (state === 'aborted') await tidyUp(old);
     if (!(error instanceof EngineError)) throw error;
-    const message = `${error.message}. The split is aborted, and the old side is open`;
-    throw new EngineError(error.code, message, { cause: error.cause });
+    const outcome =
+      state === 'fenced'
+        ? "The old side stays fenced: repeat 'sutra split begin', or run 'sutra split abort'"
+        : `The split is ${state}, and the old side is open`;
+    throw new EngineError(error.code, `${error.message}. ${outcome}`, { cause: error.cause });
   }
 }
 
@@ -105,7 +113,7 @@ function sorted(tenants: readonly string[]): readonly string[] {
 async function open({ old, copy }: Sides, isStandby: boolean, options: BeginOptions): Promise<Split> {
   if (!isStandby)
     throw sidesWrong(
-      `--new (${String(copy.address)}) is no standby. A server that was promoted without the fence of this split ` +
+      `--new (${String(copy.address)}) is no standby. If it is one that you have promoted before this command, it ` +
         'lacks later work and would repeat earlier work: start no replica on it, and make a new standby',
     );
   const served = await listServedTenants(old);
@@ -161,7 +169,6 @@ async function awaitCopy(
   for (const until = performance.now() + maxWaitMs; performance.now() < until; await sleep(POLL_MS)) {
     const { isStandby } = await readServerRole(copy);
     const found = await readSplit(copy, id);
-    if (found?.server === 'original') throw sidesWrong('--old and --new name the same server');
     if (found !== null && (found.state !== 'closing' || (state === 'closing' && isStandby))) return;
     if (!isStandby)
       throw new EngineError('SUTRA.SPLIT.COPY_INCOMPLETE', `${subject} was promoted before it had the fence`);
@@ -172,12 +179,14 @@ async function awaitCopy(
   );
 }
 
-/** Tries until it finds a moment without obstacles (B2). */
+/** Tries until it finds a moment without obstacles (B2), unless the fence stands already. */
 async function fence(old: Database, { id, moving }: Split, maxWaitMs: number): Promise<OpenWork> {
   const patience = patienceOf(maxWaitMs);
   const tryFence = async (transaction: Connection): Promise<OpenWork> => {
-    if ((await lockSplit(transaction, id)).state !== 'closing')
-      throw new EngineError('SUTRA.SPLIT.UNDER_WAY', 'another command has changed the split meanwhile');
+    const { state } = await lockSplit(transaction, id);
+    if (state === 'fenced') return { ...(await findOpenWork(transaction, moving)), obstacles: [] };
+    if (state !== 'closing')
+      throw new EngineError('SUTRA.SPLIT.UNDER_WAY', 'another command has ended the split meanwhile');
     await transaction.run(LOCK_FENCE, []);
     const work = await findOpenWork(transaction, moving);
     if (work.obstacles.length > 0) return work;

@@ -38,7 +38,7 @@ export const splitCodes = {
     retry: 'safe',
     meaning: 'The standby has not received the fence in time.',
     remedy:
-      'Do not promote it. Check in `pg_stat_replication` that it follows the old primary, let it catch up, and repeat `sutra split begin`.',
+      'Do not promote it. Check in `pg_stat_replication` that it follows the old primary, let it catch up, and repeat `sutra split begin`. The message says whether the old side is open meanwhile.',
   },
   'SUTRA.SPLIT.NOT_BEGUN': {
     httpStatus: 409,
@@ -68,7 +68,8 @@ export const splitCodes = {
   'SUTRA.SPLIT.FINISHED': {
     httpStatus: 409,
     retry: 'never',
-    meaning: 'The split cannot be aborted, because the old side has removed the moving tenants.',
+    meaning:
+      'The split cannot be aborted or begun again, because the old side has removed the moving tenants.',
     remedy: 'They exist only on the new side. If that is still fenced, repeat `sutra split finish`.',
   },
 } as const satisfies CodeTable;

@@ -6,18 +6,19 @@
  * 2. The old side removes the tenants that move, and opens. This decides the split.
  * 3. The copy opens.
  */
-import { randomInt } from 'node:crypto';
 import { EngineError } from '../../../base/engine-error.ts';
 import { newId } from '../../../base/new-id.ts';
-import { advisoryLocks } from '../advisory-locks.ts';
 import { openAuditEntry } from '../audit/entries.ts';
 import type { Connection, Database, Statement } from '../driver/database.ts';
-import { returningOne } from '../driver/returning.ts';
+import { CHECK_FOR_OUTAGE } from '../driver/outage-check.ts';
 import { addGuards, missingAmong, TENANT_GUARDS } from '../maintenance/guards.ts';
 import { listRemovedTenants, markRemoved } from '../removal/removed-tenants.ts';
 import { clearQueues } from '../removal/steps.ts';
+import { READ_OUTAGE_GRACE } from '../tasks/outage-grace.ts';
 import { pastFence } from './fence.ts';
 import {
+  hasTenantsOf,
+  isOneDatabase,
   readOldSide,
   readSide,
   requireOriginal,
@@ -31,7 +32,13 @@ import { listServedTenants } from './tenants.ts';
 
 /** Nothing but a vacuum holds the tables of a fenced database for long. The value is a guess. */
 const PATIENCE_MS = 20_000;
+const MOVING_GRACE_MS = 15 * 60_000;
 const OWNER = { authority: null, actorName: 'sutra split' };
+
+export const SET_GRACE: Statement = {
+  name: 'set_grace',
+  text: 'UPDATE outage_grace SET grace_ms = $1::integer',
+};
 
 export interface FinishOptions {
   readonly hasFailedOver: boolean;
@@ -51,8 +58,9 @@ export async function finishSplit(sides: Sides, options: FinishOptions): Promise
   const split = await removeOthers(old, id, 'old', copyId);
   requireDecidedFor(split, copyId);
   await pastFence(copy).transaction(async (transaction) => {
-    if ((await lockSplit(transaction, id)).state === 'taken')
-      await setSplitState(transaction, id, 'finished', 'new', copyId);
+    if ((await lockSplit(transaction, id)).state !== 'taken') return;
+    await grantMovingGrace(transaction);
+    await setSplitState(transaction, id, 'finished', 'new', copyId);
   });
   const warnings = await Promise.all(
     [old, copy].map((database) =>
@@ -73,11 +81,15 @@ async function checkSides({ old, copy }: Sides, hasFailedOver: boolean): Promise
   const { isStandby, latest: copied } = await readSide(copy, '--new');
   const subject = `--new (${String(copy.address)})`;
   const isOpen = latest?.endedAt === null;
+  if (copied !== null && (await hasTenantsOf(old, copied))) {
+    if (copied.state === 'taken' || !isOpen) return copied;
+    throw sidesWrong(`${subject} is the new side of an earlier split, and has the only copy of its tenants`);
+  }
   const original = isOpen || copied === null ? latest : await readSplit(old, copied.id);
   if (original === null || (!isOpen && copied?.state !== 'finished' && copied?.endedAt !== null))
     throw new EngineError(
       'SUTRA.SPLIT.NOT_BEGUN',
-      `no split of these two servers is under way. If ${subject} has been promoted, start no replica on it, and make a new standby`,
+      `no split of these two servers is under way. If you have promoted ${subject} without 'sutra split begin', start no replica on it, and make a new standby`,
     );
   requireOriginal(old, original, hasFailedOver);
   if (copied?.id === original.id && (copied.server === 'original' || copied.side === 'old'))
@@ -100,22 +112,6 @@ async function checkSides({ old, copy }: Sides, hasFailedOver: boolean): Promise
     );
   if (!isOpen) requireDecidedFor(original, copied.copyId);
   return copied;
-}
-
-export const TRY_PROBE_LOCK: Statement = {
-  name: 'try_probe_lock',
-  text: `SELECT pg_try_advisory_xact_lock(${advisoryLocks.splitProbe('$1::integer')}) AS "isTaken"`,
-};
-
-const tryProbeLock = returningOne<{ readonly isTaken: boolean }, [number: number]>(TRY_PROBE_LOCK);
-
-/** Two addresses may lead to one database, whose sessions share their locks. */
-function isOneDatabase(one: Database, other: Database): Promise<boolean> {
-  const number = randomInt(2 ** 31);
-  return one.transaction(async (transaction) => {
-    await tryProbeLock(transaction, number);
-    return !(await tryProbeLock(other, number)).isTaken;
-  });
 }
 
 /** @throws EngineError SUTRA.SPLIT.COPY_ABANDONED unless the old side has given its tenants to this copy (S3) */
@@ -151,6 +147,15 @@ async function removeOthers(
     }
     return lockSplit(transaction, id);
   });
+}
+
+/** Keeps the moved tenants' locks for as long as the SDKs repeat a report, because their host name may still lead to the old side. */
+async function grantMovingGrace(transaction: Connection): Promise<void> {
+  const [before] = await transaction.run<{ graceMs: number }>(READ_OUTAGE_GRACE, []);
+  if (before === undefined) return;
+  await transaction.run(SET_GRACE, [Math.max(before.graceMs, MOVING_GRACE_MS)]);
+  await transaction.run(CHECK_FOR_OUTAGE, []);
+  await transaction.run(SET_GRACE, [before.graceMs]);
 }
 
 function audit(transaction: Connection, splitId: string, tenant: string): Promise<void> {

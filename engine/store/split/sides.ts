@@ -1,11 +1,14 @@
 import { asError } from '../../../base/as-error.ts';
 /** What the three commands of a split share: the two servers, and the checks that they are the right way round. */
+import { randomInt } from 'node:crypto';
 import { EngineError } from '../../../base/engine-error.ts';
+import { advisoryLocks } from '../advisory-locks.ts';
 import { withServerReason } from '../driver/connection-errors.ts';
-import type { Database } from '../driver/database.ts';
+import type { Database, Statement } from '../driver/database.ts';
+import { returningOne } from '../driver/returning.ts';
 import { readMigrationStatus } from '../migrate.ts';
 import { dropFence } from './fence.ts';
-import { readLatestSplit, readServerRole, type Split } from './splits.ts';
+import { readLatestSplit, readServerRole, readSplit, type Split } from './splits.ts';
 
 export interface Sides {
   readonly old: Database;
@@ -17,8 +20,8 @@ export interface SplitOutcome {
   readonly warnings: readonly string[];
 }
 
-/** The triggers of an ended split get this long to go. The value is a guess. */
-const DROP_PATIENCE_MS = 5_000;
+/** The triggers of an ended split get this long to go. Work has resumed by then. The value is a guess. */
+const DROP_PATIENCE_MS = 20_000;
 
 interface Side {
   readonly isStandby: boolean;
@@ -27,8 +30,11 @@ interface Side {
 
 /** @throws EngineError SUTRA.SPLIT.NOT_READY unless the database has exactly this release's tables, all of which the fence must cover */
 export async function readSide(database: Database, flag: '--old' | '--new'): Promise<Side> {
-  const { applied, pending, later } = await readMigrationStatus(database);
   const subject = `${flag} (${String(database.address)})`;
+  const { applied, pending, later } = await readMigrationStatus(database).catch((thrown: unknown) => {
+    const error = withServerReason(thrown);
+    throw error instanceof EngineError ? new EngineError(error.code, `${subject}: ${error.message}`) : error;
+  });
   if (applied.length === 0)
     throw new EngineError(
       'SUTRA.SPLIT.NOT_READY',
@@ -67,6 +73,28 @@ export function requireOriginal(
   );
 }
 
+export const TRY_PROBE_LOCK: Statement = {
+  name: 'try_probe_lock',
+  text: `SELECT pg_try_advisory_xact_lock(${advisoryLocks.splitProbe('$1::integer')}) AS "isTaken"`,
+};
+
+const tryProbeLock = returningOne<{ readonly isTaken: boolean }, [number: number]>(TRY_PROBE_LOCK);
+
+/** Two addresses may lead to one database, whose sessions share their locks. */
+export function isOneDatabase(one: Database, other: Database): Promise<boolean> {
+  const number = randomInt(2 ** 31);
+  return one.transaction(async (transaction) => {
+    await tryProbeLock(transaction, number);
+    return !(await tryProbeLock(other, number)).isTaken;
+  });
+}
+
+/** Whether the old side has finished a split for the server with this row, which then has the only copy of the moved tenants. */
+export async function hasTenantsOf(old: Database, copied: Split | null): Promise<boolean> {
+  const original = copied?.side === 'new' ? await readSplit(old, copied.id) : null;
+  return original?.side === 'old' && original.copyId === copied?.copyId;
+}
+
 export function sidesWrong(message: string): EngineError {
   return new EngineError('SUTRA.SPLIT.SIDES_WRONG', message);
 }
@@ -75,7 +103,7 @@ export function sidesWrong(message: string): EngineError {
 export async function tidyUp(database: Database, first?: () => Promise<void>): Promise<readonly string[]> {
   try {
     await first?.();
-    const refusal = (): Error => new Error('a long transaction uses its tables');
+    const refusal = (): Error => new Error('other sessions have kept its tables busy');
     await dropFence(database, { until: performance.now() + DROP_PATIENCE_MS, refusal });
     return [];
   } catch (error) {

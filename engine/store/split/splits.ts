@@ -95,7 +95,11 @@ export function splitView(split: Split): SplitView {
 /** Says in a sentence or two where the split stands on this server, and what the operator does next. */
 function describeSplit({ state, side, server }: Split): string {
   if (state === 'aborted') return 'The last split was aborted.';
-  if (state === 'finished') return `The last split has finished, and this is its ${String(side)} side.`;
+  if (state === 'finished') {
+    return side === 'new'
+      ? 'The last split has finished, and this is its new side.'
+      : "The last split has finished, and this is its old side. If the new side is still fenced, repeat 'sutra split finish'.";
+  }
   if (server === 'standby') {
     return state === 'closing'
       ? "A split is beginning. Do not promote this standby before 'sutra split begin' says so."
@@ -106,7 +110,14 @@ function describeSplit({ state, side, server }: Split): string {
       ? "A split is beginning, and outgoing messages wait. If 'sutra split begin' no longer runs, repeat it or run 'sutra split abort'."
       : "The database is fenced for a split, and takes no work. Promote the standby and run 'sutra split finish', or run 'sutra split abort'.";
   }
-  return state === 'closing'
-    ? "This server was promoted before it had all of a split's work, and takes no work. Run 'sutra split abort' on the old side, and discard this copy."
-    : "This copy is fenced for a split, and takes no work. Run 'sutra split finish'. If the split was aborted, discard this copy.";
+  if (side === 'new')
+    return "This copy is fenced for a split, and takes no work. Repeat 'sutra split finish'. Discard the copy only if that says so.";
+  const ofCopy =
+    state === 'closing'
+      ? "it lacks work: run 'sutra split abort' on the old side, and discard the copy"
+      : "run 'sutra split finish'";
+  return (
+    `This server has been promoted during a split, and takes no work. If it is the copy, ${ofCopy}. ` +
+    "If it has replaced the old primary, give it to 'sutra split finish' or 'abort' as --old, with --old-failed-over."
+  );
 }

@@ -84,7 +84,10 @@ export function makeProblem(
     detail: detail.length > MAX_DETAIL_CHARACTERS ? `${detail.slice(0, MAX_DETAIL_CHARACTERS)}…` : detail,
     attributes,
   };
-  return { problem, headers: problemHeaders(status, attributes) };
+  const headers = problemHeaders(status, attributes);
+  // The client's next try must look its host name up again.
+  if (code === 'SUTRA.TENANT.MOVED') headers['connection'] = 'close';
+  return { problem, headers };
 }
 
 function problemHeaders(

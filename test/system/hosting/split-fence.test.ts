@@ -14,7 +14,13 @@ import { hasBrowser, launchBrowser } from '../../support/browser.ts';
 import { keysEnv } from '../../support/encryption.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
-import { hasServerPrograms, OwnPostgres, sql } from '../../support/own-servers.ts';
+import {
+  hasPgBouncer,
+  hasServerPrograms,
+  OwnPostgres,
+  sql,
+  startPgBouncer,
+} from '../../support/own-servers.ts';
 import { packageFiles } from '../../support/packages.ts';
 import { principalWith, startSecured } from '../../support/principals.ts';
 import { nextEvent } from '../../worker/watching.ts';
@@ -139,6 +145,34 @@ if (hasServerPrograms) {
       await begin();
       test.after(abort);
     });
+
+    it('stays if two commands begin at once, or if the standby falls behind afterwards', async (test) => {
+      await sql(standby.url(), 'SELECT pg_wal_replay_pause()');
+      const first = begin();
+      await eventually(async () => (await status()).split.state === 'closing');
+      const second = begin();
+      const sessions = `SELECT FROM pg_stat_activity WHERE application_name = 'sutra'`;
+      await eventually(async () => (await sql(standby.url(), sessions)).length >= 2);
+      await sql(standby.url(), 'SELECT pg_wal_replay_resume()');
+      test.after(abort);
+      assert.deepEqual([(await first).state, (await second).state], ['fenced', 'fenced']);
+      const other = await standby.startStandby({ recovery_min_apply_delay: '1h' });
+      test.after(() => other.stop('SIGQUIT'));
+      await abort();
+      await begin();
+      const late = split.begin(settings, { ...urls, new: other.url() }, ['globex'], 500);
+      await assert.rejects(late, refusal('STANDBY_BEHIND', /stays fenced/));
+      assert.equal((await status()).split.state, 'fenced');
+    });
+
+    if (hasPgBouncer)
+      it('reaches the standby through a pooler', async (test) => {
+        const pooler = await startPgBouncer(standby.url(), { pool_mode: 'transaction' });
+        test.after(() => pooler.stop());
+        test.after(abort);
+        const { state } = await split.begin(settings, { ...urls, new: pooler.url }, ['globex'], 60_000);
+        assert.equal(state, 'fenced');
+      });
 
     it('is restored by a migration if a trigger is missing, as the guards of encryption are', async (test) => {
       await begin();

@@ -325,7 +325,10 @@ if (hasServerPrograms && hasNginx) {
       const { split: old } = await admin('old', 'GET', '/sutra/split');
       assert.deepEqual([old.state, old.moving], ['fenced', TENANTS.new]);
       assert.match(old.description, /^The database is fenced/);
-      assert.match((await admin('new', 'GET', '/sutra/split')).split.description, /^This copy is fenced/);
+      assert.match(
+        (await admin('new', 'GET', '/sutra/split')).split.description,
+        /^This server has been promoted/,
+      );
       const staying = shops.find(({ side }) => side === 'old');
       assert.deepEqual((await staying.call('GET', '/sutra/split')).body.split.moving, []);
 
@@ -349,6 +352,7 @@ if (hasServerPrograms && hasNginx) {
       await releaseNew();
       await assertFenced(servers.new, engines.new);
       await refused('SPLIT.FINISHED', 'abort');
+      await refused('SPLIT.FINISHED', 'begin');
       await refused('SPLIT.COPY_ABANDONED', 'finish', { new: servers.second });
       const expected = `old  ${TENANTS.old.join(' ')}\nnew  ${TENANTS.new.join(' ')}\n`;
       for (let count = 0; count < 2; count++) assert.ok((await step('finish')).stdout.endsWith(expected));
@@ -367,6 +371,10 @@ if (hasServerPrograms && hasNginx) {
       const url = `${engines.old.url}${TASKS}/${approved.task.id}/complete`;
       const answer = await fetch(url, { method: 'POST', headers, body });
       assert.deepEqual([answer.status, (await answer.json()).code], [503, 'SUTRA.TENANT.MOVED']);
+      assert.equal(answer.headers.get('connection'), 'close');
+      const lockSeconds = `SELECT extract(epoch FROM visible_at - t.ended_at)::integer AS seconds
+        FROM external_task, split AS t WHERE external_task.id = '${approved.task.id}' AND t.state = 'finished'`;
+      assert.ok((await sql(servers.new.url(), lockSeconds))[0].seconds >= 900);
       proxy.reload(routing());
       sideOfMoving = 'new';
     });
@@ -455,9 +463,9 @@ if (hasServerPrograms && hasNginx) {
           tenant,
           ...[...orders.values()].flatMap(({ instanceId }) => instanceId ?? []),
         ]);
-        // `removed_task` has rows only if a worker held a task of the other side.
+        // These have rows only if a worker held a task of the other side, or if the replica has since saved its notes about workers.
         const tables = (await tablesWith(servers[side].url(), traces)).filter(
-          (name) => name !== 'removed_task',
+          (name) => !['removed_task', 'ceiling_use', 'poller'].includes(name),
         );
         assert.deepEqual(tables, [
           'audit_entry',

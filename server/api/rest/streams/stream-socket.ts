@@ -257,6 +257,8 @@ export class StreamSocket implements Movable {
         { type: 'reply', id, status: problem.status, retryAfter: headers['retry-after'] },
         encodeProblem(problem),
       );
+      // The next stream may reach the tenant's side.
+      if (problem.code === 'SUTRA.TENANT.MOVED') void this.move();
     } finally {
       releaseBody?.();
     }
