@@ -6,6 +6,7 @@
  * C2 An instance has at most one kept slot on a replica, which takes one task.
  * C3 At most `MAX_CHAIN_LENGTH` tasks follow one that was handed out in its turn. So no waiting task starves.
  * C4 A chain passes only tasks of its own deployment that are not more urgent, and have neither a gate nor a fairness key.
+ *    It stops passing once the oldest of them has waited for a tenth of its timeout, so that it causes hardly any to expire.
  *    The statement that inserts its task looks for any other, and then inserts it unlocked.
  * C5 A slot that no task has taken is free once its completion is answered.
  */
@@ -70,7 +71,8 @@ export function rivalsOf({ deploymentId: own, priority }: OutgoingRow, queues: r
     queue.endpoints.map(({ deploymentId }) => ({
       channel: queue.channel,
       deploymentId,
-      minPriority: deploymentId === own && isPlain(queue) ? priority + 1 : priority,
+      priority,
+      mayPass: deploymentId === own && isPlain(queue),
     })),
   );
 }

@@ -125,8 +125,8 @@ const VALUE_COLUMNS = `, r.value_bytes,
       WHERE v.instance_id = r.instance_id AND v.id = ANY (string_to_array(r.value_keys, ',')))`;
 
 /**
- * Builds the condition that none of the rivals of row `r` has a task. Its six parameters follow the one numbered `last`.
- * Uses `external_task_fetch`, and reads only a rival's first task. If that is above `min_priority`, it counts even if it is
+ * Builds the condition that none of the rivals of row `r` has a task. Its seven parameters follow the one numbered `last`.
+ * Uses `external_task_fetch`, and reads only a rival's first task. If that is more urgent than the row, it counts even if it is
  * not due, because a search of the lower priorities would cost as much as a claim.
  */
 const hasNoRival = (last: number): string => `
@@ -135,17 +135,18 @@ const hasNoRival = (last: number): string => `
         FROM unnest($${last + 1}::uuid[], $${last + 2}::integer[]) AS chained (id, list_no)
         WHERE chained.list_no = ANY (ARRAY(
           SELECT rival.list_no
-          FROM unnest($${last + 3}::integer[], $${last + 4}::text[], $${last + 5}::text[], $${last + 6}::bigint[])
-            AS rival (list_no, channel, deployment_id, min_priority)
+          FROM unnest($${last + 3}::integer[], $${last + 4}::text[], $${last + 5}::text[], $${last + 6}::bigint[], $${last + 7}::boolean[])
+            AS rival (list_no, channel, deployment_id, priority, may_pass)
           CROSS JOIN LATERAL (
-            SELECT t.priority, t.visible_at
+            SELECT t.priority, t.visible_at, t.deadline
             FROM external_task AS t
             WHERE ${isQueuedOn('rival')}
-              AND t.priority >= rival.min_priority
+              AND t.priority >= rival.priority
             ORDER BY t.priority DESC, t.visible_at
             LIMIT 1
           ) AS top
-          WHERE top.priority > rival.min_priority OR top.visible_at <= now()
+          WHERE top.priority > rival.priority
+            OR now() >= top.visible_at + CASE WHEN rival.may_pass THEN (top.deadline - top.visible_at) / 10 ELSE interval '0' END
         ))
       ))`;
 
@@ -203,7 +204,9 @@ export const INSERT_CHAINED_TASKS_WITH_VALUES: Statement = {
 export interface Rival {
   readonly channel: string;
   readonly deploymentId: string;
-  readonly minPriority: number;
+  readonly priority: number;
+  /** Those of just this priority count only once the oldest has waited for a tenth of the time until its deadline. */
+  readonly mayPass: boolean;
 }
 
 /** The lock with which a task is inserted for a waiting worker, unless its deadline has passed or a rival has a task. */
@@ -260,7 +263,8 @@ function rivalValues(tasks: readonly NewTask[]): readonly unknown[] {
     lists.flatMap((list, listNumber) => list.map(() => listNumber)),
     rivals.map(({ channel }) => channel),
     rivals.map(({ deploymentId }) => deploymentId),
-    rivals.map(({ minPriority }) => minPriority),
+    rivals.map(({ priority }) => priority),
+    rivals.map(({ mayPass }) => mayPass),
   ];
 }
 

@@ -172,8 +172,13 @@ export class StreamSocket implements Movable {
         return stream.allow(head.total);
       case 'call': {
         const answered = head.call === 'complete' ? stream.keepFor(head.taskId) : undefined;
-        // The slot is freed before the call runs, so that the call's commit can hand it the next task.
-        if (head.total !== null) stream.allow(head.total);
+        try {
+          // The slot is freed before the call runs, so that the call's commit can hand it the next task.
+          if (head.total !== null) stream.allow(head.total);
+        } catch (error) {
+          answered?.();
+          throw error;
+        }
         const replied = this.#reply(head.id, body, () => calls.call(head, body), false);
         return this.#track(answered === undefined ? replied : replied.then(answered));
       }

@@ -53,6 +53,19 @@ for (const target of anyDatabase()) {
       assert.deepEqual(await slot.after(task, expected.length), expected);
     });
 
+    it('C4: passes an older task with a timeout only during the first tenth of it', async () => {
+      const steps = calls(3).map((step) => ({ ...step, timeout: 'PT10H' }));
+      const { slot, task } = await backlog(scene, steps);
+      await slot.complete(task);
+      const next = await slot.next();
+      assert.equal(labelOf(next), 'first s1');
+      await scene.a.engine.database.knex.raw(
+        `UPDATE external_task SET visible_at = visible_at - interval '2 hours' WHERE lock_owner IS NULL AND channel = ?`,
+        [next.channel],
+      );
+      assert.deepEqual(await slot.after(next, 1), ['older s0']);
+    });
+
     it('goes into a called flow and out of it, and from one channel to another', async () => {
       const inner = { inputs: { order: 'Any' }, steps: [{ call: '$b', id: 'called' }] };
       const [s0, s1] = calls(2);
