@@ -19,6 +19,7 @@ import { refreshFormat, requireFormat, watchFormat } from '../engine/store/forma
 import { listOldReplicas } from '../engine/store/format/old-releases.ts';
 import { describeReplica, listReplicas, type Replica } from '../engine/store/format/replicas.ts';
 import { listMissingGrants, type MissingGrant } from '../engine/store/installation.ts';
+import { FORGET_CHANNEL_COUNTS } from '../engine/store/instances/channel-places.ts';
 import {
   addGuards,
   describeGuard,
@@ -210,6 +211,8 @@ async function repairGuards(database: Database, lockWaitMs: number): Promise<rea
   const missing = await findMissingGuards(database);
   await addGuards(database, missing, patience);
   await dropFence(database, patience);
+  // A count may have drifted while its triggers were off. A fenced database refuses this, and its counts cannot change.
+  if ((await readLatestSplit(database))?.endedAt !== null) await database.run(FORGET_CHANNEL_COUNTS, []);
   return missing;
 }
 

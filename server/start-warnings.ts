@@ -42,7 +42,7 @@ export async function warnOfLaggingSequences(database: Database, log: Log): Prom
 export async function warnOfMissingGuards(database: Database, log: Log): Promise<void> {
   if (database.kind === 'embedded') return;
   const notice =
-    "the database lacks triggers that refuse the writes of removed tenants or of outdated replicas; run 'sutra db migrate'";
+    "the database lacks triggers that keep limits, or refuse the writes of removed tenants or of outdated replicas; run 'sutra db migrate'";
   try {
     const guards = (await findMissingGuards(database)).map(describeGuard);
     if (guards.length > 0) log.warn('database.guards-missing', { notice, guards });

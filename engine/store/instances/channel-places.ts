@@ -78,6 +78,14 @@ WITH aliases AS (
 SELECT count FROM aliases`,
 };
 
+/** Scans the table. The next start on each channel counts its aliases. */
+export const FORGET_CHANNEL_COUNTS: Statement = {
+  name: 'forget_channel_counts',
+  text: `
+DELETE FROM channel_count
+WHERE counted_by IS NOT NULL`,
+};
+
 interface Places {
   readonly count: number | null;
 }

@@ -8,6 +8,7 @@ import { returningOne, returningRows } from '../driver/returning.ts';
 import { GUARD_TABLE } from '../encryption/key-state.ts';
 import { GUARD_WRITES } from '../format/follow-ups.ts';
 import * as newestFormat from '../migrations/0070-format-8.ts';
+import { triggers as countTriggers } from '../migrations/0091-channel-counts.ts';
 import { GUARDS } from '../removal/plan.ts';
 import { withShortWaits, type Patience } from '../short-waits.ts';
 import { FENCE_TRIGGERS } from '../split/fence.ts';
@@ -70,6 +71,13 @@ const FORMAT_GUARDS: readonly Guard[] = newestFormat.guards.tables.map((table) =
   create: (transaction) => transaction.run(GUARD_WRITES, [newestFormat.guards.format, [table]]),
 }));
 
+/** Every database has these. Without them a limit on instances would not hold. */
+const COUNT_GUARDS: readonly Guard[] = Object.entries(countTriggers).map(([trigger, text]) => ({
+  table: 'alias',
+  trigger,
+  create: (transaction) => transaction.run({ name: '', text }, []),
+}));
+
 export const FENCE_GUARDS: readonly Guard[] = FENCE_TRIGGERS.map(({ table, trigger, definition }) => ({
   table,
   trigger,
@@ -127,6 +135,7 @@ export async function missingAmong(
 export async function findMissingGuards(connection: Connection): Promise<readonly MissingGuard[]> {
   const { hasRemovals, encryptedTables, hasFormatGuards, isSplitting } = await readNeeds(connection);
   return missingAmong(connection, [
+    ...COUNT_GUARDS,
     ...(hasRemovals ? TENANT_GUARDS : []),
     ...ENCRYPTION_GUARDS.filter(({ table }) => encryptedTables.includes(table)),
     ...(hasFormatGuards ? FORMAT_GUARDS : []),

@@ -13,6 +13,14 @@
 export const version = 91;
 export const name = '0091-channel-counts';
 
+/** The triggers on `alias`, by their names. */
+export const triggers = {
+  count_taken_places: `CREATE TRIGGER count_taken_places AFTER INSERT ON alias REFERENCING NEW TABLE AS changed
+FOR EACH ROW WHEN (NEW.name = 'startedOn:channel') EXECUTE FUNCTION count_places()`,
+  count_freed_places: `CREATE TRIGGER count_freed_places AFTER DELETE ON alias REFERENCING OLD TABLE AS changed
+FOR EACH ROW WHEN (OLD.name = 'startedOn:channel') EXECUTE FUNCTION count_places()`,
+};
+
 export const sql = `
 CREATE TABLE channel_count (
   tenant      text NOT NULL,
@@ -61,8 +69,5 @@ END
 $$;
 REVOKE ALL ON FUNCTION count_places() FROM PUBLIC;
 
-CREATE TRIGGER count_taken_places AFTER INSERT ON alias REFERENCING NEW TABLE AS changed
-FOR EACH ROW WHEN (NEW.name = 'startedOn:channel') EXECUTE FUNCTION count_places();
-CREATE TRIGGER count_freed_places AFTER DELETE ON alias REFERENCING OLD TABLE AS changed
-FOR EACH ROW WHEN (OLD.name = 'startedOn:channel') EXECUTE FUNCTION count_places();
+${Object.values(triggers).join(';\n')};
 `;

@@ -6,6 +6,7 @@ import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import { openPgDatabase } from '../../../engine/store/driver/pg-database.ts';
 import { deployCalls, ok, report, shop, storePerson } from '../../features/erasure/people.ts';
+import { flowPackage } from '../../features/perimeter/packages.ts';
 import { remove, untilDone } from '../../features/tenant-removal/tenant-data.ts';
 import { sutraCommand } from '../../support/engine-process.ts';
 import { TestEngine } from '../../support/engine.ts';
@@ -99,6 +100,21 @@ if (hasServerPrograms) {
       assert.match(await status(destination), /^guard +the trigger refuse_removed_tenant on run /m);
       assert.doesNotMatch(await status(destination, 'migrate'), /^guard/m);
       assert.deepEqual(await triggersOf(destination), await triggersOf(source));
+    });
+
+    it('has its limit on instances counted again, if the trigger that counts was off', async () => {
+      const channel =
+        "name: in, transport: http, bind: 'POST /in', ack-mode: on-persist, max-concurrent-instances: 2";
+      const order = 'steps: [{ start: in }, { call: work }]';
+      await engine.deploy(flowPackage([channel, 'name: work, transport: pull'], { order }));
+      const post = async () =>
+        (await engine.post('/in', {}, { 'idempotency-key': crypto.randomUUID() })).status;
+      assert.equal(await post(), 202);
+      await sql(destination.url(), 'DROP TRIGGER count_taken_places ON alias');
+      assert.equal(await post(), 202);
+      assert.match(await status(destination), /^guard +the trigger count_taken_places on alias /m);
+      await status(destination, 'migrate');
+      assert.equal(await post(), 429);
     });
 
     it('has a sequence that was left out named at the start and by the status, with a statement that mends it', async () => {

@@ -53,7 +53,7 @@ export const READ_NOTHING_AGED = names(`
   count_sent_notices follow_activation lock_notice_sender
   forget_old_texts list_old_texts list_old_versions
   begin_pause insert_split list_idle_fences lock_fence lock_split read_latest_split read_server_role read_split set_split_state
-  set_grace try_probe_lock forget_encryption_guard forget_tenant_guard list_triggers read_guard_needs
+  forget_channel_counts set_grace try_probe_lock forget_encryption_guard forget_tenant_guard list_triggers read_guard_needs
 `);
 
 export const USUAL = names(`
