@@ -6,9 +6,9 @@
  * C2 An instance has at most one kept slot on a replica, which takes one task.
  * C3 At most `MAX_CHAIN_LENGTH` tasks follow one that was handed out in its turn. So no waiting task starves.
  * C4 A chain passes only tasks of its own deployment that are not more urgent, and have neither a gate nor a fairness key.
- *    It stops passing once the oldest of them has waited for a tenth of its timeout, so that it causes hardly any to expire.
  *    The statement that inserts its task looks for any other, and then inserts it unlocked.
  * C5 A slot that no task has taken is free once its completion is answered.
+ * C6 A task that has waited for over a tenth of its timeout begins no chain, which would bring those behind it nearer to theirs.
  */
 import { SizedCache } from '../../../base/sized-cache.ts';
 import type { OutgoingRow } from '../../../engine/ports/transport.ts';
@@ -61,8 +61,14 @@ export type Followers = ReadonlyMap<OutgoingRow, KeptSlot>;
 /** Returns null if no task may follow this one. */
 export function chainLinkOf(task: LockedTask): ChainLink | null {
   const { terms, chainLength, instanceId } = task;
-  if (terms?.mayChain !== true || chainLength >= MAX_CHAIN_LENGTH) return null;
+  if (terms?.mayChain !== true || chainLength >= MAX_CHAIN_LENGTH || hasWaitedLong(task)) return null;
   return { instanceId, processKey: `${task.deploymentId} ${task.processId}`, chainLength };
+}
+
+function hasWaitedLong({ createdAt, deadline, lockExpiresAt, lockMs }: LockedTask): boolean {
+  if (deadline === null) return false;
+  const waitedMs = lockExpiresAt.getTime() - lockMs - createdAt.getTime();
+  return waitedMs > (deadline.getTime() - createdAt.getTime()) / 10;
 }
 
 /** Lists the tasks in `queues` that a chain must not pass with this row (C4). */
@@ -71,8 +77,7 @@ export function rivalsOf({ deploymentId: own, priority }: OutgoingRow, queues: r
     queue.endpoints.map(({ deploymentId }) => ({
       channel: queue.channel,
       deploymentId,
-      priority,
-      mayPass: deploymentId === own && isPlain(queue),
+      minPriority: deploymentId === own && isPlain(queue) ? priority + 1 : priority,
     })),
   );
 }

@@ -125,8 +125,8 @@ const VALUE_COLUMNS = `, r.value_bytes,
       WHERE v.instance_id = r.instance_id AND v.id = ANY (string_to_array(r.value_keys, ',')))`;
 
 /**
- * Builds the condition that none of the rivals of row `r` has a task. Its seven parameters follow the one numbered `last`.
- * Uses `external_task_fetch`, and reads only a rival's first task. If that is more urgent than the row, it counts even if it is
+ * Builds the condition that none of the rivals of row `r` has a task. Its six parameters follow the one numbered `last`.
+ * Uses `external_task_fetch`, and reads only a rival's first task. If that is above `min_priority`, it counts even if it is
  * not due, because a search of the lower priorities would cost as much as a claim.
  */
 const hasNoRival = (last: number): string => `
@@ -135,24 +135,24 @@ const hasNoRival = (last: number): string => `
         FROM unnest($${last + 1}::uuid[], $${last + 2}::integer[]) AS chained (id, list_no)
         WHERE chained.list_no = ANY (ARRAY(
           SELECT rival.list_no
-          FROM unnest($${last + 3}::integer[], $${last + 4}::text[], $${last + 5}::text[], $${last + 6}::bigint[], $${last + 7}::boolean[])
-            AS rival (list_no, channel, deployment_id, priority, may_pass)
+          FROM unnest($${last + 3}::integer[], $${last + 4}::text[], $${last + 5}::text[], $${last + 6}::bigint[])
+            AS rival (list_no, channel, deployment_id, min_priority)
           CROSS JOIN LATERAL (
-            SELECT t.priority, t.visible_at, t.deadline
+            SELECT t.priority, t.visible_at
             FROM external_task AS t
             WHERE ${isQueuedOn('rival')}
-              AND t.priority >= rival.priority
+              AND t.priority >= rival.min_priority
             ORDER BY t.priority DESC, t.visible_at
             LIMIT 1
           ) AS top
-          WHERE top.priority > rival.priority
-            OR now() >= top.visible_at + CASE WHEN rival.may_pass THEN (top.deadline - top.visible_at) / 10 ELSE interval '0' END
+          WHERE top.priority > rival.min_priority OR top.visible_at <= now()
         ))
       ))`;
 
 /**
  * Inserts tasks as `PARK_TASKS` does; the reserved headers never leave the core. A row with a lock owner is inserted locked, because its
- * worker is waiting for it. That does not hold once its deadline has passed, when there is no attempt to begin.
+ * worker is waiting for it. That does not hold once its deadline has passed, when there is no attempt to begin. `OFFSET 0` keeps the planner from
+ * searching for rivals once for each use of `is_locked`.
  */
 const inserting = (form: Form, tasks = NEW_TASKS, hasRivals = false): string => `
 WITH parked AS (
@@ -176,7 +176,7 @@ WITH parked AS (
   FROM ${tasks.text(form).rows} AS r
   CROSS JOIN LATERAL (
     SELECT r.lock_owner IS NOT NULL
-      AND (r.deadline_ms IS NULL OR to_timestamp(r.deadline_ms / 1000) > now())${hasRivals ? hasNoRival(tasks.parameterCount + 1) : ''} AS is_locked
+      AND (r.deadline_ms IS NULL OR to_timestamp(r.deadline_ms / 1000) > now())${hasRivals ? hasNoRival(tasks.parameterCount + 1) : ''} AS is_locked${hasRivals ? ' OFFSET 0' : ''}
   ) AS born
   RETURNING id, lock_owner, visible_at, created_at, deadline
 )
@@ -204,9 +204,7 @@ export const INSERT_CHAINED_TASKS_WITH_VALUES: Statement = {
 export interface Rival {
   readonly channel: string;
   readonly deploymentId: string;
-  readonly priority: number;
-  /** Those of just this priority count only once the oldest has waited for a tenth of the time until its deadline. */
-  readonly mayPass: boolean;
+  readonly minPriority: number;
 }
 
 /** The lock with which a task is inserted for a waiting worker, unless its deadline has passed or a rival has a task. */
@@ -263,8 +261,7 @@ function rivalValues(tasks: readonly NewTask[]): readonly unknown[] {
     lists.flatMap((list, listNumber) => list.map(() => listNumber)),
     rivals.map(({ channel }) => channel),
     rivals.map(({ deploymentId }) => deploymentId),
-    rivals.map(({ priority }) => priority),
-    rivals.map(({ mayPass }) => mayPass),
+    rivals.map(({ minPriority }) => minPriority),
   ];
 }
 

@@ -53,17 +53,15 @@ for (const target of anyDatabase()) {
       assert.deepEqual(await slot.after(task, expected.length), expected);
     });
 
-    it('C4: passes an older task with a timeout only during the first tenth of it', async () => {
-      const steps = calls(3).map((step) => ({ ...step, timeout: 'PT10H' }));
-      const { slot, task } = await backlog(scene, steps);
-      await slot.complete(task);
-      const next = await slot.next();
-      assert.equal(labelOf(next), 'first s1');
+    it('C6: does not begin with a task that has waited for over a tenth of its timeout', async () => {
+      const steps = calls(2).map((step) => ({ ...step, timeout: 'PT10H' }));
+      const { start, slot, task } = await backlog(scene, steps);
+      await start('last');
       await scene.a.engine.database.knex.raw(
-        `UPDATE external_task SET visible_at = visible_at - interval '2 hours' WHERE lock_owner IS NULL AND channel = ?`,
-        [next.channel],
+        `UPDATE external_task SET created_at = created_at - interval '2 hours' WHERE lock_owner IS NULL AND channel = ?`,
+        [task.channel],
       );
-      assert.deepEqual(await slot.after(next, 1), ['older s0']);
+      assert.deepEqual(await slot.after(task, 3), ['first s1', 'older s0', 'last s0']);
     });
 
     it('goes into a called flow and out of it, and from one channel to another', async () => {
