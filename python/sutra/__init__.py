@@ -1,5 +1,6 @@
 """A worker for Sutra's tasks, and a client that makes them. Only the standard library is needed."""
 
+from . import _pickles  # noqa: F401
 from ._client.job import Debounce, Replace
 from ._http.auth import AccessToken, ClientCredentials
 from .async_client import AsyncClient

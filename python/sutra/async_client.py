@@ -5,10 +5,13 @@ Its requests are made in threads. So no connection belongs to an event loop, and
 """
 
 import asyncio
-from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine
+import contextvars
+import inspect
+from collections.abc import AsyncIterator, Awaitable, Callable, Coroutine, Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass, field
-from functools import partial
-from typing import Any, TypeVar
+from functools import partial, wraps
+from typing import Any, ParamSpec, TypeVar
 
 from ._base.threads import in_pool, until_set
 from ._base.time import Signal
@@ -17,13 +20,18 @@ from ._client.caller import Caller
 from ._client.follow import Follower
 from ._client.jobs import Enqueued
 from ._client.send_batches import TaskBatches
-from ._http.engine import Json
+from ._http.auth import AccessToken, Auth
+from ._http.engine import Headers, Json
 from ._http.http import Answer
 
+_Parameters = ParamSpec("_Parameters")
 _Value = TypeVar("_Value")
 
 # A request takes a thread, so further requests of an event loop wait for their turn. The number is a guess.
 _MAX_REQUEST_COUNT = 256
+
+_caller_cancelled = contextvars.ContextVar[Signal]("caller_cancelled")
+"""Is set in the task that makes a call in its turn."""
 
 
 @dataclass
@@ -34,38 +42,70 @@ class _OnLoop:
     calls: set[asyncio.Future[None]] = field(default_factory=set)
 
 
+@contextmanager
+def _counting(client: object) -> Iterator[None]:
+    """Makes `close` wait."""
+    loop = asyncio.get_running_loop()
+    on_loop = _on_loops[client, loop] = _on_loops.get((client, loop)) or _OnLoop()
+    on_loop.calls.add(ended := loop.create_future())
+    try:
+        yield
+    finally:
+        on_loop.calls.remove(ended)
+        if not on_loop.calls:
+            del _on_loops[client, loop]
+        ended.set_result(None)
+
+
+def _counted(
+    call: Callable[_Parameters, Coroutine[Any, Any, _Value]],
+) -> Callable[_Parameters, Coroutine[Any, Any, _Value]]:
+    @wraps(call)
+    async def method(*arguments: _Parameters.args, **options: _Parameters.kwargs) -> _Value:
+        with _counting(arguments[0]):
+            return await call(*arguments, **options)
+
+    method.__module__, method.__qualname__ = __name__, f"AsyncClient.{call.__name__}"
+    return method
+
+
+def _without_variables(auth: Callable[[], str | AccessToken]) -> str | AccessToken:
+    """All callers share the token, so it must not depend on the one that happens to ask first."""
+    return contextvars.Context().run(auth)
+
+
 class AsyncClient(Caller):
     """Has the options and methods of `Client`, as coroutines. One client can serve many tasks and event loops.
 
     A call that is cancelled is not repeated, but the engine may have accepted it. The other calls of its batch go on.
     """
 
-    send = messages.send
-    send_many = messages.send_many
-    send_signal = messages.send_signal
+    send = _counted(messages.send)
+    send_many = _counted(messages.send_many)
+    send_signal = _counted(messages.send_signal)
 
-    start = instances.start
-    decide = instances.decide
-    get_instance = instances.get_instance
+    start = _counted(instances.start)
+    decide = _counted(instances.decide)
+    get_instance = _counted(instances.get_instance)
     wait_for_instance = instances.wait_for_instance
-    find_instances = instances.find_instances
-    cancel_instance = instances.cancel_instance
-    list_user_tasks = instances.list_user_tasks
-    get_user_task = instances.get_user_task
-    complete_user_task = instances.complete_user_task
+    find_instances = _counted(instances.find_instances)
+    cancel_instance = _counted(instances.cancel_instance)
+    list_user_tasks = _counted(instances.list_user_tasks)
+    get_user_task = _counted(instances.get_user_task)
+    complete_user_task = _counted(instances.complete_user_task)
 
-    create_run = jobs.create_run
-    enqueue = jobs.enqueue
-    enqueue_many = jobs.enqueue_many
-    cancel_job = jobs.cancel_job
-    finish_run = jobs.finish_run
-    get_run = jobs.get_run
-    get_step = jobs.get_step
+    create_run = _counted(jobs.create_run)
+    enqueue = _counted(jobs.enqueue)
+    enqueue_many = _counted(jobs.enqueue_many)
+    cancel_job = _counted(jobs.cancel_job)
+    finish_run = _counted(jobs.finish_run)
+    get_run = _counted(jobs.get_run)
+    get_step = _counted(jobs.get_step)
     wait_for_result = jobs.wait_for_result
 
-    set_schedule = schedules.set_schedule
-    list_schedules = schedules.list_schedules
-    delete_schedule = schedules.delete_schedule
+    set_schedule = _counted(schedules.set_schedule)
+    list_schedules = _counted(schedules.list_schedules)
+    delete_schedule = _counted(schedules.delete_schedule)
 
     async def follow(self, subject: str | Enqueued, *, after: str | None = None) -> AsyncIterator[Json]:
         """Yields the events of an instance or a job, as `Client.follow` does."""
@@ -74,7 +114,7 @@ class AsyncClient(Caller):
             yield event
 
     async def close(self) -> None:
-        """Waits for the requests that are under way on this event loop, and closes the idle connections."""
+        """Waits for the calls on this event loop, except those that follow or wait, and closes the idle connections."""
         # Tasks that were just created begin their calls first.
         await asyncio.sleep(0)
         if on_loop := _on_loops.get((self, asyncio.get_running_loop())):
@@ -89,17 +129,30 @@ class AsyncClient(Caller):
 
     _kind_of_batches = TaskBatches
 
+    def _io_auth(self, auth: Auth | None, headers: Headers | None) -> Auth | None:
+        for name, given in (("auth", auth), ("headers", headers)):
+            if callable(given) and any(map(inspect.iscoroutinefunction, (given, type(given).__call__))):
+                raise ValueError(f"{name} must not be an async function; it runs in a thread, where it may block")
+        return partial(_without_variables, auth) if callable(auth) else auth
+
     async def _repeat(self, try_once: Callable[[], Awaitable[Answer]], code_of_repeat: str = "") -> Answer:
-        loop = asyncio.get_running_loop()
-        on_loop = _on_loops[self, loop] = _on_loops.get((self, loop)) or _OnLoop()
-        on_loop.calls.add(ended := loop.create_future())
-        try:
+        with _counting(self):
             return await super()._repeat(try_once, code_of_repeat)
+
+    async def _io_in_turn(self, channel: str, key: object, call: Callable[[], Awaitable[_Value]]) -> _Value:
+        """A request that travels on must not replace a later job. So a cancellation ends only the call's waits."""
+        cancelled, variables = Signal(), contextvars.copy_context()
+        variables.run(_caller_cancelled.set, cancelled)
+        work = super()._io_in_turn(channel, key, call)
+        task = variables.run(lambda: asyncio.create_task(work))
+        # asyncio would log an error that nobody has read.
+        task.add_done_callback(lambda _: task.cancelled() or task.exception())
+        try:
+            with _counting(self):
+                await asyncio.wait([task])
         finally:
-            on_loop.calls.remove(ended)
-            if not on_loop.calls:
-                del _on_loops[self, loop]
-            ended.set_result(None)
+            cancelled.set()
+        return task.result()
 
     async def _io_request(self, call: Callable[[Signal | None], Answer]) -> Answer:
         cancel = Signal()
@@ -114,11 +167,15 @@ class AsyncClient(Caller):
             raise
 
     async def _io_wait(self, signal: Signal, seconds: float | None = None) -> None:
-        await until_set(signal, seconds)
+        cancelled = _caller_cancelled.get(None) or Signal()
+        with cancelled.calling(signal.set):
+            await until_set(signal, seconds)
+        if cancelled.is_set():
+            raise asyncio.CancelledError
 
     def _io_run(self, work: Coroutine[Any, Any, object]) -> Any:
         return work
 
 
 # An entry lasts only while it has calls, so that it keeps neither a client nor a loop alive.
-_on_loops: dict[tuple[AsyncClient, asyncio.AbstractEventLoop], _OnLoop] = {}
+_on_loops: dict[tuple[object, asyncio.AbstractEventLoop], _OnLoop] = {}

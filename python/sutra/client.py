@@ -18,6 +18,9 @@ from ._client.messages import Sent as Sent
 from ._client.send_batches import ThreadBatches
 from ._http.engine import Json
 from ._http.http import Answer
+from .errors import CallError as CallError
+from .errors import StepFailedError as StepFailedError
+from .transaction import TransactionClient as TransactionClient
 
 _Parameters = ParamSpec("_Parameters")
 _Value = TypeVar("_Value")
@@ -31,6 +34,8 @@ def _blocking(call: Callable[_Parameters, Coroutine[Any, Any, _Value]]) -> Calla
     # `unittest.mock` would follow `__wrapped__`, and take the method for an async one.
     del vars(method)["__wrapped__"]
     vars(method)["__signature__"] = inspect.signature(call)
+    # `pickle` finds a function by these names.
+    method.__module__, method.__qualname__ = __name__, f"Client.{call.__name__}"
     return method
 
 

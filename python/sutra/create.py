@@ -3,6 +3,7 @@
 Programs rely on the defaults here as well, so none may change once it is released.
 """
 
+import inspect
 import os
 import re
 import ssl
@@ -134,6 +135,9 @@ def _credential(given: Mapping[str, Any]) -> dict[str, Any]:
         return {}
     if not re.fullmatch("[ -~]+", key):
         raise ValueError("ENGINE_API_KEY must hold one key or token, and nothing else")
+    if inspect.iscoroutinefunction(headers):
+        # A wrapper would hide this mistake from the client.
+        return {}
     return {"headers": partial(_headers_with_key, headers, key)} if callable(headers) else {"auth": key}
 
 

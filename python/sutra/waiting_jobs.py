@@ -1,6 +1,7 @@
 """Moves and cancels a waiting job by its key. These are functions, because a subclass may have such methods."""
 
 from datetime import datetime
+from functools import partial
 from typing import Any
 
 from ._base.time import Duration
@@ -62,6 +63,6 @@ def _change(
 
 
 async def _post(client: Caller, action: str, body: Json, may_share_key: bool) -> Json:
-    async with client._debouncing.get().turn((body["channel"], str(body["key"])), client._io_wait):
-        answer = await client._call(f"/sutra/jobs/{action}", client._engine.encode(body), client._submission_header())
+    call = partial(client._call, f"/sutra/jobs/{action}", client._engine.encode(body), client._submission_header())
+    answer = await client._io_in_turn(body["channel"], body["key"], call)
     return log_warnings(client._first_outcome(answer, may_share_key))

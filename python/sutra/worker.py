@@ -11,6 +11,7 @@ Its coroutines run on the core loop. The watchdog and a drain have threads of th
 
 import asyncio
 import json
+import os
 import signal
 import ssl
 import threading
@@ -114,7 +115,6 @@ class Worker:
         name = worker_id or f"worker-{uuid.uuid4()}"
         place = present(release=release, tenant=tenant, module=module)
         self._concurrency, self._classify = concurrency - self._reserved_slots, classify
-        are_slots_shared = all(channel.max_tasks is None for channel in self._channels.values())
         self._fetcher = Fetcher(
             engine=Engine(base_url, auth, headers, tls, proxy, parse_json, stringify),
             worker_id=name,
@@ -130,7 +130,7 @@ class Worker:
             registration={"channels": list(channels), "capacity": concurrency, "name": name, **place}
             if place
             else None,
-            slots=Slots(self._concurrency, are_slots_shared, self._room, self._fill_slots),
+            slots=Slots(self._concurrency, self._allows_standing, self._room, self._fill_slots),
         )
         self._queries = dict(queries or {})
         self._sends_stacks = send_stacks
@@ -145,6 +145,7 @@ class Worker:
         self._changed = threading.Condition()
         self._runs: dict[Run, Lock] = {}
         self._loop: _PollLoop | None = None
+        self._pid: int | None = None
         self._reporting: set[Run] = set()
         self._application: ApplicationLoop | None = None
         self._is_stopping = self._is_drain_cut = False
@@ -228,6 +229,7 @@ class Worker:
         with self._changed:
             if self._loop is not None or self._is_stopping:
                 raise RuntimeError("a worker starts once")
+            self._pid = os.getpid()
             self._start_loop()
         spawn("watchdog", self._watch)
         # Otherwise the first fetch starts it, when the id of a registration is known.
@@ -257,7 +259,10 @@ class Worker:
         """Drains, and returns when the worker has stopped. It may be called at any time, and again.
 
         On the event loop of `serve` it returns at once, because the handlers need that loop. Then await `serve`.
+        In a process that was forked after the start it does nothing, because the worker runs in the parent.
         """
+        if self._pid not in (None, os.getpid()):
+            return
         self._begin_stop(self._drain_timeout, None)
         if self._application is None or not self._application.is_current():
             self._stopped.wait()
@@ -291,6 +296,10 @@ class Worker:
 
     def _room(self) -> int:
         return self._concurrency - len(self._runs) + min(len(self._reporting), self._concurrency)
+
+    def _allows_standing(self) -> bool:
+        are_slots_shared = all(channel.max_tasks is None for channel in self._channels.values())
+        return are_slots_shared and not self._listeners.may_block(Event("polling"))
 
     def _channel_rooms(self) -> dict[str, int]:
         """Returns how many tasks each channel can start, without the channels that are full."""

@@ -6,11 +6,13 @@ import gc
 import inspect
 import json
 import multiprocessing
+import os
 import queue
 import threading
 import unittest
 import uuid
 import weakref
+from contextlib import suppress
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from unittest import mock
 from urllib.error import HTTPError
@@ -153,6 +155,63 @@ class AsyncClientTest(unittest.IsolatedAsyncioTestCase):
         self.opened.set()
         await closing
         self.assertEqual(len({call.result().id for call in calls}), 3)
+
+    async def test_lets_queued_calls_and_lists_finish_when_it_is_closed_but_no_wait(self):
+        job = await self.client.enqueue(self.channel, 1)
+        waiting = asyncio.create_task(self.client.wait_for_result(job))
+        calls = self.enqueue_at_once(self.client, 5, delay="PT1H", replace=sutra.Replace("A"))
+        calls.append(asyncio.create_task(sutra.cancel_waiting_job(self.client, self.channel, "A")))
+        calls.append(asyncio.create_task(self.client.enqueue_many(self.channel, [{"input": n} for n in range(250)])))
+        await self.client.close()
+        self.assertEqual([call.done() for call in (*calls, waiting)], [True] * 7 + [False])
+        waiting.cancel()
+
+    async def test_keeps_the_turn_of_a_cancelled_call_until_its_request_ends_and_does_not_repeat_it(self):
+        def replace(body):
+            return client.enqueue(self.channel, body, delay="PT1H", replace=sutra.Replace("A"))
+
+        def judge(request):
+            if len(requests) > 1:
+                return True
+            self.arrived.put(request)
+            return self.opened.wait(PATIENCE) and is_answered
+
+        for is_answered in (True, False):  # noqa: B007
+            for begin in (lambda: replace("old"), lambda: sutra.cancel_waiting_job(client, self.channel, "A")):  # noqa: B023
+                self.arrived, self.opened = queue.Queue(), threading.Event()
+                client, requests = self.proxied(judge)
+                old, queued, new = map(asyncio.create_task, (begin(), replace("queued"), replace("new")))
+                await self.arrival()
+                old.cancel()
+                queued.cancel()
+                await asyncio.wait([old, queued])
+                await client.enqueue(self.channel, "other")
+                await client.enqueue(self.channel, "other")
+                self.assertEqual((old.cancelled(), new.done()), (True, False))
+                self.opened.set()
+                job = await new
+                await client.close()
+                self.assertEqual([body["input"] for _, body in requests[1:]], ["other", "other", "new"])
+                self.assertNotEqual((await self.client.get_step(job))["status"], "SKIPPED")
+
+    async def test_calls_a_function_for_auth_without_the_variables_of_the_caller(self):
+        name, seen = contextvars.ContextVar("name", default=None), []
+        name.set("alice")
+        async with sutra.create_async_client(auth=lambda: seen.append(name.get()) or "key") as client:
+            with suppress(sutra.CallError):
+                await client.enqueue(self.channel, 1)
+        self.assertEqual(set(seen), {None})
+
+    async def test_refuses_an_async_function_for_auth_or_headers(self):
+        class Source:
+            async def __call__(self):
+                return {}
+
+        for option in ("auth", "headers"):
+            with self.assertRaisesRegex(ValueError, f"{option} must not be an async"):
+                sutra.AsyncClient(URL, **{option: Source()})
+            with mock.patch.dict(os.environ, ENGINE_API_KEY="key"), self.assertRaisesRegex(ValueError, option):
+                sutra.create_async_client(**{option: Source().__call__})
 
     async def test_keeps_the_order_of_debounced_jobs_past_a_cancelled_one(self):
         calls = self.enqueue_at_once(self.client, 20, delay="PT1H", debounce=sutra.Debounce("A"))

@@ -1,8 +1,10 @@
-"""Async handlers with the real httpx, asyncpg, FastAPI and uvicorn."""
+"""Async handlers with the real httpx, asyncpg, FastAPI and uvicorn, and a worker under gevent."""
 
 import asyncio
 import os
 import socket
+import subprocess
+import sys
 import unittest
 from contextlib import asynccontextmanager
 
@@ -11,7 +13,7 @@ import httpx
 import sutra
 import uvicorn
 from fastapi import FastAPI
-from serve_cases import URL, WithJobs
+from serve_cases import PATIENCE, URL, WithJobs
 
 
 class LibraryTest(WithJobs):
@@ -102,6 +104,25 @@ class LibraryTest(WithJobs):
             self.worker(lambda *_: connection.execute("SELECT pg_sleep(1)")).start()
             self.assertIn("await worker.serve()", (await self.failure())["lastErrorDetails"])
         self.assertEqual(sum("await worker.serve()" in line for line in logs.output), 1)
+
+    async def test_shows_other_greenlets_no_running_loop_under_gevent(self):
+        program = f"""
+from gevent import monkey, sleep
+monkey.patch_all()
+import asyncio, sutra
+# Django refuses blocking calls while it sees a running loop.
+loops = []
+worker = sutra.Worker({URL!r}, {{{self.channel!r}: lambda *_: loops.append(asyncio._get_running_loop())}})
+ended = []
+worker.on("completed", ended.append)
+worker.start()
+while not ended:
+    loops.append(asyncio._get_running_loop())
+    sleep(0)
+worker.stop()
+assert set(loops) == {{asyncio._get_running_loop()}} == {{None}}"""
+        await self.enqueue()
+        subprocess.run([sys.executable, "-c", program], timeout=PATIENCE, check=True)
 
 
 if __name__ == "__main__":

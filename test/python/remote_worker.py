@@ -76,6 +76,7 @@ worker = sutra.Worker(
 )
 for name in ("completed", "failed", "lock-lost"):
     worker.on(name, lambda e: tell(e.name, task={"id": e.task.id, "attempts": e.task.attempts}, status=e.status))
-worker.on("polling", lambda _: tell("started"))
+# With this listener, no fetch on a stream would stay open.
+remove_listener = worker.on("polling", lambda _: (remove_listener(), tell("started")))
 threading.Thread(target=listen, daemon=True).start()
 worker.run()

@@ -606,7 +606,11 @@ class SdkTest(unittest.TestCase):
         fetches, counts = [], []
         jobs = self.client.enqueue_many("standing", [{"input": n} for n in range(60)])
         worker = sutra.Worker(URL, {"standing": lambda *_: 1}, auth=KEY, transport="stream", concurrency=3)
-        worker.on("polling", fetches.append)
+
+        async def count(event):
+            fetches.append(event)
+
+        worker.on("polling", count)
         worker.on("task", lambda _: counts.append(worker.health().in_flight))
         self.addCleanup(worker.stop)
         worker.start()

@@ -18,7 +18,7 @@ const RISK = `<definitions xmlns="https://www.omg.org/spec/DMN/20191111/MODEL/" 
 <decision id="risk" name="risk"><variable name="risk"/>
 <informationRequirement><requiredInput href="#amount"/></informationRequirement>
 <literalExpression><text>amount * 2</text></literalExpression></decision></definitions>`;
-const suites = ['serve_cases.py', 'async_client_cases.py'].map((name) => ({
+const suites = ['serve_cases.py', 'core_cases.py', 'async_client_cases.py'].map((name) => ({
   file: pythonFile(name),
   part: 'python',
 }));
@@ -32,8 +32,13 @@ for (const target of hasPython ? postgresqlOnly() : []) {
       await engine.deploy({
         'package.yaml': "labels: { tenant: acme, module: shop, version: '1' }",
         'rules/risk.dmn': RISK,
-        'channels.yaml':
-          'channels: [{ name: orders, transport: http, bind: POST /orders, ack-mode: on-persist }]',
+        'channels.yaml': `channels:
+  - { name: orders, transport: http, bind: POST /orders, ack-mode: on-persist }
+  - { name: once@1, transport: pull, task: { effect: once } }
+  - { name: book, transport: pull }
+  - { name: unbook, transport: pull }`,
+        'flows/trip.yaml':
+          'steps: [{ try: [{ call: book, compensate: [call: unbook] }], on-error: { steps: [compensate: all] } }]',
         'flows/order.yaml': 'steps: [{ start: orders, variable: order }]',
         'flows/idle.yaml': 'steps: [{ wait: { signal: go } }]',
       });

@@ -17,7 +17,7 @@ from .._base.core_loop import begin
 from .._base.threads import until_set
 from .._base.time import Backoff, Signal, iso
 from .._http.call_timer import CallTimer
-from .._http.engine import REVOKED, Engine, Json, is_refusal, present, strange
+from .._http.engine import REVOKED, Engine, Json, dumps, is_refusal, present, strange
 from ..errors import AbortedError, CallError, DeadlineError, LockLostError, WhyGone, WithdrawnError
 
 # Maps a refusal's code to its error. The reason is used with an engine before 0.3.0, which gives none.
@@ -119,14 +119,15 @@ class Lock:
     def _extension_due_at(self) -> float:
         return self.expires_at - self.duration * 2 / 3
 
-    def encode(self, fields: Json) -> bytes:
-        return self.engine.encode({"workerId": self.worker_id, "lockToken": self.token, **fields})
+    def encode(self, fields: Json, stringify: Callable[[Json], str] = dumps) -> bytes:
+        """Only a user's values need the user's `stringify`, which must not run on the core loop."""
+        return stringify({"workerId": self.worker_id, "lockToken": self.token, **fields}).encode()
 
     async def call(self, name: str, body: bytes, cancel: Signal | None = None, timer: CallTimer | None = None) -> Json:
         path = f"/sutra/external-tasks/{quote(self.task_id, '')}/{name}"
         frame = None if name in ("credentials", "publish") else {"type": "call", "call": name, "taskId": self.task_id}
         answer = await self.engine.request("POST", path, body, timer or self.call_timeout, cancel, frame=frame)
-        fields = self.engine.fields_of(answer)
+        fields = await self.engine.fields_on_loop(answer)
         if ("value" not in fields) if name == "credentials" else (fields.get("taskId") != self.task_id):
             raise strange(answer)
         return fields

@@ -9,6 +9,7 @@
 4. The lock is kept while a result travels. If that cannot reach an engine which otherwise answers, the task fails.
 5. A handler that was told that its lock is lost may have stopped halfway, so its outcome is not reported.
 6. Under an outage grace, the lock of a handler that cannot see an abort is kept until that handler looks.
+7. A handler does not begin once it has a reason to stop. The engine then hears that the work has not begun.
 
 The methods of `HandlerContext` are called in the handler's threads. The coroutines run on the core loop.
 """
@@ -58,6 +59,7 @@ _RESULT_AFTER_STOP = (
 _RESULT_AFTER_LOSS = (
     "its result is not reported, because the handler was told that its lock is lost and may have stopped early"
 )
+_LOOP_ENDED = "the application's event loop has ended"
 # A handler sees the lock's end in whole milliseconds, so the end may pass this much earlier for it.
 _ROUNDING_SECONDS = 0.002
 
@@ -97,7 +99,7 @@ class Run:
         self._state, self._giving_back = threading.Lock(), asyncio.Lock()
         self._on_end = on_end
         self._thread: TaskThread | None = None
-        self._has_ended = self._is_reporting = False
+        self._has_begun = self._has_ended = self._is_reporting = False
         self._can_see_abort = False
         # The handler was stopped because of its lock. A later reason, such as a cancellation, does not change that.
         self._is_stopped_by_lock = False
@@ -157,8 +159,9 @@ class Run:
             raise
 
     def progress(self, value: object) -> bool:
+        body = self._lock.encode({"progress": value}, self._lock.engine.stringify)
         try:
-            _wait_for(self._lock.call("progress", self._lock.encode({"progress": value}), self._stop_reporting))
+            _wait_for(self._lock.call("progress", body, self._stop_reporting))
         except CallError as error:
             if not is_refusal(error):
                 return False
@@ -221,12 +224,15 @@ class Run:
     async def _attempt(self, channel: Channel, listeners: Listeners, on_result: Callable[[], None]) -> None:
         application = listeners.application
         if application is not None and channel.schema is None and inspect.iscoroutinefunction(channel.handler):
-            report, seen_loss = await self._handle_on_loop(channel, listeners, application)
+            handled = await self._handle_on_loop(channel, listeners, application)
         else:
-            self._thread = TaskThread()
-            report, seen_loss = await self._thread.call(partial(self._handle_in_thread, channel, listeners))
+            handled = await self._in_thread(partial(self._handle_in_thread, channel, listeners))
+        if handled is None:
+            await self._end_before_work()
+            return
+        report, seen_loss = handled
         if application is not None and isinstance(report.error, LoopEndedError):
-            self.abort(DrainError("the application's event loop has ended"))
+            self.abort(DrainError(_LOOP_ENDED))
         await self._publisher.close()
         if seen_loss is not None:
             if await self._lose(seen_loss) and report.call == "complete" and seen_loss.code is None:
@@ -239,27 +245,55 @@ class Run:
         if not self._has_ended:
             await self._finish(report)
 
-    async def _handle_on_loop(self, channel: Channel, listeners: Listeners, application: ApplicationLoop) -> _Handled:
-        """An async handler that succeeds needs no thread."""
+    async def _handle_on_loop(
+        self, channel: Channel, listeners: Listeners, application: ApplicationLoop
+    ) -> _Handled | None:
+        """An async handler that succeeds needs no thread. Returns None if it has not begun."""
 
         async def handle() -> object:
-            return await cast(Awaitable[object], channel.handler(self.task, self))
+            return await cast(Awaitable[object], channel.handler(self.task, self)) if self._begin() else None
 
-        await listeners.emit_from_loop(Event("task", self.task))
+        await listeners.emit_from_loop(Event("task", self.task), self._in_thread)
         self._look()
         ended: asyncio.Future[None] = asyncio.get_running_loop().create_future()
         outcome = application.outcome_of(handle(), self.stop_work)
         outcome.add_done_callback(lambda _: post(partial(resolve, ended, None)))
         await ended
+        if not self._has_begun:
+            return None
         conclude = partial(self._conclude, outcome.result)
-        return conclude() if outcome.exception() is None else await in_pool(conclude)
+        return conclude() if outcome.exception() is None else await self._in_thread(conclude)
 
-    def _handle_in_thread(self, channel: Channel, listeners: Listeners) -> _Handled:
+    def _handle_in_thread(self, channel: Channel, listeners: Listeners) -> _Handled | None:
         listeners.emit(Event("task", self.task))
+        if not self._begin():
+            return None
         application = listeners.application
         handle = partial(result_of, partial(self._call_handler, channel), self.stop_work, application)
         report, seen_loss = self._conclude(handle)
         return with_loop_remedy(report) if application is None else report, seen_loss
+
+    async def _in_thread(self, call: Callable[[], _Value]) -> _Value:
+        """All blocking code of a run shares one thread, which begins when it is first needed."""
+        if self._has_ended:
+            return await TaskThread().call_last(call)
+        self._thread = self._thread or TaskThread()
+        return await self._thread.call(call)
+
+    def _begin(self) -> bool:
+        """The run may have waited for a thread, a listener or the application's loop, and lost its task meanwhile."""
+        if self._lock.expires_at <= monotonic():
+            self.abort(ran_out())
+        with self._state:
+            self._has_begun = self._reason is None
+        return self._has_begun
+
+    async def _end_before_work(self) -> None:
+        if self._is_interrupted() and not self._has_ended:
+            failure = RetryableError("the task was stopped before its handler began", outcome="not_started")
+            await self._report(failure_report(self.task, failure, failure), True)
+        else:
+            await self.give_back(self._reason or DrainError(_LOOP_ENDED))
 
     def _conclude(self, handle: Callable[[], object]) -> _Handled:
         report = report_of(handle, self.task, self._classify, self._sends_stacks)
@@ -296,7 +330,7 @@ class Run:
             self._look()
 
     def _has_seen_loss(self) -> bool:
-        return self._is_stopped_by_lock and self._can_see_abort
+        return self._has_begun and self._is_stopped_by_lock and self._can_see_abort
 
     async def give_back(self, reason: AbortedError) -> None:
         """Ends the run whatever its handler does, with one call. A second caller waits for that call too."""
@@ -311,7 +345,7 @@ class Run:
         if not await self._lose(loss) or loss.code is not None or self._is_interrupted() or self._has_seen_loss():
             return
         with suppress(CallError):
-            if self.task.effect != "once":
+            if self.task.effect != "once" or not self._has_begun:
                 await self._lock.call("unlock", self._lock.encode({}))
             elif not self._is_reporting:
                 failure = RetryableError("the worker stopped during the work", outcome="unknown", details="")
@@ -411,10 +445,9 @@ class Run:
 
     async def _encode(self, report: Report) -> bytes:
         """A user's own `stringify` may take long over a result, or need the handler's thread."""
-        encode = partial(self._lock.encode, report.fields)
-        if self._lock.engine.stringify is dumps:
-            return encode()
-        return await (in_pool(encode) if self._thread is None or self._has_ended else self._thread.call(encode))
+        stringify = self._lock.engine.stringify
+        encode = partial(self._lock.encode, report.fields, stringify)
+        return encode() if stringify is dumps else await self._in_thread(encode)
 
     def _watch_result(self) -> Callable[[CallError], Awaitable[None]]:
         result = BlockedResult(partial(self._lock.probe, self._stop_keeping))
@@ -478,9 +511,9 @@ class Run:
         """Ends the run. Returns False if it had already ended."""
         if self._has_ended:
             return False
-        self._has_ended, in_thread = True, cast(InThread, in_pool)
-        # Listeners get the handler's thread, unless a stop has ended the run while that is busy.
-        if self._thread is not None and self._thread.is_idle:
-            in_thread = self._thread.call_last
+        self._has_ended, in_thread = True, cast(InThread, self._in_thread)
+        if self._thread is not None:
+            # Listeners get the run's thread, unless a stop has ended the run while that is busy.
+            in_thread = self._thread.call_last if self._thread.is_idle else in_pool
         await self._on_end(event, in_thread)
         return True

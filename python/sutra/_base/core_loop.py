@@ -7,6 +7,8 @@ worker. A forked process gets a new one.
 
 import asyncio
 import contextvars
+import selectors
+import sys
 import threading
 from collections import deque
 from collections.abc import Callable, Coroutine
@@ -59,13 +61,36 @@ class _Core:
     def mailbox(self) -> Mailbox:
         with self._starting:
             if self._mailbox is None:
-                loop = asyncio.new_event_loop()
+                loop = _new_loop()
                 spawn("loop", partial(_run_forever, loop))
                 self._mailbox = Mailbox(loop, contextvars.Context())
             return self._mailbox
 
 
 _core = ProcessLocal(_Core)
+
+
+def _new_loop() -> asyncio.AbstractEventLoop:
+    """Under gevent all threads are greenlets, which share asyncio's running loop. This one hides while it waits.
+
+    Otherwise Django, for one, would refuse every blocking call in the process.
+    """
+    if "greenlet" not in sys.modules:
+        return asyncio.new_event_loop()
+
+    class Selector(selectors.DefaultSelector):
+        loop_of_others: asyncio.AbstractEventLoop | None = None
+
+        def select(self, timeout: float | None = None) -> list[tuple[selectors.SelectorKey, int]]:
+            asyncio._set_running_loop(self.loop_of_others)
+            try:
+                return super().select(timeout)
+            finally:
+                self.loop_of_others = asyncio._get_running_loop()
+                asyncio._set_running_loop(loop)
+
+    loop = asyncio.SelectorEventLoop(Selector())
+    return loop
 
 
 def _run_forever(loop: asyncio.AbstractEventLoop) -> None:

@@ -37,6 +37,9 @@ class Listeners:
         self._listeners[key] = _Listener(name, call, inspect.iscoroutinefunction(call), applies)
         return partial(self._listeners.pop, key, None)
 
+    def may_block(self, event: Event) -> bool:
+        return not all(each.is_async for each in self._of(event))
+
     def emit(self, event: Event) -> None:
         """Calls the listeners in this thread."""
         self._tell_all(self._of(event), event)

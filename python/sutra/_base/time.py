@@ -1,5 +1,6 @@
 """Durations, waits that can end early, and the delays between retries. Times are seconds of the monotonic clock."""
 
+import asyncio
 import math
 import random
 import re
@@ -139,5 +140,11 @@ class Backoff:
 def spawn(name: str, work: Callable[[], object]) -> threading.Thread:
     """Starts a daemon thread, so that a handler that never ends cannot keep the process alive after a stop."""
     thread = threading.Thread(target=work, name=f"sutra-{name}", daemon=True)
-    thread.start()
+    # Under gevent other greenlets run while this waits, and must not see the caller's event loop.
+    loop = asyncio._get_running_loop()
+    asyncio._set_running_loop(None)
+    try:
+        thread.start()
+    finally:
+        asyncio._set_running_loop(loop)
     return thread

@@ -57,7 +57,7 @@ class Caller:
     ) -> None:
         if batch_sends and callable(headers):
             raise ValueError("batch_sends cannot be combined with a function as headers: a batch shares its headers")
-        self._engine = Engine(base_url, auth, headers, tls, proxy, parse_json, stringify)
+        self._engine = Engine(base_url, self._io_auth(auth, headers), headers, tls, proxy, parse_json, stringify)
         self._timeout = seconds_of(call_timeout, "call_timeout", 0.001)
         self._stall = self._timeout if call_timeout is _CALL_TIMEOUT else None
         self._retry_for = seconds_of(retry_for, "retry_for")
@@ -88,6 +88,15 @@ class Caller:
     def _io_run(self, work: Coroutine[Any, Any, object]) -> Any:
         """Returns what a method of this client would: the result of the work, or the work to be awaited."""
         raise NotImplementedError
+
+    def _io_auth(self, auth: Auth | None, headers: Headers | None) -> Auth | None:
+        """Checks the functions that its requests call, and returns the `auth` to use."""
+        return auth
+
+    async def _io_in_turn(self, channel: str, key: object, call: Callable[[], Awaitable[_Value]]) -> _Value:
+        """Makes a call after the earlier ones about the waiting job that has this key."""
+        async with self._debouncing.get().turn((channel, str(key)), self._io_wait):
+            return await call()
 
     def _place(self, tenant: str | None, module: str | None) -> Json:
         return self._own_place | present(tenant=tenant, module=module)

@@ -2,7 +2,6 @@
 
 import base64
 from collections.abc import Iterable, Mapping, Sequence
-from contextlib import nullcontext
 from dataclasses import dataclass, field
 from datetime import datetime
 from functools import partial
@@ -80,11 +79,14 @@ async def enqueue(
     job |= present(after=after and {"stepId": after, "status": after_status})
     if after is None and after_status != "SUCCEEDED":
         log.warning("after_status has no effect without after, so the job waits for nothing")
-    async with self._debouncing.get().turn((channel, str(keyed.key)), self._io_wait) if keyed else nullcontext():
+
+    async def add() -> Enqueued:
         if not run_id:
             return await _add_job(self, _job(self, job, tenant, module))
         # Within a run, the engine derives a key from the job's content, unless the job replaces.
         return await _add_to_run(self, run_id, job, bool(idempotency_key) or not keyed)
+
+    return await (self._io_in_turn(channel, keyed.key, add) if keyed else add())
 
 
 async def enqueue_many(self: Caller, channel: str, jobs: Iterable[Mapping[str, Any]]) -> list[Enqueued]:

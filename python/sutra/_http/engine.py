@@ -100,7 +100,9 @@ class Engine:
         answer = self._watched_call(method, path, body, {**given, **more}, timer, cancel)
         if answer.status == 401 and self.authorizer is not None:
             self.authorizer.refused(given["authorization"])
-        return self._accepted(answer)
+        if 200 <= answer.status < 300:
+            return answer
+        raise error_of(answer, self.fields_of(answer))
 
     async def request(
         self,
@@ -118,13 +120,10 @@ class Engine:
         if self.stream and frame and body:
             over_http = partial(self.request, method, path, body, timer.seconds)
             if answer := await self.stream(frame, body, timer, cancel, over_http, standing):
-                return self._accepted(answer)
+                if 200 <= answer.status < 300:
+                    return answer
+                raise error_of(answer, await self.fields_on_loop(answer))
         return await in_pool(partial(self.call, method, path, body, timer, cancel, headers))
-
-    def _accepted(self, answer: Answer) -> Answer:
-        if 200 <= answer.status < 300:
-            return answer
-        raise error_of(answer, self.fields_of(answer))
 
     def _watched_call(
         self, method: str, path: str, body: bytes | None, headers: Json, timer: CallTimer, cancel: Signal | None
@@ -183,6 +182,11 @@ class Engine:
         except (ValueError, RecursionError):
             return {}
         return value if isinstance(value, dict) else {}
+
+    async def fields_on_loop(self, answer: Answer) -> Json:
+        """A user's own `parse_json` may block, so it gets a thread."""
+        read = partial(self.fields_of, answer)
+        return read() if self.parse_json is json.loads else await in_pool(read)
 
 
 def error_of(answer: Answer, problem: Json) -> CallError:

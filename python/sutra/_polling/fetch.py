@@ -12,17 +12,15 @@ from collections.abc import Callable, Iterable, Mapping
 from contextlib import closing, suppress
 from dataclasses import dataclass, replace
 from datetime import datetime, timezone
-from functools import partial
 from math import floor, inf
 from time import monotonic, time
 from urllib.parse import quote
 
 from .._attempt.lock import Lock, loss_of
 from .._base.core_loop import begin, warn
-from .._base.threads import in_pool
 from .._base.time import Signal, http_date, iso, seconds_of, timestamp
-from .._http.call_timer import LARGE_BODY_BYTES, UNKNOWN_DELAY_SECONDS, CallTimer
-from .._http.engine import Engine, Json, is_refusal, present, strange
+from .._http.call_timer import UNKNOWN_DELAY_SECONDS, CallTimer
+from .._http.engine import Engine, Json, dumps, is_refusal, present, strange
 from .._http.http import Answer
 from .._http.standing import Standing
 from ..errors import CallError
@@ -40,8 +38,8 @@ class Slots:
     """The worker's side of a fetch."""
 
     count: int
-    are_shared: bool
-    """No channel has a limit of its own."""
+    allow_standing: Callable[[], bool]
+    """No channel has a limit of its own, and no listener may hold a fetch back."""
     room: Callable[[], int]
     fill: Callable[[list[tuple[Task, Lock]], Signal], list[Lock]]
     """Starts tasks, and returns the locks of those that it has not started."""
@@ -97,7 +95,7 @@ class Fetcher:
             asyncResponseTimeout=iso(wait),
             lockDuration=self.lock_duration and iso(self.lock_duration),
         )
-        path, body = "/sutra/external-tasks/fetch-and-lock", self.engine.encode(request)
+        path, body = "/sutra/external-tasks/fetch-and-lock", dumps(request).encode()
         arriving = ArrivingLocks(self._lock_of)
         began, margin = monotonic(), self.poll_margin + (self._delay if self.poll_stall else 0)
         self._timer = timer = CallTimer(wait + margin, self.poll_stall, on_chunk=arriving.read)
@@ -137,13 +135,10 @@ class Fetcher:
 
     def _may_stand(self) -> bool:
         is_quick = self._max_tasks_on_line >= min(self.slots.count, self.max_tasks)
-        return self.engine.stream is not None and self.slots.are_shared and is_quick
+        return self.engine.stream is not None and self.slots.allow_standing() and is_quick
 
     async def _tasks_of(self, answer: Answer, room: int) -> list[Json]:
-        """A user's own `parse_json` may take long over a large answer."""
-        read = partial(self.engine.fields_of, answer)
-        is_slow = self.engine.parse_json is not json.loads and len(answer.body) > LARGE_BODY_BYTES
-        tasks = (await in_pool(read) if is_slow else read()).get("tasks")
+        tasks = (await self.engine.fields_on_loop(answer)).get("tasks")
         if not isinstance(tasks, list) or len(tasks) > room:
             raise strange(answer)
         return tasks
@@ -191,9 +186,9 @@ class Fetcher:
                 self.engine.call("DELETE", f"/sutra/workers/{quote(self.worker_id, '')}", None, self.call_timeout)
 
     async def _register(self, cancel: Signal) -> None:
-        body = self.engine.encode(self.registration)
+        body = dumps(self.registration).encode()
         answer = await self.engine.request("POST", "/sutra/workers", body, self.poll_margin, cancel)
-        worker_id = self.engine.fields_of(answer).get("id")
+        worker_id = (await self.engine.fields_on_loop(answer)).get("id")
         if not isinstance(worker_id, str):
             raise strange(answer)
         self.worker_id, self.registration, self._is_registered = worker_id, None, True
