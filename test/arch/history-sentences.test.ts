@@ -4,10 +4,10 @@ import { readSources } from './source-files.ts';
 
 test('the command and the console have one table of sentences for the history', () => {
   const tables = [...readSources()].filter(
-    ([path, text]) => /^(?:base|cli|console)\//.test(path) && /\bescalationThrown:/.test(text),
+    ([path, text]) => /^(?:base|cli|console|history)\//.test(path) && /\bescalationThrown:/.test(text),
   );
   assert.deepEqual(
     tables.map(([path]) => path),
-    ['base/operate/history-sentences.ts'],
+    ['history/history-sentences.ts'],
   );
 });

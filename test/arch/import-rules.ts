@@ -101,6 +101,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
     ours: ['worker/http/proxy.ts', 'worker/http/proxy-agents.ts', 'worker/http/upload.ts'],
     packages: ['iconv-lite', 'luxon', 'uuid', 'yaml', 'node:'],
   },
+  history: { ours: ['base/get-or-add.ts'], packages: [], importedBy: ['cli', 'console', 'test'] },
   config: { ours: ['base'], packages: ['yaml', 'node:fs', 'node:path'] },
   // The files at the top hold the editions and the codes, which every room may use.
   definitions: { ours: ['base'], packages: [] },
@@ -330,7 +331,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   'server/simulator': { ours: [...api, 'server'], packages: ['node:'] },
   'server/testing': { ours: [...api, 'server', 'server/simulator', 'worker'], packages: ['node:'] },
   console: {
-    ours: ['base/get-or-add.ts', 'base/operate', 'base/schema-references.ts'],
+    ours: ['base/get-or-add.ts', 'base/operate', 'base/schema-references.ts', 'history'],
     packages: [
       'preact',
       'bpmn-js',
@@ -346,7 +347,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
     importedBy: ['test'],
   },
   cli: {
-    ours: ['base', 'config', 'definitions', 'server', 'worker'],
+    ours: ['base', 'config', 'definitions', 'history', 'server', 'worker'],
     packages: ['commander', '@fumari/json-schema-ts', 'node:'],
     importedBy: ['test', 'tools'],
   },

@@ -1,9 +1,9 @@
 /** Reads the lines of an instance's steps through the API, as the command and the console do. */
 import assert from 'node:assert/strict';
-import { processesIn, readOutlines, shownEntries } from '../../base/operate/shown-entries.ts';
-import { hasLine, lineOf } from '../../base/operate/step-lines.ts';
-import { barOf } from '../../base/operate/timeline-bars.ts';
-import { visitsOf } from '../../base/operate/visits.ts';
+import { processesIn, readOutlines, shownEntries } from '../../history/shown-entries.ts';
+import { hasLine, lineOf } from '../../history/step-lines.ts';
+import { barOf } from '../../history/timeline-bars.ts';
+import { visitsOf } from '../../history/visits.ts';
 import { eventually } from './eventually.ts';
 
 export async function stepsOf(engine, id) {

@@ -1,16 +1,16 @@
+import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
 /** Prints how an instance went, with one line for each step that its author wrote. */
-import type { Visit } from '../../../base/operate/open-visits.ts';
+import type { Visit } from '../../../history/open-visits.ts';
 import {
   processesIn,
   readOutlines,
   shownEntries,
   type HistoryEntry,
   type ShownInstance,
-} from '../../../base/operate/shown-entries.ts';
-import { hasLine, lineOf, type StepLine } from '../../../base/operate/step-lines.ts';
-import { barOf } from '../../../base/operate/timeline-bars.ts';
-import { visitsOf } from '../../../base/operate/visits.ts';
-import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
+} from '../../../history/shown-entries.ts';
+import { hasLine, lineOf, type StepLine } from '../../../history/step-lines.ts';
+import { barOf } from '../../../history/timeline-bars.ts';
+import { visitsOf } from '../../../history/visits.ts';
 import { Refusal, type EngineClient } from '../../client/engine-client.ts';
 import type { Row } from '../../client/row.ts';
 import { formatTable, type Column } from '../table.ts';

@@ -1,6 +1,6 @@
-/** Prints the history of an instance, one line for each entry. */
-import { historySentence } from '../../../base/operate/history-sentences.ts';
 import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
+/** Prints the history of an instance, one line for each entry. */
+import { historySentence } from '../../../history/history-sentences.ts';
 import { rowOf, shown, type Row } from '../../client/row.ts';
 import { formatTable, onOneLine, type Column } from '../table.ts';
 

@@ -1,6 +1,6 @@
 /** Shows the decisions that an instance has made, with their inputs and matched rules. */
 import { useState } from 'preact/hooks';
-import type { ShownEntry } from '../../../base/operate/shown-entries.ts';
+import type { ShownEntry } from '../../../history/shown-entries.ts';
 import { get, path, withQuery } from '../../api/client.ts';
 import { formatJson } from '../../api/json.ts';
 import type { NameOf } from '../../api/models.ts';

@@ -1,5 +1,5 @@
 /** Marks an instance's diagram with its present state, or with its state after a step of its history. */
-import type { HistoryEntry } from '../../../base/operate/shown-entries.ts';
+import type { HistoryEntry } from '../../../history/shown-entries.ts';
 import type { InstanceDetail, ProcessDiagram, Token } from '../../api/responses.ts';
 import type { Decoration, Mark } from '../../diagram/decoration.ts';
 import { failingElementIds } from './failing-deliveries.tsx';

@@ -1,5 +1,5 @@
-import { briefSentence, type EventTone } from '../../../base/operate/history-sentences.ts';
-import type { HistoryEntry } from '../../../base/operate/shown-entries.ts';
+import { briefSentence, type EventTone } from '../../../history/history-sentences.ts';
+import type { HistoryEntry } from '../../../history/shown-entries.ts';
 
 export function capitalised(text: string): string {
   return text.charAt(0).toUpperCase() + text.slice(1);

@@ -1,10 +1,10 @@
 /** The history of an instance, by its steps or entry by entry. Choosing a line unfolds it, and shows the diagram as it was then. */
 import type { ComponentChildren } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
-import type { EventTone } from '../../../base/operate/history-sentences.ts';
-import type { Visit } from '../../../base/operate/open-visits.ts';
-import type { ShownEntry } from '../../../base/operate/shown-entries.ts';
-import { lineOf } from '../../../base/operate/step-lines.ts';
+import type { EventTone } from '../../../history/history-sentences.ts';
+import type { Visit } from '../../../history/open-visits.ts';
+import type { ShownEntry } from '../../../history/shown-entries.ts';
+import { lineOf } from '../../../history/step-lines.ts';
 import type { InstanceDetail } from '../../api/responses.ts';
 import { formatDuration, formatInstant } from '../../components/format.ts';
 import { IconButton } from '../../components/icon.tsx';

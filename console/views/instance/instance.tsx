@@ -1,7 +1,7 @@
 /** This page shows one instance, with its position, its history, its variables and the possible repairs. */
 import { useState } from 'preact/hooks';
 import { stuckTokens } from '../../../base/operate/positions.ts';
-import type { ShownEntry } from '../../../base/operate/shown-entries.ts';
+import type { ShownEntry } from '../../../history/shown-entries.ts';
 import { path } from '../../api/client.ts';
 import { useDiagram, type NameOf } from '../../api/models.ts';
 import {

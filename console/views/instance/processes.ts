@@ -1,5 +1,5 @@
 /** The names of the elements of an instance's own process and of those that it has called, which may have the same ids. */
-import type { HistoryEntry } from '../../../base/operate/shown-entries.ts';
+import type { HistoryEntry } from '../../../history/shown-entries.ts';
 import { path } from '../../api/client.ts';
 import { labelsOf, useDiagrams, type NameOf } from '../../api/models.ts';
 import type { DeploymentDetail, InstanceDetail, ProcessDiagram } from '../../api/responses.ts';

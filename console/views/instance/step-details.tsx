@@ -1,9 +1,9 @@
 /** Shows what one step was given and gave, who completed it, and which rule matched. */
 import { useState } from 'preact/hooks';
-import { detailIn } from '../../../base/operate/entry-groups.ts';
-import type { Visit } from '../../../base/operate/open-visits.ts';
-import type { ShownEntry } from '../../../base/operate/shown-entries.ts';
-import { lineOf, stepName, type StepLine } from '../../../base/operate/step-lines.ts';
+import { detailIn } from '../../../history/entry-groups.ts';
+import type { Visit } from '../../../history/open-visits.ts';
+import type { ShownEntry } from '../../../history/shown-entries.ts';
+import { lineOf, stepName, type StepLine } from '../../../history/step-lines.ts';
 import { formatCount, formatInstant, formatMeasured } from '../../components/format.ts';
 import { IconButton } from '../../components/icon.tsx';
 import { Card, Facts } from '../../components/layout.tsx';

@@ -1,8 +1,8 @@
 /** Shows where an instance's time went, with a bar for each step. */
 import { useState } from 'preact/hooks';
-import type { Visit } from '../../../base/operate/open-visits.ts';
-import { notesOf, stepName } from '../../../base/operate/step-lines.ts';
-import { barOf, type Phase } from '../../../base/operate/timeline-bars.ts';
+import type { Visit } from '../../../history/open-visits.ts';
+import { notesOf, stepName } from '../../../history/step-lines.ts';
+import { barOf, type Phase } from '../../../history/timeline-bars.ts';
 import { engineNowMs } from '../../api/engine-time.ts';
 import type { InstanceDetail } from '../../api/responses.ts';
 import { Legend } from '../../components/charts.tsx';

@@ -1,15 +1,15 @@
 /** Loads the history of an instance page by page, and sorts it into the steps that its author wrote. */
 import { useMemo, useRef, useState } from 'preact/hooks';
-import type { Visit } from '../../../base/operate/open-visits.ts';
+import type { Visit } from '../../../history/open-visits.ts';
 import {
   processesIn,
   readOutlines,
   shownEntries,
   type Outlines,
   type ShownEntry,
-} from '../../../base/operate/shown-entries.ts';
-import { hasLine } from '../../../base/operate/step-lines.ts';
-import { visitsOf } from '../../../base/operate/visits.ts';
+} from '../../../history/shown-entries.ts';
+import { hasLine } from '../../../history/step-lines.ts';
+import { visitsOf } from '../../../history/visits.ts';
 import { get, path, withQuery } from '../../api/client.ts';
 import { loadOnce } from '../../api/models.ts';
 import type { HistoryEntry, InstanceDetail, Page } from '../../api/responses.ts';

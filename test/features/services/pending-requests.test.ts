@@ -1,8 +1,8 @@
 /** A call over HTTP that waits for a later response, or whose request a migration has made obsolete. */
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { historySentence } from '../../../base/operate/history-sentences.ts';
 import { lintFiles } from '../../../definitions/package/report/lint.ts';
+import { historySentence } from '../../../history/history-sentences.ts';
 import { sutraOrThrow } from '../../support/command.ts';
 import { http, status, useBank } from './bank.ts';
 

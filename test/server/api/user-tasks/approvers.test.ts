@@ -1,7 +1,7 @@
 /** Several approvers: `output` keeps their answers apart, and `excluded-users` makes them different people. */
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
-import { historySentence } from '../../../../base/operate/history-sentences.ts';
+import { historySentence } from '../../../../history/history-sentences.ts';
 import { keyOf } from '../../../../server/api/camunda/v8/keys.ts';
 import { testDatabases } from '../../../support/database.ts';
 import { principalWith, startSecured } from '../../../support/principals.ts';

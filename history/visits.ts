@@ -4,7 +4,7 @@
  * Most entries name no token. Where visits to one element overlap, an entry finds its own by the iterations that an audited package
  * records, by a call's key, or by the time at which a task was parked. Otherwise visits end in the order in which they began.
  */
-import { getOrAdd } from '../get-or-add.ts';
+import { getOrAdd } from '../base/get-or-add.ts';
 import { detailIn, groupsOf, isOfInstance, type EntryGroup } from './entry-groups.ts';
 import { OpenVisits, placeKey, type Visit } from './open-visits.ts';
 import type { OpenTask, OutlineElement, ShownEntry } from './shown-entries.ts';

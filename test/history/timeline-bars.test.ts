@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { shownEntries } from '../../base/operate/shown-entries.ts';
-import { barOf } from '../../base/operate/timeline-bars.ts';
-import { visitsOf } from '../../base/operate/visits.ts';
+import { shownEntries } from '../../history/shown-entries.ts';
+import { barOf } from '../../history/timeline-bars.ts';
+import { visitsOf } from '../../history/visits.ts';
 
 const at = (ms) => new Date(ms).toISOString();
 const entry = (ms, event, detail = {}, turn = ms + 1) => ({

@@ -1,5 +1,5 @@
 /** The visits that have begun and not ended, with the indexes by which an entry finds its own among thousands. */
-import { getOrAdd } from '../get-or-add.ts';
+import { getOrAdd } from '../base/get-or-add.ts';
 import type { OpenTask, Outline, OutlineElement, ShownEntry } from './shown-entries.ts';
 
 /** One stay of a token at an element, or one event of the whole instance. */
