@@ -3,6 +3,7 @@
  * Whatever reads a schema, other than to validate, follows references through this file. Its results are those of ajv.
  */
 import { getOrAdd } from './get-or-add.ts';
+import { isObject } from './plain-data.ts';
 import { quoteText } from './quote-text.ts';
 
 type Members = Readonly<Record<string, unknown>>;
@@ -150,10 +151,6 @@ export function memberAt(root: unknown, keys: readonly string[]): unknown {
     found = (found as Members)[key];
   }
   return found;
-}
-
-function isObject(value: unknown): value is Members {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 function index(file: SchemaFile, schema: unknown, outerBase: string): void {

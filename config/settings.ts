@@ -1,6 +1,6 @@
-/** Builds the nested, frozen settings that the parts of the engine take. Both the object and its type follow from the rows. */
-import { deepFreeze } from '../base/deep-freeze.ts';
 import { InvariantError } from '../base/invariant-error.ts';
+/** Builds the nested, frozen settings that the parts of the engine take. Both the object and its type follow from the rows. */
+import { deepFreeze } from '../base/plain-data.ts';
 import { parseValue } from './parse-value.ts';
 import type { SettingRow } from './rows/row.ts';
 import { settingRows, type SettingKey, type SettingValues } from './schema.ts';

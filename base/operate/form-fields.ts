@@ -1,4 +1,5 @@
 /** Lists the fields of a form-js schema, so that the engine and the console name an answer in the same words. */
+import { isObject } from '../plain-data.ts';
 
 interface Option {
   readonly value?: unknown;
@@ -84,6 +85,5 @@ function without(data: unknown, path: readonly string[]): unknown {
 }
 
 function propertyOf(data: unknown, name: string): unknown {
-  const isObject = typeof data === 'object' && data !== null && !Array.isArray(data);
-  return isObject && Object.hasOwn(data, name) ? (data as Record<string, unknown>)[name] : undefined;
+  return isObject(data) && Object.hasOwn(data, name) ? data[name] : undefined;
 }

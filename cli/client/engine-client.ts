@@ -10,6 +10,7 @@ import { setTimeout as pause } from 'node:timers/promises';
 import { EngineError } from '../../base/engine-error.ts';
 import { parseRetryAfter } from '../../base/http/retry-after.ts';
 import { FORMAT_RAISED_HEADER, formatRaisedNotice } from '../../base/operate/format-notice.ts';
+import { isObject } from '../../base/plain-data.ts';
 import { parseExactJson, parseExactJsonText } from '../../definitions/data/values/exact-json.ts';
 import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
 import type { StreamEvent } from '../../worker/client/event-types.ts';
@@ -17,7 +18,7 @@ import { followEvents, type EventOrigin } from '../../worker/client/follow.ts';
 import { Authorizer, type ClientCredentials } from '../../worker/http/auth.ts';
 import { proxyHint } from '../../worker/http/proxy-hint.ts';
 import type { CliCode } from '../codes.ts';
-import { isRow, rowOf, rowsOf, stringField, type Row } from './row.ts';
+import { rowOf, rowsOf, stringField, type Row } from './row.ts';
 
 export type Query = Readonly<Record<string, string | undefined>>;
 
@@ -230,7 +231,7 @@ export class EngineClient {
       throw this.#unreachable(cause);
     }
     const parsed = parseExactJson(new Uint8Array(bytes), ANSWER_LIMITS);
-    if (parsed.ok && isRow(parsed.value)) return parsed.value;
+    if (parsed.ok && isObject(parsed.value)) return parsed.value;
     throw this.#noEngine(response.status, 'without a JSON object');
   }
 

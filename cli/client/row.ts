@@ -2,13 +2,10 @@
  * A row is a JSON object from the engine. Its readers return null or an empty value for a missing or mistyped field, so that
  * commands also work with an older or newer engine.
  */
+import { isObject } from '../../base/plain-data.ts';
 import { isFeelNumber } from '../../definitions/data/values/number.ts';
 
 export type Row = Readonly<Record<string, unknown>>;
-
-export function isRow(value: unknown): value is Row {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
-}
 
 export function stringField(row: Row, name: string): string | null {
   const value = row[name];
@@ -28,12 +25,12 @@ export function stringListField(row: Row, name: string): readonly string[] {
 
 export function rowOf(row: Row, name: string): Row | null {
   const value = row[name];
-  return isRow(value) ? value : null;
+  return isObject(value) ? value : null;
 }
 
 export function rowsOf(row: Row, name: string): readonly Row[] {
   const value = row[name];
-  return Array.isArray(value) ? value.filter(isRow) : [];
+  return Array.isArray(value) ? value.filter(isObject) : [];
 }
 
 /** Formats a string, number or boolean field for display. Any other field gives an empty string. */

@@ -5,9 +5,10 @@
  * The library never sees prose. It finds unions by counting quotes and brackets, and a description would confuse that count.
  */
 import { generate } from '@fumari/json-schema-ts';
+import { isObject } from '../../base/plain-data.ts';
 import { hasBehaviour } from '../../definitions/edition.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
-import { isRow, type Row } from '../client/row.ts';
+import type { Row } from '../client/row.ts';
 import { onOneLine } from '../operate/table.ts';
 
 export interface SchemaDeclarations {
@@ -32,9 +33,9 @@ export function declareSchemas({ schemas, edition }: PackageModel): SchemaDeclar
     const name = freeName(words, (taken) => taken === RESERVED[0] || Object.hasOwn($defs, taken));
     const plain = withoutProse(readsOldAnchors ? withNewAnchors(schema) : schema, comments);
     // Each file gets its own `$id`, so that its references resolve within that file.
-    const $id = isRow(plain) && !ids.has(plain['$id']) ? plain['$id'] : `${name}.json`;
+    const $id = isObject(plain) && !ids.has(plain['$id']) ? plain['$id'] : `${name}.json`;
     ids.add($id);
-    $defs[name] = isRow(plain) ? ifReadable({ ...plain, $id }) : plain;
+    $defs[name] = isObject(plain) ? ifReadable({ ...plain, $id }) : plain;
     return name;
   };
   const names = new Map(
@@ -85,13 +86,13 @@ function ifReadable(schema: Row): Row {
 /** Removes the prose from a schema. Each description is moved to `comments`, and replaced by its index there. */
 function withoutProse(schema: unknown, comments: string[]): unknown {
   if (Array.isArray(schema)) return schema.map((item) => withoutProse(item, comments));
-  if (!isRow(schema)) return schema;
+  if (!isObject(schema)) return schema;
   const entries = Object.entries(schema).flatMap(([keyword, value]): [string, unknown][] => {
     if (PROSE.has(keyword)) return [];
     if (keyword === 'const' || keyword === 'enum') return [[keyword, value]];
     // `nullable` comes from OpenAPI, and the engine's validator obeys it.
     if (keyword === 'type' && schema['nullable'] === true) return [[keyword, [value, 'null'].flat()]];
-    if (!MAPS.has(keyword) || !isRow(value)) return [[keyword, withoutProse(value, comments)]];
+    if (!MAPS.has(keyword) || !isObject(value)) return [[keyword, withoutProse(value, comments)]];
     const members = Object.entries(value).map(
       ([name, member]) => [name, withoutProse(member, comments)] as const,
     );

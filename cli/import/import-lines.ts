@@ -1,9 +1,10 @@
 /** Reads the JSON lines of `sutra import-instances` as requests. The engine checks the fields that it takes. */
 import { EngineError } from '../../base/engine-error.ts';
 import { decodeFileText } from '../../base/file-text.ts';
+import { isObject } from '../../base/plain-data.ts';
 import { parseExactJsonText } from '../../definitions/data/values/exact-json.ts';
 import { readVariables } from '../../server/api/camunda/v7/variables.ts';
-import { isRow, rowOf, type Row } from '../client/row.ts';
+import { rowOf, type Row } from '../client/row.ts';
 
 export interface ImportLine {
   /** Line numbers start at 1. */
@@ -36,7 +37,7 @@ export function linesOf(content: Uint8Array): readonly ImportLine[] {
 export function requestOf(text: string): ImportRequest {
   const parsed = parseExactJsonText(text);
   if (!parsed.ok) throw invalid(`the line cannot be taken as JSON: ${parsed.message}`);
-  if (!isRow(parsed.value)) throw invalid('the line must be a JSON object');
+  if (!isObject(parsed.value)) throw invalid('the line must be a JSON object');
   const { processId, tenant, module, ...body } = nativeFields(parsed.value);
   const query = new URLSearchParams();
   for (const [name, value] of Object.entries({ tenant, module }))
@@ -63,7 +64,7 @@ function nativeFields(given: Row): Row {
   const calls = rowOf(fields, 'calls');
   if (calls === null) return fields;
   const called = Object.entries(calls).map(
-    ([id, each]) => [id, isRow(each) ? nativeFields(each) : each] as const,
+    ([id, each]) => [id, isObject(each) ? nativeFields(each) : each] as const,
   );
   return { ...fields, calls: Object.fromEntries(called) };
 }

@@ -1,7 +1,8 @@
 /** `sutra instance move` moves a token to another element, in one instance or in many. A dry run shows the effects. */
 import { InvalidArgumentError, type Command } from 'commander';
+import { isObject } from '../../base/plain-data.ts';
 import { parseExactJson } from '../../definitions/data/values/exact-json.ts';
-import { isRow, rowOf, stringField, type Row } from '../client/row.ts';
+import { rowOf, stringField, type Row } from '../client/row.ts';
 import { openInstances, withSetOptions } from './change-commands.ts';
 import {
   count,
@@ -85,6 +86,6 @@ function report(id: string, answer: Row, { json, dryRun }: MoveOptions): void {
 /** Parses an argument that must be a JSON object, and keeps all digits of its numbers. */
 function variables(text: string): Row {
   const parsed = parseExactJson(new TextEncoder().encode(text));
-  if (parsed.ok && isRow(parsed.value)) return parsed.value;
+  if (parsed.ok && isObject(parsed.value)) return parsed.value;
   throw new InvalidArgumentError(`It must be a JSON object${parsed.ok ? '' : `; ${parsed.message}`}.`);
 }

@@ -3,10 +3,11 @@ import { readFileSync } from 'node:fs';
 import { InvalidArgumentError, Option, type Command } from 'commander';
 import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
+import { isObject } from '../../base/plain-data.ts';
 import { processEnvironment } from '../../config/load.ts';
 import { parseExactJsonFile } from '../../definitions/data/values/exact-json.ts';
 import type { EngineClient } from '../client/engine-client.ts';
-import { isRow, rowOf, rowsOf, shown, stringField, type Row } from '../client/row.ts';
+import { rowOf, rowsOf, shown, stringField, type Row } from '../client/row.ts';
 import { formatJson } from '../decision-output.ts';
 import { executionColumns, stepColumns, upgradeColumns } from './columns.ts';
 import {
@@ -390,7 +391,7 @@ function contractFile(path: string): Row {
     throw new InvalidArgumentError('The file cannot be read.');
   }
   const contract = jsonOf(bytes);
-  if (isRow(contract)) return contract;
+  if (isObject(contract)) return contract;
   throw new InvalidArgumentError('It must hold a JSON object.');
 }
 

@@ -1,8 +1,9 @@
 /** Defines the verbs of `sutra user-task`, except `list`. */
 import { InvalidArgumentError, type Command } from 'commander';
+import { isObject } from '../../base/plain-data.ts';
 import { parseExactJsonText } from '../../definitions/data/values/exact-json.ts';
 import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
-import { isRow, rowOf, rowsOf, shown, stringField, type Row } from '../client/row.ts';
+import { rowOf, rowsOf, shown, stringField, type Row } from '../client/row.ts';
 import {
   noteWarnings,
   operateCommand,
@@ -53,7 +54,7 @@ export function userTaskCommands(): readonly Command[] {
 
 function jsonObject(text: string): Row {
   const parsed = parseExactJsonText(text);
-  if (parsed.ok && isRow(parsed.value)) return parsed.value;
+  if (parsed.ok && isObject(parsed.value)) return parsed.value;
   throw new InvalidArgumentError(`It must be a JSON object${parsed.ok ? '' : `: ${parsed.message}`}.`);
 }
 

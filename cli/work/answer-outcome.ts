@@ -1,7 +1,7 @@
 /** Turns an endpoint's answer into the outcome of its task. `docs/reference/cli.md` has the table. */
 import { parseRetryAfter } from '../../base/http/retry-after.ts';
+import { isObject } from '../../base/plain-data.ts';
 import { parseExactJson } from '../../definitions/data/values/exact-json.ts';
-import { isRow } from '../client/row.ts';
 import { failed, isFailureOutcome, type Failed, type Outcome } from './outcome.ts';
 import type { EndpointAnswer } from './post-task.ts';
 import { isErrorCode } from './report.ts';
@@ -40,7 +40,7 @@ function bpmnErrorOf(code: string, body: Uint8Array, isProblem: boolean, endpoin
   if (!isErrorCode(code)) return failed(`${endpoint} answered a ${BPMN_ERROR_HEADER} that is no code`);
   if (body.length === 0) return { kind: 'bpmn-error', code, message: null, variables: null };
   const parsed = parseExactJson(body, { maxDepth: 100, numbers: 'doubles' });
-  if (!parsed.ok || !isRow(parsed.value)) {
+  if (!parsed.ok || !isObject(parsed.value)) {
     return failed(`${endpoint} answered a ${BPMN_ERROR_HEADER} whose body is no JSON object`);
   }
   if (!isProblem) return { kind: 'bpmn-error', code, message: null, variables: parsed.value };
@@ -49,7 +49,7 @@ function bpmnErrorOf(code: string, body: Uint8Array, isProblem: boolean, endpoin
     kind: 'bpmn-error',
     code,
     message: typeof detail === 'string' ? detail : null,
-    variables: isRow(variables) ? variables : null,
+    variables: isObject(variables) ? variables : null,
   };
 }
 
@@ -75,7 +75,7 @@ function refusal(
 /** Reads the reason from a body that is a problem document. */
 function reasonOf(body: Uint8Array): string | null {
   const parsed = parseExactJson(body);
-  if (!parsed.ok || !isRow(parsed.value)) return null;
+  if (!parsed.ok || !isObject(parsed.value)) return null;
   const reason = parsed.value['detail'] ?? parsed.value['title'];
   return typeof reason === 'string' ? reason.slice(0, MAX_REASON_LENGTH) : null;
 }

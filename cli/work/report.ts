@@ -9,11 +9,11 @@
  * A descriptor of its own, because nothing but a report is ever written there: no line of standard output or of standard
  * error can be taken for one.
  */
+import { isObject } from '../../base/plain-data.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { parseExactJsonText } from '../../definitions/data/values/exact-json.ts';
 import type { FailureOutcome } from '../../worker/index.ts';
 import { delayMsOf } from '../../worker/retry-after.ts';
-import { isRow } from '../client/row.ts';
 import { isFailureOutcome } from './outcome.ts';
 
 export type Report =
@@ -48,7 +48,7 @@ const limits = { maxDepth: 100, numbers: 'doubles' } as const;
 export function readReport(line: string): ReportResult {
   const parsed = parseExactJsonText(line, limits);
   if (!parsed.ok) return refuse(`it is no JSON: ${parsed.message}`);
-  if (!isRow(parsed.value)) return refuse('it is no JSON object');
+  if (!isObject(parsed.value)) return refuse('it is no JSON object');
   const names = Object.keys(parsed.value);
   const [name = ''] = names;
   if (names.length !== 1 || !isKind(name)) {
@@ -73,7 +73,7 @@ function readProgress(value: unknown): ReportResult {
 }
 
 function readBpmnError(value: unknown): ReportResult {
-  if (!isRow(value)) return refuse('bpmnError is an object');
+  if (!isObject(value)) return refuse('bpmnError is an object');
   const unknownName = Object.keys(value).find((name) => !['code', 'message', 'variables'].includes(name));
   if (unknownName !== undefined) return refuse(`bpmnError has no ${quoteText(unknownName)}`);
   const { code, message = null, variables = null } = value;
@@ -81,7 +81,7 @@ function readBpmnError(value: unknown): ReportResult {
     return refuse(`bpmnError.code is a text of 1 to ${String(MAX_ERROR_CODE_LENGTH)} characters`);
   }
   if (message !== null && typeof message !== 'string') return refuse('bpmnError.message is a text');
-  if (variables !== null && !isRow(variables)) return refuse('bpmnError.variables is an object');
+  if (variables !== null && !isObject(variables)) return refuse('bpmnError.variables is an object');
   return { ok: true, report: { kind: 'bpmnError', code, message, variables } };
 }
 

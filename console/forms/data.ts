@@ -1,4 +1,5 @@
 /** Reads and writes the plain data that form-js holds, by the paths of a form's fields. */
+import { isObject } from '../../base/plain-data.ts';
 
 export type Data = Record<string, unknown>;
 export type Path = readonly (string | number)[];
@@ -12,10 +13,6 @@ export interface Component {
   disabled?: boolean;
   serializeToString?: boolean;
   components?: readonly Component[];
-}
-
-export function isData(value: unknown): value is Data {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 export function isList({ type, isRepeating }: Component): boolean {
@@ -48,7 +45,7 @@ export function setAt(data: Data, [name = '', ...rest]: Path, value: unknown): v
 export function mapLeaves(value: unknown, change: (leaf: unknown) => unknown): unknown {
   if (Array.isArray(value)) return value.map((part) => mapLeaves(part, change));
   // Only plain objects are entered. A long number has no prototype, and a FEEL date is an instance of a class.
-  if (!isData(value) || Object.getPrototypeOf(value) !== Object.prototype) return change(value);
+  if (!isObject(value) || Object.getPrototypeOf(value) !== Object.prototype) return change(value);
   return Object.fromEntries(Object.entries(value).map(([key, part]) => [key, mapLeaves(part, change)]));
 }
 

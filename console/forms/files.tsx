@@ -1,8 +1,8 @@
 /** Handles the files of a form. A variable holds them as a list of `StoredFile`, and form-js as a key into its file registry. */
 import { FilePicker, FormContext } from '@bpmn-io/form-js-viewer';
 import { useContext } from 'preact/hooks';
+import { isObject } from '../../base/plain-data.ts';
 import { download } from '../components/download.ts';
-import { isData } from './data.ts';
 
 /** In base64 this is under 7 MiB, which leaves room for the other fields in a request of the default 10 MiB. */
 const MAX_FILES_MIB = 5;
@@ -25,7 +25,7 @@ const stored = new WeakMap<File, unknown>();
 export function filesOf(value: unknown): File[] | null {
   if (!Array.isArray(value) || value.length === 0) return null;
   const files = value.map((item: unknown) => {
-    const { name, base64 } = isData(item) ? item : {};
+    const { name, base64 } = isObject(item) ? item : {};
     if (typeof name !== 'string' || typeof base64 !== 'string') return null;
     try {
       const file = new File([Uint8Array.from(atob(base64), (byte) => byte.charCodeAt(0))], name);

@@ -2,10 +2,10 @@
  * Translates a task's variables to the data of form-js, and that data to a completion. form-js alone would round long
  * numbers, leave out a list without rows, keep files in the browser, and forget which row is which.
  */
+import { isObject } from '../../base/plain-data.ts';
 import { exactTextOf, hasWithheldPart, parseJson } from '../api/json.ts';
 import {
   fieldsOf,
-  isData,
   isList,
   isSame,
   mapLeaves,
@@ -50,7 +50,7 @@ export function prepare(schema: Component, variables: Data): Prepared {
       }
       if (!isList(field) || !Array.isArray(value)) continue;
       for (const [index, row] of value.entries()) {
-        if (isData(row)) visit(field, Object.assign(row, { [ORIGIN]: index }));
+        if (isObject(row)) visit(field, Object.assign(row, { [ORIGIN]: index }));
       }
     }
   };

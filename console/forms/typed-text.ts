@@ -2,7 +2,7 @@
  * Reads the numbers, dates and times that a person types, by the browser's locale. It never guesses: input that is impossible or
  * has two readings becomes a `Mistake`.
  */
-import { isData } from './data.ts';
+import { isObject } from '../../base/plain-data.ts';
 
 /** The form's data has this in place of a value. So the typed text survives a reload, and the field fails its validation. */
 export interface Mistake {
@@ -11,7 +11,7 @@ export interface Mistake {
 }
 
 export function isMistake(value: unknown): value is Mistake {
-  return isData(value) && typeof value['problem'] === 'string';
+  return isObject(value) && typeof value['problem'] === 'string';
 }
 
 const LATIN = { numberingSystem: 'latn' } as const;

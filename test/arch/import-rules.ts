@@ -331,7 +331,13 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   'server/simulator': { ours: [...api, 'server'], packages: ['node:'] },
   'server/testing': { ours: [...api, 'server', 'server/simulator', 'worker'], packages: ['node:'] },
   console: {
-    ours: ['base/get-or-add.ts', 'base/operate', 'base/schema-references.ts', 'history'],
+    ours: [
+      'base/get-or-add.ts',
+      'base/plain-data.ts',
+      'base/operate',
+      'base/schema-references.ts',
+      'history',
+    ],
     packages: [
       'preact',
       'bpmn-js',

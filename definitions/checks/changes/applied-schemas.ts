@@ -3,11 +3,12 @@
  * the result may contain itself. Two results that are equal accept the same values, whatever their drafts and annotations.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
+import { isObject } from '../../../base/plain-data.ts';
 import { referredBy, SCHEMA_MAPS, SUBSCHEMAS } from '../../../base/schema-references.ts';
 import { appliesKeyword } from '../../data/formats/compile-schema.ts';
 import { comparableText } from '../../data/formats/exact-keywords.ts';
 import { isFeelNumber } from '../../data/values/number.ts';
-import { isObject, listIn, type SchemaObject } from '../expressions/schema-types.ts';
+import { listIn, type SchemaObject } from '../expressions/schema-types.ts';
 import { mapIn, PASSED_ON, type Part, type SchemaShapes } from './schema-shapes.ts';
 
 /** Only these keywords are compared by their meaning. Every draft has them. */

@@ -6,6 +6,7 @@
  * - A message is validated by the new version, and read by the version that waits for it.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
+import { isObject } from '../../../base/plain-data.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { Steps } from '../../../base/steps.ts';
 import { comparableText } from '../../data/formats/exact-keywords.ts';
@@ -13,7 +14,6 @@ import { followsAll } from '../../data/formats/plain-references.ts';
 import { schemaFileOf, type ChannelDefinition, type PackageModel } from '../../model/package-model.ts';
 import type { Origin } from '../../model/variables/reads-and-writes.ts';
 import { transportKindOf } from '../../notations/channels/transports.ts';
-import { isObject } from '../expressions/schema-types.ts';
 import { concurrencyChanges, repeatChanges, requestChanges } from './channel-settings.ts';
 import { ChannelSteps, type Request, type Wait } from './channel-steps.ts';
 import { isAccepted, mismatch, SchemaComparison, type Mismatch } from './compare-schemas.ts';

@@ -7,9 +7,10 @@
  * S3 The work is bounded, and no pattern is run.
  * S4 Release 0.7.0 compared the schemas as they are written. A mismatch that does not show in that way counts from edition 6.
  */
+import { isObject } from '../../../base/plain-data.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { comparableText } from '../../data/formats/exact-keywords.ts';
-import { isObject, type SchemaObject } from '../expressions/schema-types.ts';
+import type { SchemaObject } from '../expressions/schema-types.ts';
 import {
   AppliedSchemas,
   describingField,

@@ -1,10 +1,11 @@
 /** Takes JSON Schemas apart for a comparison: it follows references, and multiplies out `allOf`, `anyOf` and `oneOf`. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
+import { isObject } from '../../../base/plain-data.ts';
 import { resolutionIn } from '../../../base/schema-references.ts';
 import { comparableText, originalOf } from '../../data/formats/exact-keywords.ts';
 import { referredByPointer } from '../../data/formats/plain-references.ts';
 import { isFeelNumber, toDecimal } from '../../data/values/number.ts';
-import { isObject, listIn, type SchemaObject } from '../expressions/schema-types.ts';
+import { listIn, type SchemaObject } from '../expressions/schema-types.ts';
 
 /** A schema, or a piece of one, with the document that its references point into. That is null for a result of `AppliedSchemas`. */
 export interface Part<Schema = unknown> {

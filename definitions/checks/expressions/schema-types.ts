@@ -10,6 +10,7 @@
  *
  * Source: JSON Schema, draft 2020-12.
  */
+import { isObject } from '../../../base/plain-data.ts';
 import { referredBy } from '../../../base/schema-references.ts';
 import { referredByPointer } from '../../data/formats/plain-references.ts';
 import {
@@ -209,10 +210,6 @@ function boundsOf({ minimum, exclusiveMinimum, maximum, exclusiveMaximum }: Sche
   if (low === undefined) return high === undefined ? null : `${high === maximum ? '<=' : '<'} ${high}`;
   if (high === undefined) return `${low === minimum ? '>=' : '>'} ${low}`;
   return `${low === minimum ? '[' : '('}${low}..${high}${high === maximum ? ']' : ')'}`;
-}
-
-export function isObject(value: unknown): value is SchemaObject {
-  return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
 export function listIn(schema: SchemaObject, keyword: string): readonly unknown[] {

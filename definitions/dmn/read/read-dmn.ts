@@ -1,3 +1,4 @@
+import type { Finding } from '../../../base/engine-error.ts';
 /**
  * Parses DMN XML into a decision model that records the exact place of each part.
  *
@@ -6,8 +7,7 @@
  * R3 A file with errors may still yield a model, without the invalid parts. It serves to find more errors, and must not be run.
  * R4 Nothing is silently ignored (check-structure.ts). Anything that cannot be executed is an error.
  */
-import { deepFreeze } from '../../../base/deep-freeze.ts';
-import type { Finding } from '../../../base/engine-error.ts';
+import { deepFreeze } from '../../../base/plain-data.ts';
 import type { XmlDocument, XmlElement } from '../../data/xml/document.ts';
 import { attributeOf, findAttribute } from '../../data/xml/document.ts';
 import { comparePlaces } from '../../data/xml/file-report.ts';

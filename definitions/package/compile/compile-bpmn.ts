@@ -1,3 +1,4 @@
+import type { Finding } from '../../../base/engine-error.ts';
 /**
  * Compiles BPMN 2.0 XML, and documents translated from other notations, to checked and immutable process models.
  *
@@ -5,8 +6,7 @@
  * unless it is not XML. A file with an error yields no process, because a package is deployed whole or not at all. A file that
  * yields a process has no content that would be ignored (check/structure.ts, check/q.ts).
  */
-import { deepFreeze } from '../../../base/deep-freeze.ts';
-import type { Finding } from '../../../base/engine-error.ts';
+import { deepFreeze } from '../../../base/plain-data.ts';
 import { runAtOnce, type Steps } from '../../../base/steps.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../../data/xml/document.ts';
 import { comparePlaces } from '../../data/xml/file-report.ts';

@@ -1,5 +1,5 @@
 /** Adds the facts of a file that Camunda 7's clients rely on to its compiled processes. */
-import { deepFreeze } from '../../../base/deep-freeze.ts';
+import { deepFreeze } from '../../../base/plain-data.ts';
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import type { ProcessDefinition } from '../../model/model.ts';
 import { BPMN_NAMESPACE } from '../../notations/bpmn/namespaces.ts';

@@ -1,6 +1,6 @@
-/** Attaches the marks for Camunda 8's rules to a file's processes, and warns of the differences that remain. */
-import { deepFreeze } from '../../../base/deep-freeze.ts';
 import type { Finding } from '../../../base/engine-error.ts';
+/** Attaches the marks for Camunda 8's rules to a file's processes, and warns of the differences that remain. */
+import { deepFreeze } from '../../../base/plain-data.ts';
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { argumentValues, childExpressions, type Expression } from '../../feel/ast.ts';

@@ -6,7 +6,7 @@
  * bytes, and an instance has ended if and only if nothing of it is left. And of migrations (engine/core/migration/migrate.ts, M1,
  * M4): to an equal model nothing changes but the deployment; one that is refused says why.
  */
-import { deepFreeze } from '../../../base/deep-freeze.ts';
+import { deepFreeze } from '../../../base/plain-data.ts';
 import type { Value } from '../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { startedByNamesOf } from '../../../definitions/model/variables/started-by.ts';

@@ -1,6 +1,6 @@
-/** Collects what the core must know to run a process in Camunda 7's order, from the file and its compiled process. */
-import { deepFreeze } from '../../../../base/deep-freeze.ts';
 import { getOrAdd } from '../../../../base/get-or-add.ts';
+/** Collects what the core must know to run a process in Camunda 7's order, from the file and its compiled process. */
+import { deepFreeze } from '../../../../base/plain-data.ts';
 import { attributeOf, type XmlElement } from '../../../data/xml/document.ts';
 import {
   NO_MARKS,

@@ -1,6 +1,6 @@
 /** All that is checked of one input, and what it was found to be. Runs in a process of its own (`feel-child.ts`). */
 import { isDeepStrictEqual } from 'node:util';
-import { deepFreeze } from '../../../../base/deep-freeze.ts';
+import { deepFreeze } from '../../../../base/plain-data.ts';
 import { encodeValue, parseWithValues } from '../../../../definitions/data/values/value-codec.ts';
 import { ownProperty, type Context, type Value } from '../../../../definitions/data/values/value.ts';
 import {

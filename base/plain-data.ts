@@ -6,3 +6,8 @@ export function deepFreeze<T>(value: T): T {
   }
   return value;
 }
+
+/** Whether the value is an object other than a list, as `{…}` in JSON is. */
+export function isObject(value: unknown): value is Readonly<Record<string, unknown>> {
+  return typeof value === 'object' && value !== null && !Array.isArray(value);
+}
