@@ -339,10 +339,11 @@ for (const setup of SETUPS) {
     itOnPage(
       'README.md',
       'runs an order with a command, one with two requests, and one with the SDK',
-      async (session, [flow, create, ...rest]) => {
-        // The flow stands first on the page, and replaces the one that `create` writes.
-        assert.equal(flow.kind, 'file');
-        await session.followAll([create, flow, ...rest]);
+      async (session, [create, ...rest]) => {
+        await session.follow(create);
+        // The page's short flow must do what it says of the one that `create` writes.
+        await session.save('orders/flows/orders.yaml', blockWith('README.md', '- start: requests'));
+        await session.followAll(rest);
         assert.match(await newestHistory(session), /"check".*"end-accepted"/);
 
         await session.interrupt();
