@@ -17,6 +17,7 @@ parent = socket.socket(fileno=int(os.environ["NODE_CHANNEL_FD"]))
 parent.setblocking(True)
 writing = threading.Lock()
 counter = itertools.count()
+begun = set()
 
 
 def tell(kind, **fields):
@@ -26,6 +27,7 @@ def tell(kind, **fields):
 
 def handle(task, _context):
     mark = f"{options['workerId']}/{os.getpid()}/{random.random()}"
+    begun.add((task.id, task.attempts))
     tell("begun", task={"id": task.id, "attempts": task.attempts}, order=task.body, mark=mark)
     if options["blockEvery"] > 0 and next(counter) % options["blockEvery"] == 0:
         # A call through PyDLL keeps the interpreter's lock, so no other thread runs meanwhile.
@@ -38,6 +40,9 @@ def handle(task, _context):
 
 
 def ended(event):
+    # A lock can run out while its task waits for a thread. If the handler began all the same, its run would never end.
+    if event.name == "lock-lost" and (event.task.id, event.task.attempts) not in begun:
+        return
     is_known_failure = event.name == "failed" and event.status != "UNKNOWN"
     outcome = "accepted" if event.name == "completed" else "failed" if is_known_failure else "lost"
     tell("ended", task={"id": event.task.id, "attempts": event.task.attempts}, outcome=outcome)

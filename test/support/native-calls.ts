@@ -15,8 +15,8 @@ interface Listed {
   };
 }
 
-export function nativeCalls(tasks: Services['tasks']) {
-  const routes = restRoutes(testDeps({ tasks }));
+export function nativeCalls(tasks: Services['tasks'], database: Services['database']) {
+  const routes = restRoutes(testDeps({ tasks, database }));
   const call = async (operationId: string, id: string | null, body: unknown): Promise<Answer> => {
     const route = routes.find((row) => row.operationId === operationId);
     assert.ok(route, operationId);

@@ -105,6 +105,10 @@ export async function beginSplit(sides: Sides, options: BeginOptions): Promise<S
   }
 }
 
+function endedMeanwhile(): EngineError {
+  return new EngineError('SUTRA.SPLIT.UNDER_WAY', 'another command has ended the split meanwhile');
+}
+
 function sorted(tenants: readonly string[]): readonly string[] {
   return [...new Set(tenants)].sort();
 }
@@ -169,6 +173,7 @@ async function awaitCopy(
   for (const until = performance.now() + maxWaitMs; performance.now() < until; await sleep(POLL_MS)) {
     const { isStandby } = await readServerRole(copy);
     const found = await readSplit(copy, id);
+    if (found?.state === 'aborted') throw endedMeanwhile();
     if (found !== null && (found.state !== 'closing' || (state === 'closing' && isStandby))) return;
     if (!isStandby)
       throw new EngineError('SUTRA.SPLIT.COPY_INCOMPLETE', `${subject} was promoted before it had the fence`);
@@ -185,8 +190,7 @@ async function fence(old: Database, { id, moving }: Split, maxWaitMs: number): P
   const tryFence = async (transaction: Connection): Promise<OpenWork> => {
     const { state } = await lockSplit(transaction, id);
     if (state === 'fenced') return { ...(await findOpenWork(transaction, moving)), obstacles: [] };
-    if (state !== 'closing')
-      throw new EngineError('SUTRA.SPLIT.UNDER_WAY', 'another command has ended the split meanwhile');
+    if (state !== 'closing') throw endedMeanwhile();
     await transaction.run(LOCK_FENCE, []);
     const work = await findOpenWork(transaction, moving);
     if (work.obstacles.length > 0) return work;

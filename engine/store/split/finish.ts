@@ -6,6 +6,7 @@
  * 2. The old side removes the tenants that move, and opens. This decides the split.
  * 3. The copy opens.
  */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { EngineError } from '../../../base/engine-error.ts';
 import { newId } from '../../../base/new-id.ts';
 import { openAuditEntry } from '../audit/entries.ts';
@@ -32,6 +33,9 @@ import { listServedTenants } from './tenants.ts';
 
 /** Nothing but a vacuum holds the tables of a fenced database for long. The value is a guess. */
 const PATIENCE_MS = 20_000;
+/** A promotion that was asked for just now gets this long. The value is a guess. */
+const PROMOTION_MS = 3_000;
+const POLL_MS = 100;
 const MOVING_GRACE_MS = 15 * 60_000;
 const OWNER = { authority: null, actorName: 'sutra split' };
 
@@ -78,7 +82,12 @@ export async function finishSplit(sides: Sides, options: FinishOptions): Promise
 /** Returns the copy's row if the two servers are the two sides of one split, and the copy is complete. */
 async function checkSides({ old, copy }: Sides, hasFailedOver: boolean): Promise<Split> {
   const latest = await readOldSide(old);
-  const { isStandby, latest: copied } = await readSide(copy, '--new');
+  let side = await readSide(copy, '--new');
+  for (const until = performance.now() + PROMOTION_MS; side.isStandby && performance.now() < until;) {
+    await sleep(POLL_MS);
+    side = await readSide(copy, '--new');
+  }
+  const { isStandby, latest: copied } = side;
   const subject = `--new (${String(copy.address)})`;
   const isOpen = latest?.endedAt === null;
   if (copied !== null && (await hasTenantsOf(old, copied))) {
@@ -102,7 +111,7 @@ async function checkSides({ old, copy }: Sides, hasFailedOver: boolean): Promise
   if (isStandby)
     throw new EngineError(
       'SUTRA.SPLIT.NOT_PROMOTED',
-      `${subject} is still a standby. Once 'sutra split begin' has succeeded, promote it with SELECT pg_promote()`,
+      `${subject} is still a standby. Once 'sutra split begin' has succeeded, promote it with SELECT pg_promote(false)`,
     );
   if (await isOneDatabase(old, copy)) throw sidesWrong('--old and --new name the same database');
   if (copied?.id !== original.id || copied.state === 'closing')

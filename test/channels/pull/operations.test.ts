@@ -65,7 +65,7 @@ for (const target of testDatabases()) {
         log: silentLog,
         replicaId: 'here',
       });
-      calls = nativeCalls(pull.tasks);
+      calls = nativeCalls(pull.tasks, database);
       pull.transport.bind([
         {
           deploymentId: 'dep-1',

@@ -111,7 +111,7 @@ for (const target of testDatabases()) {
         assert.ok(now.left_ms > 30_000 && now.left_ms <= 60_000);
         assert.ok(lockExpiresAt instanceof Date);
         assert.equal(
-          (await nativeCalls(locks).unlock(id, { workerId: 'w', lockToken }))['status'],
+          (await nativeCalls(locks, database).unlock(id, { workerId: 'w', lockToken }))['status'],
           'PENDING',
         );
       });
@@ -119,12 +119,12 @@ for (const target of testDatabases()) {
       test('of the same worker replaces its own, whose token is worth nothing then', async () => {
         const id = await seedOne();
         const older = await lock(id);
-        await nativeCalls(locks).progress(id, { workerId: 'w', progress: 1 });
+        await nativeCalls(locks, database).progress(id, { workerId: 'w', progress: 1 });
         const newer = await lock(id);
         const now = await row();
         assert.deepEqual([now.generation, now.lost, now.progress], [2, 0, null]);
         const asOf = ({ lockToken }: { lockToken: string }): Promise<unknown> =>
-          nativeCalls(locks).extendLock(id, { workerId: 'w', lockToken, lockDuration: 'PT1M' });
+          nativeCalls(locks, database).extendLock(id, { workerId: 'w', lockToken, lockDuration: 'PT1M' });
         await assert.rejects(asOf(older), refusedAs('LOCK_HELD'));
         await asOf(newer);
       });
@@ -180,7 +180,10 @@ for (const target of testDatabases()) {
         const now = await row();
         assert.deepEqual([now.state, now.owner, now.retries, now.failed], ['failed', null, 0, true]);
         assert.deepEqual(await incidents(), [{ open: true, message: 'an operator set its retries to 0' }]);
-        await assert.rejects(nativeCalls(locks).unlock(id, { workerId: 'w' }), refusedAs('TERMINAL'));
+        await assert.rejects(
+          nativeCalls(locks, database).unlock(id, { workerId: 'w' }),
+          refusedAs('TERMINAL'),
+        );
       });
 
       test('of a bound task to no retries tells the instance, and raises no incident', async () => {

@@ -114,7 +114,10 @@ for (const target of testDatabases()) {
         meter: silentMeter,
         log: silentLog,
       });
-      const answer = await nativeCalls(tasks).unlock(id, { workerId: 'one', lockToken: mine.lockToken });
+      const answer = await nativeCalls(tasks, first()).unlock(id, {
+        workerId: 'one',
+        lockToken: mine.lockToken,
+      });
       assert.equal(answer.status, 'PENDING');
       assert.deepEqual(
         (await waiting).map((task) => [task.id, task.generation]),

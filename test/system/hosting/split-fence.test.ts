@@ -165,6 +165,16 @@ if (hasServerPrograms) {
       assert.equal((await status()).split.state, 'fenced');
     });
 
+    it('is not reported as standing if another command aborts it while the standby catches up', async () => {
+      await sql(standby.url(), 'SELECT pg_wal_replay_pause()');
+      await assert.rejects(begin(300), refusal('STANDBY_BEHIND', /old side is open/));
+      const waiting = assert.rejects(begin(), refusal('UNDER_WAY', /ended the split meanwhile/));
+      await eventually(async () => (await status()).split.state === 'closing');
+      await abort();
+      await sql(standby.url(), 'SELECT pg_wal_replay_resume()');
+      await waiting;
+    });
+
     if (hasPgBouncer)
       it('reaches the standby through a pooler', async (test) => {
         const pooler = await startPgBouncer(standby.url(), { pool_mode: 'transaction' });
@@ -217,7 +227,7 @@ if (hasServerPrograms) {
       await eventually(() => runCount === 1);
 
       await begin();
-      await sql(standby.url(), 'SELECT pg_promote()');
+      await sql(standby.url(), 'SELECT pg_promote(false)');
       const { tenants } = await split.finish(settings, urls, false);
       assert.deepEqual(tenants, { old: ['acme', 'records-only'], new: ['globex'] });
       const moved = await open({}, undefined, standby);

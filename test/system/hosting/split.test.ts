@@ -167,6 +167,11 @@ if (hasServerPrograms && hasNginx) {
     const untilState = (server, state) => patiently(async () => (await stateOf(server)) === state);
     const anotherStandby = async (name) => (servers[name] = await servers.old.startStandby());
 
+    async function promote(server) {
+      await step('promote', { new: server });
+      await patiently(async () => (await sql(server.url(), 'SELECT WHERE pg_is_in_recovery()')).length === 0);
+    }
+
     /** Holds the split's row, so that a command stops before its next commit on this server. */
     async function holdRow(server) {
       const client = new pg.Client(server.url());
@@ -245,7 +250,7 @@ if (hasServerPrograms && hasNginx) {
       anchor = await patiently(async () => (await admin('old', 'GET', '/admin/audit/verify')).anchor);
 
       const early = { new: await anotherStandby('early') };
-      await step('promote', early);
+      await promote(early.new);
       await refused('SPLIT.SIDES_WRONG', 'begin', early);
       await refused('SPLIT.NOT_BEGUN', 'finish', early);
       await refused('SPLIT.NOT_BEGUN', 'abort');
@@ -277,7 +282,7 @@ if (hasServerPrograms && hasNginx) {
       await untilState(servers.old, 'fenced');
       await kill(beginning);
 
-      await step('promote', cutOff);
+      await promote(cutOff.new);
       await assertFenced(cutOff.new);
       await refused('SPLIT.COPY_INCOMPLETE', 'finish', cutOff);
       await refused('SPLIT.SIDES_WRONG', 'abort', { old: cutOff.new });
@@ -288,7 +293,7 @@ if (hasServerPrograms && hasNginx) {
     it('goes back after the removal on the new side, whose replica does no work', async () => {
       const abandoned = { new: servers.abandoned };
       await step('begin', abandoned);
-      await step('promote', abandoned);
+      await promote(abandoned.new);
       await engines.abandoned.start();
       const release = await holdRow(servers.old);
       const finishing = step('finish', abandoned);
@@ -311,7 +316,7 @@ if (hasServerPrograms && hasNginx) {
       await refused('SPLIT.UNDER_WAY', 'begin', { words: TENANTS.old[0] });
       await refused('SPLIT.NOT_PROMOTED', 'finish');
       await untilState(servers.second, 'fenced');
-      for (const copy of [servers.new, servers.second]) await step('promote', { new: copy });
+      for (const copy of [servers.new, servers.second]) await promote(copy);
       await engines.new.start();
       for (const side of SIDES) {
         await assertFenced(servers[side], engines[side]);
