@@ -6,6 +6,7 @@ import { answersIn } from '../../../base/operate/form-fields.ts';
 import { parseExactJsonText } from '../../../definitions/data/values/exact-json.ts';
 import { isFeelNumber } from '../../../definitions/data/values/number.ts';
 import { isContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
+import { namesCopiedToSensitive } from '../../../definitions/package/sensitive-names.ts';
 import { variableLabelsAt } from '../../../definitions/package/user-tasks/variable-labels.ts';
 import { knownFormat } from '../../../engine/store/format/format.ts';
 import { readKeptSummary } from '../../../engine/store/instances/user-tasks.ts';
@@ -105,11 +106,13 @@ export async function summaryToKeep(
   submitted: Context,
 ): Promise<Context | null> {
   if (knownFormat(services.database) < 8) return null;
-  const { node, process } = reading.place;
+  const { model, node, process } = reading.place;
   const declarations = [process, ...process.nodes.values()].flatMap((scope) =>
     'variables' in scope ? [...scope.variables.values()] : [],
   );
-  const answer = answersIn(reading.form?.schema ?? {}, submitted)
+  const sensitive = await sensitiveDataOf(services, task);
+  // One field may quote the secret of another, which the instance does not hold yet.
+  const answer = answersIn(reading.form?.schema ?? {}, sensitive.payload(submitted, []))
     .map(({ path, value, label, choice }): PlacedFact => ({
       path: [node.details?.output ?? [], path.split('.')].flat(),
       value: value as Value,
@@ -117,8 +120,15 @@ export async function summaryToKeep(
       ...(choice !== undefined && { choice }),
     }))
     .filter(({ path }) => !declarations.some(({ name, isTransient }) => isTransient && name === path[0]));
-  const sensitive = await sensitiveDataOf(services, task);
-  return { ...caseOf(reading), answer: withoutHidden(answer, sensitive).slice(0, MAX_ANSWERS) };
+  // The summary outlasts the variables, and with them the values by which a view would recognise the source of a secret.
+  const sources = namesCopiedToSensitive([...model.processes.values()]);
+  const isKept = ({ path }: PlacedFact): boolean => !path.some((name) => sources.has(name));
+  const { businessKey, facts } = caseOf(reading);
+  return {
+    businessKey,
+    facts: facts.filter(isKept),
+    answer: withoutHidden(answer.filter(isKept), sensitive).slice(0, MAX_ANSWERS),
+  };
 }
 
 /** A task in a called process may be there to hide its caller's data. So a clerk gets the key only if the task shows that value. */

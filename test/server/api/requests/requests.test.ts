@@ -117,6 +117,20 @@ for (const target of testDatabases()) {
       assert.deepEqual((await read(ann, id)).ends, ['granted']);
     });
 
+    test('a field that the flow copies into a sensitive variable is not kept', async () => {
+      await admin.deploy({
+        'package.yaml': "edition: 6\nlabels: { tenant: vault, module: hr, version: '1' }",
+        'forms/leave.json': filesOf('acme')['forms/leave.json'],
+        'flows/copy.yaml': `variables: { card: { sensitive: true } }
+steps: [{ start: { ${ASKING} } }, { set: { card: =code } }, { set: { card: null, code: null } }]`,
+      });
+      const cat = await staff(admin, 'cat-of-vault', 'vault');
+      const id = await made(cat, 'copy', { id: 'a', code: '48291047' });
+      const request = await read(cat, id);
+      assert.deepEqual([request.entered.id, request.entered.code], ['a', { withheld: 'code' }]);
+      assert.doesNotMatch(JSON.stringify([request, await rowsOf(id)]), /48291047/);
+    });
+
     test('neither a field, a completion nor an operator replaces the requester', async () => {
       await admin.deploy({
         'package.yaml': "edition: 6\nlabels: { tenant: acme, module: open, version: '1' }",

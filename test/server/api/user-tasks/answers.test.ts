@@ -29,6 +29,16 @@ const SECRET = {
   'flows/caller.yaml': 'steps: [{ flow: secret }]',
   'flows/secret.yaml': `variables: { city: { sensitive: true } }\nsteps: [${step('A', 'request')}]`,
   'flows/ballot.yaml': `variables: { vote: { sensitive: true } }\nsteps: [${step('A', 'request', ', output: vote')}]`,
+  'flows/wiped.yaml': `variables: { city: { sensitive: true } }
+steps: [${step('A', 'request')}, { set: { city: null, reason: null } }]`,
+  'forms/travel.json': JSON.stringify(objectOf([], { approved: flag, town: text })),
+  'flows/copied.yaml': `variables: { home: { sensitive: true } }
+steps:
+  - ${step('A', 'travel')}
+  - ${step('B', 'travel')}
+  - ${step('C', 'travel')}
+  - set: { home: =town }
+  - set: { home: null, town: null }`,
 };
 const YES = { approved: true, reason: 'The photos match' };
 
@@ -152,6 +162,7 @@ for (const target of anyDatabase()) {
       for (const [flow, names] of [
         ['caller', ['approved']],
         ['ballot', []],
+        ['wiped', ['approved']],
       ]) {
         const task = await open(admin, flow, {}, 'bank');
         await answer(task, { approved: true, city: 'Llandudno', reason: 'lives in Llandudno' });
@@ -163,6 +174,17 @@ for (const target of anyDatabase()) {
       const short = await open(admin, 'secret', {}, 'bank');
       await answer(short, { approved: true, city: 'Ulm', reason: 'lives in Ulm' });
       assert.doesNotMatch(JSON.stringify(await database.knex('ended_user_task')), /Llandudno|Ulm/);
+    });
+
+    it('keeps no answer or fact that a later step copies into a sensitive variable', async () => {
+      const first = await open(admin, 'copied', { amount: 5 }, 'bank');
+      const second = await answer(first, { approved: true, town: 'Aberystwyth' });
+      await answer(await answer(second, { town: 'Aberystwyth' }), { town: 'Aberystwyth' });
+      for (const task of [first, second]) {
+        const summary = await summaryOf(admin, task);
+        assert.doesNotMatch(JSON.stringify(summary), /Aberystwyth/);
+        assert.deepEqual(summary.facts, [{ name: 'amount', value: 5 }]);
+      }
     });
   });
 }
