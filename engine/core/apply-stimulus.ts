@@ -333,6 +333,13 @@ function takeCallError(
   });
 }
 
+/** The relay gives these codes to a request that it must not repeat, so no edition may repeat its call under a new key. */
+const FOR_A_PERSON: ReadonlySet<string> = new Set([
+  'SUTRA.OUTBOX.OUTCOME_UNKNOWN',
+  'SUTRA.OUTBOX.KEY_EXPIRED',
+  'SUTRA.OUTBOX.ADDRESS_CHANGED',
+]);
+
 /**
  * Handles a call attempt that could not be delivered, or whose work failed. If neither a `q:retry` nor a handler takes it, the stimulus is
  * refused, and the delivery or the worker's task becomes an incident instead.
@@ -344,7 +351,7 @@ export function receiveCallFailure(step: Step, stimulus: StimulusOf<'callFailed'
   if (wait === undefined) return callGone(step);
   const token = tokenOf(step, wait);
   const node = token.scope.graph.node(wait.elementId);
-  const keepsKey = stimulus.isInDoubt === true && wait.digest !== undefined;
+  const keepsKey = stimulus.isInDoubt === true && (wait.digest !== undefined || FOR_A_PERSON.has(code));
   if (!('retry' in node) || node.retry === null || keepsKey) {
     const handled = stimulus.isTerminal === true ? handledCodeOf(token, code) : undefined;
     if (handled === undefined) return refusal('SUTRA.CORE.CALL_NOT_RETRIED', `${node.id} has no q:retry`);

@@ -33,6 +33,7 @@ const flows = {
   slowOnce: plain('once', SLOW),
   brief: plain('brief', SLOW),
   hasty: plain('hasty', SLOW),
+  hastyAnew: plain('hasty', 'retry: { max-attempts: 2, initial-delay: PT0.01S }'),
   short: plain('plain', QUICK),
   anew: plain('plain', 'retry: { max-attempts: 2, initial-delay: PT0.01S }'),
   timed: plain('plain', 'timeout: PT1H, retry: { max-attempts: 2, initial-delay: PT0.01S }'),
@@ -227,6 +228,18 @@ test('a request in doubt is not sent after the lifetime of its key', async () =>
     'KEY_EXPIRED 1',
     'the incident does not wait for the backoff',
   );
+});
+
+test('max-attempts does not take an expired key for a failure, in any edition', async () => {
+  for (const flow of ['hastyAnew5', 'hastyAnew6']) {
+    const id = await shop.start(flow, ['hold', 200]);
+    await eventually(() => shop.keysOf(id)[0]);
+    await shop.passTime(id, 'PT1H');
+    assert.equal(await stateOf(id), 'KEY_EXPIRED 1');
+    const refusedId = await shop.start(flow, [400, 200]);
+    await eventually(async () => (await shop.engine.instance(refusedId)).status === 'completed');
+    assert.equal(new Set(shop.keysOf(refusedId)).size, 2);
+  }
 });
 
 test('after that lifetime, only a warned retry of that incident sends the request', async () => {
