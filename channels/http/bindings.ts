@@ -11,6 +11,8 @@ export type PathBinding =
       readonly kind: 'channel';
       readonly path: string;
       readonly endpoint: ChannelEndpoint;
+      /** The preferred version of the channel. It reads each message, also on a path that only an older version has. */
+      readonly reader: ChannelEndpoint;
       readonly credentials: Credentials;
       readonly handshake: BoundHandshake | null;
     }
@@ -34,7 +36,9 @@ export function bindPaths(
   access: PackageAccess,
 ): ReadonlyMap<string, PathBinding> {
   const byPath = new Map<string, ChannelEndpoint[]>();
+  const readers = new Map<string, ChannelEndpoint>();
   for (const endpoint of endpoints) {
+    getOrAdd(readers, qualifiedName(endpoint), () => endpoint);
     const path = inboundPathOf(endpoint.bind);
     if (path === null || endpoint.direction === 'outbound') continue;
     const others = byPath.get(path) ?? [];
@@ -50,10 +54,12 @@ export function bindPaths(
     const guard = guards.get(qualifiedName(endpoint));
     const credentials =
       guard === undefined || guard.kind === 'none' ? resolveCredentials(endpoint, access) : guard;
+    const reader = readers.get(qualifiedName(endpoint)) ?? endpoint;
+    const handshake = resolveHandshake(endpoint, access);
     bindings.set(
       path,
       others.length === 0
-        ? { kind: 'channel', path, endpoint, credentials, handshake: resolveHandshake(endpoint, access) }
+        ? { kind: 'channel', path, endpoint, reader, credentials, handshake }
         : { kind: 'ambiguous', path, channels: [endpoint, ...others].map(qualifiedName) },
     );
   }

@@ -171,7 +171,7 @@ export class BoundHttpIntake implements Source {
         { attributes: { path: binding.path, channels: binding.channels } },
       );
     }
-    const { endpoint, credentials } = binding;
+    const { endpoint, reader, credentials } = binding;
     const signing = 'keys' in credentials ? credentials : null;
     if (signing !== null) requireSignature(signing, request.headers);
     else if (credentials.kind !== 'body-secret') checkCredentials(credentials, request.headers);
@@ -201,8 +201,8 @@ export class BoundHttpIntake implements Source {
     const headers = Object.assign(
       inboundHeaders(request.headers, credentials.headerName),
       webhook?.headers,
-      endpoint.takesSignatureAsKey === true && signing && signatureAsKey(signing, endpoint.keyHeader, body),
-      endpoint.query && queryHeader(request.rawQuery ?? '', endpoint.query),
+      reader.takesSignatureAsKey === true && signing && signatureAsKey(signing, reader.keyHeader, body),
+      reader.query && queryHeader(request.rawQuery ?? '', reader.query),
     );
     return inbound.deliver({
       tenant: endpoint.tenant,
@@ -221,7 +221,7 @@ function deadLetterReceipt(binding: PathBinding, refusal: unknown): HttpIntakeAn
   if (binding.kind !== 'channel' || !(refusal instanceof EngineError)) return null;
   const { deadLetterId } = refusal.attributes;
   if (deadLetterId === undefined || !isSigned(binding.credentials.kind)) return null;
-  if (binding.endpoint.acknowledgesDeadLetters !== true) return null;
+  if (binding.reader.acknowledgesDeadLetters !== true) return null;
   const value = { instanceId: null, deadLetterId, code: refusal.code, duplicate: false };
   return { kind: 'json', status: 202, value, headers: {} };
 }

@@ -180,6 +180,23 @@ describe('webhooks', () => {
     );
   });
 
+  it("a path that only an older version has takes the active version's key and query", async () => {
+    const older = { name: 'moved', transport: 'http', bind: 'POST /older', 'ack-mode': 'on-persist' };
+    await engine.deploy(filesOf(older, '{ start: moved }, { wait: { timer: P1D } }', 5));
+    await engine.post('/older', {});
+    const channel = { ...recipe('meta'), name: 'moved', bind: 'POST /newer', query: ['shop'] };
+    await receive(channel, '{ set: { shop: =event.query.shop } }');
+    const send = async (path: string, body: string) => {
+      const signature = `sha256=${hmac(SECRETS.META_SECRET, body, 'hex')}`;
+      return (await engine.post(`${path}?shop=north`, body, { 'X-Hub-Signature-256': signature })).body;
+    };
+    const { instanceId } = await send('/older', '{"n":1}');
+    for (const path of ['/older', '/newer'])
+      assert.deepEqual(await send(path, '{"n":1}'), { instanceId, duplicate: true });
+    assert.equal((await send('/older', '{"n":2}')).duplicate, false);
+    assert.equal((await engine.instance(instanceId)).variables.shop, 'north');
+  });
+
   it("a handshake's token must be allowed and set", async () => {
     const withToken = (reference: string) => ({
       ...recipe('meta'),
