@@ -44,7 +44,7 @@ import { modify } from './modify.ts';
 import { moveTokens } from './move.ts';
 import { hasReachedLimit, longLoopsIn } from './semantics/loop-pacing.ts';
 import { setCallVariables, setVariables } from './set-variables.ts';
-import { mustBeTaken, sizeError } from './size-limit.ts';
+import { mustBeTaken, namesError, sizeError } from './size-limit.ts';
 import { startInstance } from './start.ts';
 import type { AdvanceResult } from './state/effect.ts';
 import { ElementFailure } from './state/element-failure.ts';
@@ -84,9 +84,9 @@ export function advance(
     const result = withNumberWarning(stimulus, isPaced ? paced : whole);
     if (result.kind !== 'advanced' || context.maxInstanceBytes === undefined) return result;
     const error = sizeError(snapshot, result, context.maxInstanceBytes);
-    if (error === null) return result;
-    if (mustBeTaken(stimulus)) return attempt(isPaced ? longIds : null, error);
-    return refusal('SUTRA.CORE.INSTANCE_TOO_LARGE', error);
+    if (error !== null && !mustBeTaken(stimulus)) return refusal('SUTRA.CORE.INSTANCE_TOO_LARGE', error);
+    const stopsWith = error ?? namesError(snapshot, result);
+    return stopsWith === null ? result : attempt(isPaced ? longIds : null, stopsWith);
   } catch (error) {
     if (error instanceof NeedsParts) return { kind: 'incomplete', needsParts: true, records: [] };
     if (error instanceof NeedsHistory)

@@ -57,6 +57,7 @@ import { MAX_QUOTED_CHARACTERS } from '../../engine/core/hiding/quoted-values.ts
 import { MAX_SEARCHED } from '../../engine/core/hiding/sensitive-values.ts';
 import { MAX_CALL_DEPTH } from '../../engine/core/semantics/call-process.ts';
 import { MAX_RUNS } from '../../engine/core/semantics/loops.ts';
+import { MAX_COPY_NAMES } from '../../engine/core/size-limit.ts';
 import { MAX_JOBS, MAX_WAITING_BYTES } from '../../engine/runs/job-writer.ts';
 import { MAX_RUN_CHANNELS } from '../../engine/runs/run-channels.ts';
 import { MAX_SCHEDULES } from '../../engine/runs/schedules.ts';
@@ -253,6 +254,11 @@ export const LIMITS: Rows = [
     '[Variables of one instance](#large-instances) (_heap_)',
     size(heap.instanceBytes),
     '413 `SUTRA.CORE.INSTANCE_TOO_LARGE`, or the instance fails.',
+  ],
+  [
+    '[Names that one instance hides](security.md#very-short-secrets) for possible copies of a very short secret',
+    count(MAX_COPY_NAMES),
+    'The instance fails with `SUTRA.CORE.INSTANCE_TOO_LARGE`.',
   ],
   [
     '[Records and further instances of one turn](#turns-that-reach-much-data) (_heap_)',

@@ -1,6 +1,7 @@
 /** A key under which a worker may have returned a tiny secret is hidden like a declared one, and other data is shown. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { MAX_COPY_NAMES } from '../../../engine/core/size-limit.ts';
 import { decisionModel, inputData, literal } from '../../support/decisions.ts';
 import { Readers } from './readers.ts';
 
@@ -377,6 +378,37 @@ describe('a copy of a tiny secret', () => {
       );
       assert.deepEqual(await shown(), { who: 'Erin Smith' });
       assert.doesNotMatch(await all(), /sku\d+\\*":47/);
+    });
+
+  for (const [way, keeping, status] of [
+    ['merges them', { merge: true }, 'failed'],
+    ['keeps them in one variable', { output: 'stock' }, 'running'],
+  ] as const)
+    test(`is hidden under ever new keys, and a loop that ${way} is ${status}`, async () => {
+      const stepsOf = (call) => [
+        {
+          'for-each': 'item',
+          in: '=[1, 2, 3]',
+          steps: [{ call, id: 'count', input: { given: '=age' }, ...keeping }],
+        },
+      ];
+      const { id, answer, all } = await begin(stepsOf);
+      const instance = () => readers.get(`/sutra/instances/${id}`);
+      const stockFrom = (first) =>
+        Object.fromEntries(Array.from({ length: MAX_COPY_NAMES }, (_, index) => [`sku${first + index}`, 47]));
+      await answer({});
+      await answer(stockFrom(10_000));
+      assert.equal((await instance()).status, 'running');
+      await answer(stockFrom(20_000));
+      assert.equal((await instance()).status, status);
+      assert.doesNotMatch(await all(), /sku\d+\\*":47/);
+      if (status === 'failed') {
+        assert.match((await instance()).failure.message, /hides 4000 names/);
+        await readers.post(`/admin/instances/${id}/retry`, {});
+      }
+      // These keys are hidden already.
+      await answer(stockFrom(10_000));
+      assert.deepEqual((await instance()).elementIds, ['look']);
     });
 
   test('stays hidden if the next result has another value, and after the secret has gone', async () => {
