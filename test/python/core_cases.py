@@ -155,6 +155,20 @@ assert [events.get(), events.get()] == ["task", "completed"]"""
         await self.enqueue()
         subprocess.run([sys.executable, "-c", program], timeout=PATIENCE, check=True)
 
+    async def test_opens_a_stream_to_a_host_name_after_the_main_thread_has_ended(self):
+        program = f"""
+import threading, sutra
+def work():
+    threading.main_thread().join()
+    worker = sutra.Worker({URL.replace("127.0.0.1", "localhost")!r}, {{{self.channel!r}: print}}, transport="stream")
+    worker.start()
+    print(worker.wait_ready("PT20S"), worker.health().last_error)
+    worker.stop()
+threading.Thread(target=work).start()"""
+        ended = subprocess.run([sys.executable, "-c", program], timeout=PATIENCE, capture_output=True, text=True)
+        # The first releases of Python 3.12 start no thread at that time.
+        self.assertTrue(ended.stdout == "True None\n" or "can't create new thread" in ended.stderr, ended.stdout)
+
     async def test_pickles_values_under_the_modules_of_release_0_7_0(self):
         values = [
             (sutra.AccessToken("t"), "_auth"),

@@ -18,7 +18,7 @@ from .._base.process_local import ProcessLocal
 from .._base.time import Signal
 from ..errors import CallError
 from .call_timer import LARGE_BODY_BYTES, CallTimer
-from .proxy import proxy_for, proxy_refusal, unused_proxy_advice
+from .proxy import port_of, proxy_for, proxy_refusal, unused_proxy_advice
 
 # Many servers close an idle connection after 5 s. We stop using it before that.
 _IDLE_SECONDS = 4
@@ -152,12 +152,16 @@ class Http:
             while True:
                 self._idle.get().pop()[0].close()
 
-    def tunnel(self, timeout: float | None) -> socket.socket | None:
+    def open_socket(self, timeout: float) -> socket.socket:
+        """Connects for a stream. asyncio cannot look up a host name once the main thread has ended."""
+        return self._tunnel(timeout) or socket.create_connection((self._url.hostname, port_of(self._url)), timeout)
+
+    def _tunnel(self, timeout: float | None) -> socket.socket | None:
         """Returns a socket that leads through the proxy to the server, or None if there is no proxy."""
         return None if self._proxy is None else self._proxy.tunnel(self._url, timeout)
 
     def _connect(self, connection: HTTPConnection) -> None:
-        if self.tls is not None and (tunnel := self.tunnel(connection.timeout)):
+        if self.tls is not None and (tunnel := self._tunnel(connection.timeout)):
             connection.sock = self.tls.wrap_socket(tunnel, server_hostname=self._url.hostname)
         else:
             connection.connect()

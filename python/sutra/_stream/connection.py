@@ -232,8 +232,8 @@ class Connection:
         self._changed.tell()
 
     async def _read(self, http: Http, path: str, headers: Mapping[str, str], connect_timeout: float) -> None:
-        url, tunnel = http.url + path, await in_pool(partial(http.tunnel, connect_timeout))
-        self._socket = socket = await WebSocket.connect(url, http.tls, tunnel)
+        url, connected = http.url + path, await in_pool(partial(http.open_socket, connect_timeout))
+        self._socket = socket = await WebSocket.over(connected, url, http.tls)
         await socket.handshake(url, headers)
         self.send(
             {"type": "register", "version": _VERSION, "parts": True}, dumps(self._listener.registration()).encode()

@@ -31,12 +31,9 @@ class WebSocket:
         self._mask_keys = io.BytesIO()
 
     @classmethod
-    async def connect(cls, url: str, tls: ssl.SSLContext | None, tunnel: socket.socket | None) -> "WebSocket":
-        parts = urlsplit(url)
-        if tunnel is not None:
-            name = parts.hostname if tls else None
-            return cls(*await asyncio.open_connection(sock=tunnel, ssl=tls, server_hostname=name))
-        return cls(*await asyncio.open_connection(parts.hostname, parts.port or (443 if tls else 80), ssl=tls))
+    async def over(cls, connected: socket.socket, url: str, tls: ssl.SSLContext | None) -> "WebSocket":
+        name = urlsplit(url).hostname if tls else None
+        return cls(*await asyncio.open_connection(sock=connected, ssl=tls, server_hostname=name))
 
     async def handshake(self, url: str, headers: Mapping[str, str]) -> None:
         parts, key = urlsplit(url), base64.b64encode(os.urandom(16)).decode()
