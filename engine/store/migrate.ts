@@ -120,6 +120,7 @@ import * as secretDigests from './migrations/0089-secret-digests.ts';
 import * as splits from './migrations/0090-splits.ts';
 import * as channelCounts from './migrations/0091-channel-counts.ts';
 import * as orderedSubjects from './migrations/0092-ordered-subjects.ts';
+import * as olderRemovals from './migrations/0093-older-removals.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -223,6 +224,7 @@ export const migrations: readonly Migration[] = [
   splits,
   channelCounts,
   orderedSubjects,
+  olderRemovals,
 ];
 
 const TAKE_LOCK: Statement = {
