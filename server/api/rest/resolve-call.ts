@@ -5,13 +5,14 @@ import type { Value } from '../../../definitions/data/values/value.ts';
 import { commandCause } from '../../../engine/intake/command-cause.ts';
 import { isInScope } from '../../../engine/ports/scope.ts';
 import type { UndoableCall } from '../../../engine/ports/transport.ts';
-import type { Database } from '../../../engine/store/driver/database.ts';
 import { closeCallIncidents, readCallIncidents } from '../../../engine/store/instances/call-incidents.ts';
 import { addHistoryEntry } from '../../../engine/store/instances/interrupted-calls.ts';
 import { readInstance } from '../../../engine/store/queries/instances.ts';
 import { isRowInScope } from '../../../engine/store/queries/scope.ts';
 import { jsonAnswer, type Answer } from '../http/answer.ts';
 import type { Call } from '../http/route.ts';
+import type { Services } from '../services.ts';
+import { readSensitiveData } from '../views/sensitive-data.ts';
 import * as about from './concerns.ts';
 import { instanceParams, pathParameter } from './path-parameters.ts';
 import { dryRun, object, reason } from './request-fields.ts';
@@ -60,7 +61,8 @@ export const resolveCallRoute: RestRoute = defineRoute({
   answers: { 200: jsonDoc('The incident is resolved, and the compensation goes on.', 'CommandAnswer') },
   codes: [...COMMAND_CODES, 'SUTRA.CORE.CALL_NOT_RESOLVABLE', 'SUTRA.CORE.BLOCKED'],
   auditDetail: ({ body }) => ({ action: body.action, isDryRun: body.dryRun }),
-  handle: async (call, { instances, database }) => {
+  handle: async (call, services) => {
+    const { instances, database } = services;
     const {
       params: { id, number },
       body,
@@ -84,7 +86,7 @@ export const resolveCallRoute: RestRoute = defineRoute({
       const open = await readCallIncidents(database, id, number);
       const past = open.find(({ tenant, module }) => isInScope(scope, { tenant, module }));
       if (past === undefined) throw error;
-      if (undo === null) return letGo(database, past, call);
+      if (undo === null) return letGo(services, past, call);
       const message = `instance ${id} has ended, so the undo steps of call ${number} cannot run; undo its effect at its target, then let it go`;
       throw new EngineError('SUTRA.CORE.CALL_NOT_RESOLVABLE', message);
     }
@@ -92,13 +94,16 @@ export const resolveCallRoute: RestRoute = defineRoute({
 });
 
 async function letGo(
-  database: Database,
+  services: Services,
   past: UndoableCall,
   { body, caller }: Pick<Call, 'caller'> & { readonly body: z.output<typeof resolveCallRequest> },
 ): Promise<Answer> {
+  const { database } = services;
   const { instanceId } = past;
   if (!body.dryRun) {
-    const entry = commandCause({ command: 'resolveCall', reason: body.reason }, caller.principal);
+    // No turn masks this entry, and the history may outlast the instance.
+    const masked = body.reason && (await readSensitiveData(services, instanceId, null)).text(body.reason);
+    const entry = commandCause({ command: 'resolveCall', reason: masked }, caller.principal);
     await database.transaction(async (transaction) => {
       await addHistoryEntry(transaction, instanceId, entry);
       await closeCallIncidents(transaction, [past]);

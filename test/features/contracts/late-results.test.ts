@@ -19,6 +19,15 @@ const race = (step = pay()) => ({ id: 'race', parallel: { any: [[step], [{ call:
 /** The steps end well, so the handler's `compensate` never runs. */
 const guarded = (...steps) => [{ id: 'guard', try: steps, 'on-error': { steps: [ALL] } }];
 
+class SecretSaga extends Saga {
+  files(channels, steps) {
+    const files = super.files(channels, steps);
+    const path = Object.keys(files).find((each) => each.startsWith('flows/'));
+    const flow = { variables: { card: { sensitive: true } }, ...JSON.parse(files[path]) };
+    return { ...files, [path]: JSON.stringify(flow) };
+  }
+}
+
 /** Gives the task of the payment, which has just lost its race. */
 async function loseRace(run) {
   const task = await run.take('pay');
@@ -390,5 +399,27 @@ for (const target of testDatabases()) {
     assert.equal(codeOf(await (await operatorOf('other')).post(path, LET_GO)), '404 INSTANCE.NOT_FOUND');
     assert.equal((await (await operatorOf('acme')).post(path, LET_GO)).body.isDeleted, true);
     assert.deepEqual(await run.incidents(run.id), []);
+  });
+
+  it(`keeps no secret in the reason for letting a call go after the end, on ${target.name}`, async (t) => {
+    const database = await target.open();
+    const env = {
+      SUTRA_INSTANCE_RETENTION: 'PT1H',
+      SUTRA_HISTORY_RETENTION: 'P30D',
+      SUTRA_INSTANCE_RETENTION_SWEEP_INTERVAL: 'PT0.2S',
+    };
+    const engine = await TestEngine.start({ database, env });
+    t.after(() => engine.stop());
+    const run = await SecretSaga.begin(engine, [
+      { set: { card: '=string(4111 * 10001)' } },
+      ...guarded(race()),
+    ]);
+    await run.complete(await loseRace(run));
+    await engine.post((await incidentOf(run)).path, { ...LET_GO, reason: 'refunded 41114111 by hand' });
+    await database.knex('instance').update({ ended_at: new Date(Date.now() - 7_200_000) });
+    await eventually(async () => (await engine.get(`/sutra/instances/${run.id}`)).status === 404);
+    const { body } = await engine.get(`/sutra/instances/${run.id}/history`);
+    const entry = body.entries.find(({ detail }) => detail.command === 'resolveCall');
+    assert.equal(entry.detail.reason, 'refunded [withheld] by hand');
   });
 }
