@@ -432,6 +432,7 @@ function intakeServices(
   Services,
   | 'instances'
   | 'starts'
+  | 'secrets'
   | 'reruns'
   | 'requests'
   | 'deadLetters'
@@ -444,6 +445,7 @@ function intakeServices(
   return {
     followers: intake.followers,
     instances: intake.commands,
+    secrets: intake.tasks.secrets,
     reruns: intake.reruns,
     requests: intake.requests,
     starts: new StartCommands({

@@ -19,6 +19,7 @@ import type { FindSensitive, NoteHiding } from '../ports/task-completion.ts';
 import type { Delivery } from '../ports/transport.ts';
 import { isDamage } from '../store/encryption/open-rows.ts';
 import { readExternalTask } from '../store/queries/tasks.ts';
+import { readSentRequest } from '../store/tasks/reported-texts.ts';
 import type { KnownTask } from '../tasks/refusals.ts';
 import { partOfKey } from '../turns/implicit-key.ts';
 import { hasUnknownDeployments, readInstanceSecrets, type SensitiveDeps } from './instance-secrets.ts';
@@ -83,11 +84,12 @@ export class RequestSecrets implements NoteHiding {
   }
 
   async finderFor(taskId: string): Promise<FindSensitive> {
-    const secrets = await this.#ofTask(taskId).catch(nullIfDamaged);
-    return (text, kind) => {
-      const spans = secrets?.values.spansIn(text) ?? [[0, text.length]];
-      return kind === 'code' && spans.length > 0 && isNamedCode(text, secrets?.models ?? []) ? [] : spans;
-    };
+    return finderOf(await this.#ofTask(taskId).catch(nullIfDamaged));
+  }
+
+  /** A person who resolves a delivery may quote its request, as its service would have. */
+  async finderForDelivery(deliveryId: string): Promise<FindSensitive> {
+    return finderOf(await this.#ofDelivery(deliveryId).catch(nullIfDamaged));
   }
 
   async hiddenNote(taskId: string, json: string, form: 'value' | 'list'): Promise<string> {
@@ -103,8 +105,16 @@ export class RequestSecrets implements NoteHiding {
   async #ofTask(taskId: string): Promise<Secrets | null> {
     const task = await readExternalTask(this.#deps.database, taskId);
     // A job has no variables.
-    if (task?.terms?.isStep === true) return { values: new SensitiveValues(), names: new Set(), models: [] };
+    if (task?.terms?.isStep === true) return noSecrets();
     return task && this.of(task);
+  }
+
+  async #ofDelivery(deliveryId: string): Promise<Secrets | null> {
+    const delivery = await readSentRequest(this.#deps.database, deliveryId);
+    if (delivery === null) return null;
+    return delivery.hasSecrets || (await this.needsHiding(delivery.deploymentId))
+      ? this.of(delivery)
+      : noSecrets();
   }
 
   async of(request: SentRequest): Promise<Secrets> {
@@ -126,6 +136,17 @@ export class RequestSecrets implements NoteHiding {
     addValuesOfRequest(request, own, sender);
     return { values, names, models: [own, ...models] };
   }
+}
+
+function noSecrets(): Secrets {
+  return { values: new SensitiveValues(), names: new Set(), models: [] };
+}
+
+function finderOf(secrets: Secrets | null): FindSensitive {
+  return (text, kind) => {
+    const spans = secrets?.values.spansIn(text) ?? [[0, text.length]];
+    return kind === 'code' && spans.length > 0 && isNamedCode(text, secrets?.models ?? []) ? [] : spans;
+  };
 }
 
 export function withHiddenNote(json: string, form: 'value' | 'list', secrets: Secrets | null): string {

@@ -19,6 +19,7 @@ import type { Erasure } from '../../engine/intake/erasure/erasure.ts';
 import type { Followers } from '../../engine/intake/held/followers.ts';
 import type { InstanceCommands } from '../../engine/intake/instance-commands.ts';
 import type { MessageBuffer } from '../../engine/intake/message-buffer.ts';
+import type { RequestSecrets } from '../../engine/intake/request-secrets.ts';
 import type { StartRequests } from '../../engine/intake/requests/start-requests.ts';
 import type { Reruns } from '../../engine/intake/rerun/reruns.ts';
 import type { StartCommands } from '../../engine/intake/start-commands.ts';
@@ -65,6 +66,7 @@ export interface Services {
   readonly runChannels: RunChannels;
   readonly replays: Replays;
   readonly starts: StartCommands;
+  readonly secrets: Pick<RequestSecrets, 'finderForDelivery'>;
   readonly reruns: Reruns;
   readonly requests: StartRequests;
   readonly deployments: Pick<Deployer, 'deploy' | 'report' | 'drain' | 'revive' | 'published'> &

@@ -8,6 +8,7 @@ import { InvariantError } from '../../../base/invariant-error.ts';
 import { invalidField } from '../../../channels/pull/task-limits.ts';
 import { checkBpmnError } from '../../../channels/pull/task-service.ts';
 import { TurnBudget } from '../../../definitions/feel.ts';
+import { withoutSpans } from '../../../engine/core/hiding/hidden-spans.ts';
 import { withPublicKey } from '../../../engine/core/keys/public-key.ts';
 import { commandCause } from '../../../engine/intake/command-cause.ts';
 import { resolutionStimulus } from '../../../engine/intake/delivery-resolution.ts';
@@ -49,26 +50,28 @@ export const resolveDeliveryRoute: RestRoute = defineRoute({
     'SUTRA.CORE.BLOCKED',
   ],
   handle: async ({ params: { id }, body, caller }, services) => {
-    const { database, deployments, instances, settings, heldSince, log } = services;
+    const { database, deployments, instances, secrets, settings, heldSince, log } = services;
     const row = await readDeliveryState(database, id);
     const isWaiting = row?.state === 'open';
     if (row === null || (isWaiting && heldSince === undefined)) return refuse(services, id);
     const { tenant, module, channel, transport, instanceId, idempotencyKey: dedupKey } = withPublicKey(row);
+    const find = await secrets.finderForDelivery(id);
+    const reason = body.reason && withoutSpans(body.reason, find(body.reason));
     if (row.expectsAnswer) {
       const outcome = outcomeOf(body);
       if (outcome.kind === 'bpmnError') checkBpmnError(outcome);
       const model = await deployments.modelToRun(row.deploymentId);
       if (model === null) throw new InvariantError(`the deployment of delivery ${id} has no model`);
       const budget = new TurnBudget(databaseNowMs(), settings.feel);
-      const answer = await resolutionStimulus(row, outcome, model, budget).catch(refuseResult);
+      const answer = await resolutionStimulus(row, outcome, model, budget, find).catch(refuseResult);
       const stimulus = isWaiting ? answer : { ...answer, isResolution: true as const };
       // With the key in the inbox, a response that still comes is a duplicate.
       const commands = instances.by(caller.principal).withKey({ tenant, module, channel, dedupKey });
-      await commands.run(instanceId, stimulus, body.reason, COMMAND);
+      await commands.run(instanceId, stimulus, reason, COMMAND);
     } else {
       if (body.errorCode !== null)
         throw invalidField('errorCode', 'needs a call, and this delivery is a send');
-      const entry = commandCause({ command: COMMAND, reason: body.reason }, caller.principal);
+      const entry = commandCause({ command: COMMAND, reason }, caller.principal);
       const isRemoved = isWaiting
         ? (await deleteOutboxRows(database, [id])) > 0
         : (await discardDelivery(database, id)) !== null;

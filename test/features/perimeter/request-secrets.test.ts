@@ -171,6 +171,46 @@ describe('a short secret that a request has held', () => {
     });
   }
 
+  for (const [name, step, outcome] of [
+    [
+      'call',
+      { call: 'peer', input: { code: '=given' }, retry: { attempts: 1 } },
+      { errorCode: 'E-q83920', errorMessage: QUOTE },
+    ],
+    ['send', { send: 'peer', body: '={code: given}' }, {}],
+  ] as const)
+    test(`is hidden in what a person resolves a ${name} of another package with`, async (t) => {
+      const port = await listen(
+        t,
+        createServer((_, response) => response.writeHead(name === 'call' ? 500 : 400).end()),
+      );
+      const [own, far] = [`resolved-${name}`, `far-${name}`];
+      const channels = [{ name: 'peer', transport: 'http', bind: `http://127.0.0.1:${port}/` }];
+      await readers.deploy(far, { [far]: { inputs: { given: 'string' }, steps: [step] } }, 1, {
+        channels,
+        edition: 6,
+      });
+      const calling = {
+        try: [{ flow: far, input: { given: '=person.code' } }],
+        'on-error': [{ steps: [clear] }],
+      };
+      const id = await begin(
+        own,
+        { [own]: { variables, steps: [lookUp(own), calling, look] } },
+        { edition: 6 },
+      );
+      const { subjectId } = await eventually(
+        async () => (await readers.get(`/sutra/incidents?instanceId=${id}`)).incidents[0],
+      );
+      await readers.post(`/admin/deliveries/${subjectId}/resolve`, {
+        ...outcome,
+        reason: 'the portal shows q83920',
+      });
+      await overwrite(id);
+      await assertHidden(id, /the portal shows \[withheld\]/);
+      if (name === 'call') assert.match(await readers.read(id), /"E-\[withheld\]"/);
+    });
+
   test('is hidden if it is transient, and stood in a URL beside a secret that is not', async (t) => {
     const port = await listen(
       t,
