@@ -46,7 +46,7 @@ export interface KeyContent extends KeyedValue {
 
 export interface DigestSecrets {
   readonly omitted: HiddenFields;
-  /** These are hashed although the digest is not encrypted. */
+  /** These are hashed, although they are secret. */
   readonly covered: HiddenFields;
   /** These variables hold covered values under other names. */
   readonly holders: readonly string[];

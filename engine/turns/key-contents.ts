@@ -209,7 +209,8 @@ export class KeyContents {
     const { sensitive, transient, holders, overwritten } = this.#hiddenIn(tenant, module, inputs);
     if (sensitive.length + transient.length === 0) return NO_SECRETS;
     const [writer = NO_KEY.label] = this.#options.database.cipher.keyLabels?.split(',') ?? [];
-    if (writer !== NO_KEY.label) return NO_SECRETS;
+    // An encrypted digest names its secrets too, so that it is cleared if the database is decrypted.
+    if (writer !== NO_KEY.label) return { ...NO_SECRETS, covered: joinFields([sensitive, transient]) };
     const mayGo =
       overwritten === 'all' || (isContext(value) && overwritten.some((name) => Object.hasOwn(value, name)));
     return mayGo

@@ -16,6 +16,8 @@ export interface Sealing {
   readonly packedColumn?: string;
   /** The column that holds the keyed hash of `data`. */
   readonly hashColumn?: string;
+  /** The column with the digest of a request. One that covers a secret is cleared instead of being decrypted. */
+  readonly digestColumn?: string;
 }
 
 /** The table's rows belong to an instance or a run, and are erased with it. */

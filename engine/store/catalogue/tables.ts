@@ -222,6 +222,7 @@ export const tables = {
       key: { tenant: 'text', module: 'text', channel: 'text', dedup_key: 'text' },
       owner: 'tenant',
       columns: { reply: 'jsonb', content_digest: 'text' },
+      digestColumn: 'content_digest',
     },
     owned: { column: 'instance_id', within: `received_at >= ${SINCE}`, isDispensable: true },
     tenancy: [

@@ -10,6 +10,7 @@ import { HEAD_LENGTH, type Payload } from '../../ports/payload-cipher.ts';
 import type { PayloadTable } from '../catalogue/selections.ts';
 import type { PayloadType } from '../catalogue/table-facts.ts';
 import type { Connection, Statement } from '../driver/database.ts';
+import { coversSecret } from '../instances/inbox.ts';
 import { valueIdOf } from '../instances/values.ts';
 import type { AesCipher } from './aes-cipher.ts';
 
@@ -111,9 +112,7 @@ CROSS JOIN LATERAL (
     const cipher = this.#cipher;
     const { name: table, hashColumn } = this.#table;
     const columns = [...this.#columns];
-    const values = columns.map(([name, type]) =>
-      rows.map((row) => this.#resealed(row[name], type, row.owner)),
-    );
+    const values = columns.map(([name, type]) => rows.map((row) => this.#resealed(row, name, type)));
     if (hashColumn !== undefined) {
       const hashOf = ({ data, owner }: StoredRow): string => valueIdOf(cipher.open(String(data), owner));
       columns.push([hashColumn, 'text']);
@@ -130,11 +129,14 @@ RETURNING 1`;
     if (written.length !== rows.length) throw new InvariantError(`a locked row of ${table} has moved`);
   }
 
-  #resealed(stored: unknown, type: PayloadType, owner: string): Payload {
+  #resealed(row: StoredRow, column: string, type: PayloadType): Payload {
     const cipher = this.#cipher;
+    const { [column]: stored, owner } = row;
     if (stored === null) return null;
     if (type === 'jsonb') return cipher.sealJson(JSON.stringify(cipher.openJson(stored, owner)), owner);
-    return cipher.seal(cipher.open(stored as Payload, owner), owner);
+    const plain = cipher.open(stored as Payload, owner);
+    const isPlainDigest = column === this.#table.digestColumn && cipher.writer === NO_KEY;
+    return isPlainDigest && coversSecret(String(plain)) ? null : cipher.seal(plain, owner);
   }
 
   /** Builds the SQL condition that the row `t` has a value under an old key or, with `isPlainPending`, an unencrypted value. */

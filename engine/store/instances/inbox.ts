@@ -179,7 +179,12 @@ export const CLEARED_DIGEST = 'submission ';
 
 /** A digest ends with the JSON of its terms (engine/turns/content-digest.ts). */
 const TERMS = `substr(content_digest, strpos(content_digest, '{'))::jsonb`;
-const COVERS_SECRET = `strpos(content_digest, '"covered":') > 0`;
+const COVERED_TERM = '"covered":';
+const COVERS_SECRET = `strpos(content_digest, '${COVERED_TERM}') > 0`;
+
+export function coversSecret(digest: string): boolean {
+  return digest.includes(COVERED_TERM);
+}
 
 /**
  * Builds SQL that clears the digests against which a guess of these instances' secrets could be tested. The instance is locked,

@@ -4,7 +4,8 @@ import { randomUUID } from 'node:crypto';
 import { after, before, describe, it } from 'node:test';
 import { deleteInstances } from '../../../engine/store/instances/instances.ts';
 import { purgeInstances } from '../../../engine/store/maintenance/purge.ts';
-import { testDatabases } from '../../support/database.ts';
+import { postgresqlOnly, testDatabases } from '../../support/database.ts';
+import { keysEnv, rekey } from '../../support/encryption.ts';
 import { TestEngine } from '../../support/engine.ts';
 
 const NOT_COMPARED = 'SUTRA.INBOUND.CONTENT_NOT_COMPARED';
@@ -110,4 +111,28 @@ for (const target of testDatabases())
       assert.ok((await engine.post(`/admin/instances/${id}/erase`, {})).status < 300);
       assert.equal((await send()).outcome, `422 ${NOT_COMPARED}`);
     });
+  });
+
+for (const target of postgresqlOnly())
+  it(`clears a digest instead of decrypting it, unless it covers no secret, on ${target.name}`, async (t) => {
+    const store = await target.create();
+    let engine = await TestEngine.start({ database: await store.open(), env: keysEnv('k1') });
+    t.after(async () => {
+      await engine.stop();
+      await store.drop();
+    });
+    await engine.deploy(filesOf('sealed', 6));
+    const outcomes = () =>
+      Promise.all(
+        [SENT, { amount: 10 }].map(async (sent, index) => {
+          const { status, body } = await engine.post('/sealed/pay', sent, { 'idempotency-key': `k${index}` });
+          return body.code ?? status;
+        }),
+      );
+    await outcomes();
+    assert.deepEqual(await outcomes(), [202, 202]);
+    await engine.stop();
+    await rekey(store.env, 'none', 'k1');
+    engine = await TestEngine.start({ database: await store.open() });
+    assert.deepEqual(await outcomes(), [NOT_COMPARED, 202]);
   });
