@@ -32,10 +32,12 @@ import { readDeadLetter, type DeadLetterRow } from '../store/queries/dead-letter
 import { deleteSent, lockSent, type SentRow } from '../store/send-queue.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
 import { isPermanentMessageRefusal, keyOfRefused, messageLetter, reasonOf } from '../turns/dead-letter.ts';
+import { isKeyOfRequest } from '../turns/request-note.ts';
 import { busyError } from '../turns/turn-answers.ts';
 import { turnFor, type SubmitTurn, type TurnAnswer, type TurnRequest } from '../turns/turn.ts';
 import { commandCause, type Actor } from './command-cause.ts';
 import { DeadLetterReport } from './dead-letter-report.ts';
+import { unawaited } from './held/buffered-requests.ts';
 import { startOf, startTarget } from './process-starts.ts';
 import { deliveryOf } from './sent-messages.ts';
 
@@ -141,7 +143,7 @@ export class DeadLetters {
   keepSent(row: SentRow, refusal: EngineError): Promise<Replaced> {
     const { id, kind } = row;
     return this.#replace(
-      { ...messageLetter(deliveryOf(row), null, refusal), id, kind },
+      { ...messageLetter(unawaited(deliveryOf(row)), null, refusal), id, kind },
       lockSent,
       deleteSent,
     );
@@ -183,9 +185,9 @@ export class DeadLetters {
       const letter = await readDeadLetter(this.#options.database, id);
       if (letter === null) throw notFound(id);
       const isJob = letter.kind === 'job' && addJob !== undefined;
-      // Only the correction of a job can give it another key.
-      if (mayBeRepeat(letter) || (isOtherContent(letter) && !(isJob && correction !== null)))
-        throw takenKey(letter);
+      // A correction can give another key to a job, and to a message whose key comes from its `dedup-key`.
+      const mayHaveNewKey = correction !== null && (isJob || isKeyOfRequest(letter));
+      if (mayBeRepeat(letter) || (hasTakenKey(letter) && !mayHaveNewKey)) throw takenKey(letter);
       if (correction !== null && letter.kind !== 'message' && !isJob) {
         throw new EngineError(
           'SUTRA.DEAD_LETTER.NOT_A_MESSAGE',
@@ -240,10 +242,7 @@ export class DeadLetters {
       return taken;
     } catch (error) {
       if (!(error instanceof EngineError)) throw error;
-      if (isPermanentMessageRefusal(error)) {
-        this.#count('refused');
-        await refuseDeadLetter(this.#options.database, letter, reasonOf(error));
-      }
+      if (isPermanentMessageRefusal(error)) await this.#noteRefusal(letter, error);
       throw refusalOf(id, error);
     }
   }
@@ -266,10 +265,7 @@ export class DeadLetters {
       return added;
     } catch (error) {
       if (!(error instanceof EngineError)) throw error;
-      if (refusalKind(error) === 'refused') {
-        this.#count('refused');
-        await refuseDeadLetter(database, letter, reasonOf(error));
-      }
+      if (refusalKind(error) === 'refused') await this.#noteRefusal(letter, error);
       throw refusalOf(id, error);
     }
   }
@@ -311,6 +307,12 @@ export class DeadLetters {
     return { ...turnFor(target), dedup: at === undefined ? null : startTimeKey(start, Date.parse(at)) };
   }
 
+  /** A letter whose key was taken keeps its code, because only that stops its replay (K4). */
+  async #noteRefusal(letter: DeadLetterRow, error: EngineError): Promise<void> {
+    this.#count('refused');
+    if (!hasTakenKey(letter)) await refuseDeadLetter(this.#options.database, letter, reasonOf(error));
+  }
+
   #count(outcome: 'applied' | 'duplicate' | 'refused'): void {
     this.#options.meter.add('sutra_dead_letters_replayed_total', 1, { outcome });
   }
@@ -319,6 +321,10 @@ export class DeadLetters {
 function notFound(deadLetterId: string): EngineError {
   const message = `there is no dead letter ${deadLetterId}`;
   return new EngineError('SUTRA.DEAD_LETTER.NOT_FOUND', message, { attributes: { deadLetterId } });
+}
+
+function hasTakenKey(letter: DeadLetterRow): boolean {
+  return isOtherContent(letter) || isKeyOfRequest(letter);
 }
 
 function takenKey({ id: deadLetterId, code }: DeadLetterRow): EngineError {

@@ -68,7 +68,7 @@ import { planCompletion } from './completion-plan.ts';
 import { DeadLetters } from './dead-letters.ts';
 import { recordLateCallback } from './dropped-results.ts';
 import { Erasure } from './erasure/erasure.ts';
-import { asHeld, asUnawaited, BufferedRequests } from './held/buffered-requests.ts';
+import { asHeld, asUnawaited, BufferedRequests, unawaited } from './held/buffered-requests.ts';
 import { awaitedBy, InstanceWatch } from './held/instance-watch.ts';
 import { InstanceCommands } from './instance-commands.ts';
 import { decodingLargeResults } from './large-results.ts';
@@ -357,7 +357,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
   }
 
   async deliverNow(delivery: InboundDelivery): Promise<InboundOutcome> {
-    const outcome = await this.#deliver(delivery, 'at-once');
+    const outcome = await this.#deliver(unawaited(delivery), 'at-once');
     if (outcome.instanceId === null) throw new InvariantError('a message was buffered without a plan');
     return outcome;
   }

@@ -6,6 +6,8 @@ import { EngineError } from '../../base/engine-error.ts';
 import type { InboxKey } from '../store/instances/inbox.ts';
 import type { TurnRequest } from './turn.ts';
 
+const KEY_OF_REQUEST = 'SUTRA.INBOUND.KEY_OF_REQUEST';
+
 type KeyedTurn = Pick<TurnRequest, 'dedup' | 'targets'>;
 
 /** Returns null unless a person's request and a channel's message could both start with this key. */
@@ -18,9 +20,13 @@ export function isRequest({ targets: [target] }: KeyedTurn): boolean {
   return target?.kind === 'start' && target.request !== undefined;
 }
 
+export function isKeyOfRequest(refusal: { readonly code: string }): boolean {
+  return refusal.code === KEY_OF_REQUEST;
+}
+
 export function takenByRequest(instanceId: string): EngineError {
   return new EngineError(
-    'SUTRA.INBOUND.KEY_OF_REQUEST',
+    KEY_OF_REQUEST,
     `A person's request has started instance ${instanceId} with the dedup key of this message, which may be about something else.`,
     { attributes: { instanceId, retryable: false } },
   );

@@ -10,7 +10,7 @@ import { EngineError } from '../../../base/engine-error.ts';
 import { WakeLoop } from '../../../base/wake-loop.ts';
 import { UNAWAITED_HEADER } from '../../codec/decode.ts';
 import { requestIdOf } from '../../codec/dedup.ts';
-import type { BufferedOutcome } from '../../ports/transport.ts';
+import type { BufferedOutcome, InboundDelivery } from '../../ports/transport.ts';
 import { readBufferedPlaces, rekeyedNote, type HeldMessage } from '../../store/buffer/messages.ts';
 import type { Database } from '../../store/driver/database.ts';
 import type { Log } from '../../telemetry/observe.ts';
@@ -19,8 +19,12 @@ import { LAST_READ_MS, POLL_MS, type InstanceWatch } from './instance-watch.ts';
 
 /** Marks a message whose sender does not wait, although its channel would hold it (W1). */
 export function asUnawaited(plan: BufferPlan): BufferPlan {
-  const headers = { ...plan.message.headers, [UNAWAITED_HEADER]: 'true' };
-  return { ...plan, message: { ...plan.message, headers } };
+  return { ...plan, message: unawaited(plan.message) };
+}
+
+/** Does the same for a message that may become a dead letter. */
+export function unawaited<Message extends Pick<InboundDelivery, 'headers'>>(message: Message): Message {
+  return { ...message, headers: { ...message.headers, [UNAWAITED_HEADER]: 'true' } };
 }
 
 /** Gives a message without a dedup key one that no other message has (W2). */

@@ -169,6 +169,28 @@ for (const target of testDatabases()) {
       assert.deepEqual((await redeem('unbuffered', 'd', 10, 'd1')).body, { left: 85 });
     });
 
+    it("takes a replayed message from SQL for no request, so that the start's sender keeps its reply", async () => {
+      await back.deploy({
+        'package.yaml': 'labels: { tenant: test, module: approval, version: 1.0.0 }\nedition: 5',
+        'channels.yaml': `channels:
+  - { name: order, transport: http, bind: POST /order }
+  - { name: approve, transport: http, bind: POST /approve }`,
+        'flows/order.yaml': `steps:
+  - { start: order, merge: true }
+  - { wait: approve, alias: { ref: { expression: =ref, message: =payload.ref } } }
+  - { reply: '={is: "approved"}', id: first }
+  - { reply: '={is: "shipped"}', id: second }`,
+      });
+      await sql(`SELECT sutra_grant(current_user::text, 'message', 'test/approval/approve')`);
+      const [{ id }] = await sql(`SELECT sutra_send('approve', '{"ref": 1}', module => 'approval') AS id`);
+      const path = `/admin/dead-letters/${id}`;
+      await eventually(async () => (await back.get(path)).status === 200);
+      assert.deepEqual((await back.get(path)).body.headers, {});
+      const ordered = back.post('/order', { ref: 1 });
+      await eventually(async () => (await back.post(`${path}/replay`, {})).status === 200);
+      assert.deepEqual((await ordered).body, { is: 'approved' });
+    });
+
     it('edition 6 holds each sender for its own reply, with a key, without one, and as a repetition', async () => {
       const release = await busyWallet('six', 'e');
       const keyed = redeem('six', 'e', 10, 'e1');

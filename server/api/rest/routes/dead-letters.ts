@@ -6,6 +6,7 @@ import * as lists from '../../../../base/operate/list-filters.ts';
 import { parseExactJson } from '../../../../definitions/data/values/exact-json.ts';
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import { parseWithValues } from '../../../../definitions/data/values/value-codec.ts';
+import { UNAWAITED_HEADER } from '../../../../engine/codec/decode.ts';
 import type { LetterCorrection } from '../../../../engine/intake/dead-letters.ts';
 import {
   listDeadLetters,
@@ -167,8 +168,10 @@ function withheldLetterView({ trigger: _trigger, ...letter }: DeadLetterRow): Re
   return { ...letter, headers: {}, body: { withheld: '*' } };
 }
 
-/** Shows a dead letter with its body as JSON, a string or base64. The trigger's index is internal and is left out. */
-function letterView({ body, trigger: _trigger, ...letter }: DeadLetterRow): Record<string, unknown> {
+/** Shows a dead letter with its body as JSON, a string or base64. The trigger's index and the engine's mark are internal, and are left out. */
+function letterView({ body, trigger: _trigger, ...stored }: DeadLetterRow): Record<string, unknown> {
+  const { [UNAWAITED_HEADER]: _mark, ...headers } = stored.headers;
+  const letter = { ...stored, headers };
   if (letter.kind === 'signal') return { ...letter, body: parseWithValues(body.toString('utf8')) };
   if (letter.kind === 'timer') return letter;
   const form = bodyFormOf(letter.contentType ?? 'application/json');

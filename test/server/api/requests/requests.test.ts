@@ -200,6 +200,19 @@ steps: [{ start: { ${ASKING} } }, { set: { card: =code } }, { set: { card: null,
       }
     });
 
+    test("a message that has met a person's request is replayed only with a correction, also once the key has gone", async () => {
+      const files = filesOf('kept');
+      const channels = files['channels.yaml'].replace('on-persist', 'on-persist, dead-letters: true');
+      await admin.deploy({ ...files, 'channels.yaml': channels });
+      await made(await staff(admin, 'cy', 'kept'), 'mailed', { id: 'typed' });
+      const { deadLetterId } = (await admin.post('/kept/leaves', { id: 'typed' })).body.attributes;
+      await database.knex('inbox').where({ tenant: 'kept' }).delete();
+      const replay = (correction) => admin.post(`/admin/dead-letters/${deadLetterId}/replay`, correction);
+      assert.equal(await outcomeOf(replay({ body: { id: 7 } })), 'SUTRA.INBOUND.VALIDATION_FAILED');
+      assert.equal(await outcomeOf(replay({})), 'SUTRA.INBOUND.KEY_OF_REQUEST');
+      assert.equal((await replay({ body: { id: 'other' } })).body.duplicate, false);
+    });
+
     test("a clerk's form tells which of its fields the requester has filled in", async () => {
       await admin.deploy(
         filesOf('revised', 1, {
