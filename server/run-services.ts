@@ -64,7 +64,12 @@ export function runServices(
   return {
     runChannels: channels,
     runs,
-    schedules: new Schedules({ runs, due: (atMs) => scheduleLoop.noticeDue(atMs), ...adding }),
+    schedules: new Schedules({
+      runs,
+      rate: intake.rate,
+      due: (atMs) => scheduleLoop.noticeDue(atMs),
+      ...adding,
+    }),
     replays: new Replays({ registry, turns: intake.tasks, published, ...shared }),
   };
 }

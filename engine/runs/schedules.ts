@@ -65,6 +65,8 @@ export interface ScheduleRequest extends Omit<StoredSchedule, 'input' | 'timeZon
 
 export interface SchedulesOptions extends RunsOptions {
   readonly runs: Pick<Runs, 'check'>;
+  /** Counts a job against its tenant's messages per minute. */
+  readonly rate: { take(tenant: string): void } | null;
   /** Tells the scheduler that a schedule is due at `atMs`, by the database's clock. */
   readonly due: (atMs: number) => void;
 }
@@ -189,11 +191,12 @@ export class Schedules {
     given: GivenTime,
     scope: Scope,
   ): Promise<{ readonly runId: string; readonly isDuplicate: boolean }> {
-    const { database } = this.#options;
+    const { database, rate } = this.#options;
     const schedule = found(name, await lockNamedSchedule(database, name, scope));
     const timer = timerOf(schedule);
     const admission = await admitTime(database, timer, given);
     if ('earlierId' in admission) return { runId: admission.earlierId, isDuplicate: true };
+    rate?.take(name.tenant);
     const run = newRunHead({ tenant: name.tenant, module: name.module, name: name.name });
     const task = await this.#taskOf({ ...schedule, dueAt: new Date(given.atMs) }, run);
     const key = timer.keyOf(given.atMs);

@@ -82,6 +82,10 @@ for (const target of postgresqlOnly()) {
       const run = await one.post('/sutra/runs', { name: 'r', tenant: 'doors', module: 'shop' });
       const job = { channel: 'mail', input: 1, tenant: 'doors', module: 'shop' };
       const start = () => one.post('/sutra/processes/manual/start?tenant=doors', {});
+      await one.call('PUT', '/sutra/schedules/yearly', { cron: '0 0 1 1 *', ...job });
+      const rerun = '/sutra/schedules/yearly/run?tenant=doors&module=shop&at=2020-01-01T00:00:00Z';
+      const stranger = await principalWith(one, [{ role: 'producer', tenant: 'free' }]);
+      assert.equal((await stranger.post(rerun, {})).status, 404);
       assert.equal((await start()).status, 201);
       assert.equal((await one.post('/doors', '{ no json')).status, 400);
       assert.equal((await one.post('/doors', { ref: 1 })).status, 202);
@@ -94,6 +98,7 @@ for (const target of postgresqlOnly()) {
         ['/sutra/runs', { name: 'r', tenant: 'doors', module: 'shop' }],
         [`/sutra/runs/${run.body.id}/steps`, { channel: 'mail', input: 1 }],
         ['/sutra/jobs', job],
+        [rerun, {}],
         ['/sutra/jobs/batch', { jobs: [{ idempotencyKey: 'k', body: JSON.stringify(job) }] }],
         ['/engine-rest/message', { messageName: 'paid', tenantId: 'doors' }],
         ['/engine-rest/process-definition/key/manual/tenant-id/doors/start', {}],
@@ -108,7 +113,7 @@ for (const target of postgresqlOnly()) {
         assert.ok(seconds > 2 && seconds <= 21, `${path}: ${seconds}`);
       }
       assert.equal(await liveIn('doors'), 2);
-      assert.equal(await metric('sutra_tenant_refusals_total{limit="messages-per-minute"}'), 13);
+      assert.equal(await metric('sutra_tenant_refusals_total{limit="messages-per-minute"}'), 14);
       const worker = await principalWith(one, [{ role: 'worker', tenant: 'doors' }]);
       assert.equal((await worker.complete(await worker.fetchTask('work'), {})).status, 200);
       assert.equal((await one.post('/free', { ref: 1 })).status, 202);
