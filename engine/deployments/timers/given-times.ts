@@ -42,14 +42,17 @@ export async function admitTime(
   ownDoubt: (past: PastTime) => Promise<string | null> = () => Promise.resolve(null),
 ): Promise<Admission> {
   const { owner, otherRisk = null } = timer;
+  const at = new Date(atMs).toISOString();
+  const refusal = (code: string, message: string): EngineError =>
+    new EngineError(code, message, { attributes: { at } });
+  // An id that follows from a time begins with it, and has no sign.
+  if (atMs < 0)
+    throw refusal('SUTRA.SCHEDULE.TIME_INVALID', `${at} is before 1970, so nothing can run for it`);
   // The key is read first. If it is deleted right afterwards, the next read sees the time as forgotten.
   const [earlier] = (await findInboxRows(database, [timer.keyOf(atMs)], [])).rows;
   if (earlier !== undefined) return { earlierId: earlier.instanceId };
   const past = await readPastTime(database, owner, atMs);
-  const at = new Date(atMs).toISOString();
   const subject = `the ${owner.kind} ${owner.name}`;
-  const refusal = (code: string, message: string): EngineError =>
-    new EngineError(code, message, { attributes: { at } });
   const nextMs = timer.timeAfter(atMs - 1);
   if (nextMs !== atMs) {
     const next =

@@ -293,6 +293,7 @@ for (const target of testDatabases()) {
         const wrong = await runAt(admin, kind, name, '2020-01-01T00:00:00%2B01:00');
         assert.match(wrong.body.detail, /is not a time of .* the next one is 2020-01-01T00:00:00.000Z/);
         assert.match((await runAt(admin, kind, name, newYear(2900), RISK)).body.detail, /has not come yet/);
+        assert.equal(await outcomeAt(name, 1969), 'TIME_INVALID');
         assert.equal(outcomeOf(await admin.post(`${kind.path}/${name}/run?${RISK}`)), 'QUERY_INVALID');
         assert.deepEqual(
           [await outcomeAt(name, 2020), await outcomeAt(name, 2020), await outcomeAt(name, 2021)],
