@@ -46,6 +46,26 @@ for (const target of anyDatabase())
       assert.match(stderr, /passed the new step added/);
     });
 
+    it('give no command for a call that may have run under an id which the history lacks', async () => {
+      const steps = (id, amount) => [
+        { call: 'renamed-work', id, input: { amount } },
+        { 'user-task': 'Review', id: 'review' },
+      ];
+      const migrate = async (id) => (await run(`sutra instance migrate ${id} --to latest`)).stderr;
+      await deploy('renamed', '1', steps('charge', 1));
+      const migratedId = await start('renamed');
+      await api.complete(await api.fetchTask('renamed-work'), {});
+      await deploy('renamed', '2', steps('pay', 1));
+      await migrate(migratedId);
+      const request = { importId: 'renamed', elements: ['review'] };
+      const { instanceId: importedId } = (await api.post('/admin/processes/renamed/start', request)).body;
+      await deploy('renamed', '3', steps('bill', 2));
+      for (const id of [migratedId, importedId])
+        assert.match(await migrate(id), /could repeat the effect of bill\n$/);
+      await deploy('renamed', '4', steps('bill', 2).toSpliced(1, 0, { id: 'mark', set: { seen: true } }));
+      assert.match(await migrate(migratedId), /\n {2}sutra instance move .* --to mark\n$/);
+    });
+
     it('name a new check, a shorter deadline and other approvers', async () => {
       await deploy('order', '1', [review('=group', 'P3D')]);
       const ids = [await start('order'), await start('order'), await start('order')];

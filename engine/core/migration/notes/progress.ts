@@ -62,8 +62,8 @@ export class Progress {
   mayHaveRunAsAnother(node: FlowNode): boolean {
     if (!this.isNew(node.id)) return false;
     const history = historyOf(this.#step);
-    const hasRun = (id: string): boolean =>
-      history === null || [...history.trails.values()].some((trails) => trails.has(id));
+    if (history === null || this.hasGaps()) return true;
+    const hasRun = (id: string): boolean => [...history.trails.values()].some((trails) => trails.has(id));
     const mayBeReplaced = (old: FlowNode, now: FlowNode | undefined): boolean =>
       now === undefined ||
       (old.kind === node.kind && channelOf(old) === channelOf(node) && !worksAlike(old, now));
