@@ -43,6 +43,7 @@ const GIVING_UP: ReadonlySet<Stimulus['kind']> = new Set([
   'move',
   'modify',
   'cancelCall',
+  'cancel',
 ]);
 
 /** A message and a timer are events too, unless they belong to a call. */

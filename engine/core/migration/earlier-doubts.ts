@@ -84,13 +84,26 @@ export function carryEarlierDoubts(step: Step, next: Step, pairs: ProcessPairs):
     });
     // One key more than a failure names makes it refer to the history.
     const named = keys.slice(-MAX_NAMED_KEYS - 1).map((idempotencyKey) => ({ ...call, idempotencyKey }));
-    next.callsInDoubt.all = [...next.callsInDoubt.all, ...named];
+    for (const each of named) putInDoubt(next, each);
     const where =
       calls.losesStep(ended) || call.module !== place.module ? 'any channel' : `channel ${channel.name}`;
     const message = `${cause(elementId)}; the next request on ${where} will wait until a person has looked that up at the service`;
     return { processId, elementId, message, isCounted: true };
   });
   return isComplete ? warnings : [...warnings, ...doubtUnknownCalls(next, pairs)];
+}
+
+/** An ended instance keeps no list of its doubts, so a rerun reads them from the history. */
+function putInDoubt(next: Step, call: CallInDoubt): void {
+  const { processId, elementId, idempotencyKey } = call;
+  next.callsInDoubt.all = [...next.callsInDoubt.all, call];
+  next.effects.push({
+    kind: 'history',
+    event: 'leftInDoubt',
+    elementId,
+    detail: idempotencyKey === '' ? {} : { idempotencyKey },
+    ...(processId !== next.before.processId && { calledProcessId: processId }),
+  });
 }
 
 /** Other packages and earlier versions may have made any call. A version that can make no request over HTTP needs no warning. */

@@ -107,6 +107,28 @@ test('a call without a response holds the next request, and the migration says s
   }
 });
 
+const rerunAfterCancel = async (id) => {
+  await shop.engine.post(`/sutra/instances/${id}/cancel`, {});
+  return (await shop.engine.post(`/admin/instances/${id}/rerun`, { dryRun: true })).body.code;
+};
+
+test('a rerun asks about a call that a migration has put in doubt', async () => {
+  for (const [status, code] of [[500, 'SUTRA.RERUN.OUTCOME_UNKNOWN'], [200]]) {
+    const { id, migrate } = await paused(later(tried(call('first'))), [status]);
+    await migrate();
+    assert.equal(await rerunAfterCancel(id), code);
+  }
+});
+
+test('a rerun asks about a cancelled call that its service had accepted, in edition 6', async () => {
+  for (const [from, code] of [[6, 'SUTRA.RERUN.OUTCOME_UNKNOWN'], [5]]) {
+    const channel = 'response: { statuses: { 202: wait } }';
+    const { id } = await paused(call('first', 'timeout: P1D'), [202], { from, channel });
+    assert.equal((await shop.settled(id)).state, 'waits');
+    assert.equal(await rerunAfterCancel(id), code);
+  }
+});
+
 test('a migration raises no doubt about a call that got its response, or that only reads', async () => {
   const both = 'response: { statuses: { 402: { error: DECLINED }, 4xx: { error: DECLINED } } }';
   const retried = call('first', 'retry: { max-attempts: 2, initial-delay: PT0.01S }');
