@@ -2,10 +2,11 @@
 import { EngineError } from '../../../base/engine-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { ownProperty } from '../../../definitions/data/values/value.ts';
+import { enclosingIdsOf } from '../../../definitions/model/compensation.ts';
 import {
   isActivity,
   type AliasDefinition,
-  type FlowNode,
+  type CallActivity,
   type ProcessDefinition,
 } from '../../../definitions/model/model.ts';
 import {
@@ -20,7 +21,7 @@ import { readsOf } from '../../core/migration/missing-variables.ts';
 import { graphOf } from '../../core/state/graph.ts';
 import { printOf, type KeyPrint } from '../../store/erasure/instance-keys.ts';
 import type { DryTurn } from '../../turns/turn-preview.ts';
-import { nodesAhead, type Stretch } from './effects.ts';
+import { formerModels, nodesAhead, type Stretch } from './effects.ts';
 import { dataMissing, firstPosition, hasEvent, stepName, type Original } from './original.ts';
 
 export function checkOutcomes(
@@ -42,8 +43,12 @@ export function checkOutcomes(
       'SUTRA.RERUN.OUTCOME_UNKNOWN',
       `${doubts.join('; ')}. Look that up at the service, and then give includeUnknown (--include-unknown)`,
     );
+  // The engine's own errors, such as a timeout, are no answers.
+  const isAnswer = ({ code }: { readonly code: string }): boolean => !code.startsWith('SUTRA.');
   const unanswered = [...history.calls.values()]
-    .filter(({ attempts, unnamedCount, errors }) => attempts.size > unnamedCount + errors.length)
+    .filter(
+      ({ attempts, unnamedCount, errors }) => attempts.size > unnamedCount + errors.filter(isAnswer).length,
+    )
     .filter(({ elementId }) => !unknownIds.has(elementId))
     .map(
       ({ elementId }) => `the original got no result of ${elementId}, which may still have had its effect`,
@@ -106,8 +111,7 @@ export function checkSkipped(original: Original, stretch: Stretch): readonly str
     if (ahead.has(node) && !(isBefore && enteredAt(node.id) < enteredAt(firstId))) continue;
     const step = stepName(original, process, node.id);
     const isDone = hasEvent(original, 'completed', process.id, node.id);
-    const scopes = graph.scopesAround(node.id).flatMap((id) => process.nodes.get(id) ?? []);
-    if (isDone && scopes.some((each) => isUndone(original, process, each)))
+    if (isDone && isUndone(original, process, node.id))
       throw new EngineError(
         'SUTRA.RERUN.WORK_UNDONE',
         `the copy would skip ${step}, whose work the original may have undone; begin there or earlier`,
@@ -124,16 +128,38 @@ export function checkSkipped(original: Original, stretch: Stretch): readonly str
   return warnings;
 }
 
-function isUndone(original: Original, active: ProcessDefinition, node: FlowNode): boolean {
-  const { history, process } = original;
-  if (history.firstCompensated === 0) return false;
-  if (node.kind === 'callActivity' && node.leavesUndoSteps) {
-    const trails = (namedCallees(node) ?? []).flatMap((id) => [...(history.trails.get(id)?.values() ?? [])]);
-    if (trails.some((trail) => (trail.get('entered')?.at(-1) ?? 0) > history.firstCompensated)) return true;
-  }
-  const isOld = active.id === process.id && process.nodes.has(node.id);
-  const handlerId = graphOf(isOld ? process : active).facts(node.id).compensationHandlerId;
-  return handlerId !== null && hasEvent(original, 'entered', active.id, handlerId);
+/** A repair may have moved or removed the undo steps, so each version that the original may have run counts. */
+function isUndone(original: Original, active: ProcessDefinition, nodeId: string): boolean {
+  if (original.history.firstCompensated === 0) return false;
+  return [active, ...formerVersions(original, active.id)].some((process) =>
+    [nodeId, ...enclosingIdsOf(process, nodeId)].some((id) => {
+      const node = process.nodes.get(id);
+      if (node === undefined) return false;
+      if (node.kind === 'callActivity' && node.leavesUndoSteps && hasUndoneInside(original, node))
+        return true;
+      const handlerId = graphOf(process).facts(id).compensationHandlerId;
+      return handlerId !== null && hasEvent(original, 'entered', process.id, handlerId);
+    }),
+  );
+}
+
+/** Whether a flow that the step calls, at any depth, has begun a step since the original began to compensate. */
+function hasUndoneInside(original: Original, call: CallActivity): boolean {
+  const { trails, firstCompensated } = original.history;
+  const calleesOf = (each: CallActivity): readonly string[] =>
+    namedCallees(each) ?? [...trails.keys()].filter((id) => id !== null);
+  const ids = new Set(calleesOf(call));
+  for (const id of ids)
+    for (const node of formerVersions(original, id).flatMap(({ nodes }) => [...nodes.values()]))
+      if (node.kind === 'callActivity' && node.leavesUndoSteps)
+        for (const each of calleesOf(node)) ids.add(each);
+  return [...ids]
+    .flatMap((id) => [...(trails.get(id)?.values() ?? [])])
+    .some((trail) => (trail.get('entered')?.at(-1) ?? 0) > firstCompensated);
+}
+
+function formerVersions(original: Original, processId: string): readonly ProcessDefinition[] {
+  return formerModels(original, processId).flatMap(({ processes }) => processes.get(processId) ?? []);
 }
 
 function firstPoints(graph: WriteGraph, ids: readonly string[]): readonly Point[] {

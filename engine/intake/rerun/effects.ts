@@ -184,7 +184,7 @@ function formerWork(original: Original): FormerWork {
 }
 
 /** Lists the versions under which the work of a process may have been done before. */
-function formerModels(
+export function formerModels(
   { ownModels, otherModels, history, process }: Original,
   processId: string,
 ): readonly PackageModel[] {

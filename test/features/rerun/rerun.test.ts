@@ -151,6 +151,66 @@ for (const target of anyDatabase())
       assert.equal((await rerun(undone, { includeOnce: true, ...untilNow() })).status, 'running');
     });
 
+    it('skips no undone work whose undo steps the repair has moved or removed, or that lies two calls deep', async () => {
+      const { start, finish, rerun, cancel } = shopOn(engine, 'moved');
+      const [undo, sign] = [`compensate: [${work('unbook')}]`, ask('sign')];
+      let version = 0;
+      const deploy = (flows) =>
+        engine.deploy({
+          'package.yaml': `edition: 6\nlabels: { tenant: moved, module: shop, version: "${++version}" }`,
+          'channels.yaml': 'channels: [{ name: moved-work, transport: pull }]',
+          ...Object.fromEntries(
+            Object.entries(flows).map(([id, steps]) => [
+              `flows/${id}.yaml`,
+              `inputs: {}\nsteps: [${steps.join(', ').replaceAll('$', 'moved')}]`,
+            ]),
+          ),
+        });
+      const calling = (step, more = '') => ({ order: [`{ flow: inner, ${more} }`, sign], inner: [step] });
+      const deep = { ...calling('{ flow: deep }'), deep: [work('book', undo)] };
+      const inside = (step) => ({ order: ['{ flow: inner }'], inner: [step, sign] });
+      for (const [before, after, from] of [
+        [{ order: [work('book', undo), sign] }, { order: [work('book'), sign] }, 'sign'],
+        [calling(work('book', undo)), calling(work('book'), undo), 'sign'],
+        [inside(work('book', undo)), inside(work('book')), 'inner/sign'],
+        [deep, deep, 'sign'],
+      ]) {
+        await deploy(before);
+        const [kept, undone] = [await start(), await start()];
+        await finish();
+        await finish();
+        await cancel(kept);
+        await cancel(undone, { compensate: true });
+        await finish();
+        await deploy(after);
+        const codeOf = async (id) => (await rerun(id, { from, dryRun: true })).code;
+        assert.deepEqual(
+          [await codeOf(kept), await codeOf(undone)],
+          [undefined, 'SUTRA.RERUN.WORK_UNDONE'],
+          JSON.stringify(before),
+        );
+      }
+    });
+
+    it('names a call without a result although a handler has taken over, and none that got an error', async () => {
+      const { deploy, start, rerun } = shopOn(engine, 'handled');
+      await deploy([`{ try: [${work('book', 'timeout: PT1H')}], on-error: { steps: [${NOTE}] } }`]);
+      const warningsOf = async (id) => (await rerun(id, { dryRun: true })).warnings.join();
+      const declined = await start();
+      const { id: taskId, lockToken } = await engine.fetchTask('handled-work');
+      await engine.post(`/sutra/external-tasks/${taskId}/bpmn-error`, {
+        workerId: 'worker-1',
+        lockToken,
+        errorCode: 'DECLINED',
+      });
+      assert.equal(await warningsOf(declined), '');
+      const late = await start();
+      await engine.fetchTask('handled-work');
+      const timer = (await engine.instance(late)).waits.find(({ kind }) => kind === 'timer');
+      await engine.post(`/sutra/instances/${late}/timers/${timer.id}/fire`, {});
+      assert.match(await warningsOf(late), /got no result of book/);
+    });
+
     it('begins at an undone step, and can undo it again', async () => {
       const { deploy, start, finish, rerun, cancel } = shopOn(engine, 'redo');
       await deploy([work('book', `compensate: [${work('unbook')}]`), ask('sign')]);
