@@ -86,6 +86,11 @@ const changes = {
     { order: [{ flow: 'inner', id: 'sub' }, review], inner: [charge] },
     'stepPassed sub none',
   ],
+  'a charge that has moved out of a flow which is gone': [
+    { order: [{ flow: 'inner', id: 'sub' }, review], inner: [charge] },
+    [set('sub'), call('charge', { id: 'pay' }), review],
+    'stepPassed pay none',
+  ],
   'two steps': [[review], [set('a'), check, review], 'stepPassed a a', 'stepPassed check a'],
   'a step that has moved': [[review, check], [check, review], 'stepPassed check check'],
   'a step after a charge': [[charge, review], [charge, check, review], 'stepPassed check check'],

@@ -64,9 +64,10 @@ export class Progress {
     const history = historyOf(this.#step);
     if (history === null || this.hasGaps()) return true;
     const hasRun = (id: string): boolean => [...history.trails.values()].some((trails) => trails.has(id));
+    const mayDoSameWork = (old: FlowNode): boolean =>
+      old.kind === 'callActivity' || (old.kind === node.kind && channelOf(old) === channelOf(node));
     const mayBeReplaced = (old: FlowNode, now: FlowNode | undefined): boolean =>
-      now === undefined ||
-      (old.kind === node.kind && channelOf(old) === channelOf(node) && !worksAlike(old, now));
+      now === undefined || (mayDoSameWork(old) && !worksAlike(old, now));
     return (
       hasRun(node.id) ||
       this.#pairs.all.some((pair) =>
