@@ -16,13 +16,15 @@ import {
   type Point,
   type WriteGraph,
 } from '../../../definitions/model/variables/write-graph.ts';
-import { namedCallees } from '../../core/compensation/called-versions.ts';
 import { readsOf } from '../../core/migration/missing-variables.ts';
 import { graphOf } from '../../core/state/graph.ts';
 import { printOf, type KeyPrint } from '../../store/erasure/instance-keys.ts';
 import type { DryTurn } from '../../turns/turn-preview.ts';
-import { formerModels, nodesAhead, type Stretch } from './effects.ts';
+import { calleeIds, formerModels, nodesAhead, type Stretch } from './effects.ts';
 import { dataMissing, firstPosition, hasEvent, stepName, type Original } from './original.ts';
+
+/** The engine's own errors, such as a timeout, are no answers to a call. */
+const ENGINE_CODE = /^SUTRA\./;
 
 export function checkOutcomes(
   { history, hasWholeHistory, undeliveredIds, otherModels }: Original,
@@ -43,8 +45,7 @@ export function checkOutcomes(
       'SUTRA.RERUN.OUTCOME_UNKNOWN',
       `${doubts.join('; ')}. Look that up at the service, and then give includeUnknown (--include-unknown)`,
     );
-  // The engine's own errors, such as a timeout, are no answers.
-  const isAnswer = ({ code }: { readonly code: string }): boolean => !code.startsWith('SUTRA.');
+  const isAnswer = ({ code }: { readonly code: string }): boolean => !ENGINE_CODE.test(code);
   const unanswered = [...history.calls.values()]
     .filter(
       ({ attempts, unnamedCount, errors }) => attempts.size > unnamedCount + errors.filter(isAnswer).length,
@@ -146,13 +147,11 @@ function isUndone(original: Original, active: ProcessDefinition, nodeId: string)
 /** Whether a flow that the step calls, at any depth, has begun a step since the original began to compensate. */
 function hasUndoneInside(original: Original, call: CallActivity): boolean {
   const { trails, firstCompensated } = original.history;
-  const calleesOf = (each: CallActivity): readonly string[] =>
-    namedCallees(each) ?? [...trails.keys()].filter((id) => id !== null);
-  const ids = new Set(calleesOf(call));
+  const ids = new Set(calleeIds(original, call));
   for (const id of ids)
     for (const node of formerVersions(original, id).flatMap(({ nodes }) => [...nodes.values()]))
       if (node.kind === 'callActivity' && node.leavesUndoSteps)
-        for (const each of calleesOf(node)) ids.add(each);
+        for (const each of calleeIds(original, node)) ids.add(each);
   return [...ids]
     .flatMap((id) => [...(trails.get(id)?.values() ?? [])])
     .some((trail) => (trail.get('entered')?.at(-1) ?? 0) > firstCompensated);

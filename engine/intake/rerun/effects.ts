@@ -76,7 +76,7 @@ export function effectsAhead(
   const effects = new Map<string, RerunEffect>();
   const warnings: string[] = [];
   const followed = new Set<string>();
-  const former = formerWork(original);
+  const former = formerWork(original, channelsLeft(original, stretches, callees));
   const queue = stretches.toReversed().map(({ model, process, ahead, call }): Visit => {
     const isCalledOnce = call !== null && !nodesAhead(process, idsAfter(call)).has(call);
     return { model, process, nodes: [...ahead].filter((node) => !isCalledOnce || node !== call) };
@@ -99,10 +99,8 @@ export function effectsAhead(
           follow(started, effect.isRepeated === false ? false : null);
       }
       if (node.kind !== 'callActivity') continue;
-      const named = namedCallees(node);
-      const ids = named ?? [...original.history.trails.keys()].filter((id) => id !== null);
-      const called = ids.flatMap((id) => callees(id, node, version.model.deploymentId));
-      if (named === null || called.length === 0)
+      const called = calleeIds(original, node).flatMap((id) => callees(id, node, version.model.deploymentId));
+      if (namedCallees(node) === null || called.length === 0)
         warnings.push(
           `the process that ${node.id} will call is not known, so not all its effects are listed`,
         );
@@ -113,13 +111,37 @@ export function effectsAhead(
   const isKnown = (name: string): boolean =>
     queue.some(({ model }) => model.channels.has(name)) ||
     (!original.history.sentChannels.has(name) && activeModels.some(({ channels }) => channels.has(name)));
-  const isSure = original.showsAllWork && [...former.sentChannels].every(isKnown);
+  const isSure =
+    original.showsAllWork && former.leftChannels.length === 0 && [...former.sentChannels].every(isKnown);
   return {
     warnings,
     effects: [...effects.values()].map((each) =>
       isSure || each.isRepeated ? each : { ...each, isRepeated: null },
     ),
   };
+}
+
+/** A computed id stands for each process that the original has called. */
+export function calleeIds({ history }: Original, call: CallActivity): readonly string[] {
+  return namedCallees(call) ?? [...history.trails.keys()].filter((id) => id !== null);
+}
+
+/** Lists the original's channels with `effect: once` that no step uses any more. A step on another channel may do that work. */
+function channelsLeft(original: Original, roots: readonly Version[], callees: Callees): readonly string[] {
+  const models = new Map(roots.map(({ process, model }) => [process, model]));
+  const used = new Set<string | null>();
+  for (const [{ nodes }, { deploymentId }] of models)
+    for (const node of nodes.values()) {
+      for (const [kind, name] of targetsOf(node)) if (kind === 'call' || kind === 'send') used.add(name);
+      if (node.kind !== 'callActivity') continue;
+      for (const id of calleeIds(original, node))
+        for (const { process, model } of callees(id, node, deploymentId)) models.set(process, model);
+    }
+  if (used.has(null)) return [];
+  const former = formerModels(original, original.process.id);
+  return [...original.history.sentChannels].filter(
+    (name) => !used.has(name) && former.some((model) => hasEffectOnce(model, [name])),
+  );
 }
 
 /** A message stays in its module, and a signal in its tenant. A computed name may be any. */
@@ -148,12 +170,13 @@ function startedBy(
 
 interface FormerWork {
   readonly sentChannels: ReadonlySet<string>;
+  readonly leftChannels: readonly string[];
   readonly hasThrownSignal: boolean;
   readonly startedModels: readonly PackageModel[];
 }
 
 /** Adds what the instances that the original has started may have sent, because a repair may have moved their steps. */
-function formerWork(original: Original): FormerWork {
+function formerWork(original: Original, leftChannels: readonly string[]): FormerWork {
   const { ownModels, otherModels, history, process: own } = original;
   const models = [...new Set([...ownModels, ...(otherModels ?? [])])];
   const sentChannels = new Set(history.sentChannels);
@@ -180,7 +203,7 @@ function formerWork(original: Original): FormerWork {
           if (called) started.set(called, each);
         }
     }
-  return { sentChannels, hasThrownSignal, startedModels: [...new Set(started.values())] };
+  return { sentChannels, leftChannels, hasThrownSignal, startedModels: [...new Set(started.values())] };
 }
 
 /** Lists the versions under which the work of a process may have been done before. */
@@ -197,7 +220,7 @@ export function formerModels(
 
 function effectsAt(
   original: Original,
-  { sentChannels, hasThrownSignal, startedModels }: FormerWork,
+  { sentChannels, hasThrownSignal, startedModels, leftChannels }: FormerWork,
   { model, process }: Version,
   node: FlowNode,
 ): readonly RerunEffect[] {
@@ -214,7 +237,8 @@ function effectsAt(
     const same = nodes?.get(node.id);
     if (same) return targetsOf(same).flatMap(channelsOf);
     // The step and its channel may both have been renamed.
-    return nodes ? [...sentChannels].filter((name) => !model.channels.has(name)) : [];
+    const isLeft = (name: string): boolean => !model.channels.has(name) || leftChannels.includes(name);
+    return nodes && node.kind !== 'userTask' ? [...sentChannels].filter(isLeft) : [];
   };
   return targetsOf(node).map(([kind, target]) => {
     const channels = channelsOf([kind, target]);
@@ -242,7 +266,8 @@ function targetsOf(node: FlowNode): readonly Target[] {
   const targets = sendsOf(node).map((send): Target => ['send', destinationOf(send)]);
   const call = 'implementation' in node ? callTarget(node) : null;
   if (call !== null) targets.push(['call', call.channel === ANY_JOB_TYPE ? null : call.channel]);
-  if (node.kind === 'userTask') targets.push(['user-task', null]);
+  if (node.kind === 'userTask')
+    targets.push(['user-task', null], ...(node.listeners ?? []).flatMap(({ job }) => targetsOf(job)));
   if (node.kind === 'endEvent' || node.kind === 'intermediateThrowEvent')
     for (const result of node.results)
       if (result.kind === 'signal') targets.push(['signal', result.computedName ? null : result.name]);

@@ -192,6 +192,41 @@ for (const target of anyDatabase())
       }
     });
 
+    it('asks about effect: once if another step has replaced the call, although its channel is still declared', async () => {
+      const { deploy, start, finish, rerun } = shopOn(engine, 'replaced');
+      const [charge, calling] = ['{ call: $-pay, id: charge }', '{ flow: review }'];
+      await deploy([calling], { review: [charge] });
+      const id = await start();
+      await finish('pay');
+      await deploy([calling], { review: [work('bill')] });
+      assert.equal((await rerun(id)).code, 'SUTRA.RERUN.EFFECT_ONCE');
+      await deploy([calling, work('bill')], { review: [charge] });
+      assert.deepEqual(messagesOf(await rerun(id, { from: 'bill' })), [
+        'bill calls replaced-work for the first time',
+      ]);
+    });
+
+    it("lists the jobs of a user task's listeners", async () => {
+      const { start, rerun, cancel } = shopOn(engine, 'listened');
+      await engine.deploy({
+        'package.yaml': 'labels: { tenant: listened, module: shop, version: "1" }',
+        'bpmn/order.bpmn': `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL"
+          xmlns:zeebe="http://camunda.org/schema/zeebe/1.0" id="d" targetNamespace="urn:t">
+          <process id="order" isExecutable="true">
+            <startEvent id="start"/><sequenceFlow id="f" sourceRef="start" targetRef="sign"/>
+            <userTask id="sign"><extensionElements><zeebe:userTask/><zeebe:taskListeners>
+              <zeebe:taskListener eventType="creating" type="notify"/>
+            </zeebe:taskListeners></extensionElements></userTask>
+          </process></definitions>`,
+      });
+      const id = await start();
+      await cancel(id);
+      assert.deepEqual(messagesOf(await rerun(id)), [
+        'sign asks a person again',
+        'sign calls notify again, under a new key',
+      ]);
+    });
+
     it('names a call without a result although a handler has taken over, and none that got an error', async () => {
       const { deploy, start, rerun } = shopOn(engine, 'handled');
       await deploy([`{ try: [${work('book', 'timeout: PT1H')}], on-error: { steps: [${NOTE}] } }`]);
