@@ -105,29 +105,33 @@ SELECT EXISTS (SELECT FROM tenant_guard) OR EXISTS (SELECT FROM removed_tenant) 
 
 const readNeeds = returningOne<Needs>(READ_GUARD_NEEDS);
 
-/** `tgenabled` is O or A for a trigger that fires in ordinary sessions. */
+/** `tgenabled` is O or A for a trigger that fires in ordinary sessions. Each table that exists has at least one row. */
 export const LIST_TRIGGERS: Statement = {
   name: 'list_triggers',
   text: `
 SELECT t.name AS "table", g.tgname::text AS "trigger", g.tgenabled IN ('O', 'A') AS "isEnabled"
 FROM unnest($1::text[]) AS t (name)
-JOIN pg_trigger AS g ON g.tgrelid = to_regclass(t.name) AND NOT g.tgisinternal`,
+LEFT JOIN pg_trigger AS g ON g.tgrelid = to_regclass(t.name) AND NOT g.tgisinternal
+WHERE to_regclass(t.name) IS NOT NULL`,
 };
 
 const listTriggers = returningRows<
-  Pick<Guard, 'table' | 'trigger'> & { readonly isEnabled: boolean },
+  { readonly table: string; readonly trigger: string | null; readonly isEnabled: boolean | null },
   [tables: readonly string[]]
 >(LIST_TRIGGERS);
 
-/** Returns those of the guards that do not exist or are disabled. */
+/** Returns those of the guards that do not exist or are disabled. A table that does not exist needs none. */
 export async function missingAmong(
   connection: Connection,
   guards: readonly Guard[],
 ): Promise<readonly MissingGuard[]> {
   const triggers = await listTriggers(connection, [...new Set(guards.map(({ table }) => table))]);
   return guards.flatMap((guard) => {
-    const found = triggers.find(({ table, trigger }) => table === guard.table && trigger === guard.trigger);
-    return found?.isEnabled === true ? [] : { ...guard, isDisabled: found !== undefined };
+    const ofTable = triggers.filter(({ table }) => table === guard.table);
+    const found = ofTable.find(({ trigger }) => trigger === guard.trigger);
+    return ofTable.length === 0 || found?.isEnabled === true
+      ? []
+      : { ...guard, isDisabled: found !== undefined };
   });
 }
 
