@@ -394,10 +394,11 @@ function checkSchema(
   findings: Finding[],
 ): void {
   if (schemaName === null || schemas.has(schemaName)) return;
-  const hint =
-    schemas.size === 0
-      ? '; the package has no schemas'
-      : nearestHint(schemaName, [...schemas.keys()], quoteText);
+  const folder = schemaName.replace(/^urn:/, '');
+  const nearest = schemas.has(folder)
+    ? `; schema takes the name of the folder alone, ${quoteText(folder)}`
+    : nearestHint(schemaName, [...schemas.keys()], quoteText);
+  const hint = schemas.size === 0 ? '; the package has no schemas' : nearest;
   const message = `There is no folder schemas/${schemaName} for channel ${quoteText(channel.name)}${hint}`;
   report(findings, 'SUTRA.PACKAGE.SCHEMA_UNKNOWN', message, channel.place);
 }

@@ -52,6 +52,7 @@ import { declaredIn, withSensitiveNames } from './sensitive-names.ts';
 import { withStores } from './store-uses.ts';
 
 export type { TaskCeilings } from '../notations/channels/read-channels.ts';
+import { checkPathParameters } from '../checks/omissions/path-parameters.ts';
 import { checkResponseCodecs } from '../checks/omissions/response-codecs.ts';
 import { checkQueryReads } from '../checks/omissions/unlisted-query.ts';
 import { checkWebhookKeys } from '../checks/omissions/webhook-keys.ts';
@@ -184,7 +185,8 @@ function* compileUnder(
 }
 
 function adviceOn(model: PackageModel): readonly Finding[] {
-  return [...taskOptionAdvice(model), ...checkResponseCodecs(model), ...checkQueryReads(model)];
+  const checks = [taskOptionAdvice, checkResponseCodecs, checkQueryReads, checkPathParameters];
+  return checks.flatMap((check) => check(model));
 }
 
 function sharedOptionsOf({

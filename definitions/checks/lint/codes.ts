@@ -235,6 +235,11 @@ export const lintCodes = {
     'Advice: a deadline has no time zone. A user task or a cron expression then uses UTC, and a timer’s date fails its instance.',
     'Add the zone or the offset, as in 2026-05-01T17:00:00@Europe/Berlin.',
   ),
+  'SUTRA.LINT.ZONE_ABBREVIATED': mistake(
+    'Advice: an expression names a time zone by an abbreviation, whose meaning is guessed. `BST` is read as the time of Bangladesh.',
+    'Write the IANA name, such as Europe/London, or an offset.',
+    { countsFrom: 6 },
+  ),
   'SUTRA.LINT.STORE_KEY_HAS_ZONE': mistake(
     'Advice: one key of a data store has a time with the name of its zone, and another is made from data, in which that time has its offset.',
     'Send or store the key itself, and use that text as the other key.',

@@ -16,6 +16,7 @@ import { checkMergedUndoData } from '../calls/merged-undo-data.ts';
 import { checkMissingInputs } from '../calls/missing-inputs.ts';
 import { checkSpendingProbes } from '../calls/spending-probes.ts';
 import { checkSplitFlows } from '../calls/split-flows.ts';
+import { checkAbbreviatedZones } from '../expressions/abbreviated-zones.ts';
 import { checkNames } from '../names/check-names.ts';
 import { checkNullConditions } from '../nulls/check-conditions.ts';
 import { checkNullValues } from '../nulls/check-values.ts';
@@ -74,6 +75,7 @@ const processChecks: readonly ProcessCheck[] = [
   checkMonthsInTimes,
   checkInterruptingCycles,
   checkZonelessDeadlines,
+  checkAbbreviatedZones,
   checkSentZones,
   checkUnfinishedElements,
   checkTransientVariables,

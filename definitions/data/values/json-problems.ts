@@ -91,6 +91,21 @@ const LONE_SURROGATE = /\p{Surrogate}/u;
 /** Keys in an error's path are cut to this length, so that the path fits on one line. */
 const SHOWN_KEY_LENGTH = 60;
 
+const CAUSES: readonly (readonly [found: RegExp, cause: string])[] = [
+  [/^\/[/*]/, 'JSON has no comments'],
+  [/^(?:NaN|-?Infinity)\b/, 'JSON has neither NaN nor Infinity'],
+  [/^```/, 'remove the Markdown fence around the JSON'],
+  [/^'/, 'JSON has strings only in double quotes'],
+];
+
+/** Names a common mistake at that offset, without quoting the text. */
+function likelyCause(text: string, at: number): string | null {
+  const found = text.slice(at);
+  if (/^[\]}]/.test(found) && text.slice(0, at).trimEnd().endsWith(','))
+    return 'JSON has no comma after the last entry';
+  return CAUSES.find(([pattern]) => pattern.test(found))?.[1] ?? null;
+}
+
 class Reader {
   readonly inexact: JsonMember[] = [];
   readonly #isMember: ((path: JsonPath) => boolean) | undefined;
@@ -260,7 +275,9 @@ class Reader {
     const found = this.#at < this.#text.length ? 'something else' : 'the end';
     const message =
       this.#text.trim() === '' ? 'it is empty' : `${expected} was expected and ${found} was found`;
-    return this.#problem('SUTRA.CODEC.JSON_INVALID', message, this.#at);
+    const { problem } = this.#problem('SUTRA.CODEC.JSON_INVALID', message, this.#at);
+    const cause = likelyCause(this.#text, this.#at);
+    return new Found(cause === null ? problem : { ...problem, message: `${problem.message}; ${cause}` });
   }
 
   #shownPath(): string {

@@ -93,6 +93,11 @@ export const channelsCodes = {
     'Give the channel codec: json, or the codec of its service.',
     { countsFrom: 6 },
   ),
+  'SUTRA.CHANNELS.PATH_HAS_NO_PARAMETERS': mistake(
+    'Advice: the path of a channel has a segment such as `:id`, which matches only that very text.',
+    'Use a fixed path, and have the sender put the value into the body, a header or the query.',
+    { countsFrom: 6 },
+  ),
   'SUTRA.CHANNELS.QUERY_NOT_LISTED': mistake(
     'Advice: an expression reads a parameter under event.query that no channel lists, so it is always null.',
     'Add the parameter to query of the channel, or correct its name.',

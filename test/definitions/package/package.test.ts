@@ -264,6 +264,13 @@ const errors: readonly Row[] = [
     { file: 'channels.yaml', line: 2, column: 5 },
     /schemas\/nothing/,
   ],
+  [
+    'a channel whose schema is written as a URN',
+    { ...schema('{}'), 'channels.yaml': channels.replace('http\n', 'http\n    schema: urn:order\n') },
+    'SCHEMA_UNKNOWN',
+    { file: 'channels.yaml', line: 2, column: 5 },
+    /the name of the folder alone, "order"/,
+  ],
 ];
 
 describe('faults of a package', () => {

@@ -217,6 +217,22 @@ describe('a handler', () => {
   ]);
 });
 
+describe('a time zone in an expression', () => {
+  judge(
+    'ZONE_ABBREVIATED',
+    [
+      ['date and time(now(), "BST")', '"BST" is an abbreviation'],
+      ['@"2030-05-01T17:00:00@IST"', '"IST" is an abbreviation'],
+      ['date and time("2030-05-01T17:00:00+01:00[BST]")', '"BST" is an abbreviation'],
+      ['date and time(order.day + "T17:00:00" + "@CST")', '"CST" is an abbreviation'],
+      ['date and time(now(), "Europe/London")', null],
+      ['date and time(now(), "UTC")', null],
+      ['time("17:00:00@CET")', null],
+      ['["BST", "ann@bst"]', null],
+    ].map(([value, advice]) => [START, `call: a, input: { at: '=${value}' }`, advice]),
+  );
+});
+
 describe('a deadline', () => {
   judge(
     'ZONE_MISSING',

@@ -64,6 +64,19 @@ test('lint reports a query parameter that is read and not listed', () => {
   assert.deepEqual(unlisted('{ start: in }, { reply: "=for event in payload return event.query.a" }'), []);
 });
 
+test('lint advises on a path that seems to have a parameter', () => {
+  const segmentsIn = (bind: string) =>
+    lint({
+      channels: [`{ name: in, transport: http, bind: '${bind}' }`],
+      'flows/p.yaml': 'steps: [{ start: in }]',
+    })
+      .filter(({ code, severity }) => code.endsWith('PATH_HAS_NO_PARAMETERS') || severity === 'error')
+      .map(({ message }) => /"(.+)"/.exec(message)?.[1]);
+  assert.deepEqual(segmentsIn('POST /channels/c/:id'), [':id']);
+  assert.deepEqual(segmentsIn('POST /shops/:shop/orders'), [':shop']);
+  assert.deepEqual(segmentsIn('POST /v1/orders:create'), []);
+});
+
 test('lint advises on a key that the signature does not cover, unless the author has chosen it', () => {
   const adviceOn = (keys: string) =>
     lint({ channels: [`{ name: in, transport: http, ${keys} }`], 'flows/p.yaml': 'steps: [{ start: in }]' })
