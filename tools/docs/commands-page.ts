@@ -31,11 +31,6 @@ export async function commandsPage(): Promise<string> {
     const noun = command.parent?.name() ?? '';
     const name = `${noun} ${command.name()}`.trim();
     const original = nouns[noun]?.synonyms?.[command.name()];
-    if (original !== undefined)
-      return [
-        `## ${name}`,
-        `\`sutra ${name}\` is the same as [${original}](#${original.replace(' ', '-')}).`,
-      ];
     const former = nouns[noun]?.verbs[command.name()] ?? null;
     const rows = rowsOf(command);
     const own = rows.filter((row) => !shared.includes(row));
@@ -49,6 +44,7 @@ export async function commandsPage(): Promise<string> {
       [
         `\`${`sutra ${name} ${command.usage()}`.trim()}\``,
         former === null ? '' : ` (former name: \`${former}\`)`,
+        original === undefined ? '' : ` (the same as \`${original}\`)`,
       ].join(''),
       prose(command.description()) +
         (isConnecting ? ` It takes the [shared options](#shared-options)${lacked.join('')}.` : ''),

@@ -7,6 +7,7 @@
  *   first such block. `<!-- tested: path,path -->` leaves it out, and names the files that run its commands.
  * - A `text` or `yaml` block after an `sh` block is its output. The lines must appear in that order; `…` matches anything, and
  *   the width of white space does not count.
+ * - A page that links to the admin key in `concepts.md` begins with the block that exports it.
  * - A block whose bold caption is a path in backticks is saved under that path.
  *
  * Only two things differ from a reader's run: the ports are free ones, not 8080 and 8081, and `npx sutra` is this checkout's command.
@@ -22,7 +23,7 @@ import { freePort, sutraCommand } from '../../support/engine-process.ts';
 import { eventually } from '../../support/eventually.ts';
 import { isFullRun } from '../../support/full-run.ts';
 import { hasNginx, startPlainNginx } from '../../support/own-servers.ts';
-import { blocksOf } from './page-blocks.ts';
+import { blocksOf, blockWith, read } from './page-blocks.ts';
 
 export type PageStep =
   | { readonly kind: 'file'; readonly path: string; readonly text: string }
@@ -35,6 +36,14 @@ export const SETUPS = [
 ];
 
 export function stepsOf(page: string): PageStep[] {
+  if (!read(page).includes('(concepts.md#the-admin-key)')) return ownStepsOf(page);
+  return [
+    { kind: 'run', script: blockWith('docs/concepts.md', 'export ADMIN_API_KEY') },
+    ...ownStepsOf(page),
+  ];
+}
+
+function ownStepsOf(page: string): PageStep[] {
   const blocks = blocksOf(page);
   return blocks.flatMap(({ marker, value, language, text }, index): PageStep[] => {
     if (marker === 'file') return [{ kind: 'file', path: value, text }];
