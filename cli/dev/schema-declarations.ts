@@ -6,6 +6,7 @@
  */
 import { generate } from '@fumari/json-schema-ts';
 import { isObject } from '../../base/plain-data.ts';
+import { capitalized } from '../../base/quote-text.ts';
 import { hasBehaviour } from '../../definitions/edition.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
 import type { Row } from '../client/row.ts';
@@ -59,9 +60,7 @@ export function declareSchemas({ schemas, edition }: PackageModel): SchemaDeclar
 }
 
 function freeName(words: string, isTaken: (name: string) => boolean): string {
-  const joined = (words.match(/[A-Za-z0-9]+/g) ?? [])
-    .map((word) => word.charAt(0).toUpperCase() + word.slice(1))
-    .join('');
+  const joined = (words.match(/[A-Za-z0-9]+/g) ?? []).map(capitalized).join('');
   const base = /^[A-Z]/.test(joined) ? joined : `Schema${joined}`;
   let name = base;
   for (let count = 2; isTaken(name); count += 1) name = `${base}${String(count)}`;

@@ -1,5 +1,6 @@
 /** Shows data from the engine in each of its states: loading, failed, out of date, or loaded. */
 import type { ComponentChildren } from 'preact';
+import { capitalized } from '../../base/quote-text.ts';
 import { ApiError } from '../api/client.ts';
 import type { Resource } from '../api/use-api.ts';
 import { Notice } from './layout.tsx';
@@ -38,7 +39,7 @@ export function Problem({ error, note = '' }: { error: Error; note?: string }) {
   return (
     <Notice tone="bad">
       <p>
-        {error.message.charAt(0).toUpperCase() + error.message.slice(1)} {note}
+        {capitalized(error.message)} {note}
       </p>
       {reasons.length > 0 && (
         <ul>

@@ -3,6 +3,7 @@ import type CommandStack from 'diagram-js/lib/command/CommandStack';
 import type { ComponentChildren } from 'preact';
 import { useLayoutEffect, useReducer, useState } from 'preact/hooks';
 import type { EditedPackage } from '../../base/operate/editor.ts';
+import { capitalized } from '../../base/quote-text.ts';
 import { listPackages } from '../api/editor.ts';
 import { useLoad } from '../api/use-api.ts';
 import { IconButton } from '../components/icon.tsx';
@@ -11,7 +12,6 @@ import { Problem } from '../components/loaded.tsx';
 import { Status } from '../components/values.tsx';
 import { guardUnsavedWork } from '../shell/location.ts';
 import type { FileSession } from './file-session.ts';
-import { capitalized } from './moddle.ts';
 
 interface FilePageProps {
   session: FileSession;

@@ -37,7 +37,3 @@ export function stringIn(node: ModdleNode | undefined, property: string): string
 export function tagOf({ $type }: ModdleNode): string {
   return $type.replace(/^.*:(.)/, (_, first: string) => first.toLowerCase());
 }
-
-export function capitalized(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1);
-}

@@ -8,7 +8,7 @@
 import { EngineError } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import type { PackageFile } from '../model/package-model.ts';
-import { packageFolderNames, packageLimits, pathProblem } from './layout.ts';
+import { packageFolderNames, packageLimits, pathProblem, tooLarge } from './layout.ts';
 import { invalidArchive, zipEntries, type ZipEntry } from './zip-entries.ts';
 
 export interface PackageArchive {
@@ -75,8 +75,4 @@ function unwrap(all: PackageFile[]): PackageArchive {
     files: files.map(({ path, content }) => ({ path: path.slice(top.length + 1), content })),
     folderName: top,
   };
-}
-
-function tooLarge(reason: string): EngineError {
-  return new EngineError('SUTRA.PACKAGE.TOO_LARGE', `The package is too large: ${reason}.`);
 }

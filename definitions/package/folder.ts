@@ -11,7 +11,7 @@ import { EngineError } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { prepareXsd } from '../data/xsd/libxml.ts';
 import type { PackageFile } from '../model/package-model.ts';
-import { packageLimits } from './layout.ts';
+import { packageLimits, tooLarge } from './layout.ts';
 
 /** Returns the folder's own name, from which `identityOfFolderName` may take the labels. */
 export function folderNameOf(dir: string): string {
@@ -118,8 +118,4 @@ async function describeFiles(dir: string, path: string, depth: number, parts: st
 
 function reasonOf(error: unknown): string {
   return isError(error) && 'code' in error ? String(error.code) : 'unreadable';
-}
-
-function tooLarge(reason: string): EngineError {
-  return new EngineError('SUTRA.PACKAGE.TOO_LARGE', `The package is too large: ${reason}.`);
 }

@@ -1,5 +1,5 @@
 /** Sorts the files of a package by their purpose. A file that nothing reads gets a warning. */
-import type { Finding } from '../../base/engine-error.ts';
+import { EngineError, type Finding } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import type { PackageFile } from '../model/package-model.ts';
 import { PACKAGE_FILE, SCENARIOS_FOLDER } from './identity.ts';
@@ -167,4 +167,8 @@ function note(
   reason: string,
 ): void {
   layout.findings.push({ code, severity, message: `${file.path} ${reason}.`, place: { file: file.path } });
+}
+
+export function tooLarge(reason: string): EngineError {
+  return new EngineError('SUTRA.PACKAGE.TOO_LARGE', `The package is too large: ${reason}.`);
 }

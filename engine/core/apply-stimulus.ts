@@ -333,7 +333,7 @@ function takeCallError(
   });
 }
 
-/** The relay gives these codes to a request that it must not repeat, so no edition may repeat its call under a new key. */
+/** The relay gives these codes to a request that it must not repeat, so its call is never repeated under a new key. */
 const FOR_A_PERSON: ReadonlySet<string> = new Set([
   'SUTRA.OUTBOX.OUTCOME_UNKNOWN',
   'SUTRA.OUTBOX.KEY_EXPIRED',

@@ -332,6 +332,7 @@ export const importRules: Readonly<Record<string, ZoneRule>> = {
   'server/testing': { ours: [...api, 'server', 'server/simulator', 'worker'], packages: ['node:'] },
   console: {
     ours: [
+      'base/quote-text.ts',
       'base/get-or-add.ts',
       'base/plain-data.ts',
       'base/operate',

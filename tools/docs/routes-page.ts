@@ -1,5 +1,6 @@
-/** The page `docs/reference/routes.md`, from the rows that serve the native API. */
 import { getOrAdd } from '../../base/get-or-add.ts';
+/** The page `docs/reference/routes.md`, from the rows that serve the native API. */
+import { capitalized } from '../../base/quote-text.ts';
 import { grantRows } from '../../server/api/http/grants.ts';
 import { jsonSchemaOf } from '../../server/api/rest/openapi.ts';
 import type { ServedRoute } from '../../server/api/rest/rest-route.ts';
@@ -33,7 +34,7 @@ export function routesPage(): string {
     getOrAdd(groups, route.tag, () => []).push(rowOf(route));
   const head = [line('route', 'purpose', 'roles', 'query', 'body'), line('---', '---', '---', '---', '---')];
   const sections = [...groups].flatMap(([tag, rows]) => [
-    `## ${tag.charAt(0).toUpperCase()}${tag.slice(1)}`,
+    `## ${capitalized(tag)}`,
     [...head, ...rows].join('\n'),
   ]);
   return ['# Routes', GENERATED, INTRODUCTION, ...sections].join('\n\n') + '\n';

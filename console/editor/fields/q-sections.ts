@@ -1,6 +1,7 @@
-/** Generates the panel's sections from the table of `q:` elements. */
 import type { QAttribute, QElement } from '../../../base/operate/editor.ts';
-import { capitalized, nodesIn, stringIn, tagOf, type ModdleNode } from '../moddle.ts';
+/** Generates the panel's sections from the table of `q:` elements. */
+import { capitalized } from '../../../base/quote-text.ts';
+import { nodesIn, stringIn, tagOf, type ModdleNode } from '../moddle.ts';
 import { fieldOf, type Field, type Section } from './section.ts';
 import { listSlot, propertySlot, valuesOf, type ChildSlot, type Slot } from './slot.ts';
 import { labelOf, WORDS, wordsOf } from './words.ts';

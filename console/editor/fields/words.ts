@@ -2,7 +2,7 @@
  * Gives `q:` elements and attributes the manual's words, and says which are usual. The order is that of the panel.
  * A name that is missing here still gets its field, under "More", with a label made from the name.
  */
-import { capitalized } from '../moddle.ts';
+import { capitalized } from '../../../base/quote-text.ts';
 import type { FieldWords } from './section.ts';
 
 export interface ElementWords {

@@ -1,9 +1,9 @@
 /** Shows one field with its label, its hint and its findings. */
 import { useId } from 'preact/hooks';
 import type { ModelCheck } from '../../../base/operate/editor.ts';
+import { capitalized } from '../../../base/quote-text.ts';
 import type { Options } from '../../components/fields.tsx';
 import type { Field } from '../fields/section.ts';
-import { capitalized } from '../moddle.ts';
 import { DecisionLinks } from './decision-links.tsx';
 import type { PanelHost, PanelProps } from './panel-host.ts';
 import { ChannelSchema, FormButtons } from './schema-buttons.tsx';

@@ -1,10 +1,10 @@
-/** This page edits a DMN file. It is the entry of a chunk of its own, so dmn-js loads only with it. */
 import type { TableTrial } from '../../../base/operate/editor.ts';
+/** This page edits a DMN file. It is the entry of a chunk of its own, so dmn-js loads only with it. */
+import { capitalized } from '../../../base/quote-text.ts';
 import { Field, Select } from '../../components/fields.tsx';
 import { Notice } from '../../components/layout.tsx';
 import { FilePage, Findings, hold, SaveButton, UndoButtons, useSession, useWatched } from '../file-page.tsx';
 import type { FileAddress } from '../file-session.ts';
-import { capitalized } from '../moddle.ts';
 import { TableSession } from './table-session.ts';
 
 const HINTS: Readonly<Record<string, string>> = {

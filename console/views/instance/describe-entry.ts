@@ -1,13 +1,10 @@
+import { capitalized } from '../../../base/quote-text.ts';
 import { briefSentence, type EventTone } from '../../../history/history-sentences.ts';
 import type { HistoryEntry } from '../../../history/shown-entries.ts';
 
-export function capitalised(text: string): string {
-  return text.charAt(0).toUpperCase() + text.slice(1);
-}
-
 export function describeEntry({ event, detail }: HistoryEntry): { text: string; tone: EventTone } {
   const { text, tone } = briefSentence(event, detail);
-  return { text: capitalised(text), tone };
+  return { text: capitalized(text), tone };
 }
 
 /** Writes a value as JSON on one line. */

@@ -1,5 +1,6 @@
 /** Shows what one step was given and gave, who completed it, and which rule matched. */
 import { useState } from 'preact/hooks';
+import { capitalized } from '../../../base/quote-text.ts';
 import { detailIn } from '../../../history/entry-groups.ts';
 import type { Visit } from '../../../history/open-visits.ts';
 import type { ShownEntry } from '../../../history/shown-entries.ts';
@@ -9,7 +10,7 @@ import { IconButton } from '../../components/icon.tsx';
 import { Card, Facts } from '../../components/layout.tsx';
 import { Json } from '../../components/values.tsx';
 import { DecisionOf } from './decisions.tsx';
-import { capitalised, describeEntry, oneLineJson } from './describe-entry.ts';
+import { describeEntry, oneLineJson } from './describe-entry.ts';
 import type { ShownHistory } from './use-history.ts';
 
 /** A step's details list at most this many of its entries, and of the steps inside it. */
@@ -31,7 +32,7 @@ export function StepWords(props: {
   return (
     <span class="step-words">
       {name !== '' && <strong>{name} </strong>}
-      <span class={name === '' ? undefined : 'muted'}>{capitalised(text)}</span>
+      <span class={name === '' ? undefined : 'muted'}>{capitalized(text)}</span>
       {notes.length > 0 && <small class="muted">{notes.join(' · ')}</small>}
       {props.hasPreview === true && preview !== '' && <code>{preview}</code>}
     </span>

@@ -1,5 +1,6 @@
-/** Collects the names and words that the author of a process has chosen, each under its topic. */
 import type { Place } from '../../../base/engine-error.ts';
+/** Collects the names and words that the author of a process has chosen, each under its topic. */
+import { capitalized } from '../../../base/quote-text.ts';
 import { isContext, type Value } from '../../data/values/value.ts';
 import type { CompiledExpression } from '../../feel.ts';
 import { childExpressions, type Expression } from '../../feel/ast.ts';
@@ -186,7 +187,7 @@ function namesFor(value: Expression): readonly string[] {
   if (value.kind !== 'path') return [];
   const { name } = value.property;
   const [owner = ''] = namesFor(value.source);
-  return [name, owner + name.charAt(0).toUpperCase() + name.slice(1)];
+  return [name, owner + capitalized(name)];
 }
 
 function codesOf(node: FlowNode): readonly string[] {

@@ -1,5 +1,6 @@
-/** Describes the `q:` elements to modelers, from the table by which the engine reads them. */
 import type { Vocabulary } from '../../../base/operate/editor.ts';
+/** Describes the `q:` elements to modelers, from the table by which the engine reads them. */
+import { capitalized } from '../../../base/quote-text.ts';
 import { Q_NAMESPACE } from '../../notations/bpmn/namespaces.ts';
 import { qElements } from '../../notations/bpmn/q-elements.ts';
 import { choicesOf } from '../../notations/bpmn/q-values.ts';
@@ -8,7 +9,7 @@ import { choicesOf } from '../../notations/bpmn/q-values.ts';
 export function moddleDescriptor(): object {
   const attribute = (name: string): object => ({ name, isAttr: true, type: 'String' });
   const types = Object.entries(qElements).map(([name, { attributes }]) => ({
-    name: name.charAt(0).toUpperCase() + name.slice(1),
+    name: capitalized(name),
     superClass: ['Element'],
     properties: [
       ...Object.keys(attributes ?? {}).map(attribute),

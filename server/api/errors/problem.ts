@@ -8,6 +8,7 @@
 import { randomUUID } from 'node:crypto';
 import { STATUS_CODES } from 'node:http';
 import { EngineError } from '../../../base/engine-error.ts';
+import { capitalized } from '../../../base/quote-text.ts';
 import { valueRefusal } from '../../../engine/store/driver/refused-value.ts';
 import type { Log } from '../../../engine/telemetry/observe.ts';
 import { codeRegistry } from './code-registry.ts';
@@ -116,7 +117,7 @@ function titleOf(code: string, status: number): string {
   const last = code.split('.').at(-1) ?? '';
   if (!/^[A-Z][A-Z0-9_]*$/.test(last)) return STATUS_CODES[status] ?? 'Error';
   const words = last.toLowerCase().replaceAll('_', ' ');
-  return `${words.charAt(0).toUpperCase()}${words.slice(1)}`;
+  return capitalized(words);
 }
 
 /** Serialises a problem as JSON. A bigint among its attributes is written as a string. */
