@@ -47,7 +47,6 @@ export interface StartRoute {
    * have started one. Source: BPMN 2.0.2 §10.6.6.
    */
   readonly resumesFirst: boolean;
-  readonly takesRequests?: true;
 }
 
 /** An alias by which a message on the channel finds a waiting instance. Waits with equal aliases share one entry. */
@@ -171,7 +170,6 @@ function addStarts(draftOf: DraftOf, deployment: LiveDeployment, process: Proces
   const resumable = eventsAfterParallelGateways(process);
   for (const { nodeId, trigger, event } of startPointsOf(process)) {
     if (event.kind !== 'message') continue;
-    const node = process.nodes.get(nodeId);
     draftOf(event.source.channel)?.starts.push({
       deploymentId: deployment.id,
       processId: process.id,
@@ -180,7 +178,6 @@ function addStarts(draftOf: DraftOf, deployment: LiveDeployment, process: Proces
       source: event.source,
       aliases: event.aliases,
       resumesFirst: resumable.has(nodeId),
-      ...(node?.kind === 'startEvent' && node.request && { takesRequests: true }),
     });
   }
 }

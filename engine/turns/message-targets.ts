@@ -85,7 +85,7 @@ export function startTargets(
       variables: {},
       replyTo,
     },
-    ...(start.takesRequests && message.dedupKey?.expression && { sharesKey: true }),
+    ...(message.dedupKey?.expression && { sharesKey: true }),
   }));
   return targets.map((target) => countedOn(route.channel, target));
 }

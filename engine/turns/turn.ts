@@ -41,7 +41,7 @@ export interface StartTarget {
   readonly rerun?: RerunLink;
   /** A person has asked for the start, and its commit stores this request. */
   readonly request?: NewStartRequest;
-  /** The start takes both requests and messages, under one `dedup-key` (`request-note.ts`). */
+  /** The start has a `dedup-key`, which people's requests share, also those of another version (`request-note.ts`). */
   readonly sharesKey?: true;
 }
 

@@ -200,6 +200,19 @@ steps: [{ start: { ${ASKING} } }, { set: { card: =code } }, { set: { card: null,
       }
     });
 
+    test('a message is not taken for the repeat of a request after a version has dropped the form', async () => {
+      await admin.deploy(filesOf('closed'));
+      await made(await staff(admin, 'di', 'closed'), 'mailed', { id: 'typed' });
+      const flow = 'steps: [{ start: leaves, merge: true, dedup-key: =payload.id }, { user-task: Check }]';
+      await admin.deploy(filesOf('closed', 2, { 'flows/mailed.yaml': flow }));
+      const send = (id) => admin.post('/closed/leaves', { id });
+      assert.equal(await outcomeOf(send('typed')), 'SUTRA.INBOUND.KEY_OF_REQUEST');
+      assert.deepEqual(
+        [(await send('sent')).body.duplicate, (await send('sent')).body.duplicate],
+        [false, true],
+      );
+    });
+
     test("a message that has met a person's request is replayed only with a correction, also once the key has gone", async () => {
       const files = filesOf('kept');
       const channels = files['channels.yaml'].replace('on-persist', 'on-persist, dead-letters: true');
