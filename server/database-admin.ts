@@ -8,7 +8,7 @@ import type { PackageModel } from '../definitions/model/package-model.ts';
 import { measureLiveVersions, type LiveVersions } from '../engine/deployments/version-heap.ts';
 import { givesRandomIds, replicaWarnings, restoreWarnings } from '../engine/scheduler/random-starts.ts';
 import { listLiveDeployments } from '../engine/store/deployments.ts';
-import { withServerReason } from '../engine/store/driver/connection-errors.ts';
+import { causeOf, codeOf, withServerReason } from '../engine/store/driver/connection-errors.ts';
 import type { Database } from '../engine/store/driver/database.ts';
 import { NEWEST_FORMAT } from '../engine/store/driver/session-settings.ts';
 import { readKeyState } from '../engine/store/encryption/key-state.ts';
@@ -111,7 +111,9 @@ export async function administerDatabase(
       : [];
     const format = isMigrated ? await refreshFormat(database) : null;
     const older = format !== null && givesRandomIds({ format }) ? replicas.filter(givesRandomIds) : [];
+    const { warnings: unchecked = [], ...guards } = isMigrated ? await guardsAndSplit(database) : {};
     const warnings = [
+      ...unchecked,
       ...(isMigrated ? await oldTextsNotices(database) : []),
       ...(hasRaisedFormat || older.length > 0 ? await keyWarnings(database, older, log) : []),
     ];
@@ -137,7 +139,7 @@ export async function administerDatabase(
       versions: isMigrated ? await measureLiveVersions(database) : null,
       laggingSequences: isMigrated ? await findLaggingSequences(database, MAX_SEQUENCE_ROWS) : [],
       missingGrants: isMigrated ? await listMissingGrants(database) : [],
-      ...(isMigrated && (await guardsAndSplit(database))),
+      ...guards,
       ...(restored.length > 0 && { restoredGuards: restored.map(describeGuard) }),
       ...(warnings.length > 0 && { warnings }),
     };
@@ -148,13 +150,22 @@ export async function administerDatabase(
   }
 }
 
-async function guardsAndSplit(database: Database): Promise<Pick<DatabaseReport, 'missingGuards' | 'split'>> {
-  const missing = await findMissingGuards(database);
-  const split = await readLatestSplit(database);
-  return {
-    ...(missing.length > 0 && { missingGuards: missing.map(describeGuard) }),
-    ...(split !== null && { split: splitView(split) }),
-  };
+/** A role that was granted its tables one by one lacks the new ones after a migration. The report must still name the remedy. */
+async function guardsAndSplit(
+  database: Database,
+): Promise<Pick<DatabaseReport, 'missingGuards' | 'split' | 'warnings'>> {
+  try {
+    const missing = await findMissingGuards(database);
+    const split = await readLatestSplit(database);
+    return {
+      ...(missing.length > 0 && { missingGuards: missing.map(describeGuard) }),
+      ...(split !== null && { split: splitView(split) }),
+    };
+  } catch (error) {
+    if (codeOf(causeOf(error)) !== '42501') throw error;
+    const { message } = asError(causeOf(error));
+    return { warnings: [`it is not known whether triggers are missing or a split is under way: ${message}`] };
+  }
 }
 
 /**

@@ -118,21 +118,37 @@ if (hasServerPrograms && postgresqlOnly().length > 0) {
 
     it("tells its owner what to grant if the engine's role lacks a table, and leaves a reporting role alone", async () => {
       await sql(admin(), 'CREATE ROLE reports');
+      // A role that was granted the tables of 0.7.0 one by one lacks all that are newer.
+      const lacking = [
+        'account',
+        'channel_count',
+        'forgotten_time',
+        'incident_notice',
+        'notice_sender',
+        'old_text',
+        'outage_grace',
+        'skipped_start',
+        'split',
+        'start_pause',
+        'start_request',
+      ]
+        .map((table) => `sutra.${table}`)
+        .join(', ');
       await sql(
         owner(),
         'GRANT SELECT ON sutra.external_task TO reports',
-        'REVOKE ALL ON sutra.old_text, sutra.outage_grace, sutra.skipped_start FROM sutra_app',
+        `REVOKE ALL ON ${lacking} FROM sutra_app`,
       );
       const { code, stdout } = await db(owner(), 'migrate');
       assert.equal(code, 0);
       const remedies = stdout.match(/GRANT .*/g);
-      assert.deepEqual(remedies, [
-        'GRANT DELETE, INSERT, SELECT, UPDATE ON sutra.old_text, sutra.outage_grace, sutra.skipped_start TO sutra_app;',
-      ]);
+      assert.deepEqual(remedies, [`GRANT DELETE, INSERT, SELECT, UPDATE ON ${lacking} TO sutra_app;`]);
       const own = await db(app(), 'status');
       assert.deepEqual([own.code, own.stdout.match(/GRANT .*/g)], [0, remedies], own.stderr);
       assert.match(own.stdout, /^warning .* may not read the table old_text/m);
+      assert.match(own.stdout, /^warning .* triggers .* split .*permission denied/m);
       await sql(owner(), ...remedies);
+      assert.doesNotMatch((await db(app(), 'status')).stdout, /permission denied/);
       assert.deepEqual(JSON.parse((await db(owner(), 'status', '--json')).stdout).missingGrants, []);
     });
 
