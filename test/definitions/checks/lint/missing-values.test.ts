@@ -133,6 +133,14 @@ test('an empty else is kept by a conversion to BPMN and back', () => {
   assert.doesNotMatch(findings.map(({ message }) => message).join(), /else/);
 });
 
+test('a conversion misses the name "else" only on a flow that is no default', () => {
+  const text = `steps: [{ choose: [{ when: '=a = 1', steps: [{ end: one }] }, { else: [] }] }, { end: two }]`;
+  const converted = flowToBpmn(filesOf({ 'p.yaml': text })[0], 6).text;
+  const notesOf = (xml) => bpmnToFlows(filesOf({ 'p.bpmn': xml })[0]).findings.map(({ message }) => message);
+  assert.deepEqual(notesOf(converted), []);
+  assert.match(notesOf(converted.replace('sequenceFlow ', 'sequenceFlow name="else" ')).join(), /"else"/);
+});
+
 test('lint calls a case idle, or conditions complete, exactly if the evaluator does', () => {
   const number = fc.integer({ min: 1, max: 3 });
   const operator = fc.constantFrom('<', '<=', '=', '!=', '>=', '>');

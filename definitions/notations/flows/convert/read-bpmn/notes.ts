@@ -11,7 +11,7 @@ import { BPMN_NAMESPACE } from '../../../bpmn/namespaces.ts';
 import { bpmnChildren, label, qChild } from '../../../bpmn/read/context.ts';
 import { buildDocument } from '../../build/document.ts';
 import { compensationOf } from '../../compensation.ts';
-import type { Flow } from '../../flow.ts';
+import { EMPTY_ELSE, type Flow } from '../../flow.ts';
 import type { BpmnSource } from './source.ts';
 
 const NODES: ReadonlySet<string> = new Set(FLOW_NODES);
@@ -99,8 +99,11 @@ function noteFlows(
   process: XmlElement,
 ): void {
   const names = new Set(built.flows.map((flow) => attributeOf(flow, 'name')));
+  const defaultIds = new Set([...given.nodes.values()].map((node) => attributeOf(node, 'default')));
   for (const flow of given.flows) {
     const name = attributeOf(flow, 'name') ?? '';
+    // A flow says this by its `else`, which may have got the steps that follow the choice.
+    if (name === EMPTY_ELSE && defaultIds.has(attributeOf(flow, 'id') ?? '')) continue;
     if (name.trim() !== '' && !names.has(name))
       note(flow, `the name ${shown(name)} of ${label(flow)} is not kept: only cases and branches have one`);
   }
