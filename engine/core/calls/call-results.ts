@@ -7,6 +7,7 @@ import { evaluateCopy } from '../data/copied-values.ts';
 import { siteOf } from '../data/evaluate.ts';
 import { assignAll, define, ownContext } from '../data/scope-variables.ts';
 import { returnedVariables } from '../data/task-variables.ts';
+import { noteReturned } from '../hiding/cut-secrets.ts';
 import { ElementFailure, unlessItFails } from '../state/element-failure.ts';
 import { hasReturned, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
@@ -28,7 +29,7 @@ export function withAll(
 export function copyResults(step: Step, token: LiveToken, node: CallActivity, called: LiveScope): Context {
   const declared = (): Context | null => declaredResult(step, called);
   const values = (node.results ?? []).map((result) => resultOf(step, node, called, result, declared));
-  return assignResults(token, node, called, values, declared);
+  return assignResults(step, token, node, called, values, declared);
 }
 
 /** Takes the results of a called process that has not ended. One that cannot be evaluated yet is left unset. */
@@ -42,7 +43,7 @@ export function takeEarlyResults(step: Step, token: LiveToken, called: LiveScope
       values[index] = resultOf(step, node, called, result, declared);
     });
   }
-  assignResults(token, node, called, values, declared);
+  assignResults(step, token, node, called, values, declared);
 }
 
 function resultOf(
@@ -61,6 +62,7 @@ function resultOf(
 }
 
 function assignResults(
+  step: Step,
   { scope }: LiveToken,
   node: CallActivity,
   called: LiveScope,
@@ -70,6 +72,7 @@ function assignResults(
   const all = (): Context => declared() ?? returnedVariables(scope, node, called);
   const variables = node.results === null ? all() : withAll(values, node.resultsUnderAll, all);
   assignAll(scope, variables);
+  noteReturned(step, scope, node, called, variables);
   return variables;
 }
 

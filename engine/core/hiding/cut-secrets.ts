@@ -4,10 +4,11 @@
  * `get entries(order)[1].value * 12` may even calculate with a secret, so the instance takes that function for a sensitive name.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
-import { isContext, type Value } from '../../../definitions/data/values/value.ts';
+import { isContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import type { Decision } from '../../../definitions/dmn/decisions.ts';
 import { calledIn, fieldsNamedIn, writtenTextsOf } from '../../../definitions/dmn/written-text.ts';
 import type { CompiledExpression } from '../../../definitions/feel.ts';
+import type { CallActivity } from '../../../definitions/model/model.ts';
 import { readsIn } from '../../../definitions/model/variables/accesses.ts';
 import {
   CUTTING_FUNCTIONS,
@@ -21,7 +22,7 @@ import type { LiveScope } from '../state/live-state.ts';
 import type { NamedValue } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { isBare } from './arrivals.ts';
-import { hidingProcessOf } from './former-names.ts';
+import { hidingProcessOf, keysIn } from './former-names.ts';
 import type { CutSecrets } from './read-secrets.ts';
 import { searchableText, SensitiveValues } from './sensitive-values.ts';
 import { listed, QuotingText } from './short-fields.ts';
@@ -153,12 +154,29 @@ function noteInherited(step: Step, scope: LiveScope, names: readonly string[]): 
   if (caller !== null) noteForeignNames(step, scope, names);
 }
 
-/** A caller's model does not say what a flow of another package computes from its secrets, so the flow passes those names back. */
-export function noteReturned(step: Step, caller: LiveScope, called: LiveScope): void {
+/**
+ * A caller's model does not say what a flow of another package hides, so the flow passes those names back: all that it has got
+ * while it ran, and those of its own model that the caller takes.
+ */
+export function noteReturned(
+  step: Step,
+  caller: LiveScope,
+  { results }: CallActivity,
+  called: LiveScope,
+  returned: Context,
+): void {
   if (caller.deploymentId === called.deploymentId || !mayHaveSecrets(called)) return;
   const declared = declaredSensitiveNames([called.graph.process]);
-  const gained = declaredSensitiveNames([hidingProcessOf(called)]).filter((name) => !declared.includes(name));
-  noteForeignNames(step, caller, gained);
+  const mentioned = (results ?? []).flatMap(({ expression }) =>
+    expression ? [...mentionsOf(expression)] : [],
+  );
+  const taken = new Set([...mentioned, ...keysIn(returned)]);
+  const hidden = declaredSensitiveNames([hidingProcessOf(called)]);
+  noteForeignNames(
+    step,
+    caller,
+    hidden.filter((name) => taken.has(name) || !declared.includes(name)),
+  );
 }
 
 function noteForeignNames(step: Step, scope: LiveScope, names: readonly string[]): void {

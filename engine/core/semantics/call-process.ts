@@ -17,7 +17,6 @@ import { evaluateCopy } from '../data/copied-values.ts';
 import { evaluate, holds, kindOf } from '../data/evaluate.ts';
 import { visibleContext } from '../data/scope-variables.ts';
 import { recordCall } from '../data/step-records.ts';
-import { noteReturned } from '../hiding/cut-secrets.ts';
 import { hidingProcessOf } from '../hiding/former-names.ts';
 import { quotable } from '../hiding/secret-texts.ts';
 import { BUSINESS_KEY, calledInstanceEffect } from '../state/called-instance.ts';
@@ -119,7 +118,6 @@ export function takeResults(step: Step, token: LiveToken, node: CallActivity): v
   // There is no called scope if the activity chooses its process by cases and no case matched.
   if (called === undefined) return;
   const variables = copyResults(step, token, node, called);
-  noteReturned(step, token.scope, called);
   recordCall(step, token, node, 'resultRecorded', { called, variables });
   if (called.tokens.size > 0) {
     keepReturnedFlow(step, token, called);

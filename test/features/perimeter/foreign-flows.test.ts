@@ -63,4 +63,27 @@ describe('what a flow of another package computes from a secret', () => {
         await readers.post(`/sutra/user-tasks/${userTasks[0].id}/complete`, {});
         assert.doesNotMatch(await readers.read(id), AGE);
       });
+
+  for (const [name, result, taking] of [
+    ['result', { months: '=age * 12', id: '=reference' }, { output: 'got' }],
+    ['merge', { years: '=age', id: '=reference' }, { merge: true }],
+    ['mapping', undefined, { output: { months: '=age * 12', id: '=reference' } }],
+  ] as const)
+    test(`is hidden in the caller if the secret is the flow's own, and comes back by a ${name}`, async () => {
+      const [own, far] = [`own-${name}`, `far-${name}`];
+      const steps = [
+        { call: far, input: 'none', output: 'age' },
+        { set: { reference: '="P-1000"', seats: '=age / 4' } },
+      ];
+      const inner = { variables: { age: { sensitive: true } }, inputs: {}, steps, result };
+      await readers.deploy(far, { [far]: inner }, 1, { edition: 6 });
+      const outer = { audit: true, steps: [{ flow: far, ...taking }, { 'user-task': 'Look' }] };
+      await readers.deploy(own, { [own]: outer }, 1, { edition: 6 });
+      const id = await readers.start(own, { seats: 3000 });
+      await readers.answer(far, 47);
+      assert.doesNotMatch(await readers.read(id), AGE);
+      // The flow hides its own `seats` too, but does not return them.
+      const shown = JSON.stringify((await readers.get(`/sutra/instances/${id}`)).variables);
+      assert.match(shown, /"seats":3000.*P-1000/);
+    });
 });
