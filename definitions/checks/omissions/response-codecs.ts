@@ -3,64 +3,69 @@ import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { CompiledExpression } from '../../feel.ts';
 import { childExpressions, type Expression } from '../../feel/ast.ts';
-import type { ProcessDefinition, ServiceTask } from '../../model/model.ts';
-import type { ChannelDefinition, PackageModel } from '../../model/package-model.ts';
-import {
-  expressionsOf,
-  namesReadIn,
-  readsAndWrites,
-  type Write,
-} from '../../model/variables/reads-and-writes.ts';
-import { isCalledOverHttp } from '../calls/doubtful-requests.ts';
+import { channelUsesOf } from '../../model/channel-uses.ts';
+import type { ProcessDefinition } from '../../model/model.ts';
+import type { PackageModel } from '../../model/package-model.ts';
+import { expressionsOf, namesReadIn, readsAndWrites } from '../../model/variables/reads-and-writes.ts';
+import { http } from '../../notations/channels/transports.ts';
 
-/** A deployment gives this advice too, because the log names the step only once, and only after the harm is done. */
-export const checkResponseCodecs = (model: PackageModel): readonly Finding[] =>
-  [...model.channels.values()].flatMap((channel) => {
-    const { name, codec, schemaName, connector, place } = channel;
-    if (codec !== null || schemaName !== null || connector?.isOfModel === true) return [];
-    if (!isCalledOverHttp(channel, model) || !isReadByFields(channel, [...model.processes.values()]))
-      return [];
+/**
+ * A deployment gives this advice too, because the log names the step only once, and only after the harm is done.
+ * Every compilation of a package runs it without a pause, so it reads each process only once.
+ */
+export function checkResponseCodecs(model: PackageModel): readonly Finding[] {
+  const { called } = channelUsesOf(model);
+  const bare = [...model.channels.values()].filter(
+    ({ name, transport, codec, schemaName, connector }) =>
+      transport === http.name &&
+      called.has(name) &&
+      codec === null &&
+      schemaName === null &&
+      connector?.isOfModel !== true,
+  );
+  if (bare.length === 0) return [];
+  const readBySteps = new Set([...model.processes.values()].flatMap(channelsReadByFields));
+  return bare.flatMap(({ name, connector, place }) => {
+    const result = connector?.result ?? null;
+    const isMapped = result !== null && !isName(result.tree, 'body');
+    if (!(isMapped ? namesWithFields([result]).has('body') : readBySteps.has(name))) return [];
     const message = `Fields of the responses on channel ${quoteText(name)} are read, but it has no codec, so a maintenance page, or JSON that is labelled as text, is accepted as a text without fields; give the channel codec: json, or the codec of its service.`;
     return { code: 'SUTRA.CHANNELS.CODEC_MISSING', severity: 'warning', message, place };
   });
-
-function isReadByFields(
-  { name, connector }: ChannelDefinition,
-  processes: readonly ProcessDefinition[],
-): boolean {
-  const result = connector?.result ?? null;
-  if (result !== null && !isName(result.tree, 'body')) return readsFields([result], 'body');
-  return processes.some((process) => {
-    const writes = [...process.nodes.values()].flatMap((node) => readsAndWrites(node).writes);
-    return writes.some(({ path: [variable], origin }) => {
-      if (origin.kind !== 'answer') return false;
-      const { implementation, responseSource } = origin.task;
-      const isOnChannel = implementation.kind === 'channel' && implementation.channel === name;
-      if (!isOnChannel || responseSource !== null) return false;
-      if (variable !== undefined) return readsFields(expressionsOf(process), variable);
-      return readsMergedField(process, origin.task, writes);
-    });
-  });
 }
 
-/** A response without an output variable is merged. A name counts as its field if no step or input names it, and the request does not read it. */
-function readsMergedField(process: ProcessDefinition, task: ServiceTask, writes: readonly Write[]): boolean {
+function channelsReadByFields(process: ProcessDefinition): readonly string[] {
+  const writes = [...process.nodes.values()].flatMap((node) => readsAndWrites(node).writes);
+  const withFields = namesWithFields(expressionsOf(process));
   const known = new Set([
     'header',
     'event',
     ...(process.inputs?.keys() ?? []),
     ...writes.flatMap(({ path }) => path.slice(0, 1)),
-    ...readsAndWrites(task).atBegin.flatMap(({ names }) => names),
   ]);
-  return [...namesReadIn(process)].some((name) => !known.has(name));
+  const unknown = [...namesReadIn(process)].filter((name) => !known.has(name));
+  return writes.flatMap(({ path: [variable], origin }) => {
+    if (origin.kind !== 'answer') return [];
+    const { implementation, responseSource } = origin.task;
+    if (implementation.kind !== 'channel' || responseSource !== null) return [];
+    if (variable !== undefined) return withFields.has(variable) ? implementation.channel : [];
+    // A response without an output variable is merged. A name counts as its field if no step or input names it, and the request does not read it.
+    const ofRequest = new Set(readsAndWrites(origin.task).atBegin.flatMap(({ names }) => names));
+    return unknown.some((name) => !ofRequest.has(name)) ? implementation.channel : [];
+  });
 }
 
-function readsFields(expressions: readonly CompiledExpression[], variable: string): boolean {
-  const isWhole = (tree: Expression): boolean =>
-    isName(tree, variable) || (tree.kind === 'filter' && isWhole(tree.source));
-  const reads = (tree: Expression): boolean =>
-    (tree.kind === 'path' && isWhole(tree.source)) || childExpressions(tree).some(reads);
-  return expressions.some(({ tree }) => reads(tree));
+/** Returns the names of which the expressions read a field. */
+function namesWithFields(expressions: readonly CompiledExpression[]): ReadonlySet<string> {
+  const wholeOf = (tree: Expression): readonly string[] => {
+    if (tree.kind === 'filter') return wholeOf(tree.source);
+    return tree.kind === 'name' ? [tree.name] : [];
+  };
+  const namesIn = (tree: Expression): readonly string[] => [
+    ...(tree.kind === 'path' ? wholeOf(tree.source) : []),
+    ...childExpressions(tree).flatMap(namesIn),
+  ];
+  return new Set(expressions.flatMap(({ tree }) => namesIn(tree)));
 }
 
 function isName(tree: Expression, name: string): boolean {
