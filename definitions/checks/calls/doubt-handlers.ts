@@ -1,16 +1,12 @@
 /** Reports the handlers that can take over from a request over HTTP while it is in doubt, so that no person is asked. */
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { hasBehaviour, keptMeaning } from '../../edition.ts';
 import { enclosingIdsOf } from '../../model/compensation.ts';
-import {
-  isActivity,
-  isEventSubProcess,
-  type FlowNode,
-  type ProcessDefinition,
-  type ServiceTask,
-} from '../../model/model.ts';
+import { endedScopeOf } from '../../model/exits.ts';
+import { isActivity, type FlowNode, type ProcessDefinition, type ServiceTask } from '../../model/model.ts';
 import type { ChannelDefinition } from '../../model/package-model.ts';
-import { nodesOf } from '../../model/paths.ts';
+import { nodesOf, successorsOf } from '../../model/paths.ts';
 import { undoableCallsOf } from '../../model/undoable-calls.ts';
 import { EXHAUSTED, TERMINAL, TIMEOUT, isCall } from '../lint/engine-errors.ts';
 import { labelOf, warning, type LintCheck } from '../lint/lint-check.ts';
@@ -18,19 +14,22 @@ import { repeatsInDoubt } from './doubtful-requests.ts';
 import { nodesAfter } from './later-nodes.ts';
 
 export const checkDoubtHandlers: LintCheck = ({ processes, channels }) =>
-  [...processes.values()].flatMap((process) =>
-    [...process.nodes.values()].filter(isCall).flatMap((call) => {
+  [...processes.values()].flatMap((process) => {
+    const undoable = undoableCallsOf(process);
+    return [...process.nodes.values()].filter(isCall).flatMap((call) => {
       const channel = channels.get(channelOf(call) ?? '');
       if (channel === undefined || channel.connector?.isOfModel === true) return [];
       const isGuessed = repeatsInDoubt(channel) && !hasBehaviour(process, 'doubt-of-requests');
-      const risk = (isGuessed ? repetitionOf : riskOf)(process, call, channel);
+      const risk = isGuessed
+        ? repetitionOf(process, call, channel)
+        : riskOf(process, call, channel, undoable.has(call.id));
       if (risk === null) return [];
       const doubt = `a timeout or a 5xx, the request on channel ${quoteText(channel.name)} may have had its effect, and ${risk}`;
       return isGuessed
         ? { ...keptMeaning(`after ${doubt}`, 6), place: call.place }
         : warning('SUTRA.LINT.DOUBT_REACHES_HANDLER', call.place, `After ${doubt}`);
-    }),
-  );
+    });
+  });
 
 /** Finds the handler that an engine which heeds doubt would stop. */
 function repetitionOf(
@@ -40,20 +39,27 @@ function repetitionOf(
 ): string | null {
   const repeating = handlersAround(process, call)
     .filter((handler) => catchesDoubt(handler, call, channel) || isTimer(handler, true))
-    .find((handler) => callsAgain(process, handler, channel.name));
+    .find((handler) => channelsAfter(process, handler).has(channel.name));
   if (repeating === undefined) return null;
   return `${labelOf(repeating)} can send it again under a new idempotency key; give the channel effect: once to have a person decide`;
 }
 
-function riskOf(process: ProcessDefinition, call: ServiceTask, channel: ChannelDefinition): string | null {
+function riskOf(
+  process: ProcessDefinition,
+  call: ServiceTask,
+  channel: ChannelDefinition,
+  isUndoable: boolean,
+): string | null {
   const isOnce = channel.effect === 'once';
   if (!isOnce && !repeatsInDoubt(channel)) return null;
   const handlers = handlersAround(process, call);
-  const beside = handlers.find((each) => isTimer(each, false) && callsAgain(process, each, channel.name));
+  const beside = handlers.find(
+    (each) => isTimer(each, false) && channelsAfter(process, each).has(channel.name),
+  );
   if (beside !== undefined)
     return `${labelOf(beside)} calls that channel while the call still waits, which raises an incident; let that handler cancel the call, or give other work its own channel`;
   // With `effect: once` the first doubt raises an incident. A saga remembers the doubt, and asks a person when it needs the outcome.
-  if (isOnce || undoableCallsOf(process).has(call.id)) return null;
+  if (isOnce || isUndoable) return null;
   const taking = handlers.find((handler) => catchesDoubt(handler, call, channel));
   if (taking === undefined) return null;
   return `${labelOf(taking)} then goes on without a person; unless its steps allow for that, remove the handler or give the call undo steps`;
@@ -64,9 +70,9 @@ function handlersAround(process: ProcessDefinition, call: ServiceTask): readonly
   const around = nodesOf(process, [call.id, ...enclosingIdsOf(process, call.id)]);
   const eventIds = around.flatMap((node) => {
     const parent = process.nodes.get(node.parentId);
-    const siblings = nodesOf(process, (parent?.kind === 'subProcess' ? parent : process).children);
+    const siblings = nodesOf(process, (parent?.kind === 'subProcess' ? parent : process).eventSubProcessIds);
     const insideIds = siblings.flatMap((each) =>
-      each !== node && each.kind === 'subProcess' && isEventSubProcess(each) ? each.children : [],
+      each !== node && each.kind === 'subProcess' ? each.children : [],
     );
     const starts = nodesOf(process, insideIds).filter(({ kind }) => kind === 'startEvent');
     return [...(isActivity(node) ? node.boundaryEventIds : []), ...starts.map(({ id }) => id)];
@@ -90,14 +96,30 @@ function isTimer(handler: FlowNode, isInterrupting: boolean): boolean {
   return handler.isInterrupting === isInterrupting && handler.triggers.some(({ kind }) => kind === 'timer');
 }
 
-/** The next run of a loop over a list is other work, and no repetition. */
-function callsAgain(process: ProcessDefinition, handler: FlowNode, channel: string): boolean {
+const calledChannels = new WeakMap<FlowNode, ReadonlySet<string>>();
+
+/** Returns the channels that can be called because the handler has begun. */
+function channelsAfter(process: ProcessDefinition, handler: FlowNode): ReadonlySet<string> {
+  const channelsIn = (node: FlowNode): readonly string[] =>
+    node.kind === 'subProcess'
+      ? nodesOf(process, node.children).flatMap(channelsIn)
+      : [channelOf(node) ?? []].flat();
+  return getOrAdd(calledChannels, handler, () => new Set(stepsAfter(process, handler).flatMap(channelsIn)));
+}
+
+function stepsAfter(process: ProcessDefinition, handler: FlowNode): readonly FlowNode[] {
+  const own = new Set([handler]);
+  for (const node of own) for (const next of nodesOf(process, successorsOf(process, node))) own.add(next);
+  const endsProcess = [...own].every(
+    (node) => node.outgoing.length > 0 || endedScopeOf(process, node) === process.id,
+  );
+  // Beside a handler that does not interrupt, the steps around it go on only when the call has ended.
+  if (endsProcess || isTimer(handler, false)) return [...own];
   const aroundIds = enclosingIdsOf(process, handler.id);
+  // The next run of a loop over a list is other work, and no repetition.
   const isNextItem = (node: FlowNode): boolean =>
     aroundIds.includes(node.id) && isActivity(node) && node.loop?.kind === 'multiInstance';
-  const calls = (node: FlowNode): boolean =>
-    node.kind === 'subProcess' ? nodesOf(process, node.children).some(calls) : channelOf(node) === channel;
-  return nodesAfter(process, handler).some((node) => !isNextItem(node) && calls(node));
+  return nodesAfter(process, handler).filter((node) => !isNextItem(node));
 }
 
 function channelOf(node: FlowNode): string | null {

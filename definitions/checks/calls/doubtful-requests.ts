@@ -27,27 +27,32 @@ export function repeatsInDoubt({ transport, direction, connector, effect }: Chan
 }
 
 export const checkDoubtfulRequests: LintCheck = (model) =>
-  [...model.processes.values()].flatMap((process) =>
-    [...process.nodes.values()].filter(isCall).flatMap((call) => {
+  [...model.processes.values()].flatMap((process) => {
+    const undoable = undoableCallsOf(process);
+    const hasHandler = takesFailedRequests(process);
+    return [...process.nodes.values()].filter(isCall).flatMap((call) => {
       const { implementation, place } = call;
       const channel = implementation.kind === 'channel' && model.channels.get(implementation.channel);
       // A model's own connector has no channel to change.
       if (!channel || !repeatsInDoubt(channel) || channel.connector?.isOfModel === true) return [];
-      const effects = [guessedOutcome(call, channel, process), outlivedKey(call, channel, model)];
+      const isFailureHandled = hasHandler || undoable.has(call.id);
+      const effects = [
+        guessedOutcome(call, channel, process, isFailureHandled),
+        outlivedKey(call, channel, model),
+      ];
       return effects.flatMap((effect) => (effect === null ? [] : { ...keptMeaning(effect, 6), place }));
-    }),
-  );
+    });
+  });
 
 function guessedOutcome(
   call: ServiceTask,
   channel: ChannelDefinition,
   process: ProcessDefinition,
+  isFailureHandled: boolean,
 ): string | null {
   if (hasBehaviour(process, 'doubt-of-requests')) return null;
   const hasAttempts = (call.taskRetry ?? channel.service) !== undefined;
-  const isActedOn =
-    call.retry !== null ||
-    (hasAttempts && (undoableCallsOf(process).has(call.id) || takesFailedRequests(process)));
+  const isActedOn = call.retry !== null || (hasAttempts && isFailureHandled);
   const ruled = [...(channel.connector?.statuses ?? [])].some(
     ([status, { kind }]) => status.endsWith('xx') && kind === 'error',
   );

@@ -86,11 +86,20 @@ test('an earlier edition is told where a handler can repeat a request in doubt',
     [`{ repeat: { at-most: 3 }, steps: [${tried('timeout: PT1M', TIMEOUT, waits)}] }`, '', true],
     [deadline, '', true],
     [deadline, 'effect: once', false],
+    [`{ repeat: { at-most: 3 }, steps: [${tried('timeout: PT1M', TIMEOUT)}] }`, '', false],
     [tried('timeout: PT1M', TIMEOUT), '', false],
     [`{ for-each: item, in: '=[1, 2]', steps: [${tried('retry: 2', TERMINAL, waits)}] }`, '', false],
   ];
   for (const [step, keys, isNamed] of rows)
     assert.equal(/can send it again.*edition 6/.test(findingsOf(5, keys, `steps: [${step}]`)), isNamed, step);
+});
+
+test('a reminder beside a call does not make the calls that follow the steps around it', () => {
+  const reminded = (steps) =>
+    `{ try: [${PAY}], on-timeout: { after: PT1M, continue: true, steps: ${steps} } }`;
+  const inLoop = (steps) => `steps: [{ repeat: { at-most: 3 }, steps: [${reminded(steps)}] }]`;
+  assert.equal(findingsOf(6, '', inLoop('[{ set: { isLate: true } }]')), '');
+  assert.match(findingsOf(6, '', inLoop(AGAIN)), /while the call still waits/);
 });
 
 test('lint names a timer that calls again beside a call that still waits', () => {
