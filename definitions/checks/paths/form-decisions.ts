@@ -1,4 +1,5 @@
 /** Finds the fields of a write that hold a person's decision. Other fields of a form may well be corrected later, or only be stored. */
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import { isContext } from '../../data/values/value.ts';
 import type { ProcessDefinition, UserTask } from '../../model/model.ts';
 import { overlap } from '../../model/variables/accesses.ts';
@@ -26,24 +27,31 @@ export interface Decision {
 }
 
 /** A called flow passes a decision on if its `result` names it. */
-export function decisionsOf(
-  { origin, path }: PlacedWrite,
-  facts: PackageFacts,
-  callers: readonly ProcessDefinition[] = [],
-): readonly Decision[] {
+export function decisionsOf({ origin, path }: PlacedWrite, facts: PackageFacts): readonly Decision[] {
   const inside = (each: Decision): Decision => ({ ...each, path: [...path, ...each.path] });
   if (origin.kind === 'person') return decisionsInForm(origin.task, facts).map(inside);
   const called =
     origin.kind === 'called' && origin.expression === null ? facts.calledBy(origin.call) : undefined;
-  if (called?.result === undefined || callers.includes(called) || facts.isExhausted) return [];
-  facts.spend(called.nodes.size);
+  if (called === undefined) return [];
+  const known = getOrAdd(passedOn, facts, () => new Map());
+  return getOrAdd(known, called, () => {
+    // A recursive call passes nothing on.
+    known.set(called, []);
+    return decisionsInResult(called, facts);
+  }).map(inside);
+}
+
+const passedOn = new WeakMap<PackageFacts, Map<ProcessDefinition, readonly Decision[]>>();
+
+function decisionsInResult(called: ProcessDefinition, facts: PackageFacts): readonly Decision[] {
+  if (called.result === undefined) return [];
   const inner = [...facts.graphOf(called).writesByName.values()]
     .flat()
-    .flatMap(({ write }) => (write === null ? [] : decisionsOf(write, facts, [...callers, called])));
+    .flatMap(({ write }) => (write === null ? [] : decisionsOf(write, facts)));
   return called.result.flatMap(({ name, expression: { tree, text } }) => {
     const read = pathOf(tree, text);
     const decision = inner.find((each) => overlap(each.path, read) && read.length <= each.path.length);
-    return decision ? inside({ ...decision, path: [name, ...decision.path.slice(read.length)] }) : [];
+    return decision ? { ...decision, path: [name, ...decision.path.slice(read.length)] } : [];
   });
 }
 

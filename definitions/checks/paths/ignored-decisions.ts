@@ -4,6 +4,7 @@ import { quoteText } from '../../../base/quote-text.ts';
 import type { Value } from '../../data/values/value.ts';
 import { sendsOf } from '../../model/channel-uses.ts';
 import { valueOver } from '../../model/constant-values.ts';
+import { endedScopeOf, exitOf } from '../../model/exits.ts';
 import type { FlowNode, ProcessDefinition, SequenceFlow } from '../../model/model.ts';
 import type { Point } from '../../model/variables/write-graph.ts';
 import { labelOf, warning } from '../lint/lint-check.ts';
@@ -49,6 +50,8 @@ export function checkHeeded(
     return entries && new Set(paths.nodesAt(paths.inThisRun(entries)));
   });
   if (yes === undefined || no === undefined || no.has(choice)) return null;
+  // If only a Yes leaves the loop, a No is asked again.
+  if (leavesLoop(paths, choice, yes) && !leavesLoop(paths, choice, no)) return null;
   const refusal = refusalIn(yes);
   if (refusal !== undefined && !no.has(refusal) && refusalIn(no) === undefined) {
     const message = `${text} is turned round: a Yes leads to ${labelOf(refusal)}, and a No does not; swap the conditions`;
@@ -59,6 +62,13 @@ export function checkHeeded(
   const remedy = choice.kind === 'exclusiveGateway' ? 'end the path of the No' : 'give each flow a condition';
   const message = `${text} stops nothing: after a No the path goes on to ${labelOf(work)}, as it does after a Yes; ${remedy}`;
   return warning('SUTRA.LINT.DECISION_IGNORED', choice.place, message);
+}
+
+function leavesLoop(paths: ProcessPaths, choice: FlowNode, nodes: ReadonlySet<FlowNode>): boolean {
+  const loopIds = paths.repeatsAround(choice);
+  return [...nodes].some(
+    (node) => exitOf(node)?.scope === 'loop' && loopIds.includes(endedScopeOf(paths.process, node)),
+  );
 }
 
 /** Returns an end among the nodes, if all their ends are named as refusals. */

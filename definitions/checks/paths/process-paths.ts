@@ -2,6 +2,7 @@
 import type { Finding } from '../../../base/engine-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { isActivity, type FlowNode, type ProcessDefinition } from '../../model/model.ts';
+import { nodesOf } from '../../model/paths.ts';
 import { accessesOf, overlap, readsIn, readsWhileWaiting } from '../../model/variables/accesses.ts';
 import { placedExpressionsOf } from '../../model/variables/placed-expressions.ts';
 import { readsAndWrites } from '../../model/variables/reads-and-writes.ts';
@@ -83,6 +84,13 @@ export class ProcessPaths {
   /** Lists the nodes that begin at these points. */
   nodesAt(points: Iterable<Point>): readonly FlowNode[] {
     return [...points].flatMap((point) => this.nodesByEntry.get(point) ?? []);
+  }
+
+  /** Lists the loops around the node that repeat under a condition, or until a `break`. */
+  repeatsAround({ parentId }: FlowNode): readonly string[] {
+    return nodesOf(this.process, this.graph.scopesAround(parentId))
+      .filter((scope) => isActivity(scope) && scope.loop?.kind === 'standard')
+      .map(({ id }) => id);
   }
 
   beginsNextRun(from: Point, to: Point): boolean {

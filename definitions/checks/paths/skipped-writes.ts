@@ -126,13 +126,15 @@ class Search {
 
   /** Returns the boundary event, the choice or the sub-process of the race that skips the write. */
   cause(): FlowNode | undefined {
+    // A loop that ends before the read may well repeat until it has the value.
+    const isFinal = (node: FlowNode): boolean =>
+      this.#paths.repeatsAround(node).every((id) => this.#scopeIds.includes(id));
     const nodes = this.#paths.nodesAt(this.#unwritten);
+    const splits = [...this.#splits].filter(isFinal);
     return (
-      nodes.find((node) => node.kind === 'boundaryEvent' && this.#isSkippedByEvent(node)) ??
-      [...this.#splits].find((node) => this.#isSkippedByChoice(node)) ??
-      this.#paths.process.nodes.get(
-        [...this.#splits].find((node) => this.#isSkippedByRace(node))?.parentId ?? '',
-      )
+      nodes.find((node) => node.kind === 'boundaryEvent' && isFinal(node) && this.#isSkippedByEvent(node)) ??
+      splits.find((node) => this.#isSkippedByChoice(node)) ??
+      this.#paths.process.nodes.get(splits.find((node) => this.#isSkippedByRace(node))?.parentId ?? '')
     );
   }
 

@@ -108,6 +108,17 @@ check('RESULT_OVERWRITTEN', {
 const called = (result) => ({
   'flows/q.yaml': `inputs: {}\nresult: { ${result} }\nsteps: [${ask('first', 'v')}]`,
 });
+/** Each flow calls the next one twice, so there are 2^20 ways to the task. */
+const NESTED = Object.fromEntries(
+  Array.from({ length: 21 }, (_, n) => [
+    `flows/q${n}.yaml`,
+    `inputs: {}\nresult: { approved: =v.approved }\nsteps: [${
+      n === 20
+        ? ask('a', 'v')
+        : `{ id: a, flow: q${n + 1}, output: w }, { id: b, flow: q${n + 1}, output: v }`
+    }]`,
+  ]),
+);
 const VERDICT = formOf({ verdict: { type: 'string', enum: ['approve', 'reject'] } });
 check('DECISION_IGNORED', {
   reported: {
@@ -139,6 +150,12 @@ check('DECISION_IGNORED', {
     ),
     'if it is tested after a payment in German': flow(
       `${FIRST}, { call: a, name: Betrag auszahlen }, ${STOP}`,
+    ),
+    'if a No leaves the loop': flow(
+      `{ repeat: { at-most: 3 }, steps: [${FIRST}, ${choose('not(approved)', 'break')}] }, ${PAY}`,
+    ),
+    'if a list of approvers can end without a Yes': flow(
+      `{ for-each: _who, in: =o, one-by-one: true, steps: [${FIRST}, ${choose('approved', 'break')}] }, ${PAY}`,
     ),
     'in the caller': flow(`{ flow: q, output: r }, ${PAY}`, called('fine: =v.approved')),
     'if the No has lost its end': flow(`${FIRST}, ${choose('verdict = "reject"', MAIL)}, ${PAY}`, VERDICT),
@@ -178,7 +195,15 @@ check('DECISION_IGNORED', {
     'if only a Yes pays': flow(`${FIRST}, ${choose('approved', PAY)}, ${MAIL}`),
     'if a No is put right': flow(`${FIRST}, ${choose('not(approved)', GET)}, ${PAY}`),
     'if a loop asks again': flow(`{ repeat: { until: =approved }, steps: [${FIRST}] }, ${PAY}`),
+    'if only a Yes leaves the loop': flow(
+      `{ repeat: { while: =true }, steps: [${FIRST}, ${choose('approved', 'break')}, ${MAIL}] }, ${PAY}`,
+    ),
   },
+});
+
+test('a decision is followed through flows that each call the next one twice', () => {
+  const findings = checkPaths(modelOf(flow(`{ flow: q0, output: r }, ${PAY}`, NESTED)), { operator: null });
+  assert.ok(findings.some(({ message }) => /"r\.approved" .* is never read/.test(message)));
 });
 
 const reminded = (wait, steps = '{ call: remind, input: none }') =>
@@ -273,6 +298,7 @@ check('WRITE_SKIPPED', {
     'after a handler in a loop': flow(
       each(`${tried('{ call: get, input: { v: =line }, output: r }', MAIL)}, ${use('r')}`),
     ),
+    'after a handler in the same round': flow(until('false', `${tried(GET, MAIL)}, ${use('r')}`)),
     'after a handler in one branch': flow(`{ parallel: [[${tried(GET, MAIL)}, ${use('r')}], [${PAY}]] }`),
     'after a reminder that interrupts': flow(
       `{ try: [${FIRST}], on-timeout: { after: P1D, steps: [${MAIL}] } }, ${STOP}, ${PAY}`,
@@ -319,6 +345,13 @@ check('WRITE_SKIPPED', {
       `{ try: [${GET}], on-timeout: { after: P1D, continue: true, steps: [${MAIL}] } }, ${use('r')}`,
     ),
     'if another branch writes it': flow(`{ parallel: [[${GET}], [${tried(PAY, MAIL)}]] }, ${use('r')}`),
+    'if a loop repeats until it has the value': flow(`${until('r != null', tried(GET, DAY))}, ${use('r')}`),
+    'if a loop repeats until a flag is set': flow(
+      `${set('isOk', 'false')}, ${until('isOk', tried(`${GET}, ${set('isOk', 'true')}`, DAY))}, ${use('r')}`,
+    ),
+    'if the handler begins the next round': flow(
+      `${until('false', `${tried(GET, 'next')}, break`)}, ${use('r')}`,
+    ),
     'if a loop writes it': flow(`${choose('o', 'end')}, ${until('r.isDone', GET)}, ${use('r')}`),
     'if the first round writes it': flow(until('r.isDone', `${choose('loopCounter = 1', GET)}, ${use('r')}`)),
     'if a caller may give it': { 'flows/p.yaml': `steps: [${choose('isStale', GET)}, ${use('r')}]` },
