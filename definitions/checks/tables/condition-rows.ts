@@ -67,6 +67,7 @@ function rowsWhere(translated: Expression, isTrue: boolean, source: string): rea
   if (node.kind === 'conjunction' || node.kind === 'disjunction') {
     const parts = node.operands.map((operand) => rowsWhere(operand, isTrue, source));
     if ((node.kind === 'disjunction') === isTrue) return parts.flat();
+    if (parts.some(({ length }) => length === 0)) return [];
     if (parts.reduce((count, { length }) => count * length, 1) <= MAX_ROWS)
       return parts.reduce((rows, part) => rows.flatMap((row) => part.map((other) => [...row, ...other])));
   }

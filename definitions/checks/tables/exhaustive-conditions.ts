@@ -2,7 +2,7 @@
 import type { CompiledExpression } from '../../feel.ts';
 import { axesOfRows, rowsOf, type Row } from './condition-rows.ts';
 import { RegionSearch, type Region } from './regions.ts';
-import type { Spans } from './spans.ts';
+import { union, type Spans } from './spans.ts';
 import { isConstant, type Axis } from './table-space.ts';
 
 /** Forms give booleans as strings, in upper or lower case. */
@@ -22,9 +22,11 @@ export function isExhaustive(conditions: readonly CompiledExpression[]): boolean
   return coversAll(rows, valuesButNull);
 }
 
+/** An operand that is compared with both words of a pair is taken to have no other value. */
 function valuesButNull({ scale: { names, nullClass } }: Axis): Spans {
-  const hasNoOthers = TRUTHS.some((pair) => pair.every((word) => names.includes(word)));
-  return [[0, hasNoOthers ? nullClass - 1 : nullClass]];
+  const pair = TRUTHS.find((words) => words.every((word) => names.includes(word)));
+  if (pair === undefined) return [[0, nullClass]];
+  return union(pair.map((word) => [names.indexOf(word), names.indexOf(word) + 1]));
 }
 
 /** Tells whether a row matches wherever each axis has one of these values. Returns null if that takes too long. */
