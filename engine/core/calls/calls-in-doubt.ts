@@ -8,7 +8,7 @@
  *    A loop that takes its items one by one may try one thing in several ways, so its next item is held.
  * D3 The doubt ends when a person retries or moves the step that it holds, or when a saga finds the call failed or undoes it.
  * D4 A model may abandon a healthy request on purpose: one that has lost a race to a result, or that its service has accepted.
- *    That is no doubt, unless a timer or an operator has given up waiting.
+ *    That is no doubt, unless a timer has fired while it waited, or an operator has given up waiting.
  * D5 A call that still waits joins them if a path beside it could repeat it (overtaken-calls.ts).
  * D6 A migration adds the calls that have ended under rules which kept no doubt (migration/earlier-doubts.ts).
  */
@@ -119,7 +119,7 @@ export class CallsInDoubt {
   isInDoubt(
     context: AdvanceContext,
     wait: WaitOf<'call'>,
-    counts: HealthyRequests = { inFlight: !this.#endsRace, accepted: GIVING_UP.has(this.#cause) },
+    counts: HealthyRequests = this.#countsAtEnd(wait),
   ): boolean {
     if (wait.digest === undefined || wait.kept !== undefined || context.requestOf === undefined) return false;
     if (wait.acceptedWith !== undefined) return counts.accepted;
@@ -129,6 +129,12 @@ export class CallsInDoubt {
     if (request === null) return true;
     if (request.mayHaveArrived !== true) return false;
     return counts.inFlight || request.hasFailedInDoubt === true || request.delivery === 'in-doubt';
+  }
+
+  /** The path of a timer may take several turns to end the call, so the last turn's cause does not tell who has given up. */
+  #countsAtEnd(wait: WaitOf<'call'>): HealthyRequests {
+    if (this.hasSeenTimer(wait)) return { inFlight: true, accepted: true };
+    return { inFlight: !this.#endsRace, accepted: GIVING_UP.has(this.#cause) };
   }
 
   /** Runs the interruption of the branches or runs that another has outrun (D4). */

@@ -117,6 +117,16 @@ const flows = {
     `{ parallel: { any: [[${call('first').replace('retry: 1', 'retry: { attempts: 2, delay: PT1H }')}], [{ call: work }]] } }`,
     AGAIN,
   ),
+  outwaited: flow(
+    `{ parallel: { any: [[${call('first')}], [{ wait: { timer: P1D } }, { call: work }]] } }`,
+    AGAIN,
+  ),
+  escalated: flow(
+    tried(reminded(call('first'), '{ call: work }, { fail: SLOW }'), AGAIN, 'SLOW').replace(
+      '{ ',
+      '{ id: outer, ',
+    ),
+  ),
   hurried: flow(inTime(call('first', REFUNDED), '{ compensate: all }'), AGAIN),
   plain: flow(call('first'), AGAIN),
 };
@@ -341,6 +351,20 @@ test('a request that loses a race is in doubt only if an attempt of it has faile
     await shop.engine.complete(await shop.engine.fetchTask('work'), {});
     assert.equal(await stateOf(id), expected);
   }
+});
+
+test('so is one that has outlasted a timer, although a result on the path of that timer ends it', async () => {
+  for (const name of ['outwaited6', 'escalated6'])
+    for (const first of ['hold', 202]) {
+      const id = await shop.start(name, [first, 200]);
+      await eventually(async () => {
+        const { waits } = await shop.engine.instance(id);
+        return first === 'hold' ? shop.keysOf(id)[0] : waits.find(({ acceptedWith }) => acceptedWith);
+      });
+      await fireTimer(id);
+      await shop.engine.complete(await shop.engine.fetchTask('work'), {});
+      assert.equal(await stateOf(id), 'OUTCOME_UNKNOWN 1', `${name} ${first}`);
+    }
 });
 
 test('so is one whose attempt 0.7.0 has made, and not one that is in flight after a 503', async () => {
