@@ -28,6 +28,7 @@ const WRITERS = {
     'runs/jobs.ts': 'holds, releases and skips the tasks of waiting jobs',
     'runs/debounce.ts': 'deletes the task of a job that is replaced, or cancelled by its key',
     'runs/purge.ts': 'deletes the tasks of an expired run',
+    'split/finish.ts': 'deletes the held tasks of the tenants that the other side has',
     'erasure/instance-rows.ts': 'deletes every row of an erased instance',
   },
   task_attempt: {

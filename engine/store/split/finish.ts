@@ -44,6 +44,23 @@ export const SET_GRACE: Statement = {
   text: 'UPDATE outage_grace SET grace_ms = $1::integer',
 };
 
+/**
+ * No guard refuses a call that only updates a task, such as an unlock or a plain failure, and the tenant's side would never hear
+ * of it. So the held tasks go with the removal's commit. It reads the locks as the outage grace does.
+ */
+export const DELETE_HELD_TASKS: Statement = {
+  name: 'delete_held_tasks',
+  text: `
+WITH gone AS (
+  DELETE FROM external_task
+  WHERE id = ANY (ARRAY(SELECT id FROM locks_ending((SELECT seen_at FROM outage_grace), 'infinity')))
+    AND tenant = ANY ($1::text[])
+  RETURNING tenant, id
+)
+INSERT INTO removed_task (tenant, task_id)
+SELECT tenant, id FROM gone`,
+};
+
 export interface FinishOptions {
   readonly hasFailedOver: boolean;
   /** Is called as soon as a side is open, to tell its replicas. */
@@ -152,6 +169,7 @@ async function removeOthers(
         await markRemoved(transaction, { tenant, paths: pathsOf.get(tenant) ?? [], hasMoved: true }, OWNER);
         await audit(transaction, id, tenant);
       }
+      await transaction.run(DELETE_HELD_TASKS, [leaving]);
       await setSplitState(transaction, id, side === 'old' ? 'finished' : 'taken', side, copyId);
     }
     return lockSplit(transaction, id);

@@ -4,6 +4,7 @@ import { after, afterEach, before, describe, it } from 'node:test';
 import pg from 'pg';
 import { loadSettings } from '../../../config/load.ts';
 import { openPgDatabase } from '../../../engine/store/driver/pg-database.ts';
+import { finishSplit } from '../../../engine/store/split/finish.ts';
 import { administerDatabase } from '../../../server/database-admin.ts';
 import * as split from '../../../server/split-admin.ts';
 import { Worker } from '../../../worker/index.ts';
@@ -226,11 +227,30 @@ if (hasServerPrograms) {
       test.after(() => worker.stop());
       await eventually(() => runCount === 1);
 
+      const held = {};
+      for (const tenant of ['acme', 'globex']) {
+        await ok(engine, 'POST', '/sutra/jobs', { tenant, channel: 'unlocked', input: 1 });
+        held[tenant] = await engine.fetchTask('unlocked', { lockDuration: 'PT10M' });
+      }
+      const unlock = async (side, { id, lockToken }) =>
+        (await side.post(`/sutra/external-tasks/${id}/unlock`, { workerId: 'worker-1', lockToken })).status;
+
       await begin();
       await sql(standby.url(), 'SELECT pg_promote(false)');
-      const { tenants } = await split.finish(settings, urls, false);
+      const copy = await openPgDatabase({ url: `${standby.url()}?pgbouncer=true`, poolMax: 2 });
+      test.after(() => copy.close());
+      // The old side is open then, and has not yet deleted the moved tenant's work.
+      const statuses = [];
+      const onOpened = async (database) => {
+        if (database !== copy)
+          statuses.push(await unlock(engine, held.globex), await unlock(engine, held.acme));
+      };
+      const sides = { old: await openPgDatabase({ url: old.url(), poolMax: 2 }), copy };
+      test.after(() => sides.old.close());
+      const { tenants } = await finishSplit(sides, { hasFailedOver: false, onOpened });
       assert.deepEqual(tenants, { old: ['acme', 'records-only'], new: ['globex'] });
       const moved = await open({}, undefined, standby);
+      assert.deepEqual([...statuses, await unlock(moved, held.globex)], [503, 200, 200]);
       for (const side of [engine, moved])
         for (const { operationId } of (await ok(side, 'GET', '/sutra/tenants')).removed)
           await untilDone(side, operationId);

@@ -57,7 +57,7 @@ export const READ_NOTHING_AGED = names(`
 `);
 
 export const USUAL = names(`
-  count_deliveries_in_flight list_lock_holders list_served_tenants
+  count_deliveries_in_flight delete_held_tasks list_lock_holders list_served_tenants
   add_history_entry adjust_task block_instance check_audit_entries check_audit_links
   forget_messages mark_delivery_probe mark_task_probe
   claim_gated_deliveries clear_delivery_doubt clear_secret_digests next_later_delivery
@@ -279,6 +279,7 @@ export const SCANS: Record<string, Scan> = {
   ],
   count_buffered_messages: ['buffered_message', 'It counts at most `sutra.buffer.max-count` messages.'],
   count_deliveries_in_flight: ['outbox', 'It reads the open deliveries, only while a split begins.'],
+  delete_held_tasks: ['instance external_task', 'It reads the locked and delayed tasks, only for a split.'],
   list_lock_holders: [
     'instance external_task',
     'It reads the locked and delayed tasks, only while a split begins.',
