@@ -227,30 +227,47 @@ if (hasServerPrograms) {
       test.after(() => worker.stop());
       await eventually(() => runCount === 1);
 
-      const held = {};
+      const [held, waiting] = [{}, {}];
       for (const tenant of ['acme', 'globex']) {
         await ok(engine, 'POST', '/sutra/jobs', { tenant, channel: 'unlocked', input: 1 });
+        waiting[tenant] = await ok(engine, 'POST', '/sutra/jobs', { tenant, channel: 'idle', input: 1 });
         held[tenant] = await engine.fetchTask('unlocked', { lockDuration: 'PT10M' });
       }
-      const unlock = async (side, { id, lockToken }) =>
-        (await side.post(`/sutra/external-tasks/${id}/unlock`, { workerId: 'worker-1', lockToken })).status;
+      const change = async (side, tenant) => {
+        const { id, lockToken } = held[tenant];
+        const job = waiting[tenant];
+        const answers = [
+          await side.post(`/sutra/external-tasks/${id}/unlock`, { workerId: 'worker-1', lockToken }),
+          await side.post(`/sutra/runs/${job.runId}/steps/${job.id}/cancel`, {}),
+          await side.post(`/sutra/runs/${job.runId}/finish`, {}),
+        ];
+        return answers.map((answer) => answer.status).join();
+      };
 
       await begin();
       await sql(standby.url(), 'SELECT pg_promote(false)');
       const copy = await openPgDatabase({ url: `${standby.url()}?pgbouncer=true`, poolMax: 2 });
       test.after(() => copy.close());
-      // The old side is open then, and has not yet deleted the moved tenant's work.
+      // The locked row keeps the old side from deleting the moved tenant's work.
+      const blocker = await transaction(
+        test,
+        `BEGIN; SELECT FROM schedule WHERE tenant = 'globex' FOR UPDATE`,
+      );
       const statuses = [];
       const onOpened = async (database) => {
-        if (database !== copy)
-          statuses.push(await unlock(engine, held.globex), await unlock(engine, held.acme));
+        if (database === copy) return;
+        statuses.push(await change(engine, 'globex'), await change(engine, 'acme'));
+        await blocker.query('COMMIT');
       };
       const sides = { old: await openPgDatabase({ url: old.url(), poolMax: 2 }), copy };
       test.after(() => sides.old.close());
       const { tenants } = await finishSplit(sides, { hasFailedOver: false, onOpened });
       assert.deepEqual(tenants, { old: ['acme', 'records-only'], new: ['globex'] });
       const moved = await open({}, undefined, standby);
-      assert.deepEqual([...statuses, await unlock(moved, held.globex)], [503, 200, 200]);
+      assert.deepEqual(
+        [...statuses, await change(moved, 'globex')],
+        ['503,503,503', '200,200,200', '200,200,200'],
+      );
       for (const side of [engine, moved])
         for (const { operationId } of (await ok(side, 'GET', '/sutra/tenants')).removed)
           await untilDone(side, operationId);
