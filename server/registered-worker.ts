@@ -13,7 +13,7 @@
  * W5 A function that blocks the event loop loses its lock all the same. When its task comes back, the outcome of that call
  *    is reported under the new lock. Calling the function again would lose that lock too, and so on for ever.
  * W6 A function that could see the abort of its signal may have stopped halfway, so its outcome is never reported under a new
- *    lock. The function is called again.
+ *    lock. The function is called again. If every call loses its lock, a person must look, even if a lost lock uses no attempt.
  */
 import { clearTimeout, setTimeout } from 'node:timers';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -81,6 +81,13 @@ const maxDelayMs = 5_000;
 const MIN_WAIT_MS = 1_000;
 /** The most unreported outcomes that are kept, because their tasks may never come back to this replica. */
 const MAX_KEPT_CALLS = 64;
+/** The value is a guess. Two outages in a row can happen. */
+const MAX_STOPPED_CALLS = 3;
+const ALWAYS_STOPPED = {
+  errorMessage: `the function has lost its lock in ${MAX_STOPPED_CALLS} calls, and each may have had its effect; if it blocks the event loop, give it a longer lock`,
+  outcome: 'unknown',
+  retryable: false,
+};
 
 export class RegisteredWorker implements Service {
   readonly #options: RegisteredWorkerOptions;
@@ -89,6 +96,8 @@ export class RegisteredWorker implements Service {
   readonly #running = new Set<Promise<void>>();
   /** The calls whose outcome the engine has not accepted. The key has the retries left, so an accepted failure changes it. */
   readonly #calls = new Map<string, Call>();
+  /** Counts the calls that were stopped (W6), under the same keys. */
+  readonly #stopCounts = new Map<string, number>();
   #stopping = new AbortController();
   #loop: Promise<void> | null = null;
   #fetch: StandingFetch<FetchDemand> | null = null;
@@ -183,16 +192,21 @@ export class RegisteredWorker implements Service {
   async #execute(task: LockedTask, onResult: () => void, work = new AbortController()): Promise<void> {
     const lock = { taskId: task.id, workerId: this.#options.workerId, lockToken: task.lockToken };
     const key = `${task.id} ${task.retries}`;
+    if (this.#stopCounts.get(key) === MAX_STOPPED_CALLS) {
+      await this.#fail(lock, ALWAYS_STOPPED);
+      return void this.#stopCounts.delete(key);
+    }
     const kept = this.#calls.get(key);
     const call = kept ?? this.#call(task, lock, work);
-    this.#calls.set(key, call);
-    const [oldest] = this.#calls.keys();
-    if (oldest !== undefined && this.#calls.size > MAX_KEPT_CALLS) this.#calls.delete(oldest);
+    keep(this.#calls, key, call);
     const stopKeeping = this.#keepLock(task, lock, call.work);
     try {
       const outcome = await call.outcome;
       if (call.wasStopped()) {
-        if (this.#calls.get(key) === call) this.#calls.delete(key);
+        if (this.#calls.get(key) === call) {
+          this.#calls.delete(key);
+          keep(this.#stopCounts, key, (this.#stopCounts.get(key) ?? 0) + 1);
+        }
         if (kept !== undefined) {
           stopKeeping();
           const refusal = await this.#settle(lock, () => this.#options.tasks.readHeld(lock));
@@ -408,6 +422,12 @@ export class RegisteredWorker implements Service {
   #pause(delayMs: number): Promise<void> {
     return sleep(delayMs, undefined, { signal: this.#stopping.signal }).catch(() => undefined);
   }
+}
+
+function keep<Kept>(kept: Map<string, Kept>, key: string, value: Kept): void {
+  kept.set(key, value);
+  const [oldest] = kept.keys();
+  if (oldest !== undefined && kept.size > MAX_KEPT_CALLS) kept.delete(oldest);
 }
 
 /** Aborts a function's signal if the engine's refusal says that its task is gone, and returns whether it does. */

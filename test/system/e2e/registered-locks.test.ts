@@ -156,6 +156,23 @@ for (const target of testDatabases()) {
       assert.deepEqual([(await engine.ended(id)).variables.paid, callsOf(id)], [40, 2]);
     });
 
+    it('raises an incident if every call loses its lock, and calls the function again after a retry', async () => {
+      const id = await start('waiting');
+      for (const count of [1, 2, 3]) {
+        await eventually(() => callsOf(id) === count, 'the function runs');
+        await passTime(engine, id, 'PT1M');
+      }
+      const incident = await incidentOf(id);
+      assert.match(incident.message, /lost its lock in 3 calls/);
+      assert.deepEqual([callsOf(id), reasons.splice(0)], [3, ['lost', 'lost', 'lost']]);
+      const [task] = (await engine.get(`/sutra/external-tasks?instanceId=${id}`)).body.tasks;
+      const retried = await engine.post(`/admin/external-tasks/${task.id}/retries`, { retries: 1 });
+      assert.equal(retried.status, 200);
+      await eventually(() => callsOf(id) === 4, 'the function runs again');
+      await engine.post(`/sutra/instances/${id}/cancel`, {});
+      await eventually(() => reasons.pop(), 'the signal is aborted');
+    });
+
     it('calls a function again that has heard of that loss only from publish', async () => {
       const id = await start('publishing');
       await eventually(() => callsOf(id) === 1, 'the function runs');
