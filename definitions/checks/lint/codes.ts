@@ -295,7 +295,7 @@ export const lintCodes = {
   ),
   'SUTRA.LINT.KEYS_NOT_STABLE': mistake(
     'Calls can overtake each other, and their idempotency keys depend on that order. After a restore, one step may get the key of another.',
-    'Add `stable-keys: true` to package.yaml. With `stable-keys: false`, the keys stay as they are and this advice is not given.',
+    'Move to edition 6, or add `stable-keys: true` to package.yaml. With `stable-keys: false`, the keys stay as they are and this advice is not given.',
   ),
   'SUTRA.LINT.RULES_OVERLAP': mistake(
     'Two rules of a decision table match the same input, against its hit policy. That input fails the decision.',
