@@ -43,6 +43,7 @@ import { newlyUndoneWork } from './past-work.ts';
 import { checkRedirections, outdatedRequests } from './pending-requests.ts';
 import { ProcessPairs } from './processes.ts';
 import { distinct, MAX_REASONS, MigrationReasons, type MigrationWarning } from './reasons.ts';
+import { repeatedWork } from './repeated-work.ts';
 import { withFormerSecrets } from './secrets.ts';
 import { migratedSnapshot } from './snapshot.ts';
 import { newlyUnfitFields } from './stored-fields.ts';
@@ -55,13 +56,9 @@ const MAX_ELEMENT_ENTRIES = 100;
 /** @throws NeedsParts if not all parts of the instance are loaded */
 export function migrate(
   step: Step,
-  {
-    deploymentId,
-    elements,
-    useCurrent = [],
-    isStrict = false,
-  }: Extract<Stimulus, { readonly kind: 'migrate' }>,
+  stimulus: Extract<Stimulus, { readonly kind: 'migrate' }>,
 ): AdvanceResult {
+  const { deploymentId, elements, useCurrent = [], isStrict = false } = stimulus;
   const { before } = step;
   if (isEnded(before)) return endedRefusal(before);
   step.requireParts();
@@ -107,6 +104,7 @@ export function migrate(
   // New events may inherit the keys, so they are armed afterwards.
   rearm(next, events, reasons);
   const processes = pairs.all.map((pair) => new Progress(step, next, pairs, pair));
+  warnings.unshift(...repeatedWork(step, next, processes));
   warnings.push(...distinct([...ofKeys, ...changedWaits(step, next), ...skippedKeys(next, processes)]));
   if (isStrict) reasons.addCounted(warnings);
   emitWarnings(next, warnings);

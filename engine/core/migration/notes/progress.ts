@@ -45,6 +45,10 @@ export class Progress {
     }
   }
 
+  oldIdOf(id: string): string | undefined {
+    return this.#oldIds.get(id);
+  }
+
   /** A step is also new if it has moved from ahead of the tokens to behind them. @throws NeedsHistory */
   isNew(id: string): boolean {
     const oldId = this.#oldIds.get(id);
