@@ -128,6 +128,8 @@ const SHOWN_FIELDS: ReadonlySet<string> = new Set<keyof Snapshot>([
   'partsBytes',
   'nextSequence',
   'overwrites',
+  'overtakenBelow',
+  'timerBelow',
   'hasAnsweredStart',
   'trace',
   'ends',

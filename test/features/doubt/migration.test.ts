@@ -476,3 +476,15 @@ test('a call whose request is gone may migrate to another address', async () => 
   const { status, body } = await migrate();
   assert.equal(status, 200, body.detail);
 });
+
+test('the dry run of a migration does not list the counters by which doubt is tracked', async () => {
+  const waiting = call('first', 'retry: { attempts: 3, delay: PT1H }');
+  const { id, migrate } = await paused(`{ parallel: [[${PAUSE}], [${waiting}]] }`, [500], { from: 6 });
+  await hasFailedOnce(id);
+  const { body } = await migrate({ dryRun: true });
+  const names = [...JSON.stringify(body).matchAll(/"instanceChanged","elementId":null,"name":"(\w+)"/g)];
+  assert.deepEqual(
+    names.map((match) => match[1]),
+    ['deploymentId'],
+  );
+});
