@@ -4,9 +4,11 @@
  * - A list of constants, or a range of numbers, is compared with the value directly. The result is the same as that of
  *   the general unary tests (feel/compile/unary-tests.ts), which evaluate all other entries.
  */
-import type { Expression, RangeLiteral, UnaryTests } from '../../feel/ast.ts';
+import { childExpressions, type Expression, type RangeLiteral, type UnaryTests } from '../../feel/ast.ts';
 import { constantOf } from '../../feel/compile/constants.ts';
 import { isNullTest, type Test } from '../../feel/compile/tests.ts';
+import type { PlacedText } from '../../feel/failures.ts';
+import { kindOf, type ValueKind } from '../../feel/value-kind.ts';
 import type { BoxedScope } from '../compile/scope.ts';
 import { compileTestText, type CompiledTests } from '../compile/text.ts';
 import { fail } from '../decision-run.ts';
@@ -24,11 +26,14 @@ export interface Cell {
   readonly keys: readonly Key[] | null;
   /** The cell says what a null input means. */
   readonly isOfNull?: boolean;
+  /** The kinds of values that the cell's literals can match, without null. It is null if the cell computes a value. */
+  readonly kinds: readonly ValueKind[] | null;
+  readonly source: PlacedText | null;
   readonly units: number;
   readonly height: number;
 }
 
-const anything: Cell = { test: null, keys: null, units: 0, height: 1 };
+const anything: Cell = { test: null, keys: null, kinds: [], source: null, units: 0, height: 1 };
 
 /** @param source null for a blank cell, which matches every value; @param input the type of the tested value */
 export function compileCell(source: SourceText | null, input: ItemType, scope: BoxedScope): Cell {
@@ -38,10 +43,19 @@ export function compileCell(source: SourceText | null, input: ItemType, scope: B
   const { tree, test, units, height } = compiled;
   if (tree.kind === 'any') return anything;
   const keys = keysOf(tree);
-  if (keys !== null) return { test: keyTest(keys), keys, units: 1, height: 1 };
+  const kinds = kindsOf(tree.tests);
+  if (keys !== null) return { test: keyTest(keys), keys, kinds, source, units: 1, height: 1 };
   const quick = quickTest(tree, compiled);
   const isOfNull = tree.tests.some(isNullTest);
-  return { test: quick ?? test, keys: null, isOfNull, units: quick === null ? units : 1, height };
+  return {
+    test: quick ?? test,
+    keys: null,
+    kinds,
+    source,
+    isOfNull,
+    units: quick === null ? units : 1,
+    height,
+  };
 }
 
 /** Returns a cell for which a null input is no failure. */
@@ -63,7 +77,7 @@ function unreadable(source: SourceText): Cell {
     fail(frame, 'SUTRA.FEEL.SYNTAX_INVALID', source.placeAt(0), 'the input entry cannot be read');
     return false;
   };
-  return { test, keys: null, units: 1, height: 1 };
+  return { test, keys: null, kinds: null, source, units: 1, height: 1 };
 }
 
 /** Returns the constants of tests such as `"a", "b"` or `1, 2`, and null for any other tests. */
@@ -76,6 +90,22 @@ function keysOf(tree: UnaryTests): readonly Key[] | null {
     keys.push(value);
   }
   return keys;
+}
+
+function kindsOf(nodes: readonly Expression[]): Cell['kinds'] {
+  const kinds = new Set<ValueKind>();
+  for (const node of nodes) {
+    if (node.kind === 'list' || node.kind === 'range') {
+      const inner = kindsOf(childExpressions(node));
+      if (inner === null) return null;
+      for (const kind of [node.kind, ...inner]) kinds.add(kind);
+    } else {
+      const value = constantOf(node);
+      if (value === undefined) return null;
+      if (value !== null) kinds.add(kindOf(value));
+    }
+  }
+  return [...kinds];
 }
 
 function keyTest(keys: readonly Key[]): Test {

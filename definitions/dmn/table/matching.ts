@@ -5,10 +5,13 @@
  * - Each tested rule and entry is charged to the evaluation's budget.
  * - In a large table whose entries of one input are all strings and numbers (or `-`), only the rules that have the
  *   input's value or `-` are tested.
+ * - A column may mix types. An input is a failure for a cell only if no cell of its column can have the input's type.
  */
-import type { Frame } from '../../feel/compile/evaluation.ts';
+import { nowhere, type Frame } from '../../feel/compile/evaluation.ts';
+import { describe } from '../../feel/compile/warnings.ts';
 import type { FailedOperation } from '../../feel/failures.ts';
 import type { FeelValue } from '../../feel/runtime.ts';
+import { kindOf } from '../../feel/value-kind.ts';
 import type { Cell, Key } from './cells.ts';
 
 /** Returns the indexes of the matching rules, in order. @param limit the search stops after this many */
@@ -21,12 +24,16 @@ const INDEXED_FROM_RULES = 16;
 export function createMatcher(rules: readonly (readonly Cell[])[]): Matcher {
   const all = rules.map((_, number) => number);
   const index = rules.length < INDEXED_FROM_RULES ? null : indexOf(rules);
+  const typeTests = (rules[0] ?? []).map((_, column) => otherTypeTest(rules, column));
   return (inputs, frame, limit) => {
-    const candidates = index?.(inputs) ?? all;
+    const hasOtherType = typeTests.map((test, column) => test(inputs[column] ?? null));
+    // The index would skip the cells that fail.
+    const testsAll = frame.run.failures.areFatal && hasOtherType.includes(true);
+    const candidates = testsAll || index === null ? all : index(inputs);
     const found: number[] = [];
     for (const number of candidates) {
       frame.run.meter.spend(1);
-      if (!matches(rules[number] ?? [], inputs, frame)) continue;
+      if (!matches(rules[number] ?? [], inputs, hasOtherType, frame)) continue;
       found.push(number);
       if (found.length >= limit) break;
     }
@@ -34,8 +41,20 @@ export function createMatcher(rules: readonly (readonly Cell[])[]): Matcher {
   };
 }
 
+/** Makes the test of whether a value has a type that no cell of the column can match. */
+function otherTypeTest(rules: readonly (readonly Cell[])[], column: number): (value: FeelValue) => boolean {
+  if (rules.some((cells) => cells[column]?.kinds === null)) return () => false;
+  const kinds = new Set(rules.flatMap((cells) => cells[column]?.kinds ?? []));
+  return (value) => value !== null && kinds.size > 0 && !kinds.has(kindOf(value));
+}
+
 /** As with `and`, a cell that is false forgives the failures of the rule's other cells. */
-function matches(cells: readonly Cell[], inputs: readonly FeelValue[], frame: Frame): boolean {
+function matches(
+  cells: readonly Cell[],
+  inputs: readonly FeelValue[],
+  hasOtherType: readonly boolean[],
+  frame: Frame,
+): boolean {
   const { failures, meter } = frame.run;
   const before = failures.first;
   let failure: FailedOperation | null = null;
@@ -44,7 +63,12 @@ function matches(cells: readonly Cell[], inputs: readonly FeelValue[], frame: Fr
     const cell = cells[at];
     if (cell === undefined || cell.test === null) continue;
     meter.spend(cell.units);
-    const isPassed = cell.test(frame, inputs[at] ?? null) === true;
+    const input = inputs[at] ?? null;
+    const isPassed = cell.test(frame, input) === true;
+    if (hasOtherType[at] === true && cell.kinds?.length !== 0) {
+      const reason = `the input is ${describe(input)}, and no cell of its column has that type`;
+      frame.run.noteFailure(nowhere, reason, null, cell.source);
+    }
     const own = failures.takeSince(before);
     if (!isPassed && own === null) return false;
     failure ??= own;

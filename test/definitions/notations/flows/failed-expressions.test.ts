@@ -29,6 +29,18 @@ for (const [text, cause] of [
   ],
   ['order.discount between 1 and 5', 'because order.discount is null'],
   ['order.discount in [1..5]', 'because order.discount is null'],
+  ['order.note in order.blocked', 'because order.blocked is null: a value cannot be looked up in null; if'],
+  ['order.discount in order.allowed', 'because order.allowed is null'],
+  ['not(order.note in (order.blocked, "a"))', 'because order.blocked is null'],
+  ['order.lines[sku in order.blocked]', 'because order.blocked is null'],
+  [
+    'order.note in (12, 13)',
+    'order.note in (12, 13) cannot be computed: a string cannot be equal to any of these',
+  ],
+  ['order.amount in order.tags', 'a number cannot be equal to any of these'],
+  ['order.note in (true, [1], @"2030-01-31")', 'a string cannot be equal to any of these'],
+  ['order.note in [(!= 12)]', 'a string and a number cannot be equal'],
+  ['order.lines[sku in (1, 2)]', 'a string cannot be equal to any of these'],
   ['-order.discount', 'because order.discount is null'],
   ['[1, order.amount / (order.amount - order.amount)]', 'it divides by zero'],
   ['if order.express then 1 else 2', 'because order.express is null'],
@@ -98,6 +110,18 @@ for (const [text, value] of [
   ['null != gone.x.y + 1', false],
   ['gone instance of number', false],
   ['gone in (null, 1)', true],
+  ['order.note in (null, 1)', false],
+  ['order.note in null', false],
+  ['order.discount in (12, 13)', false],
+  ['"12" in (12, "none")', false],
+  ['"12" in ["none", 12]', false],
+  ['0.1 in (1, 2)', false],
+  ['order.note in []', false],
+  ['order.note in [order.owner, order.deputy]', false],
+  ['order.note in (order.blocked, order.tags)', true],
+  ['order.blocked != null and order.note in order.blocked', false],
+  ['order.note instance of number and order.note in (1, 2)', false],
+  ['order.lines["a" in tags or "a" in item.tags or date in ("a", "b")]', []],
   ['if gone != null then gone.x else 0', 0],
   ['gone.x > 1 or order.amount > 1', true],
   ['order.discount > 1 and false', false],
@@ -308,6 +332,12 @@ for (const [name, logic, variables, cause] of [
     /no variable for the input "kind"/,
   ],
   [
+    'a missing list in a cell',
+    rulesOf(['- | not(amount.blocked) -> 1']),
+    { amount: {}, kind: 'car' },
+    /amount.blocked is null/,
+  ],
+  [
     'an output that fails',
     rulesOf(['- | - -> amount * 2']),
     CAR,
@@ -333,6 +363,20 @@ for (const [name, logic, variables, fee] of [
   ['a collecting table without a match', rulesOf(['- | "van" -> 1'], 'COLLECT'), CAR, []],
   ['a last rule that gives null', rulesOf(['- | "van" -> 1', '- | - -> null']), CAR, null],
   ['a rule that another cell rules out', rulesOf(['> 5 | "van" -> 1', '- | "car" -> 2'], 'UNIQUE'), CAR, 2],
+  ['a column of mixed types', rulesOf(['- | 12 -> 1', '- | "van" -> 2', '- | - -> 3']), CAR, 3],
+  ['a column with a computed cell', rulesOf(['- | 12 -> 1', '- | ? instance of string -> 2']), CAR, 2],
+  [
+    'a cell of another type in a rule that is ruled out',
+    rulesOf(['1 | 12 -> 1', '- | not(null) -> 2']),
+    CAR,
+    2,
+  ],
+  [
+    'a cell that compares with an absent field',
+    rulesOf(['- | = amount.x -> 1', '- | - -> 2']),
+    { amount: {}, kind: 'car' },
+    2,
+  ],
   ['a column with a rule for null', rulesOf(['> 5 | - -> 1', 'null | - -> 2'], 'UNIQUE'), { kind: 'car' }, 2],
 ] as const) {
   test(`${name} goes on`, () => {
@@ -340,6 +384,24 @@ for (const [name, logic, variables, fee] of [
     assert.deepEqual([messageOf(instance), instance.variables.fee], [undefined, fee]);
   });
 }
+
+for (const cell of ['12, 13', 'not(12)', '[12, 13]', 'true']) {
+  test(`a string for the cell ${cell} stops its step, and edition 5 logs the same cause`, () => {
+    const logic = rulesOf([`- | ${cell} -> 1`, '- | - -> 2']);
+    const message = messageOf(decided(logic, CAR));
+    assert.match(
+      message,
+      /the input is a string, and no cell of its column has that type, in rules\/fee.dmn:/,
+    );
+    assert.deepEqual(loggedBy(decided(logic, CAR, 5)), [message]);
+  });
+}
+
+test('a table with an index also stops at an input of another type', () => {
+  const logic = rulesOf([...Array.from({ length: 20 }, (_, at) => `${at} | - -> ${at}`), '- | - -> -1']);
+  const feeOf = (amount, edition) => decided(logic, { amount, kind: 'car' }, edition).variables.fee;
+  assert.deepEqual([feeOf('12', 6), feeOf('12', 5), feeOf(12, 6), feeOf(99, 6)], [undefined, -1, 12, -1]);
+});
 
 for (const text of ['get or else(amount, 0)', 'if is defined(amount) then amount else 0']) {
   test(`${text} guards a decision that was made for Camunda`, () => {
