@@ -77,7 +77,7 @@ export const dialectCodes = {
   ),
   'SUTRA.DIALECT.EDITION_CHANGE': warning(
     'Advice of `sutra lint --to-edition`: the meaning of this place may change under that edition.',
-    'Make the edit unless you want the new meaning. Run the command again before you change `edition`, because an edit can reveal another place.',
+    'Check whether you want the new meaning. If you do not, and the message names an edit, make it. Run the command again before you change `edition`, because an edit can reveal another place.',
   ),
   'SUTRA.DIALECT.EXPRESSION_REFUSED': refusal(
     'An expression in the language of another engine has no translation into FEEL.',
