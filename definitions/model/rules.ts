@@ -5,6 +5,7 @@
  * A rule is off unless its row turns it on. `docs/reference/rules.md` is generated from the rows.
  */
 import { getOrAdd } from '../../base/get-or-add.ts';
+import type { Decision } from '../dmn/decisions.ts';
 import { hasBehaviour, type Behaviour, type Edition } from '../edition.ts';
 
 /**
@@ -361,4 +362,10 @@ export function rulesOf(
     const ofFile = ['isOfOtherEngine', dialects.length > 0];
     return Object.freeze(Object.fromEntries([...ofEdition, ...ofDialects, ...ofPackage, ofFile]) as Rules);
   });
+}
+
+/** A decision that no process calls has the rules of a process in the dialect of its file. */
+export function rulesOfDecision(edition: Edition, { sources, place }: Decision): Rules {
+  const dialect = sources.find(({ file }) => file === place.file)?.dialect ?? 'standard';
+  return rulesOf(edition, dialect === 'standard' ? [] : [dialect]);
 }

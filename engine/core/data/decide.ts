@@ -74,11 +74,7 @@ export function decide(
   const failures = new Failures(stopsAtFailures(rules));
   try {
     const value = decisionResult(step.budget, decision, form, read, steps, rules.checksResultTypes, failures);
-    if (failures.first !== null) {
-      const cause = causeOf(decision, failures.first);
-      if (failures.areFatal) throw new ElementFailure('SUTRA.CORE.DECISION_FAILED', cause);
-      reportFailure(step, token, cause);
-    }
+    if (failures.first !== null) reportFailure(step, token, causeOf(decision, failures.first));
     noteCutsOfDecision(step, token.scope, decision, { readNames, lookup }, value);
     return (result = value);
   } finally {
@@ -88,7 +84,7 @@ export function decide(
 
 /**
  * Evaluates a decision and converts its result to a variable's value. The first steps of the evaluation are added to `steps`.
- * @throws ElementFailure
+ * @throws ElementFailure, also for the first of `failures` if they are fatal
  */
 export function decisionResult(
   budget: TurnBudget,
@@ -109,9 +105,13 @@ export function decisionResult(
         form === null ? result.value : inResultForm(decision, result.value, form),
         meter,
       );
-      if (!isTooLarge(value)) return value;
-      const message = `the decision ${decision.name} gave a value larger than ${MAX_VALUE_SIZE}`;
-      throw new ElementFailure('SUTRA.CORE.VALUE_TOO_LARGE', message);
+      if (isTooLarge(value)) {
+        const message = `the decision ${decision.name} gave a value larger than ${MAX_VALUE_SIZE}`;
+        throw new ElementFailure('SUTRA.CORE.VALUE_TOO_LARGE', message);
+      }
+      if (failures?.areFatal === true && failures.first !== null)
+        throw new ElementFailure('SUTRA.CORE.DECISION_FAILED', causeOf(decision, failures.first));
+      return value;
     } finally {
       meter.end();
     }

@@ -13,7 +13,9 @@ import { decisionSteps, type Decision } from '../../../definitions/dmn/decisions
 import { placeKey } from '../../../definitions/dmn/model-parts.ts';
 import { CURRENT_EDITION } from '../../../definitions/edition.ts';
 import { TurnBudget, type CostLimits } from '../../../definitions/feel.ts';
+import { Failures } from '../../../definitions/feel/failures.ts';
 import type { PackageFile } from '../../../definitions/model/package-model.ts';
+import { rulesOfDecision, stopsAtFailures } from '../../../definitions/model/rules.ts';
 import { fileKindOf } from '../../../definitions/package/editing/file-kinds.ts';
 import { cellAt } from '../../../definitions/package/editing/tables/cell-at.ts';
 import { readIdentity } from '../../../definitions/package/identity.ts';
@@ -57,7 +59,8 @@ export function tryTable(
   if (decision === undefined || hasErrors)
     return { inputs, rules: null, result: null, problem: 'Correct the errors first.' };
   const steps: DecisionStep[] = [];
-  const outcome = evaluate(decision, new Map(tried.values), limits, steps);
+  const failures = new Failures(stopsAtFailures(rulesOfDecision(namedEdition, decision)));
+  const outcome = evaluate(decision, new Map(tried.values), limits, steps, failures);
   const logic = model?.source.decisions.find(
     ({ place }) => placeKey(place) === placeKey(decision.place),
   )?.logic;
@@ -71,6 +74,7 @@ function evaluate(
   texts: ReadonlyMap<string, string>,
   limits: CostLimits,
   steps: DecisionStep[],
+  failures: Failures,
 ): Pick<TableTrial, 'result' | 'problem'> {
   const values = new Map<string, Value>();
   for (const input of decision.inputs) {
@@ -83,7 +87,7 @@ function evaluate(
   }
   try {
     const budget = new TurnBudget(databaseNowMs(), limits, { nextSeed: randomUUID });
-    const result = decisionResult(budget, decision, null, (name) => values.get(name), steps, true);
+    const result = decisionResult(budget, decision, null, (name) => values.get(name), steps, true, failures);
     return { result: toPlainJson(result), problem: null };
   } catch (error) {
     if (error instanceof ElementFailure) return { result: null, problem: error.message };

@@ -6,8 +6,10 @@ import type { Decision } from '../../../definitions/dmn/decisions.ts';
 import { hasBehaviour } from '../../../definitions/edition.ts';
 import { TurnBudget, type CostLimits } from '../../../definitions/feel.ts';
 import type { ResultForm } from '../../../definitions/feel/camunda/names.ts';
+import { Failures } from '../../../definitions/feel/failures.ts';
 import { withOffsets } from '../../../definitions/feel/temporal/offsets.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
+import { rulesOfDecision, stopsAtFailures } from '../../../definitions/model/rules.ts';
 import { decisionResult } from '../../../engine/core/data/decide.ts';
 import { ElementFailure } from '../../../engine/core/state/element-failure.ts';
 import type { SensitiveDeps } from '../../../engine/intake/instance-secrets.ts';
@@ -24,18 +26,34 @@ export interface Evaluation {
   readonly failure: { readonly code: string; readonly message: string } | null;
 }
 
+interface EvaluationOptions {
+  readonly form?: ResultForm;
+  /** The evaluation fails where a step would. The Camunda APIs leave this off, because Camunda gives null there. */
+  readonly failsAsStep?: boolean;
+}
+
 export async function evaluateDecision(
   { database, settings }: { readonly database: Database; readonly settings: { readonly feel: CostLimits } },
   { owner, decision }: { readonly owner: PackageModel; readonly decision: Decision },
   variables: Context,
-  form: ResultForm | null = null,
+  { form, failsAsStep = false }: EvaluationOptions = {},
 ): Promise<Evaluation> {
   const [{ nowMs } = { nowMs: 0 }] = await database.run<{ nowMs: number }>(READ_TURN_TIME, []);
   const budget = new TurnBudget(nowMs, settings.feel, { nextSeed: randomUUID });
   budget.limitsEveryList = hasBehaviour(owner, 'every-list-limited');
   const steps: DecisionStep[] = [];
+  const rules = rulesOfDecision(owner.edition, decision);
+  const isStrict = failsAsStep && rules.stopsAtFailedExpressions;
   try {
-    const value = decisionResult(budget, decision, form, (name) => ownProperty(variables, name), steps);
+    const value = decisionResult(
+      budget,
+      decision,
+      form ?? null,
+      (name) => ownProperty(variables, name),
+      steps,
+      isStrict && rules.checksResultTypes,
+      new Failures(isStrict && stopsAtFailures(rules)),
+    );
     const isOwn = decision.sources.every(({ dialect }) => dialect === 'standard');
     const sent = isOwn && hasBehaviour(owner, 'sent-offsets') ? withOffsets(value) : value;
     return { value: sent, steps, failure: null };

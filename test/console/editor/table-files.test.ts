@@ -13,6 +13,7 @@ import {
 } from '../../../definitions/package/editing/tables/table-file.ts';
 import { tryTable } from '../../../server/api/editor/try-table.ts';
 import { projectDir } from '../../support/command.ts';
+import { decisionModel, inputData, table } from '../../support/decisions.ts';
 
 const moddle = new DmnModdle();
 const file = (text, path = 'rules/a.dmn') => ({ path, content: Buffer.from(text) });
@@ -112,6 +113,19 @@ it('keeps an input that a cell, an unfinished column or another decision still r
   const chained = await withColumn(APPROVAL.replace('<decision ', `${gross}$&`), { text: 'gross' });
   assert.deepEqual(inputsOf(chained), ['total: number']);
   assert.deepEqual(tryTable(file(chained), PACKAGE, { decision: 1, values: [['total', '6000']] }).rules, [2]);
+});
+
+it('tries a table without a matching rule as a step of the package’s edition would', () => {
+  const fee = file(decisionModel(inputData('amount') + table('Fee', ['> 5 -> 1'], { inputs: ['amount'] })));
+  const trialIn = (edition, amount) => {
+    const manifest = file(PACKAGE[0].content.toString().replace('5', edition), 'package.yaml');
+    return tryTable(fee, [manifest], { decision: 0, values: [['amount', amount]] });
+  };
+  assert.match(trialIn(6, '1').problem, /no rule matches, and the table has no default/);
+  assert.deepEqual(
+    [trialIn(6, '1').rules, trialIn(6, '9').result, trialIn(5, '1').result],
+    [[], '1', 'null'],
+  );
 });
 
 it('locates findings at their cells, and takes no word without quotes for an input', async () => {

@@ -116,7 +116,9 @@ export const evaluateRoute = defineRoute({
       throw new EngineError('SUTRA.DECISION.AMBIGUOUS', message, { attributes: { modules } });
     }
     const { model, decision } = first;
-    const { value, failure } = await evaluateDecision(services, { owner: model, decision }, body.variables);
+    const { value, failure } = await evaluateDecision(services, { owner: model, decision }, body.variables, {
+      failsAsStep: true,
+    });
     if (failure !== null) throw new EngineError(failure.code, failure.message);
     const { deploymentId, identity } = model;
     return jsonAnswer(200, { decision: decision.name, deploymentId, version: identity.version, value });

@@ -45,7 +45,7 @@ async function find(services: Services, { params, scope }: CamundaCall): Promise
 async function evaluate(services: Services, call: CamundaCall<CamundaFields>): Promise<Answer> {
   const found = await find(services, call);
   const variables = readVariables(call.body.raw('variables'), 'variables');
-  const { value, failure } = await evaluateDecision(services, found, variables, 'resultList');
+  const { value, failure } = await evaluateDecision(services, found, variables, { form: 'resultList' });
   if (failure !== null) throw new EngineError(failure.code, failure.message);
   const logic = logicOf(found)?.[1];
   const outputs = logic?.kind === 'decision-table' ? logic.outputs : [];
