@@ -15,6 +15,7 @@ const sections: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     work: 'Do tasks with any program or local endpoint',
     config: 'Print every setting, and where it came from',
     db: "Check, migrate or encrypt the engine's database",
+    split: 'Move some tenants to a second PostgreSQL server',
   },
   'Operate a running engine, as in `sutra instance list`; `sutra instance --help` lists the verbs:': {
     ...Object.fromEntries(

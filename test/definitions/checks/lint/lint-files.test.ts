@@ -75,6 +75,7 @@ function files(
 steps: [{ wait: { timer: { at: =until } } }, { call: slips, input: { untl: =until } }]`,
     'scenarios/slips.yaml':
       '{ name: s, start: { process: slips }, expect: { sent: [{ channel: slips, body: { id: 1 } }] } }',
+    'flows/zoned.yaml': `steps: [{ wait: { timer: { at: '=@"2030-05-01T17:00:00@BST"' } } }]`,
     'flows/later.yaml': 'steps: [{ call: slow }]',
     'flows/codes.yaml': 'steps: [{ try: [{ fail: SOLD_OUT }], on-error: { code: SOLDOUT } }]',
     'flows/caller.yaml': 'audit: true\nsteps: [{ flow: called, input: { paid: [] } }, { compensate: all }]',

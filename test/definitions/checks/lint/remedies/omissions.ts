@@ -66,6 +66,22 @@ for (const due of ['2030-05-01T17:00:00', '=date and time(date("2030-05-01"), ti
 }
 
 remedy(
+  'write a name such as Europe/London',
+  flow(`{ user-task: Approve, assignee: ann, due: '=@"2030-05-01T17:00:00@BST"' }`),
+  ['BST', 'Europe/London'],
+  (p) => assert.equal(waitOf(start(p)).task.due, Date.parse('2030-05-01T16:00:00Z')),
+);
+
+remedy(
+  'put the value into the body',
+  flow(`${ORDERED}, { call: a, input: { id: o.id } }`, {
+    channels: ["{ name: in, transport: http, bind: 'POST /orders/:id' }"],
+  }),
+  ['/:id', ''],
+  sends(receive, { id: 'A' }),
+);
+
+remedy(
   'finds another record if it is made from that; send the key itself',
   { ...zonedStore(), 'package.yaml': PACKAGE.replace('5', '6') },
   ['expression="due"', 'expression="string(due)"'],
