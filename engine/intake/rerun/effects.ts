@@ -235,10 +235,12 @@ function effectsAt(
   const channelsIn = (former: PackageModel): readonly string[] => {
     const nodes = former.processes.get(process.id)?.nodes;
     const same = nodes?.get(node.id);
-    if (same) return targetsOf(same).flatMap(channelsOf);
+    if (same && targetsOf(same).length > 0) return targetsOf(same).flatMap(channelsOf);
+    if (node.kind === 'userTask') return [];
+    // The work may have moved here from another flow.
+    if (nodes === undefined) return leftChannels;
     // The step and its channel may both have been renamed.
-    const isLeft = (name: string): boolean => !model.channels.has(name) || leftChannels.includes(name);
-    return nodes && node.kind !== 'userTask' ? [...sentChannels].filter(isLeft) : [];
+    return [...sentChannels].filter((name) => !model.channels.has(name) || leftChannels.includes(name));
   };
   return targetsOf(node).map(([kind, target]) => {
     const channels = channelsOf([kind, target]);

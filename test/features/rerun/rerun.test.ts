@@ -206,6 +206,24 @@ for (const target of anyDatabase())
       ]);
     });
 
+    it('asks about effect: once if the step that has replaced the call is in a new flow, or has the id of a call of a flow', async () => {
+      const [charge, calling] = ['{ call: $-pay, id: charge }', '{ flow: review, id: bill }'];
+      const [inner, refusal] = [{ review: [work('book')] }, 'SUTRA.RERUN.EFFECT_ONCE'];
+      const repairs = {
+        outward: { old: [[calling], { review: [charge] }], next: [[work('bill')]], code: refusal },
+        inward: { old: [[charge]], next: [[calling], inner], code: refusal },
+        beside: { old: [[charge]], next: [[charge, calling], inner], code: undefined },
+      };
+      for (const [tenant, { old, next, code }] of Object.entries(repairs)) {
+        const { deploy, start, finish, rerun } = shopOn(engine, tenant);
+        await deploy(...old);
+        const id = await start();
+        await finish('pay');
+        await deploy(...next);
+        assert.equal((await rerun(id, { from: 'bill' })).code, code, tenant);
+      }
+    });
+
     it("lists the jobs of a user task's listeners", async () => {
       const { start, rerun, cancel } = shopOn(engine, 'listened');
       await engine.deploy({
