@@ -24,7 +24,7 @@ import type { Step } from '../state/step.ts';
 import { isBare } from './arrivals.ts';
 import { hidingProcessOf, keysIn } from './former-names.ts';
 import type { CutSecrets } from './read-secrets.ts';
-import { searchableText, SensitiveValues } from './sensitive-values.ts';
+import { MAX_SEARCHED, searchableText, SensitiveValues } from './sensitive-values.ts';
 import { listed, QuotingText } from './short-fields.ts';
 import { MIN_CHARACTERS } from './text-search.ts';
 import { namesIn } from './turn-hiding.ts';
@@ -332,7 +332,7 @@ function quotedIn(
 /** A loop evaluates many expressions in one turn, which index its list only once. */
 const secretsOfObjects = new WeakMap<object, Map<string, SensitiveValues>>();
 
-/** Collects the values that the scope sees, and those that it saw before this turn. */
+/** Collects the values that the scope sees, and those that it saw before or during this turn. */
 function secretsAround({ before }: Step, from: LiveScope): ReadonlySet<SensitiveValues> {
   const loose = new SensitiveValues({ findsShort: true });
   loose.addQuoted(before.quotedValues ?? []);
@@ -340,7 +340,13 @@ function secretsAround({ before }: Step, from: LiveScope): ReadonlySet<Sensitive
   for (let scope: LiveScope | null = from; scope !== null; scope = scope.parent) {
     const [scopeId, names] = [scope.id, namesIn(scope)];
     const earlier = before.scopes.find(({ id }) => id === scopeId)?.variables ?? {};
-    for (const [name, value] of [scope.variables, earlier].flatMap((each) => Object.entries(each))) {
+    // A loop may compute a secret in each round. Those that have come from outside are the first.
+    const replaced = Object.entries(scope.replacedSecrets?.asVariables() ?? {}).flatMap(([name, values]) =>
+      values.slice(0, MAX_SEARCHED).map((value) => ({ [name]: value })),
+    );
+    for (const [name, value] of [scope.variables, earlier, ...replaced].flatMap((each) =>
+      Object.entries(each),
+    )) {
       const collect = (values = new SensitiveValues({ findsShort: true })): SensitiveValues => {
         values.collectVariables({ [name]: value }, names);
         return values;

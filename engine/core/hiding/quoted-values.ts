@@ -17,6 +17,8 @@ export interface Candidates {
   readonly dropped: readonly NamedValue[];
   /** These dropped values were stored outside the parts, so a part that is not loaded may quote them. */
   readonly droppedShared: readonly NamedValue[];
+  /** A call of this very turn has sent these dropped values, so its outcome may quote them. */
+  readonly droppedSent: readonly NamedValue[];
   readonly inParts: readonly NamedValue[];
   /** The turn has computed these texts from parts of secrets, or has found that they may quote a tiny one. */
   readonly cut: readonly NamedValue[];
@@ -28,7 +30,7 @@ export interface Candidates {
 export function quotedValuesOf(
   snapshot: Snapshot,
   { quotedValues: earlier = [], nextSequence }: Snapshot,
-  { dropped, droppedShared, inParts, cut, rootNames }: Candidates,
+  { dropped, droppedShared, droppedSent, inParts, cut, rootNames }: Candidates,
   marksOverflow: boolean,
 ): readonly NamedValue[] {
   const { parts = [], aliases, agenda = [] } = snapshot;
@@ -52,7 +54,7 @@ export function quotedValuesOf(
   const awaitsOutcome = snapshot.waits.some(({ kind, id }) => kind === 'call' && id < nextSequence);
   const kept = isLooping || awaitsOutcome ? earlier : search(earlier, everything);
   const isParted = snapshot.tokens.some(({ loop }) => loop?.isParted === true);
-  const unchecked = isParted || awaitsOutcome ? droppedShared : [];
+  const unchecked = [...(isParted || awaitsOutcome ? droppedShared : []), ...droppedSent];
   // The snapshot lacks a call's request, which may be the only place that holds a computed text.
   const hasCall = isParted || snapshot.waits.some(({ kind }) => kind === 'call');
   const computed = hasCall ? cut : search(cut, everything);

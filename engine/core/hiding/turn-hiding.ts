@@ -74,7 +74,7 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
   const earlier = before.quotedValues ?? [];
   const isStrict = hidesUnrecognised(scopes);
   const ordinary = ordinaryDataIn(scopes, before);
-  const found = candidatesIn(scopes, before, result.snapshot, ordinary);
+  const found = candidatesIn(scopes, before, result, ordinary);
   const valuesWith = (lists: readonly (readonly NamedValue[])[]): SensitiveValues => {
     const all = new SensitiveValues({ ordinary, findsShort: isStrict });
     for (const scope of scopes) all.collectVariables(scope.variables, namesIn(scope));
@@ -157,10 +157,10 @@ function tinyValuesOf(
   const [earlier, stored] = [variablesByScope(before), variablesByScope(after)];
   const found = quotationsOf({ stimulus, before, scopes, earlier, ordinary });
   const dropped = scopes.flatMap((scope) => {
-    const { id, partId, variables } = scope;
+    const { id, partId } = scope;
     // The calls of a loop's run end with that run.
     if (partId !== null && !stored.has(id)) return [];
-    const gone = [earlier.get(id) ?? {}, variables].map((each) => changedOf(each, stored.get(id)));
+    const gone = statesOf(scope, earlier).map((each) => changedOf(each, stored.get(id)));
     return tinySecretsIn(gone, hidingProcessOf(scope));
   });
   const former = dropped.length === 0 ? [] : withFewFields([...ordinary.formerSecrets(), ...dropped]);
@@ -235,32 +235,39 @@ export function ordinaryDataIn(scopes: readonly LiveScope[], before: Snapshot): 
   const earlier = variablesByScope(before);
   const data = scopes.flatMap((scope) => {
     const [process, names] = [hidingProcessOf(scope), namesIn(scope)];
-    const states = new Set([earlier.get(scope.id) ?? {}, scope.variables]);
-    return [...states].map((variables) => ({ variables, process, names }));
+    return statesOf(scope, earlier).map((variables) => ({ variables, process, names }));
   });
   return new OrdinaryData(data, before.quotedValues ?? []);
+}
+
+/** Returns the scope's variables before the turn, those after it with the transient ones, and the secrets that it had in between. */
+function statesOf(scope: LiveScope, earlier: ReadonlyMap<number, Context>): readonly Context[] {
+  const states = [...new Set([earlier.get(scope.id) ?? {}, scope.variables])];
+  return scope.replacedSecrets ? [...states, scope.replacedSecrets.asVariables()] : states;
 }
 
 function candidatesIn(
   scopes: readonly LiveScope[],
   before: Snapshot,
-  after: Snapshot,
+  { snapshot: after, effects }: Advanced,
   ordinary: OrdinaryData,
 ): Omit<Candidates, 'cut'> {
   const [earlier, stored] = [variablesByScope(before), variablesByScope(after)];
   const options = { findsShort: hidesUnrecognised(scopes) };
   const [dropped, inParts] = [new SensitiveValues(options), new SensitiveValues(options)];
-  const droppedShared = new SensitiveValues(options);
+  const [droppedShared, storable] = [new SensitiveValues(options), new SensitiveValues(options)];
+  const hasTransient = scopes.some(({ graph }) => graph.transientVariables.length > 0);
   for (const scope of scopes) {
     const [names, kept = {}] = [namesIn(scope), stored.get(scope.id)];
     if (names.size === 0) continue;
     if (scope.partId !== null) inParts.collectVariables(kept, names);
-    // The live scope also has the transient variables, which are not stored.
-    for (const variables of new Set([earlier.get(scope.id) ?? {}, scope.variables])) {
+    for (const variables of statesOf(scope, earlier)) {
       const gone = changedOf(variables, kept);
       dropped.collectVariables(gone, names);
-      if (scope.partId === null && variables === earlier.get(scope.id))
-        droppedShared.collectVariables(gone, names);
+      const isEarlier = variables === earlier.get(scope.id);
+      if (isEarlier && scope.partId === null) droppedShared.collectVariables(gone, names);
+      // A transient value must not be listed for a request. Only an earlier turn's snapshot is sure to have none.
+      if (!hasTransient || (isEarlier && before.tokens.length > 0)) storable.collectVariables(gone, names);
     }
   }
   // Every view finds the values outside the parts, such as the list over which a loop runs, so those need no listing yet.
@@ -276,10 +283,22 @@ function candidatesIn(
       ...unlisted(computedKeysOf(after.aliases, namesByProcessIn(unseen)), before),
     ],
     droppedShared: ordinary.secretsAmong(droppedShared.collected(shared)),
+    droppedSent: sentAmong(ordinary.secretsAmong(storable.collected(shared)), effects),
     inParts: ordinary.secretsAmong(inParts.collected(shared)),
     // Former names do not count, so their values stay listed for a replica that does not know them.
     rootNames: scopes[0] === undefined ? NO_NAMES : namesOf(scopes[0].graph.process),
   };
+}
+
+/** Returns the values that the request of a call holds. */
+function sentAmong(values: readonly NamedValue[], effects: readonly Effect[]): readonly NamedValue[] {
+  if (values.length === 0) return values;
+  const requests = effects.flatMap((effect) =>
+    effect.kind === 'send' && effect.expectsAnswer ? [effect.body, effect.headers] : [],
+  );
+  const wanted = new SensitiveValues();
+  wanted.addQuoted(values);
+  return wanted.quotedIn(shownTextOf(requests, NO_NAMES));
 }
 
 /** Leaves out the keys that an earlier turn has listed, or each turn of a wide loop would index and search for them all. */

@@ -8,6 +8,7 @@
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
 import { ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
+import type { ReplacedSecrets } from '../hiding/replaced-secrets.ts';
 import type { Graph } from './graph.ts';
 import { withChunk } from './long-lists.ts';
 import { hasUndoWork, Overwrites } from './overwrites.ts';
@@ -64,6 +65,8 @@ export interface LiveScope {
   routes: Map<string, number> | null;
   /** Only the root of a migrated instance has these. */
   formerNames?: FormerNames;
+  /** This is created on first use, in an instance with sensitive data. */
+  replacedSecrets?: ReplacedSecrets;
   /** Only the root has this set, once the instance is cancelled with compensation (cancel.ts). */
   isCancelling: boolean;
   place: string | null;
@@ -110,6 +113,7 @@ export interface Writes {
   updates: VariableChange[] | null;
   /** This is null unless the instance keeps earlier values for undo steps. */
   overwrites: Overwrites | null;
+  hasSecrets: boolean;
 }
 
 export interface VariableChange {
@@ -318,7 +322,14 @@ export function loadState(
   graphOfCalled: (called: NonNullable<Scope['called']>) => DeployedGraph,
 ): LiveState {
   const state: LiveState = { tokens: new Map(), scopes: new Map(), waits: new Map(), parts: new Map() };
-  const writes: Writes = { count: 0, copyUnits: 0, changes: null, updates: null, overwrites: null };
+  const writes: Writes = {
+    count: 0,
+    copyUnits: 0,
+    changes: null,
+    updates: null,
+    overwrites: null,
+    hasSecrets: false,
+  };
   const load = (
     { scopes, tokens, waits }: Omit<Part, 'id' | 'ownerTokenId' | 'index'>,
     partId: number | null,

@@ -162,9 +162,14 @@ export class Step {
     this.root = root;
     if (snapshot.formerNames !== undefined) root.formerNames = snapshot.formerNames;
     if ((snapshot.quotedValues ?? snapshot.formerNames) !== undefined || hasSensitiveScope(scopes.values()))
-      this.#endedScopes = [];
+      this.#expectSecrets();
     root.isCancelling = snapshot.isCancelling === true;
     this.budget.limitsEveryList = root.graph.rules.limitsEveryList;
+  }
+
+  #expectSecrets(): void {
+    this.#endedScopes ??= [];
+    this.root.writes.hasSecrets = true;
   }
 
   /** Charges the turn's budget for the contexts that were copied since the last call. */
@@ -270,7 +275,7 @@ export class Step {
       writes: this.root.writes,
     });
     this.scopes.set(id, scope);
-    if (graph.process.sensitiveNames !== undefined) this.#endedScopes ??= [];
+    if (graph.process.sensitiveNames !== undefined) this.#expectSecrets();
     addChild(owner, scope);
     // A scope with another parent serves compensation, and gets the place of its record.
     if (options.parent === undefined && hasStableKeys(scope)) placeScope(scope);

@@ -1,0 +1,111 @@
+/** A secret that comes and goes within one turn is in no snapshot, but its quotations are. */
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { Readers } from './readers.ts';
+
+const PIN = '98765432';
+const given = { pin: PIN, note: `pin is ${PIN}`, city: 'Lisbon' };
+const clear = { set: { pin: '=null' } };
+const look = { 'user-task': 'Look' };
+
+describe('a secret that comes and goes within one turn', () => {
+  const readers = new Readers();
+  let count = 0;
+
+  async function deployed(edition, steps, flags = {}) {
+    const module = `passing-${(count += 1)}`;
+    const variables = { pin: { sensitive: true, shared: true, ...flags } };
+    const flow = { audit: true, variables, steps: [...steps(module), look] };
+    const channels = [
+      { name: `${module}-in`, transport: 'http', bind: `POST /${module}`, 'ack-mode': 'on-persist' },
+    ];
+    await readers.deploy(module, { [module]: flow }, 1, { edition, channels });
+    return module;
+  }
+
+  async function completed(edition, steps, entered) {
+    const module = await deployed(edition, (name) => [{ 'user-task': 'Enter' }, ...steps(name)]);
+    const id = await readers.start(module, {});
+    const { userTasks } = await readers.get(`/sutra/user-tasks?instanceId=${id}`);
+    await readers.post(`/sutra/user-tasks/${userTasks[0].id}/complete`, { variables: entered });
+    return { id, module };
+  }
+
+  async function assertHidden(id, secret = /98765/) {
+    const shown = await readers.read(id);
+    assert.match(shown, /Lisbon/);
+    assert.doesNotMatch(shown, secret);
+  }
+
+  for (const edition of [5, 6]) {
+    test(`stays hidden in what a person has entered with it, in edition ${edition}`, async () => {
+      await assertHidden((await completed(edition, () => [clear], given)).id);
+    });
+
+    test(`stays hidden if it was a field, in edition ${edition}`, async () => {
+      const entered = { ...given, pin: null, cards: [{ pin: PIN }] };
+      await assertHidden((await completed(edition, () => [{ set: { cards: '=[]' } }], entered)).id);
+    });
+
+    test(`stays hidden in its source, in edition ${edition}`, async () => {
+      const steps = [{ 'for-each': 'code', in: '=codes', steps: [{ set: { pin: '=code' } }] }, clear];
+      const entered = { pin: null, codes: ['98765-1', '98765-2'], city: 'Lisbon' };
+      await assertHidden((await completed(edition, () => steps, entered)).id);
+    });
+
+    test(`stays hidden in a start's input, in edition ${edition}`, async () => {
+      await assertHidden(await readers.start(await deployed(edition, () => [clear]), given));
+    });
+
+    test(`stays hidden in the message that starts the instance, in edition ${edition}`, async () => {
+      const steps = (name) => [
+        { start: `${name}-in`, variable: 'order' },
+        { set: { note: '=order.note', city: '=order.city' } },
+        { set: { order: '=null' } },
+      ];
+      const module = await deployed(edition, steps);
+      await assertHidden((await readers.post(`/${module}`, given)).instanceId);
+    });
+
+    test(`stays hidden in a result, in edition ${edition}`, async () => {
+      const module = await deployed(edition, (call) => [{ call, input: 'none', merge: true }, clear]);
+      const id = await readers.start(module, {});
+      await readers.answer(module, given);
+      await assertHidden(id);
+    });
+
+    test(`stays hidden in the result of a request that has held it, in edition ${edition}`, async () => {
+      const steps = (call) => [
+        {
+          parallel: [[{ call, input: { code: '=pin' }, output: 'receipt' }], [{ set: { one: '=1' } }, clear]],
+        },
+      ];
+      const { id, module } = await completed(edition, steps, { pin: PIN, city: 'Lisbon' });
+      await readers.answer(module, `took ${PIN}`);
+      await assertHidden(id);
+    });
+
+    test(`is not stored for a request if it is transient, in edition ${edition}`, async () => {
+      const steps = (call) => [{ call, input: { code: '=pin' } }];
+      const id = await readers.start(await deployed(edition, steps, { transient: true }), { pin: PIN });
+      const rows = await readers.engine.engine.database.knex('instance').where({ id });
+      assert.doesNotMatch(JSON.stringify(rows), /98765432/);
+    });
+
+    test(`is not kept if nothing quotes it, in edition ${edition}`, async () => {
+      const { id } = await completed(edition, () => [clear], { pin: PIN });
+      await readers.post(`/sutra/instances/${id}/variables`, { variables: { order: PIN } });
+      assert.match(await readers.read(id), /98765432/);
+    });
+  }
+
+  test('stays hidden in what the turn cuts from its quotation', async () => {
+    const steps = () => [clear, { set: { short: '=substring(note, 1, 13)' } }];
+    await assertHidden((await completed(6, steps, given)).id);
+  });
+
+  test('stays hidden if it is tiny', async () => {
+    const entered = { ...given, pin: 47, note: 'pin is 47' };
+    await assertHidden((await completed(6, () => [clear], entered)).id, /is 47/);
+  });
+});
