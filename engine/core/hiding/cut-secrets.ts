@@ -24,6 +24,7 @@ import type { Step } from '../state/step.ts';
 import { isBare } from './arrivals.ts';
 import { hidingProcessOf, keysIn } from './former-names.ts';
 import type { CutSecrets } from './read-secrets.ts';
+import { ReplacedSecrets } from './replaced-secrets.ts';
 import { MAX_SEARCHED, searchableText, SensitiveValues } from './sensitive-values.ts';
 import { listed, QuotingText } from './short-fields.ts';
 import { MIN_CHARACTERS } from './text-search.ts';
@@ -189,8 +190,9 @@ function hasWord(text: string, word: string): boolean {
   return text.includes(`.${word}`) || new QuotingText(text).has([word, '', { key: '\0' }]);
 }
 
-function mayHaveSecrets(scope: LiveScope): boolean {
-  return scope.graph.rules.hidesUnrecognisedSecrets && namesIn(scope).size > 0;
+/** A process without secrets of its own may have got a quotation from a flow that it has called. */
+export function mayHaveSecrets({ graph, writes }: LiveScope): boolean {
+  return graph.rules.hidesUnrecognisedSecrets && writes.hasSecrets;
 }
 
 function spellsHiddenName(scope: LiveScope, result: Value): boolean {
@@ -332,30 +334,48 @@ function quotedIn(
 /** A loop evaluates many expressions in one turn, which index its list only once. */
 const secretsOfObjects = new WeakMap<object, Map<string, SensitiveValues>>();
 
-/** Collects the values that the scope sees, and those that it saw before or during this turn. */
-function secretsAround({ before }: Step, from: LiveScope): ReadonlySet<SensitiveValues> {
+/** Collects the values that the scope sees or has seen in this turn, and those of the scopes that the turn has ended. */
+function secretsAround(step: Step, from: LiveScope): ReadonlySet<SensitiveValues> {
+  const { before } = step;
   const loose = new SensitiveValues({ findsShort: true });
   loose.addQuoted(before.quotedValues ?? []);
   const all = new Set([loose]);
+  const add = (name: string, value: Value, names: ReadonlySet<string>): void => {
+    const collect = (values = new SensitiveValues({ findsShort: true })): SensitiveValues => {
+      values.collectVariables({ [name]: value }, names);
+      return values;
+    };
+    if (Array.isArray(value) || isContext(value)) {
+      const known = getOrAdd(secretsOfObjects, value, () => new Map<string, SensitiveValues>());
+      all.add(getOrAdd(known, JSON.stringify([name, ...names]), () => collect()));
+    } else collect(loose);
+  };
+  const gone = [secretsOfEnded(step)];
   for (let scope: LiveScope | null = from; scope !== null; scope = scope.parent) {
     const [scopeId, names] = [scope.id, namesIn(scope)];
     const earlier = before.scopes.find(({ id }) => id === scopeId)?.variables ?? {};
-    // A loop may compute a secret in each round. Those that have come from outside are the first.
-    const replaced = Object.entries(scope.replacedSecrets?.asVariables() ?? {}).flatMap(([name, values]) =>
-      values.slice(0, MAX_SEARCHED).map((value) => ({ [name]: value })),
-    );
-    for (const [name, value] of [scope.variables, earlier, ...replaced].flatMap((each) =>
-      Object.entries(each),
-    )) {
-      const collect = (values = new SensitiveValues({ findsShort: true })): SensitiveValues => {
-        values.collectVariables({ [name]: value }, names);
-        return values;
-      };
-      if (Array.isArray(value) || isContext(value)) {
-        const known = getOrAdd(secretsOfObjects, value, () => new Map<string, SensitiveValues>());
-        all.add(getOrAdd(known, JSON.stringify([name, ...names]), () => collect()));
-      } else collect(loose);
-    }
+    for (const [name, value] of [scope.variables, earlier].flatMap((each) => Object.entries(each)))
+      add(name, value, names);
+    if (scope.replacedSecrets) gone.push(scope.replacedSecrets);
   }
+  // A loop may compute a secret in each round. Those that have come from outside are the first.
+  for (const [name, values] of gone.flatMap((each) => Object.entries(each.asVariables())))
+    for (const value of values.slice(0, MAX_SEARCHED)) add(name, value, new Set([name]));
   return all;
+}
+
+const endedOfSteps = new WeakMap<Step, { readonly secrets: ReplacedSecrets; count: number }>();
+
+function secretsOfEnded(step: Step): ReplacedSecrets {
+  const known = getOrAdd(endedOfSteps, step, () => ({ secrets: new ReplacedSecrets(), count: 0 }));
+  for (const scope of step.endedScopes?.slice(known.count) ?? []) {
+    known.secrets.note(
+      namesIn(scope),
+      '',
+      [scope.variables, scope.replacedSecrets?.asVariables() ?? null],
+      null,
+    );
+    known.count += 1;
+  }
+  return known.secrets;
 }

@@ -6,7 +6,7 @@ import { readsIn } from '../../../definitions/model/variables/accesses.ts';
 import { changingPartsOf, mentionsOf, namesChangedIn } from '../../../definitions/package/sensitive-names.ts';
 import { resolve, type Site } from '../data/evaluate.ts';
 import type { Step } from '../state/step.ts';
-import { readsSecret } from './cut-secrets.ts';
+import { mayHaveSecrets, readsSecret } from './cut-secrets.ts';
 import { WITHHELD_TEXT } from './hidden-spans.ts';
 import { MIN_CHARACTERS } from './text-search.ts';
 import { namesIn } from './turn-hiding.ts';
@@ -24,9 +24,8 @@ export function quotable(
 }
 
 export function showsSecret(step: Step, site: Site, source: CompiledExpression, result: Value): boolean {
-  if (!site.scope.graph.rules.hidesUnrecognisedSecrets) return false;
+  if (!mayHaveSecrets(site.scope)) return false;
   const hidden = namesIn(site.scope);
-  if (hidden.size === 0) return false;
   // A `+` that gives no string has added its operands, and not quoted them.
   if (typeof result !== 'string') return [...mentionsOf(source)].some((name) => hidden.has(name));
   if (namesChangedIn(source).some((name) => hidden.has(name))) return true;

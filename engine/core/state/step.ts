@@ -127,7 +127,7 @@ export class Step {
   /** The keys of calls that were made and withdrawn in this turn, and so are never sent. The set is created on first use. */
   #unsentKeys: Set<string> | null = null;
   /** The scopes that this turn has ended. It is null unless the instance has sensitive data. */
-  #endedScopes: LiveScope[] | null = null;
+  endedScopes: LiveScope[] | null = null;
   cutSecrets: CutSecrets | null = null;
   /** Whether the instance's own deployment has subject keys. It is null until a scope ends. */
   #hasSubjectKeys: boolean | null = null;
@@ -168,7 +168,7 @@ export class Step {
   }
 
   #expectSecrets(): void {
-    this.#endedScopes ??= [];
+    this.endedScopes ??= [];
     this.root.writes.hasSecrets = true;
   }
 
@@ -304,7 +304,7 @@ export class Step {
     if (scope.tokens.size > 0) throw new InvariantError(`scope ${scope.id} still has tokens`);
     this.withdrawWaits(scope);
     this.scopes.delete(scope.id);
-    this.#endedScopes?.push(scope);
+    this.endedScopes?.push(scope);
     this.changedScopes.delete(scope);
     scope.owner?.childScopes?.delete(scope);
     this.compensations.dropScope(scope.id);
@@ -536,8 +536,8 @@ export class Step {
     const agenda = this.endedAs === null ? this.agenda?.stored() : undefined;
     if (agenda !== undefined && agenda.length > 0) snapshot = { agenda, ...snapshot };
     const result = { kind: 'advanced', snapshot, effects: this.#netEffects(status, failure) } as const;
-    if (this.#endedScopes === null) return result;
-    const scopes = [...this.scopes.values(), ...this.#endedScopes];
+    if (this.endedScopes === null) return result;
+    const scopes = [...this.scopes.values(), ...this.endedScopes];
     return withHiddenValues(result, this, scopes);
   }
 

@@ -26,9 +26,13 @@ describe('a secret that comes and goes within one turn', () => {
   async function completed(edition, steps, entered) {
     const module = await deployed(edition, (name) => [{ 'user-task': 'Enter' }, ...steps(name)]);
     const id = await readers.start(module, {});
-    const { userTasks } = await readers.get(`/sutra/user-tasks?instanceId=${id}`);
-    await readers.post(`/sutra/user-tasks/${userTasks[0].id}/complete`, { variables: entered });
+    await complete(id, entered);
     return { id, module };
+  }
+
+  async function complete(id, variables) {
+    const { userTasks } = await readers.get(`/sutra/user-tasks?instanceId=${id}`);
+    await readers.post(`/sutra/user-tasks/${userTasks[0].id}/complete`, { variables });
   }
 
   async function assertHidden(id, secret = /98765/) {
@@ -102,6 +106,45 @@ describe('a secret that comes and goes within one turn', () => {
   test('stays hidden in what the turn cuts from its quotation', async () => {
     const steps = () => [clear, { set: { short: '=substring(note, 1, 13)' } }];
     await assertHidden((await completed(6, steps, given)).id);
+  });
+
+  for (const [when, pause] of [
+    ['in that turn', []],
+    ['later', [{ 'user-task': 'Pause' }]],
+  ] as const)
+    test(`stays hidden in what a caller without secrets cuts from its quotation ${when}`, async () => {
+      const call = `passing-${(count += 1)}`;
+      const inner = {
+        variables: { pin: { sensitive: true } },
+        inputs: {},
+        steps: [{ call, input: 'none', merge: true }],
+        result: { note: '=note', city: '=city' },
+      };
+      const cut = { set: { short: '=substring(got.note, 1, 13)', part: '=substring(got.city, 1, 4)' } };
+      const titled = { ...look, title: '=replace(got.note, "4", "-")' };
+      const outer = { steps: [{ flow: 'inner', output: 'got' }, ...pause, cut, titled] };
+      await readers.deploy(call, { inner, [call]: outer }, 1, { edition: 6 });
+      const id = await readers.start(call, {});
+      await readers.answer(call, given);
+      if (pause.length > 0) await complete(id, {});
+      await assertHidden(id);
+      assert.match(await readers.read(id), /"part":"Lisb"/);
+    });
+
+  test('stays hidden in what is cut from its quotation after the run of a loop', async () => {
+    const steps = (call) => [
+      {
+        'for-each': 'item',
+        in: '=[1]',
+        steps: [{ call, input: 'none', output: 'got' }, { set: { note: '=got.note' } }],
+        collect: { notes: 'note' },
+      },
+      { set: { short: '=substring(notes[1], 1, 13)' } },
+    ];
+    const module = await deployed(6, steps);
+    const id = await readers.start(module, { city: 'Lisbon' });
+    await readers.answer(module, given);
+    await assertHidden(id);
   });
 
   test('stays hidden if it is tiny', async () => {
