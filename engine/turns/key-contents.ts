@@ -68,9 +68,15 @@ export class KeyContents {
     const { payload, event } = message;
     const query = channel.query && isContext(event['query']) ? event['query'] : undefined;
     const { contentType, headers, body, furtherContent } = delivery;
-    const value =
-      furtherContent === undefined ? payload : [payload, parseWithValues(furtherContent) as Value];
-    const context = [key, label, contentType, headers[QUERY_HEADER], furtherContent];
+    const sent = eventContentOf((name) => headers[`ce-${name}`]);
+    const beside = [
+      ...(furtherContent === undefined ? [] : [parseWithValues(furtherContent) as Value]),
+      ...(isStructured(channel, contentType) ? eventContentOf((name) => event[name]) : sent),
+      // The root of an XSD's message is its type, and no part of the payload.
+      ...(channel.folder?.xsd ? [message.qualifiedTypes?.[0] ?? message.messageType] : []),
+    ];
+    const value = beside.length === 0 ? payload : [payload, ...beside];
+    const context = [key, label, contentType, headers[QUERY_HEADER], furtherContent, ...sent];
     const reading = isPlainJson(route, delivery, message)
       ? undefined
       : { deploymentId, bytesHash: bytesHashOf(context, body) };
@@ -271,6 +277,20 @@ function isPlainJson(
   { check }: InboundMessage,
 ): boolean {
   if (check?.isUnreadable === true || channel.folder !== undefined) return false;
-  if (channel.eventMode === 'structured' || mediaType(contentType) === STRUCTURED_TYPE) return false;
-  return codecOf(channel, contentType, body) === 'json';
+  return !isStructured(channel, contentType) && codecOf(channel, contentType, body) === 'json';
+}
+
+function isStructured({ eventMode }: ChannelRoute['channel'], contentType: string | null): boolean {
+  return eventMode === 'structured' || mediaType(contentType) === STRUCTURED_TYPE;
+}
+
+/**
+ * Lists what a CloudEvent says beside its data, under the names by which a model reads and hides it. The other attributes, such
+ * as `id` and `time`, may be new with each try.
+ */
+function eventContentOf(attribute: (name: string) => Value | undefined): readonly Value[] {
+  return ['type', 'source', 'subject'].flatMap((name) => {
+    const value = attribute(name) ?? null;
+    return value === null ? [] : { event: { [name]: value } };
+  });
 }
