@@ -417,11 +417,11 @@ async function applyUnderLocks(ready: readonly ReadyTurn[], state: BatchState): 
 /** Lists the dedup keys of the messages that would be refused or put into the buffer (B8). */
 function keysNotTaken(ready: readonly ReadyTurn[], { answers }: Applied): readonly InboxKey[] {
   const keys: InboxKey[] = [];
-  for (const { index, dedup, targets, buffer } of ready) {
+  for (const { index, dedup, buffer } of ready) {
     const answer = answers.get(index);
     if (answer?.kind !== 'refused' && (answer?.kind !== 'buffered' || answer.isDuplicate)) continue;
     keys.push(...(dedup === null ? (buffer?.inboxKeys ?? []) : [dedup]));
-    const note = requestNoteOf({ dedup, targets });
+    const note = requestNoteOf(dedup);
     if (note !== null) keys.push(note);
   }
   return keys;

@@ -259,7 +259,7 @@ function isStoredMessage({ kind }: Settlement): boolean {
 
 function recordKey(inbox: InboxRow[], key: InboxKey, turn: TurnRequest, instanceId: string): void {
   inbox.push(inboxRowOf(key, instanceId, storedDigestOf(turn.content)));
-  const note = isRequest(turn) ? requestNoteOf(turn) : submissionNote(turn);
+  const note = isRequest(turn) ? requestNoteOf(turn.dedup) : submissionNote(turn);
   if (note !== null) inbox.push(inboxRowOf(note, instanceId));
   const stored = turn.settles?.kind === 'buffered' ? turn.buffer?.message : undefined;
   if (stored?.dedupKey && stored.dedupKey !== key.dedupKey)

@@ -40,7 +40,8 @@ import {
 } from './content-digest.ts';
 import { submissionIdOf } from './delivery-checks.ts';
 import { inboxKeyOf, startsOf } from './message-targets.ts';
-import type { SubmitTurn, TurnRequest } from './turn.ts';
+import { requestNoteOf } from './request-note.ts';
+import type { SubmitTurn, TurnKey, TurnRequest } from './turn.ts';
 
 export interface KeyContentsOptions {
   readonly database: StatementRunner;
@@ -95,7 +96,10 @@ export class KeyContents {
     const source = startsOf(route, message)[0]?.source ?? null;
     const key = dedupKeyOf(route.channel, source, message, budget);
     const keyed = withKey(message, key, source?.dedupKey ?? route.channel.dedupKey);
-    return { dedup: inboxKeyOf(route, key), content: this.ofMessage(route, delivery, keyed) };
+    return {
+      dedup: markShared(inboxKeyOf(route, key), keyed),
+      content: this.ofMessage(route, delivery, keyed),
+    };
   }
 
   /**
@@ -130,12 +134,12 @@ export class KeyContents {
     return { instanceId, warning };
   }
 
-  /** Finds the instance of a strict package that has taken the `dedup-key` which it would give this message. */
+  /** Finds the instance of a strict package that has taken the `dedup-key` which it would give this message, unless a person has entered it. */
   async holderOfOwnKey(delivery: InboundDelivery): Promise<string | null> {
     const { database, deployments, settings } = this.#options;
     const route = deployments.route(delivery.tenant, delivery.module, delivery.channel);
     if (route === undefined || !this.isStrict(route.deploymentId) || !hasOwnKeys(route)) return null;
-    let dedup: InboxKey | null;
+    let dedup: TurnKey | null;
     try {
       ({ dedup } = this.ofAddressed(route, delivery, new TurnBudget(databaseNowMs(), settings.feel)));
     } catch (error) {
@@ -143,8 +147,10 @@ export class KeyContents {
       if (error instanceof EngineError) return null;
       throw error;
     }
-    const [first] = dedup === null ? [] : (await findInboxRows(database, [dedup], [])).rows;
-    return first?.instanceId ?? null;
+    const note = requestNoteOf(dedup);
+    const keys = [dedup, note].filter((key) => key !== null);
+    const { rows } = await findInboxRows(database, keys, []);
+    return rows.some(({ channel }) => channel === note?.channel) ? null : (rows[0]?.instanceId ?? null);
   }
 
   /** A start of several processes is refused only if each of their packages asks for that. */
@@ -254,6 +260,11 @@ export function asReplay({ channel }: ChannelRoute, request: TurnRequest, isCorr
     ...request,
     content: { ...content, ...(isCorrected && { isOnlyCompared: true }), ...(isEventId && { isEventId }) },
   };
+}
+
+/** Marks the key of a message if a `dedup-key` has given it. */
+export function markShared(key: InboxKey | null, { dedupKey }: InboundMessage): TurnKey | null {
+  return key !== null && dedupKey?.expression ? { ...key, isShared: true } : key;
 }
 
 /** Whether the sender or the model gives a message of this route a key. */

@@ -85,7 +85,6 @@ export function startTargets(
       variables: {},
       replyTo,
     },
-    ...(message.dedupKey?.expression && { sharesKey: true }),
   }));
   return targets.map((target) => countedOn(route.channel, target));
 }

@@ -1,22 +1,21 @@
 /**
- * People's requests and messages share the `dedup-key` of their start. A person may have typed any key, so a message is not
+ * People's requests and messages share the `dedup-key` of their channel or start. A person may have typed any key, so a message is not
  * taken for the repeat of a request. The request leaves a note in the inbox beside its key, and a message that finds it is refused.
  */
 import { EngineError } from '../../base/engine-error.ts';
 import type { InboxKey } from '../store/instances/inbox.ts';
-import type { TurnRequest } from './turn.ts';
+import type { TurnKey, TurnRequest } from './turn.ts';
 
 const KEY_OF_REQUEST = 'SUTRA.INBOUND.KEY_OF_REQUEST';
 
-type KeyedTurn = Pick<TurnRequest, 'dedup' | 'targets'>;
-
-/** Returns null unless a person's request and a channel's message could both start with this key. */
-export function requestNoteOf({ dedup, targets }: KeyedTurn): InboxKey | null {
-  if (dedup === null || !targets.some((target) => target.kind === 'start' && target.sharesKey)) return null;
-  return { ...dedup, channel: `/sutra/requests/${dedup.channel}` };
+/** Returns null unless a person's request and a channel's message could both have this key. */
+export function requestNoteOf(key: TurnKey | null): InboxKey | null {
+  if (key?.isShared !== true) return null;
+  const { tenant, module, channel, dedupKey } = key;
+  return { tenant, module, channel: `/sutra/requests/${channel}`, dedupKey };
 }
 
-export function isRequest({ targets: [target] }: KeyedTurn): boolean {
+export function isRequest({ targets: [target] }: Pick<TurnRequest, 'targets'>): boolean {
   return target?.kind === 'start' && target.request !== undefined;
 }
 

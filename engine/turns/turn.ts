@@ -41,8 +41,6 @@ export interface StartTarget {
   readonly rerun?: RerunLink;
   /** A person has asked for the start, and its commit stores this request. */
   readonly request?: NewStartRequest;
-  /** The start has a `dedup-key`, which people's requests share, also those of another version (`request-note.ts`). */
-  readonly sharesKey?: true;
 }
 
 /** This target gives the stimulus to an existing instance. */
@@ -209,10 +207,15 @@ export interface BufferPlan {
   readonly inboxKeys: readonly InboxKey[] | null;
 }
 
+export interface TurnKey extends InboxKey {
+  /** The key comes from a `dedup-key`, which people's requests share, also those of another version (`request-note.ts`). */
+  readonly isShared?: true;
+}
+
 export interface TurnRequest {
   /** Turns with the same key run in order, so that the turns of one instance never contend for its lock. */
   readonly shardKey: string;
-  readonly dedup: InboxKey | null;
+  readonly dedup: TurnKey | null;
   /** A sender has chosen the key, so a duplicate is compared with the first request. */
   readonly content?: KeyContent | undefined;
   /** All tries of one call of a client have the same id. */

@@ -139,7 +139,7 @@ class ApplyPass implements TurnSteps {
   apply(turn: ReadyTurn): AppliedTurn {
     this.records.drop();
     this.#places?.drop();
-    const note = requestNoteOf(turn);
+    const note = requestNoteOf(turn.dedup);
     const requestedId = note === null || isRequest(turn) ? undefined : this.recordedFor(note);
     if (requestedId !== undefined) return { kind: 'refused', error: takenByRequest(requestedId) };
     const answer =

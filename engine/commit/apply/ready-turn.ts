@@ -9,7 +9,14 @@ import type { KeyContent } from '../../turns/content-digest.ts';
 import type { PartChoice } from '../../turns/instance-parts.ts';
 import type { InstanceWork, JournalEntry } from '../../turns/instance-work.ts';
 import type { DryTurn } from '../../turns/turn-preview.ts';
-import type { BufferedAnswer, InstanceTarget, StartTarget, Target, BufferPlan } from '../../turns/turn.ts';
+import type {
+  BufferedAnswer,
+  InstanceTarget,
+  StartTarget,
+  Target,
+  BufferPlan,
+  TurnKey,
+} from '../../turns/turn.ts';
 
 /** A turn that has locked the row that it settles, and whose targets are known. */
 export interface ReadyTurn {
@@ -18,7 +25,7 @@ export interface ReadyTurn {
   readonly isBroadcast: boolean;
   /** No instance gets a stimulus, so the turn only settles its row. */
   readonly settlesOnly: boolean;
-  readonly dedup: InboxKey | null;
+  readonly dedup: TurnKey | null;
   readonly content?: KeyContent | undefined;
   /** The turn's own settlement removes the delivery that the message answers. */
   readonly settlesDelivery: boolean;

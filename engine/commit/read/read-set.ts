@@ -29,7 +29,7 @@ export function knownOf(turns: readonly TurnRequest[]): Known {
       known.taskIds.push(settles.taskId);
       if (outcomeOf(settles)?.kind === 'completed') known.resultIds.push(settles.taskId);
     } else if (dedup !== null) known.keys.push(dedup);
-    const note = requestNoteOf({ dedup, targets });
+    const note = requestNoteOf(dedup);
     if (note !== null) known.keys.push(note);
     if (buffer?.inboxKeys) known.keys.push(...buffer.inboxKeys);
     for (const target of targets) if (target.kind === 'instance') known.instanceIds.push(target.instanceId);

@@ -16,13 +16,12 @@ import type { SourceDefinition } from '../../../definitions/model/model.ts';
 import { dedupKeyOf, withKey } from '../../codec/dedup.ts';
 import type { InputName } from '../../deployments/hidden-inputs.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
-import type { InboxKey } from '../../store/instances/inbox.ts';
 import { readStartRequest } from '../../store/instances/start-requests.ts';
 import { isOtherContent, keyContentOf, mayBeRepeat, type KeyContent } from '../../turns/content-digest.ts';
 import type { KeyContents } from '../../turns/key-contents.ts';
 import { countedOn } from '../../turns/message-targets.ts';
 import { busyError } from '../../turns/turn-answers.ts';
-import { turnFor, type StartTarget, type SubmitTurn } from '../../turns/turn.ts';
+import { turnFor, type StartTarget, type SubmitTurn, type TurnKey } from '../../turns/turn.ts';
 import { commandCause } from '../command-cause.ts';
 import { startOf, startTarget, type Requester, type StartedProcess } from '../process-starts.ts';
 import type { PublicationDeps } from '../publications.ts';
@@ -46,7 +45,7 @@ export interface FilledForm {
 interface PlannedStart {
   readonly target: StartTarget;
   /** The key that the model computes. It replaces the person's idempotency key, as it does a sender's. */
-  readonly modelKey: InboxKey | null;
+  readonly modelKey: TurnKey | null;
 }
 
 export class StartRequests {
@@ -142,8 +141,8 @@ export class StartRequests {
       replyTo: { channel, dedupKey },
     };
     return {
-      target: countedOn(route.channel, { ...byId, stimulus, ...(dedupKey !== null && { sharesKey: true }) }),
-      modelKey: dedupKey === null ? null : { ...address, dedupKey },
+      target: countedOn(route.channel, { ...byId, stimulus }),
+      modelKey: dedupKey === null ? null : { ...address, dedupKey, isShared: true },
     };
   }
 }

@@ -69,7 +69,7 @@ for (const target of testDatabases()) {
     const rowsOf = (id) => database.knex('start_request').where({ id });
     before(async () => {
       database = await target.open();
-      admin = await startSecured({ database });
+      admin = await startSecured({ database, env: { SUTRA_COMPAT_CAMUNDA7: 'true' } });
       await admin.deploy(filesOf('acme'));
       await admin.deploy(filesOf('other'));
       [ann, bob] = [await staff(admin, 'ann'), await staff(admin, 'bob')];
@@ -211,6 +211,39 @@ steps: [{ start: { ${ASKING} } }, { set: { card: =code } }, { set: { card: null,
         [(await send('sent')).body.duplicate, (await send('sent')).body.duplicate],
         [false, true],
       );
+    });
+
+    test("a message for a waiting instance is not taken for the repeat of a person's request", async () => {
+      await admin.deploy({
+        'package.yaml': "edition: 6\nlabels: { tenant: desk, module: hr, version: '1' }",
+        'forms/leave.json': filesOf('desk')['forms/leave.json'],
+        'channels.yaml': `channels:
+  - { name: cases, transport: http, bind: POST /desk/cases, ack-mode: on-persist, dedup-key: =payload.id }`,
+        'flows/case.yaml': `steps:
+  - { start: cases, type: open, variable: first, ${ASKING} }
+  - { wait: cases, alias: { note: { expression: =first.note, message: =payload.note } } }`,
+      });
+      const { instanceId } = (
+        await admin.post('/desk/cases', { id: 'first', note: 'sent' }, { 'message-type': 'open' })
+      ).body;
+      const requestId = await made(await staff(admin, 'ed', 'desk'), 'case', { id: 'typed', note: 'asked' });
+      const send = (id, note = 'sent') => admin.post('/desk/cases', { id, note });
+      const correlate = (value, processInstanceId) =>
+        admin.post('/engine-rest/message', {
+          messageName: 'cases',
+          processInstanceId,
+          processVariables: { id: { value } },
+        });
+      assert.equal(await outcomeOf(send('typed')), 'SUTRA.INBOUND.KEY_OF_REQUEST');
+      assert.match((await correlate('typed', instanceId)).body.message, /person's request/);
+      assert.deepEqual(
+        [(await send('other')).body.duplicate, (await send('other')).body.duplicate],
+        [false, true],
+      );
+      await send('last', 'asked');
+      // Both instances have ended, so only a repeat is accepted.
+      assert.equal((await correlate('typed', requestId)).status, 400);
+      assert.equal((await correlate('other', instanceId)).status, 204);
     });
 
     test("a message that has met a person's request is replayed only with a correction, also once the key has gone", async () => {
