@@ -7,9 +7,13 @@
  */
 import { returningCount, returningNothing } from '../driver/returning.ts';
 
+/** A row that was requeued before the upgrade has only its error to show that it had attempts. */
+const hasUnjudgedAttempt = (row: string): string => `(${row}.attempts <> ${row}.judged_attempt
+      OR (${row}.attempts = 0 AND ${row}.claimed_at IS NULL AND ${row}.last_error IS NOT NULL))`;
+
 /** Builds SQL for the start of the first attempt of the outbox row that is in doubt, or null. */
 export const doubtSinceOf = (row: string): string => `COALESCE(${row}.doubt_since,
-    CASE WHEN ${row}.attempts <> ${row}.judged_attempt AND ${row}.policy -> 'terms' -> 'isReadOnly' IS NULL
+    CASE WHEN ${hasUnjudgedAttempt(row)} AND ${row}.policy -> 'terms' -> 'isReadOnly' IS NULL
       THEN COALESCE(${row}.claimed_at, ${row}.created_at) END)`;
 
 /** Builds the condition that an attempt of the outbox row is in doubt, which includes one that is under way (D1). */

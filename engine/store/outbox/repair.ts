@@ -39,7 +39,7 @@ export const REQUEUE_DELIVERY = {
   name: 'requeue_delivery',
   text: repairing(
     `UPDATE outbox
-  SET state = 'open', visible_at = now(), attempts = 0, failed_attempt = NULL, judged_attempt = 0,
+  SET state = 'open', visible_at = now(), attempts = 0, failed_attempt = NULL, judged_attempt = 0, claimed_at = now(),
     retries = GREATEST(retries - free_attempts, 0), free_attempts = 0,
     policy = CASE WHEN NOT $2::boolean AND ${IS_ADDRESS_CHANGED} THEN jsonb_set(policy, '{terms,address}', 'null') ELSE policy END,
     doubt_since = CASE

@@ -5,7 +5,7 @@ import type { Sent } from '../../ports/transport.ts';
 import type { Database } from '../driver/database.ts';
 import { returningFirst } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
-import { IS_ADDRESS_CHANGED, isKeyExpired, isOnce, needsDecision } from '../outbox/doubt.ts';
+import { doubtSinceOf, IS_ADDRESS_CHANGED, isKeyExpired, isOnce, needsDecision } from '../outbox/doubt.ts';
 import { either, stateIs, whereFiltered, type FilterOf } from './filters.ts';
 import { byIdText, readLargePage, runComposed, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
@@ -45,7 +45,10 @@ export const FAILING_SINCE = `CASE WHEN ${IS_FAILING} THEN ${FIRST_FAILURE} END 
 
 export const COUNTED_ATTEMPTS = 'GREATEST(attempts - free_attempts, 0) AS attempts';
 
-export const DOUBT_COLUMNS = `CASE WHEN ${isOnce('outbox')} THEN 'once' END AS effect, doubt_since AS "doubtSince",
+/** An attempt under way is not shown as doubt. A poisoned row has none, and older releases have not stored its doubt. */
+const SHOWN_DOUBT = `CASE WHEN state = 'poisoned' AND transport = 'http' THEN ${doubtSinceOf('outbox')} ELSE doubt_since END`;
+
+export const DOUBT_COLUMNS = `CASE WHEN ${isOnce('outbox')} THEN 'once' END AS effect, ${SHOWN_DOUBT} AS "doubtSince",
   ${isKeyExpired('outbox')} AS "isKeyExpired", ${IS_ADDRESS_CHANGED} AS "isAddressChanged"`;
 
 const COLUMNS = `id, tenant, module, version, channel, transport, state, ${COUNTED_ATTEMPTS}, deadline,
