@@ -18,6 +18,7 @@ import { raiseNotUndone } from '../store/instances/call-incidents.ts';
 import { findInboxRows } from '../store/instances/inbox.ts';
 import { noteDroppedResult } from '../store/instances/interrupted-calls.ts';
 import { prolongDelivery } from '../store/outbox/delivery.ts';
+import { readDeliveryState } from '../store/queries/deliveries.ts';
 import { engineFailure, OUTCOME_UNKNOWN } from './attempt-outcome.ts';
 import type { DeliveryPassOptions } from './delivery-pass.ts';
 
@@ -150,6 +151,9 @@ async function noteDroppedAnswer({ runner, log }: DeliveryPassOptions, delivery:
   const { rows } = await findInboxRows(runner, [{ tenant, module, channel, dedupKey: idempotencyKey }], []);
   const result = { instanceId, elementId, channel, idempotencyKey };
   if (rows.length > 0) return;
-  await raiseNotUndone(runner, delivery.undoableCall);
-  if (!(await noteDroppedResult(runner, result))) log.warn('result.dropped', result);
+  // The call of a poisoned row still waits, and its undo steps can still run.
+  const isWaiting = (await readDeliveryState(runner, delivery.id)) !== null;
+  if (!isWaiting) await raiseNotUndone(runner, delivery.undoableCall);
+  const why = isWaiting && { why: 'its request had been given up, although it has succeeded' };
+  if (!(await noteDroppedResult(runner, { ...result, ...why }))) log.warn('result.dropped', result);
 }
