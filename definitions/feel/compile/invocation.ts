@@ -32,6 +32,9 @@ const borrowers: ReadonlySet<string> = new Set([
 /** These functions of Camunda test their first argument for null. */
 const nullTests: ReadonlySet<string> = new Set(['get or else', 'is defined']);
 
+/** These functions give null without a warning if a null item leaves their result open, as `and` and `or` do. */
+const junctions: ReadonlySet<string> = new Set(['all', 'any']);
+
 export function compileInvocation(node: Invocation, scope: Scope): Code {
   const { callee } = node;
   const builtin = builtinOf(callee, scope);
@@ -63,6 +66,7 @@ function compileKnown(node: Invocation, called: FeelFunction, scope: Scope): Cod
   }
   const isBorrower = callee.kind === 'name' && borrowers.has(callee.name);
   const isNullTest = callee.kind === 'name' && nullTests.has(callee.name);
+  const isJunction = callee.kind === 'name' && junctions.has(callee.name);
   const values = argumentValues(node.arguments).map((value) => {
     if (isNullTest && value === firstArgument) return guarded(scope.compile(value));
     return isBorrower && value.kind === 'name' ? compileBorrowed(value, scope) : scope.compile(value);
@@ -74,6 +78,7 @@ function compileKnown(node: Invocation, called: FeelFunction, scope: Scope): Cod
     const before = frame.run.failures.first;
     const result = callArranged(node, called, places, given, frame);
     if (result === null && before === null && !isNullTest) blameNullArgument(node, accepts, given, frame);
+    if (result === null && isJunction) frame.run.noteFailure(node, 'one of its items is null', node);
     return result;
   };
   const [first, second] = values;

@@ -52,9 +52,18 @@ export function compileIn(node: In, scope: Scope): Code {
   return node.tests.some(isNullTest) ? guarded(code) : code;
 }
 
-/** Whether a test says what null means, as `null` and `!= null` do. */
+const testKinds: readonly Expression['kind'][] = [
+  'list',
+  'range',
+  'comparison',
+  'conjunction',
+  'disjunction',
+];
+
+/** Whether a test says what null means, as `null` and `!= null` do. A null in a computed list, as in `ids[item != null]`, does not. */
 export function isNullTest(node: Expression): boolean {
-  return node.kind === 'null' || childExpressions(node).some(isNullTest);
+  if (node.kind === 'null') return true;
+  return (testKinds.includes(node.kind) || namesInput(node)) && childExpressions(node).some(isNullTest);
 }
 
 /**
