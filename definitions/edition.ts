@@ -68,7 +68,7 @@ export const behaviours = {
   },
   'failed-expressions': {
     since: 6,
-    now: 'A value that cannot be computed raises an incident at its step: a missing variable, a field of a string or of a variable that is null, a wrong operand or argument, or a table with one result and no matching rule. So does a `response` that cannot be computed. Other engines’ files are exempt.',
+    now: 'A value that cannot be computed raises an incident at its step: a missing variable, a field of a string or of a variable that is null, a wrong operand or argument, or a table with one result and no matching rule. So does a `response` that cannot be computed. Other engines’ files are exempt. The route that evaluates a decision fails where a step would.',
     before: 'The value is null, and the step goes on. The log says so once.',
   },
   'sent-offsets': {

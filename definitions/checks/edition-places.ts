@@ -3,22 +3,26 @@ import type { Place } from '../../base/engine-error.ts';
 import { isSigned } from '../../base/http/channel-auth.ts';
 import { CHOICE_TYPES, editableFieldsOf } from '../../base/operate/form-fields.ts';
 import { hasPlainReferences } from '../data/formats/plain-references.ts';
+import type { Decision } from '../dmn/decisions.ts';
 import type { Behaviour, behaviours } from '../edition.ts';
+import type { CompiledExpression } from '../feel.ts';
+import { childExpressions, type Expression } from '../feel/ast.ts';
+import { constantOf } from '../feel/compile/constants.ts';
 import { channelUsesOf, isUsedByProcess, sendsOf } from '../model/channel-uses.ts';
-import type { Connector } from '../model/connector.ts';
+import { requestExpressionsOf, type Connector } from '../model/connector.ts';
 import { lostJobDefaults } from '../model/job-defaults.ts';
 import { isActivity, messageTriggersOf, type FlowNode, type ProcessDefinition } from '../model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../model/package-model.ts';
-import { dialectRules, type DialectRule, type Rules } from '../model/rules.ts';
+import { dialectRules, rulesOfDecision, type DialectRule, type Rules } from '../model/rules.ts';
 import { DEFAULT_TERMS, editionTermsOf, type TaskTerms } from '../model/task-contract.ts';
 import { canBeInterrupted, startsParallelPath, undoableCallsOf } from '../model/undoable-calls.ts';
 import { computedPeopleOf } from '../model/user-task.ts';
-import { namesWrittenBy, readsAndWrites } from '../model/variables/reads-and-writes.ts';
+import { expressionsIn, namesWrittenBy, readsAndWrites } from '../model/variables/reads-and-writes.ts';
 import { ANY_JOB_TYPE } from '../model/vendor-model.ts';
 import { http, transportKindOf } from '../notations/channels/transports.ts';
 import { isCalledOverHttp, repeatsInDoubt } from './calls/doubtful-requests.ts';
 import { servicesWithCircuit } from './calls/spending-probes.ts';
-import { nodesSendingZones } from './omissions/sent-zones.ts';
+import { givesZone, mayGiveZone, nodesSendingZones } from './omissions/sent-zones.ts';
 import { GITHUB_ID, namesSignatureOfGitHub } from './omissions/webhook-keys.ts';
 import { formOf } from './types/form-types.ts';
 
@@ -56,6 +60,24 @@ const atProcesses =
       .filter((each) => differ(each, moved.processes.get(each.id) ?? each))
       .map(({ place }) => place);
 
+/** A route evaluates any decision, also one that no process calls. */
+const atDecisions =
+  (matches: (decision: Decision, rules: Rules) => boolean): FindPlaces =>
+  ({ decisions, edition }) =>
+    decisions.models
+      .flatMap((each) => each.decisions)
+      .map((each) => each.byCamunda ?? each)
+      .filter((each) => each.kind !== 'knowledge-model' && matches(each, rulesOfDecision(edition, each)))
+      .map(({ place }) => place);
+
+/** Finds the channels with such an expression, unless only other engines' processes could evaluate it. */
+const atChannelExpressions = (matches: (expression: CompiledExpression) => boolean): FindPlaces =>
+  atChannels(
+    (channel, { processes }) =>
+      stepExpressionsOf(channel).some(matches) &&
+      [...processes.values()].some(({ rules }) => !rules.isOfOtherEngine),
+  );
+
 /** Finds the processes that gain all the rules which the behaviour gives to their dialect. */
 function gainingRules(behaviour: Behaviour): FindPlaces {
   const names = Object.entries<DialectRule>(dialectRules).flatMap(([name, row]) =>
@@ -88,6 +110,15 @@ const atFallibleExpressions: FindPlaces = (model, moved) => [
     .filter((process) => !process.rules.isOfOtherEngine && computesValues(process))
     .map(({ place }) => place),
   ...atChannels(({ connector }) => connector !== undefined && computesResponse(connector))(model, moved),
+  // To a channel, an absent field of the step's input is a plain null.
+  ...atChannelExpressions(({ tree }) => tree.kind !== 'name' && !isLiteral(tree))(model, moved),
+  ...atDecisions((_, rules) => !rules.isOfOtherEngine || rules.checksResultTypes)(model, moved),
+];
+
+const atSentZones: FindPlaces = (model, moved) => [
+  ...[...model.processes.values()].flatMap(nodesSendingZones).map(({ place }) => place),
+  ...atChannelExpressions(givesZone)(model, moved),
+  ...atDecisions((decision, rules) => !rules.isOfOtherEngine && mayGiveZone(decision))(model, moved),
 ];
 
 const atProcessesThatSend: FindPlaces = (model, moved) =>
@@ -179,7 +210,7 @@ export const editionPlaces: Readonly<Record<LaterBehaviour, EditionPlaces | null
     edit: 'guard each value that may be missing, as in: if x = null then null else x.y, and give each table a last rule',
   },
   'sent-offsets': {
-    find: ({ processes }) => [...processes.values()].flatMap(nodesSendingZones).map(({ place }) => place),
+    find: atSentZones,
     edit: 'send the time as a text, which string() makes',
   },
   'held-buffered-requests': {
@@ -299,12 +330,28 @@ function processesGaining(
 function computesValues({ nodes, flows, result = [] }: ProcessDefinition): boolean {
   const computes = (node: FlowNode): boolean =>
     ('implementation' in node && node.implementation.kind === 'decision') ||
-    readsAndWrites(node).expressions.some(({ names }) => names.length > 0);
+    readsAndWrites(node).expressions.some(({ names, tree }) => names.length > 0 || !isLiteral(tree));
   return (
     result.length > 0 ||
     [...nodes.values()].some(computes) ||
     [...flows.values()].some(({ condition }) => condition !== null)
   );
+}
+
+function isLiteral(tree: Expression): boolean {
+  const isNested = tree.kind === 'list' || tree.kind === 'context';
+  return isNested ? childExpressions(tree).every(isLiteral) : constantOf(tree) !== undefined;
+}
+
+/** Returns the channel's expressions that a step evaluates when it sends. */
+function stepExpressionsOf({
+  connector,
+  cloudEvent,
+  computedTarget,
+  task,
+}: ChannelDefinition): readonly CompiledExpression[] {
+  const request = connector === undefined || connector.isOfModel ? [] : requestExpressionsOf(connector);
+  return expressionsIn([request, cloudEvent, computedTarget, task?.priority, task?.fairnessKey]);
 }
 
 function computesResponse({ isOfModel, result, statuses }: Connector): boolean {

@@ -1,6 +1,8 @@
 /** Finds the steps that send a date and time whose zone the model spells out. Only the log knows of a zone that comes from data. */
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
+import type { Decision } from '../../dmn/decisions.ts';
+import { writtenTextsOf } from '../../dmn/written-text.ts';
 import { keptMeaning } from '../../edition.ts';
 import type { CompiledExpression } from '../../feel.ts';
 import { argumentValues, childExpressions, type Expression } from '../../feel/ast.ts';
@@ -121,6 +123,18 @@ export function nodesSendingZones({ nodes, rules }: ProcessDefinition): readonly
     const parts = [sends, 'reply' in node && node.reply, isCall && [node.params, node.headers]];
     return expressionsIn(parts).some(({ tree }) => isZoned(tree, zoned));
   });
+}
+
+export function givesZone({ tree }: CompiledExpression): boolean {
+  return isZoned(tree, new Set());
+}
+
+/** Whether the decision's file spells a zone, after a time or as a text such as "Europe/Berlin". */
+export function mayGiveZone(decision: Decision): boolean {
+  return writtenTextsOf(decision).some(
+    (text) =>
+      /:\d\d(?:\.\d+)?@/.test(text) || (text.includes('date and time') && /"[a-z]+\/[a-z]/.test(text)),
+  );
 }
 
 function zonedVariables(writes: readonly Write[]): ReadonlySet<string> {

@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { lintFiles } from '../../../../definitions/package/report/lint.ts';
+import { camundaDmn, labelled } from '../../../support/camunda-decisions.ts';
+import { decisionModel } from '../../../support/decisions.ts';
 import { packageOf } from '../../../system/fuzz/simulation/write-package.ts';
 
 const call = (id, given = '=1', more = {}) => ({ call: 'work', id, input: { given }, output: id, ...more });
@@ -231,7 +233,40 @@ test('the move to edition 6 is silent about the keys that a package states, with
 test('the move to edition 6 names a process that computes values, and no other', () => {
   const failuresIn = (steps) => changesIn(filesOf(steps, { edition: 5 }), { toEdition: 6 }).match(FAILURES);
   assert.match(failuresIn([CHOICE]).join(), /^main: .* guard each value that may be missing/);
-  assert.equal(failuresIn([SET]), null);
+  assert.match(failuresIn([{ set: { age: '=now() - @"2020-01-01T00:00:00"' } }]).join(), /^main: /);
+  assert.equal(failuresIn([SET, { set: { more: { lines: [{ count: -1 }] } } }]), null);
+});
+
+const ZONES = /^.*in a named zone leaves.*\n?/gm;
+const IN_BERLIN = 'date and time(now(), "Europe/Berlin")';
+const placesIn = (files) => {
+  const changes = changesIn(files, { toEdition: 6 });
+  return [FAILURES, ZONES].map((pattern) => (changes.match(pattern) ?? []).map((line) => line.split(':')[0]));
+};
+
+test('the move to edition 6 names a channel that computes a part of what a step sends', () => {
+  const placesWith = (keys) =>
+    placesIn(filesOf([{ send: 'out' }], { edition: 5, channels: [{ name: 'out', ...keys }] }));
+  const remote = (request) => ({ transport: 'http', direction: 'outbound', bind: 'https://a.test', request });
+  const AT = ['channels.yaml'];
+  assert.deepEqual(placesWith(remote({ body: '=order.total * 2' })), [AT, []]);
+  assert.deepEqual(placesWith(remote({ body: `={ at: ${IN_BERLIN} }` })), [AT, AT]);
+  assert.deepEqual(placesWith(remote({ body: '=order' })), [[], []]);
+  const pull = (priority) => ({ transport: 'pull', task: { priority } });
+  assert.deepEqual(placesWith(pull('=if payload.order.isUrgent then 9 else 1')), [AT, []]);
+  assert.deepEqual(placesWith(pull(9)), [[], []]);
+});
+
+test('the move to edition 6 names a decision that only a route evaluates', () => {
+  const literal = (text) => `<literalExpression><text>${text}</text></literalExpression>`;
+  const own = (text) => decisionModel(`<decision id="due" name="due">${literal(text)}</decision>`);
+  const placesWith = (dmn) => placesIn(filesOf([SET], { edition: 5, files: { 'rules/due.dmn': dmn } }));
+  assert.deepEqual(placesWith(own('today()')), [['due'], []]);
+  assert.deepEqual(placesWith(own(IN_BERLIN)), [['due'], ['due']]);
+  const ofCamunda = (version) => camundaDmn(version, labelled('due', literal(IN_BERLIN)));
+  assert.deepEqual(placesWith(ofCamunda(7)), [[], []]);
+  // The route begins to check the types of its results.
+  assert.deepEqual(placesWith(ofCamunda(8)), [['due'], []]);
 });
 
 test('the move to edition 6 names the channels on which a sender chooses the key', () => {
