@@ -12,7 +12,6 @@ import type { Transaction } from '../store/driver/database.ts';
 import { withFormat } from '../store/format/format.ts';
 import { isMarkedBy, markedBy } from '../store/instances/submissions.ts';
 import { readRun, type RunRow } from '../store/queries/runs.ts';
-import { confirmRunStays } from '../store/removal/refusals.ts';
 import { findCancellableJobs } from '../store/runs/cancel.ts';
 import { readPreviousJob, replaceKeyOf, type KeyOutcome } from '../store/runs/debounce.ts';
 import { endJobs } from '../store/runs/jobs.ts';
@@ -262,11 +261,7 @@ export class Runs {
   /** The run takes no further jobs, and succeeds when all that it has are done. */
   async finish(id: string): Promise<RunRow> {
     await this.#options.database.transaction((transaction) => {
-      const writes = Promise.all([
-        lockRuns(transaction, [id]),
-        updateRuns(transaction, [id], true),
-        confirmRunStays(transaction, id),
-      ]);
+      const writes = Promise.all([lockRuns(transaction, [id]), updateRuns(transaction, [id], true)]);
       transaction.commitBehind();
       return writes;
     });
@@ -367,6 +362,6 @@ async function cancelUnlocked(
       ({ id, runId, outcome: 'CANCELLED', attempts: generation, result: null }) as const,
   );
   const counts = await endJobs(transaction, ended);
-  await Promise.all([updateRuns(transaction, [runId], stepId === null), confirmRunStays(transaction, runId)]);
+  await updateRuns(transaction, [runId], stepId === null);
   return { counts, isDone: ended.length === ids.length };
 }

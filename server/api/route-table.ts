@@ -51,6 +51,7 @@ import { guardScope } from './scope-guard.ts';
 import type { Services } from './services.ts';
 import { teamRoutes } from './team/routes.ts';
 import { oldTextsRoute } from './tenants/old-texts-route.ts';
+import { guardMoved } from './tenants/refuse-moved.ts';
 import { removalRoutes } from './tenants/removal-routes.ts';
 import { weaveRoutes } from './weave/index.ts';
 
@@ -68,7 +69,9 @@ export function routeTable(services: Services, editor?: EditorHost): readonly Ro
     ...consoleRoutes(services, editor !== undefined),
     ...(editor === undefined ? [] : editorRoutes(services, editor)),
     ...OPTIONAL_APIS.flatMap(([name, routesOf]) => (compat[name] ? routesOf(services) : [])),
-  ].map((route) => guardScope(hideSensitive(services, route), services.database));
+  ].map((route) =>
+    guardScope(guardMoved(hideSensitive(services, route), services.database), services.database),
+  );
 }
 
 /** Our own API, in the order of `/openapi.json`. */

@@ -169,9 +169,12 @@ export function isTenantRemoved(error: unknown): error is EngineError {
 }
 
 /** It has the code of an outage, so that every loop and every client waits for the split's end. */
-function fenced(cause: pg.DatabaseError): EngineError {
+export function fenced(cause?: pg.DatabaseError): EngineError {
   const attributes = { outcome: 'not-done', causeCode: 'SUTRA.SPLIT.FENCED' };
-  return new EngineError(unavailable, cause.message, { attributes, cause });
+  return new EngineError(unavailable, 'the database is fenced for a split, and takes no work', {
+    attributes,
+    cause,
+  });
 }
 
 export function isFenced(error: unknown): boolean {

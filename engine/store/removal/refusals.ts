@@ -14,18 +14,6 @@ WHERE tenant = ANY ($1::text[])`,
 /** Fails the transaction if one of the tenants is removed. It needs no lock, because its commit keeps no row for the removal to miss. */
 export const confirmTenants = returningNothing<[tenants: readonly string[]]>(CONFIRM_TENANTS);
 
-/** Scans the removed tenants, and uses `run_pkey`. */
-export const CONFIRM_RUN_STAYS: Statement = {
-  name: 'confirm_run_stays',
-  text: `
-SELECT raise_tenant_removed(tenant)
-FROM removed_tenant
-WHERE has_moved AND tenant = (SELECT tenant FROM run WHERE id = $1::uuid)`,
-};
-
-/** Fails the transaction if the other side of a split has the run. Call it after a write, which passes the fence only once that is decided. */
-export const confirmRunStays = returningNothing<[runId: string]>(CONFIRM_RUN_STAYS);
-
 /** Scans the removed tenants, and uses `removed_task_pkey`. */
 export const FIND_REMOVED_TASKS: Statement = {
   name: 'find_removed_tasks',

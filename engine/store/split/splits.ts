@@ -10,7 +10,8 @@
  *    the old side has finished for it.
  * S4 A side's removal of the other's tenants commits with its state.
  */
-import type { Statement } from '../driver/database.ts';
+import { fenced } from '../driver/connection-errors.ts';
+import type { Connection, Statement } from '../driver/database.ts';
 import { returningFirst, returningNothing, returningOne } from '../driver/returning.ts';
 
 export const SPLIT_STATES = ['closing', 'fenced', 'taken', 'finished', 'aborted'] as const;
@@ -75,6 +76,26 @@ export const setSplitState =
   returningNothing<[id: string, state: SplitState, side: Split['side'], copyId: string | null]>(
     SET_SPLIT_STATE,
   );
+
+/** Scans both small tables. A null stands for the fence. */
+export const READ_MOVED_TENANTS: Statement = {
+  name: 'read_moved_tenants',
+  text: `
+SELECT tenant FROM removed_tenant WHERE has_moved
+UNION ALL SELECT NULL FROM split WHERE state IN ('fenced', 'taken')`,
+};
+
+/**
+ * Returns the tenants that splits have taken from this side.
+ * @throws EngineError SUTRA.PERSISTENCE_UNAVAILABLE during the fence, because the split could end before the caller writes
+ */
+export async function readMovedTenants(connection: Connection): Promise<readonly string[]> {
+  const rows = await connection.run<{ tenant: string | null }>(READ_MOVED_TENANTS, []);
+  return rows.map(({ tenant }) => {
+    if (tenant === null) throw fenced();
+    return tenant;
+  });
+}
 
 export const READ_SERVER_ROLE: Statement = {
   name: 'read_server_role',

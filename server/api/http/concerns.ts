@@ -54,6 +54,8 @@ export interface Concerns {
   /** The audit entry keeps these fields of the answer whole. They must hold nothing but ids. */
   readonly auditedFields?: readonly string[];
   readonly freeText?: FreeText;
+  /** Each side of a split keeps its own, and lets it be changed, whichever tenants it names. */
+  readonly isPerSide?: true;
   /** The field of the body in which a worker gives its name. */
   readonly workerField?: string;
 }

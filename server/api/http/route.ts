@@ -61,6 +61,8 @@ export interface Route<Params = unknown, Query = unknown, Body = unknown> extend
   readonly isAudited?: boolean;
   /** The handler applies the scope to the id in the path. Otherwise `scope-guard.ts` does, before the handler. */
   readonly checksScope?: true;
+  /** This call of a sender or a worker only updates rows, so the database would not refuse it for a moved tenant (`refuse-moved.ts`). */
+  readonly addsNoWork?: true;
   readonly protocol: Protocol;
   /** The schema that validates the decoded path parameters. */
   readonly params: ZodType<Params>;

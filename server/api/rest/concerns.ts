@@ -228,4 +228,10 @@ export const mention: Concerns = { tenants: ['body.tenant'] };
 
 export const tenant: Concerns = { tenants: ['params.tenant'] };
 
-export const principals: Concerns = { ids: ['params.id', 'answer.id'], places: ['body.grants'] };
+export const tenantRemoval: Concerns = { ...tenant, isPerSide: true };
+
+export const principals: Concerns = {
+  ids: ['params.id', 'answer.id'],
+  places: ['body.grants'],
+  isPerSide: true,
+};

@@ -41,6 +41,7 @@ export const removalRoutes: readonly RestRoute[] = [
   defineRoute({
     ...ofTenant,
     path: '/admin/tenants/{tenant}/remove',
+    concerns: about.tenantRemoval,
     operationId: 'removeTenant',
     summary:
       "Stops a tenant's work permanently, and deletes all that it has in this database. It cannot be cancelled.",
@@ -77,6 +78,7 @@ export const removalRoutes: readonly RestRoute[] = [
   defineRoute({
     ...ofTenant,
     path: '/admin/tenants/{tenant}/admit',
+    concerns: about.tenantRemoval,
     operationId: 'admitTenant',
     summary: 'Lets the name of a removed tenant be used again, once its rows are deleted.',
     answers: { 200: jsonDoc('Admitted.', 'TenantAdmission') },

@@ -1,5 +1,6 @@
 /** What the fence of a split waits for, refuses and leaves alone. One standby serves all tests, and the last promotes it. */
 import assert from 'node:assert/strict';
+import { randomUUID } from 'node:crypto';
 import { after, afterEach, before, describe, it } from 'node:test';
 import pg from 'pg';
 import { loadSettings } from '../../../config/load.ts';
@@ -89,6 +90,9 @@ if (hasServerPrograms) {
       const report = await status();
       assert.deepEqual([report.split.state, report.missingGuards], ['fenced', undefined]);
       assert.equal((await engine.get('/sutra/health/ready')).status, 200);
+      // A change is refused before its first write, which might come only after the split has ended.
+      const { body } = await engine.post(`/admin/dead-letters/${randomUUID()}/replay`, {});
+      assert.equal(body.attributes.causeCode, 'SUTRA.SPLIT.FENCED');
     });
 
     it("waits for an application's transaction, and refuses one whose snapshot is older than the fence", async (test) => {

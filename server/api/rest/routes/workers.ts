@@ -53,6 +53,7 @@ export const workerRoutes: readonly RestRoute[] = [
     path: '/sutra/workers/{id}',
     concerns: about.workers,
     grant: 'tasks:work',
+    addsNoWork: true,
     operationId: 'deregisterWorker',
     tag,
     summary: "Ends the caller's own registration, and the locks that it still has.",

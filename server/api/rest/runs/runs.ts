@@ -111,6 +111,7 @@ const finishRoute = defineRoute({
   method: 'POST',
   path: '/sutra/runs/{id}/finish',
   concerns: about.jobs,
+  addsNoWork: true,
   isHot: true,
   grant: 'messages:send',
   checksScope: true,

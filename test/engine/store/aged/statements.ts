@@ -53,11 +53,11 @@ export const READ_NOTHING_AGED = names(`
   count_sent_notices follow_activation lock_notice_sender
   forget_old_texts list_old_texts list_old_versions
   begin_pause insert_split list_idle_fences lock_fence lock_split read_latest_split read_server_role read_split set_split_state
-  forget_channel_counts set_grace try_probe_lock forget_encryption_guard forget_tenant_guard list_triggers read_guard_needs
+  read_moved_tenants forget_channel_counts set_grace try_probe_lock forget_encryption_guard forget_tenant_guard list_triggers read_guard_needs
 `);
 
 export const USUAL = names(`
-  confirm_run_stays count_deliveries_in_flight delete_held_tasks list_lock_holders list_served_tenants
+  count_deliveries_in_flight delete_held_tasks list_lock_holders list_served_tenants
   add_history_entry adjust_task block_instance check_audit_entries check_audit_links
   forget_messages mark_delivery_probe mark_task_probe
   claim_gated_deliveries clear_delivery_doubt clear_secret_digests next_later_delivery
