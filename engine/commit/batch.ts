@@ -37,7 +37,7 @@ import type { RetryDefaults } from '../tasks/next-attempt.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
 import type { Tracer } from '../telemetry/tracer.ts';
 import type { InstanceWork } from '../turns/instance-work.ts';
-import { requestNoteOf } from '../turns/request-note.ts';
+import { refusingNotesOf } from '../turns/request-note.ts';
 import type { InstanceAfterTurn, TurnAnswer, TurnRequest } from '../turns/turn.ts';
 import { applyTurns, type Applied } from './apply/apply.ts';
 import type { ReadyTurn } from './apply/ready-turn.ts';
@@ -421,8 +421,7 @@ function keysNotTaken(ready: readonly ReadyTurn[], { answers }: Applied): readon
     const answer = answers.get(index);
     if (answer?.kind !== 'refused' && (answer?.kind !== 'buffered' || answer.isDuplicate)) continue;
     keys.push(...(dedup === null ? (buffer?.inboxKeys ?? []) : [dedup]));
-    const note = requestNoteOf(dedup);
-    if (note !== null) keys.push(note);
+    keys.push(...refusingNotesOf({ dedup, buffer }));
   }
   return keys;
 }

@@ -11,11 +11,11 @@ import type { DeploymentRegistry } from '../deployments/registry.ts';
 import type { ChannelRoute } from '../deployments/routing.ts';
 import type { InboundDelivery, PublishedDelivery } from '../ports/transport.ts';
 import type { BufferedMessage, StoredMessage } from '../store/buffer/messages.ts';
-import type { InboxKey } from '../store/instances/inbox.ts';
 import { queueKeyOf } from '../turns/buffer-keys.ts';
 import { publicationTargets, publishedMessage } from '../turns/buffer-plan.ts';
+import { markShared } from '../turns/key-contents.ts';
 import { startsOf } from '../turns/message-targets.ts';
-import type { BufferPlan, Target, TurnRequest } from '../turns/turn.ts';
+import type { BufferPlan, Target, TurnKey, TurnRequest } from '../turns/turn.ts';
 
 export interface PublicationDeps {
   readonly deployments: Pick<DeploymentRegistry, 'route' | 'loadedModel' | 'live'>;
@@ -47,7 +47,7 @@ export async function publicationRequest(
   const { tenant, channel, headers } = delivery;
   const correlationKey = headers['correlation-key'] ?? '';
   const targets: Target[] = [];
-  const inboxKeys: InboxKey[] = [];
+  const inboxKeys: TurnKey[] = [];
   const name = headers[NAME_HEADER];
   const isExactIn: boolean[] = [];
   let isUnchecked = false;
@@ -72,7 +72,8 @@ export async function publicationRequest(
       targets.push(...publicationTargets(route, keyed, correlationKey, budget(), startsAlways));
       // Camunda takes a message's id again once its time to live is over, so only the buffer remembers it.
       const isRemembered = !isExact || (start?.dedupKey ?? route.channel.dedupKey) !== null;
-      if (dedupKey !== null && isRemembered) inboxKeys.push({ tenant, module, channel, dedupKey });
+      const key = dedupKey === null ? null : markShared({ tenant, module, channel, dedupKey }, keyed);
+      if (key !== null && isRemembered) inboxKeys.push(key);
     } catch (error) {
       // A module deployed after the message arrived may refuse it. The others still get it.
       if (stored === null || !(error instanceof EngineError) || error.code === 'SUTRA.INTAKE.STOPPING')

@@ -4,15 +4,26 @@
  */
 import { EngineError } from '../../base/engine-error.ts';
 import type { InboxKey } from '../store/instances/inbox.ts';
-import type { TurnKey, TurnRequest } from './turn.ts';
+import type { BufferPlan, TurnKey, TurnRequest } from './turn.ts';
 
 const KEY_OF_REQUEST = 'SUTRA.INBOUND.KEY_OF_REQUEST';
+
+interface KeyedTurn {
+  readonly dedup: TurnKey | null;
+  readonly buffer?: BufferPlan | null | undefined;
+}
 
 /** Returns null unless a person's request and a channel's message could both have this key. */
 export function requestNoteOf(key: TurnKey | null): InboxKey | null {
   if (key?.isShared !== true) return null;
   const { tenant, module, channel, dedupKey } = key;
   return { tenant, module, channel: `/sutra/requests/${channel}`, dedupKey };
+}
+
+/** Lists the notes that refuse a message. A publication has a key in each module, which is looked up only when it arrives. */
+export function refusingNotesOf({ dedup, buffer }: KeyedTurn): readonly InboxKey[] {
+  const keys = buffer?.position === null && buffer.inboxKeys !== null ? buffer.inboxKeys : [dedup];
+  return keys.map(requestNoteOf).filter((note) => note !== null);
 }
 
 export function isRequest({ targets: [target] }: Pick<TurnRequest, 'targets'>): boolean {

@@ -204,7 +204,7 @@ export interface BufferPlan {
   /** This is the message's place in the buffer, or null if it has just arrived. */
   readonly position: number | null;
   /** A publication has one inbox key for each module that records it. This is null for a message of one channel. */
-  readonly inboxKeys: readonly InboxKey[] | null;
+  readonly inboxKeys: readonly TurnKey[] | null;
 }
 
 export interface TurnKey extends InboxKey {

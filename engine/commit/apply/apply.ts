@@ -29,7 +29,7 @@ import type { LockedInstance } from '../../store/instances/instances.ts';
 import type { TableRefusal } from '../../store/tables/table-records.ts';
 import type { PartChoice, PartsRead } from '../../turns/instance-parts.ts';
 import { InstanceWork, type DatedOrigin } from '../../turns/instance-work.ts';
-import { isRequest, requestNoteOf, takenByRequest } from '../../turns/request-note.ts';
+import { isRequest, refusingNotesOf, requestNoteOf, takenByRequest } from '../../turns/request-note.ts';
 import { busyError } from '../../turns/turn-answers.ts';
 import type { AliasTarget, InstanceTarget, StartTarget } from '../../turns/turn.ts';
 import { BatchSize, tooManyHolders } from '../batch-size.ts';
@@ -139,15 +139,16 @@ class ApplyPass implements TurnSteps {
   apply(turn: ReadyTurn): AppliedTurn {
     this.records.drop();
     this.#places?.drop();
-    const note = requestNoteOf(turn.dedup);
-    const requestedId = note === null || isRequest(turn) ? undefined : this.recordedFor(note);
-    if (requestedId !== undefined) return { kind: 'refused', error: takenByRequest(requestedId) };
+    const note = isRequest(turn) ? requestNoteOf(turn.dedup) : null;
+    for (const refusing of note === null ? refusingNotesOf(turn) : []) {
+      const requestedId = this.recordedFor(refusing);
+      if (requestedId !== undefined) return { kind: 'refused', error: takenByRequest(requestedId) };
+    }
     const answer =
       turn.buffer === null || this.buffer === null
         ? this.compare(turn, this.route(turn))
         : this.buffer.apply(turn, turn.buffer);
-    const [startedId] =
-      note !== null && isRequest(turn) && answer.kind === 'applied' ? answer.instanceIds : [];
+    const [startedId] = answer.kind === 'applied' ? answer.instanceIds : [];
     if (note !== null && startedId !== undefined) this.record(note, startedId);
     return answer;
   }

@@ -3,7 +3,7 @@ import { outcomeOf } from '../../ports/task-completion.ts';
 import type { AliasKey } from '../../store/instances/aliases.ts';
 import type { InboxKey } from '../../store/instances/inbox.ts';
 import type { PartKey } from '../../store/instances/parts.ts';
-import { requestNoteOf } from '../../turns/request-note.ts';
+import { refusingNotesOf } from '../../turns/request-note.ts';
 import type { Settlement, TurnRequest, BufferPlan } from '../../turns/turn.ts';
 import { migrationTargetOf } from '../apply/migration-target.ts';
 import type { ReadyTurn } from '../apply/ready-turn.ts';
@@ -29,8 +29,7 @@ export function knownOf(turns: readonly TurnRequest[]): Known {
       known.taskIds.push(settles.taskId);
       if (outcomeOf(settles)?.kind === 'completed') known.resultIds.push(settles.taskId);
     } else if (dedup !== null) known.keys.push(dedup);
-    const note = requestNoteOf(dedup);
-    if (note !== null) known.keys.push(note);
+    known.keys.push(...refusingNotesOf({ dedup, buffer }));
     if (buffer?.inboxKeys) known.keys.push(...buffer.inboxKeys);
     for (const target of targets) if (target.kind === 'instance') known.instanceIds.push(target.instanceId);
   }

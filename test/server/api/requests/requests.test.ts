@@ -5,6 +5,7 @@ import { testDatabases } from '../../../support/database.ts';
 import { keysEnv } from '../../../support/encryption.ts';
 import { eventually } from '../../../support/eventually.ts';
 import { principalWith, startSecured } from '../../../support/principals.ts';
+import { eight } from '../camunda/small-models.ts';
 import { act, idsOf, list, outcomeOf } from '../user-tasks/fixture.ts';
 
 const REQUESTS = '/sutra/requests';
@@ -69,7 +70,10 @@ for (const target of testDatabases()) {
     const rowsOf = (id) => database.knex('start_request').where({ id });
     before(async () => {
       database = await target.open();
-      admin = await startSecured({ database, env: { SUTRA_COMPAT_CAMUNDA7: 'true' } });
+      admin = await startSecured({
+        database,
+        env: { SUTRA_COMPAT_CAMUNDA7: 'true', SUTRA_COMPAT_CAMUNDA8: 'true' },
+      });
       await admin.deploy(filesOf('acme'));
       await admin.deploy(filesOf('other'));
       [ann, bob] = [await staff(admin, 'ann'), await staff(admin, 'bob')];
@@ -244,6 +248,27 @@ steps: [{ start: { ${ASKING} } }, { set: { card: =code } }, { set: { card: null,
       // Both instances have ended, so only a repeat is accepted.
       assert.equal((await correlate('typed', requestId)).status, 400);
       assert.equal((await correlate('other', instanceId)).status, 204);
+    });
+
+    test("a Camunda 8 message is not taken for the repeat of a person's request", async () => {
+      await admin.deploy({
+        'package.yaml': "edition: 6\nlabels: { tenant: gate, module: hr, version: '1' }",
+        'forms/leave.json': filesOf('gate')['forms/leave.json'],
+        'channels.yaml': `channels:
+  - { name: visits, transport: http, bind: POST /gate/visits, ack-mode: on-persist, dedup-key: =payload.id }`,
+        'flows/visit.yaml': `steps: [{ start: visits, ${ASKING} }, { end: done }]`,
+        'bpmn/guest.bpmn': eight(
+          'guest',
+          'W',
+          '<bpmn:intermediateCatchEvent id="W"><bpmn:messageEventDefinition messageRef="m"/></bpmn:intermediateCatchEvent>',
+          '<bpmn:message id="m" name="visits"><bpmn:extensionElements><zeebe:subscription correlationKey="=id"/></bpmn:extensionElements></bpmn:message>',
+        ),
+      });
+      await made(await staff(admin, 'flo', 'gate'), 'visit', { id: 'typed', note: 'asked' });
+      const publish = (id) =>
+        admin.post('/v2/messages/publication', { name: 'visits', tenantId: 'gate', variables: { id } });
+      assert.match((await publish('typed')).body.detail, /person's request/);
+      assert.deepEqual([(await publish('other')).status, (await publish('other')).status], [200, 409]);
     });
 
     test("a message that has met a person's request is replayed only with a correction, also once the key has gone", async () => {
