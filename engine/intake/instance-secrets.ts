@@ -1,11 +1,6 @@
 /** Reads the sensitive values of an instance outside a turn, for a text that is about to be stored or shown. */
 import type { PackageModel } from '../../definitions/model/package-model.ts';
-import {
-  formerRequestNames,
-  secretsOf,
-  type ProcessOf,
-  type Secrets,
-} from '../core/hiding/snapshot-values.ts';
+import { secretsOf, type ProcessOf, type Secrets } from '../core/hiding/snapshot-values.ts';
 import { deploymentsIn } from '../core/state/called-instance.ts';
 import { decodePart } from '../core/state/snapshot-codec.ts';
 import type { Snapshot } from '../core/state/snapshot.ts';
@@ -47,7 +42,6 @@ const MAX_PARTS_READ = 100;
 export interface InstanceSecrets extends Secrets {
   readonly snapshot: Snapshot;
   readonly models: readonly (PackageModel | null)[];
-  readonly formerNames: readonly string[];
 }
 
 /** Reads the instance with its first parts and the given one. Returns null if it has been deleted. */
@@ -72,12 +66,7 @@ export async function readInstanceSecrets(
   }
   const models = await Promise.all(deploymentsIn(snapshot).map((id) => deployments.model(id)));
   const processOf = await processesOf(deps, snapshot);
-  return {
-    snapshot,
-    models,
-    formerNames: formerRequestNames(snapshot, processOf),
-    ...secretsOf(snapshot, processOf),
-  };
+  return { snapshot, models, ...secretsOf(snapshot, processOf) };
 }
 
 export async function withParts(

@@ -12,6 +12,7 @@ import type { RowCache } from '../commit/read/row-cache.ts';
 import { WITHHELD_TEXT } from '../core/hiding/hidden-spans.ts';
 import { OrdinaryData } from '../core/hiding/ordinary-data.ts';
 import { SensitiveValues } from '../core/hiding/sensitive-values.ts';
+import { formerRequestNames } from '../core/hiding/snapshot-values.ts';
 import type { Snapshot } from '../core/state/snapshot.ts';
 import { hasSecrets, isPlainBeside, plainDeploymentIds } from '../deployments/plain-deployments.ts';
 import { summaryOf } from '../deployments/version-summary.ts';
@@ -125,7 +126,7 @@ export class RequestSecrets implements NoteHiding {
     const names = new Set(
       [own, ...models].flatMap((model) => (model === null ? [ANYTHING] : summaryOf(model).sensitiveNames)),
     );
-    const formerNames = found?.formerNames ?? [];
+    const formerNames = found === null ? [] : formerRequestNames(found.snapshot, [own, ...models]);
     for (const name of formerNames) names.add(name);
     const isAwaited = found !== null && awaits(found.snapshot, idempotencyKey);
     const hasForeignSecrets = models.some(

@@ -1,5 +1,6 @@
 /** Finds the sensitive names and values of a stored instance. */
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
+import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
 import type { ProcessReference } from '../state/interrupted-call.ts';
 import type { Part, Scope, Snapshot } from '../state/snapshot.ts';
@@ -12,21 +13,26 @@ import { SensitiveValues } from './sensitive-values.ts';
 export type ProcessOf = (deploymentId: string, processId: string) => ProcessDefinition | null;
 
 /** Adds the instance's former names to the processes. */
-export function hidingProcessesOf({ formerNames }: Snapshot, processOf: ProcessOf): ProcessOf {
+function hidingProcessesOf({ formerNames }: Snapshot, processOf: ProcessOf): ProcessOf {
   return (deploymentId, processId) => {
     const process = processOf(deploymentId, processId);
     return process && withFormerNames(process, formerNames);
   };
 }
 
-/** Returns the names under which a request may hold a secret of a version from which the instance was migrated. */
-export function formerRequestNames(snapshot: Snapshot, processOf: ProcessOf): readonly string[] {
-  const { variables = [], requests } = snapshot.formerNames ?? {};
-  const hidingOf = hidingProcessesOf(snapshot, processOf);
-  const derived = [...new Set(variables.map(({ processId }) => processId))].flatMap((processId) => [
-    ...(hidingOf(snapshot.deploymentId, processId)?.sensitiveNames ?? []),
-  ]);
-  return [...derived, ...(requests?.names ?? [])];
+/**
+ * Returns the names under which a request may hold a secret that its model does not declare, as after a migration.
+ * @param models these include the request's own, whose flow may have ended
+ */
+export function formerRequestNames(
+  { formerNames }: Snapshot,
+  models: readonly (PackageModel | null)[],
+): readonly string[] {
+  const { variables = [], requests } = formerNames ?? {};
+  const derived = [...new Set(variables.map(({ processId }) => processId))]
+    .flatMap((processId) => models.flatMap((model) => model?.processes.get(processId) ?? []))
+    .flatMap((process) => [...(withFormerNames(process, formerNames).sensitiveNames ?? [])]);
+  return [...new Set([...derived, ...(requests?.names ?? [])])];
 }
 
 export function scopesOf(snapshot: Snapshot): readonly Scope[] {

@@ -11,6 +11,7 @@ import type { Form } from '../../../definitions/model/user-task.ts';
 import { stepWordsOf } from '../../../definitions/package/diagram/step-words.ts';
 import { listedEndsOf } from '../../../definitions/package/ends.ts';
 import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
+import { formerRequestNames } from '../../../engine/core/hiding/snapshot-values.ts';
 import { readInstanceSecrets, type InstanceSecrets } from '../../../engine/intake/instance-secrets.ts';
 import {
   maskedFields,
@@ -84,11 +85,11 @@ function isShort(value: Value): boolean {
 }
 
 /** A step or a migration may have made a value sensitive since it was entered. Without a model, any field may be. */
-function shownFields(content: RequestContent, { models, values, formerNames }: InstanceSecrets): Context {
+function shownFields(content: RequestContent, { snapshot, models, values }: InstanceSecrets): Context {
   const names = models.flatMap((model) =>
     model === null ? Object.keys(content.entered) : declaredSensitiveNames(model.processes.values()),
   );
-  return maskedFields(content, values, new Set([...names, ...formerNames]));
+  return maskedFields(content, values, new Set([...names, ...formerRequestNames(snapshot, models)]));
 }
 
 /** Labels the innermost steps at which the instance waits, also those of called processes. Work comes before events. */

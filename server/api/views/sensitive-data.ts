@@ -4,6 +4,7 @@ import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
 import { countQuoted } from '../../../engine/core/hiding/quoted-values.ts';
 import { SensitiveValues } from '../../../engine/core/hiding/sensitive-values.ts';
+import { formerRequestNames } from '../../../engine/core/hiding/snapshot-values.ts';
 import { isCalledInstanceId } from '../../../engine/core/state/called-instance.ts';
 import { hasSecrets } from '../../../engine/deployments/plain-deployments.ts';
 import type { DeploymentRegistry } from '../../../engine/deployments/registry.ts';
@@ -95,9 +96,9 @@ export async function readSensitiveData(
   if (isPlain && !(await mayHaveSecrets())) return known;
   const [called] = isCalledInstanceId(instanceId) ? await readCalledInstances(database, [instanceId]) : [];
   const found = await readInstanceSecrets(deps, called?.instanceId ?? instanceId, partId);
-  return found === null
-    ? known
-    : new SensitiveData([...own, ...found.models], found.values, found.formerNames);
+  if (found === null) return known;
+  const models = [...own, ...found.models];
+  return new SensitiveData(models, found.values, formerRequestNames(found.snapshot, models));
 }
 
 /**

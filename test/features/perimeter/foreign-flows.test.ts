@@ -86,4 +86,29 @@ describe('what a flow of another package computes from a secret', () => {
       const shown = JSON.stringify((await readers.get(`/sutra/instances/${id}`)).variables);
       assert.match(shown, /"seats":3000.*P-1000/);
     });
+
+  const months = { months: '=given.age * 12', seats: '=3000' };
+  for (const [name, stepsOf] of Object.entries({
+    call: (call) => [{ call, input: months }],
+    header: (call) => [{ call, input: { seats: '=3000' }, headers: { months: '=string(given.age * 12)' } }],
+    undo: (call) => [{ call, input: 'none', compensate: [{ call, id: 'undo', input: months }] }],
+    // The flow has ended by the time that a worker takes this message.
+    message: (send) => [{ send, body: '={months: given.age * 12, seats: 3000}' }],
+  }))
+    test(`is hidden in the flow's ${name}, and in what a worker says about it`, async () => {
+      const [own, far] = [`own-${name}`, `far-${name}`];
+      const inner = { audit: true, inputs: { given: 'Any' }, steps: stepsOf(far) };
+      await readers.deploy(far, { [far]: inner }, 1, { edition: 6 });
+      const call = { flow: far, input: { given: '=person' } };
+      const steps = [call, ...(name === 'undo' ? [{ compensate: 'all' }] : []), { 'user-task': 'Look' }];
+      const outer = { variables: { age: { sensitive: true } }, steps };
+      await readers.deploy(own, { [own]: outer }, 1, { edition: 6 });
+      const id = await readers.start(own, { person: { age: 47 } });
+      if (name === 'undo') await readers.answer(far);
+      // A message's body is withheld whole.
+      if (name !== 'message') assert.match(await readers.read(id), /"seats":3000/);
+      assert.doesNotMatch(await readers.read(id), AGE);
+      await readers.complain(far, 'cannot take 564 months');
+      assert.doesNotMatch(await readers.read(id), AGE);
+    });
 });
