@@ -11,12 +11,14 @@ import { sendsOf } from '../../definitions/model/channel-uses.ts';
 import { partsOfConnector, URL_HEADER } from '../../definitions/model/connector.ts';
 import type { FlowNode, ServiceTask } from '../../definitions/model/model.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
+import { UNPACKING_FUNCTIONS } from '../../definitions/package/derivations.ts';
 import {
   ANYTHING,
   declaredSecretsOf,
   mentionsOf,
   namesComputedFrom,
 } from '../../definitions/package/sensitive-names.ts';
+import { leavesOf } from '../core/hiding/arrivals.ts';
 import {
   joinedCodesOf,
   lookalikesOf,
@@ -122,10 +124,14 @@ function addShortValues(content: Content, model: PackageModel | null, sender: Se
 const BOOLEAN = /(?<!\p{L})(?:true|false)(?!\p{L})/gu;
 
 /** If the request may hold a sensitive boolean, both words are hidden, so that the hidden one cannot be told. */
-function booleansOf(content: Content, model: PackageModel, { formerNames }: Sender): UnknownValues | null {
-  if (!/true|false/.test(Buffer.from(content.request.body).toString())) return null;
+function booleansOf(content: Content, model: PackageModel, sender: Sender): UnknownValues | null {
+  if (!/true|false/i.test(Buffer.from(content.request.body).toString())) return null;
   const body = mapLeaves(content.body, '', (_, leaf) => (typeof leaf === 'boolean' ? String(leaf) : leaf));
-  const texts = textsFrom([...summaryOf(model).hiddenNames, ...formerNames], { ...content, body }, model);
+  const { hiddenNames } = summaryOf(model);
+  const texts = [
+    ...textsFrom([...hiddenNames, ...sender.formerNames], { ...content, body }, model),
+    ...flattenedWith(sender.models.flatMap(declaredNamesOf), content),
+  ];
   const [, name] = texts.find(([text]) => /\b(?:true|false)\b/.test(text)) ?? [];
   return name === undefined ? null : matchesOf(BOOLEAN, name);
 }
@@ -143,6 +149,18 @@ function textsFrom(names: readonly string[], content: Content, model: PackageMod
   return partsFrom(names, calls, content, parts);
 }
 
+/** A flattened object has lost its properties, so this collects the request's texts that spell one of the names as a key. */
+function flattenedWith(names: readonly string[], { request, body }: Content): readonly NamedValue[] {
+  const leaves = leavesOf([body, request.headers, pathAndQueryOf(request)], new Set(), true);
+  return names.flatMap((name) => {
+    // A dot stands for each sign of the name, which then needs no escaping.
+    const key = new RegExp(`(?<![\\p{L}\\p{N}_])${name.replace(/[^\p{L}\p{N}_]/gu, '.')}\\\\?"?[:=>]`, 'iu');
+    return leaves.flatMap(([, text]): readonly NamedValue[] =>
+      key.test(text) ? [[text.toLowerCase(), name]] : [],
+    );
+  });
+}
+
 /** Returns the short values of a secret that the request is made from. If the secret has changed since, any short word may be one. */
 function shortValuesFrom(
   name: string,
@@ -152,7 +170,12 @@ function shortValuesFrom(
   runsOf: typeof runsAndNumbersIn,
 ): readonly NamedValue[] {
   const { values, ordinary } = sender;
-  const texts = textsFrom([name, ...namesComputedFrom([name], model.processes)], content, model);
+  // Such a function is a former name once it has read an object with a sensitive field.
+  const unpackers = UNPACKING_FUNCTIONS.filter((each) => sender.formerNames.includes(each));
+  const named = textsFrom([...namesComputedFrom([name, ...unpackers], model.processes)], content, model);
+  const namedTexts = new Set(named.map(([text]) => text));
+  const flattened = flattenedWith([name], content).filter(([text]) => !namedTexts.has(text));
+  const texts = [...named, ...flattened];
   const runs = runsOf(textOfValues(content.words.splittable(texts)));
   const present = ordinary
     .secretsAmong(values.collected())

@@ -51,6 +51,31 @@ describe('a tiny secret', () => {
       });
   }
 
+  const wrapped = (call, text) => [{ call, input: { text } }];
+  for (const [name, stepsOf] of Object.entries({
+    flattened: (call) => wrapped(call, '=string(person)'),
+    changed: (call) => wrapped(call, '=upper case(replace(string(person), ": ", "="))'),
+    kept: (call) => [{ set: { note: '=string([person])' } }, ...wrapped(call, '=note')],
+    unpacked: (call) => wrapped(call, '="She is " + string(get entries(person)[2].value)'),
+  })) {
+    test(`is hidden if the request has its object as a text: ${name}`, async () => {
+      const id = await begin(name, stepsOf(name), { person: { town: 'Lisbon', age: 17 } });
+      await assertReport(name, id, QUOTE, HIDDEN);
+    });
+
+    test(`is hidden there if it is a boolean: ${name}`, async () => {
+      const call = `${name}-flag`;
+      const id = await begin(call, stepsOf(call), { person: { town: 'Lisbon', age: true } });
+      await assertReport(call, id, 'got true', 'got [withheld]');
+    });
+
+    test(`is not looked for if that object lacks it: ${name}`, async () => {
+      const call = `${name}-without`;
+      const id = await begin(call, stepsOf(call), { age: 17, person: { town: 'Lisbon', page: 17 } });
+      await assertReport(call, id, QUOTE, QUOTE);
+    });
+  }
+
   test('that is a boolean hides both words, and gets the warning', async () => {
     const id = await begin('flag', requests.renamed('flag'), { age: true });
     await assertReport('flag', id, 'got true and not false', 'got [withheld] and not [withheld]');
