@@ -203,7 +203,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     this.tasks = this.#createTasks(submit, batchOptions);
     this.starts = new ProcessStarts(submit, options.database, options.settings.feel, this.contents);
     this.reruns = new Reruns(submit, options);
-    this.requests = new StartRequests({ ...options, ...this.#publicationDeps(), submit, contents });
+    this.requests = new StartRequests({ ...this.#publicationDeps(), ...options, submit, contents });
     this.deadLetters = this.#createDeadLetters(submit);
     this.buffer = this.#createBuffer(submit);
     this.erasure = new Erasure({ budget: () => this.#budget(), ...options });

@@ -3,10 +3,7 @@ import { parseWithValues } from '../../../definitions/data/values/value-codec.ts
 import type { Context } from '../../../definitions/data/values/value.ts';
 import type { TurnBudget } from '../../../definitions/feel.ts';
 import { REDACTED_VALUES } from '../../../definitions/model/messaging.ts';
-import {
-  declaredSensitiveNames,
-  namesCopiedToSensitive,
-} from '../../../definitions/package/sensitive-names.ts';
+import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
 import { SensitiveValues } from '../../core/hiding/sensitive-values.ts';
 import { redactionsOf } from '../../core/messages/redactions.ts';
 import { graphOf } from '../../core/state/graph.ts';
@@ -27,16 +24,16 @@ export function storedContentOf({ data }: StartRequestRow): RequestContent {
   return parseWithValues(data) as RequestContent;
 }
 
+/** @param sources the names that are copied into a sensitive variable */
 export function requestContentOf(
   { model, process, source, formId }: RequestStart,
   fields: Context,
+  sources: ReadonlySet<string>,
   budget: TurnBudget,
 ): RequestContent {
   const variable = source === null || source.mergesPayload ? null : source.variable;
   const { transientVariables } = graphOf(process);
   const processes = [...model.processes.values()];
-  // The request outlasts the variables, and with them the values by which a view would recognise the source of a secret.
-  const sources = namesCopiedToSensitive(processes);
   const names = new Set([...declaredSensitiveNames(processes), ...sources, ...transientVariables]);
   const values = new SensitiveValues({ findsShort: process.rules.hidesUnrecognisedSecrets });
   values.collect(fields, names);

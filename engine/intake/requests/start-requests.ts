@@ -15,6 +15,7 @@ import { isContext, type Context, type Value } from '../../../definitions/data/v
 import type { SourceDefinition } from '../../../definitions/model/model.ts';
 import { dedupKeyOf, withKey } from '../../codec/dedup.ts';
 import type { InputName } from '../../deployments/hidden-inputs.ts';
+import { secretSourcesOf, type SourceDeployments } from '../../deployments/secret-sources.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { readStartRequest } from '../../store/instances/start-requests.ts';
 import { isOtherContent, keyContentOf, mayBeRepeat, type KeyContent } from '../../turns/content-digest.ts';
@@ -29,6 +30,7 @@ import { requestContentOf } from './request-content.ts';
 import type { RequestStart } from './request-starts.ts';
 
 interface StartRequestOptions extends PublicationDeps {
+  readonly deployments: PublicationDeps['deployments'] & SourceDeployments;
   readonly database: StatementRunner;
   readonly submit: SubmitTurn;
   readonly contents: KeyContents;
@@ -57,7 +59,7 @@ export class StartRequests {
 
   /** @throws EngineError SUTRA.PROCESS.REQUEST_CONFLICT, and the refusals of a start */
   async make(start: RequestStart, form: FilledForm, { actor, trace }: Requester): Promise<StartedProcess> {
-    const { submit, budget } = this.#options;
+    const { deployments, submit, budget } = this.#options;
     const { fields, startedBy, owner, idempotencyKey } = form;
     const { model, process, source } = start;
     const { tenant, module } = model.identity;
@@ -72,7 +74,7 @@ export class StartRequests {
         : await this.#asMessage(byId, start.node.id, source, ownKey);
     const dedup =
       modelKey ?? (ownKey === null ? null : { tenant, module, channel: '/sutra/requests', dedupKey: ownKey });
-    const content = requestContentOf(start, fields, budget());
+    const content = requestContentOf(start, fields, await secretSourcesOf(deployments, [model]), budget());
     const answer = await submit({
       ...turnFor({
         ...target,

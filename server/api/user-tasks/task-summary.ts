@@ -6,8 +6,9 @@ import { answersIn } from '../../../base/operate/form-fields.ts';
 import { parseExactJsonText } from '../../../definitions/data/values/exact-json.ts';
 import { isFeelNumber } from '../../../definitions/data/values/number.ts';
 import { isContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
-import { namesCopiedToSensitive } from '../../../definitions/package/sensitive-names.ts';
 import { variableLabelsAt } from '../../../definitions/package/user-tasks/variable-labels.ts';
+import { searchableText, SensitiveValues } from '../../../engine/core/hiding/sensitive-values.ts';
+import { secretSourcesOf } from '../../../engine/deployments/secret-sources.ts';
 import { knownFormat } from '../../../engine/store/format/format.ts';
 import { readKeptSummary } from '../../../engine/store/instances/user-tasks.ts';
 import { readInstance } from '../../../engine/store/queries/instances.ts';
@@ -106,7 +107,7 @@ export async function summaryToKeep(
   submitted: Context,
 ): Promise<Context | null> {
   if (knownFormat(services.database) < 8) return null;
-  const { model, node, process } = reading.place;
+  const { node, process } = reading.place;
   const declarations = [process, ...process.nodes.values()].flatMap((scope) =>
     'variables' in scope ? [...scope.variables.values()] : [],
   );
@@ -120,15 +121,27 @@ export async function summaryToKeep(
       ...(choice !== undefined && { choice }),
     }))
     .filter(({ path }) => !declarations.some(({ name, isTransient }) => isTransient && name === path[0]));
-  // The summary outlasts the variables, and with them the values by which a view would recognise the source of a secret.
-  const sources = namesCopiedToSensitive([...model.processes.values()]);
-  const isKept = ({ path }: PlacedFact): boolean => !path.some((name) => sources.has(name));
+  const isKept = await apartFromSources(services, reading, submitted);
   const { businessKey, facts } = caseOf(reading);
   return {
     businessKey,
     facts: facts.filter(isKept),
     answer: withoutHidden(answer.filter(isKept), sensitive).slice(0, MAX_ANSWERS),
   };
+}
+
+/** Returns a test that a fact neither is nor quotes a value which a step may copy into a sensitive variable. */
+async function apartFromSources(
+  { deployments }: Reader,
+  { place, snapshot, stored }: TaskReading,
+  submitted: Context,
+): Promise<(fact: PlacedFact) => boolean> {
+  const root = await deployments.model(snapshot.deploymentId);
+  const sources = await secretSourcesOf(deployments, root === null ? [place.model] : [place.model, root]);
+  const values = new SensitiveValues({ findsShort: place.process.rules.hidesUnrecognisedSecrets });
+  values.collect([stored, submitted], sources);
+  return ({ path, value }) =>
+    !path.some((name) => sources.has(name)) && values.quotedIn(searchableText(value)).length === 0;
 }
 
 /** A task in a called process may be there to hide its caller's data. So a clerk gets the key only if the task shows that value. */

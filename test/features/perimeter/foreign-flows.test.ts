@@ -111,4 +111,29 @@ describe('what a flow of another package computes from a secret', () => {
       await readers.complain(far, 'cannot take 564 months');
       assert.doesNotMatch(await readers.read(id), AGE);
     });
+
+  test("is not kept with a request if the flow copies one of the form's fields into a secret", async () => {
+    const keeping = (input) => ({
+      variables: { card: { sensitive: true } },
+      inputs: { given: 'string', label: 'string' },
+      steps: [{ set: { card: `=${input}` } }],
+    });
+    await readers.deploy('keep', { keep: keeping('given') }, 1, { edition: 6 });
+    await readers.engine.deploy({
+      'package.yaml': "edition: 6\nlabels: { tenant: stranger, module: keep, version: '1' }",
+      'flows/keep.yaml': JSON.stringify(keeping('label')),
+    });
+    const call = { flow: 'keep', input: { given: '=code', label: '=town' } };
+    const steps = [{ start: { form: 'ask', 'started-by': 'who' } }, call, { set: { code: '=null' } }];
+    const form = JSON.stringify({ properties: { code: { type: 'string' }, town: { type: 'string' } } });
+    await readers.deploy('ask', { ask: { steps } }, 1, { edition: 6, files: { 'forms/ask.json': form } });
+    const variables = { code: '48291047', town: 'Lisbon' };
+    const { instanceId } = await readers.post('/sutra/requests', {
+      processId: 'ask',
+      user: 'ann',
+      variables,
+    });
+    const { entered } = await readers.get(`/sutra/requests/${instanceId}?user=ann`);
+    assert.deepEqual(entered, { code: { withheld: 'code' }, town: 'Lisbon' });
+  });
 });

@@ -39,6 +39,29 @@ steps:
   - ${step('C', 'travel')}
   - set: { home: =town }
   - set: { home: null, town: null }`,
+  'flows/quoted.yaml': `variables: { code: { sensitive: true } }
+steps:
+  - ${step('A', 'quoting')}
+  - ${step('B', 'quoting')}
+  - set: { code: =town }
+  - set: { code: null, town: null, remark: null }`,
+  'forms/quoting.json': JSON.stringify(objectOf([], { approved: flag, town: text, remark: text })),
+  'flows/passed.yaml': `steps:
+  - ${step('A', 'place')}
+  - ${step('B', 'place')}
+  - { flow: far, input: { given: =place } }
+  - set: { place: null }`,
+  'forms/place.json': JSON.stringify(objectOf([], { approved: flag, place: text })),
+  'flows/taken.yaml': `variables: { code: { sensitive: true } }
+steps: [{ flow: asking, output: got }, { set: { code: =got.spot } }, { set: { code: null, got: null } }]`,
+};
+const FAR = {
+  'package.yaml': "edition: 6\nlabels: { tenant: bank, module: far, version: '1' }",
+  'forms/spot.json': JSON.stringify(objectOf([], { approved: flag, spot: text })),
+  'flows/far.yaml': `variables: { site: { sensitive: true } }
+inputs: { given: string }
+steps: [{ set: { site: =given } }]`,
+  'flows/asking.yaml': `inputs: {}\nsteps: [${step('A', 'spot')}, ${step('B', 'spot')}]\nresult: { spot: =spot }`,
 };
 const YES = { approved: true, reason: 'The photos match' };
 
@@ -57,6 +80,7 @@ for (const target of anyDatabase()) {
           ...files,
           'package.yaml': `edition: ${edition}\nlabels: { tenant: ${tenant}, module: cases, version: '1' }`,
         });
+      await admin.deploy(FAR);
       const clerk = (name) => principalWith(admin, [{ role: 'user' }], { name, groups: ['staff'] });
       [ann, bob] = [await clerk('ann'), await clerk('bob')];
     });
@@ -186,5 +210,17 @@ for (const target of anyDatabase()) {
         assert.deepEqual(summary.facts, [{ name: 'amount', value: 5 }]);
       }
     });
+
+    for (const [flow, what, entered] of [
+      ['quoted', 'quotes such an answer', { town: 'Aberystwyth', remark: 'near Aberystwyth' }],
+      ['passed', "another package's flow copies into a sensitive variable", { place: 'Aberystwyth' }],
+      ['taken', 'a caller in another package copies into a sensitive variable', { spot: 'Aberystwyth' }],
+    ] as const)
+      it(`keeps no answer that ${what}`, async () => {
+        const first = await open(admin, flow, {}, 'bank');
+        await answer(await answer(first, { approved: true, ...entered }), {});
+        const kept = (await summaryOf(admin, first)).answer.map(({ name }) => name);
+        assert.deepEqual(kept, ['approved']);
+      });
   });
 }
