@@ -85,17 +85,19 @@ export const peekSent = returningRows<
   [skippedKeys: readonly string[], maxCount: number, maxBytes: number]
 >(PEEK_SENT);
 
-/** A longer backlog of a channel is not searched. The number is a guess. */
+/** A longer backlog of a channel is not searched. The numbers are guesses. */
 const MAX_SEARCHED_ROWS = 10_000;
+const MAX_SEARCHED_BYTES = 32 * 1024 * 1024;
 
 /** Uses `send_queue_channel`. A body is the text of a `jsonb`, so a key has one spelling. A match in a job's input only delays. */
 export const MAY_BE_QUEUED: Statement = {
   name: 'may_be_queued',
   text: `
 SELECT count(*) > ${MAX_SEARCHED_ROWS}
-  OR bool_or(position(convert_to('"key": ' || to_jsonb($4::text)::text, 'UTF8') IN body) > 0) IS TRUE AS "isQueued"
+  OR bool_or(CASE WHEN bytes_so_far > ${MAX_SEARCHED_BYTES} THEN true
+    ELSE position(convert_to('"key": ' || to_jsonb($4::text)::text, 'UTF8') IN body) > 0 END) IS TRUE AS "isQueued"
 FROM (
-  SELECT body
+  SELECT body, sum(octet_length(body)) OVER (ORDER BY position ROWS UNBOUNDED PRECEDING) AS bytes_so_far
   FROM send_queue
   WHERE kind = 'job' AND tenant = $1::text AND module = $2::text AND channel = $3::text
   ORDER BY position

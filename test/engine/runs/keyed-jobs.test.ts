@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import fc from 'fast-check';
 import { purgeEndedRuns } from '../../../engine/store/runs/purge.ts';
+import { mayBeQueued } from '../../../engine/store/send-queue.ts';
 import { cancelWaitingJob, Client, moveWaitingJob } from '../../../worker/index.ts';
 import { connect, count, grant, taken } from '../../features/send/shop.ts';
 import { anyDatabase } from '../../support/database.ts';
@@ -305,6 +306,20 @@ for (const target of anyDatabase()) {
       await blocker.query('ROLLBACK');
       const { outcome, duplicate } = await asked;
       assert.deepEqual([outcome, duplicate], ['CANCELLED', true]);
+    });
+
+    it('searches only so many bytes of the queue for a key', async (t) => {
+      const app = await connect(store.url);
+      t.after(() => app.end());
+      const runner = { run: async ({ text }, values) => (await app.query(text, values)).rows };
+      const queueLarge = () =>
+        app.query(`INSERT INTO send_queue (kind, tenant, module, channel, headers, body)
+          VALUES ('job', 'default', 'default', 'large', '{}', convert_to(repeat('x', 20000000), 'UTF8'))`);
+      await app.query('BEGIN');
+      for (const isQueued of [false, true]) {
+        await queueLarge();
+        assert.deepEqual(await mayBeQueued(runner, 'default', 'default', 'large', KEY), { isQueued });
+      }
     });
 
     it('follows the order of a transaction, and ignores one that is rolled back', async (t) => {
