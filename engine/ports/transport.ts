@@ -70,6 +70,8 @@ export interface Delivery extends Omit<Sent, 'version' | 'processId'>, SentConte
   readonly body: Uint8Array;
   /** Attempts are counted from 1. */
   readonly attempt: number;
+  /** Tells two claims apart that have the same `attempt`, because a requeue counts from 1 again. */
+  readonly claimId?: string | null;
   readonly expectsAnswer: boolean;
   readonly undoableCall?: UndoableCall | null;
   /** The `retry` of a call or of its service. Any other delivery follows the operator's settings. */

@@ -29,11 +29,15 @@ import { UNLOCKED_IDS } from './outbox.ts';
 /** The attempts are those of `retries`, to which the operator's ceiling has been applied. */
 const RETRY = `NULLIF(policy -> 'contract' -> 'backoff', 'null') || jsonb_build_object('maxAttempts', retries)`;
 
+/** Every claim and every requeue sets this time. A `Date` would lose its microseconds. */
+const CLAIM_ID = 'extract(epoch FROM claimed_at)::text';
+
 export const COLUMNS = `id, deployment_id AS "deploymentId", tenant, module, channel, instance_id AS "instanceId",
   element_id AS "elementId", idempotency_key AS "idempotencyKey", headers, content_type AS "contentType", body,
   expects_answer AS "expectsAnswer", ${undoableCallOf('outbox')} AS "undoableCall", ${RETRY} AS retry,
   (policy ->> 'quotedCount')::integer AS "quotedCount", policy -> 'terms' AS terms, free_attempts AS "freeAttempts",
-  (extract(epoch FROM now() - doubt_since) * 1000)::double precision AS "doubtMs", policy -> 'hasSecrets' AS "hasSecrets"`;
+  (extract(epoch FROM now() - doubt_since) * 1000)::double precision AS "doubtMs", policy -> 'hasSecrets' AS "hasSecrets",
+  ${CLAIM_ID} AS "claimId"`;
 
 export interface DueDelivery extends Delivery {
   /** The row has been due for this long. A claim gives all its rows the time of the oldest. */
@@ -193,17 +197,17 @@ export const PROLONG_DELIVERY = {
   text: `
 UPDATE outbox
 SET visible_at = now() + $3::double precision * interval '1 millisecond'
-WHERE id = $1::uuid AND state <> 'poisoned' AND attempts = $2::integer
+WHERE id = $1::uuid AND state <> 'poisoned' AND attempts = $2::integer AND ${CLAIM_ID} = $4::text
 RETURNING id`,
 };
 
 /** Hides a claimed row for `visibilityMs` from now. Returns false if this attempt no longer holds the claim (O2). */
 export async function prolongDelivery(
   runner: StatementRunner,
-  { id, attempt }: Delivery,
+  { id, attempt, claimId }: Delivery,
   visibilityMs: number,
 ): Promise<boolean> {
-  return (await runner.run(PROLONG_DELIVERY, [id, attempt, visibilityMs])).length > 0;
+  return (await runner.run(PROLONG_DELIVERY, [id, attempt, visibilityMs, claimId])).length > 0;
 }
 
 /**

@@ -3,7 +3,8 @@ import { after, before, beforeEach, describe, test } from 'node:test';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Relay } from '../../../engine/relay/relay.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
-import { claimDeliveries } from '../../../engine/store/outbox/delivery.ts';
+import { claimDeliveries, poisonDeliveries } from '../../../engine/store/outbox/delivery.ts';
+import { requeueDelivery } from '../../../engine/store/outbox/repair.ts';
 import { silentLog } from '../../../engine/telemetry/observe.ts';
 import { testDatabases } from '../../support/database.ts';
 import type { RelayParts } from './fixtures.ts';
@@ -462,6 +463,28 @@ for (const target of testDatabases()) {
         });
       }
     }
+
+    test(`Y3: a late failure yields to the attempt that has its number after a requeue (${target.name})`, async () => {
+      await insertRows(database, 1);
+      const warnings = [];
+      const { runner, relay } = unstarted({
+        requestLimits: { requestTimeoutMs: 10_000, visibilityMs: 0 },
+        log: { ...silentLog, warn: (event) => warnings.push(event) },
+      });
+      network.answer = async ({ id }) => {
+        runner.failing.add('claim_deliveries');
+        await claimDeliveries(database, 'net', 1, 60_000);
+        await poisonDeliveries(database, [{ id, attempt: 2, error: 'lost', code: 'LOST', incidentId: id }]);
+        await requeueDelivery(database, id);
+        await claimDeliveries(database, 'net', 1, 60_000);
+        return { kind: 'retry', error: 'the peer answered 503', retryAfterMs: null };
+      };
+      await relay.start();
+      await runner.signal.until(
+        () => warnings.includes('outbox.result-dropped') || runner.count('reschedule_deliveries') > 0,
+      );
+      assert.equal(runner.count('reschedule_deliveries'), 0);
+    });
 
     test(`N4: stop lets requests finish, then ends those that hang, and leaves nothing (${target.name})`, async () => {
       await insertRows(database, 2, { channel: 'finishes' });

@@ -50,6 +50,7 @@ for (const target of testDatabases()) {
           doubtMs: null,
           freeAttempts: 0,
           hasSecrets: null,
+          claimId: claimed.claimId,
           lateMs: claimed.lateMs,
         },
       );
