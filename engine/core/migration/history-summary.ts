@@ -141,7 +141,7 @@ function addRerunFacts(
   summary: HistorySummary,
   { event, elementId = null, detail = {} }: HistoryEntry,
 ): void {
-  const { startId, channel, idempotencyKey } = detail;
+  const { startId, channel, idempotencyKey, key } = detail;
   if (event === 'commandReceived' && typeof startId === 'string') summary.startId = startId;
   if (event === 'started') summary.startId ??= elementId;
   if (event === 'entered') summary.firstEnteredId ??= elementId;
@@ -150,6 +150,13 @@ function addRerunFacts(
   if (event === 'leftInDoubt' || event === 'outcomeUnknown')
     summary.unknownOutcomes.set(idempotencyKey, elementId);
   if (event === 'lateSuccess' || event === 'lateFailure') summary.unknownOutcomes.delete(idempotencyKey);
+  // A call that is in doubt may still wait (calls/overtaken-calls.ts). Another wait's message is no response to it.
+  if (
+    event === 'messageReceived' &&
+    typeof key === 'string' &&
+    summary.unknownOutcomes.get(key) === elementId
+  )
+    summary.unknownOutcomes.delete(key);
 }
 
 function addToTrails(summary: HistorySummary, entry: HistoryEntry): void {

@@ -129,6 +129,19 @@ test('a rerun asks about a cancelled call that its service had accepted, in edit
   }
 });
 
+test('a rerun asks about a call that has held another, unless its response has come since', async () => {
+  for (const [status, code] of [[500, 'SUTRA.RERUN.OUTCOME_UNKNOWN'], [200]]) {
+    const steps = `{ parallel: [[${tried(call('first'))}], [${PAUSE}, ${call('again')}]] }`;
+    const { id } = await paused(steps, ['hold', 200], { from: 6 });
+    const key = await eventually(() => shop.keysOf(id)[0]);
+    await fireTimer(id);
+    shop.release(key, status);
+    await shop.engine.post(`/admin/instances/${id}/retry`, {});
+    await eventually(async () => (await shop.engine.instance(id)).status === 'completed');
+    assert.equal(await rerunAfterCancel(id), code);
+  }
+});
+
 test('a migration raises no doubt about a call that got its response, or that only reads', async () => {
   const both = 'response: { statuses: { 402: { error: DECLINED }, 4xx: { error: DECLINED } } }';
   const retried = call('first', 'retry: { max-attempts: 2, initial-delay: PT0.01S }');
