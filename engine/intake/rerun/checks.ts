@@ -91,6 +91,15 @@ function checkOtherBranches({ process, ahead }: Stretch, aroundIds: readonly str
   });
 }
 
+/** The history's summary does not tell which call of a flow has run its steps. */
+function checkOtherCalls(original: Original, { process, call }: Stretch): readonly string[] {
+  if (call === null || hasEvent(original, 'entered', process.id, call.id)) return [];
+  if (!calleeIds(original, call).some((id) => original.history.trails.has(id))) return [];
+  return [
+    `the original has not begun ${stepName(original, process, call.id)}, so the steps that the copy skips inside it may have run only for another call of that flow`,
+  ];
+}
+
 /** Checks the steps that a copy skips by beginning at `from`. */
 export function checkSkipped(original: Original, stretch: Stretch): readonly string[] {
   refuseDeadJoin(stretch);
@@ -104,7 +113,7 @@ export function checkSkipped(original: Original, stretch: Stretch): readonly str
   const aroundIds = graph.scopesAround(firstId);
   const before = reachedFrom([graph.at(firstId).entry], 'previous');
   const enteredAt = (id: string): number => firstPosition(original, 'entered', process.id, id);
-  const warnings = [...checkOtherBranches(stretch, aroundIds)];
+  const warnings = [...checkOtherBranches(stretch, aroundIds), ...checkOtherCalls(original, stretch)];
   for (const node of process.nodes.values()) {
     if (aroundIds.includes(node.id) || !isActivity(node) || node.isForCompensation) continue;
     const isBefore = before.has(graph.at(node.id).exit);

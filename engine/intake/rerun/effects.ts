@@ -1,6 +1,11 @@
 /** Lists the steps and effects that a copy can reach. No condition is evaluated, because later results decide those. */
 import type { RerunEffect } from '../../../base/operate/rerun-words.ts';
-import { destinationOf, sendsOf } from '../../../definitions/model/channel-uses.ts';
+import {
+  channelUsesOf,
+  destinationOf,
+  isUsedByProcess,
+  sendsOf,
+} from '../../../definitions/model/channel-uses.ts';
 import { enclosingIdsOf } from '../../../definitions/model/compensation.ts';
 import {
   isActivity,
@@ -111,8 +116,10 @@ export function effectsAhead(
   const isKnown = (name: string): boolean =>
     queue.some(({ model }) => model.channels.has(name)) ||
     (!original.history.sentChannels.has(name) && activeModels.some(({ channels }) => channels.has(name)));
-  const isSure =
-    original.showsAllWork && former.leftChannels.length === 0 && [...former.sentChannels].every(isKnown);
+  const hasLeftOnce = formerModels(original, original.process.id).some((model) =>
+    hasEffectOnce(model, former.leftChannels),
+  );
+  const isSure = original.showsAllWork && !hasLeftOnce && [...former.sentChannels].every(isKnown);
   return {
     warnings,
     effects: [...effects.values()].map((each) =>
@@ -126,7 +133,7 @@ export function calleeIds({ history }: Original, call: CallActivity): readonly s
   return namedCallees(call) ?? [...history.trails.keys()].filter((id) => id !== null);
 }
 
-/** Lists the original's channels with `effect: once` that no step uses any more. A step on another channel may do that work. */
+/** Lists the original's channels that no step uses any more. A step on another channel may do that work. */
 function channelsLeft(original: Original, roots: readonly Version[], callees: Callees): readonly string[] {
   const models = new Map(roots.map(({ process, model }) => [process, model]));
   const used = new Set<string | null>();
@@ -138,10 +145,7 @@ function channelsLeft(original: Original, roots: readonly Version[], callees: Ca
         for (const { process, model } of callees(id, node, deploymentId)) models.set(process, model);
     }
   if (used.has(null)) return [];
-  const former = formerModels(original, original.process.id);
-  return [...original.history.sentChannels].filter(
-    (name) => !used.has(name) && former.some((model) => hasEffectOnce(model, [name])),
-  );
+  return [...original.history.sentChannels].filter((name) => !used.has(name));
 }
 
 /** A message stays in its module, and a signal in its tenant. A computed name may be any. */
@@ -242,6 +246,11 @@ function effectsAt(
     // The step and its channel may both have been renamed.
     return [...sentChannels].filter((name) => !model.channels.has(name) || leftChannels.includes(name));
   };
+  // A channel with `effect: once` that the original's version has not used may have replaced one that is left.
+  const isReplacement = (name: string): boolean =>
+    leftChannels.length > 0 &&
+    hasEffectOnce(model, [name]) &&
+    !isUsedByProcess(channelUsesOf(original.model), name);
   return targetsOf(node).map(([kind, target]) => {
     const channels = channelsOf([kind, target]);
     const isOnce =
@@ -251,7 +260,10 @@ function effectsAt(
         .some((former) => hasEffectOnce(former, [...channels, ...channelsIn(former)]));
     // Another step has used the channel or thrown a signal, and may be this one under an earlier name.
     const isUnsure =
-      !hasRun && (kind === 'signal' ? hasThrownSignal : channels.some((name) => sentChannels.has(name)));
+      !hasRun &&
+      (kind === 'signal'
+        ? hasThrownSignal
+        : channels.some((name) => sentChannels.has(name) || isReplacement(name)));
     return { kind, step, target, isOnce, isRepeated: isUnsure ? null : hasRun };
   });
 }

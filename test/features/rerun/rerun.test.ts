@@ -224,6 +224,31 @@ for (const target of anyDatabase())
       }
     });
 
+    it('asks about effect: once if only the step that has replaced a call has it', async () => {
+      const { deploy, start, finish, rerun } = shopOn(engine, 'stricter');
+      const charge = '{ call: $-pay, id: charge }';
+      await deploy([work('bill')]);
+      const id = await start();
+      await finish();
+      await deploy([charge]);
+      assert.equal((await rerun(id)).code, 'SUTRA.RERUN.EFFECT_ONCE');
+      await deploy([work('bill'), charge]);
+      assert.match(messagesOf(await rerun(id)).at(-1), /charge .* for the first time/);
+    });
+
+    it('warns that the skipped steps of a flow have run only for another call of it', async () => {
+      const { deploy, start, finish, rerun, cancel } = shopOn(engine, 'twice');
+      await deploy(['{ flow: review, id: one }', ask('sign'), '{ flow: review, id: two }'], {
+        review: [work('book'), NOTE],
+      });
+      const id = await start();
+      await finish();
+      await cancel(id);
+      const warningsOf = async (from) => (await rerun(id, { from, dryRun: true })).warnings.join();
+      assert.match(await warningsOf('two/note'), /has not begun two/);
+      assert.equal(await warningsOf('one/note'), '');
+    });
+
     it("lists the jobs of a user task's listeners", async () => {
       const { start, rerun, cancel } = shopOn(engine, 'listened');
       await engine.deploy({
