@@ -381,7 +381,8 @@ export const tables = {
   encryption_guard: { notSearched: ENGINE_STATE, tenancy: 'shared', isUnfenced: true },
   key_watch: { notSearched: ENGINE_STATE, tenancy: { stage: 'rest' } },
   old_release: { notSearched: ENGINE_STATE, tenancy: 'shared' },
-  old_text: { notSearched: ENGINE_STATE, tenancy: { stage: 'rest' } },
+  // A heartbeat writes it when it forgets a replica of an earlier release.
+  old_text: { notSearched: ENGINE_STATE, tenancy: { stage: 'rest' }, isUnfenced: true },
   outage_grace: { notSearched: ENGINE_STATE, tenancy: 'shared' },
   principal_revision: { notSearched: ENGINE_STATE, tenancy: 'shared' },
   purge_progress: { notSearched: ENGINE_STATE, tenancy: 'shared' },

@@ -85,14 +85,26 @@ if (hasServerPrograms) {
           (error: unknown) => assert.equal(error.constraint, 'split_fence'),
         );
       }
-      const bookkeeping = 'audit_entry audit_link database_format encryption_guard replica schema_migration';
-      assert.equal(writable.join(' '), `${bookkeeping} split tenant_guard worker_stream`);
+      const bookkeeping = 'audit_entry audit_link database_format encryption_guard old_text replica';
+      assert.equal(writable.join(' '), `${bookkeeping} schema_migration split tenant_guard worker_stream`);
       const report = await status();
       assert.deepEqual([report.split.state, report.missingGuards], ['fenced', undefined]);
       assert.equal((await engine.get('/sutra/health/ready')).status, 200);
       // A change is refused before its first write, which might come only after the split has ended.
       const { body } = await engine.post(`/admin/dead-letters/${randomUUID()}/replay`, {});
       assert.equal(body.attributes.causeCode, 'SUTRA.SPLIT.FENCED');
+    });
+
+    it('lets a heartbeat forget a dead replica of an earlier release', async (test) => {
+      await begin();
+      test.after(abort);
+      await sql(
+        old.url(),
+        `INSERT INTO replica (id, host, pid, release, format, seen_at)
+        VALUES (gen_random_uuid(), 'gone', 1, '0.7.0', 7, now() - interval '1 minute')`,
+      );
+      await open();
+      assert.deepEqual(await sql(old.url(), 'SELECT format FROM replica'), [{ format: 8 }]);
     });
 
     it("waits for an application's transaction, and refuses one whose snapshot is older than the fence", async (test) => {
