@@ -13,6 +13,7 @@ import type { KeyWarning } from '../ports/transport.ts';
 import type { Database } from '../store/driver/database.ts';
 import { findInboxRows, insertInboxRows, readInboxReply, recordReplies } from '../store/instances/inbox.ts';
 import { isOwnRepeat, submissionNote } from '../store/instances/submissions.ts';
+import { confirmTenants } from '../store/removal/refusals.ts';
 import { throwSignals, type SignalReach } from '../store/triggers/signals.ts';
 import { compareContent, type KeyContent } from '../turns/content-digest.ts';
 
@@ -37,8 +38,14 @@ export interface ThrownFromOutside extends SignalReach {
 export function throwSignal(database: Database, signal: SignalFromOutside): Promise<ThrownFromOutside> {
   const { tenant, name, payload, idempotencyKey, content, trace } = signal;
   const thrown = [{ tenant, name, payload: encodeValue(payload), throwerId: null, trace }];
+  const deliver = async (runner: StatementRunner): Promise<SignalReach> => {
+    const reach = await throwSignals(runner, thrown);
+    // Its receivers may have left with the tenant, and then no row is written that the database could refuse.
+    if (reach.instances + reach.starts === 0) await confirmTenants(runner, [tenant]);
+    return reach;
+  };
   return database.transaction(async (runner) => {
-    if (idempotencyKey === null) return { ...(await throwSignals(runner, thrown)), isDuplicate: false };
+    if (idempotencyKey === null) return { ...(await deliver(runner)), isDuplicate: false };
     // No module or channel can have these names, so the key collides with no message's.
     const key = { tenant, module: '', channel: `/sutra/signals/${name}`, dedupKey: idempotencyKey };
     // The insert waits for a concurrent commit of the same key. The instance id is only a placeholder.
@@ -57,7 +64,7 @@ export function throwSignal(database: Database, signal: SignalFromOutside): Prom
     }
     const note = submissionNote(submission);
     if (note !== null) await insertInboxRows(runner, [{ ...note, instanceId: randomUUID(), reply: null }]);
-    const reach = await throwSignals(runner, thrown);
+    const reach = await deliver(runner);
     const bodyBase64 = Buffer.from(JSON.stringify(reach)).toString('base64');
     const reply = { contentType: 'application/json', headers: {}, bodyBase64 };
     await recordReplies(runner, [{ ...key, reply }]);

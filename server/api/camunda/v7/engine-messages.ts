@@ -25,10 +25,12 @@ import {
   requireTenant,
   requireWholeTenant,
 } from '../../../../engine/deployments/scope-checks.ts';
-import { isInScope, wholeTenants, type Scope } from '../../../../engine/ports/scope.ts';
+import { isInScope, theOnly, wholeTenants, type Scope } from '../../../../engine/ports/scope.ts';
 import type { InboundDelivery, KeyWarning } from '../../../../engine/ports/transport.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import { SUBMISSION_HEADER } from '../../../../engine/store/instances/submissions.ts';
+import { tenantsOf } from '../../../../engine/store/queries/scope.ts';
+import { confirmTenants } from '../../../../engine/store/removal/refusals.ts';
 import { jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { tooWide, type CamundaCall } from '../shared/camunda-route.ts';
@@ -142,6 +144,7 @@ async function deliverAll(
   headers: CamundaCall['headers'],
 ): Promise<readonly Result[]> {
   const models = await modelsOf(services, wanted);
+  if (models.length === 0) await refuseIfRemoved(services, wanted);
   // Without `all`, a message that no model in scope receives is refused below, as a mismatch.
   if (models.length === 0 && wanted.isForAll) await refuseIfOutOfScope(services, wanted);
   const waits = await findWaits(services, models, wanted);
@@ -248,6 +251,12 @@ function refuseKeyForAll(
       'all',
       'cannot be used with an Idempotency-Key or a dedup-key, because a repeat would reach waiting instances again; send one message for each instance, under a key of its own',
     );
+}
+
+/** A removal retires the tenant's deployments, and this replica may not have heard of it yet. Other callers' tenants are not revealed. */
+async function refuseIfRemoved({ database }: Services, { scope, tenant }: Correlation): Promise<void> {
+  const meant = tenant ?? theOnly(scope, 'tenant');
+  if (meant !== null && (tenantsOf(scope)?.includes(meant) ?? true)) await confirmTenants(database, [meant]);
 }
 
 /** Refuses a message whose receivers are all out of scope (M5). Other tenants are not searched, so nothing of them leaks. */

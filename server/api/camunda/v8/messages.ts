@@ -23,6 +23,7 @@ import type { BufferedOutcome, InboundOutcome } from '../../../../engine/ports/t
 import { readInstanceStanding } from '../../../../engine/store/camunda/jobs.ts';
 import { listLiveDeployments } from '../../../../engine/store/deployments.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
+import { confirmTenants } from '../../../../engine/store/removal/refusals.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import type { CamundaCall } from '../shared/camunda-route.ts';
@@ -185,6 +186,8 @@ async function receiversOf(
   const live = (await listLiveDeployments(services.database)).filter(
     (row) => row.tenant === tenant && isPossible(tenant, channel),
   );
+  // A removal retires the tenant's deployments, and this replica may not have heard of it yet.
+  if (live.length === 0 && isPossible(tenant, channel)) await confirmTenants(services.database, [tenant]);
   await services.deployments.catchUp(live.map(({ id }) => id));
   const modules = new Map<string, boolean>();
   for (const { id, module } of live) {

@@ -73,6 +73,26 @@ for (const target of testDatabases()) {
       await database.close();
     });
 
+    // It comes first, because other routes make the replica read the removed tenants.
+    test('a signal or message that reaches nobody is refused, because it may have a receiver on the other side', async () => {
+      const statusesOf = async (tenantId) => {
+        const answers = [
+          await admin.post(`/sutra/signals/news?tenant=${tenantId}`, {}),
+          await admin.post('/v2/messages/publication', { name: 'news', tenantId }),
+          await admin.post('/v2/messages/correlation', { name: 'news', tenantId }),
+          await admin.post('/engine-rest/message', { messageName: 'news', all: true, tenantId }),
+          await (tenantId === 'zeta' ? ofMoved : ofStaying).post('/engine-rest/message', {
+            messageName: 'news',
+          }),
+        ];
+        return answers.map(({ status }) => status);
+      };
+      assert.deepEqual(await statusesOf('zeta'), [503, 503, 503, 503, 503]);
+      assert.deepEqual(await statusesOf('acme'), [202, 200, 404, 204, 400]);
+      const foreign = await ofStaying.post('/engine-rest/message', { messageName: 'news', tenantId: 'zeta' });
+      assert.equal(foreign.status, 400);
+    });
+
     test('M1: updates and deletions are refused for the moved tenant, and made for the other', async () => {
       const changesOf = (tenant, { instance, task, letter, run } = ids[tenant]) => [
         ['DELETE', `/admin/data-stores/stock/records/nails?tenant=${tenant}`],
