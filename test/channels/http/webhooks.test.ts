@@ -116,6 +116,50 @@ describe('webhooks', () => {
     });
   });
 
+  it('an event is a duplicate exactly if the key that its channel names has come before', async () => {
+    const header = (name: string) => ({ 'idempotency-key-header': name });
+    const byId = { 'dedup-key': '=get value(header, "x-id")' };
+    const keys = [
+      ['hmac', header('Idempotency-Key'), 'id'],
+      ['body-secret', header('Idempotency-Key'), 'id'],
+      ['body-secret', header('X-Id'), 'id'],
+      ...['hmac', 'github'].flatMap((kind) => [
+        [kind, header('X-Hub-Signature-256'), 'n'],
+        [kind, { ...header('X-Id'), ...byId }, 'id'],
+        [kind, { 'dedup-key': '=payload.n' }, 'n'],
+      ]),
+    ];
+    const settings = {
+      hmac: { name: 'X-Hub-Signature-256', prefix: 'sha256=', encoding: 'hex' },
+      'body-secret': { field: 'state' },
+    };
+    const events = ['a', 'b'].flatMap((id) => [1, 2].map((n) => ({ id, n })));
+    for (const [index, [kind, key, field]] of keys.entries()) {
+      const name = `keyed${index}`;
+      const auth = { kind, reference: 'env:META_SECRET', ...settings[kind] };
+      await receive({
+        name,
+        transport: 'http',
+        bind: `POST /${name}`,
+        'ack-mode': 'on-persist',
+        auth,
+        ...key,
+      });
+      for (const [at, event] of events.entries()) {
+        const body = JSON.stringify({ n: event.n, state: SECRETS.META_SECRET });
+        const headers = {
+          'x-hub-signature-256': `sha256=${hmac(SECRETS.META_SECRET, body, 'hex')}`,
+          ...Object.fromEntries(
+            ['idempotency-key', 'x-id', 'x-github-delivery'].map((each) => [each, event.id]),
+          ),
+        };
+        const isKnown = events.slice(0, at).some((earlier) => earlier[field] === event[field]);
+        const { duplicate } = (await engine.post(`/${name}`, body, headers)).body;
+        assert.equal(duplicate, isKnown, JSON.stringify([kind, key, event]));
+      }
+    }
+  });
+
   it("Shopify's order is taken once, and only with the signature of its bytes", async () => {
     await receive(recipe('shopify'));
     const body = '{ "id": 820982911946154508, "note": "Zoë" }';
