@@ -62,6 +62,8 @@ export interface PlanStep {
   readonly isConnector?: boolean;
   /** A portable call has a service of its own name, with a circuit. */
   readonly hasCircuit?: boolean;
+  /** A portable call has a service of its own name, with a limit that no story reaches. So it passes a gate. */
+  readonly hasLimit?: boolean;
   /** The API of a portable call forgets a key after `KEY_LIFETIME_MS`. */
   readonly hasShortKeys?: boolean;
   /** A called flow gets a large input, and the undo steps of its calls read it. */
@@ -350,6 +352,8 @@ export function stepRetryOf({ options }: Partial<PlanStep>, isUndo = false) {
 export const hasReplies = ({ notation }: Plan): boolean => notation === 'flow' || notation === 'bpmn';
 export const itemsOf = ({ runs = 2 }: PlanStep): string =>
   `=[${Array.from({ length: runs }, (_, index) => index + 1).join(', ')}]`;
+export const hasService = ({ hasCircuit, hasLimit }: Partial<PlanStep>): boolean =>
+  hasCircuit === true || hasLimit === true;
 export const takesMessage = ({ kind, event }: PlanStep): boolean => kind === 'ask' || event === 'message';
 
 export const isOfEdition5 = ({ edition }: Plan): boolean => (edition ?? 0) >= 5;
@@ -396,6 +400,7 @@ function smallerSteps(step: PlanStep): PlanStep[] {
     'isRemote',
     'isConnector',
     'hasCircuit',
+    'hasLimit',
     'hasShortKeys',
     'excludesRequester',
   ].filter((key) => key in step && !(key === 'options' && step.options.retry?.multiplier));

@@ -1,5 +1,6 @@
 /** Plays what happens around the work of a story: time, and for a twin also outages, pauses, crashes and a missing secret. */
 import type { Ledger } from './ledger.ts';
+import { hasService } from './plan.ts';
 import type { Attempt, View, World } from './world.ts';
 
 const SECOND_MS = 1_000;
@@ -92,7 +93,9 @@ export class Surroundings {
   #services({ tasks }: View): string[] {
     const { plan, steps, paused } = this.#ledger;
     const channels = tasks.map(({ channel }) => channel).filter((channel) => !paused.has(channel));
-    return channels.filter((channel) => !plan.isPortable || steps.get(channel)?.step.hasCircuit).sort();
+    return channels
+      .filter((channel) => !plan.isPortable || hasService(steps.get(channel)?.step ?? {}))
+      .sort();
   }
 
   async #setSecret(hasSecret: boolean): Promise<boolean> {

@@ -4,6 +4,7 @@ import { compilePackage } from '../../../../definitions/package/package.ts';
 import {
   allSteps,
   hasReplies,
+  hasService,
   isOfEdition6,
   itemsOf,
   KEY_LIFETIME_MS,
@@ -30,7 +31,8 @@ const REPLY_SCHEMA = JSON.stringify({ type: 'object', required: ['from'] });
 const PAUSE_INPUT = { pause: { type: 'string', optional: true } };
 /** With tiny storage sizes, this is too large for a part. */
 const PARCEL = { text: 'x'.repeat(600) };
-const CIRCUIT = { failures: 1, 'open-for': 'PT80S' };
+const CIRCUIT = { circuit: { failures: 1, 'open-for': 'PT80S' } };
+const LIMIT = { 'max-concurrent': 100 };
 const JUDGE_FLOW = 'inputs: { risk: number }\nsteps: [{ set: { isRisky: =risk > 80 } }]';
 
 /** Returns null if the compiler refuses the package. */
@@ -79,7 +81,9 @@ export function packageOf(
   );
   for (const step of steps.filter(({ undoneAs }) => undoneAs === 'flow'))
     models.push([`flows/only-${step.id}.yaml`, stringify({ inputs: PAUSE_INPUT, steps: [bareCall(step)] })]);
-  const services = steps.filter(({ hasCircuit }) => hasCircuit).map(({ id }) => [id, { circuit: CIRCUIT }]);
+  const services = steps
+    .filter(hasService)
+    .map(({ id, hasCircuit, hasLimit }) => [id, { ...(hasCircuit && CIRCUIT), ...(hasLimit && LIMIT) }]);
   return {
     'package.yaml': JSON.stringify(settings),
     'channels.yaml': JSON.stringify({
@@ -127,11 +131,12 @@ function channelsOf(plan: Plan, steps: readonly PlanStep[], api): object[] {
 }
 
 /** The timeout is the longest, because it runs by the real clock. */
-function portableChannel(
-  { id: name, options, isConnector, hasCircuit, hasShortKeys }: Partial<PlanStep>,
-  api,
-): object {
-  const shared = { ...(options?.effect && { effect: options.effect }), ...(hasCircuit && { service: name }) };
+function portableChannel(step: Partial<PlanStep>, api): object {
+  const { id: name, options, isConnector, hasShortKeys } = step;
+  const shared = {
+    ...(options?.effect && { effect: options.effect }),
+    ...(hasService(step) && { service: name }),
+  };
   if (api === undefined) return { name, transport: 'pull', task: shared };
   return {
     name,

@@ -35,5 +35,6 @@ function portableCall(
     ...(isOnlyByHttp && !isOnce && random.chance(0.5) && { hasShortKeys: true }),
     ...(random.chance(0.5) && { isConnector: true }),
     ...(random.chance(0.25) && { hasCircuit: true }),
+    ...(random.chance(0.4) && { hasLimit: true }),
   };
 }

@@ -12,6 +12,7 @@ const twin = (kind: string, notation: string, steps, events: string, more = {}):
 });
 const byHttp = (notation: string, steps, events: string) =>
   twin('transport', notation, steps, events, { isPortable: true });
+const ONCE = { attempts: 3, options: { retry: portableRetry(3), effect: 'once' } };
 const refunded = { undoes: true, passesResult: true };
 
 export const TWIN_TOURS = {
@@ -103,13 +104,12 @@ export const TWIN_TOURS = {
     'flow',
     [
       parallel(
-        ...['call1', 'call2', 'call3'].map((id) => [
-          step(id, [], { attempts: 3, options: { retry: portableRetry(3), effect: 'once' } }),
-        ]),
+        ...['call1', 'call2', 'call3'].map((id) => [portable(id, ONCE)]),
         [portable('call4')],
+        [portable('call5', { ...ONCE, hasLimit: true })],
       ),
     ],
-    'fail call1; doubt call2; pass 25; crash; record call2; retry call1; record call3',
+    'fail call1; doubt call2; pass 25; crash; record call2; retry call1; record call3; record call5',
   ),
   'a person repeats a call that has timed out in doubt': byHttp(
     'flow',
