@@ -48,7 +48,7 @@ import type { Tracer } from '../telemetry/tracer.ts';
 import { channelBufferPlan } from '../turns/buffer-plan.ts';
 import { KEY_IGNORED } from '../turns/content-digest.ts';
 import { checkBodySize, submissionIdOf } from '../turns/delivery-checks.ts';
-import { asReplay, hasKey, KeyContents, markShared } from '../turns/key-contents.ts';
+import { asReplay, hasKey, KeyContents } from '../turns/key-contents.ts';
 import { addressedTarget, inboxKeyOf, planMessage, shardKeyOf, startsOf } from '../turns/message-targets.ts';
 import { orderValuesOf } from '../turns/order-keys.ts';
 import type { LoopbackPort, SettledTurn, TimerPort } from '../turns/ports.ts';
@@ -499,13 +499,13 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     const budget = this.#budget();
     const starts = startsOf(route, message);
     const key = dedupKeyOf(route.channel, starts[0]?.source ?? null, message, budget);
+    const dedup = inboxKeyOf(route, key ?? storedKey);
     const replyTo = { channel: route.channel.name, dedupKey: key ?? storedKey };
     const ackMode = starts[0]?.source.ack ?? route.channel.ackMode;
     const isAwaited = arrival === 'stored' ? !(UNAWAITED_HEADER in delivery.headers) : arrival === 'awaited';
     const requestId =
       isAwaited && ackMode === 'on-complete' ? requestIdOf(route.channel, replyTo.dedupKey) : null;
     const plain = withKey(message, key, starts[0]?.source.dedupKey ?? route.channel.dedupKey);
-    const dedup = markShared(inboxKeyOf(route, key ?? storedKey), plain);
     const keyed = requestId === null ? plain : { requestId, ...plain };
     const { targets, isBroadcast } = planMessage(route, starts, keyed, budget, replyTo);
     const { isImpatient } = delivery;

@@ -13,8 +13,7 @@ import type { InboundDelivery, PublishedDelivery } from '../ports/transport.ts';
 import type { BufferedMessage, StoredMessage } from '../store/buffer/messages.ts';
 import { queueKeyOf } from '../turns/buffer-keys.ts';
 import { publicationTargets, publishedMessage } from '../turns/buffer-plan.ts';
-import { markShared } from '../turns/key-contents.ts';
-import { startsOf } from '../turns/message-targets.ts';
+import { inboxKeyOf, startsOf } from '../turns/message-targets.ts';
 import type { BufferPlan, Target, TurnKey, TurnRequest } from '../turns/turn.ts';
 
 export interface PublicationDeps {
@@ -72,7 +71,7 @@ export async function publicationRequest(
       targets.push(...publicationTargets(route, keyed, correlationKey, budget(), startsAlways));
       // Camunda takes a message's id again once its time to live is over, so only the buffer remembers it.
       const isRemembered = !isExact || (start?.dedupKey ?? route.channel.dedupKey) !== null;
-      const key = dedupKey === null ? null : markShared({ tenant, module, channel, dedupKey }, keyed);
+      const key = inboxKeyOf(route, dedupKey);
       if (key !== null && isRemembered) inboxKeys.push(key);
     } catch (error) {
       // A module deployed after the message arrived may refuse it. The others still get it.

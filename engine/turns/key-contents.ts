@@ -39,7 +39,7 @@ import {
   type KeyedValue,
 } from './content-digest.ts';
 import { submissionIdOf } from './delivery-checks.ts';
-import { inboxKeyOf, startsOf } from './message-targets.ts';
+import { hasOwnKeys, inboxKeyOf, startsOf } from './message-targets.ts';
 import { requestNoteOf } from './request-note.ts';
 import type { SubmitTurn, TurnKey, TurnRequest } from './turn.ts';
 
@@ -96,10 +96,7 @@ export class KeyContents {
     const source = startsOf(route, message)[0]?.source ?? null;
     const key = dedupKeyOf(route.channel, source, message, budget);
     const keyed = withKey(message, key, source?.dedupKey ?? route.channel.dedupKey);
-    return {
-      dedup: markShared(inboxKeyOf(route, key), keyed),
-      content: this.ofMessage(route, delivery, keyed),
-    };
+    return { dedup: inboxKeyOf(route, key), content: this.ofMessage(route, delivery, keyed) };
   }
 
   /**
@@ -262,18 +259,9 @@ export function asReplay({ channel }: ChannelRoute, request: TurnRequest, isCorr
   };
 }
 
-/** Marks the key of a message if a `dedup-key` has given it. */
-export function markShared(key: InboxKey | null, { dedupKey }: InboundMessage): TurnKey | null {
-  return key !== null && dedupKey?.expression ? { ...key, isShared: true } : key;
-}
-
 /** Whether the sender or the model gives a message of this route a key. */
 export function hasKey(route: ChannelRoute, headers: InboundDelivery['headers']): boolean {
   return hasOwnKeys(route) || 'idempotency-key' in headers;
-}
-
-function hasOwnKeys({ channel, starts }: ChannelRoute): boolean {
-  return channel.dedupKey !== null || starts.some(({ source }) => source.dedupKey !== null);
 }
 
 /** The id of a signed webhook or of a broker's message names an event, which may come again with other details. */

@@ -19,9 +19,8 @@ import type { AliasValue, ReplyAddress } from '../core/state/snapshot.ts';
 import type { InboundMessage } from '../core/state/stimulus.ts';
 import { matchStarts, type ChannelRoute, type StartRoute } from '../deployments/routing.ts';
 import type { AliasKey } from '../store/instances/aliases.ts';
-import type { InboxKey } from '../store/instances/inbox.ts';
 import { instanceOfKey } from './implicit-key.ts';
-import type { AliasTarget, InstanceTarget, StartTarget, Target } from './turn.ts';
+import type { AliasTarget, InstanceTarget, StartTarget, Target, TurnKey } from './turn.ts';
 
 export interface MessagePlan {
   /** The message can trigger these start events. The first may have its own dedup key and acknowledgement mode. */
@@ -237,9 +236,12 @@ export function addressedTarget(
   return { kind: 'instance', instanceId, scope: { tenant, module }, stimulus };
 }
 
-export function inboxKeyOf(
-  { tenant, module, channel }: ChannelRoute,
-  dedupKey: string | null,
-): InboxKey | null {
-  return dedupKey === null ? null : { tenant, module, channel: channel.name, dedupKey };
+export function inboxKeyOf(route: ChannelRoute, dedupKey: string | null): TurnKey | null {
+  if (dedupKey === null) return null;
+  const key = { tenant: route.tenant, module: route.module, channel: route.channel.name, dedupKey };
+  return hasOwnKeys(route) ? { isShared: true, ...key } : key;
+}
+
+export function hasOwnKeys({ channel, starts }: ChannelRoute): boolean {
+  return channel.dedupKey !== null || starts.some(({ source }) => source.dedupKey !== null);
 }

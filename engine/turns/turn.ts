@@ -208,7 +208,7 @@ export interface BufferPlan {
 }
 
 export interface TurnKey extends InboxKey {
-  /** The key comes from a `dedup-key`, which people's requests share, also those of another version (`request-note.ts`). */
+  /** The channel or one of its starts has a `dedup-key`, so a person may have entered this key, also in another version (`request-note.ts`). */
   readonly isShared?: true;
 }
 

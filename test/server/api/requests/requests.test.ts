@@ -250,6 +250,23 @@ steps: [{ start: { ${ASKING} } }, { set: { card: =code } }, { set: { card: null,
       assert.equal((await correlate('other', instanceId)).status, 204);
     });
 
+    test("a CloudEvent's id is not taken for the key that a person has entered at a start", async () => {
+      await admin.deploy({
+        'package.yaml': "edition: 6\nlabels: { tenant: hall, module: hr, version: '1' }",
+        'forms/leave.json': filesOf('hall')['forms/leave.json'],
+        'channels.yaml':
+          'channels: [{ name: calls, transport: http, bind: POST /hall, ack-mode: on-persist }]',
+        'flows/call.yaml': `steps:
+  - { start: calls, type: open, variable: first, dedup-key: =first.id, ${ASKING} }
+  - { wait: calls, type: more, alias: { note: { expression: =first.note, message: =payload.note } } }`,
+      });
+      await made(await staff(admin, 'gil', 'hall'), 'call', { id: '/shop 1', note: 'asked' });
+      const event = { 'ce-specversion': '1.0', 'ce-source': '/shop', 'ce-type': 'more' };
+      const send = (id) => admin.post('/hall', { note: 'asked' }, { ...event, 'ce-id': id });
+      assert.equal(await outcomeOf(send('1')), 'SUTRA.INBOUND.KEY_OF_REQUEST');
+      assert.deepEqual([(await send('2')).body.duplicate, (await send('2')).body.duplicate], [false, true]);
+    });
+
     test("a Camunda 8 message is not taken for the repeat of a person's request", async () => {
       await admin.deploy({
         'package.yaml': "edition: 6\nlabels: { tenant: gate, module: hr, version: '1' }",
