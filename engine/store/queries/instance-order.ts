@@ -24,6 +24,7 @@ export type Sorted<Row> = Row & { readonly sortId: string };
 export interface InstanceListQuery<Row> extends ListQuery<Row> {
   /** These are null if an index of the filter finds all its rows, and they are few. */
   readonly bounds: InstanceBounds | null;
+  readonly isInIdOrder?: boolean | undefined;
 }
 
 const SORT_ID = 'COALESCE(sort_id, id)';
@@ -47,11 +48,11 @@ export async function readNewestFirst<Row extends { readonly id: string }>(
   database: Database,
   query: InstanceListQuery<Row>,
 ): Promise<Page<Sorted<Row>>> {
-  const { list, builder, page, bounds } = query;
-  if (bounds !== null && !(await hasSortIds(database))) {
+  const { list, builder, page, bounds, isInIdOrder } = query;
+  if (isInIdOrder === true || (bounds !== null && !(await hasSortIds(database)))) {
     builder.select({ sortId: 'id' });
-    const walks = rootWalks(database, bounds);
-    return readLargePage<Sorted<Row>>(database, { ...query, table: 'instance', walks }, 'desc');
+    const way = bounds === null ? { isNarrow: true } : { walks: rootWalks(database, bounds) };
+    return readLargePage<Sorted<Row>>(database, { ...query, table: 'instance', ...way }, 'desc');
   }
   const afterId = idOfCursor(list, page.cursor);
   builder.select(database.knex.raw(`${SORT_ID} AS "sortId"`));

@@ -35,6 +35,8 @@ export type InstanceFilter = Scoped &
     readonly ends?: readonly EndRef[] | null;
     /** Only those that have not ended. */
     readonly isLive?: true;
+    /** The list goes by the ids, as in release 0.7.0, and not by the starts. */
+    readonly isInIdOrder?: boolean;
   };
 
 export interface InstanceSummary {
@@ -117,7 +119,7 @@ export async function listInstances(
       { ...query, table: 'instance', isNarrow: bounds === null },
       filter.endedAfter,
     );
-  const found = await readNewestFirst(database, { ...query, bounds });
+  const found = await readNewestFirst(database, { ...query, bounds, isInIdOrder: filter.isInIdOrder });
   for (const row of found.rows) Reflect.deleteProperty(row, 'sortId');
   return found;
 }

@@ -175,7 +175,7 @@ export async function listIndexedInstances(
   page: PageRequest,
 ): Promise<Candidates<InstanceCandidate>> {
   const { limit, cursor } = page;
-  const all = await hitsToSort(database, lookup, cursor);
+  const all = filter.isInIdOrder === true ? null : await hitsToSort(database, lookup, cursor);
   const ids = all ?? (await listHits(database, lookup, idOfCursor(INSTANCE_LIST, cursor) ?? LAST_ID, limit));
   if (ids.length === 0) return { rows: [], nextCursor: null };
   const builder = instancesMatching(database, filter).whereRaw('id = ANY (?::uuid[])', [ids]);
@@ -205,6 +205,7 @@ export async function listScannedInstances(
     builder,
     page,
     bounds: boundsOf(filter),
+    isInIdOrder: filter.isInIdOrder,
   });
   const reachedId = found.rows.length < limit ? idOfCursor(INSTANCE_LIST, found.nextCursor) : null;
   return reachedId === null ? found : { ...found, reachedAt: new Date(timeOfId(reachedId)) };

@@ -37,7 +37,7 @@ export type InstanceQuery = z.output<z.ZodObject<typeof instanceFilter>>;
 export function findInstances(
   services: Pick<Services, 'database' | 'deployments'>,
   scope: Scope,
-  query: InstanceQuery,
+  query: InstanceQuery & Pick<InstanceFilter, 'isInIdOrder'>,
   page: PageRequest,
   ids: readonly string[] | null = null,
 ): Promise<SearchPage<InstanceSummary>> {
@@ -56,7 +56,7 @@ export function findInstances(
 async function findCandidates(
   services: Pick<Services, 'database' | 'deployments'>,
   scope: Scope,
-  { variable, value, ends: end, ...same }: InstanceQuery & Pick<InstanceFilter, 'isLive'>,
+  { variable, value, ends: end, ...same }: InstanceQuery & Pick<InstanceFilter, 'isLive' | 'isInIdOrder'>,
   page: PageRequest,
   ids: readonly string[] | null,
 ): Promise<SearchPage<InstanceSummary>> {

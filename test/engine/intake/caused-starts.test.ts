@@ -7,7 +7,10 @@ import { afterEach, describe, it } from 'node:test';
 import pg from 'pg';
 import { derivedId, idNextTo, timeOfId } from '../../../base/new-id.ts';
 import { throwSignal } from '../../../engine/intake/throw-signal.ts';
+import { INSTANCE_LIST } from '../../../engine/store/queries/instances.ts';
+import { encodeCursor } from '../../../engine/store/queries/list.ts';
 import { chain, eight } from '../../server/api/camunda/small-models.ts';
+import { operate, reached } from '../../server/api/operations/stock.ts';
 import { sutra } from '../../support/command.ts';
 import { postgresqlOnly } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
@@ -281,7 +284,7 @@ for (const target of postgresqlOnly()) {
 
     it('are listed and searched in the order of their starts, although their causes are older', async () => {
       const engine = await start(await create());
-      const keep = `{ set: { kind: '="same"' } }`;
+      const keep = `{ set: { kind: '="same"', other: '="same"' } }`;
       const files = packageOf({
         order: `${keep}, { call: ask, input: none }, { send: notes }, { id: again, call: ask, input: none }, { signal: news }`,
         plain: keep,
@@ -309,6 +312,28 @@ for (const target of postgresqlOnly()) {
           next = nextCursor && `&cursor=${nextCursor}`;
         }
         assert.deepEqual(found, ['informed', 'plain', 'noted', 'plain', 'order'], filter);
+      }
+      const idsOf = async (processId) =>
+        (await engine.get(`/sutra/instances?processId=${processId}`)).body.instances.map(({ id }) => id);
+      const newest = await operate(engine, { action: 'retry', filter: {}, limit: 1 });
+      const { items } = (await engine.get(`/sutra/operations/${newest}/items`)).body;
+      assert.deepEqual([items[0].instanceId], await idsOf('informed'));
+      // A replica of 0.7.0 goes by the ids, so its first batch may end before both instances with an older cause.
+      const listed = encodeCursor(INSTANCE_LIST, (await idsOf('plain')).slice(-1));
+      for (const { filter, cursor } of [
+        { filter: {}, cursor: listed },
+        { filter: { variable: 'kind', value: 'same' }, cursor: encodeCursor('search', ['indexed', listed]) },
+        { filter: { variable: 'other', value: 'same' }, cursor: encodeCursor('search', ['scanned', listed]) },
+      ]) {
+        const id = await operate(engine, { action: 'retry', filter });
+        await reached(engine, id);
+        await sql(engine, `DELETE FROM operation_item WHERE operation_id = '${id}'`);
+        await sql(
+          engine,
+          `UPDATE operation SET state = 'paused', matched = 0, failed = 0, next_cursor = '${cursor}' WHERE id = '${id}'`,
+        );
+        await engine.post(`/sutra/operations/${id}/resume`, {});
+        assert.equal((await reached(engine, id)).matched, 3, JSON.stringify(filter));
       }
     });
 

@@ -34,9 +34,11 @@ export async function selectInstances(
   const wanted = (request.limit ?? Infinity) - from.matched;
   const until = performance.now() + MAX_MS;
   const ids = new Set<string>();
+  // A replica of release 0.7.0 may have stored the cursor, or go on from it. Only a limit and a dry run's sample need the newest first.
+  const filter = { ...request.filter, isInIdOrder: request.limit === undefined && !request.dryRun };
   let cursor = from.nextCursor;
   do {
-    const page = await findInstances(services, scope, request.filter, { limit: PAGE_ROWS, cursor });
+    const page = await findInstances(services, scope, filter, { limit: PAGE_ROWS, cursor });
     for (const row of page.rows) if (!request.onlyApplicable || isApplicable(request, row)) ids.add(row.id);
     if (ids.size >= wanted) return { ids: [...ids].slice(0, wanted), nextCursor: null };
     cursor = page.nextCursor;
