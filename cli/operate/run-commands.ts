@@ -29,6 +29,7 @@ import {
   resumeText,
   riskOption,
   timeQuery,
+  type Named,
   type TimeOptions,
 } from './views/given-time.ts';
 
@@ -269,7 +270,7 @@ function scheduleCommands(): readonly Command[] {
   const resume = scheduleCommand(
     'resume',
     'Resume a schedule. The missed times are skipped, and listed.',
-    (row, name) => resumeText(row, `sutra schedule run ${name}`),
+    (row, named) => resumeText(row, 'schedule', named),
   );
   const run = scheduleCommand(
     'run',
@@ -288,22 +289,22 @@ function scheduleCommands(): readonly Command[] {
 function scheduleCommand(
   verb: string,
   description: string,
-  show: (row: Row, name: string) => string,
+  show: (row: Row, named: Named) => string,
 ): Command {
   return withModule(operateCommand(`schedule ${verb}`))
     .description(description)
     .argument('<name>', 'the name of the schedule')
     .action((name: string, { tenant, module, ...options }: ModuleOptions & TimeOptions) => {
       const query = new URLSearchParams({
-        ...(tenant && { tenant }),
-        ...(module && { module }),
+        ...(tenant !== undefined && { tenant }),
+        ...(module !== undefined && { module }),
         ...timeQuery(options),
       });
       const path = `/sutra/schedules/${encodeURIComponent(name)}/${verb}?${query.toString()}`;
       return runAndShow(
         options,
         (client) => client.post(path),
-        (row) => show(row, name),
+        (row) => show(row, { name, tenant, module }),
       );
     });
 }

@@ -79,7 +79,7 @@ export function pauseTimerStartCommands(): readonly Command[] {
       runAndShow(
         options,
         (client) => client.post(pathOf('resume', processId, options)),
-        (answer) => resumeText(answer, `sutra timer-start run ${processId}`),
+        (answer) => resumeText(answer, 'timer-start', { ...options, name: processId }),
       ),
     ),
   ];

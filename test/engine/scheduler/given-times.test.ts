@@ -443,8 +443,12 @@ for (const target of postgresqlOnly()) {
       );
       assert.match(
         await sutra('resume', 'held'),
-        /^resumed; next at .*\n.* skipped these times.*\n {2}2025-01-01/,
+        /^resumed; next at .*\n.* skipped these times.* run held --at <time>\n {2}2025-01-01/,
       );
+      const place = ['--tenant', 'default', '--module', noun === 'schedule' ? 'default' : 'held'];
+      const again = await sutra('resume', 'held', ...place);
+      assert.ok(again.includes(`sutra ${noun} run held ${place.join(' ')} --at`), again);
+      await assert.rejects(sutra('pause', 'held', '--tenant', ''), /"tenant" is empty/);
     }
     const client = new Client({ baseUrl: engine.url });
     await assert.rejects(runSchedule(client, 'held', { at: newYear(2025) }), {
