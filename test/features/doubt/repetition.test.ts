@@ -187,6 +187,10 @@ test('bulk retries leave a request with effect: once, and a retry by a person se
   assert.equal((await shop.engine.post(`/admin/instances/${id}/retry`, {})).body.code, incident.code);
   await run('delivery', 'retry', '--instance', id);
   assert.equal(await stateOf(id), 'OUTCOME_UNKNOWN 1');
+  const inBody = await shop.engine.post(`/admin/deliveries/${incident.subjectId}/requeue`, {
+    keepDoubt: true,
+  });
+  assert.equal(inBody.body.code, 'SUTRA.HTTP.QUERY_INVALID');
   const kept = await shop.engine.post(`/admin/deliveries/${incident.subjectId}/requeue?keepDoubt=true`, {});
   assert.equal(kept.status, 200);
   assert.equal(await stateOf(id), 'OUTCOME_UNKNOWN 1');

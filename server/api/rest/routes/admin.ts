@@ -116,6 +116,7 @@ const deliveryRoutes: readonly RestRoute[] = [
         'A request in doubt with `effect: once`, an expired key or a changed address is not sent, and raises its incident again. Use it for retries of many.',
       ),
     },
+    refusedInBody: ['keepDoubt'],
     answers: { 200: jsonDoc('On its way again.', 'RequeueDeliveryAnswer') },
     codes: deliveryCodes,
     handle: async ({ params, query }, services) => {
