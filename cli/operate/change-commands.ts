@@ -1,7 +1,7 @@
 /** These commands retry, cancel or discard items that are named by their ids or selected by a filter. */
 import { Argument, InvalidArgumentError, Option, type Command } from 'commander';
 import * as lists from '../../base/operate/list-filters.ts';
-import { Refusal } from '../client/engine-client.ts';
+import { postKeepingDoubt } from './changes.ts';
 import {
   deadLetterColumns,
   deliveryColumns,
@@ -69,12 +69,7 @@ const requeueDelivery: ChangeCommand = {
   },
   send: (client, id, { newInput, endsDoubt }) => {
     const path = `/admin/deliveries/${id}/${newInput === true ? 'renew' : 'requeue'}`;
-    if (newInput === true || endsDoubt === true) return client.post(path);
-    return client.post(`${path}?keepDoubt=true`).catch((error: unknown) => {
-      // Engines before 0.8.0 know neither doubt nor this parameter.
-      if (error instanceof Refusal && error.code === 'SUTRA.HTTP.QUERY_INVALID') return client.post(path);
-      throw error;
-    });
+    return newInput === true || endsDoubt === true ? client.post(path) : postKeepingDoubt(client, path);
   },
   noteOf: (_, results) => holdNotes(results.map(({ answer }) => answer ?? {})).join('\n') || null,
   found: {

@@ -7,7 +7,7 @@
  */
 import { EngineError } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
-import { Refusal } from '../client/engine-client.ts';
+import { Refusal, type EngineClient } from '../client/engine-client.ts';
 import { numberOf, rowOf, rowsOf, shown, stringField, stringListField, type Row } from '../client/row.ts';
 import { cliCodes } from '../codes.ts';
 import { onOneLine } from './table.ts';
@@ -140,4 +140,13 @@ export function resultsJson(results: readonly ChangeResult[], idField: string): 
     notDoneCount: results.filter((result) => !isDone(result)).length,
     results: results.map(({ id, answer, error }) => ({ ...(answer ?? { [idField]: id }), error })),
   };
+}
+
+/** Sends a retry that repeats no request in doubt. */
+export function postKeepingDoubt(client: EngineClient, path: string, body?: Row): Promise<Row> {
+  return client.post(`${path}?keepDoubt=true`, body).catch((error: unknown) => {
+    // Engines before 0.8.0 know neither doubt nor this parameter.
+    if (error instanceof Refusal && error.code === 'SUTRA.HTTP.QUERY_INVALID') return client.post(path, body);
+    throw error;
+  });
 }

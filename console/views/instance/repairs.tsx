@@ -87,7 +87,9 @@ function Cancel({ instance, diagram, onClose }: RepairProps & { onClose: () => v
 function RetryStuck({ id, openTasks, deliveries }: InstanceDetail) {
   if ([...openTasks, ...deliveries].every(({ state }) => state === 'open')) return null;
   const retry = async (): Promise<string> => {
-    const { retriedCount, leftCount } = await post<RetryResult>(path`/admin/instances/${id}/retry`);
+    const { retriedCount, leftCount } = await post<RetryResult>(
+      path`/admin/instances/${id}/retry?keepDoubt=true`,
+    );
     const left = leftCount === 0 ? '' : ` ${plural(leftCount, 'incident')} left.`;
     return `Retried ${formatCount(retriedCount)} of its tasks and deliveries.${left}`;
   };

@@ -7,6 +7,7 @@ import { jsonAnswer } from '../http/answer.ts';
 import type { Services } from '../services.ts';
 import * as about from './concerns.ts';
 import { instanceParams } from './path-parameters.ts';
+import * as q from './query-parameters.ts';
 import { dryRun, object, reason } from './request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL } from './rest-route.ts';
 import { answerCommand, COMMAND_CODES } from './routes/instances.ts';
@@ -25,6 +26,11 @@ export const retryRoute = defineRoute({
   summary:
     'Runs the failed elements of a failed instance again. Of a running instance, it retries the tasks and deliveries that are out of attempts, unless their outcome is unknown.',
   params: instanceParams,
+  query: {
+    keepDoubt: q.flag(
+      'An instance that has failed with `SUTRA.CALL.OUTCOME_UNKNOWN` is refused. Use it for retries of many.',
+    ),
+  },
   body: jsonBody('RetryRequest', object({ reason, dryRun }), OPTIONAL),
   answers: { 200: jsonDoc('Run again; the status says how it went.', 'CommandAnswer') },
   codes: [
@@ -34,16 +40,20 @@ export const retryRoute = defineRoute({
     'SUTRA.EXTERNAL_TASK.OUTCOME_UNKNOWN',
     'SUTRA.EXTERNAL_TASK.REPLAY_FORBIDDEN',
     'SUTRA.OUTBOX.OUTCOME_UNKNOWN',
+    'SUTRA.CALL.OUTCOME_UNKNOWN',
   ],
   auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : {}),
-  handle: (call, services) =>
-    answerCommand(services.instances, call, { kind: 'retry' }, call.body).catch(async (error: unknown) => {
+  handle: (call, services) => {
+    const doubt = call.query.keepDoubt === true && ({ leavesDoubt: true } as const);
+    const command = { kind: 'retry', ...doubt } as const;
+    return answerCommand(services.instances, call, command, call.body).catch(async (error: unknown) => {
       if (!(error instanceof EngineError) || error.code !== 'SUTRA.CORE.NOT_FAILED') throw error;
       const counts = await retryStuckWork(services, call.params.id, call.body.dryRun);
       if (counts === null) throw error;
       const dry = call.body.dryRun && { isDryRun: true };
       return jsonAnswer(200, { instanceId: call.params.id, status: 'running', ...dry, ...counts });
-    }),
+    });
+  },
 });
 
 /** Returns null if the instance is not stuck. @throws EngineError if a person must decide about all of its work */

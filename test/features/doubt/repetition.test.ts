@@ -1,5 +1,7 @@
 /** When a request over HTTP is not repeated, and how a person then decides. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import http from 'node:http';
 import { after, before, test } from 'node:test';
 import { sutra } from '../../support/command.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -358,4 +360,25 @@ test('a resolution that a retry has overtaken is refused', async (t) => {
   });
   assert.equal((await resolve(order, { errorCode: 'DECLINED' })).body.code, 'SUTRA.CORE.REQUEST_IN_FLIGHT');
   assert.equal((await engine.instance(order.id)).status, 'running');
+});
+
+test('a retry by a filter leaves an instance whose call has timed out in doubt since it was listed', async (t) => {
+  const { id } = await shop.order('limitedOnce6', [500, 200]);
+  const forward = async (request, response) => {
+    const { method, url, headers } = request;
+    if (url.includes(`${id}/retry`)) await fireTimer(id);
+    const onward = http.request(shop.engine.url + url, { method, headers }, (answer) =>
+      answer.pipe(response.writeHead(answer.statusCode, answer.headers)),
+    );
+    request.pipe(onward);
+  };
+  const proxy = http.createServer((request, response) => void forward(request, response));
+  await once(proxy.listen(0, '127.0.0.1'), 'listening');
+  t.after(() => proxy.close());
+  const url = `http://127.0.0.1:${proxy.address().port}`;
+  await sutra(['instance', 'retry', '--stuck', '--process', 'limitedOnce6', '--url', url]);
+  assert.equal(await stateOf(id), 'OUTCOME_UNKNOWN 1');
+  assert.equal((await shop.engine.instance(id)).failure.code, 'SUTRA.CALL.OUTCOME_UNKNOWN');
+  await run('instance', 'retry', id);
+  assert.equal(await stateOf(id), 'paid 2');
 });
