@@ -6,12 +6,13 @@
  * - In a large table whose entries of one input are all strings and numbers (or `-`), only the rules that have the
  *   input's value or `-` are tested.
  * - A column may mix types. An input is a failure for a cell only if no cell of its column can have the input's type.
+ *   A literal range is excused only by a literal of that type, because `= order.limit` does not say that strings are expected.
  */
 import { nowhere, type Frame } from '../../feel/compile/evaluation.ts';
 import { describe } from '../../feel/compile/warnings.ts';
 import type { FailedOperation } from '../../feel/failures.ts';
 import type { FeelValue } from '../../feel/runtime.ts';
-import { kindOf } from '../../feel/value-kind.ts';
+import { kindOf, type ValueKind } from '../../feel/value-kind.ts';
 import type { Cell, Key } from './cells.ts';
 
 /** Returns the indexes of the matching rules, in order. @param limit the search stops after this many */
@@ -20,20 +21,26 @@ export type Matcher = (inputs: readonly FeelValue[], frame: Frame, limit: number
 /** In a smaller table, testing every rule costs less than using an index. The number is a guess. */
 const INDEXED_FROM_RULES = 16;
 
+/** The type of an input is `listed` if a literal of its column has it, and `other` if no cell can match it. */
+type Fit = 'listed' | 'other' | 'unknown';
+
+/** Two times may have no order although they have one type, so their failures always count. */
+const PLAIN_KINDS: readonly ValueKind[] = ['string', 'number', 'boolean'];
+
 /** @param rules the input entries of each rule */
 export function createMatcher(rules: readonly (readonly Cell[])[]): Matcher {
   const all = rules.map((_, number) => number);
   const index = rules.length < INDEXED_FROM_RULES ? null : indexOf(rules);
-  const typeTests = (rules[0] ?? []).map((_, column) => otherTypeTest(rules, column));
+  const typeTests = (rules[0] ?? []).map((_, column) => typeTest(rules, column));
   return (inputs, frame, limit) => {
-    const hasOtherType = typeTests.map((test, column) => test(inputs[column] ?? null));
+    const fits = typeTests.map((test, column) => test(inputs[column] ?? null));
     // The index would skip the cells that fail.
-    const testsAll = frame.run.failures.areFatal && hasOtherType.includes(true);
+    const testsAll = frame.run.failures.areFatal && fits.includes('other');
     const candidates = testsAll || index === null ? all : index(inputs);
     const found: number[] = [];
     for (const number of candidates) {
       frame.run.meter.spend(1);
-      if (!matches(rules[number] ?? [], inputs, hasOtherType, frame)) continue;
+      if (!matches(rules[number] ?? [], inputs, fits, frame)) continue;
       found.push(number);
       if (found.length >= limit) break;
     }
@@ -41,18 +48,21 @@ export function createMatcher(rules: readonly (readonly Cell[])[]): Matcher {
   };
 }
 
-/** Makes the test of whether a value has a type that no cell of the column can match. */
-function otherTypeTest(rules: readonly (readonly Cell[])[], column: number): (value: FeelValue) => boolean {
-  if (rules.some((cells) => cells[column]?.kinds === null)) return () => false;
+function typeTest(rules: readonly (readonly Cell[])[], column: number): (value: FeelValue) => Fit {
+  const isComputed = rules.some((cells) => cells[column]?.kinds === null);
   const kinds = new Set(rules.flatMap((cells) => cells[column]?.kinds ?? []));
-  return (value) => value !== null && kinds.size > 0 && !kinds.has(kindOf(value));
+  return (value) => {
+    const kind = kindOf(value);
+    if (kinds.has(kind)) return PLAIN_KINDS.includes(kind) ? 'listed' : 'unknown';
+    return isComputed || value === null || kinds.size === 0 ? 'unknown' : 'other';
+  };
 }
 
 /** As with `and`, a cell that is false forgives the failures of the rule's other cells. */
 function matches(
   cells: readonly Cell[],
   inputs: readonly FeelValue[],
-  hasOtherType: readonly boolean[],
+  fits: readonly Fit[],
   frame: Frame,
 ): boolean {
   const { failures, meter } = frame.run;
@@ -65,7 +75,8 @@ function matches(
     meter.spend(cell.units);
     const input = inputs[at] ?? null;
     const isPassed = cell.test(frame, input) === true;
-    if (hasOtherType[at] === true && cell.kinds?.length !== 0) {
+    if (fits[at] === 'listed' && cell.kinds !== null) failures.first = before;
+    if (fits[at] === 'other' && cell.kinds?.length !== 0) {
       const reason = `the input is ${describe(input)}, and no cell of its column has that type`;
       frame.run.noteFailure(nowhere, reason, null, cell.source);
     }

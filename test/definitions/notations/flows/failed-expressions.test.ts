@@ -335,6 +335,18 @@ for (const [name, logic, variables, cause] of [
     /null and a number have no order/,
   ],
   [
+    'a string for a range in a column without strings',
+    rulesOf(['- | < 5 -> 1', '- | = amount -> 2', '- | - -> 3']),
+    CAR,
+    /a string and a number have no order/,
+  ],
+  [
+    'a computed cell that fails in a column of mixed types',
+    rulesOf(['- | < amount -> 1', '- | 5, "car" -> 2']),
+    { amount: 5, kind: 'car' },
+    /a string and a number have no order/,
+  ],
+  [
     'a missing input',
     rulesOf(['- | "van" -> 1', '- | - -> 2']),
     { amount: 1 },
@@ -379,6 +391,8 @@ for (const [name, logic, variables, fee] of [
   ['a last rule that gives null', rulesOf(['- | "van" -> 1', '- | - -> null']), CAR, null],
   ['a rule that another cell rules out', rulesOf(['> 5 | "van" -> 1', '- | "car" -> 2'], 'UNIQUE'), CAR, 2],
   ['a column of mixed types', rulesOf(['- | 12 -> 1', '- | "van" -> 2', '- | - -> 3']), CAR, 3],
+  ['a range beside a string', rulesOf(['- | < 5 -> 1', '- | "car" -> 2'], 'UNIQUE'), CAR, 2],
+  ['a range beside a string in one cell', rulesOf(['- | [1..5], "van" -> 1', '- | - -> 2']), CAR, 2],
   ['a column with a computed cell', rulesOf(['- | 12 -> 1', '- | ? instance of string -> 2']), CAR, 2],
   [
     'a cell of another type in a rule that is ruled out',
