@@ -388,11 +388,15 @@ async function applyUnderLocks(ready: readonly ReadyTurn[], state: BatchState): 
     parts,
     echoedKeys,
     bufferPlans,
+    sharedKeys,
     limits,
   } = readSetOf(ready);
   if (limits.length > 0) await state.readPlaces(limits);
-  if (aliasKeys.length + bufferPlans.length > 0) {
-    const [holders] = await Promise.all([state.readAliases(aliasKeys), state.readBuffer(bufferPlans)]);
+  if (aliasKeys.length + bufferPlans.length + sharedKeys.length > 0) {
+    const [holders] = await Promise.all([
+      state.readAliases(aliasKeys),
+      state.readBuffer(bufferPlans, sharedKeys),
+    ]);
     instanceIds.push(...holders);
   }
   await state.lock(instanceIds);

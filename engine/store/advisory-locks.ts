@@ -13,6 +13,7 @@ export const advisoryLocks = {
   channelPlaces: (channel: string): string => `1937077351, hashtext(${channel})`,
   placeBlock: (channel: string, block: string): string =>
     `1937077353, hashtext(${channel} || '/' || ${block})`,
+  sharedKeys: (channelHash: string): string => `1937077354, ${channelHash}`,
   auditChain: '1937077352, 1',
   /** Erasure and debounce were released with one number. Equal hashes only make one wait, because no transaction takes both. */
   erasureRequest: (request: string): string => `1937077360, hashtext(${request})`,

@@ -189,6 +189,8 @@ class ApplyPass implements TurnSteps {
     if (dedupText !== null) {
       const earlier = this.#state.recordedKeys.get(dedupText) ?? this.#keysTaken.get(dedupText);
       if (earlier !== undefined) return { kind: 'duplicate', instanceId: earlier };
+      const buffered = isRequest(turn) ? this.buffer?.duplicateOf(dedupText) : null;
+      if (buffered) return buffered;
     }
     if (turn.isDry) return this.#preview(turn);
     if (turn.settlesOnly) return { kind: 'applied', instanceIds: [] };

@@ -3,7 +3,7 @@
  *
  * B1 A message never overtakes an older one of its queue. It is buffered after it, even if an instance waits.
  * B2 A message that would exceed a ceiling is refused. The ceilings count the messages that no process has received.
- * B3 A repetition of a message that is still buffered is a duplicate.
+ * B3 A repetition of a message that is still buffered is a duplicate. So is a person's request with its key.
  */
 import { EngineError } from '../../../base/engine-error.ts';
 import type { BufferedMessage, BufferedWrite, MessageGroup, Receivers } from '../../store/buffer/messages.ts';
@@ -72,7 +72,11 @@ export class BufferedTurns implements BufferWrites {
       if (instanceId !== undefined) return { kind: 'duplicate', instanceId };
     }
     const text = dedupText(message);
-    if (position !== null || text === null) return null;
+    return position !== null || text === null ? null : this.duplicateOf(text);
+  }
+
+  /** @param text the `inboxText` of a dedup key */
+  duplicateOf(text: string): AppliedTurn | null {
     const stored = this.#state.duplicates.get(text);
     const earlier =
       stored?.isExpired === false ? stored : this.inserts.find((row) => dedupText(row) === text);

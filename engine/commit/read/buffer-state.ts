@@ -1,12 +1,14 @@
-/** Reads the message buffer for a batch. Only a batch with a message that may be buffered does this. */
+/** Reads the message buffer for a batch. Only a batch with a message that may be buffered, or with a request that may have its key, does this. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import {
   findBufferedDuplicates,
+  lockSharedKeys,
   readBufferQueues,
   readBufferRoom,
   type BufferedDuplicate,
   type MessageGroup,
+  type SharedKey,
 } from '../../store/buffer/messages.ts';
 import type { BufferPlan } from '../../turns/turn.ts';
 import { inboxText } from '../apply/key-texts.ts';
@@ -33,13 +35,15 @@ export class BufferState {
   }
 
   /** Sends its statements before it returns, so they share a round trip with what the caller sends next. */
-  async read(plans: readonly BufferPlan[]): Promise<void> {
+  async read(plans: readonly BufferPlan[], sharedKeys: readonly SharedKey[]): Promise<void> {
     const ordered = plans.filter(({ keepMs, position }) => keepMs > 0 || position !== null);
     const queueKeys = [...new Set(ordered.map(({ message }) => message.queueKey))];
     const keys = plans.flatMap(({ message: { tenant, module, channel, dedupKey }, position }) =>
       dedupKey === null || position !== null ? [] : [{ tenant, module, channel, dedupKey }],
     );
-    const [groups, duplicates] = await Promise.all([
+    keys.push(...sharedKeys.filter(({ isRequest }) => isRequest));
+    const [, groups, duplicates] = await Promise.all([
+      sharedKeys.length === 0 ? null : lockSharedKeys(this.#runner, sharedKeys),
       queueKeys.length === 0 ? [] : readBufferQueues(this.#runner, queueKeys),
       keys.length === 0 ? [] : findBufferedDuplicates(this.#runner, keys),
     ]);

@@ -1,9 +1,10 @@
 /** The read set of a batch: the rows that its turns are known to need before they run. */
 import { outcomeOf } from '../../ports/task-completion.ts';
+import type { SharedKey } from '../../store/buffer/messages.ts';
 import type { AliasKey } from '../../store/instances/aliases.ts';
 import type { InboxKey } from '../../store/instances/inbox.ts';
 import type { PartKey } from '../../store/instances/parts.ts';
-import { refusingNotesOf } from '../../turns/request-note.ts';
+import { isRequest, refusingNotesOf } from '../../turns/request-note.ts';
 import type { Settlement, TurnRequest, BufferPlan } from '../../turns/turn.ts';
 import { migrationTargetOf } from '../apply/migration-target.ts';
 import type { ReadyTurn } from '../apply/ready-turn.ts';
@@ -50,6 +51,7 @@ export interface ReadSet {
   readonly parts: PartKey[];
   readonly echoedKeys: EchoedKey[];
   readonly bufferPlans: BufferPlan[];
+  readonly sharedKeys: SharedKey[];
   /** This has an entry for each start on a channel that limits its instances. */
   readonly limits: StartLimit[];
 }
@@ -64,10 +66,13 @@ export function readSetOf(turns: readonly ReadyTurn[]): ReadSet {
     parts: [],
     echoedKeys: [],
     bufferPlans: [],
+    sharedKeys: [],
     limits: [],
   };
   for (const turn of turns) {
     if (turn.buffer !== null) readSet.bufferPlans.push(turn.buffer);
+    if (turn.dedup?.isShared && (isRequest(turn) || turn.buffer?.position === null))
+      readSet.sharedKeys.push({ ...turn.dedup, isRequest: isRequest(turn) });
     for (const target of turn.targets) {
       if (target.kind === 'alias') readSet.aliasKeys.push(...target.keys);
       if (target.kind === 'start') readSet.deploymentIds.push(target.deploymentId);

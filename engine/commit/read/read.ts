@@ -15,7 +15,7 @@ import type { Sender } from '../../core/state/stimulus.ts';
 import type { LiveDeployment } from '../../deployments/routing.ts';
 import { findOverlapping, timerStartsOf } from '../../deployments/timer-starts.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
-import { lockBufferedMessages } from '../../store/buffer/messages.ts';
+import { lockBufferedMessages, type SharedKey } from '../../store/buffer/messages.ts';
 import { lockWaiting, waitingExist } from '../../store/buffer/waiting.ts';
 import { deadLettersExist, lockDeadLetters, type LetterKey } from '../../store/dead-letters.ts';
 import type { Database } from '../../store/driver/database.ts';
@@ -295,10 +295,10 @@ export class BatchState implements LockedState {
     return this.readInbox([], []);
   }
 
-  async readBuffer(plans: readonly BufferPlan[]): Promise<void> {
-    if (plans.length === 0) return;
+  async readBuffer(plans: readonly BufferPlan[], sharedKeys: readonly SharedKey[]): Promise<void> {
+    if (plans.length + sharedKeys.length === 0) return;
     this.buffer = new BufferState(this.#runner, this.#bufferLimits);
-    await this.buffer.read(plans);
+    await this.buffer.read(plans, sharedKeys);
   }
 
   async readPlaces(limits: readonly StartLimit[]): Promise<void> {

@@ -85,6 +85,7 @@ export class StartRequests {
     });
     if (answer.kind === 'applied') return { instanceId: target.instanceId, isDuplicate: false };
     if (answer.kind === 'refused') throw await this.#refusalOf(answer.error, owner);
+    if (answer.kind === 'buffered') throw conflict();
     if (answer.kind !== 'duplicate') throw busyError('');
     const requestId = await this.#ownRequestId(answer.instanceId, owner);
     if (requestId === null) throw conflict();

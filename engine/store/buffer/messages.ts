@@ -7,6 +7,7 @@
  *    therefore knows that the row is as it was read.
  */
 import type { StatementRunner } from '../../ports/statement-runner.ts';
+import { advisoryLocks } from '../advisory-locks.ts';
 import { returningCount, returningNothing, returningRows } from '../driver/returning.ts';
 import { RECORDED_INSTANCE } from '../erasure/erased-keys.ts';
 import { INBOX_KEYS, openDigest, type InboxKey } from '../instances/inbox.ts';
@@ -157,6 +158,33 @@ export async function findBufferedDuplicates(
   const rows = await runner.run<BufferedDuplicate>(FIND_BUFFERED_DUPLICATES, INBOX_KEYS.values('many', keys));
   return rows.map((row) => ({ ...row, contentDigest: openDigest(runner.cipher, row) }));
 }
+
+/** A person's request or an arriving message has this key, which the other kind could have too. */
+export interface SharedKey extends InboxKey {
+  readonly isRequest: boolean;
+}
+
+/** Messages share their channel's lock, and a request holds it alone. Locks are taken in one order, so batches cannot deadlock. */
+export const LOCK_SHARED_KEYS = {
+  name: 'lock_shared_keys',
+  text: `
+SELECT CASE WHEN has_request THEN pg_advisory_xact_lock(${advisoryLocks.sharedKeys('hash')})
+  ELSE pg_advisory_xact_lock_shared(${advisoryLocks.sharedKeys('hash')}) END
+FROM (
+  SELECT hashtext(channel) AS hash, bool_or(is_request) AS has_request
+  FROM unnest($1::text[], $2::boolean[]) AS k (channel, is_request)
+  GROUP BY hash
+  ORDER BY hash
+) AS sorted`,
+};
+
+/** A request writes its key to the inbox and a buffered message does not, so no unique index decides their race. */
+export const lockSharedKeys = returningNothing<[keys: readonly SharedKey[]]>(LOCK_SHARED_KEYS, {
+  bind: (keys) => [
+    keys.map(({ tenant, module, channel }) => `${tenant}/${module}/${channel}`),
+    keys.map(({ isRequest }) => isRequest),
+  ],
+});
 
 export interface HeldMessage extends InboxKey {
   readonly id: string;
