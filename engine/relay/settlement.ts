@@ -56,17 +56,13 @@ export class Settlement {
   readonly #reschedules: Batcher<Reschedule>;
   readonly #poisonings: Batcher<Poisoning>;
   readonly #failureLog: FailureLog;
+  readonly #maybeKept = new WeakSet<DeliveryAttempt>();
 
   constructor(options: SettlementOptions) {
     this.#options = options;
     const { runner, transport, log } = options;
     this.#failureLog = new FailureLog(transport, log);
-    this.#deletions = this.#batcher((items) =>
-      deleteOutboxRows(
-        runner,
-        items.map(({ id }) => id),
-      ),
-    );
+    this.#deletions = this.#batcher((items) => this.#writeDeletions(items));
     this.#reschedules = this.#batcher<Reschedule>((items) => rescheduleDeliveries(runner, items));
     this.#poisonings = this.#batcher<Poisoning>((items) => this.#writePoisonings(items));
   }
@@ -80,6 +76,11 @@ export class Settlement {
   async accepted(delivery: Delivery, status: number): Promise<void> {
     if (!(await this.#options.loopback.acceptFromOutbox(delivery, status))) return this.delivered(delivery);
     this.#count('sutra_outbox_delivered_total');
+  }
+
+  /** Tells whether the row of a successful delivery may still exist, because it had been poisoned. */
+  mayHaveKept(delivery: Delivery): boolean {
+    return this.#maybeKept.has(delivery);
   }
 
   /** Stores an attempt that has brought no usable response (E1). */
@@ -147,6 +148,13 @@ export class Settlement {
         throw new EngineError('SUTRA.INTAKE.INSTANCE_BUSY', 'Another transaction has locked the delivery.');
     };
     return new Batcher({ write, maxItems: MAX_BATCH, isCommonFailure: isOutage });
+  }
+
+  async #writeDeletions(items: readonly DeliveryAttempt[]): Promise<number> {
+    const ids = items.map(({ id }) => id);
+    const count = await deleteOutboxRows(this.#options.runner, ids);
+    if (count < items.length) for (const item of items) this.#maybeKept.add(item);
+    return count;
   }
 
   async #writePoisonings(items: readonly Poisoning[]): Promise<number> {

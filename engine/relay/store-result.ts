@@ -16,7 +16,7 @@ import type { Delivery, DeliveryFailure, DeliveryResult, RemoteResponse } from '
 import { errorLabel, refusalKind } from '../scheduler/refusal.ts';
 import { raiseNotUndone } from '../store/instances/call-incidents.ts';
 import { findInboxRows } from '../store/instances/inbox.ts';
-import { noteDroppedResult } from '../store/instances/interrupted-calls.ts';
+import { markDeliveryInDoubt, noteDroppedResult } from '../store/instances/interrupted-calls.ts';
 import { prolongDelivery } from '../store/outbox/delivery.ts';
 import { readDeliveryState } from '../store/queries/deliveries.ts';
 import { engineFailure, OUTCOME_UNKNOWN } from './attempt-outcome.ts';
@@ -33,6 +33,8 @@ const BUSY = 'SUTRA.INTAKE.INSTANCE_BUSY';
 
 /** The obstacle of a late failure whose attempt is no longer the row's latest (Y3). */
 const OVERTAKEN = 'a later attempt';
+
+const GIVEN_UP = 'its request had been given up';
 
 export interface RetryTerms {
   /** The claim has hidden the row for this long. */
@@ -107,6 +109,8 @@ async function trySettle(
     if ('error' in result) await settlement.failed(delivery, result);
     else if ('acceptedWith' in result) await settlement.accepted(delivery, result.acceptedWith);
     else await settlement.delivered(delivery);
+    if (settlement.mayHaveKept(delivery) && (await doubtIfKept(options, delivery)))
+      await noteDropped(options, delivery, `${GIVEN_UP}, although the service has accepted it`);
     return null;
   } catch (error) {
     return errorLabel(error);
@@ -146,14 +150,31 @@ function failureOfRefusal({ code, message }: EngineError, { status }: RemoteResp
 }
 
 /** The row has also gone if the instance got the same answer in another way, and then nothing was dropped. */
-async function noteDroppedAnswer({ runner, log }: DeliveryPassOptions, delivery: Delivery): Promise<void> {
-  const { tenant, module, instanceId, elementId, channel, idempotencyKey } = withPublicKey(delivery);
+async function noteDroppedAnswer(options: DeliveryPassOptions, delivery: Delivery): Promise<void> {
+  const { runner } = options;
+  const { tenant, module, channel, idempotencyKey } = withPublicKey(delivery);
   const { rows } = await findInboxRows(runner, [{ tenant, module, channel, dedupKey: idempotencyKey }], []);
-  const result = { instanceId, elementId, channel, idempotencyKey };
   if (rows.length > 0) return;
   // The call of a poisoned row still waits, and its undo steps can still run.
-  const isWaiting = (await readDeliveryState(runner, delivery.id)) !== null;
-  if (!isWaiting) await raiseNotUndone(runner, delivery.undoableCall);
-  const why = isWaiting && { why: 'its request had been given up, although it has succeeded' };
-  if (!(await noteDroppedResult(runner, { ...result, ...why }))) log.warn('result.dropped', result);
+  if (await doubtIfKept(options, delivery))
+    return noteDropped(options, delivery, `${GIVEN_UP}, although it has succeeded`);
+  await raiseNotUndone(runner, delivery.undoableCall);
+  await noteDropped(options, delivery);
+}
+
+/** Tells whether the row has outlasted its success. A saga must then not conclude that nothing was done, whatever a later attempt got. */
+async function doubtIfKept({ runner }: DeliveryPassOptions, { id }: Delivery): Promise<boolean> {
+  await markDeliveryInDoubt(runner, id);
+  return (await readDeliveryState(runner, id)) !== null;
+}
+
+async function noteDropped(
+  { runner, log }: DeliveryPassOptions,
+  delivery: Delivery,
+  why?: string,
+): Promise<void> {
+  const { instanceId, elementId, channel, idempotencyKey } = withPublicKey(delivery);
+  const result = { instanceId, elementId, channel, idempotencyKey };
+  if (!(await noteDroppedResult(runner, { ...result, ...(why !== undefined && { why }) })))
+    log.warn('result.dropped', result);
 }

@@ -28,8 +28,9 @@ export async function startShop(env = {}) {
       const script = JSON.parse(query ?? 'null') ?? JSON.parse(Buffer.concat(chunks).toString()).script;
       const count = keysOf(key.slice(0, 36)).length;
       keys.push(key);
-      responses.set(key, response);
-      respond(script[count] ?? script.at(-1), request, response);
+      const answer = script[count] ?? script.at(-1);
+      if (answer === 'hold') responses.set(key, response);
+      respond(answer, request, response);
     });
   });
   await once(bank.listen(0, '127.0.0.1'), 'listening');

@@ -8,12 +8,15 @@ const UNDO = `compensate: [{ call: plain, input: { script: '=[200]' } }]`;
 const flows = {
   plain: `steps: [{ call: plain, ${CALL} }, { end: paid }]`,
   saga: `steps: [{ call: once, ${CALL}, ${UNDO} }, { end: paid }]`,
+  named: `steps: [{ call: named, ${CALL}, ${UNDO} }, { end: paid }]`,
+  send: `steps: [{ send: once, body: '={ script: script }' }, { end: paid }]`,
 };
 
 let shop;
 before(async () => {
   shop = await startShop({ SUTRA_OUTBOX_TICK_INTERVAL: 'PT0.05S' });
-  await shop.deploy(5, { plain: '', once: 'effect: once' }, flows);
+  const channels = { plain: '', once: 'effect: once', named: 'response: { statuses: { 403: fail } }' };
+  for (const edition of [5, 6]) await shop.deploy(edition, channels, flows);
 });
 after(() => shop.stop());
 
@@ -26,6 +29,22 @@ const UPGRADE = 'claimed_at = NULL, judged_attempt = 0, doubt_since = NULL';
 
 const deliveryOf = async (id) =>
   (await shop.engine.get(`/sutra/deliveries?instanceId=${id}`)).body.deliveries[0];
+
+const droppedResultOf = async (id) =>
+  (await shop.engine.get(`/sutra/instances/${id}/history`)).body.entries.find(
+    ({ event }) => event === 'resultDropped',
+  );
+
+/** Answers an order's first request after another claim has given it up, and waits until that is noted. */
+async function answeredLate(flow, script, status) {
+  const id = await shop.start(flow, script);
+  const key = await eventually(() => shop.keysOf(id)[0]);
+  await shop.passTime(id, 'PT1M');
+  const { incident } = await shop.settled(id);
+  shop.release(key, status);
+  const { detail } = await eventually(() => droppedResultOf(id));
+  return { id, incident, detail };
+}
 
 /** Starts an order that the bank refuses, and changes its row as 0.7.0 would. */
 async function refusedOrder(changes) {
@@ -62,15 +81,7 @@ test('a request that 0.7.0 has given up shows its doubt', async () => {
 
 test('a late success is noted, and does not count as lost to the undo steps of a call that still waits', async () => {
   const { engine } = shop;
-  const id = await shop.start('saga5', ['hold']);
-  const key = await eventually(() => shop.keysOf(id)[0]);
-  await shop.passTime(id, 'PT1M');
-  const { incident } = await shop.settled(id);
-  shop.release(key, 200);
-  const { detail } = await eventually(async () => {
-    const { entries } = (await engine.get(`/sutra/instances/${id}/history`)).body;
-    return entries.find(({ event }) => event === 'resultDropped');
-  });
+  const { id, incident, detail } = await answeredLate('saga5', ['hold'], 200);
   assert.deepEqual(
     (await shop.incidentsOf(id)).map(({ code }) => code),
     ['SUTRA.OUTBOX.OUTCOME_UNKNOWN'],
@@ -88,4 +99,29 @@ test('a late success of a cancelled call still raises the incident for its undo 
   await shop.engine.post(`/sutra/instances/${id}/cancel`, {});
   shop.release(key, 200);
   await eventually(async () => (await shop.incidentsOf(id)).find(({ kind }) => kind !== 'delivery-poisoned'));
+});
+
+test('a late success of a send and a late 202 are noted too, and a timely one is not', async () => {
+  const late = await Promise.all([
+    answeredLate('send6', ['hold'], 200),
+    answeredLate('saga6', ['hold'], 202),
+  ]);
+  for (const { id, detail } of late) {
+    assert.match(detail.why, /has accepted it/);
+    assert.equal((await deliveryOf(id)).state, 'poisoned');
+  }
+  const timely = await Promise.all([shop.order('send6', [200]), shop.order('saga6', [202])]);
+  for (const { id } of timely) assert.equal(await droppedResultOf(id), undefined);
+});
+
+test('a late success outweighs the refusal of a later attempt, when a saga asks whether the work was done', async () => {
+  const orders = await Promise.all([
+    answeredLate('named6', ['hold', 403], 200),
+    shop.order('named6', [500, 403]),
+  ]);
+  const found = orders.map(async ({ id }) => {
+    await shop.engine.post(`/sutra/instances/${id}/cancel`, { compensate: true });
+    return (await shop.incidentsOf(id)).map(({ kind }) => kind);
+  });
+  assert.deepEqual(await Promise.all(found), [['outcome-unknown'], []]);
 });
