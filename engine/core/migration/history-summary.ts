@@ -70,6 +70,21 @@ export function unnamedCompletions(
   return positions.filter((position) => firstNamed === 0 || position < firstNamed);
 }
 
+/**
+ * Returns where an element's event first stands, or Infinity. A process that calls itself has entries with and without its id.
+ * @param isUnnamed the entries that name no process count too
+ */
+export function firstEntry(
+  { trails }: HistorySummary,
+  processId: string,
+  isUnnamed: boolean,
+  elementId: string,
+  event: TrailEvent,
+): number {
+  const firstIn = (id: string | null): number => trails.get(id)?.get(elementId)?.get(event)?.[0] ?? Infinity;
+  return Math.min(firstIn(processId), isUnnamed ? firstIn(null) : Infinity);
+}
+
 /** Returns the summary with its trails cut off at the position. */
 export function summaryBefore(summary: HistorySummary, position: number): HistorySummary {
   const trails: HistorySummary['trails'] = new Map();

@@ -7,6 +7,7 @@ import { namedCallees } from '../compensation/called-versions.ts';
 import { keyOf, ReachedProcesses, type Element } from '../compensation/reached-processes.ts';
 import type { Graph } from '../state/graph.ts';
 import type { Step } from '../state/step.ts';
+import { firstEntry } from './history-summary.ts';
 import { pointOf } from './missing-variables.ts';
 import { actsOutside, type Progress } from './notes/progress.ts';
 import { historyOf } from './read-history.ts';
@@ -96,10 +97,5 @@ function targetOf(node: FlowNode): string {
 function hasRun(step: Step, { graph: { process }, node }: Element): boolean {
   const history = historyOf(step);
   const isUnnamed = process.id === step.before.processId || history?.firstNamed === 0;
-  return (
-    history?.trails
-      .get(isUnnamed ? null : process.id)
-      ?.get(node.id)
-      ?.has('entered') === true
-  );
+  return history !== null && firstEntry(history, process.id, isUnnamed, node.id, 'entered') < Infinity;
 }

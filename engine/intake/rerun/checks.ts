@@ -93,6 +93,10 @@ function checkOtherBranches({ process, ahead }: Stretch, aroundIds: readonly str
 
 /** The history's summary does not tell which call of a flow has run its steps. */
 function checkOtherCalls(original: Original, { process, call }: Stretch): readonly string[] {
+  if (process.id === original.process.id && original.history.trails.has(process.id))
+    return [
+      `the original has called ${process.id} again, so the steps that the copy skips may have run only at another level`,
+    ];
   if (call === null || hasEvent(original, 'entered', process.id, call.id)) return [];
   if (!calleeIds(original, call).some((id) => original.history.trails.has(id))) return [];
   return [

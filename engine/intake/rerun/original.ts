@@ -7,7 +7,12 @@ import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { mayCall } from '../../commit/apply/call-targets.ts';
 import { summariseHistories, type ReadHistory } from '../../commit/read/histories.ts';
 import { keysIn, lostNames, withNamesInCalls } from '../../core/hiding/former-names.ts';
-import { emptySummary, isImported, type HistorySummary } from '../../core/migration/history-summary.ts';
+import {
+  emptySummary,
+  firstEntry,
+  isImported,
+  type HistorySummary,
+} from '../../core/migration/history-summary.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { DeploymentRegistry } from '../../deployments/registry.ts';
 import { isOutage } from '../../scheduler/refusal.ts';
@@ -124,8 +129,7 @@ export function firstPosition(
   { history, process }: Original,
   ...[event, processId, elementId]: ElementEvent
 ): number {
-  const trails = history.trails.get(processId === process.id ? null : processId);
-  return trails?.get(elementId)?.get(event)?.[0] ?? Infinity;
+  return firstEntry(history, processId, processId === process.id, elementId, event);
 }
 
 export function hasEvent(original: Original, ...event: ElementEvent): boolean {

@@ -6,7 +6,7 @@ import { hasEffect } from '../../compensation/undo-steps.ts';
 import type { Graph } from '../../state/graph.ts';
 import type { LiveToken } from '../../state/live-state.ts';
 import type { Step } from '../../state/step.ts';
-import { isImported } from '../history-summary.ts';
+import { firstEntry, isImported } from '../history-summary.ts';
 import { pointOf } from '../missing-variables.ts';
 import { asWritten } from '../pending-requests.ts';
 import type { ProcessPair, ProcessPairs } from '../processes.ts';
@@ -93,11 +93,10 @@ export class Progress {
     const { from } = this.pair;
     const history = historyOf(this.#step);
     if (history === null) return event === 'entered' || !this.#wasAhead(oldId);
-    const isRoot = from === this.#step.root.graph;
-    const trails = history.trails.get(isRoot || history.firstNamed === 0 ? null : from.process.id);
+    const isUnnamed = from === this.#step.root.graph || history.firstNamed === 0;
     if (oldId === from.process.id) return this.tokens.length > 0 || history.trails.has(oldId);
     return (
-      trails?.get(oldId)?.has(event) === true ||
+      firstEntry(history, from.process.id, isUnnamed, oldId, event) < Infinity ||
       (this.tokens.length > 0 && this.hasGaps() && !this.#wasAhead(oldId))
     );
   }
