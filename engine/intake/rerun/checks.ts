@@ -125,7 +125,9 @@ export function checkSkipped(original: Original, stretch: Stretch): readonly str
     if (ahead.has(node) && !(isBefore && enteredAt(node.id) < enteredAt(firstId))) continue;
     const step = stepName(original, process, node.id);
     const isDone = hasEvent(original, 'completed', process.id, node.id);
-    if (isDone && isUndone(original, process, node.id))
+    // A called flow that has not ended may have undone its first steps.
+    const hasWorked = isDone || (node.kind === 'callActivity' && enteredAt(node.id) < Infinity);
+    if (hasWorked && isUndone(original, process, node.id))
       throw new EngineError(
         'SUTRA.RERUN.WORK_UNDONE',
         `the copy would skip ${step}, whose work the original may have undone; begin there or earlier`,

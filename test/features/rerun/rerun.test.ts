@@ -169,11 +169,13 @@ for (const target of anyDatabase())
       const calling = (step, more = '') => ({ order: [`{ flow: inner, ${more} }`, sign], inner: [step] });
       const deep = { ...calling('{ flow: deep }'), deep: [work('book', undo)] };
       const inside = (step) => ({ order: ['{ flow: inner }'], inner: [step, sign] });
+      const unfinished = { order: ['{ flow: inner }', sign], inner: [work('book', undo), ask('check')] };
       for (const [before, after, from] of [
         [{ order: [work('book', undo), sign] }, { order: [work('book'), sign] }, 'sign'],
         [calling(work('book', undo)), calling(work('book'), undo), 'sign'],
         [inside(work('book', undo)), inside(work('book')), 'inner/sign'],
         [deep, deep, 'sign'],
+        [unfinished, unfinished, 'sign'],
       ]) {
         await deploy(before);
         const [kept, undone] = [await start(), await start()];
