@@ -30,7 +30,8 @@ export function placesOfAnswer({ scope, elementId }: LiveToken, answer?: Value):
   const merged =
     answer === undefined ? namesReadAfterAnswer(node) : Object.keys(isContext(answer) ? answer : {});
   const names = node.outputVariable === null ? merged : [node.outputVariable];
-  return names.map((name) => `${scopeFor(scope, name).id} ${name}`);
+  const ofRules = node.responseSource?.rules === undefined ? [] : ['validation'];
+  return [...names, ...ofRules].map((name) => `${scopeFor(scope, name).id} ${name}`);
 }
 
 function variablesOfAnswer({ message }: LiveToken, node: ServiceTask, answer: Value): Context {

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { rulesOf } from '../../../definitions/model/rules.ts';
 import { encodeSnapshot } from '../../../engine/core/state/snapshot-codec.ts';
 import { call, Run, saga, undoable } from '../../definitions/notations/flows/called/package.ts';
+import { callsOf, instanceOf, PACKAGE } from '../../definitions/notations/flows/flow-package.ts';
 import * as bpmn from '../../support/model-builder.ts';
 import { cancelled, each, throws, timerMs } from '../../support/model-parts.ts';
 import { processModel } from '../../support/process-model.ts';
@@ -284,6 +285,34 @@ for (const [name, output] of [
     assert.deepEqual(failed(run).set({ order: {} }).retry().variables.ids, [0, 1, 2]);
     assert.equal(run.status, 'completed');
   });
+
+test('each result that waited for a repair is routed by its own validation', () => {
+  const flow = (from, to, inside = '') =>
+    `<sequenceFlow id="to-${to}" sourceRef="${from}" targetRef="${to}">${inside}</sequenceFlow>`;
+  const task = (id, inside = '') =>
+    `<serviceTask id="${id}" implementation="channel:${id}">${inside}</serviceTask>`;
+  const routed = `<extensionElements><q:source channel="answers"><q:onValidation mode="route"/></q:source></extensionElements>`;
+  const isValid = '<conditionExpression>validation.outcome = "OK"</conditionExpression>';
+  const branch = (id) => `${flow('fork', id)}${task(id, routed)}${flow(id, `${id}-check`)}
+    <exclusiveGateway id="${id}-check" default="to-${id}-bad"/>${flow(`${id}-check`, `${id}-good`, isValid)}
+    ${flow(`${id}-check`, `${id}-bad`)}${task(`${id}-good`)}${task(`${id}-bad`)}`;
+  const pulled = ['a', 'a-good', 'a-bad', 'b', 'b-good', 'b-bad', 'c'];
+  const run = instanceOf({
+    'package.yaml': PACKAGE.replace('5', '6'),
+    channels: [
+      '{ name: answers, transport: http }',
+      ...pulled.map((id) => `{ name: ${id}, transport: pull }`),
+    ],
+    'bpmn/p.bpmn': `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:q="urn:sutra:q:1.0" targetNamespace="urn:t">
+      <process id="p" isExecutable="true"><startEvent id="s"/>${flow('s', 'fork')}<parallelGateway id="fork"/>
+      ${branch('a')}${branch('b')}${flow('fork', 'c')}${task('c')}</process></definitions>`,
+  });
+  run.start().fail('c', 'NO');
+  const issue = { code: 'X', severity: 'ERROR', path: '', message: 'is wrong', value: null };
+  answer(run, 'a', inbound({}, { check: { issues: [issue] } }));
+  answer(run, 'b', inbound({}));
+  assert.deepEqual(callsOf(run.retry()).slice(-2), ['a-bad', 'b-good']);
+});
 
 test('a transaction that is cancelled undoes a task that has failed after its work', () => {
   const inside = [
