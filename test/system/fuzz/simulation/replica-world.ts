@@ -63,7 +63,9 @@ export class ReplicaWorld implements World {
   }
 
   async #sendChanged({ channel, key, body }: Message): Promise<void> {
-    const isRefused = isOfEdition6(this.#plan) && !this.#plan.movesFrom5;
+    // A start goes to the active version, which has edition 6 once the plan's second version is deployed.
+    const hasMoved = channel === 'begin' && this.#deploymentIds.at(-1) !== this.#deploymentIds[0];
+    const isRefused = isOfEdition6(this.#plan) && (!this.#plan.movesFrom5 || hasMoved);
     // On any other channel, a duplicate might be held for a reply that the story has yet to bring about.
     if (!isRefused && channel !== 'begin') return;
     const path = `/channels/${this.#stage.tenant}/${this.#module}/${channel}`;
