@@ -14,15 +14,15 @@ const secondsOf = (call) => parseDuration(call.body.lockDuration) / 1000;
 for (const [language, Kind] of Object.entries(WORKERS)) {
   describe(`a handler in ${language}`, { concurrency: true }, () => {
     /** Starts a task that runs until the test ends. The test answers its extensions. */
-    async function begin(t, lockDuration, more = {}) {
+    async function begin(t, lockDuration, more = {}, given = {}) {
       const peer = await ScriptedPeer.start({
         'fetch-and-lock': handOut(task('t1', more)),
         'extend-lock': () => {},
         progress: (call) => refuse(call, 409, 'SUTRA.EXTERNAL_TASK.WITHDRAWN'),
       });
       let context, finish;
-      const work = (_task, given) => new Promise((resolve) => ([context, finish] = [given, resolve]));
-      const options = { lockDuration, concurrency: 1, callTimeout: 'PT1M', log: () => {} };
+      const work = (_task, own) => new Promise((resolve) => ([context, finish] = [own, resolve]));
+      const options = { lockDuration, concurrency: 1, callTimeout: 'PT1M', log: () => {}, ...given };
       const worker = new Kind({ baseUrl: peer.url, channels: { work }, ...options });
       t.after(async () => {
         finish?.({});
@@ -109,6 +109,19 @@ for (const [language, Kind] of Object.entries(WORKERS)) {
         ['lock-lost'],
         ['completed', true],
       ]);
+    });
+
+    it("has its result marked if its extension fails after the call's timeout, although it ignores its signal", async (t) => {
+      const [lockedAt, soon] = [0, 1_000].map((ms) => new Date(Date.now() + ms).toISOString());
+      const markWith = async (deadline) => {
+        const options = { callTimeout: 'PT3S', ...(language === 'Python' && { ignoresSignal: true }) };
+        const times = { lockedAt, deadline, effect: 'idempotent' };
+        const { peer, context, finish } = await begin(t, 'PT1H', times, options);
+        await assert.rejects(context.extend('PT2H'));
+        finish({ paid: 6 });
+        return (await eventually(() => peer.callsOf('complete')[0])).body.timedOut;
+      };
+      assert.deepEqual(await Promise.all([soon, null].map(markWith)), [true, undefined]);
     });
 
     it("does not hold up the worker's extensions while its own hangs, for longer than the lock lasts", async (t) => {

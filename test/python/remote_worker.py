@@ -5,6 +5,7 @@ import os
 import queue
 import sys
 import threading
+from contextlib import nullcontext
 from datetime import datetime, timezone
 
 import sutra
@@ -47,7 +48,11 @@ def handle(task, context):
     key = f"{task.id}#{task.attempts}"
     mine = orders[key] = queue.Queue()
     tell("begun", key=key, task={"id": task.id, "attempts": task.attempts, "channel": task.channel, "body": task.body})
-    with context.aborted.calling(lambda: tell("aborted", key=key, reason=type(context.reason).__name__)):
+
+    def tell_abort():
+        tell("aborted", key=key, reason=type(context.reason).__name__)
+
+    with nullcontext() if options.get("ignoresSignal") else context.aborted.calling(tell_abort):
         while (order := mine.get())["action"] not in ("return", "raise", "return-at-lock-end"):
             try:
                 tell("answered", key=key, result=getattr(context, order["action"])(order["value"]))

@@ -137,7 +137,7 @@ class Run:
             self._abort_if_lost(refusal)
 
     def raise_if_aborted(self) -> None:
-        self._look_if_lock_ended()
+        self._look_if_stopped()
         if self._reason is not None:
             self._look()
             raise self._reason
@@ -176,7 +176,7 @@ class Run:
             self._look()
             raise
         except CallError:
-            self._look_if_lock_ended()
+            self._look_if_stopped()
             raise
 
     def _send_values(self, values: bytes, sequence: int) -> None:
@@ -325,8 +325,8 @@ class Run:
             self._stop_keeping.set()
             self.abort(ran_out())
 
-    def _look_if_lock_ended(self) -> None:
-        if self._is_stopped_by_lock or self._lock.is_overdue:
+    def _look_if_stopped(self) -> None:
+        if self._reason is not None or self._lock.is_overdue:
             self._look()
 
     def _has_seen_loss(self) -> bool:
@@ -496,9 +496,7 @@ class Run:
     def _refused(self, error: CallError) -> None:
         """The handler gets this error, so it may learn of a stop by it."""
         self._abort_if_lost(error)
-        self._look_if_lock_ended()
-        if loss_of(error) is not None:
-            self._look()
+        self._look_if_stopped()
 
     def _abort_if_lost(self, error: CallError) -> None:
         if loss := loss_of(error):
