@@ -10,7 +10,6 @@
  *    the old side has finished for it.
  * S4 A side's removal of the other's tenants commits with its state.
  */
-import { fenced } from '../driver/connection-errors.ts';
 import type { Connection, Statement } from '../driver/database.ts';
 import { returningFirst, returningNothing, returningOne } from '../driver/returning.ts';
 
@@ -85,16 +84,13 @@ SELECT tenant FROM removed_tenant WHERE has_moved
 UNION ALL SELECT NULL FROM split WHERE state IN ('fenced', 'taken')`,
 };
 
-/**
- * Returns the tenants that splits have taken from this side.
- * @throws EngineError SUTRA.PERSISTENCE_UNAVAILABLE during the fence, because the split could end before the caller writes
- */
-export async function readMovedTenants(connection: Connection): Promise<readonly string[]> {
+/** Returns the tenants that splits have taken from this side, and whether it is fenced for one. */
+export async function readMovedTenants(
+  connection: Connection,
+): Promise<{ readonly moved: readonly string[]; readonly isFenced: boolean }> {
   const rows = await connection.run<{ tenant: string | null }>(READ_MOVED_TENANTS, []);
-  return rows.map(({ tenant }) => {
-    if (tenant === null) throw fenced();
-    return tenant;
-  });
+  const moved = rows.flatMap(({ tenant }) => tenant ?? []);
+  return { moved, isFenced: moved.length < rows.length };
 }
 
 export const READ_SERVER_ROLE: Statement = {

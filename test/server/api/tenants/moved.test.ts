@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { after, before, describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { markRemoved } from '../../../../engine/store/removal/removed-tenants.ts';
 import { keyOf } from '../../../../server/api/camunda/v8/keys.ts';
 import { routeTable } from '../../../../server/api/route-table.ts';
@@ -13,6 +14,7 @@ import { testDeps, testSettings } from '../../fixture.ts';
 import { assertRefused, everyRole, order, pathOf, startTenants, TASKS } from './two-tenants.ts';
 
 const settings = { ...testSettings, compat: { camunda7: true, camunda8: true, weave: true } };
+const OWNER = { authority: null, actorName: 'sutra split' };
 const nameOf = ({ method, path }) => `${method} ${path}`;
 
 /** The only routes besides `GET` that need no check. A new one belongs here only for the same reason. */
@@ -62,9 +64,8 @@ for (const target of testDatabases()) {
       ofStaying = await principalWith(admin, everyRole({ tenant: 'acme' }));
       ofMoved = await principalWith(admin, everyRole({ tenant: 'zeta' }));
       await database.transaction(async (transaction) => {
-        const owner = { authority: null, actorName: 'sutra split' };
         for (const tenant of ['zeta', 'default'])
-          await markRemoved(transaction, { tenant, paths: [], hasMoved: true }, owner);
+          await markRemoved(transaction, { tenant, paths: [], hasMoved: true }, OWNER);
         await transaction.run({ name: '', text: `UPDATE operation SET state = 'paused'` }, []);
       });
     });
@@ -164,6 +165,40 @@ for (const target of testDatabases()) {
         [],
       );
       assert.ok(changes.length - unchecked.length > 100);
+    });
+
+    // It comes last, because it moves the other tenant too.
+    test('M3: a change that stalls is in doubt after a split, and acknowledged despite a mere fence', async () => {
+      const run = database.run.bind(database);
+      const sql = (text) => run({ name: '', text }, []);
+      const path = '/admin/data-stores/stock/records/nails?tenant=acme';
+      const deleteAfter = async (event) => {
+        await ok(admin, 'PUT', path, { value: 1 });
+        database.run = async (statement, ...rest) => {
+          const rows = await run(statement, ...rest);
+          if (statement.name !== 'read_moved_tenants') return rows;
+          database.run = run;
+          await Promise.all([event(), sleep(200)]);
+          return rows;
+        };
+        const { status, body } = await admin.call('DELETE', path);
+        return [status, body?.attributes];
+      };
+      const fence = `INSERT INTO split (id, moving, paths, timeline, state) VALUES (gen_random_uuid(), '{acme}', '{}', 1, 'fenced')`;
+      assert.deepEqual(await deleteAfter(() => sql(fence)), [200, undefined]);
+      await sql('DELETE FROM split');
+      const move = () =>
+        database.transaction(async (transaction) => {
+          await markRemoved(transaction, { tenant: 'acme', paths: [], hasMoved: true }, OWNER);
+          await transaction.run(
+            { name: '', text: `UPDATE operation SET state = 'paused' WHERE action = 'remove-tenant'` },
+            [],
+          );
+        });
+      assert.deepEqual(await deleteAfter(move), [
+        503,
+        { outcome: 'unknown', causeCode: 'SUTRA.TENANT.MOVED' },
+      ]);
     });
   });
 }
