@@ -7,6 +7,7 @@
 import { generate } from '@fumari/json-schema-ts';
 import { isObject } from '../../base/plain-data.ts';
 import { capitalized } from '../../base/quote-text.ts';
+import { partsOf } from '../../base/schema-references.ts';
 import { hasBehaviour } from '../../definitions/edition.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
 import type { Row } from '../client/row.ts';
@@ -69,7 +70,14 @@ function freeName(words: string, isTaken: (name: string) => boolean): string {
 
 /** The library does not know the anchors of draft-07, which are written as an `$id`. */
 function withNewAnchors(schema: unknown): unknown {
-  return JSON.parse(JSON.stringify(schema).replaceAll(/"\$id":"#(?=[A-Za-z])/g, () => '"$anchor":"'));
+  const copy: unknown = JSON.parse(JSON.stringify(schema));
+  for (const part of partsOf(copy)) {
+    const { $id } = part;
+    if (typeof $id !== 'string' || !/^#[A-Za-z]/.test($id)) continue;
+    Reflect.deleteProperty(part, '$id');
+    Reflect.set(part, '$anchor', $id.slice(1));
+  }
+  return copy;
 }
 
 /** A schema with a reference that the library cannot follow, such as one to a meta-schema, allows anything. */

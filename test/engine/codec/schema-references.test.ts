@@ -284,3 +284,11 @@ test('lint names a reference that gives no types, and one whose types depend on 
   );
   assert.doesNotMatch(formatFindingsJson(lint(anchored), findingCodes), /edition:? 5/);
 });
+
+test('generated types follow an anchor of draft-07, and keep a constant that looks like one', () => {
+  const around = (to) => object({ line: to, const: { const: { $id: '#x' } } });
+  const schema = SPELLINGS['anchor of draft-07'](around, object({ amount: NUMBER }));
+  const types = packageTypes(modelOf(schema, { edition: 6, codec: 'json' }));
+  assert.match(types, /amount\?: number/);
+  assert.match(types, /const\?: \{ \$id: "#x" \}/);
+});
