@@ -25,6 +25,7 @@ import type { Database } from '../store/driver/database.ts';
 import type { Log, Meter } from '../telemetry/observe.ts';
 import { isPermanentMessageRefusal, messageLetter } from '../turns/dead-letter.ts';
 import type { BufferPort, BufferSweep, SettledTurn } from '../turns/ports.ts';
+import { isKeyOfRequest } from '../turns/request-note.ts';
 import type { BufferedAnswer, SubmitTurn, TurnRequest } from '../turns/turn.ts';
 
 export interface MessageBufferOptions {
@@ -147,8 +148,10 @@ export class MessageBuffer implements BufferPort {
 
   async #refuse(message: StoredMessage, refusal: EngineError): Promise<void> {
     const { id, channel } = message;
+    // A person's entry must not make an acknowledged message vanish.
+    const isDeadLettered = message.isDeadLettered || isKeyOfRequest(refusal);
     const remove = async (runner: StatementRunner): Promise<readonly StoredMessage[]> =>
-      (await deleteBufferedMessages(runner, [id])) === 0 ? [] : [message];
+      (await deleteBufferedMessages(runner, [id])) === 0 ? [] : [{ ...message, isDeadLettered }];
     if ((await this.#giveUp(remove, () => refusal)).length === 0) return;
     this.#count('refused', 1);
     this.#options.log.warn('buffer.refused', { messageId: id, channel, code: refusal.code });

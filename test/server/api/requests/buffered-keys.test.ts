@@ -90,5 +90,18 @@ for (const target of postgresqlOnly()) {
         .update({ expires_at: new Date(0) });
       assert.deepEqual([await ask('expired'), await ask('expired')], [201, 200]);
     });
+
+    test('a message that gets its key only from a later version becomes a dead letter', async () => {
+      const channels = FILES['channels.yaml'].replace('dedup-key: =payload.id, ', '');
+      await first.deploy({ ...FILES, 'channels.yaml': channels });
+      assert.equal((await first.post('/cases', { id: 'late', note: 'late' })).body.buffered, true);
+      for (const replica of [first, second]) await replica.deploy(FILES);
+      assert.equal(await ask('late', 'late'), 201);
+      const letters = await eventually(async () => {
+        const rows = await database.knex('dead_letter').pluck('code');
+        return rows.length > 0 && rows;
+      });
+      assert.deepEqual(letters, ['SUTRA.INBOUND.KEY_OF_REQUEST']);
+    });
   });
 }
