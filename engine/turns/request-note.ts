@@ -17,7 +17,11 @@ interface KeyedTurn {
 export function requestNoteOf(key: TurnKey | null): InboxKey | null {
   if (key?.isShared !== true) return null;
   const { tenant, module, channel, dedupKey } = key;
-  return { tenant, module, channel: `/sutra/requests/${channel}`, dedupKey };
+  return { tenant, module, channel: noteChannelOf(channel), dedupKey };
+}
+
+export function noteChannelOf(channel: string): string {
+  return `/sutra/requests/${channel}`;
 }
 
 /** Lists the notes that refuse a message. A publication has a key in each module, which is looked up only when it arrives. */

@@ -9,6 +9,7 @@ import { quoteText } from '../../../base/quote-text.ts';
 import { http, local, transportKindOf } from '../../../definitions/notations/channels/transports.ts';
 import { forgetMessages } from '../../../engine/store/instances/inbox.ts';
 import { listInstances } from '../../../engine/store/queries/instances.ts';
+import { noteChannelOf } from '../../../engine/turns/request-note.ts';
 import type { Services } from '../services.ts';
 
 const REASON = 'A new trial began in the editor.';
@@ -38,7 +39,7 @@ export async function clearTrials(
     database,
     tenant,
     module,
-    channels.map(({ name }) => name),
+    channels.flatMap(({ name }) => [name, noteChannelOf(name)]),
   );
   return {};
 }

@@ -342,6 +342,31 @@ describe("the editor's routes", () => {
     }
   });
 
+  it("clear the key that a person's request has taken", async () => {
+    const files = {
+      'package.yaml': "labels: { tenant: main, module: asked, version: '1' }\nedition: 6\n",
+      'forms/ask.json': JSON.stringify({ properties: { id: { type: 'string' } } }),
+      'channels.yaml':
+        'channels: [{ name: asks, transport: http, ack-mode: on-persist, dedup-key: =payload.id }]',
+      'flows/ask.yaml': 'steps: [{ start: asks, form: ask, candidate-groups: staff }, { end: done }]',
+    };
+    for (const [path, text] of Object.entries(files)) await dev.write(`asked/${path}`, text);
+    const post = async (path, body) => {
+      const headers = { 'content-type': 'application/json' };
+      return (await fetch(dev.url + path, { method: 'POST', headers, body: JSON.stringify(body) })).status;
+    };
+    const ask = () => post('/sutra/requests', { processId: 'ask', user: 'ann', variables: { id: 'a' } });
+    const send = () => post('/channels/main/asked/asks', { id: 'a' });
+    const clear = async () =>
+      call('clear-trials', { deploymentId: (await outcomeOf('asked')).deploymentId, instanceIds: [] });
+    await eventually(async () => (await ask()) === 201);
+    assert.equal(await send(), 422);
+    await clear();
+    const asked = await ask();
+    await clear();
+    assert.deepEqual([asked, await send()], [201, 202]);
+  });
+
   it('add HTTP channels in both directions', async () => {
     for (const channel of [
       { name: 'in', kind: 'http-in' },
