@@ -65,8 +65,10 @@ export const resolveDeliveryRoute: RestRoute = defineRoute({
       const budget = new TurnBudget(databaseNowMs(), settings.feel);
       const answer = await resolutionStimulus(row, outcome, model, budget, find).catch(refuseResult);
       const stimulus = isWaiting ? answer : { ...answer, isResolution: true as const };
-      // With the key in the inbox, a response that still comes is a duplicate.
-      const commands = instances.by(caller.principal).withKey({ tenant, module, channel, dedupKey });
+      // With the key in the inbox, a response that still comes is a duplicate. A success after an error is none, and must be noted.
+      const own = instances.by(caller.principal);
+      const commands =
+        outcome.kind === 'bpmnError' ? own : own.withKey({ tenant, module, channel, dedupKey });
       await commands.run(instanceId, stimulus, reason, COMMAND);
     } else {
       if (body.errorCode !== null)

@@ -9,6 +9,7 @@ const flows = {
   plain: `steps: [{ call: plain, ${CALL} }, { end: paid }]`,
   saga: `steps: [{ call: once, ${CALL}, ${UNDO} }, { end: paid }]`,
   named: `steps: [{ call: named, ${CALL}, ${UNDO} }, { end: paid }]`,
+  handled: `steps: [{ try: [{ call: once, ${CALL}, ${UNDO} }], on-error: { code: NO, steps: [{ end: refused }] } }, { end: paid }]`,
   send: `steps: [{ send: once, body: '={ script: script }' }, { end: paid }]`,
 };
 
@@ -124,4 +125,30 @@ test('a late success outweighs the refusal of a later attempt, when a saga asks 
     return (await shop.incidentsOf(id)).map(({ kind }) => kind);
   });
   assert.deepEqual(await Promise.all(found), [['outcome-unknown'], []]);
+});
+
+test('a success that contradicts a resolution is noted, and one that agrees is not', async () => {
+  const resolutions = [{ errorCode: 'NO' }, { result: {} }];
+  const [wrong, right] = await Promise.all(
+    resolutions.map(async (resolution) => {
+      const id = await shop.start('handled6', ['hold']);
+      const key = await eventually(() => shop.keysOf(id)[0]);
+      await shop.passTime(id, 'PT1M');
+      const { incident } = await shop.settled(id);
+      const path = `/admin/deliveries/${incident.subjectId}/resolve`;
+      const answers = await Promise.all([
+        shop.engine.post(path, resolution),
+        shop.engine.post(path, resolution),
+      ]);
+      assert.equal(answers.filter(({ status }) => status === 200).length, 1);
+      assert.deepEqual(await shop.incidentsOf(id), []);
+      return { id, key };
+    }),
+  );
+  for (const { key } of [right, wrong]) shop.release(key, 200);
+  await eventually(() => droppedResultOf(wrong.id));
+  const [incident] = await shop.incidentsOf(wrong.id);
+  assert.match(incident.message, /succeeded .* undo its effect there/);
+  assert.equal(await droppedResultOf(right.id), undefined);
+  assert.deepEqual(await shop.incidentsOf(right.id), []);
 });
