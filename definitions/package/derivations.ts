@@ -15,14 +15,14 @@ import {
   type ProcessDefinition,
 } from '../model/model.ts';
 import { originOf, readsAndWrites, type Origin, type Write } from '../model/variables/reads-and-writes.ts';
-import { ANY_PART } from '../model/variables/template-names.ts';
+import { ANY_PART, UNNAMED_FIELD } from '../model/variables/template-names.ts';
 
 /** This stands for variables whose names nobody can tell. No variable has this name. */
 export const ANYTHING = '*';
 /** An expression mentions this marker if it flattens a value, so that the result may hold any part of it. */
 export const DISSOLVED = ANY_PART;
-/** These functions can return a field of an object without naming its key. */
-export const UNPACKING_FUNCTIONS = ['get entries', 'get value'];
+/** These functions can return a field of an object without naming its key. A template's marker counts as one. */
+export const UNPACKING_FUNCTIONS = ['get entries', 'get value', UNNAMED_FIELD];
 /** These functions return a part of a text. */
 export const CUTTING_FUNCTIONS = [
   'substring',

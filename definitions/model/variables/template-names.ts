@@ -8,3 +8,5 @@ export const SOURCE_TEXT = 'sourceXml';
 export const RENDERED_TEXT = 'responseBody';
 /** This marker among a template's names says that its output may contain any part of a value. */
 export const ANY_PART = 'any:text';
+/** This marker says that a template may take a field out of an object without its key, as `get entries` does. */
+export const UNNAMED_FIELD = '#each';

@@ -9,7 +9,7 @@ import { FormatError } from '../../data/formats/format-error.ts';
 import { readNumberLiteral } from '../../data/values/number-literal.ts';
 import { isContext, type Context, type Value } from '../../data/values/value.ts';
 import type { CompiledExpression } from '../../feel.ts';
-import { ALL_VARIABLES, ANY_PART } from '../../model/variables/template-names.ts';
+import { ALL_VARIABLES, ANY_PART, UNNAMED_FIELD } from '../../model/variables/template-names.ts';
 import { ESCAPED_AS, scalarText, written, type TemplateFormat } from './escaping.ts';
 import { helpers, isTruthy, partOf, type Helper } from './functions.ts';
 import {
@@ -241,6 +241,7 @@ class Compiler {
       throw this.#problem(node, `${nameOf(node.path)} takes ${count} values, without names`);
     }
     if (isOpaque === true) this.reads.mentions.add(ANY_PART);
+    if (nameOf(node.path) === 'lookup') this.reads.mentions.add(UNNAMED_FIELD);
     const reads = node.params.map((each) => this.#expression(each, scope));
     return (rendering, frame) => {
       const args = reads.map((read) => read(rendering, frame));
@@ -272,13 +273,13 @@ class Compiler {
     const named = isPlain ? scopes.findIndex(({ params }) => params.includes(head)) : -1;
     if (named >= 0) {
       const index = scopes[named]?.params.indexOf(head) ?? 0;
-      if (tail.length === 0) this.reads.mentions.add(ANY_PART);
+      if (tail.length === 0) this.reads.mentions.add(ANY_PART).add(UNNAMED_FIELD);
       const base = index === 0 ? scopes[named]?.path : undefined;
       return this.#field((_, frame) => outerOf(frame, named)?.params[index] ?? null, base, tail);
     }
     const steps = scopes.flatMap(({ hasSelf }, index) => (hasSelf ? [index] : []))[node.depth];
     if (steps === undefined) return this.#variable(parts);
-    if (parts.length === 0) this.reads.mentions.add(ANY_PART);
+    if (parts.length === 0) this.reads.mentions.add(ANY_PART).add(UNNAMED_FIELD);
     return this.#field((_, frame) => outerOf(frame, steps)?.self ?? null, scopes[steps]?.path, parts);
   }
 

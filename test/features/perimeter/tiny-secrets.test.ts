@@ -6,6 +6,11 @@ import { Readers } from './readers.ts';
 const variables = { age: { sensitive: true }, card: { sensitive: true } };
 const QUOTE = 'value 17 too low, try 2 for order 4711';
 const HIDDEN = 'value [withheld] too low, try [withheld] for order 4711';
+const files = {
+  'templates/listed.hbs': 'She has {{#each person}}{{this}} {{/each}}',
+  'templates/aliased.hbs': 'She has {{#each person as |value|}}{{value}} {{/each}}',
+  'templates/looked-up.hbs': 'She has {{coalesce (lookup person wanted) ""}}',
+};
 
 describe('a tiny secret', () => {
   const readers = new Readers();
@@ -13,6 +18,7 @@ describe('a tiny secret', () => {
   async function begin(name, steps, given, edition = 6) {
     await readers.deploy(name, { [name]: { variables, steps: [...steps, { 'user-task': 'Look' }] } }, 1, {
       edition,
+      files,
     });
     return readers.start(name, given);
   }
@@ -52,7 +58,12 @@ describe('a tiny secret', () => {
   }
 
   const wrapped = (call, text) => [{ call, input: { text } }];
+  const input = { wanted: '="a" + "ge"' };
+  const rendered = (render) => (call) => [{ render, input }, ...wrapped(call, '=responseBody')];
   for (const [name, stepsOf] of Object.entries({
+    listed: rendered('listed.hbs'),
+    aliased: rendered('aliased.hbs'),
+    'looked-up': rendered('looked-up.hbs'),
     flattened: (call) => wrapped(call, '=string(person)'),
     changed: (call) => wrapped(call, '=upper case(replace(string(person), ": ", "="))'),
     kept: (call) => [{ set: { note: '=string([person])' } }, ...wrapped(call, '=note')],
