@@ -41,10 +41,14 @@ interface Receiver {
   readonly node?: FlowNode;
 }
 
-/** Inputs that have nothing hidden are left out. */
-export function hiddenInputsOf(processes: readonly ProcessDefinition[]): Record<string, HiddenInput> {
+/** Inputs that have nothing hidden are left out. @param called the processes of other packages that these may call */
+export function hiddenInputsOf(
+  processes: readonly ProcessDefinition[],
+  called: readonly ProcessDefinition[] = [],
+): Record<string, HiddenInput> {
   const declared = declaredSensitiveNames(processes);
-  const copied = [...namesCopiedToSensitive(processes)].filter((name) => !declared.includes(name));
+  const sources = namesCopiedToSensitive([...processes, ...called]);
+  const copied = [...sources].filter((name) => !declared.includes(name));
   const sensitive = [...new Set([...declared, ...copied])];
   const secrets = processes.flatMap(declaredSecretsOf);
   const copies = namesComputedIn(processes, copied).filter((name) => secrets.includes(name));

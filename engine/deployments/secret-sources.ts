@@ -1,12 +1,15 @@
 /**
  * A request and the summary of a task outlast the variables, and with them the values by which a view would recognise the source
- * of a secret. So they leave out such sources from the beginning.
+ * of a secret. So they leave out such sources from the beginning. The digest of a key's content must know them too.
  */
+import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
 import { callsOf } from '../../definitions/package/calls.ts';
 import { namesCopiedToSensitive } from '../../definitions/package/sensitive-names.ts';
+import { hiddenInputsOf } from './hidden-inputs.ts';
 import type { DeploymentRegistry } from './registry.ts';
-import { tagOf } from './version-summary.ts';
+import type { LiveDeployment } from './routing.ts';
+import { summaryOf, tagOf, type VersionSummary } from './version-summary.ts';
 
 export type SourceDeployments = Pick<DeploymentRegistry, 'live' | 'model'>;
 
@@ -30,4 +33,26 @@ export async function secretSourcesOf(
       }
     }
   return namesCopiedToSensitive([...reached]);
+}
+
+/** Also counts the secrets of the active versions that an active version calls. Reading a draining one would compile it. */
+export function hiddenInputsWithCalls(
+  { state, model }: LiveDeployment,
+  live: readonly LiveDeployment[],
+): VersionSummary['hiddenInputs'] {
+  const { calledIds, hiddenInputs } = summaryOf(model);
+  if (state !== 'active') return hiddenInputs;
+  const others = live.filter(
+    (each) => each.state === 'active' && each.model.identity.tenant === model.identity.tenant,
+  );
+  const [ids, called] = [new Set(calledIds), new Set<ProcessDefinition>()];
+  // A set's iterator also visits the ids that are added meanwhile.
+  for (const id of ids) {
+    if (id === null || model.processes.has(id)) continue;
+    for (const process of others.flatMap((each) => each.model.processes.get(id) ?? [])) {
+      called.add(process);
+      for (const call of callsOf(process)) if (call.kind === 'process') ids.add(call.id);
+    }
+  }
+  return called.size === 0 ? hiddenInputs : hiddenInputsOf([...model.processes.values()], [...called]);
 }

@@ -105,6 +105,44 @@ for (const target of testDatabases())
         assert.deepEqual(await Promise.all(both.map(({ isKept }) => isKept())), [false, true]);
       });
 
+    /** The package has no secret, and passes `code` to a flow of another one, which makes a secret of it. */
+    async function passOn(tenant, last, keepersTenant = tenant) {
+      const keeper = (owner, isSensitive) => ({
+        'package.yaml': `edition: 6\nlabels: { tenant: ${owner}, module: vault, version: '1' }`,
+        'flows/keep.yaml': `variables: { card: { sensitive: ${isSensitive} } }
+inputs: { given: string }
+steps: [{ set: { card: =given } }]`,
+      });
+      await engine.deploy(keeper(keepersTenant, true));
+      if (keepersTenant !== tenant) await engine.deploy(keeper(tenant, false));
+      await engine.deploy({
+        'package.yaml': `edition: 6\nlabels: { tenant: ${tenant}, module: shop, version: '1' }`,
+        'channels.yaml': `channels: [{ name: pay, transport: http, bind: POST /${tenant}/pay, ack-mode: on-persist }]`,
+        'flows/pay.yaml': `steps: [{ start: pay, merge: true }, { flow: keep, input: { given: =code } }, ${last}]`,
+      });
+      const send = async (code) =>
+        (await engine.post(`/${tenant}/pay`, { code }, { 'idempotency-key': KEY })).body;
+      const { instanceId: id } = await send('4711');
+      return { id, codesOfRepeats: async () => [(await send('4711')).code, (await send('4712')).code] };
+    }
+
+    it('leaves out the overwritten source of a secret of a called package', async () => {
+      const { codesOfRepeats } = await passOn('passed', '{ set: { code: null } }');
+      assert.deepEqual(await codesOfRepeats(), [NOT_COMPARED, NOT_COMPARED]);
+    });
+
+    it('covers such a source only as long as its instance is kept', async () => {
+      const { id, codesOfRepeats } = await passOn('held', '{ set: { done: true } }');
+      assert.deepEqual(await codesOfRepeats(), [undefined, 'SUTRA.INBOUND.KEY_REUSED']);
+      await deleteInstances(database, [id], false);
+      assert.deepEqual(await codesOfRepeats(), [NOT_COMPARED, NOT_COMPARED]);
+    });
+
+    it("does not heed another tenant's flow", async () => {
+      const { codesOfRepeats } = await passOn('apart', '{ set: { code: null } }', 'stranger');
+      assert.deepEqual(await codesOfRepeats(), [undefined, 'SUTRA.INBOUND.KEY_REUSED']);
+    });
+
     it('is missed after an erasure, so that a repeat is refused', async () => {
       const { id, send } = await begin('erased', { sent: { amount: 10 } });
       await engine.post(`/sutra/instances/${id}/cancel`, {});
