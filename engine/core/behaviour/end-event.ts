@@ -3,6 +3,7 @@ import type { EndEvent, Exit } from '../../../definitions/model/model.ts';
 import { evaluate } from '../data/evaluate.ts';
 import { processScopeOf } from '../data/scope-variables.ts';
 import { unwindOthers } from '../depth-first/unwinding.ts';
+import { noteThrown } from '../hiding/secret-texts.ts';
 import { rethrowBpmnError, throwBpmnError } from '../semantics/bpmn-error.ts';
 import { triggerBoundaryEvent } from '../semantics/interrupt.ts';
 import { endRun } from '../semantics/loops.ts';
@@ -38,6 +39,8 @@ export const endEvent: Behaviour<EndEvent> = {
       }
       if (result.kind === 'error') {
         const ownMessage = result.message === undefined ? null : evaluate(step, token, result.message);
+        if (result.message && typeof ownMessage === 'string')
+          noteThrown(step, token, result.message, ownMessage);
         const defaultMessage = token.scope.graph.rules.omitsDefaultErrorMessage
           ? null
           : `thrown by the end event ${node.id}`;

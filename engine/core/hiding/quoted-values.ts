@@ -88,7 +88,7 @@ function dataIn({ scopes, tokens, waits, compensations = [] }: Snapshot | Part):
     scopes.map(({ variables }) => variables),
     tokens.map(({ loop }) => [Object.values(loop?.outputs ?? {}), loop?.earlierOutputs]),
     tokens.map(({ message }) => message && [message.payload, message.headers, message.event]),
-    tokens.map(({ caught = [] }) => caught.map(({ error }) => error.message)),
+    tokens.map(({ caught = [] }) => caught.map(({ error }) => [error.code, error.message])),
     tokens.map(({ compensating }) => compensating?.groups.flat().map(({ record }) => dataOfRecord(record))),
     waits.map((wait) => [
       computedNameOf(wait),

@@ -1,4 +1,4 @@
-/** Finds the computed texts that show a secret which no view could recognise, and which therefore must not be stored. */
+/** Finds the computed texts that show a secret which no view could recognise, and which therefore must be listed or not be stored. */
 import { leafText, type Leaf } from '../../../definitions/data/values/value-path.ts';
 import { isContext, type Value } from '../../../definitions/data/values/value.ts';
 import type { CompiledExpression } from '../../../definitions/feel.ts';
@@ -8,6 +8,7 @@ import { resolve, type Site } from '../data/evaluate.ts';
 import type { Step } from '../state/step.ts';
 import { mayHaveSecrets, readsSecret } from './cut-secrets.ts';
 import { WITHHELD_TEXT } from './hidden-spans.ts';
+import { ReplacedSecrets } from './replaced-secrets.ts';
 import { MIN_CHARACTERS } from './text-search.ts';
 import { namesIn } from './turn-hiding.ts';
 
@@ -21,6 +22,15 @@ export function quotable(
   if (source === null || typeof source === 'string') return text;
   // The value may have been a number or a date, for which `+` adds and does not join. The null asks about that case.
   return [null, text].some((result) => showsSecret(step, site, source, result)) ? WITHHELD_TEXT : text;
+}
+
+/** A handler may put a thrown code or message into any variable, so a text that shows a secret counts as one that has gone. */
+export function noteThrown(step: Step, site: Site, source: CompiledExpression, text: string): void {
+  if (!showsSecret(step, site, source, text)) return;
+  const hidden = namesIn(site.scope);
+  const [name] = [...mentionsOf(source), ...hidden].filter((each) => hidden.has(each));
+  if (name !== undefined)
+    (site.scope.replacedSecrets ??= new ReplacedSecrets()).note(hidden, name, text, null);
 }
 
 export function showsSecret(step: Step, site: Site, source: CompiledExpression, result: Value): boolean {

@@ -6,6 +6,7 @@ import { keepStoppedSteps } from '../compensation/nested-compensation.ts';
 import { auditComputed } from '../data/audit.ts';
 import { evaluateName, tryAhead } from '../data/evaluate.ts';
 import { unwind } from '../depth-first/unwinding.ts';
+import { noteThrown } from '../hiding/secret-texts.ts';
 import { isGone, type LiveToken } from '../state/live-state.ts';
 import type { BpmnError } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
@@ -64,6 +65,7 @@ export function computedCode(
 ): Pick<BpmnError, 'code' | 'shownCode'> | null {
   if (expression === undefined) return null;
   const code = evaluateName(step, token, expression, 'code');
+  noteThrown(step, token, expression, code);
   const shownCode = auditComputed(step, token.scope, code, expression);
   return shownCode === code ? { code } : { code, shownCode };
 }
