@@ -50,6 +50,8 @@ export interface CompiledExpression {
   readonly templateReads?: readonly TemplateRead[];
   /** A template's own text, without the values that it fills in. */
   readonly templateText?: string;
+  /** A stylesheet writes the values at these paths. Of an object, it joins all the values without their keys. */
+  readonly joinedPaths?: readonly (readonly string[])[];
   /**
    * Evaluates the expression with the variables of `lookup`. `turn` holds the budget and the time for `now()` and `today()`; use
    * the same one for a whole stimulus. An invalid operation gives null, and `onWarning` receives the reason.

@@ -84,6 +84,7 @@ export class Reads {
   /** All names that the template mentions, including those of properties. */
   readonly mentions = new Set<string>();
   readonly fields: TemplateRead[] = [];
+  readonly joinedPaths: (readonly string[])[] = [];
 
   variable(name: string): void {
     this.variables.add(name);
@@ -107,6 +108,7 @@ export function templateOf(
     names: [...reads.variables],
     templateReads: reads.fields,
     templateText,
+    joinedPaths: reads.joinedPaths,
     evaluate: (lookup, turn) => {
       const rendering = new Rendering(lookup, new Meter(turn));
       try {

@@ -10,6 +10,7 @@ import { calledIn, fieldsNamedIn, writtenTextsOf } from '../../../definitions/dm
 import type { CompiledExpression } from '../../../definitions/feel.ts';
 import type { CallActivity } from '../../../definitions/model/model.ts';
 import { readsIn } from '../../../definitions/model/variables/accesses.ts';
+import { UNNAMED_FIELD } from '../../../definitions/model/variables/template-names.ts';
 import {
   CUTTING_FUNCTIONS,
   DISSOLVED,
@@ -71,6 +72,8 @@ export function noteCutsOfExpression(
   noteInherited(step, scope, named);
   // The result of an expression that names a secret is hidden by its name, unless its author has declared it open.
   if (named.some((name) => !UNPACKING_FUNCTIONS.includes(name) && !isCutter(name))) return;
+  for (const [name = '', ...rest] of expression.joinedPaths ?? [])
+    noteUnpackers(step, [UNNAMED_FIELD], [inputOf(find(name) ?? null, rest, namesIn(scope), null)]);
   const cutters = [...mentions].filter(isCutter);
   const isCutting = cutters.length > 0;
   const isComputing = mentions.has(ENCODING_FUNCTION) || (isCutting && mentions.has('number'));

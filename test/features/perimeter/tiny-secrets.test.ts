@@ -6,7 +6,15 @@ import { Readers } from './readers.ts';
 const variables = { age: { sensitive: true }, card: { sensitive: true } };
 const QUOTE = 'value 17 too low, try 2 for order 4711';
 const HIDDEN = 'value [withheld] too low, try [withheld] for order 4711';
+const stylesheet = (
+  ...paths
+) => `<xsl:stylesheet version="1.0" xmlns:xsl="http://www.w3.org/1999/XSL/Transform">
+  <xsl:output method="text"/><xsl:param name="person"/>
+  <xsl:template match="/">${paths.map((path) => `She has <xsl:value-of select="${path}"/>`).join(', ')}</xsl:template>
+</xsl:stylesheet>`;
 const files = {
+  'templates/joined.xsl': stylesheet('$person'),
+  'templates/field.xsl': stylesheet('$person/town'),
   'templates/listed.hbs': 'She has {{#each person}}{{this}} {{/each}}',
   'templates/aliased.hbs': 'She has {{#each person as |value|}}{{value}} {{/each}}',
   'templates/looked-up.hbs': 'She has {{coalesce (lookup person wanted) ""}}',
@@ -64,6 +72,7 @@ describe('a tiny secret', () => {
     listed: rendered('listed.hbs'),
     aliased: rendered('aliased.hbs'),
     'looked-up': rendered('looked-up.hbs'),
+    joined: rendered('joined.xsl'),
     flattened: (call) => wrapped(call, '=string(person)'),
     changed: (call) => wrapped(call, '=upper case(replace(string(person), ": ", "="))'),
     kept: (call) => [{ set: { note: '=string([person])' } }, ...wrapped(call, '=note')],
@@ -86,6 +95,11 @@ describe('a tiny secret', () => {
       await assertReport(call, id, QUOTE, QUOTE);
     });
   }
+
+  test('is not looked for if a stylesheet has written another field', async () => {
+    const id = await begin('field', rendered('field.xsl')('field'), { person: { town: 'Lisbon', age: 17 } });
+    await assertReport('field', id, QUOTE, QUOTE);
+  });
 
   test('that is a boolean hides both words, and gets the warning', async () => {
     const id = await begin('flag', requests.renamed('flag'), { age: true });
