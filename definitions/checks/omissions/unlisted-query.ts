@@ -5,7 +5,7 @@ import type { CompiledExpression } from '../../feel.ts';
 import { childExpressions, type Expression } from '../../feel/ast.ts';
 import type { ProcessDefinition } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
-import { hasOwnVariable, readsAndWrites } from '../../model/variables/reads-and-writes.ts';
+import { expressionsIn, hasOwnVariable } from '../../model/variables/reads-and-writes.ts';
 
 interface Reader {
   readonly expressions: readonly CompiledExpression[];
@@ -38,7 +38,7 @@ export function checkQueryReads({ channels, processes }: PackageModel): readonly
 function readersIn(process: ProcessDefinition): readonly Reader[] {
   if (hasOwnVariable(process, 'event')) return [];
   const { nodes, flows } = process;
-  const steps = [...nodes.values()].map((node) => ({ ...readsAndWrites(node), place: node.place }));
+  const steps = [...nodes.values()].map((node) => ({ expressions: expressionsIn(node), place: node.place }));
   const conditions = [...flows.values()].map(({ condition, place }) => ({
     expressions: condition ? [condition] : [],
     place,

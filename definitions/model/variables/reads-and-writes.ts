@@ -33,6 +33,7 @@ export interface ReadsAndWrites {
   readonly writes: readonly Write[];
 }
 
+/** This compiles the node's decision to find its inputs, so the loading of a stored package must not call it. */
 export function readsAndWrites(node: FlowNode): ReadsAndWrites {
   return {
     expressions: expressionsIn(node),
@@ -63,7 +64,7 @@ const writtenNames = new WeakMap<FlowNode, WrittenNames>();
 /** Sums up a node's writes for checks that go by names alone. */
 export function namesWrittenBy(node: FlowNode): WrittenNames {
   return getOrAdd(writtenNames, node, () => {
-    const { locals, writes } = readsAndWrites(node);
+    const [locals, writes] = [localsOf(node), writesOf(node)];
     const variableOf = ({ path }: Write): readonly string[] => path.slice(0, 1);
     return {
       before: [...locals, ...writes.filter(({ stage }) => stage === 'input').flatMap(variableOf)],
