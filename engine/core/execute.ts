@@ -43,6 +43,7 @@ import { armBoundaryEvents, armDeadlines } from './semantics/event-waits.ts';
 import { removeInside } from './semantics/interrupt.ts';
 import { fireJoin } from './semantics/joins.ts';
 import { beginRuns, endRun } from './semantics/loops.ts';
+import { mergeStuckParts } from './semantics/parts.ts';
 import { endToken } from './semantics/token-flow.ts';
 import type { CoreCode } from './state/codes.ts';
 import { isDeadline } from './state/deadlines.ts';
@@ -103,6 +104,7 @@ export function runToQuiescence(step: Step, isFresh = false): void {
     (!step.budget.isSpent && (announceChanges(step) || conditions.fire() || fireJoin(step)))
   );
   failOversizedAgenda(step);
+  mergeStuckParts(step);
   failStuckJoins(step);
 }
 

@@ -87,6 +87,28 @@ export function mergeAroundLongLoop(step: Step, { scope }: LiveToken, runCount: 
   if (runCount > Math.max(MAX_RUNS_IN_PART, owner.loop?.total ?? 0)) mergeParts(step, owner);
 }
 
+/**
+ * Merges a loop's parts into the snapshot if one of its runs is stuck at a join. No later turn would load that part, so none would
+ * see that the instance has nothing left to wait for.
+ * @throws NeedsParts
+ */
+export function mergeStuckParts(step: Step): void {
+  if (step.parts.size === 0) return;
+  const [joiningIds, busyIds] = [new Set<number>(), new Set<number>()];
+  for (const { partId, tokens, waits } of step.scopes.values()) {
+    if (partId === null) continue;
+    if (waits.length > 0) busyIds.add(partId);
+    for (const token of tokens)
+      if (token.state === 'joining') joiningIds.add(partId);
+      else if (token.waits.length > 0 || token.state === 'failed' || (token.childScopes?.size ?? 0) === 0)
+        busyIds.add(partId);
+  }
+  for (const id of joiningIds) {
+    const part = busyIds.has(id) ? undefined : step.parts.get(id);
+    if (part !== undefined) mergeParts(step, part.owner);
+  }
+}
+
 /** Merges into the snapshot the parts that cannot stay separate after a migration. Call it before the new events are armed. */
 export function mergeUnfitParts(step: Step): void {
   for (const token of step.tokens.values()) {

@@ -15,6 +15,7 @@ import {
   errorEnd,
   exclusive,
   inclusive,
+  looped,
   parallel,
   script,
   start,
@@ -23,7 +24,7 @@ import {
   terminate,
   userTask,
 } from '../../support/model-builder.ts';
-import { message, timer } from '../../support/model-parts.ts';
+import { message, timer, times } from '../../support/model-parts.ts';
 import { processModel } from '../../support/process-model.ts';
 import { idOf, inbound, Instance, INSTANCE_ID, START_MS } from './instance.ts';
 
@@ -367,6 +368,30 @@ test('as long as something is waited for, a join is not stuck', () => {
     ['s -> fork', 'fork -> a -> join', 'fork -> m -> join', 'join -> e'],
   );
   assert.equal(new Instance(process).start().complete('a').status, 'running');
+});
+
+test('a join that is stuck in one run of a loop is found when the last run ends, and a run that waits stays a part', () => {
+  const run = subProcess('run', [
+    start('in'),
+    inclusive('x'),
+    call('a', 'work'),
+    call('b', 'work'),
+    parallel('join'),
+  ]);
+  const processWith = (condition) =>
+    processModel(
+      'p',
+      [start('s'), looped(run, times('3'))],
+      ['s -> run', 'in -> x', 'x -> a if true', `x -> b if ${condition}`, 'a -> join', 'b -> join'],
+    );
+  const stuck = new Instance(processWith('loopCounter > 1')).start();
+  for (const id of ['a', 'a', 'a', 'b']) assert.equal(stuck.answer(id).status, 'running');
+  assert.equal(stuck.answer('b').failureCode, 'SUTRA.CORE.JOIN_STUCK');
+
+  const sound = new Instance(processWith('true')).start().answer('a');
+  assert.equal(sound.snapshot.parts.length, 3);
+  for (const id of ['a', 'a', 'b', 'b']) sound.answer(id);
+  assert.equal(sound.answer('b').status, 'completed');
 });
 
 // --- misuse ----------------------------------------------------------------------------------------
