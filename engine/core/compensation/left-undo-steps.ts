@@ -56,11 +56,14 @@ export function owedUndoSteps(step: Step): LeftUndoSteps {
   for (const handler of stopped) countHandler(recorded, handler);
   const processes = new ReachedProcesses(step);
   const unrecorded = unrecordedWork(processes, recorded).toReversed();
+  const postponed = postponedHandlers(step);
+  const unfinishedCountOf = ({ graph, handlerId, unfinishedCount }: UndoableWork): number =>
+    Math.max(unfinishedCount, postponed.get(keyOf(graph, handlerId))?.count ?? 0);
   const leftIds = [
     ...runningUndoSteps(step),
     ...stopped.flatMap((handler) => stepIdsOf(handler)),
     ...due.toReversed().flatMap(stepIdsOfRecord),
-    ...unrecorded.flatMap((work) => stepIdsOf(work, work.unrecordedCount + work.unfinishedCount)),
+    ...unrecorded.flatMap((work) => stepIdsOf(work, work.unrecordedCount + unfinishedCountOf(work))),
   ];
   const doubtfulIds = [
     ...unrecorded.flatMap((work) => (isDoubtful(step, work) ? work.stepIds : [])),
@@ -68,6 +71,19 @@ export function owedUndoSteps(step: Step): LeftUndoSteps {
     ...processes.blindSteps(),
   ];
   return withDoubtful({ leftIds, doubtfulIds }, formerUndoSteps(step, processes, recorded));
+}
+
+/** A step whose result waits behind inline code has had its effect, although it has not completed (G4 in state/agenda.ts). */
+function postponedHandlers({ agenda, tokens }: Step): HandlerCounts {
+  const found = [...(agenda?.postponed ?? [])].flatMap(({ id, action }) => {
+    const token = action === 'completing' ? tokens.get(id) : undefined;
+    if (token === undefined || undoScopeOf(token) !== null) return [];
+    const { graph } = token.scope;
+    return (hasEffect(graph, graph.node(token.elementId)) ? handlerAround(token) : null) ?? [];
+  });
+  const counts: HandlerCounts = new Map();
+  for (const each of new Map(found.map((one) => [one.undone, one])).values()) countHandler(counts, each);
+  return counts;
 }
 
 /** Without the history, any undo step may be owed, because an import or a migration leaves work without a record in any model. */

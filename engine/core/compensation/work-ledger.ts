@@ -199,7 +199,8 @@ export class WorkLedger {
     return getOrAdd(this.#entries, keyOf(element.graph, element.node.id), () => {
       if (!hasEffect(element.graph, element.node)) return [];
       const positions = this.positionsOf(element, hasLoop(element) ? 'run completed' : 'completed');
-      return positions.map((position) => ({ position, finished: 1 }));
+      const postponed = this.positionsOf(element, 'postponedResult');
+      return [...positions, ...postponed].map((position) => ({ position, finished: 1 }));
     });
   }
 
@@ -224,9 +225,10 @@ export class WorkLedger {
     const lateResults = [...(graph.undoableCalls ?? [])]
       .filter(([, path]) => activities.some(({ node }) => node === path.at(-1)))
       .flatMap(([id]) => this.positionsOf({ graph, node: graph.node(id) }, 'lateSuccess'));
+    const postponed = activities.flatMap((activity) => this.positionsOf(activity, 'postponedResult'));
     const completions = activities.flatMap((activity) => this.#completionsOf(activity));
     const recorded = recordCount + this.positionsOf(handler, 'entered').length;
-    return Math.max(lateResults.length, recorded - completions.length);
+    return Math.max(lateResults.length + postponed.length, recorded - completions.length);
   }
 
   /** An element that ran after a throw event, and that a migration has renamed since, may have been a handler. Returns -1 if none did. */

@@ -33,15 +33,25 @@ export function applyPostponed(step: Step, interrupted: LiveToken): void {
 /** The element's output mappings are left to its interruption, which runs those that it can (unwinding.ts). */
 function applyResult(step: Step, token: LiveToken, { action, variables = {}, local }: AgendaItem): void {
   const { scope, elementId } = token;
-  step.historyIn(scope, 'variablesSet', elementId, { names: Object.keys(variables).join(', ') });
   assignAll(scope, variables);
   if (local !== undefined) token.message = messageWithLocals(local);
-  if (action !== 'completing' || scope.graph.marks.listeners.has(elementId)) return;
-  const node = scope.graph.node(elementId);
+  const isDone =
+    action === 'completing' && !scope.graph.marks.listeners.has(elementId) && keepIfDone(step, token);
+  // The element never completes, so only this entry tells a later cancellation that its work was done.
+  const detail = { names: Object.keys(variables).join(', '), ...(isDone && { isDone }) };
+  step.historyIn(scope, 'variablesSet', elementId, detail);
+}
+
+/** Returns false if the result is an error, or cannot be judged. */
+function keepIfDone(step: Step, token: LiveToken): boolean {
+  const node = token.scope.graph.node(token.elementId);
+  let isDone = false;
   unlessItFails(() => {
-    if ('throws' in node && node.throws.some(({ when }) => holds(step, token, when, elementId))) return;
+    if ('throws' in node && node.throws.some(({ when }) => holds(step, token, when, node.id))) return;
     keepCompleted(step, token);
+    isDone = true;
   });
+  return isDone;
 }
 
 /** Makes the compensation records that the element's tokens would have made on their way out, from the innermost. */

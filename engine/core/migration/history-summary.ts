@@ -15,7 +15,7 @@ export interface HistoryEntry {
 const TRAIL_EVENTS = ['entered', 'completed', 'interrupted', 'lateSuccess', 'resultDropped'] as const;
 
 /** The entries of a loop's runs are kept apart from those of the loop as a whole. */
-export type TrailEvent = `${'' | 'run '}${(typeof TRAIL_EVENTS)[number]}`;
+export type TrailEvent = `${'' | 'run '}${(typeof TRAIL_EVENTS)[number]}` | 'postponedResult';
 
 /** The positions of one element's entries. */
 type Trail = Map<TrailEvent, number[]>;
@@ -190,6 +190,9 @@ function addToTrails(summary: HistorySummary, entry: HistoryEntry): void {
   const elements = getOrAdd(summary.trails, calledProcessId, () => new Map<string, Trail>());
   const trail = getOrAdd(elements, elementId, (): Trail => new Map());
   if (event === 'errorThrown') summary.erringTrails.add(trail);
+  // The element was interrupted while its result waited behind inline code (depth-first/postponed.ts).
+  if (event === 'variablesSet' && detail['isDone'] === true)
+    getOrAdd(trail, 'postponedResult', () => []).push(summary.length);
   const found = TRAIL_EVENTS.find((each) => each === event);
   if (found === undefined && event !== 'failed') return;
   // Under some rules, an activity completes after an error that nothing has caught, but has not done its work.
