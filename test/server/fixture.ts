@@ -84,11 +84,7 @@ export const databaseOf = (run: Database['run']): Database => ({
   close: () => Promise.resolve(),
 });
 
-const noDatabase = databaseOf(({ name }) =>
-  name === 'read_moved_tenants'
-    ? Promise.resolve([])
-    : Promise.reject(new Error('this test has no database')),
-);
+const noDatabase = databaseOf(() => Promise.reject(new Error('this test has no database')));
 
 export const noInstanceCommands: Services['instances'] = {
   by() {

@@ -22,6 +22,8 @@ const MIN_SPLIT_MS = 100;
 
 /** Returns the same route if it needs no check. */
 export function guardMoved(route: Route, database: Database): Route {
+  // The embedded database has no standby, and so is never split.
+  if (database.kind === 'embedded') return route;
   const isChange = route.method !== 'GET' && grantRows[route.grant].audit !== undefined;
   if (!isChange || route.concerns.isPerSide === true) return route;
   const isBusy = BUSY_GRANTS.has(route.grant) && route.addsNoWork !== true;

@@ -8,7 +8,7 @@ import { keyOf } from '../../../../server/api/camunda/v8/keys.ts';
 import { routeTable } from '../../../../server/api/route-table.ts';
 import { guardMoved } from '../../../../server/api/tenants/refuse-moved.ts';
 import { ok } from '../../../features/erasure/people.ts';
-import { testDatabases } from '../../../support/database.ts';
+import { postgresqlOnly } from '../../../support/database.ts';
 import { principalWith } from '../../../support/principals.ts';
 import { testDeps, testSettings } from '../../fixture.ts';
 import { assertRefused, everyRole, order, pathOf, startTenants, TASKS } from './two-tenants.ts';
@@ -34,7 +34,7 @@ const UNNAMED = [
   'POST /v2/incidents/{incidentKey}/resolution',
 ];
 
-for (const target of testDatabases()) {
+for (const target of postgresqlOnly()) {
   describe(`a moved tenant on ${target.name}`, { timeout: 120_000 }, () => {
     let database, admin, ofBoth, ofStaying, ofMoved;
     const ids = {};
@@ -143,7 +143,7 @@ for (const target of testDatabases()) {
       );
       const [unchecked, unnamed] = [[], []];
       for (const route of changes) {
-        if (guardMoved(route, null) === route) {
+        if (guardMoved(route, { kind: 'postgresql' }) === route) {
           unchecked.push(nameOf(route));
           continue;
         }
@@ -207,7 +207,7 @@ test('M2: senders and workers pay no statement', () => {
   const services = testDeps({ settings });
   const checked = routeTable(services)
     .filter(({ grant }) => grant === 'messages:send' || grant === 'tasks:work')
-    .filter((route) => guardMoved(route, null) !== route);
+    .filter((route) => guardMoved(route, { kind: 'postgresql' }) !== route);
   assert.deepEqual(checked.map(nameOf).sort(), [
     'DELETE /sutra/workers/{id}',
     'PATCH /v2/jobs/{jobKey}',
