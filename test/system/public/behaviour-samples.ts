@@ -64,11 +64,33 @@ export const ACCEPTED_DIFFERENCES: readonly Difference[] = [
     error: /SUTRA\.EXTERNAL_TASK\.NOT_FOUND/,
     reason: "Since 0.7.0, null counts as absent in a worker's request. A parameter may take more.",
   },
+  ...[
+    'answers a message that comes again as a duplicate of the first and runs nothing',
+    'by id under one idempotency key start one instance',
+  ].map((test) => ({
+    version: '0.1.0',
+    test,
+    error: /duplicate: true,\n.*\n\+ +warnings: \[\n.*\n\+ +code: 'SUTRA\.INBOUND\.KEY_REUSED'/,
+    reason:
+      'Since 0.8.0, the answer to a known key with other content has a warning. An answer may gain fields.',
+  })),
+  {
+    version: '0.1.0',
+    test: 'carries keys like __proto__ as data',
+    error: /\+ +'n'\n/,
+    reason: 'It gets the task that the test of the duplicate has left, which stops at that warning.',
+  },
   {
     version: '0.2.0',
     test: 'upgrades a step to a version that its input fits, and to no other',
     error: /\+ +'retry policy'/,
     reason:
       'Since 0.3.0, the list of what differs between two versions also names the retry policy and the replay safety. An answer may gain such values.',
+  },
+  {
+    version: '0.6.0',
+    test: 'lists of jobs and reports equal their items on postgresql',
+    error: /\+ +asked_time: 'in \d+ for [\da-f]{64}'/,
+    reason: "The test compares the engine's own rows, which have had another salted column since 0.8.0.",
   },
 ];
