@@ -5,6 +5,7 @@
  */
 import { isDeepStrictEqual } from 'node:util';
 import { changesBetween } from './changes.ts';
+import { onlyHides } from './leaks.ts';
 import { CARD, ORDER } from './sagas.ts';
 
 export const acceptedDifferences = {
@@ -38,7 +39,7 @@ export const acceptedDifferences = {
   '0.7.0': [{ reason: 'The history has more warnings of a migration.', matches: hasOnlyMoreWarnings }],
 };
 
-function hasOnlyMoreWarnings({ aspects, changes, older, newer }): boolean {
+function hasOnlyMoreWarnings({ subject: { secrets }, aspects, changes, older, newer }): boolean {
   if (aspects.join() !== 'records' || !changes.every(({ path }) => path.startsWith('records.history.')))
     return false;
   const isWarning = ({ event }) => event === 'migrationWarning';
@@ -46,7 +47,10 @@ function hasOnlyMoreWarnings({ aspects, changes, older, newer }): boolean {
   const rest = newer.records.history.filter(
     (entry) => !isWarning(entry) || known.includes(entry.detail.message),
   );
-  return changesBetween(older.records.history, rest, 'history').length === 0;
+  // The added entries shift the later ones, so the comparison could not tell that those only hide more.
+  return changesBetween(older.records.history, rest, 'records.history').every(
+    (change) => secrets !== undefined && onlyHides(change, secrets),
+  );
 }
 
 const namesFailure = ({ incidents, instance }): boolean =>
