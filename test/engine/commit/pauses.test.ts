@@ -9,6 +9,7 @@ test('the event loop runs between the slow turns of a batch', async () => {
     index,
     buffer: null,
     dedup: null,
+    targets: [],
     get settlesOnly() {
       events.push('turn');
       setImmediate(() => events.push('request'));

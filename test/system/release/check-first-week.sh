@@ -46,6 +46,10 @@ steps:
       steps: [compensate: all, end: cancelled]
 END
 
+fails_with 'missing the following properties.*"charge"' npm test
+awk '/^};$/ { for (i = 1; i <= split("charge refund ship", names); i++) print "  " names[i] ": async () => ({})," } 1' src/handlers.ts >../handlers.ts
+mv ../handlers.ts src/handlers.ts
+
 # refuses_edit FILE SED-COMMAND PATTERN
 refuses_edit() {
   cp "$1" ../original
