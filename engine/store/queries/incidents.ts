@@ -176,12 +176,12 @@ CROSS JOIN LATERAL (
   SELECT kind, code, element_id
   FROM (SELECT kind, code, element_id, created_at, resolved_at FROM incident WHERE instance_id = asked.id OFFSET 0) AS own
   WHERE resolved_at IS NULL
-  ORDER BY created_at
+  ORDER BY created_at, element_id, kind, code
   LIMIT 1
 ) AS oldest`,
 };
 
-/** Reads the oldest open incident of each of the instances that has one. */
+/** Reads the oldest open incident of each of the instances that has one. Of several with one time, it always takes the same. */
 export const readFirstIncidents = returningRows<FirstIncident, [instanceIds: readonly string[]]>(
   READ_FIRST_INCIDENTS,
 );
