@@ -81,8 +81,13 @@ function postponedHandlers({ agenda, tokens }: Step): HandlerCounts {
     const { graph } = token.scope;
     return (hasEffect(graph, graph.node(token.elementId)) ? handlerAround(token) : null) ?? [];
   });
+  return countRuns(found);
+}
+
+/** Counts each run of an activity once, however many of its steps are listed. */
+function countRuns(steps: readonly Omit<UnconfirmedStep, 'callId'>[]): HandlerCounts {
   const counts: HandlerCounts = new Map();
-  for (const each of new Map(found.map((one) => [one.undone, one])).values()) countHandler(counts, each);
+  for (const each of new Map(steps.map((one) => [one.undone, one])).values()) countHandler(counts, each);
   return counts;
 }
 
@@ -164,14 +169,11 @@ export class UnreachableUndoSteps {
     return withDoubtful({ leftIds: leftIds.flat(), doubtfulIds: doubtfulIds.flat() }, formerIds);
   }
 
-  /** Counts each run of an activity once, however many of its steps nobody waits for. */
+  /** Counts the runs that have a step for which nobody waits. */
   #unconfirmedCounts(): HandlerCounts {
     const awaitedIds = new Set(this.#step.interruptedCalls?.all.map(({ id }) => id));
     const unawaited = this.#unconfirmed.filter(({ callId }) => callId === null || !awaitedIds.has(callId));
-    const counts: HandlerCounts = new Map();
-    for (const each of new Map(unawaited.map((one) => [one.undone, one])).values())
-      countHandler(counts, each);
-    return counts;
+    return countRuns(unawaited);
   }
 }
 
