@@ -207,27 +207,6 @@ export function namesComputedFrom(names: readonly string[], processes: Processes
   return spread(names, innerDerivationsOf(processes));
 }
 
-const ownDerivations = new WeakMap<ProcessDefinition, readonly Derivation[]>();
-
-function derivationsAmong(processes: readonly ProcessDefinition[]): readonly Derivation[] {
-  return processes.flatMap((process) =>
-    getOrAdd(ownDerivations, process, () => derivationsIn(process, openNamesOf(process))),
-  );
-}
-
-/** A name with a colon stands for a channel or a store. */
-function isVariableName(name: string): boolean {
-  return name !== ANYTHING && !name.includes(':');
-}
-
-/** Returns only the further variables and inputs of calls, for processes that need not be of one package. */
-export function namesComputedIn(
-  processes: readonly ProcessDefinition[],
-  names: readonly string[],
-): readonly string[] {
-  return [...spread(names, derivationsAmong(processes))].slice(new Set(names).size).filter(isVariableName);
-}
-
 /** Returns the variables that are computed from those of the given names, and are more than copies of them. */
 export function namesComposedFrom(names: readonly string[], processes: Processes): ReadonlySet<string> {
   const reached = namesComputedFrom(names, processes);
@@ -240,15 +219,13 @@ export function namesComposedFrom(names: readonly string[], processes: Processes
   return namesComputedFrom(composed, processes);
 }
 
-/** Returns the fields and variables that are copied into a declared sensitive variable, such as `code` for `pin: =order.code`. */
-export function namesCopiedToSensitive(all: readonly ProcessDefinition[]): ReadonlySet<string> {
-  const declared = all.flatMap(declaredSecretsOf);
-  if (declared.length === 0) return new Set();
+/** Lists the copies backwards, so that `spread` leads from a variable to its sources: from `pin` to `code` for `pin: =order.code`. */
+export function copySourcesIn(all: readonly ProcessDefinition[]): readonly Derivation[] {
   // The first name that a path mentions is its end.
   const backwards = derivationsInside(all)
     .filter(({ isCopy }) => isCopy === true)
     .map(({ reads, names }) => ({ reads: names, names: reads.slice(0, 1) }));
-  return spread(declared, backwards);
+  return [...new Map(backwards.map((each) => [JSON.stringify(each), each])).values()];
 }
 
 function innerDerivationsOf(processes: Processes): readonly Derivation[] {

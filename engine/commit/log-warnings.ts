@@ -24,6 +24,8 @@ const TINY_SECRET =
   'this sensitive variable holds a boolean, or a value that is too short to be recognised in free text';
 const TINY_SHOWN = `${TINY_SECRET}; use edition 6, or declare each variable that may quote it as sensitive too`;
 const TINY_HIDDEN = `${TINY_SECRET}, so texts and results that look like it are withheld; to show one, declare its variable with sensitive: false`;
+const NOT_KEPT =
+  'a call has sent this sensitive value, which the instance has not kept because it may be transient, so a result that quotes it is shown; use edition 6, or declare the result as sensitive too';
 
 export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void {
   for (const { event, elementId, detail } of warnings ?? []) {
@@ -69,12 +71,12 @@ export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void 
       const [name, warning] =
         event === 'zoneSent' ? zoneWarning(detail['hasDate'] === true) : CONSTANT_WARNINGS[event];
       if (isNew(event)) log.warn(name, { ...where, warning, ...detail });
-    } else if (event === 'tinySecret') {
+    } else if (event === 'tinySecret' || event === 'secretNotKept') {
       // The instance is not named, because the length of its secret is a secret too.
       const { isHidden, ...names } = detail;
-      const warning = isHidden === true ? TINY_HIDDEN : TINY_SHOWN;
-      const fields = { deploymentId: origin.deploymentId, ...names, warning };
-      if (isNew(detail['variable'])) log.warn('secret.too-short', fields);
+      const [name, warning] = secretWarning(event, isHidden === true);
+      if (isNew([event, detail['variable']]))
+        log.warn(name, { deploymentId: origin.deploymentId, ...names, warning });
     } else if (event === 'conditionNull') {
       const warning = 'a condition was not true, because an operand was null';
       if (isNew(detail['operand'])) log.warn(CONDITION_NULL, { ...where, warning, ...detail });
@@ -98,6 +100,14 @@ const CONSTANT_WARNINGS = {
     'the called instance gets no business key, so no message finds it by one, because the key may come from a sensitive value; if it may be seen, declare its source with sensitive: false',
   ],
 } as const;
+
+function secretWarning(
+  event: 'tinySecret' | 'secretNotKept',
+  isHidden: boolean,
+): readonly [name: string, warning: string] {
+  if (event === 'secretNotKept') return ['secret.not-kept', NOT_KEPT];
+  return ['secret.too-short', isHidden ? TINY_HIDDEN : TINY_SHOWN];
+}
 
 function zoneWarning(hasDate: boolean): readonly [name: string, warning: string] {
   const remedy = hasDate

@@ -154,8 +154,9 @@ function applyWithKnownNames(
   if (snapshot.instanceId !== context.instanceId || snapshot.processId !== process.id) {
     throw new InvariantError(`the snapshot is not one of ${context.instanceId} of the process ${process.id}`);
   }
-  const applyOnce = (isRepairing: boolean): AdvanceResult => {
+  const applyOnce = (isRepairing: boolean, suspectTexts: Step['suspectTexts'] = null): AdvanceResult => {
     const step = new Step(process, context, snapshot);
+    step.suspectTexts = suspectTexts;
     beginSeries(step, context.lastTurnAtMs);
     step.pacedIds = limits.pacedIds;
     step.sizeError = limits.sizeError;
@@ -170,6 +171,9 @@ function applyWithKnownNames(
     return held ?? takeLateReport(step, keyed) ?? meetDeadline(step, keyed) ?? applyTo(step, keyed);
   };
   const result = applyOnce(false);
+  // The turn has stored texts and computed values without knowing that these may quote a secret.
+  const suspectTexts = result.kind === 'advanced' ? (result.suspectTexts ?? []) : [];
+  if (suspectTexts.length > 0) return applyOnce(false, suspectTexts);
   // Only running a command shows whether it repairs the instance. If so, it runs again with the outcomes kept during the failure.
   const isRepair = REPAIRS.has(stimulus.kind);
   if (!isRepair || result.kind !== 'advanced' || result.snapshot.status === 'failed') return result;

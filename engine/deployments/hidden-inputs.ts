@@ -7,70 +7,86 @@ import {
   type ProcessDefinition,
 } from '../../definitions/model/model.ts';
 import { namesWrittenBy, outputMappingsOf } from '../../definitions/model/variables/reads-and-writes.ts';
+import { writesOf, type Origin } from '../../definitions/model/variables/variable-writes.ts';
 import { reachedFrom, writeGraphOf } from '../../definitions/model/variables/write-graph.ts';
-import {
-  declaredIn,
-  declaredSecretsOf,
-  declaredSensitiveNames,
-  namesComputedIn,
-  namesCopiedToSensitive,
-} from '../../definitions/package/sensitive-names.ts';
+import { callsOf } from '../../definitions/package/calls.ts';
+import { declaredIn } from '../../definitions/package/sensitive-names.ts';
 
 /** The names of fields at any depth, or the whole value. */
 export type HiddenFields = readonly string[] | 'all';
 
-export interface HiddenInput {
-  readonly sensitive: HiddenFields;
+export type InputName = `channel ${string}` | `process ${string}` | 'signal';
+
+/** Says what a version does with an input. Which of its names are sensitive depends on other versions too (secret-sources.ts). */
+export interface InputUse {
+  /** These variables take the whole value. */
+  readonly variables: readonly string[];
+  readonly hasRedactors: boolean;
+  /** The value may reach a process that another has called. */
+  readonly hasCallers: boolean;
   readonly transient: HiddenFields;
-  /** These sensitive variables take the whole value, or a copy of a field that has another name. */
-  readonly holders: readonly string[];
-  /** An instance may lose these top-level fields before it is deleted. */
+  /** The model may drop these top-level fields before the instance is deleted. */
   readonly overwritten: HiddenFields;
 }
 
-export type InputName = `channel ${string}` | `process ${string}` | 'signal';
+export interface HiddenInput extends Pick<InputUse, 'transient' | 'overwritten'> {
+  readonly sensitive: HiddenFields;
+  /** These sensitive variables take the whole value. */
+  readonly holders: readonly string[];
+}
 
 interface Receiver {
   readonly input: InputName;
   /** The variables that take the whole value. */
-  readonly variables: readonly (string | null)[];
+  readonly variables: readonly string[];
   /** The value's fields become variables. */
   readonly isMerged?: boolean;
   readonly hasRedactors?: boolean;
-  /** This is absent for a start by id, and for a signal. */
+  /** This is absent for a start by id. */
   readonly node?: FlowNode;
 }
 
-/** Inputs that have nothing hidden are left out. @param called the processes of other packages that these may call */
-export function hiddenInputsOf(
-  processes: readonly ProcessDefinition[],
-  called: readonly ProcessDefinition[] = [],
-): Record<string, HiddenInput> {
-  const declared = declaredSensitiveNames(processes);
-  const sources = namesCopiedToSensitive([...processes, ...called]);
-  const copied = [...sources].filter((name) => !declared.includes(name));
-  const sensitive = [...new Set([...declared, ...copied])];
-  const secrets = processes.flatMap(declaredSecretsOf);
-  const copies = namesComputedIn(processes, copied).filter((name) => secrets.includes(name));
-  const found = new Map<string, HiddenInput[]>();
+/** Inputs that cannot come near a secret are left out. */
+export function inputUsesOf(processes: readonly ProcessDefinition[]): Record<string, InputUse> {
+  const mayHaveSecrets = processes.some(
+    (process) => process.sensitiveNames !== undefined || callsOf(process).length > 0,
+  );
+  const found = new Map<string, InputUse[]>();
   for (const process of processes) {
     const transient = declaredIn(process).flatMap(({ name, isTransient }) => (isTransient ? name : []));
     const byId: Receiver = { input: `process ${process.id}`, variables: [], isMerged: true };
     for (const receiver of [byId, ...[...process.nodes.values()].flatMap(receiversOf)]) {
-      const { input, variables, hasRedactors } = receiver;
-      const among = (names: readonly string[]): HiddenFields =>
-        names.some((name) => variables.includes(name)) ? 'all' : names;
-      // A redactor is an expression, so it may name any part.
-      const hidden = {
-        sensitive: hasRedactors === true ? 'all' : among(sensitive),
-        transient: among(transient),
-        holders: [...declared.filter((name) => variables.includes(name)), ...copies],
-      } as const;
-      if (hidden.sensitive.length + hidden.transient.length > 0)
-        getOrAdd(found, input, () => []).push({ ...hidden, overwritten: overwrittenOf(process, receiver) });
+      const { input, variables, hasRedactors = false, node } = receiver;
+      const hasCallers = process.start.length > 0 && node !== undefined && !startsInstance(process, node);
+      if (!mayHaveSecrets && !hasCallers && transient.length === 0) continue;
+      getOrAdd(found, input, () => []).push({
+        variables,
+        hasRedactors,
+        hasCallers,
+        transient: transient.some((name) => variables.includes(name)) ? 'all' : transient,
+        overwritten: hasCallers ? 'all' : overwrittenOf(process, receiver),
+      });
     }
   }
-  return Object.fromEntries([...found].map(([input, each]) => [input, joinHidden(each)]));
+  return Object.fromEntries([...found].map(([input, uses]) => [input, joinUses(uses)]));
+}
+
+function joinUses(uses: readonly InputUse[]): InputUse {
+  return {
+    variables: [...new Set(uses.flatMap(({ variables }) => variables))],
+    hasRedactors: uses.some(({ hasRedactors }) => hasRedactors),
+    hasCallers: uses.some(({ hasCallers }) => hasCallers),
+    transient: joinFields(uses.map(({ transient }) => transient)),
+    overwritten: joinFields(uses.map(({ overwritten }) => overwritten)),
+  };
+}
+
+export function hiddenInputOf(use: InputUse, secretNames: ReadonlySet<string>): HiddenInput {
+  const { variables, hasRedactors, transient, overwritten } = use;
+  const holders = variables.filter((name) => secretNames.has(name));
+  // A redactor is an expression, so it may name any part.
+  const sensitive = hasRedactors || holders.length > 0 ? 'all' : [...secretNames];
+  return { sensitive, transient, holders, overwritten };
 }
 
 export function joinHidden(inputs: readonly HiddenInput[]): HiddenInput {
@@ -92,11 +108,34 @@ function overwrittenOf(
 ): HiddenFields {
   // A signal leaves its key even if no instance takes it.
   if (input === 'signal' || (node !== undefined && !keepsMessage(process, node))) return 'all';
-  const written = [...process.nodes.values()]
-    .filter((other) => other !== node && (other.kind !== 'startEvent' || other.parentId !== process.id))
-    .flatMap((other) => namesWrittenBy(other).after);
+  const others = [...process.nodes.values()].filter(
+    (other) => other !== node && !startsInstance(process, other),
+  );
+  if (others.some(mergesOwnValue)) return 'all';
+  const written = others.flatMap((other) => namesWrittenBy(other).after);
   if (isMerged === true) return written;
   return written.some((name) => variables.includes(name)) ? 'all' : [];
+}
+
+/** These values need no turn of their own. A commit sees only the loss of a secret that an earlier turn has stored. */
+const OWN_ORIGINS: ReadonlySet<Origin['kind']> = new Set([
+  'mapping',
+  'script',
+  'store',
+  'decision',
+  'template',
+  'called',
+]);
+
+function mergesOwnValue(node: FlowNode): boolean {
+  return (
+    namesWrittenBy(node).isOpen &&
+    writesOf(node).some(({ path, origin }) => path.length === 0 && OWN_ORIGINS.has(origin.kind))
+  );
+}
+
+function startsInstance(process: ProcessDefinition, node: FlowNode): boolean {
+  return node.kind === 'startEvent' && node.parentId === process.id;
 }
 
 /** Whether the node takes at most one message, and leaves all of it in the variables of the instance itself. */
@@ -104,8 +143,7 @@ function keepsMessage(process: ProcessDefinition, node: FlowNode): boolean {
   const outputs = outputMappingsOf(node);
   if (node.parentId !== process.id || outputs.length > 0) return false;
   if (node.kind === 'startEvent') return true;
-  const mayBeCalled = process.start.length > 0;
-  if (mayBeCalled || node.kind === 'boundaryEvent' || (isActivity(node) && node.loop !== null)) return false;
+  if (node.kind === 'boundaryEvent' || (isActivity(node) && node.loop !== null)) return false;
   const { entry, exit } = writeGraphOf(process).at(node.id);
   return !reachedFrom([exit], 'next').has(entry);
 }
@@ -115,12 +153,14 @@ function receiversOf(node: FlowNode): readonly Receiver[] {
   const messages = messageTriggersOf(node).map(({ source }): Receiver => ({
     input: `channel ${source.channel}`,
     node,
-    variables: [source.variable, output],
+    variables: [source.variable, output].filter((name) => name !== null),
     isMerged: source.mergesPayload,
     hasRedactors: (source.rules?.redactors.length ?? 0) > 0,
   }));
   const signals = ('triggers' in node ? node.triggers : []).flatMap((event): Receiver[] =>
-    event.kind === 'signal' ? [{ input: 'signal', variables: [event.variable] }] : [],
+    event.kind === 'signal'
+      ? [{ input: 'signal', node, variables: event.variable === null ? [] : [event.variable] }]
+      : [],
   );
   return [...messages, ...signals];
 }

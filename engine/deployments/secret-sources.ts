@@ -1,58 +1,76 @@
 /**
- * A request and the summary of a task outlast the variables, and with them the values by which a view would recognise the source
- * of a secret. So they leave out such sources from the beginning. The digest of a key's content must know them too.
+ * A request, the summary of a task and the digest of a key's content outlast the variables, and with them the values by which a
+ * view would recognise the source of a secret. So they must know such sources by name, also if another package makes the secret.
+ * Only summaries are read here, so no draining version is compiled.
  */
-import type { ProcessDefinition } from '../../definitions/model/model.ts';
+import { getOrAdd } from '../../base/get-or-add.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
-import { callsOf } from '../../definitions/package/calls.ts';
-import { namesCopiedToSensitive } from '../../definitions/package/sensitive-names.ts';
-import { hiddenInputsOf } from './hidden-inputs.ts';
-import type { DeploymentRegistry } from './registry.ts';
-import type { LiveDeployment } from './routing.ts';
-import { summaryOf, tagOf, type VersionSummary } from './version-summary.ts';
+import { spread } from '../../definitions/package/derivations.ts';
+import type { LiveModels } from './plain-deployments.ts';
+import { summaryOf, tagOf } from './version-summary.ts';
 
-export type SourceDeployments = Pick<DeploymentRegistry, 'live' | 'model'>;
-
-/** Returns the names that are copied into a sensitive variable by these packages, or by any live version of a process that they call. */
-export async function secretSourcesOf(
-  deployments: SourceDeployments,
-  models: readonly PackageModel[],
-): Promise<ReadonlySet<string>> {
-  const reached = new Set(models.flatMap(({ processes }) => [...processes.values()]));
-  const knownIds = new Set([...reached].map(({ id }) => id));
-  const tenant = models[0]?.identity.tenant;
-  // A set's iterator also visits the processes that are added meanwhile.
-  for (const process of reached)
-    for (const { kind, id } of callsOf(process)) {
-      if (kind !== 'process' || id === null || knownIds.has(id)) continue;
-      knownIds.add(id);
-      for (const { id: deploymentId, model } of deployments.live()) {
-        if (model.identity.tenant !== tenant || tagOf(model, kind, id) === null) continue;
-        const called = (await deployments.model(deploymentId))?.processes.get(id);
-        if (called !== undefined) reached.add(called);
-      }
-    }
-  return namesCopiedToSensitive([...reached]);
+/** Returns the names that are copied into a sensitive variable by these versions, or by a live one that they may call. */
+export function secretSourcesOf(live: LiveModels, models: readonly PackageModel[]): ReadonlySet<string> {
+  const summaries = withLinked(live, models, mayCall).map(summaryOf);
+  return spread(
+    summaries.flatMap(({ declaredSecrets }) => declaredSecrets),
+    summaries.flatMap(({ copySources }) => copySources),
+  );
 }
 
-/** Also counts the secrets of the active versions that an active version calls. Reading a draining one would compile it. */
-export function hiddenInputsWithCalls(
-  { state, model }: LiveDeployment,
-  live: readonly LiveDeployment[],
-): VersionSummary['hiddenInputs'] {
-  const { calledIds, hiddenInputs } = summaryOf(model);
-  if (state !== 'active') return hiddenInputs;
-  const others = live.filter(
-    (each) => each.state === 'active' && each.model.identity.tenant === model.identity.tenant,
+export interface ModuleSecrets {
+  /** The keys are the ids of the deployments. */
+  readonly versions: ReadonlyMap<string, PackageModel>;
+  /** Returns the names that these versions and those that they call hide, with their sources. Their callers may count too. */
+  names(hasCallers: boolean): ReadonlySet<string>;
+}
+
+const secretsByLive = new WeakMap<LiveModels, Map<string, ModuleSecrets>>();
+
+/** Judges all live versions of the model's module together, because they share their keys. */
+export function moduleSecretsOf(live: LiveModels, model: PackageModel): ModuleSecrets {
+  const { tenant, module } = model.identity;
+  const byModule = getOrAdd(secretsByLive, live, () => new Map<string, ModuleSecrets>());
+  const key = `${tenant}\0${module}`;
+  const known = byModule.get(key);
+  if (known?.versions.has(model.deploymentId) === true) return known;
+  const ofModule = live
+    .map((each) => each.model)
+    .filter(({ identity }) => identity.tenant === tenant && identity.module === module);
+  // This replica may not yet have heard that the model is live.
+  const versions = [...(known?.versions.values() ?? ofModule), model];
+  const secrets = secretsOfVersions(live, new Map(versions.map((each) => [each.deploymentId, each])));
+  byModule.set(key, secrets);
+  return secrets;
+}
+
+function secretsOfVersions(live: LiveModels, versions: ModuleSecrets['versions']): ModuleSecrets {
+  const known = new Map<boolean, ReadonlySet<string>>();
+  const find = (hasCallers: boolean): ReadonlySet<string> => {
+    const own = [...versions.values()];
+    const models = hasCallers ? withLinked(live, own, (called, caller) => mayCall(caller, called)) : own;
+    const hidden = models.flatMap((model) => summaryOf(model).hiddenNames);
+    return new Set([...hidden, ...secretSourcesOf(live, models)]);
+  };
+  return { versions, names: (hasCallers) => getOrAdd(known, hasCallers, () => find(hasCallers)) };
+}
+
+/** Adds the tenant's live versions to which a chain of links leads. */
+function withLinked(
+  live: LiveModels,
+  models: readonly PackageModel[],
+  isLinked: (from: PackageModel, to: PackageModel) => boolean,
+): readonly PackageModel[] {
+  const reached = new Set(models);
+  const tenant = models[0]?.identity.tenant;
+  const others = live.flatMap(({ model }) =>
+    model.identity.tenant === tenant && !reached.has(model) ? model : [],
   );
-  const [ids, called] = [new Set(calledIds), new Set<ProcessDefinition>()];
-  // A set's iterator also visits the ids that are added meanwhile.
-  for (const id of ids) {
-    if (id === null || model.processes.has(id)) continue;
-    for (const process of others.flatMap((each) => each.model.processes.get(id) ?? [])) {
-      called.add(process);
-      for (const call of callsOf(process)) if (call.kind === 'process') ids.add(call.id);
-    }
-  }
-  return called.size === 0 ? hiddenInputs : hiddenInputsOf([...model.processes.values()], [...called]);
+  // A set's iterator also visits the models that are added meanwhile.
+  for (const from of reached) for (const to of others) if (isLinked(from, to)) reached.add(to);
+  return [...reached];
+}
+
+function mayCall(caller: PackageModel, called: PackageModel): boolean {
+  return summaryOf(caller).outwardIds.some((id) => id === null || tagOf(called, 'process', id) !== null);
 }

@@ -15,10 +15,17 @@ import {
 import { hasUserTasks, type PackageModel } from '../../definitions/model/package-model.ts';
 import { ANY_MESSAGE } from '../../definitions/model/vendor-model.ts';
 import { callsOf, decisionsIn, tagIn, type Call, type CalledKind } from '../../definitions/package/calls.ts';
+import type { Derivation } from '../../definitions/package/derivations.ts';
 import { formOfReceivers } from '../../definitions/package/report/changes.ts';
-import { ANYTHING, declaredSensitiveNames, mentionsOf } from '../../definitions/package/sensitive-names.ts';
+import {
+  ANYTHING,
+  copySourcesIn,
+  declaredSecretsOf,
+  declaredSensitiveNames,
+  mentionsOf,
+} from '../../definitions/package/sensitive-names.ts';
 import { waitsIn, type ChannelWait } from './channel-waits.ts';
-import { hiddenInputsOf, type HiddenInput } from './hidden-inputs.ts';
+import { inputUsesOf, type InputUse } from './hidden-inputs.ts';
 
 /** The value of the binding is null if an expression gives it. */
 export type BoundCall = Omit<Call, 'binding'> & { readonly binding: Pin<string | null> };
@@ -34,12 +41,16 @@ export interface VersionSummary {
   readonly boundCalls: readonly BoundCall[];
   /** The ids of the processes that this version calls. Null stands for a computed id. */
   readonly calledIds: readonly (string | null)[];
+  /** Those of the called ids that another version may serve. */
+  readonly outwardIds: readonly (string | null)[];
   /** The names that are declared sensitive, and the names of all data derived from them. */
   readonly sensitiveNames: readonly string[];
   /** Operators are never shown the values with these names. */
   readonly hiddenNames: readonly string[];
-  /** The hidden parts of each input, by its `InputName`. */
-  readonly hiddenInputs?: Readonly<Record<string, HiddenInput>>;
+  readonly declaredSecrets: readonly string[];
+  readonly copySources: readonly Derivation[];
+  /** The keys are of the type `InputName`. */
+  readonly inputUses: Readonly<Record<string, InputUse>>;
   /** The key of a message may be sensitive. */
   readonly hasSensitiveKey: boolean;
   /** A hash of the starts and waits, with their keys. */
@@ -71,6 +82,9 @@ function summarise(model: PackageModel): VersionSummary {
   const sensitiveNames = processes[0]?.sensitiveNames ?? new Set<string>();
   const tagsOf = (kind: CalledKind, owners: readonly { readonly id: string }[]) =>
     owners.map(({ id }) => [`${kind} ${id}`, tagIn(model, kind, id)] as const);
+  const calls = processes.flatMap(callsOf);
+  const isOutward = ({ id, binding }: Call): boolean =>
+    id === null || binding !== 'caller' || !model.processes.has(id);
   return {
     waits: waitsIn(processes),
     caughtChannels: [...new Set(processes.flatMap(caughtChannelsOf))],
@@ -80,18 +94,23 @@ function summarise(model: PackageModel): VersionSummary {
       ),
     ),
     tags: Object.fromEntries([...tagsOf('process', processes), ...tagsOf('decision', decisionsIn(model))]),
-    boundCalls: processes.flatMap(callsOf).flatMap(boundCallOf),
-    calledIds: [
-      ...new Set(processes.flatMap(callsOf).flatMap(({ kind, id }) => (kind === 'process' ? [id] : []))),
-    ],
+    boundCalls: calls.flatMap(boundCallOf),
+    calledIds: processIdsOf(calls),
+    outwardIds: processIdsOf(calls.filter(isOutward)),
     sensitiveNames: [...sensitiveNames],
     hiddenNames: [...new Set(declaredSensitiveNames(processes))],
-    hiddenInputs: hiddenInputsOf(processes),
+    declaredSecrets: [...new Set(processes.flatMap(declaredSecretsOf))],
+    copySources: copySourcesIn(processes),
+    inputUses: inputUsesOf(processes),
     hasSensitiveKey: hasSensitiveKey(model, sensitiveNames),
     receiversDigest: sha256(formOfReceivers(model)).toString('base64url'),
     hasUserTasks: hasUserTasks(model),
     usedStores: (model.stores ?? []).flatMap(({ name, isUsed }) => (isUsed ? name : [])),
   };
+}
+
+function processIdsOf(calls: readonly Call[]): readonly (string | null)[] {
+  return [...new Set(calls.flatMap(({ kind, id }) => (kind === 'process' ? [id] : [])))];
 }
 
 /** A process's own start event does not count. */

@@ -17,11 +17,18 @@ import { codecOf, mediaType } from '../codec/codec.ts';
 import { decodeMessage } from '../codec/decode.ts';
 import { dedupKeyOf, headerKeyOf, withKey } from '../codec/dedup.ts';
 import type { InboundMessage } from '../core/state/inbound-message.ts';
-import { joinFields, joinHidden, type HiddenInput, type InputName } from '../deployments/hidden-inputs.ts';
+import {
+  hiddenInputOf,
+  joinFields,
+  joinHidden,
+  type HiddenInput,
+  type InputName,
+} from '../deployments/hidden-inputs.ts';
 import type { DeploymentRegistry } from '../deployments/registry.ts';
 import type { ChannelRoute, LiveDeployment } from '../deployments/routing.ts';
-import { hiddenInputsWithCalls } from '../deployments/secret-sources.ts';
+import { moduleSecretsOf } from '../deployments/secret-sources.ts';
 import type { ProcessAddress } from '../deployments/start-points.ts';
+import { summaryOf } from '../deployments/version-summary.ts';
 import type { StatementRunner } from '../ports/statement-runner.ts';
 import type { InboundDelivery, InboundOutcome, KeyWarning } from '../ports/transport.ts';
 import { findInboxRows, type InboxKey } from '../store/instances/inbox.ts';
@@ -230,11 +237,13 @@ export class KeyContents {
   #hiddenIn(tenant: string, module: string | null, inputs: readonly InputName[]): HiddenInput {
     const { deployments, settings } = this.#options;
     const live = deployments.live();
-    const hiddenInVersion = (version: LiveDeployment): readonly HiddenInput[] => {
-      const { identity, retention } = version.model;
+    const hiddenInVersion = ({ model }: LiveDeployment): readonly HiddenInput[] => {
+      const { identity, retention } = model;
       if (identity.tenant !== tenant || identity.module !== (module ?? identity.module)) return [];
-      const hidden = hiddenInputsWithCalls(version, live);
-      const found = inputs.flatMap((input) => hidden?.[input] ?? []);
+      const found = inputs
+        .flatMap((input) => summaryOf(model).inputUses[input] ?? [])
+        .map((use) => hiddenInputOf(use, moduleSecretsOf(live, model).names(use.hasCallers)))
+        .filter(({ sensitive, transient }) => sensitive.length + transient.length > 0);
       const keptMs = Math.min(settings.instance.retentionMs, ...(retention?.values() ?? []));
       return keptMs < settings.inbox.retentionMs
         ? found.map((each) => ({ ...each, overwritten: 'all' }))

@@ -37,6 +37,7 @@ import type { BufferState } from '../read/buffer-state.ts';
 import { BufferedTurns, type BufferWrites } from './buffered-turns.ts';
 import { ChannelPlaces } from './channel-places.ts';
 import { aliasText, inboxText } from './key-texts.ts';
+import { secretsLostBy } from './lost-secrets.ts';
 import { MissingRows } from './missing-rows.ts';
 import { withReachedEnds } from './reached-ends.ts';
 import {
@@ -413,9 +414,10 @@ class ApplyPass implements TurnSteps {
       if (!turn.settlesDelivery) work.withdrawAnswered(stimulus, choice);
       const model = this.#state.models.get(result.snapshot.deploymentId);
       const snapshot = withReachedEnds(work.snapshot, stimulus, result, model);
+      for (const name of secretsLostBy(work.snapshot, snapshot, this.#state.calls))
+        (work.lostNames ??= new Set()).add(name);
       work.apply(snapshot, result.effects, hiddenCause(turn.cause, result, this.#processOf), choice);
       work.noteTrace(stimulus);
-      for (const name of result.lostNames ?? []) (work.lostNames ??= new Set()).add(name);
       if (result.snapshot.status === 'terminated' && result.effects.some(isCancellation)) work.cancel();
       this.works.set(work.origin.id, work);
     }

@@ -19,6 +19,7 @@ import type { RetryCeilings } from '../../../definitions/package/over-ceilings.t
 import { inputViolation, schemaViolation } from '../../codec/contract-checks.ts';
 import type { CallDirectory, ChannelDirectory } from '../../core/state/stimulus.ts';
 import type { LiveDeployment } from '../../deployments/routing.ts';
+import { moduleSecretsOf } from '../../deployments/secret-sources.ts';
 import { tagOf } from '../../deployments/version-summary.ts';
 
 type CallTarget = ReturnType<CallDirectory['resolve']>;
@@ -90,6 +91,12 @@ export class CallTargets implements CallDirectory {
 
   packageOf(deploymentId: string): PackageModel | undefined {
     return this.#models.get(deploymentId);
+  }
+
+  /** Returns the names of the secrets that a digest may cover for an instance of the deployment, with those of the flows that it calls. */
+  secretNamesOf(deploymentId: string): ReadonlySet<string> {
+    const model = this.#models.get(deploymentId);
+    return model === undefined ? new Set() : moduleSecretsOf(this.#live, model).names(false);
   }
 
   channelsOf(deploymentId: string): ChannelDirectory | undefined {

@@ -342,6 +342,7 @@ function secretsAround(step: Step, from: LiveScope): ReadonlySet<SensitiveValues
   const { before } = step;
   const loose = new SensitiveValues({ findsShort: true });
   loose.addQuoted(before.quotedValues ?? []);
+  loose.addQuoted(step.suspectTexts ?? []);
   const all = new Set([loose]);
   const add = (name: string, value: Value, names: ReadonlySet<string>): void => {
     const collect = (values = new SensitiveValues({ findsShort: true })): SensitiveValues => {

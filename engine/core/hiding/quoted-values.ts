@@ -17,7 +17,7 @@ export interface Candidates {
   readonly dropped: readonly NamedValue[];
   /** These dropped values were stored outside the parts, so a part that is not loaded may quote them. */
   readonly droppedShared: readonly NamedValue[];
-  /** A call of this very turn has sent these dropped values, so its outcome may quote them. */
+  /** A call of this very turn has sent these dropped values, so its outcome may quote them. A transient one is only a pattern. */
   readonly droppedSent: readonly NamedValue[];
   readonly inParts: readonly NamedValue[];
   /** The turn has computed these texts from parts of secrets, or has found that they may quote a tiny one. */
@@ -33,7 +33,7 @@ export function quotedValuesOf(
   { dropped, droppedShared, droppedSent, inParts, cut, rootNames }: Candidates,
   marksOverflow: boolean,
 ): readonly NamedValue[] {
-  const { parts = [], aliases, agenda = [] } = snapshot;
+  const { parts = [], aliases, agenda = [], interruptedCalls = [] } = snapshot;
   const search = (wanted: readonly NamedValue[], data: () => unknown): readonly NamedValue[] => {
     if (wanted.length === 0) return wanted;
     const values = new SensitiveValues();
@@ -44,6 +44,7 @@ export function quotedValuesOf(
     dataIn(snapshot),
     snapshot.undoValues?.map(([, value]) => value),
     aliases.map(({ value }) => value),
+    interruptedCalls.map(({ variables }) => variables),
     agenda.map(({ variables, payload }) => [variables, payload]),
     parts.map(({ waits }) => waits.map(computedNameOf)),
   ];
@@ -51,7 +52,9 @@ export function quotedValuesOf(
   // While a loop runs, a part that is not loaded may quote an earlier value.
   const isLooping = snapshot.tokens.some(({ loop }) => loop !== undefined);
   // The request of an earlier turn may hold the value, so its outcome may quote it, whether that is kept or has yet to come.
-  const awaitsOutcome = snapshot.waits.some(({ kind, id }) => kind === 'call' && id < nextSequence);
+  const awaitsOutcome =
+    snapshot.waits.some(({ kind, id }) => kind === 'call' && id < nextSequence) ||
+    interruptedCalls.some(({ state }) => state === 'awaited');
   const kept = isLooping || awaitsOutcome ? earlier : search(earlier, everything);
   const isParted = snapshot.tokens.some(({ loop }) => loop?.isParted === true);
   const unchecked = [...(isParted || awaitsOutcome ? droppedShared : []), ...droppedSent];

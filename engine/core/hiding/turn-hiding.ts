@@ -16,12 +16,12 @@ import { formerNamesAfter, hidingProcessOf } from './former-names.ts';
 import { withHiddenScalars } from './hidden-payloads.ts';
 import { WITHHELD_TEXT } from './hidden-spans.ts';
 import { byShape, byValue, ShortWords } from './lookalikes.ts';
-import { lostSecretsIn } from './lost-secrets.ts';
 import { OrdinaryData } from './ordinary-data.ts';
 import { NO_QUOTATIONS, quotationsOf, type Quotations } from './outside-quotations.ts';
 import { countQuoted, quotedValuesOf, shownTextOf, type Candidates } from './quoted-values.ts';
 import { namesReadAsSecrets, type CutSecrets } from './read-secrets.ts';
 import { SensitiveValues } from './sensitive-values.ts';
+import { asPatterns, textsWithPatterns, unkeptSecretWarnings } from './sent-secrets.ts';
 import { scopesOf, secretsOf, type ProcessOf } from './snapshot-values.ts';
 import {
   asFormer,
@@ -66,6 +66,7 @@ export interface HiddenTurn {
   /** This is null for the second half of a migration. */
   readonly stimulus: Stimulus | null;
   readonly cutSecrets: CutSecrets | null;
+  readonly suspectTexts: readonly NamedValue[] | null;
 }
 
 /** @param scopes all scopes of the turn, including those that it has ended, the root first */
@@ -74,7 +75,7 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
   const earlier = before.quotedValues ?? [];
   const isStrict = hidesUnrecognised(scopes);
   const ordinary = ordinaryDataIn(scopes, before);
-  const found = candidatesIn(scopes, before, result, ordinary);
+  const { unkept, ...found } = candidatesIn(scopes, turn, result, ordinary);
   const valuesWith = (lists: readonly (readonly NamedValue[])[]): SensitiveValues => {
     const all = new SensitiveValues({ ordinary, findsShort: isStrict });
     for (const scope of scopes) all.collectVariables(scope.variables, namesIn(scope));
@@ -84,7 +85,10 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
   const { texts: listed, copies } = tinyValuesOf(turn, scopes, result.snapshot, ordinary);
   const allCut = [...(turn.cutSecrets?.texts ?? []), ...listed];
   const cut = withoutOpen(allCut, scopes, () => valuesWith([found.dropped, earlier]));
-  const candidates = { cut, ...found };
+  const patterns = isStrict ? asPatterns(unkept) : [];
+  // A failed instance keeps an outcome where no search looks, and applies it without judging it again.
+  const inKeptOutcome = before.status === 'failed' ? (turn.suspectTexts ?? []) : [];
+  const candidates = { cut, ...found, droppedSent: [...found.droppedSent, ...patterns, ...inKeptOutcome] };
   const formerValues = [candidates.dropped, cut, earlier].filter(({ length }) => length > 0);
   const hasUnseenValues =
     isStrict || formerValues.length > 0 || scopes.some(({ called }) => called !== undefined);
@@ -97,6 +101,7 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
   const effects = result.effects.map((effect) => hiddenEffect(effect, hiding));
   // The snapshot before the first turn has no token, but already has the start's variables.
   effects.push(...tinySecretWarnings(scopes, variablesByScope(before), before.tokens.length === 0));
+  if (!isStrict) effects.push(...unkeptSecretWarnings(unkept));
   const quotedValues = quotedValuesOf(result.snapshot, before, candidates, isStrict);
   const formerNames = scopes[0] && formerNamesAfter(before, result.snapshot, scopes[0].graph.process);
   const snapshot = {
@@ -106,13 +111,12 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
     aliases: withSecretMarks(result.snapshot.aliases, namesByProcessIn(scopes)),
     failure,
   };
-  const [old = {}, now = {}] = [before.scopes[0]?.variables, result.snapshot.scopes[0]?.variables];
-  const lostNames = lostSecretsIn(old, now, found.rootNames);
   const copyNames = [
     ...copies.names,
     ...namesReadAsSecrets(turn.cutSecrets, { context, scopes, listed: [cut, earlier], ordinary }),
   ];
-  return { formerValues, lostNames, copyNames, ...result, snapshot, effects };
+  const suspectTexts = turn.suspectTexts ?? suspectTextsOf(turn, scopes, found.rootNames);
+  return { formerValues, copyNames, suspectTexts, ...result, snapshot, effects };
 }
 
 interface EffectHiding {
@@ -165,6 +169,19 @@ function tinyValuesOf(
   });
   const former = dropped.length === 0 ? [] : withFewFields([...ordinary.formerSecrets(), ...dropped]);
   return { ...found, texts: [...found.texts, ...former.map(asFormer)] };
+}
+
+/** Finds the new texts that may quote a transient secret. A text that the instance already has was judged when it came. */
+function suspectTextsOf(
+  { stimulus, before }: HiddenTurn,
+  scopes: readonly LiveScope[],
+  hidden: ReadonlySet<string>,
+): readonly NamedValue[] {
+  const texts = stimulus === null ? [] : textsWithPatterns(stimulus, before.quotedValues ?? [], hidden);
+  if (texts.length === 0) return texts;
+  const old = new Set(shownTextOf([...variablesByScope(before).values()], hidden).split('\0'));
+  const fresh = texts.filter(([text]) => !old.has(text));
+  return withoutOpen(fresh, scopes, () => new SensitiveValues());
 }
 
 /** Leaves out the cuts that a variable with `sensitive: false` shows. A text that quotes a secret whole is not shown. */
@@ -246,16 +263,22 @@ function statesOf(scope: LiveScope, earlier: ReadonlyMap<number, Context>): read
   return scope.replacedSecrets ? [...states, scope.replacedSecrets.asVariables()] : states;
 }
 
+interface Found extends Omit<Candidates, 'cut'> {
+  /** A call of this turn has sent these dropped values, which may be transient. */
+  readonly unkept: readonly NamedValue[];
+}
+
 function candidatesIn(
   scopes: readonly LiveScope[],
-  before: Snapshot,
+  { before, suspectTexts }: HiddenTurn,
   { snapshot: after, effects }: Advanced,
   ordinary: OrdinaryData,
-): Omit<Candidates, 'cut'> {
+): Found {
   const [earlier, stored] = [variablesByScope(before), variablesByScope(after)];
   const options = { findsShort: hidesUnrecognised(scopes) };
   const [dropped, inParts] = [new SensitiveValues(options), new SensitiveValues(options)];
   const [droppedShared, storable] = [new SensitiveValues(options), new SensitiveValues(options)];
+  const unstorable = new SensitiveValues(options);
   const hasTransient = scopes.some(({ graph }) => graph.transientVariables.length > 0);
   for (const scope of scopes) {
     const [names, kept = {}] = [namesIn(scope), stored.get(scope.id)];
@@ -267,7 +290,8 @@ function candidatesIn(
       const isEarlier = variables === earlier.get(scope.id);
       if (isEarlier && scope.partId === null) droppedShared.collectVariables(gone, names);
       // A transient value must not be listed for a request. Only an earlier turn's snapshot is sure to have none.
-      if (!hasTransient || (isEarlier && before.tokens.length > 0)) storable.collectVariables(gone, names);
+      const isStorable = !hasTransient || (isEarlier && before.tokens.length > 0);
+      (isStorable ? storable : unstorable).collectVariables(gone, names);
     }
   }
   // Every view finds the values outside the parts, such as the list over which a loop runs, so those need no listing yet.
@@ -281,9 +305,14 @@ function candidatesIn(
     dropped: [
       ...ordinary.secretsAmong(dropped.collected(shared)),
       ...unlisted(computedKeysOf(after.aliases, namesByProcessIn(unseen)), before),
+      ...(suspectTexts ?? []),
     ],
     droppedShared: ordinary.secretsAmong(droppedShared.collected(shared)),
     droppedSent: sentAmong(ordinary.secretsAmong(storable.collected(shared)), effects),
+    unkept: sentAmong(
+      [...ordinary.secretsAmong(unstorable.collected(shared)), ...(suspectTexts ?? [])],
+      effects,
+    ),
     inParts: ordinary.secretsAmong(inParts.collected(shared)),
     // Former names do not count, so their values stay listed for a replica that does not know them.
     rootNames: scopes[0] === undefined ? NO_NAMES : namesOf(scopes[0].graph.process),

@@ -169,6 +169,7 @@ export interface WarningEffect extends Pick<HistoryEffect, 'elementId' | 'detail
     | 'businessKeyHidden'
     | 'zoneSent'
     | 'tinySecret'
+    | 'secretNotKept'
     | 'wideLoop'
     | 'ceilingApplied'
     | 'commandWarning'
@@ -249,10 +250,10 @@ export type AdvanceResult =
       readonly effects: readonly Effect[];
       /** These sensitive values may no longer be in the snapshot. The lists are absent if the instance has no sensitive data. */
       readonly formerValues?: readonly (readonly NamedValue[])[];
-      /** The instance's own variables have lost a value under each of these sensitive names. */
-      readonly lostNames?: readonly string[];
       /** The turn must run again if any of these names was not yet sensitive (hiding/copies.ts, hiding/cut-secrets.ts). */
       readonly copyNames?: readonly FormerName[];
+      /** The turn must run again with these texts among its secrets, because they may quote a transient one (hiding/sent-secrets.ts). */
+      readonly suspectTexts?: readonly NamedValue[];
     }
   /**
    * Nothing has changed, because the turn needs more data. The caller must load it and apply the stimulus again. `needsParts`
@@ -294,4 +295,10 @@ export interface RecordKey {
   readonly table?: StoreTable;
   /** Whether the record must stay locked until the turn commits. */
   readonly isForUpdate: boolean;
+}
+
+/** Whether the effect is a send under one of these keys, or its line in the journal. */
+export function isOfSend(effect: Effect, keys: ReadonlySet<unknown>): boolean {
+  if (effect.kind === 'send') return keys.has(effect.idempotencyKey);
+  return effect.kind === 'history' && effect.event === 'sent' && keys.has(effect.detail['idempotencyKey']);
 }

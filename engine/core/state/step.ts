@@ -22,7 +22,7 @@ import { Agenda } from './agenda.ts';
 import { calledGraph, calledInstanceEffect, isCalledInstance } from './called-instance.ts';
 import { CompensationBook } from './compensation-book.ts';
 import { deadlineIdsOf } from './deadlines.ts';
-import type { AdvanceResult, Effect, HistoryEffect, RecordKey } from './effect.ts';
+import { isOfSend, type AdvanceResult, type Effect, type HistoryEffect, type RecordKey } from './effect.ts';
 import { graphOf, type Graph } from './graph.ts';
 import { historyEffect, type HistoryFields } from './history-effect.ts';
 import { NeedsParts } from './incomplete.ts';
@@ -43,7 +43,16 @@ import {
 import { inheritRequests } from './open-requests.ts';
 import type { Placement } from './placement.ts';
 import { RecordBook } from './record-book.ts';
-import type { AliasValue, Failure, InstanceStatus, Scope, Snapshot, Wait, WaitOf } from './snapshot.ts';
+import type {
+  AliasValue,
+  Failure,
+  InstanceStatus,
+  NamedValue,
+  Scope,
+  Snapshot,
+  Wait,
+  WaitOf,
+} from './snapshot.ts';
 import type { AdvanceContext, Stimulus } from './stimulus.ts';
 import { TokenQueue } from './token-queue.ts';
 
@@ -129,6 +138,8 @@ export class Step {
   /** The scopes that this turn has ended. It is null unless the instance has sensitive data. */
   endedScopes: LiveScope[] | null = null;
   cutSecrets: CutSecrets | null = null;
+  /** Set if the stimulus is known to have texts that may quote a transient secret (hiding/sent-secrets.ts). */
+  suspectTexts: readonly NamedValue[] | null = null;
   /** Whether the instance's own deployment has subject keys. It is null until a scope ends. */
   #hasSubjectKeys: boolean | null = null;
   #records: RecordBook | null = null;
@@ -585,10 +596,4 @@ function takeReady(queue: LiveToken[]): LiveToken | undefined {
   while (token !== undefined && token.state !== 'ready') token = queue.shift();
   if (token !== undefined) token.state = 'running';
   return token;
-}
-
-/** Whether the effect is a send under one of these keys, or its line in the journal. */
-function isOfSend(effect: Effect, keys: ReadonlySet<unknown>): boolean {
-  if (effect.kind === 'send') return keys.has(effect.idempotencyKey);
-  return effect.kind === 'history' && effect.event === 'sent' && keys.has(effect.detail['idempotencyKey']);
 }

@@ -15,7 +15,7 @@ import { isContext, type Context, type Value } from '../../../definitions/data/v
 import type { SourceDefinition } from '../../../definitions/model/model.ts';
 import { dedupKeyOf, withKey } from '../../codec/dedup.ts';
 import type { InputName } from '../../deployments/hidden-inputs.ts';
-import { secretSourcesOf, type SourceDeployments } from '../../deployments/secret-sources.ts';
+import { secretSourcesOf } from '../../deployments/secret-sources.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { readStartRequest } from '../../store/instances/start-requests.ts';
 import { isOtherContent, keyContentOf, mayBeRepeat, type KeyContent } from '../../turns/content-digest.ts';
@@ -30,7 +30,6 @@ import { requestContentOf } from './request-content.ts';
 import type { RequestStart } from './request-starts.ts';
 
 interface StartRequestOptions extends PublicationDeps {
-  readonly deployments: PublicationDeps['deployments'] & SourceDeployments;
   readonly database: StatementRunner;
   readonly submit: SubmitTurn;
   readonly contents: KeyContents;
@@ -74,7 +73,7 @@ export class StartRequests {
         : await this.#asMessage(byId, start.node.id, source, ownKey);
     const dedup =
       modelKey ?? (ownKey === null ? null : { tenant, module, channel: '/sutra/requests', dedupKey: ownKey });
-    const content = requestContentOf(start, fields, await secretSourcesOf(deployments, [model]), budget());
+    const content = requestContentOf(start, fields, secretSourcesOf(deployments.live(), [model]), budget());
     const answer = await submit({
       ...turnFor({
         ...target,

@@ -137,7 +137,7 @@ async function apartFromSources(
   submitted: Context,
 ): Promise<(fact: PlacedFact) => boolean> {
   const root = await deployments.model(snapshot.deploymentId);
-  const sources = await secretSourcesOf(deployments, root === null ? [place.model] : [place.model, root]);
+  const sources = secretSourcesOf(deployments.live(), root === null ? [place.model] : [place.model, root]);
   const values = new SensitiveValues({ findsShort: place.process.rules.hidesUnrecognisedSecrets });
   values.collect([stored, submitted], sources);
   return ({ path, value }) =>

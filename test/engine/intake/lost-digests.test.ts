@@ -106,7 +106,7 @@ for (const target of testDatabases())
       });
 
     /** The package has no secret, and passes `code` to a flow of another one, which makes a secret of it. */
-    async function passOn(tenant, last, keepersTenant = tenant) {
+    async function passOn(tenant, last, { keepersTenant = tenant, flow = 'keep' } = {}) {
       const keeper = (owner, isSensitive) => ({
         'package.yaml': `edition: 6\nlabels: { tenant: ${owner}, module: vault, version: '1' }`,
         'flows/keep.yaml': `variables: { card: { sensitive: ${isSensitive} } }
@@ -118,7 +118,7 @@ steps: [{ set: { card: =given } }]`,
       await engine.deploy({
         'package.yaml': `edition: 6\nlabels: { tenant: ${tenant}, module: shop, version: '1' }`,
         'channels.yaml': `channels: [{ name: pay, transport: http, bind: POST /${tenant}/pay, ack-mode: on-persist }]`,
-        'flows/pay.yaml': `steps: [{ start: pay, merge: true }, { flow: keep, input: { given: =code } }, ${last}]`,
+        'flows/pay.yaml': `steps: [{ start: pay, merge: true }, { flow: '${flow}', input: { given: =code } }, ${last}]`,
       });
       const send = async (code) =>
         (await engine.post(`/${tenant}/pay`, { code }, { 'idempotency-key': KEY })).body;
@@ -138,8 +138,89 @@ steps: [{ set: { card: =given } }]`,
       assert.deepEqual(await codesOfRepeats(), [NOT_COMPARED, NOT_COMPARED]);
     });
 
+    it('heeds a flow whose id is computed', async () => {
+      const { codesOfRepeats } = await passOn('computed', '{ set: { code: null } }', {
+        flow: '="ke" + "ep"',
+      });
+      assert.deepEqual(await codesOfRepeats(), [NOT_COMPARED, NOT_COMPARED]);
+    });
+
+    it('goes when an operator overwrites such a source, and stays if other data changes', async () => {
+      const { id, codesOfRepeats } = await passOn('operated', '{ user-task: Look }');
+      await engine.post(`/sutra/instances/${id}/variables`, { variables: { other: 1 } });
+      await engine.post(`/sutra/instances/${id}/variables`, { variables: { other: null } });
+      assert.deepEqual(await codesOfRepeats(), [undefined, 'SUTRA.INBOUND.KEY_REUSED']);
+      await engine.post(`/sutra/instances/${id}/variables`, { variables: { code: null } });
+      assert.deepEqual(await codesOfRepeats(), [NOT_COMPARED, NOT_COMPARED]);
+    });
+
+    const packageOf = (tenant, module, version, files) => ({
+      'package.yaml': `edition: 6\nlabels: { tenant: ${tenant}, module: ${module}, version: '${version}' }`,
+      ...files,
+    });
+    const asking = (tenant, version, flow) =>
+      packageOf(tenant, 'desk', version, {
+        'channels.yaml': `channels: [{ name: told, transport: http, bind: POST /${tenant}/told, ack-mode: on-persist }]`,
+        'flows/ask.yaml': flow,
+      });
+    const RECEIVE = `{ wait: told, variable: told, alias: { ref: '="r"' } }`;
+
+    /** Sends a code to a waiting instance, and returns the codes of a true and a false repeat. */
+    async function tell(tenant) {
+      const send = async (code) =>
+        (await engine.post(`/${tenant}/told`, { code }, { 'idempotency-key': KEY })).body.code;
+      assert.equal(await send('4711'), undefined);
+      return [await send('4711'), await send('4712')];
+    }
+    const start = async (tenant, processId) =>
+      assert.ok(
+        (await engine.post(`/sutra/processes/${processId}/start?tenant=${tenant}`, {})).body.instanceId,
+      );
+
+    for (const [tenant, source, codes] of [
+      ['caller', 'code', [NOT_COMPARED, NOT_COMPARED]],
+      ['bystander', 'other', [undefined, 'SUTRA.INBOUND.KEY_REUSED']],
+    ] as const)
+      it(`leaves out a field only if a caller in another package makes a secret of it: ${tenant}`, async () => {
+        await engine.deploy(
+          asking(tenant, 1, `inputs: {}\nsteps: [${RECEIVE}]\nresult: { code: =told.code, other: 1 }`),
+        );
+        const flow = `variables: { pin: { sensitive: true } }
+steps: [{ flow: ask, output: got }, { set: { pin: =got.${source} } }]`;
+        await engine.deploy(packageOf(tenant, 'vault', 1, { 'flows/outer.yaml': flow }));
+        await start(tenant, 'outer');
+        assert.deepEqual(await tell(tenant), codes);
+      });
+
+    it("heeds a draining version's call", async () => {
+      const keep = `variables: { card: { sensitive: true } }\ninputs: { given: string }\nsteps: [{ set: { card: =given } }]`;
+      await engine.deploy(packageOf('drained', 'vault', 1, { 'flows/keep.yaml': keep }));
+      await engine.deploy(
+        asking(
+          'drained',
+          1,
+          `steps: [${RECEIVE}, { flow: keep, input: { given: =told.code } }, { user-task: Look }]`,
+        ),
+      );
+      await start('drained', 'ask');
+      await engine.deploy(asking('drained', 2, `steps: [${RECEIVE}]`));
+      assert.deepEqual(await tell('drained'), [NOT_COMPARED, NOT_COMPARED]);
+    });
+
+    it('leaves out a secret that the turn of its message may overwrite under no written name', async () => {
+      const files = filesOf('blind', 6);
+      files['flows/pay.yaml'] = `variables: { pin: { sensitive: true }, otp: { sensitive: true } }
+steps: [{ start: pay, merge: true }, { flow: wipe, merge: true }, { call: blind-work }]`;
+      files['flows/wipe.yaml'] = 'steps: [{ set: { order: null } }]';
+      await engine.deploy(files);
+      const send = async () => (await engine.post('/blind/pay', SENT, { 'idempotency-key': KEY })).body.code;
+      assert.deepEqual([await send(), await send()], [undefined, NOT_COMPARED]);
+    });
+
     it("does not heed another tenant's flow", async () => {
-      const { codesOfRepeats } = await passOn('apart', '{ set: { code: null } }', 'stranger');
+      const { codesOfRepeats } = await passOn('apart', '{ set: { code: null } }', {
+        keepersTenant: 'stranger',
+      });
       assert.deepEqual(await codesOfRepeats(), [undefined, 'SUTRA.INBOUND.KEY_REUSED']);
     });
 

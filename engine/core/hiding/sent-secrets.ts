@@ -1,0 +1,113 @@
+/**
+ * The answer to a call may quote a transient secret that its request has held, and the snapshot must not keep that value. So it
+ * lists the value's pattern of letters, digits and signs. Each text of an answer that has the pattern is then listed as a secret.
+ */
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import type { Value } from '../../../definitions/data/values/value.ts';
+import type { WarningEffect } from '../state/effect.ts';
+import type { NamedValue } from '../state/snapshot.ts';
+import type { Stimulus } from '../state/stimulus.ts';
+import { arrivalOf, leavesOf } from './arrivals.ts';
+import { keysIn } from './former-names.ts';
+import { MAX_SHORT_CHARACTERS, standsOut } from './short-fields.ts';
+import { TextSearch } from './text-search.ts';
+import { isTiny } from './tiny-secrets.ts';
+
+/** No text matches a listed value that begins so, because texts are searched in lower case. */
+const PATTERN = 'PATTERN ';
+
+/** The start of a longer value tells it from ordinary texts well enough. */
+const MAX_PATTERN_LENGTH = 32;
+
+/** The pattern has the length of the text, so a position in one is a position in the other. */
+function patternOf(text: string): string {
+  return text.replace(/[^]/g, (unit) => {
+    if (/\p{Nd}/u.test(unit)) return '0';
+    if (/\p{L}/u.test(unit)) return 'a';
+    return /\s/.test(unit) ? ' ' : '-';
+  });
+}
+
+/** Returns the entries that stand for the values in the snapshot's list. A tiny secret has its own (tiny-secrets.ts). */
+export function asPatterns(values: readonly NamedValue[]): readonly NamedValue[] {
+  return values
+    .filter((value) => !isTiny(value))
+    .flatMap(([text, name, field]) =>
+      // A message that quotes a value escapes its quotes and line breaks.
+      [text, JSON.stringify(text).slice(1, -1)].map((form): NamedValue => {
+        const pattern = patternOf(form.slice(0, MAX_PATTERN_LENGTH));
+        return [PATTERN + JSON.stringify([pattern, field?.key ?? null]), name];
+      }),
+    );
+}
+
+/** Names the secrets of a package whose edition does not look for patterns. */
+export function unkeptSecretWarnings(values: readonly NamedValue[]): readonly WarningEffect[] {
+  const names = new Set(values.map(([, name]) => name));
+  return [...names].map((variable) => ({
+    kind: 'warning',
+    event: 'secretNotKept',
+    elementId: null,
+    detail: { variable },
+  }));
+}
+
+interface Wanted {
+  readonly name: string;
+  /** The value is a short field with this key, so it counts only as a word of its own. */
+  readonly key: string | null;
+}
+
+/**
+ * Returns the texts that a program has sent with the stimulus, and that have one of the listed patterns.
+ * @param hidden whatever stands under these names is hidden anyway
+ */
+export function textsWithPatterns(
+  stimulus: Stimulus,
+  listed: readonly NamedValue[],
+  hidden: ReadonlySet<string>,
+): readonly NamedValue[] {
+  const byPattern = new Map<string, Wanted[]>();
+  for (const [entry, name] of listed) {
+    if (!entry.startsWith(PATTERN)) continue;
+    const [pattern, key] = JSON.parse(entry.slice(PATTERN.length)) as [string, string | null];
+    getOrAdd(byPattern, pattern, () => []).push({ name, key });
+  }
+  if (byPattern.size === 0) return [];
+  const search = new TextSearch(byPattern.keys());
+  return textsOf(answerIn(stimulus), hidden).flatMap((text): readonly NamedValue[] => {
+    const own = patternOf(text);
+    const [found] = search
+      .foundIn(own)
+      .flatMap((pattern) =>
+        (byPattern.get(pattern) ?? []).filter(({ key }) => key === null || hasWord(text, own, pattern, key)),
+      );
+    if (found === undefined) return [];
+    // A result such as "paid" must not hide each text that has these letters.
+    const isShortText = text.length <= MAX_SHORT_CHARACTERS;
+    return [isShortText ? [text, found.name, { key: found.name.toLowerCase() }] : [text, found.name]];
+  });
+}
+
+function answerIn(stimulus: Stimulus): Value {
+  // The intake has compared an error with the request itself, so a text that it has left whole quotes nothing.
+  if (stimulus.kind === 'callError' || stimulus.kind === 'callFailed') {
+    const { message, shownMessage = message } = stimulus;
+    return [shownMessage === message ? null : message, 'variables' in stimulus ? stimulus.variables : null];
+  }
+  const arrival = arrivalOf(stimulus);
+  return arrival?.source === 'program' ? [arrival.value, arrival.details ?? null] : null;
+}
+
+/** A key that is a mere word is taken for the name of a field. */
+function textsOf(value: Value, hidden: ReadonlySet<string>): readonly string[] {
+  const keys = [...keysIn(value, hidden)].filter((key) => !/^[\p{L}_-]+$/u.test(key));
+  const leaves = leavesOf(value, hidden).map(([, text]) => text);
+  return [...new Set([...keys, ...leaves].map((text) => text.toLowerCase()))];
+}
+
+function hasWord(text: string, own: string, pattern: string, key: string): boolean {
+  for (let at = own.indexOf(pattern); at !== -1; at = own.indexOf(pattern, at + 1))
+    if (standsOut(text, at, at + pattern.length, key)) return true;
+  return false;
+}

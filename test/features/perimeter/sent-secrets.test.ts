@@ -1,0 +1,199 @@
+/** In edition 6 no view shows an answer that quotes a transient secret, and the instance does not keep that secret. Other data is shown. */
+import assert from 'node:assert/strict';
+import { createServer } from 'node:http';
+import { describe, test } from 'node:test';
+import fc from 'fast-check';
+import { eventually } from '../../support/eventually.ts';
+import { listen } from '../../support/lines.ts';
+import { Readers } from './readers.ts';
+
+const NUMBER = '4111111111111111';
+const SECRET = /41111111/;
+const QUOTE = `charged x${NUMBER} today`;
+
+describe('the answer to a call that has got a transient secret', () => {
+  const readers = new Readers();
+  let count = 0;
+
+  async function begin(stepsOf, { card = NUMBER, declared = {}, edition = 6, channels = [] } = {}) {
+    const name = `sent-${(count += 1)}`;
+    const variables = { card: { sensitive: true, transient: true }, ...declared };
+    const steps = [...stepsOf(name), { 'user-task': 'Look' }];
+    await readers.deploy(name, { [name]: { variables, steps } }, 1, { edition, channels });
+    return { name, id: await readers.start(name, { card, order: { id: 'ORD-2027-0042', amount: 250 } }) };
+  }
+
+  const charge = (call, more = { output: 'answer' }) => ({ call, input: { card: '=card' }, ...more });
+  const variablesOf = async (id) => (await readers.get(`/sutra/instances/${id}`)).variables;
+  const stored = async (id) =>
+    JSON.stringify(await readers.engine.engine.database.knex('instance').where({ id }));
+
+  async function answered(result, stepsOf = (name) => [charge(name)], options?) {
+    const { name, id } = await begin(stepsOf, options);
+    await readers.answer(name, result);
+    return id;
+  }
+
+  test('is withheld where it quotes the secret, and shown elsewhere', async () => {
+    const id = await answered({ note: QUOTE, state: 'succeeded', id: 'ch_3Mml', last4: '1111' });
+    assert.doesNotMatch(await readers.read(id), SECRET);
+    const shown = { note: { withheld: 'card' }, state: 'succeeded', id: 'ch_3Mml', last4: '1111' };
+    assert.deepEqual((await variablesOf(id)).answer, shown);
+  });
+
+  for (const [how, result, stepsOf] of [
+    ['is merged', { note: QUOTE }, (name) => [charge(name, { merge: true })]],
+    ['is a number', { echo: Number(NUMBER) }, undefined],
+    ['has the secret as a key', { [NUMBER]: 'ok' }, undefined],
+    [
+      'is cut at once',
+      { note: QUOTE },
+      (name) => [charge(name), { set: { cut: '=substring(answer.note, 10, 9)' } }],
+    ],
+    [
+      'is cut by a pattern at once',
+      { note: NUMBER },
+      (name) => [charge(name), { set: { coded: '=replace(answer.note, "^(.{9}).*", "$1")' } }],
+    ],
+    [
+      'is passed on',
+      { note: QUOTE },
+      (name) => [charge(name), { call: name, id: 'tell', input: { text: '=answer.note' } }],
+    ],
+    [
+      'is collected by a loop',
+      { note: QUOTE },
+      (name) => [{ 'for-each': 'n', in: '=[1]', steps: [charge(name)], collect: { all: 'answer' } }],
+    ],
+  ] as const)
+    test(`is withheld if it ${how}`, async () => {
+      const text = await readers.read(await answered(result, stepsOf));
+      assert.match(text, /completed/);
+      assert.doesNotMatch(text, SECRET);
+    });
+
+  test('is withheld whatever the secret looks like, and the secret is not stored before', async () => {
+    const { name } = await begin((call) => [charge(call)]);
+    await readers.answer(name);
+    const unit = fc.constantFrom('a', 'Z', '9', 'é', '0', ' ', '-', '"', '\\', '\n', '@', 'ж', '😀');
+    for (const middle of fc.sample(fc.string({ unit, maxLength: 50 }), { seed: 1, numRuns: 25 })) {
+      const card = `qz${middle}xq`;
+      const id = await readers.start(name, { card });
+      assert.doesNotMatch(await stored(id), /qz/i);
+      await readers.answer(name, { plain: `got ${card}.`, escaped: JSON.stringify({ card }), state: 'ok' });
+      assert.doesNotMatch(await readers.read(id), /qz/i, card);
+      assert.equal((await variablesOf(id)).answer.state, 'ok');
+    }
+  });
+
+  test('hides a short field only as a word of its own, and not a repeated input', async () => {
+    const card = { number: NUMBER, code: '737', year: 2031 };
+    const result = {
+      why: 'code 737 is wrong',
+      until: 2031,
+      order: 'ORD-2027-0042',
+      day: '2027-01-03',
+      amount: 250,
+    };
+    const id = await answered(result, undefined, { card });
+    const withheld = { withheld: 'card' };
+    assert.deepEqual((await variablesOf(id)).answer, { ...result, why: withheld, until: withheld });
+  });
+
+  test('is withheld if it comes by HTTP', async (t) => {
+    const server = createServer((_, response) =>
+      response.writeHead(200, { 'content-type': 'application/json' }).end(JSON.stringify({ note: QUOTE })),
+    );
+    const bind = `http://127.0.0.1:${await listen(t, server)}/`;
+    const request = { method: 'GET', path: '/cards/{card}' };
+    const { id } = await begin(() => [charge('peer')], {
+      channels: [{ name: 'peer', transport: 'http', bind, request }],
+    });
+    await eventually(async () => (await variablesOf(id)).answer);
+    assert.doesNotMatch(await readers.read(id), SECRET);
+  });
+
+  for (const [message, shown] of [
+    [QUOTE, undefined],
+    ['no funds for 1234567890123456', 'no funds for 1234567890123456'],
+  ] as const)
+    test(`is withheld in a handler only if the error quotes the secret: ${message}`, async () => {
+      const handler = { 'message-variable': 'why', steps: [{ 'user-task': 'Check' }] };
+      const { name, id } = await begin((call) => [{ try: [charge(call)], 'on-error': [handler] }]);
+      const task = await readers.engine.fetchTask(name);
+      await readers.report(task, 'bpmn-error', { errorCode: 'DECLINED', errorMessage: message });
+      assert.deepEqual((await variablesOf(id)).why, shown);
+      assert.doesNotMatch(await readers.read(id), SECRET);
+    });
+
+  test('is withheld if a failed instance keeps it until its repair', async () => {
+    const { name, id } = await begin((call) => [
+      {
+        parallel: [
+          [charge(call)],
+          [{ wait: { timer: 'PT0.001S' } }, { set: { sum: '=order.amount / parts' } }],
+        ],
+      },
+    ]);
+    const task = await readers.engine.fetchTask(name);
+    await eventually(async () => (await readers.get(`/sutra/instances/${id}`)).status === 'failed');
+    await readers.report(task, 'complete', { result: { note: QUOTE } });
+    await readers.post(`/sutra/instances/${id}/variables`, { variables: { parts: 2 } });
+    await readers.post(`/admin/instances/${id}/retry`, {});
+    assert.deepEqual((await variablesOf(id)).answer, { note: { withheld: 'card' } });
+    assert.doesNotMatch(await readers.read(id), SECRET);
+  });
+
+  test('is withheld from the undo step if it comes after an interruption', async () => {
+    const { name, id } = await begin((call) => [
+      { ...charge(call), compensate: [{ call, id: 'refund', input: { text: '=answer.note' } }] },
+    ]);
+    const task = await readers.engine.fetchTask(name);
+    await readers.post(`/sutra/instances/${id}/cancel`, { compensate: true });
+    await readers.report(task, 'complete', { result: { note: QUOTE } });
+    assert.deepEqual((await readers.engine.fetchTask(name)).body, { text: QUOTE });
+    assert.doesNotMatch(await readers.read(id), SECRET);
+  });
+
+  test('is not stored if the flow does not keep it, although another call waits', async () => {
+    const { name, id } = await begin(
+      (call) => [{ parallel: [[charge(call)], [{ call: 'other', input: 'none' }]] }],
+      { declared: { answer: { transient: true } }, channels: [{ name: 'other', transport: 'pull' }] },
+    );
+    await readers.answer(name, { note: QUOTE });
+    assert.doesNotMatch(await stored(id), SECRET);
+  });
+
+  const lookalike = { reference: '1234567890123456' };
+  for (const [when, stepsOf, options] of [
+    [
+      'the request has lacked the secret',
+      (call) => [{ call, input: { id: '=order.id' }, output: 'answer' }],
+      {},
+    ],
+    ['its variable is declared open', undefined, { declared: { answer: { sensitive: false } } }],
+    ['the secret is kept', undefined, { declared: { card: { sensitive: true } } }],
+  ] as const)
+    test(`shows a text that only looks like the secret if ${when}`, async () => {
+      assert.deepEqual((await variablesOf(await answered(lookalike, stepsOf, options))).answer, lookalike);
+    });
+
+  test('shows such a text in the answer to a later call', async () => {
+    const { name, id } = await begin((call) => [
+      charge(call),
+      { call, id: 'ship', input: 'none', output: 'later' },
+    ]);
+    await readers.answer(name);
+    assert.doesNotMatch(await stored(id), /PATTERN/);
+    await readers.answer(name, lookalike);
+    assert.deepEqual((await variablesOf(id)).later, lookalike);
+  });
+
+  test('is shown in edition 5, whose log warns of that', async () => {
+    const warnings = () => readers.engine.log.lines.filter((line) => line.includes('secret.not-kept'));
+    assert.deepEqual(warnings(), []);
+    const id = await answered(lookalike, undefined, { edition: 5 });
+    assert.deepEqual((await variablesOf(id)).answer, lookalike);
+    assert.match(warnings().join(), /"variable":"card"/);
+  });
+});
