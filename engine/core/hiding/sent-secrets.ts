@@ -41,7 +41,7 @@ export function asPatterns(values: readonly NamedValue[]): readonly NamedValue[]
     );
 }
 
-/** Names the secrets of a package whose edition does not look for patterns. */
+/** Names the secrets of an instance whose rules do not look for patterns. */
 export function unkeptSecretWarnings(values: readonly NamedValue[]): readonly WarningEffect[] {
   const names = new Set(values.map(([, name]) => name));
   return [...names].map((variable) => ({
