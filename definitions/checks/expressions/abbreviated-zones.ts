@@ -3,21 +3,15 @@ import { quoteText } from '../../../base/quote-text.ts';
 import { childExpressions, type Expression } from '../../feel/ast.ts';
 import { isKnownZone } from '../../feel/temporal/zones.ts';
 import { isZoneName } from '../../model/time/local-time.ts';
-import { readsAndWrites } from '../../model/variables/reads-and-writes.ts';
+import { placedExpressionsOf } from '../../model/variables/reads-and-writes.ts';
 import { warning, type ProcessCheck } from '../lint/lint-check.ts';
 import { callOf } from '../nulls/guards.ts';
 
 /** Matches the zone of `17:00:00@BST`, of `17:00:00+01:00[BST]`, and of a `@BST` that is joined to a time. */
 const AFTER_TIME = /(?:^|:\d\d(?:\.\d+)?Z?)[@[]([A-Za-z]{3})\]?$/;
 
-export const checkAbbreviatedZones: ProcessCheck = ({ nodes, flows }) =>
-  [
-    ...[...nodes.values()].map((node) => ({ ...readsAndWrites(node), place: node.place })),
-    ...[...flows.values()].map(({ condition, place }) => ({
-      expressions: condition ? [condition] : [],
-      place,
-    })),
-  ].flatMap(({ expressions, place }) =>
+export const checkAbbreviatedZones: ProcessCheck = (process) =>
+  placedExpressionsOf(process).flatMap(({ expressions, place }) =>
     [...new Set(expressions.flatMap(({ tree }) => zonesIn(tree)))]
       .filter((zone) => isKnownZone(zone) && !isZoneName(zone))
       .map((zone) =>

@@ -1,20 +1,18 @@
 /** Reports an expression that reads a query parameter which no channel lists. Its value would always be null. */
-import type { Finding, Place } from '../../../base/engine-error.ts';
+import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
-import type { CompiledExpression } from '../../feel.ts';
 import { childExpressions, type Expression } from '../../feel/ast.ts';
 import type { ProcessDefinition } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
-import { expressionsIn, hasOwnVariable } from '../../model/variables/reads-and-writes.ts';
-
-interface Reader {
-  readonly expressions: readonly CompiledExpression[];
-  readonly place: Place;
-}
+import {
+  hasOwnVariable,
+  placedExpressionsOf,
+  type PlacedExpressions,
+} from '../../model/variables/reads-and-writes.ts';
 
 export function checkQueryReads({ channels, processes }: PackageModel): readonly Finding[] {
   const listed = new Set([...channels.values()].flatMap(({ query }) => query ?? []));
-  const readers: Reader[] = [
+  const readers: PlacedExpressions[] = [
     ...[...channels.values()].map(({ dedupKey, place }) => ({
       expressions: dedupKey ? [dedupKey] : [],
       place,
@@ -35,15 +33,8 @@ export function checkQueryReads({ channels, processes }: PackageModel): readonly
 }
 
 /** A process with a variable `event` has none, because that name may then mean the variable. */
-function readersIn(process: ProcessDefinition): readonly Reader[] {
-  if (hasOwnVariable(process, 'event')) return [];
-  const { nodes, flows } = process;
-  const steps = [...nodes.values()].map((node) => ({ expressions: expressionsIn(node), place: node.place }));
-  const conditions = [...flows.values()].map(({ condition, place }) => ({
-    expressions: condition ? [condition] : [],
-    place,
-  }));
-  return [...steps, ...conditions];
+function readersIn(process: ProcessDefinition): readonly PlacedExpressions[] {
+  return hasOwnVariable(process, 'event') ? [] : placedExpressionsOf(process);
 }
 
 function parametersIn(tree: Expression): readonly string[] {

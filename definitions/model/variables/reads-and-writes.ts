@@ -2,6 +2,7 @@
  * `readsAndWrites` is the one description of what a node does with variables. Lint, the generated types and the search
  * for sensitive names all build on it, so a new way to set a variable is added once.
  */
+import type { Place } from '../../../base/engine-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { CompiledExpression } from '../../feel.ts';
 import {
@@ -83,6 +84,22 @@ export function expressionsOf({
     ...[...nodes.values()].flatMap((node) => readsAndWrites(node).expressions),
     ...[...flows.values()].flatMap(({ condition }) => condition ?? []),
     ...expressionsIn(result),
+  ];
+}
+
+export interface PlacedExpressions {
+  readonly expressions: readonly CompiledExpression[];
+  readonly place: Place;
+}
+
+/** Lists the expressions of each node and each sequence flow, for checks that point to them. */
+export function placedExpressionsOf({ nodes, flows }: ProcessDefinition): readonly PlacedExpressions[] {
+  return [
+    ...[...nodes.values()].map((node) => ({ expressions: expressionsIn(node), place: node.place })),
+    ...[...flows.values()].map(({ condition, place }) => ({
+      expressions: condition ? [condition] : [],
+      place,
+    })),
   ];
 }
 
