@@ -57,7 +57,7 @@ function mapProcesses(
   );
 }
 
-function usesOf({ nodes }: ProcessDefinition): readonly Use[] {
+export function usesOf({ nodes }: ProcessDefinition): readonly Use[] {
   return [...nodes.values()].flatMap((node) =>
     (isActivity(node) ? [...node.data.inputs, ...node.data.outputs] : []).flatMap(({ from, to }) => [
       ...(from.kind === 'store' ? [{ node, reference: from.store, isLocking: from.store.isForUpdate }] : []),

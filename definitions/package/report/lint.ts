@@ -21,6 +21,7 @@ import { changeFindings } from './changes.ts';
 import { editionMoveFindings } from './edition-move.ts';
 import { markAdvice } from './mark-advice.ts';
 import { withElementNames } from './name-elements.ts';
+import { checkSecretStoreKeys } from './secret-store-keys.ts';
 
 export interface LintOptions extends Omit<CompileOptions, 'folderName'> {
   /** These are the limits of the engine that the package is meant for. Without them, no limit is checked. */
@@ -114,6 +115,7 @@ function compileAndLint(
     ...(operator === undefined ? [] : ceilingFindings(model, operator, operator.enforcesCeilings === true)),
     ...checkShownValues(model.processes),
     ...checkShownSettings(model.processes),
+    ...checkSecretStoreKeys(model.processes),
     ...ofScenarios,
   ];
   return { model, findings: markAdvice(model, all) };

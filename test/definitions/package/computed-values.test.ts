@@ -106,3 +106,30 @@ test('lint accepts a setting from an open variable, a literal, and a title, whic
     ['SUTRA.FLOWS.KEY_MISLEADING'],
   );
 });
+
+function lintStoreKey(key, edition) {
+  const bpmn = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:q="urn:sutra:q:1.0" targetNamespace="urn:t">
+  <process id="count" isExecutable="true">
+    <extensionElements><q:variables>
+      <q:variable name="card" sensitive="true" /><q:variable name="token" sensitive="false" />
+    </q:variables></extensionElements>
+    <dataStoreReference id="uses" name="uses"><extensionElements><q:store key="${key}" /></extensionElements></dataStoreReference>
+    <startEvent id="start" /><sequenceFlow id="f1" sourceRef="start" targetRef="add" />
+    <serviceTask id="add">
+      <dataOutputAssociation><targetRef>uses</targetRef><assignment><from>=1</from><to>uses</to></assignment></dataOutputAssociation>
+    </serviceTask>
+    <sequenceFlow id="f2" sourceRef="add" targetRef="end" /><endEvent id="end" />
+  </process>
+</definitions>`;
+  const [manifest] = filesWith(`edition: ${edition}`);
+  return lintFiles([manifest, { path: 'bpmn/count.bpmn', content: Buffer.from(bpmn) }])
+    .filter(({ code, severity }) => code === 'SUTRA.LINT.SENSITIVE_VALUE_SHOWN' || severity === 'error')
+    .map(({ message, place, isAdvice = false }) => [message.split(',')[0], place.line, isAdvice]);
+}
+
+test("lint warns at a record's key that is computed from a hidden value, and counts that from edition 6", () => {
+  const said = 'the key of a record in "uses" is computed from the sensitive "card"';
+  assert.deepEqual(lintStoreKey('=card', 6), [[said, 6, false]]);
+  assert.deepEqual(lintStoreKey('=substring(order.card, 7)', 5), [[said, 6, true]]);
+  for (const key of ['=token', '=order.id']) assert.deepEqual(lintStoreKey(key, 6), []);
+});
