@@ -88,7 +88,9 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
   const patterns = isStrict ? asPatterns(unkept) : [];
   // A failed instance keeps an outcome where no search looks, and applies it without judging it again.
   const inKeptOutcome = before.status === 'failed' ? (turn.suspectTexts ?? []) : [];
-  const candidates = { cut, ...found, droppedSent: [...found.droppedSent, ...patterns, ...inKeptOutcome] };
+  const unnamed = isStrict ? sentUnnamed(unkept, scopes, result.effects) : [];
+  const droppedSent = [...found.droppedSent, ...patterns, ...inKeptOutcome, ...unnamed];
+  const candidates = { cut, ...found, droppedSent };
   const formerValues = [candidates.dropped, cut, earlier].filter(({ length }) => length > 0);
   const hasUnseenValues =
     isStrict || formerValues.length > 0 || scopes.some(({ called }) => called !== undefined);
@@ -229,10 +231,13 @@ function withQuotedCount(
   scopes: readonly LiveScope[],
   values: SensitiveValues,
 ): SendEffect {
-  const sender = scopes.find(({ deploymentId }) => deploymentId === send.deploymentId);
-  const names = sender && hidingProcessOf(sender).sensitiveNames;
-  const quotedCount = countQuoted(send.body, values, names ?? NO_NAMES);
+  const quotedCount = countQuoted(send.body, values, namesOfSender(send, scopes));
   return quotedCount === 0 ? send : { quotedCount, ...send };
+}
+
+function namesOfSender(send: SendEffect, scopes: readonly LiveScope[]): ReadonlySet<string> {
+  const sender = scopes.find(({ deploymentId }) => deploymentId === send.deploymentId);
+  return (sender && hidingProcessOf(sender).sensitiveNames) ?? NO_NAMES;
 }
 
 function hasFreeText({ detail }: Entry): boolean {
@@ -288,10 +293,12 @@ function candidatesIn(
       const gone = changedOf(variables, kept);
       dropped.collectVariables(gone, names);
       const isEarlier = variables === earlier.get(scope.id);
-      if (isEarlier && scope.partId === null) droppedShared.collectVariables(gone, names);
       // A transient value must not be listed for a request. Only an earlier turn's snapshot is sure to have none.
       const isStorable = !hasTransient || (isEarlier && before.tokens.length > 0);
       (isStorable ? storable : unstorable).collectVariables(gone, names);
+      // Without patterns, a loop of the first turn needs the value itself to hide the answers to its calls.
+      if (isEarlier && scope.partId === null && (isStorable || !options.findsShort))
+        droppedShared.collectVariables(gone, names);
     }
   }
   // Every view finds the values outside the parts, such as the list over which a loop runs, so those need no listing yet.
@@ -308,11 +315,12 @@ function candidatesIn(
       ...(suspectTexts ?? []),
     ],
     droppedShared: ordinary.secretsAmong(droppedShared.collected(shared)),
-    droppedSent: sentAmong(ordinary.secretsAmong(storable.collected(shared)), effects),
-    unkept: sentAmong(
-      [...ordinary.secretsAmong(unstorable.collected(shared)), ...(suspectTexts ?? [])],
+    // No name hides a suspect text in a request or in its errors, so it is listed even if no variable keeps it.
+    droppedSent: sentAmong(
+      [...ordinary.secretsAmong(storable.collected(shared)), ...(suspectTexts ?? [])],
       effects,
     ),
+    unkept: sentAmong(ordinary.secretsAmong(unstorable.collected(shared)), effects),
     inParts: ordinary.secretsAmong(inParts.collected(shared)),
     // Former names do not count, so their values stay listed for a replica that does not know them.
     rootNames: scopes[0] === undefined ? NO_NAMES : namesOf(scopes[0].graph.process),
@@ -328,6 +336,27 @@ function sentAmong(values: readonly NamedValue[], effects: readonly Effect[]): r
   const wanted = new SensitiveValues();
   wanted.addQuoted(values);
   return wanted.quotedIn(shownTextOf(requests, NO_NAMES));
+}
+
+/** Returns the values that an ordinary variable has brought into a request. No name hides them there or in the call's errors. */
+function sentUnnamed(
+  values: readonly NamedValue[],
+  scopes: readonly LiveScope[],
+  effects: readonly Effect[],
+): readonly NamedValue[] {
+  if (values.length === 0) return values;
+  const [sent, unnamed] = [new SensitiveValues(), new SensitiveValues()];
+  sent.addQuoted(values);
+  const bodies = effects.flatMap((effect) =>
+    effect.kind === 'send' && effect.expectsAnswer
+      ? shownTextOf(effect.body, namesOfSender(effect, scopes))
+      : [],
+  );
+  unnamed.addQuoted(sent.quotedIn(bodies.join('\0')));
+  if (unnamed.isEmpty) return [];
+  // A channel's `request` may have renamed a field that is hidden by its input's name.
+  const ordinary = scopes.map(({ variables, graph }) => shownTextOf(variables, namesOf(graph.process)));
+  return unnamed.quotedIn(ordinary.join('\0'));
 }
 
 /** Leaves out the keys that an earlier turn has listed, or each turn of a wide loop would index and search for them all. */

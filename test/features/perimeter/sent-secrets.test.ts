@@ -15,12 +15,18 @@ describe('the answer to a call that has got a transient secret', () => {
   const readers = new Readers();
   let count = 0;
 
-  async function begin(stepsOf, { card = NUMBER, declared = {}, edition = 6, channels = [] } = {}) {
+  async function begin(
+    stepsOf,
+    { card = NUMBER, declared = {}, given = {}, edition = 6, channels = [] } = {},
+  ) {
     const name = `sent-${(count += 1)}`;
     const variables = { card: { sensitive: true, transient: true }, ...declared };
     const steps = [...stepsOf(name), { 'user-task': 'Look' }];
     await readers.deploy(name, { [name]: { variables, steps } }, 1, { edition, channels });
-    return { name, id: await readers.start(name, { card, order: { id: 'ORD-2027-0042', amount: 250 } }) };
+    return {
+      name,
+      id: await readers.start(name, { card, order: { id: 'ORD-2027-0042', amount: 250 }, ...given }),
+    };
   }
 
   const charge = (call, more = { output: 'answer' }) => ({ call, input: { card: '=card' }, ...more });
@@ -60,17 +66,72 @@ describe('the answer to a call that has got a transient secret', () => {
       { note: QUOTE },
       (name) => [charge(name), { call: name, id: 'tell', input: { text: '=answer.note' } }],
     ],
-    [
-      'is collected by a loop',
-      { note: QUOTE },
-      (name) => [{ 'for-each': 'n', in: '=[1]', steps: [charge(name)], collect: { all: 'answer' } }],
-    ],
   ] as const)
     test(`is withheld if it ${how}`, async () => {
       const text = await readers.read(await answered(result, stepsOf));
       assert.match(text, /completed/);
       assert.doesNotMatch(text, SECRET);
     });
+
+  for (const oneByOne of [false, true])
+    test(`is withheld if a loop collects it, and the loop does not store the secret (one by one: ${oneByOne})`, async () => {
+      const loop = { 'for-each': 'n', in: '=[1]', 'one-by-one': oneByOne, collect: { all: 'answer' } };
+      const { name, id } = await begin((call) => [{ ...loop, steps: [charge(call)] }]);
+      assert.doesNotMatch(await stored(id), SECRET);
+      await readers.answer(name, { note: QUOTE, state: 'ok' });
+      assert.deepEqual((await variablesOf(id)).all, [{ note: { withheld: 'card' }, state: 'ok' }]);
+      assert.doesNotMatch(await readers.read(id), SECRET);
+    });
+
+  test('is withheld from the next call and its errors if only that request holds it', async () => {
+    const { name, id } = await begin(
+      (call) => [charge(call), { call, id: 'tell', input: { text: '=answer.note' } }],
+      { declared: { answer: { transient: true } } },
+    );
+    await readers.answer(name, { note: QUOTE });
+    assert.doesNotMatch(await readers.read(id), SECRET);
+    const task = await readers.complain(name, `cannot tell ${QUOTE}`);
+    assert.deepEqual(task.body, { text: QUOTE });
+    assert.doesNotMatch(await readers.read(id), SECRET);
+    await readers.retry(task);
+    await readers.answer(name);
+    assert.doesNotMatch(await stored(id), SECRET);
+  });
+
+  for (const isLoop of [false, true])
+    test(`is withheld, like the request and its errors, if an ordinary text has brought the secret (loop: ${isLoop})`, async () => {
+      const { name, id } = await begin(
+        (call) => {
+          const steps = [{ call, input: { text: '=note' } }];
+          return isLoop ? [{ 'for-each': 'n', in: '=[1]', steps }] : steps;
+        },
+        { declared: { note: { transient: true } }, given: { note: QUOTE } },
+      );
+      const task = await readers.complain(name, `cannot tell ${QUOTE}`);
+      assert.deepEqual(task.body, { text: QUOTE });
+      assert.doesNotMatch(await readers.read(id), SECRET);
+      await readers.retry(task);
+      await readers.answer(name);
+      assert.doesNotMatch(await stored(id), SECRET);
+    });
+
+  test('has a request and errors that are withheld if a flow of edition 5 in another package calls', async () => {
+    const steps = [{ call: 'far', input: { number: '=pan' } }];
+    await readers.deploy('far', {
+      far: { inputs: { pan: 'Any' }, variables: { pan: { transient: true } }, steps },
+    });
+    const { id } = await begin(() => [{ flow: 'far', input: { pan: '=card' } }]);
+    await readers.complain('far', QUOTE);
+    assert.doesNotMatch(await readers.read(id), SECRET);
+  });
+
+  test('has a request whose other inputs are shown, and whose secret is not stored if names hide it', async () => {
+    const input = { pan: '=card', line: '="pay " + card', order: '=order.id' };
+    const options = { declared: { note: { transient: true } }, given: { note: QUOTE } };
+    const { id } = await begin((call) => [{ call, input }], options);
+    assert.doesNotMatch(await stored(id), SECRET);
+    assert.match(await readers.read(id), /"body":\{"pan":\{"withheld".*"order":"ORD-2027-0042"/);
+  });
 
   test('is withheld whatever the secret looks like, and the secret is not stored before', async () => {
     const { name } = await begin((call) => [charge(call)]);
