@@ -225,7 +225,21 @@ export function copySourcesIn(all: readonly ProcessDefinition[]): readonly Deriv
   const backwards = derivationsInside(all)
     .filter(({ isCopy }) => isCopy === true)
     .map(({ reads, names }) => ({ reads: names, names: reads.slice(0, 1) }));
-  return [...new Map(backwards.map((each) => [JSON.stringify(each), each])).values()];
+  const copies = [...backwards, ...all.flatMap(wholeResultsIn)];
+  return [...new Map(copies.map((each) => [JSON.stringify(each), each])).values()];
+}
+
+/** Leads from a variable that takes a call's whole result to its fields, by a name that the called package knows too. */
+function wholeResultsIn({ id, nodes, result }: ProcessDefinition): readonly Derivation[] {
+  const taken = [...nodes.values()].flatMap((node): readonly Derivation[] => {
+    if (node.kind !== 'callActivity') return [];
+    const names = [`result:${node.called.kind === 'process' ? node.called.processId : ANYTHING}`];
+    return (node.results ?? []).flatMap(({ variable, expression }) =>
+      expression === null ? { reads: [variable], names } : [],
+    );
+  });
+  if (result === undefined) return taken;
+  return [...taken, { reads: [`result:${id}`, `result:${ANYTHING}`], names: result.map(({ name }) => name) }];
 }
 
 function innerDerivationsOf(processes: Processes): readonly Derivation[] {

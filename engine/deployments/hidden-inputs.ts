@@ -33,7 +33,11 @@ export interface HiddenInput extends Pick<InputUse, 'transient' | 'overwritten'>
   readonly sensitive: HiddenFields;
   /** These sensitive variables take the whole value. */
   readonly holders: readonly string[];
+  readonly copies: readonly SecretCopy[];
 }
+
+/** A field or variable is copied into a sensitive variable. */
+export type SecretCopy = readonly [source: string, secret: string];
 
 interface Receiver {
   readonly input: InputName;
@@ -81,16 +85,22 @@ function joinUses(uses: readonly InputUse[]): InputUse {
   };
 }
 
-export function hiddenInputOf(use: InputUse, secretNames: ReadonlySet<string>): HiddenInput {
+export function hiddenInputOf(
+  use: InputUse,
+  secretNames: ReadonlySet<string>,
+  copies: readonly SecretCopy[],
+): HiddenInput {
   const { variables, hasRedactors, transient, overwritten } = use;
   const holders = variables.filter((name) => secretNames.has(name));
   // A redactor is an expression, so it may name any part.
   const sensitive = hasRedactors || holders.length > 0 ? 'all' : [...secretNames];
-  return { sensitive, transient, holders, overwritten };
+  return { sensitive, transient, holders, copies, overwritten };
 }
 
 export function joinHidden(inputs: readonly HiddenInput[]): HiddenInput {
+  const copies = new Map(inputs.flatMap((each) => each.copies).map((copy) => [copy.join('\0'), copy]));
   return {
+    copies: [...copies.values()],
     sensitive: joinFields(inputs.map(({ sensitive }) => sensitive)),
     transient: joinFields(inputs.map(({ transient }) => transient)),
     holders: [...new Set(inputs.flatMap(({ holders }) => holders))],
@@ -111,13 +121,14 @@ function overwrittenOf(
   const others = [...process.nodes.values()].filter(
     (other) => other !== node && !startsInstance(process, other),
   );
-  if (others.some(mergesOwnValue)) return 'all';
+  // A commit sees the loss of a secret that a start has given or an earlier turn has stored, but not of one that a wait has just taken.
+  if (node !== undefined && !startsInstance(process, node) && mergesOwnValue(others)) return 'all';
   const written = others.flatMap((other) => namesWrittenBy(other).after);
   if (isMerged === true) return written;
   return written.some((name) => variables.includes(name)) ? 'all' : [];
 }
 
-/** These values need no turn of their own. A commit sees only the loss of a secret that an earlier turn has stored. */
+/** These values need no turn of their own. */
 const OWN_ORIGINS: ReadonlySet<Origin['kind']> = new Set([
   'mapping',
   'script',
@@ -127,11 +138,20 @@ const OWN_ORIGINS: ReadonlySet<Origin['kind']> = new Set([
   'called',
 ]);
 
-function mergesOwnValue(node: FlowNode): boolean {
-  return (
-    namesWrittenBy(node).isOpen &&
-    writesOf(node).some(({ path, origin }) => path.length === 0 && OWN_ORIGINS.has(origin.kind))
-  );
+function mergesOwnValue(nodes: readonly FlowNode[]): boolean {
+  return nodes
+    .filter((node) => namesWrittenBy(node).isOpen)
+    .flatMap(writesOf)
+    .filter(({ path }) => path.length === 0)
+    .some(
+      ({ origin }) => OWN_ORIGINS.has(origin.kind) || (origin.kind === 'signal' && nodes.some(maySignal)),
+    );
+}
+
+/** An instance catches its own signal in the turn that throws it. */
+function maySignal(node: FlowNode): boolean {
+  if (node.kind === 'callActivity') return true;
+  return 'results' in node && node.results.some(({ kind }) => kind === 'signal');
 }
 
 function startsInstance(process: ProcessDefinition, node: FlowNode): boolean {

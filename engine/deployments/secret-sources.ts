@@ -63,11 +63,17 @@ function withLinked(
 ): readonly PackageModel[] {
   const reached = new Set(models);
   const tenant = models[0]?.identity.tenant;
-  const others = live.flatMap(({ model }) =>
-    model.identity.tenant === tenant && !reached.has(model) ? model : [],
+  const others = new Set(
+    live.flatMap(({ model }) => (model.identity.tenant === tenant && !reached.has(model) ? model : [])),
   );
   // A set's iterator also visits the models that are added meanwhile.
-  for (const from of reached) for (const to of others) if (isLinked(from, to)) reached.add(to);
+  for (const from of reached) {
+    for (const to of others) {
+      if (!isLinked(from, to)) continue;
+      others.delete(to);
+      reached.add(to);
+    }
+  }
   return [...reached];
 }
 

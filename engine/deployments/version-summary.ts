@@ -15,7 +15,7 @@ import {
 import { hasUserTasks, type PackageModel } from '../../definitions/model/package-model.ts';
 import { ANY_MESSAGE } from '../../definitions/model/vendor-model.ts';
 import { callsOf, decisionsIn, tagIn, type Call, type CalledKind } from '../../definitions/package/calls.ts';
-import type { Derivation } from '../../definitions/package/derivations.ts';
+import { spread, type Derivation } from '../../definitions/package/derivations.ts';
 import { formOfReceivers } from '../../definitions/package/report/changes.ts';
 import {
   ANYTHING,
@@ -25,7 +25,7 @@ import {
   mentionsOf,
 } from '../../definitions/package/sensitive-names.ts';
 import { waitsIn, type ChannelWait } from './channel-waits.ts';
-import { inputUsesOf, type InputUse } from './hidden-inputs.ts';
+import { inputUsesOf, type InputUse, type SecretCopy } from './hidden-inputs.ts';
 
 /** The value of the binding is null if an expression gives it. */
 export type BoundCall = Omit<Call, 'binding'> & { readonly binding: Pin<string | null> };
@@ -49,6 +49,7 @@ export interface VersionSummary {
   readonly hiddenNames: readonly string[];
   readonly declaredSecrets: readonly string[];
   readonly copySources: readonly Derivation[];
+  readonly secretCopies: readonly SecretCopy[];
   /** The keys are of the type `InputName`. */
   readonly inputUses: Readonly<Record<string, InputUse>>;
   /** The key of a message may be sensitive. */
@@ -85,6 +86,8 @@ function summarise(model: PackageModel): VersionSummary {
   const calls = processes.flatMap(callsOf);
   const isOutward = ({ id, binding }: Call): boolean =>
     id === null || binding !== 'caller' || !model.processes.has(id);
+  const declaredSecrets = [...new Set(processes.flatMap(declaredSecretsOf))];
+  const copySources = copySourcesIn(processes);
   return {
     waits: waitsIn(processes),
     caughtChannels: [...new Set(processes.flatMap(caughtChannelsOf))],
@@ -99,8 +102,13 @@ function summarise(model: PackageModel): VersionSummary {
     outwardIds: processIdsOf(calls.filter(isOutward)),
     sensitiveNames: [...sensitiveNames],
     hiddenNames: [...new Set(declaredSensitiveNames(processes))],
-    declaredSecrets: [...new Set(processes.flatMap(declaredSecretsOf))],
-    copySources: copySourcesIn(processes),
+    declaredSecrets,
+    copySources,
+    secretCopies: declaredSecrets.flatMap((secret) =>
+      [...spread([secret], copySources)]
+        .filter((source) => !declaredSecrets.includes(source))
+        .map((source): SecretCopy => [source, secret]),
+    ),
     inputUses: inputUsesOf(processes),
     hasSensitiveKey: hasSensitiveKey(model, sensitiveNames),
     receiversDigest: sha256(formOfReceivers(model)).toString('base64url'),

@@ -16,6 +16,7 @@ import { STRUCTURED_TYPE } from '../codec/cloud-events.ts';
 import { codecOf, mediaType } from '../codec/codec.ts';
 import { decodeMessage } from '../codec/decode.ts';
 import { dedupKeyOf, headerKeyOf, withKey } from '../codec/dedup.ts';
+import { keysIn } from '../core/hiding/former-names.ts';
 import type { InboundMessage } from '../core/state/inbound-message.ts';
 import {
   hiddenInputOf,
@@ -90,7 +91,8 @@ export class KeyContents {
       : { deploymentId, bytesHash: bytesHashOf(context, body) };
     const inputs = [`channel ${channel.name}`, `channel ${ANY_MESSAGE}`] as const;
     const keyed = { key, value, label, query, reading, submissionId: submissionIdOf(headers) };
-    return keyContentOf(keyed, this.secretsOf(tenant, module, inputs, payload), this.isStrict(deploymentId));
+    const secrets = this.secretsOf(tenant, module, inputs, payload, [...beside, query ?? null]);
+    return keyContentOf(keyed, secrets, this.isStrict(deploymentId));
   }
 
   /** Keys a message for one instance as if it had started one, because its repeat may find the instance that it has started. */
@@ -215,23 +217,29 @@ export class KeyContents {
     return model !== undefined && hasBehaviour(model, 'one-content-for-a-key');
   }
 
-  /** An unencrypted digest leaves out the secrets that the model or the retention drops before the key expires. */
+  /**
+   * An unencrypted digest leaves out the secrets that the model or the retention drops before the key expires.
+   * @param beside what else the digest covers
+   */
   secretsOf(
     tenant: string,
     module: string | null,
     inputs: readonly InputName[],
     value: Value,
+    beside: readonly Value[] = [],
   ): DigestSecrets {
-    const { sensitive, transient, holders, overwritten } = this.#hiddenIn(tenant, module, inputs);
+    const { sensitive, transient, holders, copies, overwritten } = this.#hiddenIn(tenant, module, inputs);
     if (sensitive.length + transient.length === 0) return NO_SECRETS;
     const [writer = NO_KEY.label] = this.#options.database.cipher.keyLabels?.split(',') ?? [];
     // An encrypted digest names its secrets too, so that it is cleared if the database is decrypted.
     if (writer !== NO_KEY.label) return { ...NO_SECRETS, covered: joinFields([sensitive, transient]) };
     const mayGo =
       overwritten === 'all' || (isContext(value) && overwritten.some((name) => Object.hasOwn(value, name)));
-    return mayGo
-      ? { ...NO_SECRETS, omitted: joinFields([sensitive, transient]) }
-      : { omitted: transient, covered: sensitive, holders };
+    if (mayGo) return { ...NO_SECRETS, omitted: joinFields([sensitive, transient]) };
+    // After a migration, no live version may know a field as a source, while its copy is still sensitive.
+    const sent = new Set(copies.length === 0 ? [] : [...holders, ...keysIn([value, beside])]);
+    const copied = copies.flatMap(([source, secret]) => (sent.has(source) ? secret : []));
+    return { omitted: transient, covered: sensitive, holders: [...new Set([...holders, ...copied])] };
   }
 
   #hiddenIn(tenant: string, module: string | null, inputs: readonly InputName[]): HiddenInput {
@@ -240,9 +248,10 @@ export class KeyContents {
     const hiddenInVersion = ({ model }: LiveDeployment): readonly HiddenInput[] => {
       const { identity, retention } = model;
       if (identity.tenant !== tenant || identity.module !== (module ?? identity.module)) return [];
+      const { inputUses, secretCopies } = summaryOf(model);
       const found = inputs
-        .flatMap((input) => summaryOf(model).inputUses[input] ?? [])
-        .map((use) => hiddenInputOf(use, moduleSecretsOf(live, model).names(use.hasCallers)))
+        .flatMap((input) => inputUses[input] ?? [])
+        .map((use) => hiddenInputOf(use, moduleSecretsOf(live, model).names(use.hasCallers), secretCopies))
         .filter(({ sensitive, transient }) => sensitive.length + transient.length > 0);
       const keptMs = Math.min(settings.instance.retentionMs, ...(retention?.values() ?? []));
       return keptMs < settings.inbox.retentionMs

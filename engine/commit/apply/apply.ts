@@ -414,7 +414,7 @@ class ApplyPass implements TurnSteps {
       if (!turn.settlesDelivery) work.withdrawAnswered(stimulus, choice);
       const model = this.#state.models.get(result.snapshot.deploymentId);
       const snapshot = withReachedEnds(work.snapshot, stimulus, result, model);
-      for (const name of secretsLostBy(work.snapshot, snapshot, this.#state.calls))
+      for (const name of secretsLostBy(work.snapshot, stimulus, snapshot, this.#state.calls))
         (work.lostNames ??= new Set()).add(name);
       work.apply(snapshot, result.effects, hiddenCause(turn.cause, result, this.#processOf), choice);
       work.noteTrace(stimulus);

@@ -1,24 +1,45 @@
 /** Finds the secrets that a turn has overwritten or removed, so that nothing is kept against which they could be guessed. */
 import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
-import { isContext, ownProperty, type Value } from '../../../definitions/data/values/value.ts';
+import { isContext, ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
+import { messageTriggersOf } from '../../../definitions/model/model.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
+import type { Stimulus } from '../../core/state/stimulus.ts';
 import type { CallTargets } from './call-targets.ts';
 
 /** Returns the sensitive names under which the instance's own variables have lost a value. */
 export function secretsLostBy(
   before: Snapshot | null,
+  stimulus: Stimulus,
   after: Snapshot,
   calls: CallTargets,
 ): readonly string[] {
-  if (before === null) return [];
-  const [old = {}, now = {}] = [before.scopes[0]?.variables, after.scopes[0]?.variables];
-  const lost = lostSecretsIn(old, now, calls.secretNamesOf(before.deploymentId));
+  const names = calls.secretNamesOf((before ?? after).deploymentId);
+  const now = after.scopes[0]?.variables ?? {};
+  if (before === null)
+    return names.size === 0 ? [] : lostSecretsIn(givenBy(stimulus, after, calls), now, names);
+  const old = before.scopes[0]?.variables ?? {};
+  const lost = lostSecretsIn(old, now, names);
   if (before.formerNames === undefined) return lost;
   // A digest may be from before a migration, and from a version that has retired since.
   const former = before.formerNames.variables.flatMap(({ name, copyOf }) =>
     copyOf === undefined ? name : [],
   );
   return [...lost, ...lostSecretsIn(old, now, new Set(former))];
+}
+
+/** Returns the variables with which a start begins. Its first turn may overwrite them before any snapshot has them. */
+function givenBy(stimulus: Stimulus, { deploymentId, processId }: Snapshot, calls: CallTargets): Context {
+  if (stimulus.kind !== 'start') return {};
+  const { variables, message, startEventId, trigger = 0 } = stimulus;
+  const node =
+    startEventId === null ? undefined : calls.get(deploymentId, processId)?.nodes.get(startEventId);
+  const source = node && messageTriggersOf(node).find((each) => each.trigger === trigger)?.source;
+  if (message === null || source === undefined) return variables;
+  const { payload } = message;
+  return {
+    ...variables,
+    ...(source.mergesPayload && isContext(payload) ? payload : { [source.variable]: payload }),
+  };
 }
 
 /** Returns each of the names under which the old value has something that the new one lacks at the same place. */

@@ -217,6 +217,80 @@ steps: [{ start: pay, merge: true }, { flow: wipe, merge: true }, { call: blind-
       assert.deepEqual([await send(), await send()], [undefined, NOT_COMPARED]);
     });
 
+    const SECRET = 'variables: { pin: { sensitive: true } }';
+    const OWN_SIGNAL = `{ parallel: [[{ wait: { signal: wipe } }], [{ signal: wipe, body: '={ order: null }' }]] }`;
+    const shopOf = (tenant: string, version: number, steps: string, files: Record<string, string> = {}) =>
+      packageOf(tenant, 'shop', version, {
+        'channels.yaml': `channels: [{ name: pay, transport: http, bind: POST /${tenant}/pay, ack-mode: on-persist }]`,
+        'flows/pay.yaml': `${SECRET}\nsteps: [${steps}, { user-task: Look }]`,
+        ...files,
+      });
+    const pay = async (tenant: string, sent: unknown = SENT) =>
+      (await engine.post(`/${tenant}/pay`, sent, { 'idempotency-key': KEY })).body;
+
+    it("goes when a start's first turn merges its own signal over a secret", async () => {
+      await engine.deploy(shopOf('signalled', 1, `{ start: pay, merge: true }, ${OWN_SIGNAL}`));
+      await pay('signalled');
+      assert.equal((await pay('signalled')).code, NOT_COMPARED);
+    });
+
+    it("leaves out a secret over which a wait's turn may merge its own signal", async () => {
+      const wait = `{ wait: pay, merge: true, alias: { ref: '="r"' } }`;
+      const channels = ['open', 'pay'].map(
+        (name) => `{ name: ${name}, transport: http, bind: POST /waited/${name}, ack-mode: on-persist }`,
+      );
+      const files = { 'channels.yaml': `channels: [${channels.join(', ')}]` };
+      await engine.deploy(shopOf('waited', 1, `{ start: open }, ${wait}, ${OWN_SIGNAL}`, files));
+      await engine.post('/waited/open', {});
+      assert.equal((await pay('waited')).code, undefined);
+      assert.equal((await pay('waited')).code, NOT_COMPARED);
+    });
+
+    it("stays if a start's first turn merges other variables", async () => {
+      const steps = '{ start: pay, merge: true }, { flow: rate, input: {}, merge: true }';
+      const rate = 'inputs: {}\nsteps: [{ set: { rate: 1 } }]\nresult: { rate: =rate }';
+      await engine.deploy(shopOf('rated', 1, steps, { 'flows/rate.yaml': rate }));
+      const { instanceId } = await pay('rated');
+      const repeat = await pay('rated');
+      assert.deepEqual([repeat.code, repeat.instanceId], [undefined, instanceId]);
+    });
+
+    it('stays when a copy of other data goes', async () => {
+      const steps = '{ start: pay, merge: true }, { set: { issued: =12345 } }, { set: { otp: =issued } }';
+      const flow = `variables: { pin: { sensitive: true }, otp: { sensitive: true } }\nsteps: [${steps}, { user-task: Look }]`;
+      await engine.deploy(shopOf('renewed', 1, steps, { 'flows/pay.yaml': flow }));
+      const { instanceId } = await pay('renewed');
+      await engine.post(`/sutra/instances/${instanceId}/variables`, { variables: { otp: null } });
+      assert.equal((await pay('renewed')).code, undefined);
+    });
+
+    it('goes with the copy of a field that no live version copies any more', async () => {
+      const [begins, sent] = ['{ start: pay, variable: sent }', { number: '47110815' }];
+      const id = await engine.deploy(shopOf('moved', 1, `${begins}, { set: { pin: =sent.number } }`));
+      const { instanceId } = await pay('moved', sent);
+      const deploymentId = await engine.deploy(shopOf('moved', 2, begins));
+      assert.equal(
+        (await engine.post(`/admin/instances/${instanceId}/migrate`, { deploymentId })).status,
+        200,
+      );
+      await database.knex('deployment').where({ id }).update({ state: 'retired' });
+      // A deployment makes the replica read the live versions again.
+      await engine.deploy(shopOf('moved', 3, begins));
+      assert.equal((await pay('moved', sent)).code, undefined);
+      await engine.post(`/sutra/instances/${instanceId}/variables`, { variables: { sent: null, pin: null } });
+      assert.equal((await pay('moved', sent)).code, NOT_COMPARED);
+    });
+
+    it('leaves out a field of a result that a caller takes whole as a secret', async () => {
+      await engine.deploy(
+        asking('taken', 1, `inputs: {}\nsteps: [${RECEIVE}]\nresult: { given: =told.code }`),
+      );
+      const flow = `${SECRET}\nsteps: [{ flow: ask, output: pin }, { set: { pin: null } }]`;
+      await engine.deploy(packageOf('taken', 'vault', 1, { 'flows/outer.yaml': flow }));
+      await start('taken', 'outer');
+      assert.deepEqual(await tell('taken'), [NOT_COMPARED, NOT_COMPARED]);
+    });
+
     it("does not heed another tenant's flow", async () => {
       const { codesOfRepeats } = await passOn('apart', '{ set: { code: null } }', {
         keepersTenant: 'stranger',
