@@ -7,14 +7,31 @@ import { getOrAdd } from '../../base/get-or-add.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
 import { spread } from '../../definitions/package/derivations.ts';
 import type { LiveModels } from './plain-deployments.ts';
-import { summaryOf, tagOf } from './version-summary.ts';
+import { summaryOf, tagOf, type ProcessSecrets } from './version-summary.ts';
 
-/** Returns the names that are copied into a sensitive variable by these versions, or by a live one that they may call. */
+/** Returns the names that are copied into a sensitive variable by these versions, or by a live process that they may call. */
 export function secretSourcesOf(live: LiveModels, models: readonly PackageModel[]): ReadonlySet<string> {
-  const summaries = withLinked(live, models, mayCall).map(summaryOf);
+  const ofTenant = liveModelsOf(live, models[0]?.identity.tenant);
+  const reached = new Map<ProcessSecrets, PackageModel>();
+  const reach = (among: readonly PackageModel[], id: string | null): void => {
+    for (const model of among)
+      for (const process of summaryOf(model).processSecrets)
+        if (id === null || id === process.id) reached.set(process, model);
+  };
+  const followed = new Set<string | null>();
+  reach(models, null);
+  // A map's iterator also visits the processes that are added meanwhile.
+  for (const [{ inwardIds, outwardIds }, model] of reached) {
+    for (const id of inwardIds) reach([model], id);
+    for (const id of outwardIds) {
+      if (!followed.has(id)) reach(ofTenant, id);
+      followed.add(id);
+    }
+  }
+  const processes = [...reached.keys()];
   return spread(
-    summaries.flatMap(({ declaredSecrets }) => declaredSecrets),
-    summaries.flatMap(({ copySources }) => copySources),
+    processes.flatMap(({ declaredSecrets }) => declaredSecrets),
+    processes.flatMap(({ copySources }) => copySources),
   );
 }
 
@@ -48,33 +65,32 @@ function secretsOfVersions(live: LiveModels, versions: ModuleSecrets['versions']
   const known = new Map<boolean, ReadonlySet<string>>();
   const find = (hasCallers: boolean): ReadonlySet<string> => {
     const own = [...versions.values()];
-    const models = hasCallers ? withLinked(live, own, (called, caller) => mayCall(caller, called)) : own;
+    const models = hasCallers ? withCallers(live, own) : own;
     const hidden = models.flatMap((model) => summaryOf(model).hiddenNames);
     return new Set([...hidden, ...secretSourcesOf(live, models)]);
   };
   return { versions, names: (hasCallers) => getOrAdd(known, hasCallers, () => find(hasCallers)) };
 }
 
-/** Adds the tenant's live versions to which a chain of links leads. */
-function withLinked(
-  live: LiveModels,
-  models: readonly PackageModel[],
-  isLinked: (from: PackageModel, to: PackageModel) => boolean,
-): readonly PackageModel[] {
+/** Adds the tenant's live versions that may call these, directly or through others. */
+function withCallers(live: LiveModels, models: readonly PackageModel[]): readonly PackageModel[] {
   const reached = new Set(models);
-  const tenant = models[0]?.identity.tenant;
   const others = new Set(
-    live.flatMap(({ model }) => (model.identity.tenant === tenant && !reached.has(model) ? model : [])),
+    liveModelsOf(live, models[0]?.identity.tenant).filter((model) => !reached.has(model)),
   );
   // A set's iterator also visits the models that are added meanwhile.
-  for (const from of reached) {
-    for (const to of others) {
-      if (!isLinked(from, to)) continue;
-      others.delete(to);
-      reached.add(to);
+  for (const called of reached) {
+    for (const caller of others) {
+      if (!mayCall(caller, called)) continue;
+      others.delete(caller);
+      reached.add(caller);
     }
   }
   return [...reached];
+}
+
+function liveModelsOf(live: LiveModels, tenant: string | undefined): readonly PackageModel[] {
+  return live.flatMap(({ model }) => (model.identity.tenant === tenant ? model : []));
 }
 
 function mayCall(caller: PackageModel, called: PackageModel): boolean {

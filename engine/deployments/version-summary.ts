@@ -30,6 +30,16 @@ import { inputUsesOf, type InputUse, type SecretCopy } from './hidden-inputs.ts'
 /** The value of the binding is null if an expression gives it. */
 export type BoundCall = Omit<Call, 'binding'> & { readonly binding: Pin<string | null> };
 
+/** Says which secrets a process makes, and which processes may make more of its data. */
+export interface ProcessSecrets {
+  readonly id: string;
+  readonly declaredSecrets: readonly string[];
+  readonly copySources: readonly Derivation[];
+  /** Only the same version serves these calls. */
+  readonly inwardIds: readonly (string | null)[];
+  readonly outwardIds: readonly (string | null)[];
+}
+
 /** All of this is JSON data, except the definitions of the waits' aliases. */
 export interface VersionSummary {
   readonly waits: readonly ChannelWait[];
@@ -47,8 +57,7 @@ export interface VersionSummary {
   readonly sensitiveNames: readonly string[];
   /** Operators are never shown the values with these names. */
   readonly hiddenNames: readonly string[];
-  readonly declaredSecrets: readonly string[];
-  readonly copySources: readonly Derivation[];
+  readonly processSecrets: readonly ProcessSecrets[];
   readonly secretCopies: readonly SecretCopy[];
   /** The keys are of the type `InputName`. */
   readonly inputUses: Readonly<Record<string, InputUse>>;
@@ -86,8 +95,13 @@ function summarise(model: PackageModel): VersionSummary {
   const calls = processes.flatMap(callsOf);
   const isOutward = ({ id, binding }: Call): boolean =>
     id === null || binding !== 'caller' || !model.processes.has(id);
-  const declaredSecrets = [...new Set(processes.flatMap(declaredSecretsOf))];
-  const copySources = copySourcesIn(processes);
+  const processSecrets = processes.map((process): ProcessSecrets => ({
+    id: process.id,
+    declaredSecrets: declaredSecretsOf(process),
+    copySources: copySourcesIn([process]),
+    inwardIds: processIdsOf(callsOf(process).filter((call) => !isOutward(call))),
+    outwardIds: processIdsOf(callsOf(process).filter(isOutward)),
+  }));
   return {
     waits: waitsIn(processes),
     caughtChannels: [...new Set(processes.flatMap(caughtChannelsOf))],
@@ -102,19 +116,24 @@ function summarise(model: PackageModel): VersionSummary {
     outwardIds: processIdsOf(calls.filter(isOutward)),
     sensitiveNames: [...sensitiveNames],
     hiddenNames: [...new Set(declaredSensitiveNames(processes))],
-    declaredSecrets,
-    copySources,
-    secretCopies: declaredSecrets.flatMap((secret) =>
-      [...spread([secret], copySources)]
-        .filter((source) => !declaredSecrets.includes(source))
-        .map((source): SecretCopy => [source, secret]),
-    ),
+    processSecrets,
+    secretCopies: secretCopiesIn(processSecrets),
     inputUses: inputUsesOf(processes),
     hasSensitiveKey: hasSensitiveKey(model, sensitiveNames),
     receiversDigest: sha256(formOfReceivers(model)).toString('base64url'),
     hasUserTasks: hasUserTasks(model),
     usedStores: (model.stores ?? []).flatMap(({ name, isUsed }) => (isUsed ? name : [])),
   };
+}
+
+function secretCopiesIn(processes: readonly ProcessSecrets[]): readonly SecretCopy[] {
+  const declared = new Set(processes.flatMap(({ declaredSecrets }) => declaredSecrets));
+  const copies = processes.flatMap(({ copySources }) => copySources);
+  return [...declared].flatMap((secret) =>
+    [...spread([secret], copies)]
+      .filter((source) => !declared.has(source))
+      .map((source): SecretCopy => [source, secret]),
+  );
 }
 
 function processIdsOf(calls: readonly Call[]): readonly (string | null)[] {

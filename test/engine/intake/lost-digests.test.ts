@@ -291,6 +291,23 @@ steps: [{ start: pay, merge: true }, { flow: wipe, merge: true }, { call: blind-
       assert.deepEqual(await tell('taken'), [NOT_COMPARED, NOT_COMPARED]);
     });
 
+    for (const [tenant, steps, code] of [
+      ['sibling', '{ set: { done: true } }', undefined],
+      ['nested', '{ flow: keep }', NOT_COMPARED],
+    ] as const)
+      it(`heeds another flow of a called package only if a call leads to it: ${tenant}`, async () => {
+        await engine.deploy(
+          packageOf(tenant, 'library', 1, {
+            'flows/format.yaml': `steps: [${steps}]`,
+            'flows/keep.yaml': `${SECRET}\nsteps: [{ set: { pin: =amount } }]`,
+          }),
+        );
+        const flow = 'steps: [{ start: pay, merge: true }, { flow: format }, { set: { amount: 0 } }]';
+        await engine.deploy(shopOf(tenant, 1, '', { 'flows/pay.yaml': flow }));
+        await pay(tenant, { amount: 10 });
+        assert.equal((await pay(tenant, { amount: 10 })).code, code);
+      });
+
     it("does not heed another tenant's flow", async () => {
       const { codesOfRepeats } = await passOn('apart', '{ set: { code: null } }', {
         keepersTenant: 'stranger',
