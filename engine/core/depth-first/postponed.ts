@@ -17,21 +17,36 @@ import { isWrapper, outermost } from './elements.ts';
 /** Applies the postponed inputs of the token, and of all tokens inside its activity. Call it before they are interrupted. */
 export function applyPostponed(step: Step, interrupted: LiveToken): void {
   const postponed = step.agenda?.postponed;
+  const done: LiveToken[] = [];
   for (const item of postponed ?? []) {
     const wait = item.action === 'signal' ? step.waits.get(item.id) : undefined;
     const token = step.tokens.get(wait?.tokenId ?? item.id);
     if (token === undefined || !isInside(token, interrupted)) continue;
     postponed?.delete(item);
-    if (wait?.kind !== 'signal') applyResult(step, token, item);
-    else {
+    if (wait?.kind === 'signal') {
       step.historyOf(token.scope, 'signalReceived', wait.elementId, { signal: wait.name });
       if (isContext(item.payload)) assignAll(token.scope, item.payload);
-    }
+    } else if (applyResult(step, token, item)) done.push(outermost(token));
+  }
+  if (done.length > 0) keepFinishedLoops(step, done.filter(isRun), interrupted);
+}
+
+/** The records of a loop's runs count only once the loop has completed, which it would have if these are its last runs. */
+function keepFinishedLoops(step: Step, runs: readonly LiveToken[], interrupted: LiveToken): void {
+  const counts = new Map<LiveToken | null, number>();
+  for (const { scope } of runs) counts.set(scope.owner, (counts.get(scope.owner) ?? 0) + 1);
+  for (const [owner, count] of counts) {
+    if (owner === null || owner.loop === null || !isInside(owner, interrupted)) continue;
+    const { total, started, active } = owner.loop;
+    if (started === total && active === count) unlessItFails(() => keepCompleted(step, owner));
   }
 }
 
-/** The element's output mappings are left to its interruption, which runs those that it can (unwinding.ts). */
-function applyResult(step: Step, token: LiveToken, { action, variables = {}, local }: AgendaItem): void {
+/**
+ * Returns whether the element has done its work. Its output mappings are left to its interruption, which runs those that it can
+ * (unwinding.ts).
+ */
+function applyResult(step: Step, token: LiveToken, { action, variables = {}, local }: AgendaItem): boolean {
   const { scope, elementId } = token;
   assignAll(scope, variables);
   if (local !== undefined) token.message = messageWithLocals(local);
@@ -40,6 +55,7 @@ function applyResult(step: Step, token: LiveToken, { action, variables = {}, loc
   // The element never completes, so only this entry tells a later cancellation that its work was done.
   const detail = { names: Object.keys(variables).join(', '), ...(isDone && { isDone }) };
   step.historyIn(scope, 'variablesSet', elementId, detail);
+  return isDone;
 }
 
 /** Returns false if the result is an error, or cannot be judged. */

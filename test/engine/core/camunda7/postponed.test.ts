@@ -85,6 +85,25 @@ describe('a task that was completed behind code', () => {
     }
   });
 
+  test('is compensated in a loop, if no other run is open', () => {
+    const refundsAfter = (attributes: string, extensions: string, resultCount: number): number => {
+      const loop = `<bpmn:multiInstanceLoopCharacteristics ${attributes}><bpmn:loopCardinality>2</bpmn:loopCardinality></bpmn:multiInstanceLoopCharacteristics>`;
+      const task = element('serviceTask', 'x', 'camunda:type="external" camunda:topic="x"', extensions, loop);
+      const instance = besideCode(task + UNDO);
+      for (let count = 0; count < resultCount; count += 1) instance.answer('x', PAID);
+      instance.fail('code', 'BAD');
+      while (instance.waits.includes('call:refund')) instance.answer('refund');
+      assert.deepEqual(instance.waits, ['user-task:after']);
+      return instance.history('completed').filter((id) => id === 'refund').length;
+    };
+    for (const extensions of ['', mappings, mappings + listener]) {
+      assert.equal(refundsAfter('', extensions, 2), 2);
+      // Camunda 7 compensates no run of a loop that is interrupted before its end.
+      assert.equal(refundsAfter('', extensions, 1), 0);
+      assert.equal(refundsAfter('isSequential="true"', extensions, 1), 0);
+    }
+  });
+
   test('is not overtaken by its own timer', () => {
     const timer = element('boundaryEvent', 'own', 'attachedToRef="x"', '', TIMER);
     const instance = besideCode(external('x', mappings) + timer).answer('x', PAID);
