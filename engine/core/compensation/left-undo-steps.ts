@@ -56,9 +56,9 @@ export function owedUndoSteps(step: Step): LeftUndoSteps {
   for (const handler of stopped) countHandler(recorded, handler);
   const processes = new ReachedProcesses(step);
   const unrecorded = unrecordedWork(processes, recorded).toReversed();
-  const postponed = postponedHandlers(step);
+  const { done, unjudged } = waitingResults(step);
   const unfinishedCountOf = ({ graph, handlerId, unfinishedCount }: UndoableWork): number =>
-    Math.max(unfinishedCount, postponed.get(keyOf(graph, handlerId))?.count ?? 0);
+    Math.max(unfinishedCount, done.get(keyOf(graph, handlerId))?.count ?? 0);
   const leftIds = [
     ...runningUndoSteps(step),
     ...stopped.flatMap((handler) => stepIdsOf(handler)),
@@ -66,22 +66,33 @@ export function owedUndoSteps(step: Step): LeftUndoSteps {
     ...unrecorded.flatMap((work) => stepIdsOf(work, work.unrecordedCount + unfinishedCountOf(work))),
   ];
   const doubtfulIds = [
-    ...unrecorded.flatMap((work) => (isDoubtful(step, work) ? work.stepIds : [])),
+    ...unrecorded.flatMap((work) =>
+      isDoubtful(step, work) || unjudged.has(keyOf(work.graph, work.handlerId)) ? work.stepIds : [],
+    ),
     ...undeliveredSteps(step, processes, unrecorded),
     ...processes.blindSteps(),
   ];
   return withDoubtful({ leftIds, doubtfulIds }, formerUndoSteps(step, processes, recorded));
 }
 
-/** A step whose result waits behind inline code has had its effect, although it has not completed (G4 in state/agenda.ts). */
-function postponedHandlers({ agenda, tokens }: Step): HandlerCounts {
-  const found = [...(agenda?.postponed ?? [])].flatMap(({ id, action }) => {
-    const token = action === 'completing' ? tokens.get(id) : undefined;
-    if (token === undefined || undoScopeOf(token) !== null) return [];
+/**
+ * A step has had its effect, although it has not completed, if its result waits behind inline code (G4 in state/agenda.ts) or for a
+ * repair (barrier.ts). Its `throws` could still make an error of that result.
+ */
+function waitingResults({ agenda, tokens }: Step): Record<'done' | 'unjudged', HandlerCounts> {
+  const done: Omit<UnconfirmedStep, 'callId'>[] = [];
+  const unjudged: typeof done = [];
+  for (const token of tokens.values()) {
+    const item = agenda?.itemOf(token.id);
+    const isPostponed = item?.action === 'completing' && agenda?.postponed.has(item) === true;
+    const isKept = token.waits.some((wait) => wait.kind === 'call' && wait.kept?.kind === 'result');
+    if (!(isPostponed || isKept) || undoScopeOf(token) !== null) continue;
     const { graph } = token.scope;
-    return (hasEffect(graph, graph.node(token.elementId)) ? handlerAround(token) : null) ?? [];
-  });
-  return countRuns(found);
+    const node = graph.node(token.elementId);
+    const found = hasEffect(graph, node) ? handlerAround(token) : null;
+    if (found !== null) ('throws' in node && node.throws.length > 0 ? unjudged : done).push(found);
+  }
+  return { done: countRuns(done), unjudged: countRuns(unjudged) };
 }
 
 /** Counts each run of an activity once, however many of its steps are listed. */

@@ -104,6 +104,21 @@ describe('a task that was completed behind code', () => {
     }
   });
 
+  test('leaves its undo step in doubt at a cancellation, if its result may be an error', () => {
+    const check =
+      '<camunda:errorEventDefinition id="check" errorRef="bad" expression="${paymentId != null}"/>';
+    const details = ['', check].map((extensions) => {
+      const instance = besideCode(external('x', extensions) + UNDO)
+        .answer('x', PAID)
+        .cancel();
+      return instance.ofKind('history').find(({ event }) => event === 'cancelled').detail;
+    });
+    assert.deepEqual(details, [
+      { reason: 'test', undoStepsLeft: 'refund' },
+      { reason: 'test', undoStepsInDoubt: 'refund' },
+    ]);
+  });
+
   test('is not overtaken by its own timer', () => {
     const timer = element('boundaryEvent', 'own', 'attachedToRef="x"', '', TIMER);
     const instance = besideCode(external('x', mappings) + timer).answer('x', PAID);
