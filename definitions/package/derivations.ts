@@ -45,6 +45,8 @@ export interface Derivation {
   readonly isMerged?: true;
   /** The value is the same as one that was read, so it can be recognised. */
   readonly isCopy?: boolean;
+  /** This expression gives the value. */
+  readonly tree?: Expression | undefined;
   /** The value is only what an unpacking function has taken from a variable. */
   readonly isUnpacked?: boolean;
 }
@@ -111,7 +113,13 @@ function ofWrite({ path, origin }: Write, node: FlowNode): readonly Derivation[]
   if (name !== undefined) {
     const isCopy = expression !== null && isPath(expression.tree);
     return [
-      { reads, names: [name], isCopy, isUnpacked: expression !== null && onlyUnpacks(expression.tree) },
+      {
+        reads,
+        names: [name],
+        tree: expression?.tree,
+        isCopy,
+        isUnpacked: expression !== null && onlyUnpacks(expression.tree),
+      },
     ];
   }
   // Only a context that is spelled out tells the names of the variables that it becomes.
@@ -210,7 +218,8 @@ function ofHeader({ value }: HeaderDefinition): Derivation {
 }
 
 function ofParam({ name, expression }: ParamDefinition): Derivation {
-  return { reads: [...mentionsOf(expression)], names: [name], isCopy: isPath(expression.tree) };
+  const { tree } = expression;
+  return { reads: [...mentionsOf(expression)], names: [name], tree, isCopy: isPath(tree) };
 }
 
 function isPath(node: Expression): boolean {

@@ -219,34 +219,11 @@ export function namesComposedFrom(names: readonly string[], processes: Processes
   return namesComputedFrom(composed, processes);
 }
 
-/** Lists the copies backwards, so that `spread` leads from a variable to its sources: from `pin` to `code` for `pin: =order.code`. */
-export function copySourcesIn(all: readonly ProcessDefinition[]): readonly Derivation[] {
-  // The first name that a path mentions is its end.
-  const backwards = derivationsInside(all)
-    .filter(({ isCopy }) => isCopy === true)
-    .map(({ reads, names }) => ({ reads: names, names: reads.slice(0, 1) }));
-  const copies = [...backwards, ...all.flatMap(wholeResultsIn)];
-  return [...new Map(copies.map((each) => [JSON.stringify(each), each])).values()];
-}
-
-/** Leads from a variable that takes a call's whole result to its fields, by a name that the called package knows too. */
-function wholeResultsIn({ id, nodes, result }: ProcessDefinition): readonly Derivation[] {
-  const taken = [...nodes.values()].flatMap((node): readonly Derivation[] => {
-    if (node.kind !== 'callActivity') return [];
-    const names = [`result:${node.called.kind === 'process' ? node.called.processId : ANYTHING}`];
-    return (node.results ?? []).flatMap(({ variable, expression }) =>
-      expression === null ? { reads: [variable], names } : [],
-    );
-  });
-  if (result === undefined) return taken;
-  return [...taken, { reads: [`result:${id}`, `result:${ANYTHING}`], names: result.map(({ name }) => name) }];
-}
-
 function innerDerivationsOf(processes: Processes): readonly Derivation[] {
   return getOrAdd(innerDerivations, processes, () => derivationsInside([...processes.values()]));
 }
 
-function derivationsInside(all: readonly ProcessDefinition[]): readonly PlacedDerivation[] {
+export function derivationsInside(all: readonly ProcessDefinition[]): readonly PlacedDerivation[] {
   return all
     .flatMap((process) => derivationsIn(process, openNamesOf(process)))
     .filter(({ isOutward }) => isOutward !== true);

@@ -11,6 +11,7 @@ import { writesOf, type Origin } from '../../definitions/model/variables/variabl
 import { reachedFrom, writeGraphOf } from '../../definitions/model/variables/write-graph.ts';
 import { callsOf } from '../../definitions/package/calls.ts';
 import { declaredIn } from '../../definitions/package/sensitive-names.ts';
+import { ALL_RETURNED } from './copy-sources.ts';
 
 /** The names of fields at any depth, or the whole value. */
 export type HiddenFields = readonly string[] | 'all';
@@ -90,10 +91,11 @@ export function hiddenInputOf(
   secretNames: ReadonlySet<string>,
   copies: readonly SecretCopy[],
 ): HiddenInput {
-  const { variables, hasRedactors, transient, overwritten } = use;
+  const { variables, hasRedactors, hasCallers, transient, overwritten } = use;
   const holders = variables.filter((name) => secretNames.has(name));
   // A redactor is an expression, so it may name any part.
-  const sensitive = hasRedactors || holders.length > 0 ? 'all' : [...secretNames];
+  const isWhole = hasRedactors || holders.length > 0 || (hasCallers && secretNames.has(ALL_RETURNED));
+  const sensitive = isWhole ? 'all' : [...secretNames];
   return { sensitive, transient, holders, copies, overwritten };
 }
 

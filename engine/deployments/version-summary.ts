@@ -19,12 +19,12 @@ import { spread, type Derivation } from '../../definitions/package/derivations.t
 import { formOfReceivers } from '../../definitions/package/report/changes.ts';
 import {
   ANYTHING,
-  copySourcesIn,
   declaredSecretsOf,
   declaredSensitiveNames,
   mentionsOf,
 } from '../../definitions/package/sensitive-names.ts';
 import { waitsIn, type ChannelWait } from './channel-waits.ts';
+import { copySourcesIn } from './copy-sources.ts';
 import { inputUsesOf, type InputUse, type SecretCopy } from './hidden-inputs.ts';
 
 /** The value of the binding is null if an expression gives it. */
@@ -98,7 +98,7 @@ function summarise(model: PackageModel): VersionSummary {
   const processSecrets = processes.map((process): ProcessSecrets => ({
     id: process.id,
     declaredSecrets: declaredSecretsOf(process),
-    copySources: copySourcesIn([process]),
+    copySources: copySourcesIn(process),
     inwardIds: processIdsOf(callsOf(process).filter((call) => !isOutward(call))),
     outwardIds: processIdsOf(callsOf(process).filter(isOutward)),
   }));

@@ -2,6 +2,7 @@
 import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
 import { isContext, ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import { messageTriggersOf } from '../../../definitions/model/model.ts';
+import { keysIn } from '../../core/hiding/former-names.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { Stimulus } from '../../core/state/stimulus.ts';
 import type { CallTargets } from './call-targets.ts';
@@ -18,13 +19,20 @@ export function secretsLostBy(
   if (before === null)
     return names.size === 0 ? [] : lostSecretsIn(givenBy(stimulus, after, calls), now, names);
   const old = before.scopes[0]?.variables ?? {};
-  const lost = lostSecretsIn(old, now, names);
+  // The version that has made a secret of a field may have retired, so that only the snapshot's list knows the value.
+  const lost = lostSecretsIn(old, now, dropsListedValue(before, after) ? keysIn(old) : names);
   if (before.formerNames === undefined) return lost;
-  // A digest may be from before a migration, and from a version that has retired since.
+  // A digest may be from before a migration.
   const former = before.formerNames.variables.flatMap(({ name, copyOf }) =>
     copyOf === undefined ? name : [],
   );
   return [...lost, ...lostSecretsIn(old, now, new Set(former))];
+}
+
+function dropsListedValue({ quotedValues: earlier }: Snapshot, { quotedValues: later }: Snapshot): boolean {
+  if (earlier === undefined || earlier === later) return false;
+  const kept = new Set(later?.map(([text]) => text));
+  return earlier.some(([text]) => !kept.has(text));
 }
 
 /** Returns the variables with which a start begins. Its first turn may overwrite them before any snapshot has them. */
@@ -54,7 +62,8 @@ function lostSecretsIn(old: Value, now: Value, names: ReadonlySet<string>): read
   if (!isContext(old)) return [];
   return Object.entries(old).flatMap(([key, inner]) => {
     const kept = (isContext(now) ? ownProperty(now, key) : null) ?? null;
-    if (!names.has(key)) return lostSecretsIn(inner, kept, names);
-    return inner === null || inner === kept || toPlainJson(inner) === toPlainJson(kept) ? [] : [key];
+    const isLost =
+      names.has(key) && inner !== null && inner !== kept && toPlainJson(inner) !== toPlainJson(kept);
+    return [...(isLost ? [key] : []), ...lostSecretsIn(inner, kept, names)];
   });
 }

@@ -4,10 +4,11 @@
  * `get entries(order)[1].value * 12` may even calculate with a secret, so the instance takes that function for a sensitive name.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
-import { isContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
+import { isContext, ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import type { Decision } from '../../../definitions/dmn/decisions.ts';
 import { calledIn, fieldsNamedIn, writtenTextsOf } from '../../../definitions/dmn/written-text.ts';
 import type { CompiledExpression } from '../../../definitions/feel.ts';
+import { childExpressions, type Expression } from '../../../definitions/feel/ast.ts';
 import type { CallActivity } from '../../../definitions/model/model.ts';
 import { readsIn } from '../../../definitions/model/variables/accesses.ts';
 import { UNNAMED_FIELD } from '../../../definitions/model/variables/template-names.ts';
@@ -17,7 +18,7 @@ import {
   mentionsOf,
   UNPACKING_FUNCTIONS,
 } from '../../../definitions/package/derivations.ts';
-import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
+import { declaredSensitiveNames, isSelection } from '../../../definitions/package/sensitive-names.ts';
 import { mapLeaves } from '../messages/redactions.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { NamedValue } from '../state/snapshot.ts';
@@ -71,7 +72,9 @@ export function noteCutsOfExpression(
   const named = [...namesIn(scope)].filter((name) => mentions.has(name));
   noteInherited(step, scope, named);
   // The result of an expression that names a secret is hidden by its name, unless its author has declared it open.
-  if (named.some((name) => !UNPACKING_FUNCTIONS.includes(name) && !isCutter(name))) return;
+  const secretNames = named.filter((name) => !UNPACKING_FUNCTIONS.includes(name) && !isCutter(name));
+  if (secretNames.length > 0) return noteNamed(step, scope, expression, find, result, secretNames);
+  noteJoins(step, scope, expression, find, result);
   for (const [name = '', ...rest] of expression.joinedPaths ?? [])
     noteUnpackers(step, [UNNAMED_FIELD], [inputOf(find(name) ?? null, rest, namesIn(scope), null)]);
   const cutters = [...mentions].filter(isCutter);
@@ -90,6 +93,68 @@ export function noteCutsOfExpression(
       : inputs.map(({ fields }) => fields.filter(([text]) => isBare(text)));
   if (isComputing) noteComputed(step, result, secrets, inputs);
   noteParts(step, result, secrets, inputs);
+}
+
+function noteNamed(
+  step: Step,
+  scope: LiveScope,
+  expression: CompiledExpression,
+  find: Find,
+  result: Value,
+  names: readonly string[],
+): void {
+  const parts = partsComputedFrom(names, expression, result);
+  if (parts.length === 0) return;
+  const constants = new Set([...mentionsOf(expression)].map((text) => text.toLowerCase()));
+  for (const text of newTextsOf(parts, inputsOf(scope, expression, find)))
+    if (text.length >= MIN_CHARACTERS - 1 && !constants.has(text))
+      cutSecretsOf(step).computed.push([text, names[0] ?? '']);
+}
+
+/** Leaves out the copies, and the entries of a context that only stand beside a secret. */
+function partsComputedFrom(
+  names: readonly string[],
+  expression: CompiledExpression,
+  result: Value,
+): readonly Value[] {
+  const { tree } = expression;
+  if (tree.kind !== 'context' || !isContext(result)) return isSelection(tree) ? [] : [result];
+  const secretNames = [...names];
+  return tree.entries.flatMap(({ key, value }) => {
+    const entry = { ...expression, tree: value };
+    if (!secretNames.some((name) => mentionsOf(entry).has(name))) return [];
+    // A later entry may read this one.
+    secretNames.push(key.name);
+    return partsComputedFrom(secretNames, entry, ownProperty(result, key.name) ?? null);
+  });
+}
+
+/** A short secret is recognised only as a word of its own, which it is no longer in `"PIN" + answer.echo`. */
+function noteJoins(
+  step: Step,
+  scope: LiveScope,
+  expression: CompiledExpression,
+  find: Find,
+  result: Value,
+): void {
+  if (!mayJoinTexts(expression, result)) return;
+  const inputs = inputsOf(scope, expression, find);
+  const words = quotedIn(step, scope, inputs)
+    .flat()
+    .filter(([, , field]) => field !== undefined && field.isCommon !== true);
+  if (words.length === 0) return;
+  for (const text of newTextsOf(result, inputs)) {
+    const quoting = new QuotingText(text);
+    const joined = words.find((word) => text.includes(word[0]) && !quoting.has(word));
+    if (joined !== undefined) cutSecretsOf(step).texts.push(listed(text, joined[1]));
+  }
+}
+
+function mayJoinTexts({ tree }: CompiledExpression, result: Value): boolean {
+  if (typeof result === 'string') return !isSelection(tree);
+  const adds = (node: Expression): boolean =>
+    (node.kind === 'arithmetic' && node.operator === '+') || childExpressions(node).some(adds);
+  return (Array.isArray(result) || isContext(result)) && adds(tree);
 }
 
 /** Only the words of a decision's files are inspected, so any of its results may come from any of its inputs. */
@@ -129,6 +194,7 @@ export function noteCutsOfDecision(
 function cutSecretsOf(step: Step): CutSecrets {
   return (step.cutSecrets ??= {
     texts: [],
+    computed: [],
     parts: new Map(),
     unpackers: new Set(),
     cutters: new Map(),

@@ -75,18 +75,36 @@ export function textsWithPatterns(
   }
   if (byPattern.size === 0) return [];
   const search = new TextSearch(byPattern.keys());
-  return textsOf(answerIn(stimulus), hidden).flatMap((text): readonly NamedValue[] => {
+  const answer = answerIn(stimulus);
+  const keys = [...keysIn(answer, hidden)];
+  const otherKeys = keys.filter((key) => !/^[\p{L}_-]+$/u.test(key));
+  const texts = lowered([...otherKeys, ...leavesOf(answer, hidden).map(([, text]) => text)]);
+  const inTexts = texts.flatMap((text): readonly NamedValue[] => {
     const own = patternOf(text);
     const [found] = search
       .foundIn(own)
       .flatMap((pattern) =>
         (byPattern.get(pattern) ?? []).filter(({ key }) => key === null || hasWord(text, own, pattern, key)),
       );
-    if (found === undefined) return [];
-    // A result such as "paid" must not hide each text that has these letters.
-    const isShortText = text.length <= MAX_SHORT_CHARACTERS;
-    return [isShortText ? [text, found.name, { key: found.name.toLowerCase() }] : [text, found.name]];
+    return found === undefined ? [] : [asWordIfShort([text, found.name])];
   });
+  // A key that is a mere word mostly names a field, so it counts only if it could be the whole secret.
+  const asKeys = lowered(keys).flatMap((text): readonly NamedValue[] => {
+    const found = byPattern
+      .get(patternOf(text.slice(0, MAX_PATTERN_LENGTH)))
+      ?.find(({ key }) => key === null);
+    return found === undefined ? [] : [asWordIfShort([text, found.name])];
+  });
+  return [...inTexts, ...asKeys];
+}
+
+/** A value such as "paid" or "2027" must not hide each text that has these characters. */
+export function asWordIfShort([text, name]: NamedValue): NamedValue {
+  return text.length <= MAX_SHORT_CHARACTERS ? [text, name, { key: name.toLowerCase() }] : [text, name];
+}
+
+function lowered(texts: readonly string[]): readonly string[] {
+  return [...new Set(texts.map((text) => text.toLowerCase()))];
 }
 
 function answerIn(stimulus: Stimulus): Value {
@@ -97,13 +115,6 @@ function answerIn(stimulus: Stimulus): Value {
   }
   const arrival = arrivalOf(stimulus);
   return arrival?.source === 'program' ? [arrival.value, arrival.details ?? null] : null;
-}
-
-/** A key that is a mere word is taken for the name of a field. */
-function textsOf(value: Value, hidden: ReadonlySet<string>): readonly string[] {
-  const keys = [...keysIn(value, hidden)].filter((key) => !/^[\p{L}_-]+$/u.test(key));
-  const leaves = leavesOf(value, hidden).map(([, text]) => text);
-  return [...new Set([...keys, ...leaves].map((text) => text.toLowerCase()))];
 }
 
 function hasWord(text: string, own: string, pattern: string, key: string): boolean {

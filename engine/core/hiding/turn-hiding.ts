@@ -21,7 +21,7 @@ import { NO_QUOTATIONS, quotationsOf, type Quotations } from './outside-quotatio
 import { countQuoted, quotedValuesOf, shownTextOf, type Candidates } from './quoted-values.ts';
 import { namesReadAsSecrets, type CutSecrets } from './read-secrets.ts';
 import { SensitiveValues } from './sensitive-values.ts';
-import { asPatterns, textsWithPatterns, unkeptSecretWarnings } from './sent-secrets.ts';
+import { asPatterns, asWordIfShort, textsWithPatterns, unkeptSecretWarnings } from './sent-secrets.ts';
 import { scopesOf, secretsOf, type ProcessOf } from './snapshot-values.ts';
 import {
   asFormer,
@@ -85,17 +85,13 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
   const { texts: listed, copies } = tinyValuesOf(turn, scopes, result.snapshot, ordinary);
   const allCut = [...(turn.cutSecrets?.texts ?? []), ...listed];
   const cut = withoutOpen(allCut, scopes, () => valuesWith([found.dropped, earlier]));
-  const patterns = isStrict ? asPatterns(unkept) : [];
-  // A failed instance keeps an outcome where no search looks, and applies it without judging it again.
-  const inKeptOutcome = before.status === 'failed' ? (turn.suspectTexts ?? []) : [];
-  const unnamed = isStrict ? sentUnnamed(unkept, scopes, result.effects) : [];
-  const droppedSent = [...found.droppedSent, ...patterns, ...inKeptOutcome, ...unnamed];
-  const candidates = { cut, ...found, droppedSent };
-  const formerValues = [candidates.dropped, cut, earlier].filter(({ length }) => length > 0);
+  const formerValues = [found.dropped, cut, earlier].filter(({ length }) => length > 0);
   const hasUnseenValues =
     isStrict || formerValues.length > 0 || scopes.some(({ called }) => called !== undefined);
   let known: SensitiveValues | undefined;
   const values = (): SensitiveValues => (known ??= valuesWith(formerValues));
+  const forAnswers = isStrict ? listedForAnswers(result, turn, scopes, { unkept, values }) : [];
+  const candidates = { cut, ...found, droppedSent: [...found.droppedSent, ...forAnswers] };
   let { failure } = result.snapshot;
   if (failure !== null && failure !== before.failure)
     failure = { ...failure, message: values().hide(failure.message) };
@@ -119,6 +115,31 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
   ];
   const suspectTexts = turn.suspectTexts ?? suspectTextsOf(turn, scopes, found.rootNames);
   return { formerValues, copyNames, suspectTexts, ...result, snapshot, effects };
+}
+
+/** Returns further entries for the snapshot's list, by which the answers to open calls are hidden. */
+function listedForAnswers(
+  { snapshot, effects }: Advanced,
+  { before, cutSecrets, suspectTexts }: HiddenTurn,
+  scopes: readonly LiveScope[],
+  { unkept, values }: Pick<Found, 'unkept'> & Pick<EffectHiding, 'values'>,
+): readonly NamedValue[] {
+  const sent = sentAmong(cutSecrets?.computed ?? [], effects);
+  const unknown = sent.filter(([text]) => values().quotedIn(text).length === 0);
+  const computed = withoutOpen(unknown, scopes, values).map(asWordIfShort);
+  // A loop would list a value for each of its runs, and these have few patterns.
+  const needsPatterns = hasTransientIn(scopes) || snapshot.tokens.some(({ loop }) => loop !== undefined);
+  return [
+    ...asPatterns(unkept),
+    ...sentUnnamed(unkept, scopes, effects),
+    ...(needsPatterns ? asPatterns(computed) : computed),
+    // A failed instance keeps an outcome where no search looks, and applies it without judging it again.
+    ...(before.status === 'failed' ? (suspectTexts ?? []) : []),
+  ];
+}
+
+function hasTransientIn(scopes: readonly LiveScope[]): boolean {
+  return scopes.some(({ graph }) => graph.transientVariables.length > 0);
 }
 
 interface EffectHiding {
@@ -284,7 +305,7 @@ function candidatesIn(
   const [dropped, inParts] = [new SensitiveValues(options), new SensitiveValues(options)];
   const [droppedShared, storable] = [new SensitiveValues(options), new SensitiveValues(options)];
   const unstorable = new SensitiveValues(options);
-  const hasTransient = scopes.some(({ graph }) => graph.transientVariables.length > 0);
+  const hasTransient = hasTransientIn(scopes);
   for (const scope of scopes) {
     const [names, kept = {}] = [namesIn(scope), stored.get(scope.id)];
     if (names.size === 0) continue;
@@ -333,6 +354,7 @@ function sentAmong(values: readonly NamedValue[], effects: readonly Effect[]): r
   const requests = effects.flatMap((effect) =>
     effect.kind === 'send' && effect.expectsAnswer ? [effect.body, effect.headers] : [],
   );
+  if (requests.length === 0) return [];
   const wanted = new SensitiveValues();
   wanted.addQuoted(values);
   return wanted.quotedIn(shownTextOf(requests, NO_NAMES));

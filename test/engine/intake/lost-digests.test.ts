@@ -308,6 +308,51 @@ steps: [{ start: pay, merge: true }, { flow: wipe, merge: true }, { call: blind-
         assert.equal((await pay(tenant, { amount: 10 })).code, code);
       });
 
+    for (const [tenant, copy, code] of [
+      ['wrapped', '{ pin: "={n: code}" }', NOT_COMPARED],
+      ['chosen', '{ pin: "=if code = null then 0 else code" }', NOT_COMPARED],
+      ['entry', '{ box: "={pin: code}" }', NOT_COMPARED],
+      ['beside', '{ pin: "={a: otp, b: code}" }', undefined],
+    ] as const)
+      it(`takes a field for a secret if it stands unchanged in one: ${tenant}`, async () => {
+        const files = filesOf(tenant, 6);
+        files['flows/pay.yaml'] = `variables: { pin: { sensitive: true }, otp: { sensitive: true } }
+steps: [{ start: pay, merge: true }, { set: ${copy} }, { set: { code: null } }, { call: ${tenant}-work }]`;
+        await engine.deploy(files);
+        const send = async () =>
+          (await engine.post(`/${tenant}/pay`, { code: '4711' }, { 'idempotency-key': KEY })).body.code;
+        assert.deepEqual([await send(), await send()], [undefined, code]);
+      });
+
+    it('leaves out the message of a process whose caller takes all its variables for a secret', async () => {
+      await engine.deploy(asking('all', 1, `steps: [${RECEIVE}]`));
+      const bpmn = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:q="urn:sutra:q:1.0" targetNamespace="urn:t">
+  <process id="outer" isExecutable="true">
+    <extensionElements><q:variables><q:variable name="pin" sensitive="true" /></q:variables></extensionElements>
+    <startEvent id="start" /><sequenceFlow id="f1" sourceRef="start" targetRef="call" />
+    <callActivity id="call" calledElement="ask"><extensionElements><q:output variable="pin" /></extensionElements></callActivity>
+    <sequenceFlow id="f2" sourceRef="call" targetRef="end" /><endEvent id="end" />
+  </process>
+</definitions>`;
+      await engine.deploy(packageOf('all', 'vault', 1, { 'bpmn/outer.bpmn': bpmn }));
+      await start('all', 'outer');
+      assert.deepEqual(await tell('all'), [NOT_COMPARED, NOT_COMPARED]);
+    });
+
+    it('goes with such a source although the version that has made the secret has retired', async () => {
+      const { id, codesOfRepeats } = await passOn('retired', '{ user-task: Look }');
+      const plain = { 'flows/keep.yaml': 'inputs: { given: string }\nsteps: [{ set: { done: true } }]' };
+      await engine.deploy(packageOf('retired', 'vault', 2, plain));
+      await database
+        .knex('deployment')
+        .where({ tenant: 'retired', state: 'draining' })
+        .update({ state: 'retired' });
+      // A deployment makes the replica read the live versions again.
+      await engine.deploy(packageOf('retired', 'vault', 3, plain));
+      await engine.post(`/sutra/instances/${id}/variables`, { variables: { code: null } });
+      assert.deepEqual(await codesOfRepeats(), [NOT_COMPARED, NOT_COMPARED]);
+    });
+
     it("does not heed another tenant's flow", async () => {
       const { codesOfRepeats } = await passOn('apart', '{ set: { code: null } }', {
         keepersTenant: 'stranger',

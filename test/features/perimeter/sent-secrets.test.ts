@@ -141,9 +141,9 @@ describe('the answer to a call that has got a transient secret', () => {
       const card = `qz${middle}xq`;
       const id = await readers.start(name, { card });
       assert.doesNotMatch(await stored(id), /qz/i);
-      await readers.answer(name, { plain: `got ${card}.`, escaped: JSON.stringify({ card }), state: 'ok' });
+      await readers.answer(name, { a: `got ${card}.`, b: JSON.stringify({ card }), c: 'ok' });
       assert.doesNotMatch(await readers.read(id), /qz/i, card);
-      assert.equal((await variablesOf(id)).answer.state, 'ok');
+      assert.equal((await variablesOf(id)).answer.c, 'ok');
     }
   });
 
@@ -223,6 +223,73 @@ describe('the answer to a call that has got a transient secret', () => {
     );
     await readers.answer(name, { note: QUOTE });
     assert.doesNotMatch(await stored(id), SECRET);
+  });
+
+  const KEPT = { card: { sensitive: true } };
+  const SPACED = '4111 1111 1111 1111';
+  const cleaned = (call, more = {}) => ({
+    call,
+    input: { t: '=replace(card, " ", "")', ...more },
+    output: 'answer',
+  });
+  for (const [how, declared, stepsOf] of [
+    ['transient', {}, (call) => [cleaned(call)]],
+    ['kept', KEPT, (call) => [cleaned(call)]],
+    ['in a context', KEPT, (call) => [cleaned(call, { t: '={a: card, b: replace(a, " ", "")}' })]],
+    [
+      'in a loop',
+      KEPT,
+      (call) => [{ 'for-each': 'n', in: '=[1]', steps: [cleaned(call)], collect: { all: 'answer' } }],
+    ],
+  ] as const)
+    test(`is withheld if it quotes an input that is computed from the secret: ${how}`, async () => {
+      const { name, id } = await begin(stepsOf, { card: SPACED, declared });
+      if (how === 'transient') assert.doesNotMatch(await stored(id), SECRET);
+      await readers.answer(name, { note: QUOTE, state: 'succeeded' });
+      assert.match(await readers.read(id), /succeeded/);
+      assert.doesNotMatch(await readers.read(id), SECRET);
+    });
+
+  test('shows the echoes of constants, of open variables and of what is computed beside a secret', async () => {
+    const input = {
+      all: '={t: substring(card, 2), kind: if card = null then "none" else "Plastic", sum: order.amount * 41}',
+      end: '=end',
+    };
+    const result = { kind: 'Plastic', sum: 10_250, end: '1111' };
+    const id = await answered(
+      result,
+      (call) => [{ set: { end: '=substring(card, 13)' } }, { call, input, output: 'answer' }],
+      {
+        declared: { ...KEPT, end: { sensitive: false } },
+      },
+    );
+    assert.deepEqual((await variablesOf(id)).answer, result);
+  });
+
+  for (const [how, card, echo, declared] of [
+    ['transient', '7391', '7391', {}],
+    ['a code', '739', '739', KEPT],
+    ['a field', { pin: '7391' }, '7391', KEPT],
+  ] as const)
+    test(`is withheld if the flow joins a short secret to other characters: ${how}`, async () => {
+      const set = {
+        ref: '="PIN" + answer.echo + "x"',
+        box: '={a: "N" + answer.echo}',
+        label: '="For " + order.id',
+      };
+      const id = await answered({ echo }, (call) => [charge(call), { set }], { card, declared });
+      assert.doesNotMatch(await readers.read(id), /N739/i);
+      assert.equal((await variablesOf(id)).label, 'For ORD-2027-0042');
+    });
+
+  test('is withheld if a secret of letters is one of its keys', async () => {
+    const options = { card: 'qzcorrecthorse' };
+    assert.doesNotMatch(
+      await readers.read(await answered({ qzcorrecthorse: 1 }, undefined, options)),
+      /qzcorrect/,
+    );
+    const other = { aKeyThatIsLongerThanTheSecret: 1 };
+    assert.deepEqual((await variablesOf(await answered(other, undefined, options))).answer, other);
   });
 
   const lookalike = { reference: '1234567890123456' };
