@@ -106,26 +106,45 @@ function noteNamed(
   const parts = partsComputedFrom(names, expression, result);
   if (parts.length === 0) return;
   const constants = new Set([...mentionsOf(expression)].map((text) => text.toLowerCase()));
-  for (const text of newTextsOf(parts, inputsOf(scope, expression, find)))
+  // `context put(order, "pan", card)` passes on fields that it does not name.
+  for (const text of newTextsOf(parts, inputsOf(scope, expression, find, true)))
     if (text.length >= MIN_CHARACTERS - 1 && !constants.has(text))
       cutSecretsOf(step).computed.push([text, names[0] ?? '']);
 }
 
-/** Leaves out the copies, and the entries of a context that only stand beside a secret. */
+/** Leaves out the copies, and whatever only stands beside a secret in a context or a list. */
 function partsComputedFrom(
   names: readonly string[],
   expression: CompiledExpression,
   result: Value,
 ): readonly Value[] {
   const { tree } = expression;
-  if (tree.kind !== 'context' || !isContext(result)) return isSelection(tree) ? [] : [result];
   const secretNames = [...names];
+  const namesSecret = (node: Expression): boolean => {
+    const mentions = mentionsOf({ ...expression, tree: node });
+    return secretNames.some((name) => mentions.has(name));
+  };
+  const partsOfNode = (node: Expression, value: Value = null): readonly Value[] =>
+    namesSecret(node) ? partsComputedFrom(secretNames, { ...expression, tree: node }, value) : [];
+  if (tree.kind === 'if')
+    return [tree.consequent, tree.alternative].flatMap((node) => partsOfNode(node, result));
+  if (Array.isArray(result)) {
+    const items = result as readonly Value[];
+    if (tree.kind === 'list') return tree.items.flatMap((node, index) => partsOfNode(node, items[index]));
+    // A loop over a secret reads it under another name.
+    if (
+      tree.kind === 'for' &&
+      !childExpressions(tree).some((node) => node !== tree.body && namesSecret(node))
+    ) {
+      secretNames.push('partial');
+      return items.flatMap((item) => partsOfNode(tree.body, item));
+    }
+  }
+  if (tree.kind !== 'context' || !isContext(result)) return isSelection(tree) ? [] : [result];
   return tree.entries.flatMap(({ key, value }) => {
-    const entry = { ...expression, tree: value };
-    if (!secretNames.some((name) => mentionsOf(entry).has(name))) return [];
     // A later entry may read this one.
-    secretNames.push(key.name);
-    return partsComputedFrom(secretNames, entry, ownProperty(result, key.name) ?? null);
+    if (namesSecret(value)) secretNames.push(key.name);
+    return partsOfNode(value, ownProperty(result, key.name));
   });
 }
 
@@ -146,7 +165,11 @@ function noteJoins(
   for (const text of newTextsOf(result, inputs)) {
     const quoting = new QuotingText(text);
     const joined = words.find((word) => text.includes(word[0]) && !quoting.has(word));
-    if (joined !== undefined) cutSecretsOf(step).texts.push(listed(text, joined[1]));
+    if (joined === undefined) continue;
+    const { joins, parts } = cutSecretsOf(step);
+    joins.push(listed(text, joined[1]));
+    // The same turn may cut this text, which quotes no secret any more.
+    parts.set(joined[0].slice(0, MIN_CHARACTERS), joined[1]);
   }
 }
 
@@ -194,6 +217,7 @@ export function noteCutsOfDecision(
 function cutSecretsOf(step: Step): CutSecrets {
   return (step.cutSecrets ??= {
     texts: [],
+    joins: [],
     computed: [],
     parts: new Map(),
     unpackers: new Set(),
@@ -335,12 +359,15 @@ function partsIn(text: string, parts: Parts): readonly (readonly [part: string, 
   return [...found];
 }
 
-function inputsOf(scope: LiveScope, expression: CompiledExpression, find: Find): readonly Input[] {
+function inputsOf(
+  scope: LiveScope,
+  expression: CompiledExpression,
+  find: Find,
+  seesAllFields = mentionsOf(expression).has(DISSOLVED),
+): readonly Input[] {
   const [mentions, hidden] = [mentionsOf(expression), namesIn(scope)];
   return readsIn(expression).flatMap(({ path: [name = '', ...rest] }) =>
-    mentions.has(name)
-      ? inputOf(find(name) ?? null, rest, hidden, mentions.has(DISSOLVED) ? null : mentions)
-      : [],
+    mentions.has(name) ? inputOf(find(name) ?? null, rest, hidden, seesAllFields ? null : mentions) : [],
   );
 }
 
@@ -406,19 +433,18 @@ const secretsOfObjects = new WeakMap<object, Map<string, SensitiveValues>>();
 /** Collects the values that the scope sees or has seen in this turn, and those of the scopes that the turn has ended. */
 function secretsAround(step: Step, from: LiveScope): ReadonlySet<SensitiveValues> {
   const { before } = step;
-  const loose = new SensitiveValues({ findsShort: true });
-  loose.addQuoted(before.quotedValues ?? []);
-  loose.addQuoted(step.suspectTexts ?? []);
-  const all = new Set([loose]);
+  const all = new Set<SensitiveValues>();
+  const scalars: Scalar[] = [];
   const add = (name: string, value: Value, names: ReadonlySet<string>): void => {
-    const collect = (values = new SensitiveValues({ findsShort: true })): SensitiveValues => {
+    const collect = (): SensitiveValues => {
+      const values = new SensitiveValues({ findsShort: true });
       values.collectVariables({ [name]: value }, names);
       return values;
     };
     if (Array.isArray(value) || isContext(value)) {
       const known = getOrAdd(secretsOfObjects, value, () => new Map<string, SensitiveValues>());
-      all.add(getOrAdd(known, JSON.stringify([name, ...names]), () => collect()));
-    } else collect(loose);
+      all.add(getOrAdd(known, JSON.stringify([name, ...names]), collect));
+    } else if (names.has(name)) scalars.push([name, value]);
   };
   const gone = [secretsOfEnded(step)];
   for (let scope: LiveScope | null = from; scope !== null; scope = scope.parent) {
@@ -431,7 +457,29 @@ function secretsAround(step: Step, from: LiveScope): ReadonlySet<SensitiveValues
   // A loop may compute a secret in each round. Those that have come from outside are the first.
   for (const [name, values] of gone.flatMap((each) => Object.entries(each.asVariables())))
     for (const value of values.slice(0, MAX_SEARCHED)) add(name, value, new Set([name]));
-  return all;
+  return new Set([looseSecretsOf(step, scalars), ...all]);
+}
+
+type Scalar = readonly [name: string, value: Value];
+
+/** An input remembers its search for these values, so the runs of a loop must get the same ones. */
+const looseOfSteps = new WeakMap<
+  Step,
+  { readonly sources: readonly unknown[]; readonly values: SensitiveValues }
+>();
+
+/** Collects the scalars with the values that the instance has listed. */
+function looseSecretsOf(step: Step, scalars: readonly Scalar[]): SensitiveValues {
+  const sources = [step.suspectTexts, ...scalars.flat()];
+  const known = looseOfSteps.get(step);
+  if (known?.sources.length === sources.length && known.sources.every((each, at) => each === sources[at]))
+    return known.values;
+  const values = new SensitiveValues({ findsShort: true });
+  values.addQuoted(step.before.quotedValues ?? []);
+  values.addQuoted(step.suspectTexts ?? []);
+  for (const [name, value] of scalars) values.collectVariables({ [name]: value }, new Set([name]));
+  looseOfSteps.set(step, { sources, values });
+  return values;
 }
 
 const endedOfSteps = new WeakMap<Step, { readonly secrets: ReplacedSecrets; count: number }>();

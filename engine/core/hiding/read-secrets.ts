@@ -14,6 +14,8 @@ import type { OrdinaryData } from './ordinary-data.ts';
 export interface CutSecrets {
   /** The results that show a part of a secret. */
   readonly texts: NamedValue[];
+  /** The results in which a short secret is joined to other characters. */
+  readonly joins: NamedValue[];
   /** The results that are computed from a named secret. Their names hide them, but not their echoes. */
   readonly computed: NamedValue[];
   /** Maps each part that they show to the name of its secret. */

@@ -84,14 +84,19 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
   };
   const { texts: listed, copies } = tinyValuesOf(turn, scopes, result.snapshot, ordinary);
   const allCut = [...(turn.cutSecrets?.texts ?? []), ...listed];
-  const cut = withoutOpen(allCut, scopes, () => valuesWith([found.dropped, earlier]));
-  const formerValues = [found.dropped, cut, earlier].filter(({ length }) => length > 0);
+  const wholeValues = (): SensitiveValues => valuesWith([found.dropped, earlier]);
+  const cut = withoutOpen(allCut, scopes, wholeValues);
+  const joins = withoutOpen(turn.cutSecrets?.joins ?? [], scopes, wholeValues);
+  const formerValues = [found.dropped, cut, joins, earlier].filter(({ length }) => length > 0);
   const hasUnseenValues =
     isStrict || formerValues.length > 0 || scopes.some(({ called }) => called !== undefined);
   let known: SensitiveValues | undefined;
   const values = (): SensitiveValues => (known ??= valuesWith(formerValues));
   const forAnswers = isStrict ? listedForAnswers(result, turn, scopes, { unkept, values }) : [];
-  const candidates = { cut, ...found, droppedSent: [...found.droppedSent, ...forAnswers] };
+  // A join may hold a transient secret whole, so it is listed only if stored data or a request has it anyway.
+  const dropped = [...found.dropped, ...joins];
+  const droppedSent = [...found.droppedSent, ...forAnswers, ...sentAmong(joins, result.effects)];
+  const candidates = { cut, ...found, dropped, droppedSent };
   let { failure } = result.snapshot;
   if (failure !== null && failure !== before.failure)
     failure = { ...failure, message: values().hide(failure.message) };
@@ -111,7 +116,7 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
   };
   const copyNames = [
     ...copies.names,
-    ...namesReadAsSecrets(turn.cutSecrets, { context, scopes, listed: [cut, earlier], ordinary }),
+    ...namesReadAsSecrets(turn.cutSecrets, { context, scopes, listed: [cut, joins, earlier], ordinary }),
   ];
   const suspectTexts = turn.suspectTexts ?? suspectTextsOf(turn, scopes, found.rootNames);
   return { formerValues, copyNames, suspectTexts, ...result, snapshot, effects };

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
+import { SensitiveValues } from '../../../engine/core/hiding/sensitive-values.ts';
 import { eventually } from '../../support/eventually.ts';
 import { listen } from '../../support/lines.ts';
 import { Readers } from './readers.ts';
@@ -281,6 +282,64 @@ describe('the answer to a call that has got a transient secret', () => {
       assert.doesNotMatch(await readers.read(id), /N739/i);
       assert.equal((await variablesOf(id)).label, 'For ORD-2027-0042');
     });
+
+  for (const t of [
+    '=context put(order, "pan", card)',
+    '=[{pan: card, sum: order.amount * 41}]',
+    '=if card = null then null else {pan: card, sum: order.amount * 41}',
+    '=for n in [41] return {pan: card, sum: order.amount * n}',
+  ])
+    test(`shows the data that stands beside the secret in ${t}`, async () => {
+      const result = { id: 'ORD-2027-0042', sum: 10_250 };
+      const id = await answered(result, (call) => [cleaned(call, { t })], { declared: KEPT });
+      assert.deepEqual(await variablesOf(id), { order: { id: result.id, amount: 250 }, answer: result });
+    });
+
+  for (const t of [
+    '=[1, {pan: replace(card, " ", "")}]',
+    '=if card = null then {} else {pan: replace(card, " ", "")}',
+    '=for each in [card] return {pan: replace(each, " ", "")}',
+  ])
+    test(`is withheld if it quotes what is computed in ${t}`, async () => {
+      const options = { card: SPACED, declared: KEPT };
+      const id = await answered({ note: QUOTE }, (call) => [cleaned(call, { t })], options);
+      assert.doesNotMatch(await readers.read(id), SECRET);
+    });
+
+  test('is withheld if the flow joins a short secret and cuts the text at once', async () => {
+    const steps = [
+      { set: { ref: '="PIN" + answer.echo + "xy"' } },
+      { set: { cut: '=substring(ref, 3, 5)' } },
+    ];
+    const options = { card: '739', declared: KEPT };
+    const id = await answered({ echo: '739' }, (call) => [charge(call), ...steps], options);
+    assert.doesNotMatch(await readers.read(id), /N739/i);
+  });
+
+  test('keeps no joined secret that only a transient variable has held', async () => {
+    const declared = { note: { transient: true }, ref: { transient: true } };
+    const stepsOf = (call) => [{ set: { ref: '="N" + note' } }, { call, input: 'none' }];
+    const { id } = await begin(stepsOf, { card: '739', declared, given: { note: '739' } });
+    assert.doesNotMatch(await stored(id), /N739/i);
+  });
+
+  test('shows no joined secret that only a request holds', async () => {
+    const options = { card: '739', declared: { note: { transient: true } }, given: { note: '739' } };
+    const { name, id } = await begin((call) => [cleaned(call, { t: '="N" + note' })], options);
+    assert.doesNotMatch(await readers.read(id), /N739/i);
+    await readers.answer(name, { echo: 'N739' });
+    assert.doesNotMatch(await readers.read(id), /N739/i);
+  });
+
+  test('does not search a list again in each run of a loop that joins its texts', async (context) => {
+    const items = Array.from({ length: 100 }, (_, index) => ({ name: `item ${index}` }));
+    const steps = [{ set: { label: '=items[n].name + "x"' } }];
+    const search = context.mock.method(SensitiveValues.prototype, 'quotedIn');
+    const loop = { 'for-each': 'n', in: '=for n in 1..100 return n', steps };
+    await begin(() => [loop], { card: '739', declared: KEPT, given: { items } });
+    const { length } = search.mock.calls.filter(({ arguments: [text] }) => text.includes('item 0\0item 1'));
+    assert.ok(length > 0 && length < 20, `${length} searches`);
+  });
 
   test('is withheld if a secret of letters is one of its keys', async () => {
     const options = { card: 'qzcorrecthorse' };
