@@ -189,15 +189,12 @@ describe('the answer to a call that has got a transient secret', () => {
     });
 
   test('is withheld if a failed instance keeps it until its repair', async () => {
-    const { name, id } = await begin((call) => [
-      {
-        parallel: [
-          [charge(call)],
-          [{ wait: { timer: 'PT0.001S' } }, { set: { sum: '=order.amount / parts' } }],
-        ],
-      },
-    ]);
+    const failing = [{ call: 'gate', input: 'none' }, { set: { sum: '=order.amount / parts' } }];
+    const { name, id } = await begin((call) => [{ parallel: [[charge(call)], failing] }], {
+      channels: [{ name: 'gate', transport: 'pull' }],
+    });
     const task = await readers.engine.fetchTask(name);
+    await readers.answer('gate');
     await eventually(async () => (await readers.get(`/sutra/instances/${id}`)).status === 'failed');
     await readers.report(task, 'complete', { result: { note: QUOTE } });
     await readers.post(`/sutra/instances/${id}/variables`, { variables: { parts: 2 } });
