@@ -22,6 +22,7 @@ import {
   hiddenInputOf,
   joinFields,
   joinHidden,
+  type HiddenFields,
   type HiddenInput,
   type InputName,
 } from '../deployments/hidden-inputs.ts';
@@ -233,9 +234,8 @@ export class KeyContents {
     const [writer = NO_KEY.label] = this.#options.database.cipher.keyLabels?.split(',') ?? [];
     // An encrypted digest names its secrets too, so that it is cleared if the database is decrypted.
     if (writer !== NO_KEY.label) return { ...NO_SECRETS, covered: joinFields([sensitive, transient]) };
-    const mayGo =
-      overwritten === 'all' || (isContext(value) && overwritten.some((name) => Object.hasOwn(value, name)));
-    if (mayGo) return { ...NO_SECRETS, omitted: joinFields([sensitive, transient]) };
+    if (overwritten === 'all' || hasSecretUnder(overwritten, value, sensitive))
+      return { ...NO_SECRETS, omitted: joinFields([sensitive, transient]) };
     // After a migration, no live version may know a field as a source, while its copy is still sensitive.
     const sent = new Set(copies.length === 0 ? [] : [...holders, ...keysIn([value, beside])]);
     const copied = copies.flatMap(([source, secret]) => (sent.has(source) ? secret : []));
@@ -263,6 +263,13 @@ export class KeyContents {
       joinHidden(live.flatMap(hiddenInVersion)),
     );
   }
+}
+
+function hasSecretUnder(names: readonly string[], value: Value, sensitive: HiddenFields): boolean {
+  const fields = Object.entries(isContext(value) ? value : {}).filter(([name]) => names.includes(name));
+  if (sensitive === 'all') return fields.length > 0;
+  const keys = keysIn(Object.fromEntries(fields));
+  return sensitive.some((name) => keys.has(name));
 }
 
 /** A dead letter is compared on any channel, because it may have come by SQL. A corrected body is not the sender's, so its digest is not stored. */

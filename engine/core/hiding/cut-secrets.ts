@@ -4,7 +4,7 @@
  * `get entries(order)[1].value * 12` may even calculate with a secret, so the instance takes that function for a sensitive name.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
-import { isContext, ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
+import { isContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import type { Decision } from '../../../definitions/dmn/decisions.ts';
 import { calledIn, fieldsNamedIn, writtenTextsOf } from '../../../definitions/dmn/written-text.ts';
 import type { CompiledExpression } from '../../../definitions/feel.ts';
@@ -24,6 +24,7 @@ import type { LiveScope } from '../state/live-state.ts';
 import type { NamedValue } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { isBare } from './arrivals.ts';
+import { partsComputedFrom } from './computed-parts.ts';
 import { hidingProcessOf, keysIn } from './former-names.ts';
 import type { CutSecrets } from './read-secrets.ts';
 import { ReplacedSecrets } from './replaced-secrets.ts';
@@ -110,42 +111,6 @@ function noteNamed(
   for (const text of newTextsOf(parts, inputsOf(scope, expression, find, true)))
     if (text.length >= MIN_CHARACTERS - 1 && !constants.has(text))
       cutSecretsOf(step).computed.push([text, names[0] ?? '']);
-}
-
-/** Leaves out the copies, and whatever only stands beside a secret in a context or a list. */
-function partsComputedFrom(
-  names: readonly string[],
-  expression: CompiledExpression,
-  result: Value,
-): readonly Value[] {
-  const { tree } = expression;
-  const secretNames = [...names];
-  const namesSecret = (node: Expression): boolean => {
-    const mentions = mentionsOf({ ...expression, tree: node });
-    return secretNames.some((name) => mentions.has(name));
-  };
-  const partsOfNode = (node: Expression, value: Value = null): readonly Value[] =>
-    namesSecret(node) ? partsComputedFrom(secretNames, { ...expression, tree: node }, value) : [];
-  if (tree.kind === 'if')
-    return [tree.consequent, tree.alternative].flatMap((node) => partsOfNode(node, result));
-  if (Array.isArray(result)) {
-    const items = result as readonly Value[];
-    if (tree.kind === 'list') return tree.items.flatMap((node, index) => partsOfNode(node, items[index]));
-    // A loop over a secret reads it under another name.
-    if (
-      tree.kind === 'for' &&
-      !childExpressions(tree).some((node) => node !== tree.body && namesSecret(node))
-    ) {
-      secretNames.push('partial');
-      return items.flatMap((item) => partsOfNode(tree.body, item));
-    }
-  }
-  if (tree.kind !== 'context' || !isContext(result)) return isSelection(tree) ? [] : [result];
-  return tree.entries.flatMap(({ key, value }) => {
-    // A later entry may read this one.
-    if (namesSecret(value)) secretNames.push(key.name);
-    return partsOfNode(value, ownProperty(result, key.name));
-  });
 }
 
 /** A short secret is recognised only as a word of its own, which it is no longer in `"PIN" + answer.echo`. */

@@ -324,6 +324,20 @@ steps: [{ start: pay, merge: true }, { set: ${copy} }, { set: { code: null } }, 
         assert.deepEqual([await send(), await send()], [undefined, code]);
       });
 
+    for (const [tenant, name, code] of [
+      ['ordinary', 'note', undefined],
+      ['holding', 'order', NOT_COMPARED],
+    ] as const)
+      it(`leaves out a secret only if a step overwrites the field that holds it: ${tenant}`, async () => {
+        const files = filesOf(tenant, 6);
+        files['flows/pay.yaml'] = `variables: { pin: { sensitive: true }, otp: { sensitive: true } }
+steps: [{ start: pay, merge: true }, { call: ${tenant}-work }, { set: { ${name}: null } }]`;
+        await engine.deploy(files);
+        const send = async () =>
+          (await engine.post(`/${tenant}/pay`, { ...SENT, note: 'x' }, { 'idempotency-key': KEY })).body.code;
+        assert.deepEqual([await send(), await send()], [undefined, code]);
+      });
+
     it('leaves out the message of a process whose caller takes all its variables for a secret', async () => {
       await engine.deploy(asking('all', 1, `steps: [${RECEIVE}]`));
       const bpmn = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:q="urn:sutra:q:1.0" targetNamespace="urn:t">

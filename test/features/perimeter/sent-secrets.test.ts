@@ -233,6 +233,12 @@ describe('the answer to a call that has got a transient secret', () => {
   for (const [how, declared, stepsOf] of [
     ['transient', {}, (call) => [cleaned(call)]],
     ['kept', KEPT, (call) => [cleaned(call)]],
+    [
+      'between constants',
+      KEPT,
+      (call) => [cleaned(call, { t: '=order.id + "&pan=" + replace(card, " ", "") + ";"' })],
+    ],
+    ['after a constant', {}, (call) => [cleaned(call, { t: '="pan" + replace(card, " ", "")' })]],
     ['in a context', KEPT, (call) => [cleaned(call, { t: '={a: card, b: replace(a, " ", "")}' })]],
     [
       'in a loop',
