@@ -14,7 +14,8 @@ import { EngineError } from '../../base/engine-error.ts';
 import { withPublicKey } from '../core/keys/public-key.ts';
 import type { Delivery, DeliveryFailure, DeliveryResult, RemoteResponse } from '../ports/transport.ts';
 import { errorLabel, refusalKind } from '../scheduler/refusal.ts';
-import { raiseNotUndone } from '../store/instances/call-incidents.ts';
+import { raiseLostSuccess, raiseNotUndone } from '../store/instances/call-incidents.ts';
+import { verdictOnResolution } from '../store/instances/history-search.ts';
 import { findInboxRows } from '../store/instances/inbox.ts';
 import { markDeliveryInDoubt, noteDroppedResult } from '../store/instances/interrupted-calls.ts';
 import { prolongDelivery } from '../store/outbox/delivery.ts';
@@ -154,12 +155,21 @@ async function noteDroppedAnswer(options: DeliveryPassOptions, delivery: Deliver
   const { runner } = options;
   const { tenant, module, channel, idempotencyKey } = withPublicKey(delivery);
   const { rows } = await findInboxRows(runner, [{ tenant, module, channel, dedupKey: idempotencyKey }], []);
-  if (rows.length > 0) return;
+  if (rows.length > 0) return noteIfContradicting(options, delivery);
   // The call of a poisoned row still waits, and its undo steps can still run.
   if (await doubtIfKept(options, delivery))
     return noteDropped(options, delivery, `${GIVEN_UP}, although it has succeeded`);
   await raiseNotUndone(runner, delivery.undoableCall);
   await noteDropped(options, delivery);
+}
+
+/** An operator's result is not the same answer as a success if the call's `throws` have made an error of it, or still may. */
+async function noteIfContradicting(options: DeliveryPassOptions, delivery: Delivery): Promise<void> {
+  const verdict = await verdictOnResolution(options.runner, withPublicKey(delivery));
+  if (verdict === null || verdict === 'success') return;
+  if (verdict === 'error' && delivery.undoableCall)
+    await raiseLostSuccess(options.runner, delivery.undoableCall);
+  await noteDropped(options, delivery, 'an operator had given its call another result');
 }
 
 /** Tells whether the row has outlasted its success. A saga must then not conclude that nothing was done, whatever a later attempt got. */

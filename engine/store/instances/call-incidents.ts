@@ -91,8 +91,12 @@ export async function raiseNotUndone(
   if (!call) return;
   const { entries } = await entriesWith(runner, call.instanceId, publicKeyOf(call.idempotencyKey));
   const isAnswered = entries.some(({ event }) => event === 'messageReceived' || event === 'lateSuccess');
-  if (!isAnswered)
-    await raiseCallIncidents(runner, [{ callId: 0, cause: 'not-undone', ...call }], { isFirstOnly: true });
+  if (!isAnswered) await raiseLostSuccess(runner, call);
+}
+
+/** Raises the incident for a success that the undo steps of its call will never get. */
+export function raiseLostSuccess(runner: StatementRunner, call: UndoableCall): Promise<void> {
+  return raiseCallIncidents(runner, [{ callId: 0, cause: 'not-undone', ...call }], { isFirstOnly: true });
 }
 
 export async function closeCallIncidents(

@@ -12,6 +12,7 @@ import { withoutSpans } from '../../../engine/core/hiding/hidden-spans.ts';
 import { withPublicKey } from '../../../engine/core/keys/public-key.ts';
 import { commandCause } from '../../../engine/intake/command-cause.ts';
 import { resolutionStimulus } from '../../../engine/intake/delivery-resolution.ts';
+import { RESOLVE_DELIVERY } from '../../../engine/store/instances/history-search.ts';
 import { addHistoryEntry } from '../../../engine/store/instances/interrupted-calls.ts';
 import { deleteOutboxRows } from '../../../engine/store/outbox/outbox.ts';
 import { discardDelivery } from '../../../engine/store/outbox/repair.ts';
@@ -24,8 +25,6 @@ import { defineRoute, jsonDoc, type RestRoute } from './rest-route.ts';
 import { outcomeOf, resolveRequest } from './routes/contracts.ts';
 import { COMMAND_CODES } from './routes/instances.ts';
 import { taskBody } from './tasks/task-requests.ts';
-
-const COMMAND = 'resolveDelivery';
 
 export const resolveDeliveryRoute: RestRoute = defineRoute({
   method: 'POST',
@@ -69,11 +68,11 @@ export const resolveDeliveryRoute: RestRoute = defineRoute({
       const own = instances.by(caller.principal);
       const commands =
         outcome.kind === 'bpmnError' ? own : own.withKey({ tenant, module, channel, dedupKey });
-      await commands.run(instanceId, stimulus, reason, COMMAND);
+      await commands.run(instanceId, stimulus, reason, RESOLVE_DELIVERY);
     } else {
       if (body.errorCode !== null)
         throw invalidField('errorCode', 'needs a call, and this delivery is a send');
-      const entry = commandCause({ command: COMMAND, reason }, caller.principal);
+      const entry = commandCause({ command: RESOLVE_DELIVERY, reason }, caller.principal);
       const isRemoved = isWaiting
         ? (await deleteOutboxRows(database, [id])) > 0
         : (await discardDelivery(database, id)) !== null;

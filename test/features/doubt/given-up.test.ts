@@ -5,7 +5,11 @@ import { eventually } from '../../support/eventually.ts';
 import { CALL, startShop } from './bank.ts';
 
 const UNDO = `compensate: [{ call: plain, input: { script: '=[200]' } }]`;
+const JUDGED = `{ try: [{ call: once, ${CALL}, throws: [{ when: '=payment.id = "no"', code: NO }], ${UNDO} }], on-error: { code: NO, steps: [{ set: { isRefused: true } }] } }`;
 const flows = {
+  judged: `steps: [${JUDGED}, { end: done }]`,
+  looped: `steps: [{ for-each: item, in: '=[1]', steps: [${JUDGED}] }, { end: done }]`,
+  beside: `steps: [{ parallel: [[${JUDGED}], [{ wait: { timer: { after: '=duration(script[2])' } } }]] }, { end: done }]`,
   plain: `steps: [{ call: plain, ${CALL} }, { end: paid }]`,
   saga: `steps: [{ call: once, ${CALL}, ${UNDO} }, { end: paid }]`,
   named: `steps: [{ call: named, ${CALL}, ${UNDO} }, { end: paid }]`,
@@ -151,4 +155,57 @@ test('a success that contradicts a resolution is noted, and one that agrees is n
   assert.match(incident.message, /succeeded .* undo its effect there/);
   assert.equal(await droppedResultOf(right.id), undefined);
   assert.deepEqual(await shop.incidentsOf(right.id), []);
+});
+
+const historyOf = async (id) => (await shop.engine.get(`/sutra/instances/${id}/history`)).body.entries;
+const countOf = async (id, name) => (await historyOf(id)).filter(({ event }) => event === name).length;
+
+/** Resolves an order's held request with a result, twice. */
+async function resolvedWith(flow, result) {
+  const id = await shop.start(flow, ['hold']);
+  const key = await eventually(() => shop.keysOf(id)[0]);
+  if (flow === 'beside6') await eventually(async () => (await shop.engine.instance(id)).status === 'failed');
+  const delivery = await deliveryOf(id);
+  await shop.passTime(id, 'PT1M');
+  await eventually(async () => (await deliveryOf(id)).state === 'poisoned');
+  const resolve = () => shop.engine.post(`/admin/deliveries/${delivery.id}/resolve`, { result });
+  assert.deepEqual([(await resolve()).status, (await resolve()).status], [200, 404]);
+  return { id, answer: () => shop.release(key, 200), resolve };
+}
+
+for (const flow of ['judged5', 'judged6', 'looped6'])
+  test(`a success contradicts a resolution's result only if the call has thrown for it: ${flow}`, async () => {
+    const [right, wrong] = await Promise.all(['yes', 'no'].map((id) => resolvedWith(flow, { id })));
+    const before = await historyOf(right.id);
+    for (const { answer } of [right, wrong]) answer();
+    await eventually(() => droppedResultOf(wrong.id));
+    const [incident, other] = await shop.incidentsOf(wrong.id);
+    assert.match(incident.message, /succeeded .* undo its effect there/);
+    assert.equal(other, undefined);
+    assert.equal(await countOf(wrong.id, 'messageReceived'), await countOf(right.id, 'messageReceived'));
+    for (const { resolve } of [right, wrong]) assert.equal((await resolve()).status, 404);
+    assert.deepEqual([await historyOf(right.id), await shop.incidentsOf(right.id)], [before, []]);
+  });
+
+test("a success is noted if a failed instance has kept the resolution's result", async () => {
+  const [early, right, wrong] = await Promise.all(
+    ['no', 'yes', 'no'].map((id) => resolvedWith('beside6', { id })),
+  );
+  for (const { id } of [right, wrong]) {
+    assert.equal(await countOf(id, 'outcomeKept'), 1);
+    await shop.engine.post(`/sutra/instances/${id}/variables`, {
+      variables: { script: ['hold', 'PT0.01S'] },
+    });
+    await shop.engine.post(`/admin/instances/${id}/retry`, {});
+    await eventually(async () => (await shop.engine.instance(id)).status === 'completed');
+  }
+  for (const { answer } of [right, early, wrong]) answer();
+  for (const { id } of [early, wrong]) await eventually(() => droppedResultOf(id));
+  const kindsOf = async ({ id }) => (await shop.incidentsOf(id)).map(({ kind }) => kind);
+  assert.deepEqual(await Promise.all([early, right, wrong].map(kindsOf)), [
+    ['instance-failed'],
+    [],
+    ['outcome-unknown'],
+  ]);
+  assert.equal(await droppedResultOf(right.id), undefined);
 });
