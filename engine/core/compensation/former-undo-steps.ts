@@ -29,7 +29,10 @@ export function formerUndoSteps(
     const lost = unrecordedWork(old, new Map())
       .filter(({ graph, activityIds }) => activityIds.some((id) => isWanted({ graph, node: graph.node(id) })))
       .filter(
-        (work) => lacksOldRecord(work, old, now, recorded) || isLeftUnfinished(work, now, history.renamed),
+        (work) =>
+          lacksOldRecord(work, old, now, recorded) ||
+          isLeftUnfinished(work, now, history.renamed) ||
+          isCutShortAndGone(work, now),
       );
     return [...lost.flatMap(({ stepIds }) => stepIds), ...old.blindSteps(isWanted)];
   });
@@ -102,4 +105,9 @@ function isLeftUnfinished(
         .some((id) => handlerOf(each, id) !== null),
     );
   return unfinishedCount > 0 && !isUndone;
+}
+
+/** The history has the interruption under the handler's id of the time, by which the present model does not find it. */
+function isCutShortAndGone({ graph, handlerId, wasCutShort }: UndoableWork, now: ReachedProcesses): boolean {
+  return wasCutShort && now.versionsOf(graph).every(({ process }) => !process.nodes.has(handlerId));
 }

@@ -63,6 +63,7 @@ export interface UndoableWork extends Handler {
   readonly unfinishedCount: number;
   /** There may be more of either, or a run of the handler was cut short. */
   readonly isInDoubt: boolean;
+  readonly wasCutShort: boolean;
 }
 
 /**
@@ -84,8 +85,10 @@ export function unrecordedWork(
   return undos.map((undo) => {
     const { handler, activities, recordCount } = undo;
     const { graph, node } = handler;
+    const wasCutShort = (ledger?.positionsOf(handler, 'interrupted').length ?? 0) > 0;
     const work = {
       graph,
+      wasCutShort,
       handlerId: node.id,
       activityIds: activities.flatMap((each) => (each.graph === graph ? each.node.id : [])),
       stepIds: [...new Set(activities.flatMap((each) => undoStepIds(each.graph, node.id)))],
@@ -100,7 +103,6 @@ export function unrecordedWork(
       history?.hasMigrationWarning === true || activities.some((each) => mayLackRecord(processes, each));
     const isUnsure = history !== null && activities.some((each) => isAmbiguous(processes, history, each));
     const mayBeMore = isUnsure || (counts.doubtful > 0 && counts.finished + counts.doubtful > recordCount);
-    const wasCutShort = (ledger?.positionsOf(handler, 'interrupted').length ?? 0) > 0;
     return {
       ...work,
       unrecordedCount: isUnsure ? 0 : Math.max(counts.finished - recordCount, 0),
