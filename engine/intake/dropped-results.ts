@@ -54,9 +54,11 @@ export function isLateResult({ action }: TaskCall, answer: TurnAnswer): boolean 
   if (action.kind !== 'completed' && (action.kind !== 'failed' || action.doubt !== 'result-after-stop'))
     return false;
   if (answer.kind === 'refused') return LATE_REPORT_CODES.has(answer.error.code);
-  return (
-    (answer.kind === 'applied' || answer.kind === 'replayed') && answer.task?.receipt?.status === 'ignored'
-  );
+  if (answer.kind !== 'applied' && answer.kind !== 'replayed') return false;
+  const status = answer.task?.receipt?.status;
+  // A rejected result raises its task's incident, unless the task has gone. The answer then names no deployment.
+  const hadNoTask = answer.kind === 'applied' && answer.task?.deploymentId === undefined;
+  return status === 'ignored' || (status === 'rejected' && hadNoTask);
 }
 
 export async function recordLateResult({ database, log }: Recorder, call: TaskCall): Promise<void> {

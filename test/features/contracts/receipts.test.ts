@@ -25,6 +25,20 @@ for (const target of testDatabases()) {
       return { stage, id, b };
     }
 
+    it('notes a result with a secret as dropped, but only if its task was withdrawn', async () => {
+      const { stage, id, b } = await revoked();
+      const liveId = await stage.start();
+      for (const [instanceId, task, droppedCount] of [
+        [id, b, 1],
+        [liveId, await stage.take(), 0],
+      ]) {
+        for (const _try of [1, 2])
+          assert.equal(codeOf(await stage.complete(task, { pan: 'hush-4111' })), '200 REJECTED');
+        const { entries } = (await stage.engine.get(`/sutra/instances/${instanceId}/history`)).body;
+        assert.equal(entries.filter(({ event }) => event === 'resultDropped').length, droppedCount);
+      }
+    });
+
     it('stores no second row for a completed attempt, and no completion id that follows from the attempt', async () => {
       const stage = await deploy({ a: SAFE, b: null }, [BOTH]);
       const id = await stage.start();

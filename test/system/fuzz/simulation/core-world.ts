@@ -123,7 +123,10 @@ class CoreWorld implements World {
     const answer = decision.kind === 'end' ? { kind: 'applied', task: decision.facts } : decision;
     if (isLateResult({ action }, answer))
       this.#history.push({ event: 'resultDropped', elementId: null, detail: { channel } });
-    const isAccepted = this.#carryOut(decision) && answer.task?.receipt?.status !== 'ignored';
+    // A withdrawn task only gives a receipt, which says `rejected` in place of `ignored` if the report has a secret.
+    const isIgnored =
+      answer.task?.receipt?.status === 'ignored' || (decision.kind === 'end' && decision.task === undefined);
+    const isAccepted = this.#carryOut(decision) && !isIgnored;
     this.#settle();
     return isAccepted;
   }
