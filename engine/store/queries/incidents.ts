@@ -174,14 +174,14 @@ SELECT asked.id AS "instanceId", oldest.kind, oldest.code, oldest.element_id AS 
 FROM unnest($1::uuid[]) AS asked (id)
 CROSS JOIN LATERAL (
   SELECT kind, code, element_id
-  FROM (SELECT kind, code, element_id, created_at, resolved_at FROM incident WHERE instance_id = asked.id OFFSET 0) AS own
+  FROM (SELECT id, kind, code, element_id, created_at, resolved_at FROM incident WHERE instance_id = asked.id OFFSET 0) AS own
   WHERE resolved_at IS NULL
-  ORDER BY created_at, element_id, kind, code
+  ORDER BY created_at, own.id
   LIMIT 1
 ) AS oldest`,
 };
 
-/** Reads the oldest open incident of each of the instances that has one. Of several with one time, it always takes the same. */
+/** Reads the oldest open incident of each of the instances that has one. Of several with one time, the id tells which was raised first. */
 export const readFirstIncidents = returningRows<FirstIncident, [instanceIds: readonly string[]]>(
   READ_FIRST_INCIDENTS,
 );
