@@ -50,7 +50,7 @@ export async function readInstanceSecrets(
   instanceId: string,
   partId: number | null,
 ): Promise<InstanceSecrets | null> {
-  const { database, deployments } = deps;
+  const { database } = deps;
   const row = await readInstance(database, instanceId);
   const found = row === null ? null : await wholeInstance(database, row);
   if (found === null) return null;
@@ -64,7 +64,11 @@ export async function readInstanceSecrets(
       parts: [...own.map(({ data }) => decodePart(data, snapshot)), ...parts.slice(0, MAX_PARTS_READ - 1)],
     };
   }
-  const models = await Promise.all(deploymentsIn(snapshot).map((id) => deployments.model(id)));
+  return instanceSecretsIn(deps, snapshot);
+}
+
+export async function instanceSecretsIn(deps: SensitiveDeps, snapshot: Snapshot): Promise<InstanceSecrets> {
+  const models = await Promise.all(deploymentsIn(snapshot).map((id) => deps.deployments.model(id)));
   const processOf = await processesOf(deps, snapshot);
   return { snapshot, models, ...secretsOf(snapshot, processOf) };
 }

@@ -10,6 +10,13 @@ import { isJsonObject } from './http/parse-request.ts';
 import type { Route } from './http/route.ts';
 import { readSensitiveData, secretsCheck, type SensitiveData } from './views/sensitive-data.ts';
 
+const knownData = new WeakMap<JsonRow, SensitiveData>();
+
+/** Says by what a row is masked. A row with an instance's variables must not wait for a query, or many of them would fill the heap. */
+export function maskBy(row: JsonRow, data: SensitiveData): void {
+  knownData.set(row, data);
+}
+
 export function hideSensitive(deps: SensitiveDeps, route: Route): Route {
   const { freeText } = route.concerns;
   if (freeText === undefined) return route;
@@ -26,7 +33,9 @@ export function hideSensitive(deps: SensitiveDeps, route: Route): Route {
         // Rows that name no deployment belong to live ones, so they need no masking unless a live package has sensitive data.
         const isList = Object.keys(call.params ?? {}).length === 0;
         if (isList && deploymentId === null && !(await mayHaveSecrets())) continue;
-        const data = await readSensitiveData(deps, instanceId, deploymentId, null, mayHaveSecrets);
+        const data =
+          (rows[0] && knownData.get(rows[0])) ??
+          (await readSensitiveData(deps, instanceId, deploymentId, null, mayHaveSecrets));
         if (!data.isEmpty) for (const row of rows) maskRow(row, freeText, data);
       }
       return answer;

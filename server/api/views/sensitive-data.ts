@@ -6,11 +6,13 @@ import { countQuoted } from '../../../engine/core/hiding/quoted-values.ts';
 import { SensitiveValues } from '../../../engine/core/hiding/sensitive-values.ts';
 import { formerRequestNames } from '../../../engine/core/hiding/snapshot-values.ts';
 import { isCalledInstanceId } from '../../../engine/core/state/called-instance.ts';
+import type { Snapshot } from '../../../engine/core/state/snapshot.ts';
 import { hasSecrets } from '../../../engine/deployments/plain-deployments.ts';
 import type { DeploymentRegistry } from '../../../engine/deployments/registry.ts';
 import { summaryOf } from '../../../engine/deployments/version-summary.ts';
 import {
   hasUnknownDeployments,
+  instanceSecretsIn,
   readInstanceSecrets,
   unknownDeploymentIds,
   type SensitiveDeps,
@@ -99,6 +101,12 @@ export async function readSensitiveData(
   if (found === null) return known;
   const models = [...own, ...found.models];
   return new SensitiveData(models, found.values, formerRequestNames(found.snapshot, models));
+}
+
+/** Does the same without a query, for a snapshot that has all its parts. */
+export async function sensitiveDataIn(deps: SensitiveDeps, snapshot: Snapshot): Promise<SensitiveData> {
+  const { models, values } = await instanceSecretsIn(deps, snapshot);
+  return new SensitiveData(models, values, formerRequestNames(snapshot, models));
 }
 
 /**

@@ -275,6 +275,19 @@ for (const target of anyDatabase()) {
       });
     }
 
+    if (target.name !== 'embedded') {
+      it('holds no large instances that it shows while the database stalls', async () => {
+        const start = (n: number) => async () => (await call('/orders', largeOrder(n))).json.instanceId;
+        const ids = await Promise.all(range(10).map((n) => eventually(start(n), 'a start', 120_000)));
+        const blocker = new pg.Client(store.url);
+        await blocker.connect();
+        await blocker.query('BEGIN; LOCK TABLE deployment IN ACCESS EXCLUSIVE MODE');
+        const shown = Promise.all(ids.map(async (id) => (await call(`/sutra/instances/${id}`)).status));
+        await Promise.race([shown, blocker.query('SELECT pg_sleep(6)')]).finally(() => blocker.end());
+        assert.deepEqual(new Set(await shown), new Set([200]));
+      });
+    }
+
     it('takes, shows and continues many large instances at once', async () => {
       const bodies = range(12).map((n) => `{"variables":${largeOrder(n)}}`);
       const ids = await Promise.all(

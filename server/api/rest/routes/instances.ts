@@ -22,6 +22,7 @@ import { wholeInstance } from '../../../../engine/store/queries/whole-instance.t
 import { hasParts } from '../../../../engine/turns/instance-parts.ts';
 import { missingVariablesIn, notesIn, warningsIn } from '../../../../engine/turns/turn-preview.ts';
 import type { InstanceAfterTurn } from '../../../../engine/turns/turn.ts';
+import { maskBy } from '../../hide-sensitive.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Call } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
@@ -34,6 +35,7 @@ import {
   keysView,
   summaryView,
 } from '../../views/instance-view.ts';
+import { sensitiveDataIn } from '../../views/sensitive-data.ts';
 import { taskSummaryView } from '../../views/task-view.ts';
 import * as about from '../concerns.ts';
 import { findInstances, instanceFilter } from '../instance-list.ts';
@@ -156,7 +158,7 @@ export const instanceRoutes: readonly RestRoute[] = [
       // The snapshot cannot tell whether a key of a later turn is a secret.
       const knownKeys = new Set(snapshot.aliases.map(({ value }) => value));
       const keys = aliases.filter(({ value }) => knownKeys.has(value));
-      return jsonAnswer(200, {
+      const detail = {
         ...summaryView(found.summary, incidents),
         version: (await services.deployments.model(found.summary.deploymentId))?.identity.version ?? null,
         ...withCallIncidents(view, callIncidents),
@@ -167,7 +169,9 @@ export const instanceRoutes: readonly RestRoute[] = [
         deliveries: (await services.policies.withHolds(deliveries)).map(({ tenant, module, ...row }) =>
           withPublicKey(row),
         ),
-      });
+      };
+      if (!hasParts(snapshot)) maskBy(detail, await sensitiveDataIn(services, snapshot));
+      return jsonAnswer(200, detail);
     },
   }),
   historyRoute,
