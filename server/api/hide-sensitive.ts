@@ -8,14 +8,12 @@ import { type SensitiveDeps } from '../../engine/intake/instance-secrets.ts';
 import { valuesAt, type FreeText, type JsonRow } from './http/concerns.ts';
 import { isJsonObject } from './http/parse-request.ts';
 import type { Route } from './http/route.ts';
-import { readSensitiveData, secretsCheck, type SensitiveData } from './views/sensitive-data.ts';
-
-const knownData = new WeakMap<JsonRow, SensitiveData>();
-
-/** Says by what a row is masked. A row with an instance's variables must not wait for a query, or many of them would fill the heap. */
-export function maskBy(row: JsonRow, data: SensitiveData): void {
-  knownData.set(row, data);
-}
+import {
+  maskingOfRows,
+  readSensitiveData,
+  secretsCheck,
+  type SensitiveData,
+} from './views/sensitive-data.ts';
 
 export function hideSensitive(deps: SensitiveDeps, route: Route): Route {
   const { freeText } = route.concerns;
@@ -34,7 +32,7 @@ export function hideSensitive(deps: SensitiveDeps, route: Route): Route {
         const isList = Object.keys(call.params ?? {}).length === 0;
         if (isList && deploymentId === null && !(await mayHaveSecrets())) continue;
         const data =
-          (rows[0] && knownData.get(rows[0])) ??
+          (rows[0] && maskingOfRows.get(rows[0])) ??
           (await readSensitiveData(deps, instanceId, deploymentId, null, mayHaveSecrets));
         if (!data.isEmpty) for (const row of rows) maskRow(row, freeText, data);
       }

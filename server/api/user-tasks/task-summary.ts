@@ -13,8 +13,9 @@ import { knownFormat } from '../../../engine/store/format/format.ts';
 import { readKeptSummary } from '../../../engine/store/instances/user-tasks.ts';
 import { readInstance } from '../../../engine/store/queries/instances.ts';
 import type { UserTaskRow } from '../../../engine/store/queries/user-tasks.ts';
+import { hasParts } from '../../../engine/turns/instance-parts.ts';
 import type { Services } from '../services.ts';
-import { readSensitiveData, type SensitiveData } from '../views/sensitive-data.ts';
+import { readSensitiveData, sensitiveDataIn, type SensitiveData } from '../views/sensitive-data.ts';
 import { hasValue, type ValueQuery } from '../views/value-search.ts';
 import { readTask, type TaskReading } from './task-reading.ts';
 
@@ -93,8 +94,13 @@ export async function summaryOf(
 ): Promise<TaskSummary> {
   const { businessKey, facts } = caseOf(reading);
   const key = readsInstance ? reading.businessKey : null;
+  // The reading holds the instance's variables, so it should not wait for a query.
+  const sensitive = (): Promise<SensitiveData> =>
+    hasParts(reading.snapshot)
+      ? sensitiveDataOf(services, task)
+      : sensitiveDataIn(services, reading.snapshot);
   return {
-    businessKey: businessKey ?? (key && (await sensitiveDataOf(services, task)).text(key)),
+    businessKey: businessKey ?? (key && (await sensitive()).text(key)),
     facts: facts.map(named),
   };
 }

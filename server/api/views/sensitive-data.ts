@@ -103,7 +103,10 @@ export async function readSensitiveData(
   return new SensitiveData(models, found.values, formerRequestNames(found.snapshot, models));
 }
 
-/** Does the same without a query, for a snapshot that has all its parts. */
+/** A handler may say by what a row is masked. A row with an instance's variables must not wait for a query, or many would fill the heap. */
+export const maskingOfRows = new WeakMap<object, SensitiveData>();
+
+/** Needs no query, and is for a snapshot without parts. */
 export async function sensitiveDataIn(deps: SensitiveDeps, snapshot: Snapshot): Promise<SensitiveData> {
   const { models, values } = await instanceSecretsIn(deps, snapshot);
   return new SensitiveData(models, values, formerRequestNames(snapshot, models));

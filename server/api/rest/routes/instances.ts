@@ -22,7 +22,6 @@ import { wholeInstance } from '../../../../engine/store/queries/whole-instance.t
 import { hasParts } from '../../../../engine/turns/instance-parts.ts';
 import { missingVariablesIn, notesIn, warningsIn } from '../../../../engine/turns/turn-preview.ts';
 import type { InstanceAfterTurn } from '../../../../engine/turns/turn.ts';
-import { maskBy } from '../../hide-sensitive.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Call } from '../../http/route.ts';
 import type { Services } from '../../services.ts';
@@ -35,7 +34,7 @@ import {
   keysView,
   summaryView,
 } from '../../views/instance-view.ts';
-import { sensitiveDataIn } from '../../views/sensitive-data.ts';
+import { maskingOfRows, sensitiveDataIn } from '../../views/sensitive-data.ts';
 import { taskSummaryView } from '../../views/task-view.ts';
 import * as about from '../concerns.ts';
 import { findInstances, instanceFilter } from '../instance-list.ts';
@@ -170,7 +169,7 @@ export const instanceRoutes: readonly RestRoute[] = [
           withPublicKey(row),
         ),
       };
-      if (!hasParts(snapshot)) maskBy(detail, await sensitiveDataIn(services, snapshot));
+      if (!hasParts(snapshot)) maskingOfRows.set(detail, await sensitiveDataIn(services, snapshot));
       return jsonAnswer(200, detail);
     },
   }),
