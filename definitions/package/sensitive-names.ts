@@ -143,12 +143,19 @@ export function namesChangedIn(text: CompiledExpression): readonly string[] {
 
 /** The parts of a text that do not just quote a value. They can be inspected, but not evaluated. */
 export function changingPartsOf(text: CompiledExpression): readonly CompiledExpression[] {
-  return computedPartsOf(text.tree).map((tree) => ({ ...text, tree }));
+  return operandsOf(text.tree)
+    .flatMap(computedPartsOf)
+    .map((tree) => ({ ...text, tree }));
+}
+
+/** Lists the operands of a chain of `+`, or else the expression itself. */
+export function operandsOf(tree: Expression): readonly Expression[] {
+  return tree.kind === 'arithmetic' && tree.operator === '+'
+    ? [tree.left, tree.right].flatMap(operandsOf)
+    : [tree];
 }
 
 function computedPartsOf(tree: Expression): readonly Expression[] {
-  if (tree.kind === 'arithmetic' && tree.operator === '+')
-    return [tree.left, tree.right].flatMap(computedPartsOf);
   const isConversion =
     tree.kind === 'invocation' && tree.callee.kind === 'name' && tree.callee.name === 'string';
   const parts = isConversion ? argumentValues(tree.arguments) : [tree];

@@ -130,7 +130,7 @@ function overwrittenOf(
   return written.some((name) => variables.includes(name)) ? 'all' : [];
 }
 
-/** These values need no turn of their own. */
+/** The instance computes these values itself, so it may write them in the turn that has taken a message. */
 const OWN_ORIGINS: ReadonlySet<Origin['kind']> = new Set([
   'mapping',
   'script',

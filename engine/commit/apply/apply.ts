@@ -12,7 +12,6 @@
 import { databaseNowMs } from '../../../base/database-time.ts';
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Steps } from '../../../base/steps.ts';
-import { messageTriggersOf } from '../../../definitions/model/model.ts';
 import { aliasKeyText, TIMER_ALIAS } from '../../core/data/aliases.ts';
 import type { ProcessOf } from '../../core/hiding/snapshot-values.ts';
 import { hiddenCause } from '../../core/hiding/turn-hiding.ts';
@@ -50,6 +49,7 @@ import {
 } from './ready-turn.ts';
 import { RecordView, type ReadRecord } from './record-view.ts';
 import { RepeatedKeys, type KnownDigests } from './repeated-keys.ts';
+import { sourceOfStart } from './start-source.ts';
 import { echoedKeyOf, partOfStimulus } from './turn-parts.ts';
 import { WorkAdvance, type AdvanceState } from './work-advance.ts';
 
@@ -390,10 +390,8 @@ class ApplyPass implements TurnSteps {
     holder: string,
     turn: ReadyTurn,
   ): Attempt | null {
-    const { message, startEventId, trigger = 0 } = stimulus;
-    const process = this.#state.models.get(deploymentId)?.processes.get(processId);
-    const node = startEventId === null ? undefined : process?.nodes.get(startEventId);
-    const source = node && messageTriggersOf(node).find((started) => started.trigger === trigger)?.source;
+    const { message } = stimulus;
+    const source = sourceOfStart(this.#processOf(deploymentId, processId), stimulus);
     if (message === null || source === undefined) return null;
     const aliases = [{ name, value }];
     const resumed = { kind: 'message', channel: source.channel, key: null, aliases, message } as const;

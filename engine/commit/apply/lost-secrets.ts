@@ -1,11 +1,11 @@
 /** Finds the secrets that a turn has overwritten or removed, so that nothing is kept against which they could be guessed. */
 import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
 import { isContext, ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
-import { messageTriggersOf } from '../../../definitions/model/model.ts';
 import { keysIn } from '../../core/hiding/former-names.ts';
 import type { Snapshot } from '../../core/state/snapshot.ts';
 import type { Stimulus } from '../../core/state/stimulus.ts';
 import type { CallTargets } from './call-targets.ts';
+import { sourceOfStart } from './start-source.ts';
 
 /** Returns the sensitive names under which the instance's own variables have lost a value. */
 export function secretsLostBy(
@@ -38,10 +38,8 @@ function dropsListedValue({ quotedValues: earlier }: Snapshot, { quotedValues: l
 /** Returns the variables with which a start begins. Its first turn may overwrite them before any snapshot has them. */
 function givenBy(stimulus: Stimulus, { deploymentId, processId }: Snapshot, calls: CallTargets): Context {
   if (stimulus.kind !== 'start') return {};
-  const { variables, message, startEventId, trigger = 0 } = stimulus;
-  const node =
-    startEventId === null ? undefined : calls.get(deploymentId, processId)?.nodes.get(startEventId);
-  const source = node && messageTriggersOf(node).find((each) => each.trigger === trigger)?.source;
+  const { variables, message } = stimulus;
+  const source = sourceOfStart(calls.get(deploymentId, processId), stimulus);
   if (message === null || source === undefined) return variables;
   const { payload } = message;
   return {

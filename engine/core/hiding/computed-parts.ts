@@ -2,7 +2,7 @@
 import { isContext, ownProperty, type Value } from '../../../definitions/data/values/value.ts';
 import type { CompiledExpression } from '../../../definitions/feel.ts';
 import { childExpressions, type Expression } from '../../../definitions/feel/ast.ts';
-import { isSelection, mentionsOf } from '../../../definitions/package/sensitive-names.ts';
+import { isSelection, mentionsOf, operandsOf } from '../../../definitions/package/sensitive-names.ts';
 
 /** Leaves out the copies, and whatever only stands beside a secret in a context or a list. */
 export function partsComputedFrom(
@@ -26,11 +26,12 @@ export function partsComputedFrom(
   if (Array.isArray(result)) {
     const items = result as readonly Value[];
     if (tree.kind === 'list') return tree.items.flatMap((node, index) => partsOfNode(node, items[index]));
-    // A loop over a secret reads it under another name.
+    // A loop over a secret reads it under another name, so only a loop over ordinary data is taken apart.
     if (
       tree.kind === 'for' &&
       !childExpressions(tree).some((node) => node !== tree.body && namesSecret(node))
     ) {
+      // In FEEL, `partial` holds the results of the earlier rounds.
       secretNames.push('partial');
       return items.flatMap((item) => partsOfNode(tree.body, item));
     }
@@ -41,12 +42,6 @@ export function partsComputedFrom(
     if (namesSecret(value)) secretNames.push(key.name);
     return partsOfNode(value, ownProperty(result, key.name));
   });
-}
-
-function operandsOf(tree: Expression): readonly Expression[] {
-  return tree.kind === 'arithmetic' && tree.operator === '+'
-    ? [tree.left, tree.right].flatMap(operandsOf)
-    : [tree];
 }
 
 /** Cuts a joined text at its constants, because an answer may quote the number without the `"pan="` before it. */

@@ -17,7 +17,7 @@ export interface Candidates {
   readonly dropped: readonly NamedValue[];
   /** These dropped values were stored outside the parts, so a part that is not loaded may quote them. */
   readonly droppedShared: readonly NamedValue[];
-  /** A call of this very turn has sent these dropped values, so its outcome may quote them. A transient one is only a pattern. */
+  /** The outcome of an open call may quote these values or have these patterns, so they are listed without a search. */
   readonly droppedSent: readonly NamedValue[];
   readonly inParts: readonly NamedValue[];
   /** The turn has computed these texts from parts of secrets, or has found that they may quote a tiny one. */
