@@ -67,7 +67,7 @@ export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void 
       if (isNew(status)) log.warn('call.response-cannot-come', { ...where, warning, ...detail });
     } else if (event === 'expressionFailed') {
       logFailedExpression(log, step, { ...where, ...detail });
-    } else if (event === 'taskForNobody' || event === 'businessKeyHidden' || event === 'zoneSent') {
+    } else if (isConstant(event) || event === 'zoneSent') {
       const [name, warning] =
         event === 'zoneSent' ? zoneWarning(detail['hasDate'] === true) : CONSTANT_WARNINGS[event];
       if (isNew(event)) log.warn(name, { ...where, warning, ...detail });
@@ -99,7 +99,15 @@ const CONSTANT_WARNINGS = {
     'call.business-key-hidden',
     'the called instance gets no business key, so no message finds it by one, because the key may come from a sensitive value; if it may be seen, declare its source with sensitive: false',
   ],
+  secretComputed: [
+    'secret.computed',
+    'this element has computed a value from a sensitive variable, and views show that value or an answer that quotes it; use edition 6, or put the value into a variable first, and declare whether that is sensitive',
+  ],
 } as const;
+
+function isConstant(event: string): event is keyof typeof CONSTANT_WARNINGS {
+  return Object.hasOwn(CONSTANT_WARNINGS, event);
+}
 
 function secretWarning(
   event: 'tinySecret' | 'secretNotKept',

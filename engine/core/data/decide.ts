@@ -75,7 +75,7 @@ export function decide(
   try {
     const value = decisionResult(step.budget, decision, form, read, steps, rules.checksResultTypes, failures);
     if (failures.first !== null) reportFailure(step, token, causeOf(decision, failures.first));
-    noteCutsOfDecision(step, token.scope, decision, { readNames, lookup }, value);
+    noteCutsOfDecision(step, token, decision, { readNames, lookup }, value);
     return (result = value);
   } finally {
     recordDecision(step, token, node, { decision, deploymentId, lookup, readNames, steps, result });

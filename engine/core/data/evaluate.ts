@@ -96,7 +96,7 @@ export function evaluate(step: Step, site: Site, expression: CompiledExpression,
 export function evaluateSoFar(step: Step, site: Site, expression: CompiledExpression): Value {
   const find = lookupAt(step, site, undefined);
   const value = compute(step, expression, find);
-  noteCutsOfExpression(step, site.scope, expression, find, value);
+  noteCutsOfExpression(step, site, expression, find, value);
   return value;
 }
 
@@ -131,7 +131,7 @@ export function evaluateOver(
   const failures = new Failures(stopsAtFailures(site.scope.graph.rules));
   const value = compute(step, expression, find, undefined, failures);
   judge(step, site, expression, failures);
-  noteCutsOfExpression(step, site.scope, expression, find, value);
+  noteCutsOfExpression(step, site, expression, find, value);
   return value;
 }
 

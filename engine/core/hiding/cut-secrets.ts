@@ -20,19 +20,20 @@ import {
 } from '../../../definitions/package/derivations.ts';
 import { declaredSensitiveNames, isSelection } from '../../../definitions/package/sensitive-names.ts';
 import { mapLeaves } from '../messages/redactions.ts';
-import type { LiveScope } from '../state/live-state.ts';
+import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { NamedValue } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { isBare } from './arrivals.ts';
 import { partsComputedFrom } from './computed-parts.ts';
 import { hidingProcessOf, keysIn } from './former-names.ts';
-import type { CutSecrets } from './read-secrets.ts';
+import type { CutSecrets, ShownCuts } from './read-secrets.ts';
 import { ReplacedSecrets } from './replaced-secrets.ts';
 import { MAX_SEARCHED, searchableText, SensitiveValues } from './sensitive-values.ts';
 import { listed, QuotingText } from './short-fields.ts';
 import { MIN_CHARACTERS } from './text-search.ts';
 import { namesIn } from './turn-hiding.ts';
 
+type Site = Pick<LiveToken, 'scope' | 'elementId'>;
 type Find = (name: string) => Value | undefined;
 
 /** A computation has read these texts of one variable, all in lower case. */
@@ -63,21 +64,23 @@ export function readsSecret(
 
 export function noteCutsOfExpression(
   step: Step,
-  scope: LiveScope,
+  site: Site,
   expression: CompiledExpression,
   find: Find,
   result: Value,
 ): void {
-  if (!mayHaveSecrets(scope)) return;
+  const { scope } = site;
+  if (!scope.writes.hasSecrets) return;
+  const cuts = cutsAt(step, site);
   const mentions = mentionsOf(expression);
   const named = [...namesIn(scope)].filter((name) => mentions.has(name));
   noteInherited(step, scope, named);
   // The result of an expression that names a secret is hidden by its name, unless its author has declared it open.
   const secretNames = named.filter((name) => !UNPACKING_FUNCTIONS.includes(name) && !isCutter(name));
-  if (secretNames.length > 0) return noteNamed(step, scope, expression, find, result, secretNames);
-  noteJoins(step, scope, expression, find, result);
+  if (secretNames.length > 0) return noteNamed(cuts, scope, expression, find, result, secretNames);
+  noteJoins(step, site, expression, find, result);
   for (const [name = '', ...rest] of expression.joinedPaths ?? [])
-    noteUnpackers(step, [UNNAMED_FIELD], [inputOf(find(name) ?? null, rest, namesIn(scope), null)]);
+    noteUnpackers(cuts, [UNNAMED_FIELD], [inputOf(find(name) ?? null, rest, namesIn(scope), null)]);
   const cutters = [...mentions].filter(isCutter);
   const isCutting = cutters.length > 0;
   const isComputing = mentions.has(ENCODING_FUNCTION) || (isCutting && mentions.has('number'));
@@ -85,19 +88,19 @@ export function noteCutsOfExpression(
   const unpackers = mentions.has(DISSOLVED) ? UNPACKING_FUNCTIONS.filter((name) => mentions.has(name)) : [];
   if (!isCutting && !isComputing && !isFlattening && unpackers.length === 0) return;
   const inputs = inputsOf(scope, expression, find);
-  noteUnpackers(step, unpackers, inputs);
-  noteCutters(step, cutters, inputs);
+  noteUnpackers(cuts, unpackers, inputs);
+  noteCutters(cuts, cutters, inputs);
   // A flattened object has its secrets whole, so only the short ones and booleans escape a search.
   const secrets =
     isCutting || isComputing
       ? [...inputs.map(({ fields }) => fields), ...quotedIn(step, scope, inputs)]
       : inputs.map(({ fields }) => fields.filter(([text]) => isBare(text)));
-  if (isComputing) noteComputed(step, result, secrets, inputs);
-  noteParts(step, result, secrets, inputs);
+  if (isComputing) noteComputed(cuts, result, secrets, inputs);
+  noteParts(cuts, result, secrets, inputs);
 }
 
 function noteNamed(
-  step: Step,
+  cuts: CutSecrets,
   scope: LiveScope,
   expression: CompiledExpression,
   find: Find,
@@ -109,21 +112,14 @@ function noteNamed(
   const constants = new Set([...mentionsOf(expression)].map((text) => text.toLowerCase()));
   // `context put(order, "pan", card)` passes on fields that it does not name.
   for (const text of newTextsOf(parts, inputsOf(scope, expression, find, true)))
-    if (text.length >= MIN_CHARACTERS - 1 && !constants.has(text))
-      cutSecretsOf(step).computed.push([text, names[0] ?? '']);
+    if (text.length >= MIN_CHARACTERS - 1 && !constants.has(text)) cuts.computed.push([text, names[0] ?? '']);
 }
 
 /** A short secret is recognised only as a word of its own, which it is no longer in `"PIN" + answer.echo`. */
-function noteJoins(
-  step: Step,
-  scope: LiveScope,
-  expression: CompiledExpression,
-  find: Find,
-  result: Value,
-): void {
+function noteJoins(step: Step, site: Site, expression: CompiledExpression, find: Find, result: Value): void {
   if (!mayJoinTexts(expression, result)) return;
-  const inputs = inputsOf(scope, expression, find);
-  const words = quotedIn(step, scope, inputs)
+  const inputs = inputsOf(site.scope, expression, find);
+  const words = quotedIn(step, site.scope, inputs)
     .flat()
     .filter(([, , field]) => field !== undefined && field.isCommon !== true);
   if (words.length === 0) return;
@@ -131,7 +127,7 @@ function noteJoins(
     const quoting = new QuotingText(text);
     const joined = words.find((word) => text.includes(word[0]) && !quoting.has(word));
     if (joined === undefined) continue;
-    const { joins, parts } = cutSecretsOf(step);
+    const { joins, parts } = cutsAt(step, site);
     joins.push(listed(text, joined[1]));
     // The same turn may cut this text, which quotes no secret any more.
     parts.set(joined[0].slice(0, MIN_CHARACTERS), joined[1]);
@@ -148,12 +144,14 @@ function mayJoinTexts({ tree }: CompiledExpression, result: Value): boolean {
 /** Only the words of a decision's files are inspected, so any of its results may come from any of its inputs. */
 export function noteCutsOfDecision(
   step: Step,
-  scope: LiveScope,
+  site: Site,
   decision: Decision,
   { readNames, lookup }: { readonly readNames: Iterable<string>; readonly lookup: Find },
   result: Value,
 ): void {
-  if (!mayHaveSecrets(scope)) return;
+  const { scope } = site;
+  if (!scope.writes.hasSecrets) return;
+  const cuts = cutsAt(step, site);
   const [hidden, written] = [namesIn(scope), writtenTextsOf(decision)];
   const isWritten = (word: string): boolean => written.some((text) => text.includes(word));
   // The model follows an input with a hidden name.
@@ -163,24 +161,33 @@ export function noteCutsOfDecision(
   const [fields, quoted] = [inputs.map((input) => input.fields), quotedIn(step, scope, inputs)];
   const keys = [...hidden].filter((name) => written.some((text) => hasWord(text, name.toLowerCase())));
   const named = keys.length === 0 ? [] : fields.map((each) => each.filter(([, key]) => keys.includes(key)));
-  noteUnpackers(step, calledIn(decision, UNPACKING_FUNCTIONS), inputs);
+  noteUnpackers(cuts, calledIn(decision, UNPACKING_FUNCTIONS), inputs);
   noteInherited(
     step,
     scope,
     [...readNames, ...fieldsNamedIn(decision)].filter((name) => hidden.has(name)),
   );
   const cutters = calledIn(decision, CUTTING_FUNCTIONS);
-  noteCutters(step, cutters, inputs);
+  noteCutters(cuts, cutters, inputs);
   const isCutting = cutters.length > 0;
   const isComputing = isWritten(ENCODING_FUNCTION) || (isCutting && isWritten('number('));
   const sources = isComputing ? [...fields, ...quoted] : named;
-  noteComputed(step, result, sources, inputs, (text) => written.some((each) => hasWord(each, text)));
+  noteComputed(cuts, result, sources, inputs, (text) => written.some((each) => hasWord(each, text)));
   const isFlattened = isCutting || spellsHiddenName(scope, result);
-  noteParts(step, result, [...(isFlattened ? fields : []), ...quoted], inputs);
+  noteParts(cuts, result, [...(isFlattened ? fields : []), ...quoted], inputs);
 }
 
-function cutSecretsOf(step: Step): CutSecrets {
-  return (step.cutSecrets ??= {
+/** Where the rules hide no such text, it is noted for a warning. */
+function cutsAt(step: Step, { scope, elementId }: Site): CutSecrets {
+  if (mayHaveSecrets(scope)) return (step.cutSecrets ??= noCuts());
+  const processId = scope.graph.process.id;
+  const create = (): ShownCuts => ({ processId, elementId, cuts: noCuts() });
+  step.shownCuts ??= new Map<string, ShownCuts>();
+  return getOrAdd(step.shownCuts, `${processId} ${elementId}`, create).cuts;
+}
+
+function noCuts(): CutSecrets {
+  return {
     texts: [],
     joins: [],
     computed: [],
@@ -188,26 +195,25 @@ function cutSecretsOf(step: Step): CutSecrets {
     unpackers: new Set(),
     cutters: new Map(),
     foreignNames: new Map(),
-  });
+  };
 }
 
-function noteUnpackers(step: Step, unpackers: readonly string[], inputs: readonly Input[]): void {
-  if (inputs.some(({ fields }) => fields.length > 0))
-    for (const name of unpackers) cutSecretsOf(step).unpackers.add(name);
+function noteUnpackers(cuts: CutSecrets, unpackers: readonly string[], inputs: readonly Input[]): void {
+  if (inputs.some(({ fields }) => fields.length > 0)) for (const name of unpackers) cuts.unpackers.add(name);
 }
 
 function isCutter(name: string): boolean {
   return CUTTING_FUNCTIONS.includes(name) || CUTTING_METHOD.test(name);
 }
 
-function noteCutters(step: Step, cutters: readonly string[], inputs: readonly Input[]): void {
+function noteCutters(cuts: CutSecrets, cutters: readonly string[], inputs: readonly Input[]): void {
   for (const name of cutters)
-    for (const { others } of inputs) getOrAdd(cutSecretsOf(step).cutters, name, () => new Set()).add(others);
+    for (const { others } of inputs) getOrAdd(cuts.cutters, name, () => new Set()).add(others);
 }
 
 /** A package works out its computed names without knowing who calls it. */
 function noteInherited(step: Step, scope: LiveScope, names: readonly string[]): void {
-  if (names.length === 0) return;
+  if (names.length === 0 || !mayHaveSecrets(scope)) return;
   let caller = scope.parent;
   while (caller?.deploymentId === scope.deploymentId) caller = caller.parent;
   if (caller !== null) noteForeignNames(step, scope, names);
@@ -241,7 +247,7 @@ export function noteReturned(
 function noteForeignNames(step: Step, scope: LiveScope, names: readonly string[]): void {
   const own = declaredSensitiveNames([hidingProcessOf(scope)]);
   for (const name of names.filter((each) => !own.includes(each)))
-    getOrAdd(cutSecretsOf(step).foreignNames, scope.graph.process, () => new Set()).add(name);
+    getOrAdd((step.cutSecrets ??= noCuts()).foreignNames, scope.graph.process, () => new Set()).add(name);
 }
 
 function hasWord(text: string, word: string): boolean {
@@ -260,7 +266,7 @@ function spellsHiddenName(scope: LiveScope, result: Value): boolean {
 
 /** Lists each new text of the result, because nothing in an encoded or calculated value tells whether it holds a secret. */
 function noteComputed(
-  step: Step,
+  cuts: CutSecrets,
   result: Value,
   secrets: readonly (readonly NamedValue[])[],
   inputs: readonly Input[],
@@ -268,8 +274,7 @@ function noteComputed(
 ): void {
   const [, name] = secrets.find(({ length }) => length > 0)?.[0] ?? [];
   if (name === undefined) return;
-  for (const text of newTextsOf(result, inputs))
-    if (!isConstant(text)) cutSecretsOf(step).texts.push(listed(text, name));
+  for (const text of newTextsOf(result, inputs)) if (!isConstant(text)) cuts.texts.push(listed(text, name));
 }
 
 function newTextsOf(result: Value, inputs: readonly Input[]): readonly string[] {
@@ -281,21 +286,20 @@ function newTextsOf(result: Value, inputs: readonly Input[]): readonly string[] 
 
 /** Lists each text of the result that has a part of a secret. A plain copy has none. */
 function noteParts(
-  step: Step,
+  cuts: CutSecrets,
   result: Value,
   secrets: readonly (readonly NamedValue[])[],
   inputs: readonly Input[],
 ): void {
   const tables = secrets.filter(({ length }) => length > 0).map(partsOf);
   // An earlier cut of this turn may be cut again, though it quotes no secret whole.
-  if (step.cutSecrets !== null) tables.push(step.cutSecrets.parts);
+  if (cuts.parts.size > 0) tables.push(cuts.parts);
   if (tables.length === 0) return;
   for (const text of newTextsOf(result, inputs)) {
     const found = tables.flatMap((parts) => partsIn(text, parts));
     if (found[0] === undefined) continue;
-    const { texts, parts } = cutSecretsOf(step);
-    texts.push(listed(text, found[0][1]));
-    for (const [part, name] of found) parts.set(part, name);
+    cuts.texts.push(listed(text, found[0][1]));
+    for (const [part, name] of found) cuts.parts.set(part, name);
   }
 }
 

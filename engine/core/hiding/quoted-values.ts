@@ -5,12 +5,15 @@
  */
 import { LargeValueMemo } from '../../../definitions/data/values/large-value-memo.ts';
 import { isContext, type Value } from '../../../definitions/data/values/value.ts';
+import type { Effect } from '../state/effect.ts';
 import type { CompensationRecord, NamedValue, Part, Snapshot, Wait } from '../state/snapshot.ts';
 import { PREFIX_CHARACTERS, searchableText, SensitiveValues, UNLISTED } from './sensitive-values.ts';
 import { ValueTable } from './value-table.ts';
 
 /** The listed values have at most this many characters together, because every turn parses them. */
 export const MAX_QUOTED_CHARACTERS = 256 * 1024;
+
+export const NO_NAMES: ReadonlySet<string> = new Set();
 
 export interface Candidates {
   /** The turn has removed or overwritten the variables of these values. */
@@ -34,12 +37,8 @@ export function quotedValuesOf(
   marksOverflow: boolean,
 ): readonly NamedValue[] {
   const { parts = [], aliases, agenda = [], interruptedCalls = [] } = snapshot;
-  const search = (wanted: readonly NamedValue[], data: () => unknown): readonly NamedValue[] => {
-    if (wanted.length === 0) return wanted;
-    const values = new SensitiveValues();
-    values.addQuoted(wanted);
-    return values.quotedIn(shownTextOf(data() as Value, rootNames));
-  };
+  const search = (wanted: readonly NamedValue[], data: () => unknown): readonly NamedValue[] =>
+    wanted.length === 0 ? wanted : quotedAmong(wanted, shownTextOf(data() as Value, rootNames));
   const outsideParts = (): unknown => [
     dataIn(snapshot),
     snapshot.undoValues?.map(([, value]) => value),
@@ -63,6 +62,26 @@ export function quotedValuesOf(
   const computed = hasCall ? cut : search(cut, everything);
   const added = [...search(dropped, everything), ...search(inParts, outsideParts), ...unchecked, ...computed];
   return added.length === 0 ? kept : withinLimit([...kept, ...added], marksOverflow);
+}
+
+/** Returns the values that lower-case texts quote. The texts are joined by NUL. */
+export function quotedAmong(wanted: readonly NamedValue[], joined: string): readonly NamedValue[] {
+  const values = new SensitiveValues();
+  values.addQuoted(wanted);
+  return values.quotedIn(joined);
+}
+
+/** Returns the values that the request of a call holds. */
+export function sentAmong(values: readonly NamedValue[], effects: readonly Effect[]): readonly NamedValue[] {
+  if (values.length === 0) return values;
+  const requests = requestsIn(effects);
+  return requests.length === 0 ? [] : quotedAmong(values, shownTextOf(requests, NO_NAMES));
+}
+
+export function requestsIn(effects: readonly Effect[]): readonly Value[] {
+  return effects.flatMap((effect) =>
+    effect.kind === 'send' && effect.expectsAnswer ? [effect.body, effect.headers] : [],
+  );
 }
 
 /** Counts the values that a request's body quotes outside the properties with one of the names. */

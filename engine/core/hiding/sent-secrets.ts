@@ -1,20 +1,26 @@
 /**
  * The answer to a call may quote a transient secret that its request has held, and the snapshot must not keep that value. So it
  * lists the value's pattern of letters, digits and signs. Each text of an answer that has the pattern is then listed as a secret.
+ * If a later call gets such a text, the parts with the pattern are listed too, because its answer may quote the secret alone.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { Value } from '../../../definitions/data/values/value.ts';
-import type { WarningEffect } from '../state/effect.ts';
+import type { Effect, WarningEffect } from '../state/effect.ts';
 import type { NamedValue } from '../state/snapshot.ts';
 import type { Stimulus } from '../state/stimulus.ts';
 import { arrivalOf, leavesOf } from './arrivals.ts';
 import { keysIn } from './former-names.ts';
+import { MAX_QUOTED_CHARACTERS, sentAmong, withinLimit } from './quoted-values.ts';
+import { PREFIX_CHARACTERS, UNLISTED } from './sensitive-values.ts';
 import { MAX_SHORT_CHARACTERS, standsOut } from './short-fields.ts';
 import { TextSearch } from './text-search.ts';
 import { isTiny } from './tiny-secrets.ts';
 
 /** No text matches a listed value that begins so, because texts are searched in lower case. */
 const PATTERN = 'PATTERN ';
+
+/** Such an entry has a pattern whose call has ended. It judges no answer, and only finds the secret in listed texts. */
+const IDLE = 'IDLE ';
 
 /** The start of a longer value tells it from ordinary texts well enough. */
 const MAX_PATTERN_LENGTH = 32;
@@ -36,7 +42,10 @@ export function asPatterns(values: readonly NamedValue[]): readonly NamedValue[]
       // A message that quotes a value escapes its quotes and line breaks.
       [text, JSON.stringify(text).slice(1, -1)].map((form): NamedValue => {
         const pattern = patternOf(form.slice(0, MAX_PATTERN_LENGTH));
-        return [PATTERN + JSON.stringify([pattern, field?.key ?? null]), name];
+        return [
+          PATTERN + JSON.stringify([pattern, field?.key ?? null, Math.min(form.length, PREFIX_CHARACTERS)]),
+          name,
+        ];
       }),
     );
 }
@@ -56,6 +65,74 @@ interface Wanted {
   readonly name: string;
   /** The value is a short field with this key, so it counts only as a word of its own. */
   readonly key: string | null;
+  readonly length: number;
+}
+
+function patternsIn(listed: readonly NamedValue[], kinds: readonly string[]): ReadonlyMap<string, Wanted[]> {
+  const byPattern = new Map<string, Wanted[]>();
+  for (const [entry, name] of listed) {
+    const kind = kinds.find((each) => entry.startsWith(each));
+    if (kind === undefined) continue;
+    const [pattern, key, length] = JSON.parse(entry.slice(kind.length)) as [string, string | null, number];
+    getOrAdd(byPattern, pattern, () => []).push({ name, key, length });
+  }
+  return byPattern;
+}
+
+/** Keeps the patterns that the new list has lost, for as long as it has a text in which they may find a secret. */
+export function withIdlePatterns(
+  listed: readonly NamedValue[],
+  earlier: readonly NamedValue[],
+): readonly NamedValue[] {
+  if (listed === earlier) return listed;
+  const patterns = earlier.filter(([entry]) => entry.startsWith(PATTERN) || entry.startsWith(IDLE));
+  if (patterns.length === 0 || !listed.some(isText)) return listed;
+  const present = new Set(listed.map(([entry]) => entry));
+  const idle = patterns
+    .filter(([entry]) => !present.has(entry))
+    .map(([entry, name]): NamedValue => [entry.replace(PATTERN, IDLE), name]);
+  return withinLimit([...listed, ...idle], true);
+}
+
+function isText([entry]: NamedValue): boolean {
+  return !/^[A-Z]/.test(entry);
+}
+
+/**
+ * Returns the parts that may be a secret, of the listed texts that a request holds, or `UNLISTED` if they do not fit the list.
+ * @param added the texts that this turn lists
+ */
+export function partsPassedOn(
+  earlier: readonly NamedValue[],
+  added: readonly NamedValue[],
+  effects: readonly Effect[],
+): readonly NamedValue[] {
+  const byPattern = patternsIn(earlier, [PATTERN, IDLE]);
+  if (byPattern.size === 0) return [];
+  const search = new TextSearch(byPattern.keys());
+  const parts: NamedValue[] = [];
+  let room = MAX_QUOTED_CHARACTERS;
+  for (const [text] of sentAmong([...earlier, ...added].filter(isText), effects))
+    for (const { at, name, key, length } of matchesIn(text, byPattern, search)) {
+      const part = text.slice(at, at + length).replace(/^\p{Cs}|\p{Cs}$/gu, '');
+      parts.push(key === null ? asWordIfShort([part, name]) : [part, name, { key }]);
+      room -= part.length;
+      if (room < 0) return [[UNLISTED, name]];
+    }
+  return parts;
+}
+
+function* matchesIn(
+  text: string,
+  byPattern: ReadonlyMap<string, readonly Wanted[]>,
+  search: TextSearch,
+): Generator<Wanted & { readonly at: number }> {
+  const own = patternOf(text);
+  for (const pattern of search.foundIn(own))
+    for (const wanted of byPattern.get(pattern) ?? [])
+      for (let at = own.indexOf(pattern); at !== -1; at = own.indexOf(pattern, at + 1))
+        if (wanted.key === null || standsOut(text, at, at + pattern.length, wanted.key))
+          yield { ...wanted, at };
 }
 
 /**
@@ -67,12 +144,7 @@ export function textsWithPatterns(
   listed: readonly NamedValue[],
   hidden: ReadonlySet<string>,
 ): readonly NamedValue[] {
-  const byPattern = new Map<string, Wanted[]>();
-  for (const [entry, name] of listed) {
-    if (!entry.startsWith(PATTERN)) continue;
-    const [pattern, key] = JSON.parse(entry.slice(PATTERN.length)) as [string, string | null];
-    getOrAdd(byPattern, pattern, () => []).push({ name, key });
-  }
+  const byPattern = patternsIn(listed, [PATTERN]);
   if (byPattern.size === 0) return [];
   const search = new TextSearch(byPattern.keys());
   const answer = answerIn(stimulus);
@@ -80,12 +152,7 @@ export function textsWithPatterns(
   const otherKeys = keys.filter((key) => !/^[\p{L}_-]+$/u.test(key));
   const texts = lowered([...otherKeys, ...leavesOf(answer, hidden).map(([, text]) => text)]);
   const inTexts = texts.flatMap((text): readonly NamedValue[] => {
-    const own = patternOf(text);
-    const [found] = search
-      .foundIn(own)
-      .flatMap((pattern) =>
-        (byPattern.get(pattern) ?? []).filter(({ key }) => key === null || hasWord(text, own, pattern, key)),
-      );
+    const [found] = matchesIn(text, byPattern, search);
     return found === undefined ? [] : [asWordIfShort([text, found.name])];
   });
   // A key that is a mere word mostly names a field, so it counts only if it could be the whole secret.
@@ -115,10 +182,4 @@ function answerIn(stimulus: Stimulus): Value {
   }
   const arrival = arrivalOf(stimulus);
   return arrival?.source === 'program' ? [arrival.value, arrival.details ?? null] : null;
-}
-
-function hasWord(text: string, own: string, pattern: string, key: string): boolean {
-  for (let at = own.indexOf(pattern); at !== -1; at = own.indexOf(pattern, at + 1))
-    if (standsOut(text, at, at + pattern.length, key)) return true;
-  return false;
 }

@@ -3,9 +3,9 @@
  * This cannot wait until somebody reads them, because the variables by which a value is recognised may be gone by then.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
-import { ownProperty, type Context } from '../../../definitions/data/values/value.ts';
+import type { Context } from '../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
-import { declaredSensitiveNames, openNamesOf } from '../../../definitions/package/sensitive-names.ts';
+import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
 import type { AdvanceResult, Effect, SendEffect } from '../state/effect.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { NamedValue, Snapshot } from '../state/snapshot.ts';
@@ -18,10 +18,27 @@ import { WITHHELD_TEXT } from './hidden-spans.ts';
 import { byShape, byValue, ShortWords } from './lookalikes.ts';
 import { OrdinaryData } from './ordinary-data.ts';
 import { NO_QUOTATIONS, quotationsOf, type Quotations } from './outside-quotations.ts';
-import { countQuoted, quotedValuesOf, shownTextOf, type Candidates } from './quoted-values.ts';
-import { namesReadAsSecrets, type CutSecrets } from './read-secrets.ts';
+import {
+  countQuoted,
+  NO_NAMES,
+  quotedAmong,
+  quotedValuesOf,
+  requestsIn,
+  sentAmong,
+  shownTextOf,
+  type Candidates,
+} from './quoted-values.ts';
+import { namesReadAsSecrets, type CutSecrets, type ShownCuts } from './read-secrets.ts';
 import { SensitiveValues } from './sensitive-values.ts';
-import { asPatterns, asWordIfShort, textsWithPatterns, unkeptSecretWarnings } from './sent-secrets.ts';
+import {
+  asPatterns,
+  asWordIfShort,
+  partsPassedOn,
+  textsWithPatterns,
+  unkeptSecretWarnings,
+  withIdlePatterns,
+} from './sent-secrets.ts';
+import { shownCutWarnings, withoutOpen, withoutShown } from './shown-values.ts';
 import { scopesOf, secretsOf, type ProcessOf } from './snapshot-values.ts';
 import {
   asFormer,
@@ -49,8 +66,6 @@ export const FREE_TEXT_DETAILS = [
   'signal',
 ];
 
-const NO_NAMES: ReadonlySet<string> = new Set();
-
 export function hasSensitiveScope(scopes: Iterable<LiveScope>): boolean {
   for (const scope of scopes) if (scope.graph.process.sensitiveNames !== undefined) return true;
   return false;
@@ -66,6 +81,7 @@ export interface HiddenTurn {
   /** This is null for the second half of a migration. */
   readonly stimulus: Stimulus | null;
   readonly cutSecrets: CutSecrets | null;
+  readonly shownCuts: ReadonlyMap<string, ShownCuts> | null;
   readonly suspectTexts: readonly NamedValue[] | null;
 }
 
@@ -95,17 +111,19 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
   const forAnswers = isStrict ? listedForAnswers(result, turn, scopes, { unkept, values }) : [];
   // A join may hold a transient secret whole, so it is listed only if stored data or a request has it anyway.
   const dropped = [...found.dropped, ...joins];
-  const droppedSent = [...found.droppedSent, ...forAnswers, ...sentAmong(joins, result.effects)];
+  const parts = partsPassedOn(earlier, [...(turn.suspectTexts ?? []), ...cut, ...joins], result.effects);
+  const storedText = (): string => shownTextOf([...variablesByScope(before).values()], found.rootNames);
+  const passedOn = [...sentAmong(joins, result.effects), ...withoutShown(parts, storedText, values)];
+  const droppedSent = [...found.droppedSent, ...forAnswers, ...passedOn];
   const candidates = { cut, ...found, dropped, droppedSent };
   let { failure } = result.snapshot;
   if (failure !== null && failure !== before.failure)
     failure = { ...failure, message: values().hide(failure.message) };
   const hiding = { scopes, values, failure, hasUnseenValues, copies };
   const effects = result.effects.map((effect) => hiddenEffect(effect, hiding));
-  // The snapshot before the first turn has no token, but already has the start's variables.
-  effects.push(...tinySecretWarnings(scopes, variablesByScope(before), before.tokens.length === 0));
-  if (!isStrict) effects.push(...unkeptSecretWarnings(unkept));
-  const quotedValues = quotedValuesOf(result.snapshot, before, candidates, isStrict);
+  effects.push(...warningsOf(result, turn, scopes, { unkept, values }));
+  const quoted = quotedValuesOf(result.snapshot, before, candidates, isStrict || parts.length > 0);
+  const quotedValues = withIdlePatterns(quoted, earlier);
   const formerNames = scopes[0] && formerNamesAfter(before, result.snapshot, scopes[0].graph.process);
   const snapshot = {
     ...(quotedValues.length > 0 && { quotedValues }),
@@ -122,12 +140,29 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
   return { formerValues, copyNames, suspectTexts, ...result, snapshot, effects };
 }
 
+/** The values that a turn has sent without keeping them, and all the values that it knows. */
+type Secrets = Pick<Found, 'unkept'> & Pick<EffectHiding, 'values'>;
+
+function warningsOf(
+  { effects }: Advanced,
+  { before, shownCuts }: HiddenTurn,
+  scopes: readonly LiveScope[],
+  { unkept, values }: Secrets,
+): readonly Effect[] {
+  return [
+    // The snapshot before the first turn has no token, but already has the start's variables.
+    ...tinySecretWarnings(scopes, variablesByScope(before), before.tokens.length === 0),
+    ...(hidesUnrecognised(scopes) ? [] : unkeptSecretWarnings(unkept)),
+    ...shownCutWarnings(shownCuts?.values() ?? [], scopes, values, () => exposedTextOf(scopes, effects)),
+  ];
+}
+
 /** Returns further entries for the snapshot's list, by which the answers to open calls are hidden. */
 function listedForAnswers(
   { snapshot, effects }: Advanced,
   { before, cutSecrets, suspectTexts }: HiddenTurn,
   scopes: readonly LiveScope[],
-  { unkept, values }: Pick<Found, 'unkept'> & Pick<EffectHiding, 'values'>,
+  { unkept, values }: Secrets,
 ): readonly NamedValue[] {
   const sent = sentAmong(cutSecrets?.computed ?? [], effects);
   const unknown = sent.filter(([text]) => values().quotedIn(text).length === 0);
@@ -141,6 +176,12 @@ function listedForAnswers(
     // A failed instance keeps an outcome where no search looks, and applies it without judging it again.
     ...(before.status === 'failed' ? (suspectTexts ?? []) : []),
   ];
+}
+
+/** Joins the texts that no name hides from a view, and those that an answer may quote. */
+function exposedTextOf(scopes: readonly LiveScope[], effects: readonly Effect[]): string {
+  const variables = scopes.map((scope) => shownTextOf(scope.variables, namesIn(scope)));
+  return [...variables, shownTextOf(requestsIn(effects), NO_NAMES)].join('\0');
 }
 
 function hasTransientIn(scopes: readonly LiveScope[]): boolean {
@@ -210,27 +251,6 @@ function suspectTextsOf(
   const old = new Set(shownTextOf([...variablesByScope(before).values()], hidden).split('\0'));
   const fresh = texts.filter(([text]) => !old.has(text));
   return withoutOpen(fresh, scopes, () => new SensitiveValues());
-}
-
-/** Leaves out the cuts that a variable with `sensitive: false` shows. A text that quotes a secret whole is not shown. */
-function withoutOpen(
-  cut: readonly NamedValue[],
-  scopes: readonly LiveScope[],
-  secrets: () => SensitiveValues,
-): readonly NamedValue[] {
-  if (cut.length === 0) return cut;
-  const namesByProcess = new Map<ProcessDefinition, readonly string[]>();
-  const texts = scopes.flatMap(({ graph: { process }, variables }) =>
-    getOrAdd(namesByProcess, process, () => openNamesOf(process)).flatMap((name) =>
-      shownTextOf(ownProperty(variables, name), NO_NAMES).split('\0'),
-    ),
-  );
-  if (texts.length === 0) return cut;
-  const [whole, parts] = [secrets(), new SensitiveValues()];
-  parts.addQuoted(cut);
-  const shown = texts.filter((text) => whole.quotedIn(text).length === 0).join('\0');
-  const open = new Set(parts.foundIn(shown).map(([text]) => text));
-  return cut.filter(([text]) => !open.has(text));
 }
 
 /** Hides the values of a turn in the entry that says what has caused it, which the core does not write. */
@@ -353,18 +373,6 @@ function candidatesIn(
   };
 }
 
-/** Returns the values that the request of a call holds. */
-function sentAmong(values: readonly NamedValue[], effects: readonly Effect[]): readonly NamedValue[] {
-  if (values.length === 0) return values;
-  const requests = effects.flatMap((effect) =>
-    effect.kind === 'send' && effect.expectsAnswer ? [effect.body, effect.headers] : [],
-  );
-  if (requests.length === 0) return [];
-  const wanted = new SensitiveValues();
-  wanted.addQuoted(values);
-  return wanted.quotedIn(shownTextOf(requests, NO_NAMES));
-}
-
 /** Returns the values that an ordinary variable has brought into a request. No name hides them there or in the call's errors. */
 function sentUnnamed(
   values: readonly NamedValue[],
@@ -372,18 +380,16 @@ function sentUnnamed(
   effects: readonly Effect[],
 ): readonly NamedValue[] {
   if (values.length === 0) return values;
-  const [sent, unnamed] = [new SensitiveValues(), new SensitiveValues()];
-  sent.addQuoted(values);
   const bodies = effects.flatMap((effect) =>
     effect.kind === 'send' && effect.expectsAnswer
       ? shownTextOf(effect.body, namesOfSender(effect, scopes))
       : [],
   );
-  unnamed.addQuoted(sent.quotedIn(bodies.join('\0')));
-  if (unnamed.isEmpty) return [];
+  const unnamed = quotedAmong(values, bodies.join('\0'));
+  if (unnamed.length === 0) return [];
   // A channel's `request` may have renamed a field that is hidden by its input's name.
   const ordinary = scopes.map(({ variables, graph }) => shownTextOf(variables, namesOf(graph.process)));
-  return unnamed.quotedIn(ordinary.join('\0'));
+  return quotedAmong(unnamed, ordinary.join('\0'));
 }
 
 /** Leaves out the keys that an earlier turn has listed, or each turn of a wide loop would index and search for them all. */

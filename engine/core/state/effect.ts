@@ -170,6 +170,7 @@ export interface WarningEffect extends Pick<HistoryEffect, 'elementId' | 'detail
     | 'zoneSent'
     | 'tinySecret'
     | 'secretNotKept'
+    | 'secretComputed'
     | 'wideLoop'
     | 'ceilingApplied'
     | 'commandWarning'

@@ -99,6 +99,57 @@ describe('the answer to a call that has got a transient secret', () => {
     assert.doesNotMatch(await stored(id), SECRET);
   });
 
+  const tell = (call, text = '=answer.note') => ({ call, id: 'tell', input: { text }, output: 'told' });
+  const TOKEN = `qz41111111${'a1'.repeat(20)}41111111`;
+  for (const [how, stepsOf, options = {}] of [
+    ['at once', (call) => [charge(call), tell(call)]],
+    ['later', (call) => [charge(call), { call, id: 'pause', input: 'none' }, tell(call)]],
+    ['in a cut', (call) => [charge(call), tell(call, '=substring(answer.note, 3)')]],
+    ['in a loop', (call) => [charge(call), { 'for-each': 'n', in: '=[1]', steps: [tell(call)] }]],
+    ['and dropped', (call) => [charge(call), tell(call)], { declared: { answer: { transient: true } } }],
+    ['with a long secret', (call) => [charge(call), tell(call)], { card: TOKEN }],
+  ] as const)
+    test(`is withheld from a call that takes the secret out of it, if it is passed on ${how}`, async () => {
+      const { card = NUMBER } = options;
+      const { name, id } = await begin(stepsOf, options);
+      await readers.answer(name, { note: `charged 00${card}00 today` });
+      if (how === 'later') await readers.answer(name);
+      const task = await readers.complain(name, `cannot read ${card} now`);
+      assert.match(await readers.read(id), /cannot read \[withheld\] now/);
+      await readers.retry(task);
+      await readers.answer(name, { pan: card, other: '1234567890123456' });
+      assert.doesNotMatch(await readers.read(id), SECRET);
+      if (how !== 'in a loop') assert.equal((await variablesOf(id)).told.other, '1234567890123456');
+    });
+
+  test('hides a short secret that a later call takes out of a word', async () => {
+    const { name, id } = await begin((call) => [charge(call), tell(call)], { card: '7391' });
+    await readers.answer(name, { note: 'PIN7391x' });
+    await readers.answer(name, { pin: '7391', ref: 'A73910' });
+    assert.deepEqual((await variablesOf(id)).told, { pin: { withheld: 'card' }, ref: 'A73910' });
+  });
+
+  test('hides no word of a text that is not passed on, and none that other data already shows', async () => {
+    const options = { card: 'qzsecret', given: { buyer: { customer: 'Ann' } } };
+    for (const [text, notified] of [
+      ['=order.id', 'notified'],
+      ['=answer.note', { withheld: 'card' }],
+    ]) {
+      const { name, id } = await begin((call) => [charge(call), tell(call, text)], options);
+      await readers.answer(name, { note: 'customer notified' });
+      await readers.answer(name, { a: 'notified' });
+      const { buyer, told } = await variablesOf(id);
+      assert.deepEqual([buyer, told], [{ customer: 'Ann' }, { a: notified }]);
+    }
+  });
+
+  test('withholds all data if a text that is passed on has too many parts with the pattern', async () => {
+    const { name, id } = await begin((call) => [charge(call), tell(call)]);
+    await readers.answer(name, { note: `${'7'.repeat(100_000)}${NUMBER}7` });
+    await readers.answer(name, { pan: NUMBER });
+    assert.doesNotMatch(await readers.read(id), SECRET);
+  });
+
   for (const isLoop of [false, true])
     test(`is withheld, like the request and its errors, if an ordinary text has brought the secret (loop: ${isLoop})`, async () => {
       const { name, id } = await begin(
@@ -378,6 +429,35 @@ describe('the answer to a call that has got a transient secret', () => {
     await readers.answer(name, lookalike);
     assert.deepEqual((await variablesOf(id)).later, lookalike);
   });
+
+  const CLEAN = '=replace(card, " ", "")';
+  for (const [what, stepsOf, variables, edition = 5] of [
+    ['an input that is computed from a secret', (call) => [{ ...cleaned(call), id: 'here' }], ['card']],
+    [
+      'a cut from a text that quotes one',
+      () => [{ set: { cut: '=substring(note, 2, 9)' }, id: 'here' }],
+      ['card'],
+    ],
+    ['no copy', (call) => [cleaned(call, { t: '="pay " + card', id: '=order.id + "x"' })], []],
+    ['no value that a name hides', (call) => [{ set: { pan: CLEAN } }, cleaned(call, { t: '=pan' })], []],
+    ['no open value', (call) => [{ set: { end: CLEAN } }, cleaned(call, { t: '=end' })], []],
+    ['no body of a send, which has no answer', (send) => [{ send, body: CLEAN }], []],
+    ['nothing in edition 6', (call) => [cleaned(call)], [], 6],
+  ] as const)
+    test(`has a warning in edition 5 for ${what}`, async () => {
+      const declared = { ...KEPT, end: { sensitive: false } };
+      const { id } = await begin(stepsOf, { card: SPACED, declared, given: { note: `x${SPACED}` }, edition });
+      const lines = readers.engine.log.lines.filter(
+        (line) => line.includes('secret.computed') && line.includes(id),
+      );
+      assert.doesNotMatch(lines.join(), /4111 ?1111/);
+      assert.deepEqual(
+        lines
+          .map((line) => JSON.parse(line.slice(line.indexOf('{'))))
+          .map(({ elementId, variable }) => [elementId, variable]),
+        variables.map((variable) => ['here', variable]),
+      );
+    });
 
   test('is shown in edition 5, whose log warns of that', async () => {
     const warnings = () => readers.engine.log.lines.filter((line) => line.includes('secret.not-kept'));

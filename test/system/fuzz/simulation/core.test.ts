@@ -8,6 +8,7 @@ import { NOTATIONS } from './plan.ts';
 import { Simulation, storyText } from './simulate.ts';
 import {
   BLOCKED_INSTANCE,
+  PASSED_SECRET,
   REMOTE_CALL,
   REPEATED_CALL,
   SHARED_INPUT,
@@ -65,6 +66,7 @@ test('the rules hold however and whenever an attempt of a payment ends', { timeo
 
 for (const [name, { plan, stories }] of Object.entries({
   'however the two calls of a payment with max-attempts end': REPEATED_CALL,
+  'however a call with a transient secret ends, whose answer is passed on': PASSED_SECRET,
   'however an attempt ends after a block': BLOCKED_INSTANCE,
   'whenever a call to an HTTP service is stopped': REMOTE_CALL,
   'whenever a loop that gives a large input to a flow is stopped': SHARED_INPUT,

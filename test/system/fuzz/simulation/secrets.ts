@@ -2,17 +2,23 @@
  * Rule 7: nobody who only reads sees a sensitive value. Each flow and each run of a loop gets one, and passes it to its calls. The
  * workers quote it in all that they report, and the flow clears it at its end.
  *
+ * In edition 6 calls also get a value that is computed from it. The first call of a flow or a run gets a transient secret, and
+ * the later calls get its answer, from which the worker takes that secret.
+ *
  * Its converse: data that no secret has touched is never hidden. Called flows and runs also get a card, and the main flow has
  * data that resembles it. Views hide such data only while a variable holds the card.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { FuzzFailure } from '../fuzz-failure.ts';
-import type { Plan } from './plan.ts';
+import { isOfEdition6, type Plan } from './plan.ts';
 import { ADDED_STEP } from './versions.ts';
 import type { Attempt, World } from './world.ts';
 
 const CARD = { colour: 'plum', word: 'shush' };
-export const SECRETS = /HUSH-[\w-]+!|shush/gi;
+/** The secrets that are recognised by their patterns have signs that no ordinary data has. */
+const ONCE = '7~7~7~once';
+const MUM = '0~0~mum-';
+export const SECRETS = new RegExp(`HUSH-[\\w-]+!|shush|${ONCE}|${MUM}`, 'gi');
 const ORDINARY = {
   id: 'ORD-plum-0042',
   trade: 'plumbing',
@@ -40,6 +46,22 @@ export function withSecrets(plan, id: string, flow) {
     set: { [name]: `=${value}`, ...cardBeside(name) },
     id: `hide-${name}`,
   });
+  const isStrict = isOfEdition6(plan) && !plan.movesFrom5;
+  const withTransient = (steps, name: string) => {
+    const at = steps.findIndex((step) => 'call' in step);
+    if (!isStrict || at === -1) return steps;
+    const [once, call] = [`once_${name}`, steps[at]];
+    variables[once] = { sensitive: true, transient: true, shared: true };
+    return [
+      ...steps.slice(0, at),
+      { set: { [once]: `="${ONCE}"` }, id: `hide-${once}` },
+      // A call that is repeated finds no transient value.
+      withInput(call, { once: `=if ${once} = null then null else ${once}` }),
+      ...withInputs(steps.slice(at + 1), {
+        heard: `=if pause = null then ${call.output}.onceNote else null`,
+      }),
+    ];
+  };
   const passing = (node, name: string) => {
     if (Array.isArray(node)) return node.map((item) => passing(item, name));
     if (node === null || typeof node !== 'object') return node;
@@ -47,14 +69,18 @@ export function withSecrets(plan, id: string, flow) {
       const own = `secret_${node.id}`;
       variables[own] = { sensitive: true, 'per-run': true };
       const value = `"HUSH-${node.id}-" + string(loopCounter + 0) + "!"`;
-      return { ...node, steps: [setting(own, value), ...passing(node.steps, own)] };
+      return { ...node, steps: [setting(own, value), ...withTransient(passing(node.steps, own), own)] };
     }
     const copy = Object.fromEntries(Object.entries(node).map(([key, inner]) => [key, passing(inner, name)]));
-    const secrets = { told: `=${name}`, ...(`card_${name}` in variables && { word: `=card_${name}.word` }) };
-    return 'call' in node && 'input' in node ? { ...copy, input: { ...node.input, ...secrets } } : copy;
+    const secrets = {
+      told: `=${name}`,
+      ...(`card_${name}` in variables && { word: `=card_${name}.word` }),
+      ...(isStrict && { changed: `=if ${name} = null then null else replace(${name}, "HUSH-", "${MUM}")` }),
+    };
+    return 'call' in node && 'input' in node ? withInput(copy, secrets) : copy;
   };
   const first = setting('secret', `"HUSH-${id}!"`);
-  const steps = passing(flow.steps, 'secret');
+  const steps = withTransient(passing(flow.steps, 'secret'), 'secret');
   steps.splice(steps[0]?.start === undefined ? 0 : 1, 0, first);
   const cleared = Object.fromEntries(Object.keys(first.set).map((name) => [name, '=null']));
   if (canEnd(steps)) steps.push({ set: cleared, id: 'clear-secret' });
@@ -67,20 +93,39 @@ export function withSecrets(plan, id: string, flow) {
   return { ...flow, variables, steps };
 }
 
+const withInput = (call, more) => ({ ...call, input: { ...call.input, ...more } });
+
+function withInputs(node, more) {
+  if (Array.isArray(node)) return node.map((item) => withInputs(item, more));
+  if (node === null || typeof node !== 'object') return node;
+  if ('call' in node) return withInput(node, more);
+  return Object.fromEntries(Object.entries(node).map(([key, inner]) => [key, withInputs(inner, more)]));
+}
+
 /** A step that follows a `fail` on every path would be refused. */
 const canEnd = (steps): boolean => !JSON.stringify(steps).includes('"fail":');
 
-/** Returns the words with which a worker quotes the sensitive value of its task, if it has one. */
-export function quoteOf({ body }: Attempt): string {
-  return [body?.told, body?.word]
-    .map((secret) => (typeof secret === 'string' ? ` for ${secret}` : ''))
-    .join('');
+function quoteOf(...secrets): string {
+  return secrets.map((secret) => (typeof secret === 'string' ? ` for ${secret}` : '')).join('');
+}
+
+/** Returns the fields in which a worker quotes the sensitive values of its task. A text with a known secret would hide the others. */
+export function quotesIn({ body }: Attempt): Record<string, string> {
+  return {
+    note: quoteOf(body?.told, body?.word),
+    ...(body?.changed && { changedNote: quoteOf(body.changed) }),
+    ...(body?.once && { onceNote: quoteOf(body.once) }),
+    ...(body?.heard?.includes(ONCE) && { takenOut: ONCE }),
+  };
 }
 
 /** Errors and published values also quote the card's short field inside a longer word. A result would show that. */
 export function quoteInError(attempt: Attempt): string {
   const word = attempt.body?.word;
-  return quoteOf(attempt) + (typeof word === 'string' ? `, see G-${word} and a_${word}.pdf` : '');
+  return (
+    Object.values(quotesIn(attempt)).join('') +
+    (typeof word === 'string' ? `, see G-${word} and a_${word}.pdf` : '')
+  );
 }
 
 export const hasSecrets = ({ notation, edition }: Plan): boolean =>

@@ -1,6 +1,6 @@
 /** Plays the HTTP services of a story, which accept a request, have their effect, and respond later. */
 import type { Ledger } from './ledger.ts';
-import { quoteOf } from './secrets.ts';
+import { quotesIn } from './secrets.ts';
 import type { View, World } from './world.ts';
 
 export const SERVICE_VERBS = ['deliver', 'respond'];
@@ -30,7 +30,7 @@ export async function serve(
     return true;
   }
   const mark = ledger.newMark();
-  const result = { note: quoteOf(request), ...ledger.resultOf(name, mark) };
+  const result = { ...quotesIn(request), ...ledger.resultOf(name, mark) };
   const answer = await world.respond(request, result);
   if (answer !== 'later') ledger.responded(request, mark, result, answer === 'accepted');
   return true;

@@ -49,6 +49,15 @@ export const REPEATED_CALL = {
   stories: withEachEnding('fetch call1; pass 200; pass 25; fetch call1; END; END; cancel-undoing'),
 };
 
+export const PASSED_SECRET = {
+  plan: {
+    ...planWith({}),
+    hasCards: true,
+    steps: [step('call1'), step('parallel2', [[step('call3')], [step('each4', [[step('call5')]])]])],
+  },
+  stories: withEachEnding('fetch call1; END; fetch call3; fail call3; migrate'),
+};
+
 export const BLOCKED_INSTANCE = {
   plan: SITUATION_PLANS[1],
   stories: withEachEnding(`fetch call1; ${FAIL_INSTANCE}; block; END; repair; cancel-undoing; pass 330`),

@@ -15,7 +15,7 @@ import type { Plan } from './plan.ts';
 import { checkRequester, completeTask, otherRequester, REQUESTER } from './requests.ts';
 import { responseOf } from './responses.ts';
 import { checkAtEnd, checkAtRest, checkReplies } from './rules.ts';
-import { checkSecrets, quoteOf } from './secrets.ts';
+import { checkSecrets, quotesIn } from './secrets.ts';
 import { serve, SERVICE_VERBS, serviceEvents } from './services.ts';
 import { SURROUNDING_VERBS, Surroundings } from './surroundings.ts';
 import { Sights } from './twin-rules.ts';
@@ -391,7 +391,7 @@ export class Story {
     if (!this.#suits(ending, attempt) || !ledger.letGo(attempt, works, declines)) return false;
     if (shape === undefined) return true;
     const mark = ledger.newMark();
-    const result = { note: quoteOf(attempt), ...ledger.resultOf(attempt.channel, mark), ...fields };
+    const result = { ...quotesIn(attempt), ...ledger.resultOf(attempt.channel, mark), ...fields };
     const report = {
       completionId: mark,
       result,

@@ -1,0 +1,71 @@
+/** Compares the texts that a turn could list with what views show anyway. */
+import { getOrAdd } from '../../../base/get-or-add.ts';
+import { ownProperty } from '../../../definitions/data/values/value.ts';
+import type { ProcessDefinition } from '../../../definitions/model/model.ts';
+import { openNamesOf } from '../../../definitions/package/sensitive-names.ts';
+import type { WarningEffect } from '../state/effect.ts';
+import type { LiveScope } from '../state/live-state.ts';
+import type { NamedValue } from '../state/snapshot.ts';
+import { NO_NAMES, quotedAmong, shownTextOf } from './quoted-values.ts';
+import type { ShownCuts } from './read-secrets.ts';
+import { SensitiveValues, UNLISTED } from './sensitive-values.ts';
+import { asWordIfShort } from './sent-secrets.ts';
+
+/** Leaves out the cuts that a variable with `sensitive: false` shows. A text that quotes a secret whole is not shown. */
+export function withoutOpen(
+  cut: readonly NamedValue[],
+  scopes: readonly LiveScope[],
+  secrets: () => SensitiveValues,
+): readonly NamedValue[] {
+  if (cut.length === 0) return cut;
+  const namesByProcess = new Map<ProcessDefinition, readonly string[]>();
+  const texts = scopes.flatMap(({ graph: { process }, variables }) =>
+    getOrAdd(namesByProcess, process, () => openNamesOf(process)).flatMap((name) =>
+      shownTextOf(ownProperty(variables, name), NO_NAMES).split('\0'),
+    ),
+  );
+  if (texts.length === 0) return cut;
+  const [whole, parts] = [secrets(), new SensitiveValues()];
+  parts.addQuoted(cut);
+  const shown = texts.filter((text) => whole.quotedIn(text).length === 0).join('\0');
+  const open = new Set(parts.foundIn(shown).map(([text]) => text));
+  return cut.filter(([text]) => !open.has(text));
+}
+
+/**
+ * Leaves out the values that a text quotes which is itself shown.
+ * @param joined returns the texts, joined by NUL
+ */
+export function withoutShown(
+  values: readonly NamedValue[],
+  joined: () => string,
+  secrets: () => SensitiveValues,
+): readonly NamedValue[] {
+  if (values.length === 0 || values[0]?.[0] === UNLISTED) return values;
+  const shown = joined()
+    .split('\0')
+    .filter((text) => secrets().quotedIn(text).length === 0);
+  const quoted = new Set(quotedAmong(values, shown.join('\0')).map(([text]) => text));
+  return values.filter(([text]) => !quoted.has(text));
+}
+
+/**
+ * Names each element that has computed a text from a secret which its rules do not hide.
+ * @param exposed returns the texts that a view may show, or that an answer may quote
+ */
+export function shownCutWarnings(
+  cutsByElement: Iterable<ShownCuts>,
+  scopes: readonly LiveScope[],
+  secrets: () => SensitiveValues,
+  exposed: () => string,
+): readonly WarningEffect[] {
+  let text: string | undefined;
+  return [...cutsByElement].flatMap(({ processId, elementId, cuts: { texts, joins, computed } }) => {
+    const all = [...texts, ...joins, ...computed.map(asWordIfShort)];
+    const unknown = all.filter(([each]) => secrets().quotedIn(each).length === 0);
+    const unwanted = withoutOpen(unknown, scopes, secrets);
+    const [first] = unwanted.length === 0 ? [] : quotedAmong(unwanted, (text ??= exposed()));
+    if (first === undefined) return [];
+    return { kind: 'warning', event: 'secretComputed', elementId, detail: { processId, variable: first[1] } };
+  });
+}
