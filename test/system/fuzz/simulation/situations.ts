@@ -53,9 +53,9 @@ export const PASSED_SECRET = {
   plan: {
     ...planWith({}),
     hasCards: true,
-    steps: [step('call1'), step('parallel2', [[step('call3')], [step('each4', [[step('call5')]])]])],
+    steps: [step('call1'), step('call2'), step('call3')],
   },
-  stories: withEachEnding('fetch call1; END; fetch call3; fail call3; migrate'),
+  stories: withEachEnding('fetch call1; END; fetch call2; fail call2; migrate'),
 };
 
 export const BLOCKED_INSTANCE = {
