@@ -11,7 +11,12 @@ import type { TaskCall } from '../ports/task-completion.ts';
 import type { UndoableCall } from '../ports/transport.ts';
 import { findInstancesByAlias } from '../store/instances/aliases.ts';
 import { raiseNotUndone, readInstanceOrigin } from '../store/instances/call-incidents.ts';
-import { entriesWith, type FoundEntry } from '../store/instances/history-search.ts';
+import {
+  entriesWith,
+  OTHER_RESULT,
+  verdictOnResolution,
+  type FoundEntry,
+} from '../store/instances/history-search.ts';
 import {
   noteDroppedResult,
   type DroppedResult,
@@ -102,8 +107,16 @@ export async function recordLateCallback(
   if (stimulus.kind !== 'message' || stimulus.key === null || !isKeyOfCall(stimulus.key)) return;
   const { key: idempotencyKey, channel } = stimulus;
   const { entries, isWhole } = await entriesWith(database, instanceId, idempotencyKey);
-  if (entries.some(({ event }) => ANSWER_EVENTS.has(event))) return;
+  const answers = entries.filter(({ event }) => ANSWER_EVENTS.has(event));
   const result = { instanceId, channel, idempotencyKey, why: 'no call waited for it' };
+  if (answers.length > 0) {
+    const elementId = answers[0]?.elementId ?? null;
+    if (elementId === null || answers.some(({ event }) => event !== 'messageReceived')) return;
+    // An operator's result for which the call has thrown is not the service's own answer.
+    if ((await verdictOnResolution(database, { instanceId, elementId, idempotencyKey })) === 'error')
+      await record({ database, log }, { ...result, elementId, why: OTHER_RESULT }, { scope });
+    return;
+  }
   const [sent] = entries;
   if (sent !== undefined) {
     await raiseNotUndone(database, await awaitedCall(database, instanceId, entries, scope));

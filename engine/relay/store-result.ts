@@ -15,7 +15,7 @@ import { withPublicKey } from '../core/keys/public-key.ts';
 import type { Delivery, DeliveryFailure, DeliveryResult, RemoteResponse } from '../ports/transport.ts';
 import { errorLabel, refusalKind } from '../scheduler/refusal.ts';
 import { raiseLostSuccess, raiseNotUndone } from '../store/instances/call-incidents.ts';
-import { verdictOnResolution } from '../store/instances/history-search.ts';
+import { OTHER_RESULT, verdictOnResolution } from '../store/instances/history-search.ts';
 import { findInboxRows } from '../store/instances/inbox.ts';
 import { markDeliveryInDoubt, noteDroppedResult } from '../store/instances/interrupted-calls.ts';
 import { prolongDelivery } from '../store/outbox/delivery.ts';
@@ -169,7 +169,7 @@ async function noteIfContradicting(options: DeliveryPassOptions, delivery: Deliv
   if (verdict === null || verdict === 'success') return;
   if (verdict === 'error' && delivery.undoableCall)
     await raiseLostSuccess(options.runner, delivery.undoableCall);
-  await noteDropped(options, delivery, 'an operator had given its call another result');
+  await noteDropped(options, delivery, OTHER_RESULT);
 }
 
 /** Tells whether the row has outlasted its success. A saga must then not conclude that nothing was done, whatever a later attempt got. */

@@ -9,6 +9,8 @@ export type FoundEntry = Pick<HistoryEffect, 'elementId' | 'detail'> & { readonl
 /** The history records the resolution of a delivery as this command. */
 export const RESOLVE_DELIVERY = 'resolveDelivery';
 
+export const OTHER_RESULT = 'an operator had given its call another result';
+
 /** A search reads at most this many of the latest turns. The number is a guess. */
 const MAX_SEARCHED_TURNS = 1_000;
 const AFTER_LAST_TURN = 2 ** 31 - 1;

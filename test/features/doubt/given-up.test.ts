@@ -10,6 +10,7 @@ const flows = {
   judged: `steps: [${JUDGED}, { end: done }]`,
   looped: `steps: [{ for-each: item, in: '=[1]', steps: [${JUDGED}] }, { end: done }]`,
   beside: `steps: [{ parallel: [[${JUDGED}], [{ wait: { timer: { after: '=duration(script[2])' } } }]] }, { end: done }]`,
+  echoed: `steps: [${JUDGED.replace('throws:', 'response: { channel: answers }, throws:')}, { end: done }]`,
   plain: `steps: [{ call: plain, ${CALL} }, { end: paid }]`,
   saga: `steps: [{ call: once, ${CALL}, ${UNDO} }, { end: paid }]`,
   named: `steps: [{ call: named, ${CALL}, ${UNDO} }, { end: paid }]`,
@@ -21,7 +22,10 @@ let shop;
 before(async () => {
   shop = await startShop({ SUTRA_OUTBOX_TICK_INTERVAL: 'PT0.05S' });
   const channels = { plain: '', once: 'effect: once', named: 'response: { statuses: { 403: fail } }' };
-  for (const edition of [5, 6]) await shop.deploy(edition, channels, flows);
+  for (const edition of [5, 6]) {
+    const answers = `  - { name: answers, transport: http, bind: POST /answers${edition}, ack-mode: on-persist }\n`;
+    await shop.deploy(edition, channels, flows, answers);
+  }
 });
 after(() => shop.stop());
 
@@ -209,3 +213,25 @@ test("a success is noted if a failed instance has kept the resolution's result",
   ]);
   assert.equal(await droppedResultOf(right.id), undefined);
 });
+
+for (const [edition, header] of [
+  [5, 'idempotency-key'],
+  [6, 'correlation-id'],
+] as const)
+  test(`a callback is noted once if the call has thrown for a resolution's result: ${header}`, async () => {
+    for (const [result, droppedCount] of [
+      ['no', 1],
+      ['yes', 0],
+    ] as const) {
+      const { id } = await resolvedWith(`echoed${edition}`, { id: result });
+      for (const _try of [1, 2]) {
+        const { status } = await shop.engine.post(
+          `/answers${edition}`,
+          { id: 'P-1' },
+          { [header]: shop.keysOf(id)[0] },
+        );
+        assert.equal(status, 422);
+      }
+      assert.deepEqual([await countOf(id, 'resultDropped'), shop.keysOf(id).length], [droppedCount, 1]);
+    }
+  });
