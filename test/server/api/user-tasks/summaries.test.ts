@@ -6,6 +6,7 @@ import { principalWith, startSecured } from '../../../support/principals.ts';
 import { act, list, open, packageOf, TASKS } from './fixture.ts';
 
 const ASK = '{ user-task: Ask, candidate-groups: sales }';
+const CARD = 'variables: { card: { sensitive: true } }';
 const FILES = {
   'flows/plain.yaml': `steps: [${ASK}]`,
   'flows/outer.yaml': 'steps: [{ flow: inner, input: { amount: =amount } }]',
@@ -26,6 +27,9 @@ for (const target of testDatabases()) {
       await admin.deploy(
         packageOf('cards', {
           'flows/card.yaml': `variables: { card: { sensitive: true } }\nsteps: [${ASK}]`,
+          'flows/calling.yaml': `${CARD}\nsteps: [{ flow: called, input: { shop: =shop } }]`,
+          'flows/called.yaml': `inputs: { shop: string }\nsteps: [${ASK}]`,
+          'flows/looping.yaml': `${CARD}\nsteps: [{ for-each: line, in: '=for n in 1..150 return n', steps: [${ASK}] }]`,
         }),
       );
       ann = await principalWith(admin, [{ role: 'user' }], { name: 'ann', groups: ['sales'] });
@@ -72,6 +76,23 @@ for (const target of testDatabases()) {
         assert.deepEqual(summary.facts, [{ name: 'shop', value: 'Corner' }]);
       }
     });
+
+    for (const flow of ['card', 'calling', 'looping'])
+      it(`masks a secret in the key, and nothing else: ${flow}`, async () => {
+        const card = '4111-2222-3333-4444';
+        for (const [businessKey, shown] of [
+          [`for ${card} today`, 'for [withheld] today'],
+          ['for 5500-6666-7777-8888 today', 'for 5500-6666-7777-8888 today'],
+        ]) {
+          // No variable holds this key, so only a reader of the instance gets it.
+          const start = { businessKey, variables: { card, shop: 'Corner' } };
+          const { body } = await admin.post(`/sutra/processes/${flow}/start?tenant=acme`, start);
+          const [task] = await list(admin, `instanceId=${body.instanceId}&limit=1`);
+          assert.equal((await summaryOf(admin, task)).businessKey, shown);
+          assert.equal((await admin.get(`${TASKS}/${task.id}`)).body.summary.businessKey, shown);
+          await admin.post(`/sutra/instances/${body.instanceId}/cancel`, {});
+        }
+      });
 
     it("tells a loop's tasks apart by their item, and counts what the caller may see, up to a limit", async () => {
       const { instanceId } = await open(admin, 'many', { a: 1, b: 2, c: 3, lines: ['pen', 'ink'] });
