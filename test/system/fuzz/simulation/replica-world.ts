@@ -1,4 +1,4 @@
-/** A world on two replicas, spoken to over HTTP. It uses SQL only to see that a message was taken, and to check the stored rows. */
+/** A world on two replicas, spoken to over HTTP. It uses SQL only to see what has become of a message or task, and to check the stored rows. */
 import assert from 'node:assert/strict';
 import { Worker } from '../../../../worker/index.ts';
 import { eventually } from '../../../support/eventually.ts';
@@ -36,6 +36,7 @@ export class ReplicaWorld implements World {
   readonly #deploymentIds: string[] = [];
   readonly #runIds: string[] = [];
   readonly #requests: Promise<void>[] = [];
+  readonly #rejectedIds = new Set<string>();
   #instanceId = '';
   #version = '1';
 
@@ -160,13 +161,22 @@ export class ReplicaWorld implements World {
         values: [quote],
       });
     if (kind === 'unlock') return this.#postOnce(`${TASKS}/${taskId}/unlock`, { workerId, lockToken });
+    // A withdrawn task answers a report with a secret as a live one does, so only its row tells them apart.
+    const mayReject = this.#rejectedIds.has(completionId) || (await this.#hasTask(taskId));
     const answer = await this.#post(`${TASKS}/${taskId}/${kind}`, {
       workerId,
       lockToken,
       ...fields[kind],
     });
     if (answer.status === 400) assert.match(answer.body.detail, /lockToken is required/);
-    return answer.status < 300 && answer.body.receipt?.status !== 'ignored';
+    const status = answer.body.receipt?.status;
+    if (status !== 'rejected') return answer.status < 300 && status !== 'ignored';
+    if (mayReject) this.#rejectedIds.add(completionId);
+    return mayReject;
+  }
+
+  async #hasTask(id: string): Promise<boolean> {
+    return (await this.#stage.sql.query('SELECT FROM external_task WHERE id = $1', [id])).rowCount > 0;
   }
 
   async signal(name: string, payload: object): Promise<boolean> {

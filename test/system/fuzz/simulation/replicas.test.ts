@@ -5,17 +5,36 @@ import { postgresqlOnly } from '../../../support/database.ts';
 import { ReplicaStage } from './replica-stage.ts';
 import { QUOTING_STORY } from './secrets.ts';
 import { Simulation, storyText } from './simulate.ts';
-import { TOURS } from './tours.ts';
+import { step, TOURS } from './tours.ts';
 
 const SEED = Number(process.env['SUTRA_TEST_SEED'] ?? 1);
 const PLAN_COUNT = 5;
+const SCRIPTS = {
+  ...TOURS,
+  'a result with a secret comes after its task is withdrawn': {
+    plan: {
+      notation: 'flow',
+      edition: 4,
+      isWide: true,
+      hasCards: true,
+      jobs: [],
+      steps: [
+        step('call1', [], {
+          options: { retry: { attempts: 3, delay: 'PT20S' }, 'lost-lock': 'spends' },
+          hasSchema: true,
+        }),
+      ],
+    },
+    events: ['fetch-briefly call1', 'cancel', 'overtake call1', 'leak call1'],
+  },
+};
 
 for (const target of postgresqlOnly()) {
   test(`the seven rules hold through two replicas on ${target.name}`, { timeout: 900_000 }, async (t) => {
     const stage = await ReplicaStage.start(SEED);
     t.after(() => stage.stop());
     const simulation = new Simulation(stage);
-    for (const [name, script] of Object.entries(TOURS)) {
+    for (const [name, script] of Object.entries(SCRIPTS)) {
       const finding = await simulation.replay(script);
       assert.ok(finding === null, finding && `${name}: ${storyText(finding)}`);
     }
