@@ -10,7 +10,7 @@ import type { StatementRunner } from '../ports/statement-runner.ts';
 import type { TaskCall } from '../ports/task-completion.ts';
 import type { UndoableCall } from '../ports/transport.ts';
 import { findInstancesByAlias } from '../store/instances/aliases.ts';
-import { raiseNotUndone, readInstanceOrigin } from '../store/instances/call-incidents.ts';
+import { raiseLostSuccess, raiseNotUndone, readInstanceOrigin } from '../store/instances/call-incidents.ts';
 import {
   entriesWith,
   OTHER_RESULT,
@@ -113,26 +113,29 @@ export async function recordLateCallback(
     const elementId = answers[0]?.elementId ?? null;
     if (elementId === null || answers.some(({ event }) => event !== 'messageReceived')) return;
     // An operator's result for which the call has thrown is not the service's own answer.
-    if ((await verdictOnResolution(database, { instanceId, elementId, idempotencyKey })) === 'error')
-      await record({ database, log }, { ...result, elementId, why: OTHER_RESULT }, { scope });
+    if ((await verdictOnResolution(database, { instanceId, elementId, idempotencyKey })) !== 'error') return;
+    const call = await undoableCallIn(database, instanceId, entries, scope);
+    if (call !== null) await raiseLostSuccess(database, call);
+    await record({ database, log }, { ...result, elementId, why: OTHER_RESULT }, { scope });
     return;
   }
-  const [sent] = entries;
+  const sent = entries.find(({ event }) => event !== 'commandReceived');
   if (sent !== undefined) {
-    await raiseNotUndone(database, await awaitedCall(database, instanceId, entries, scope));
+    await raiseNotUndone(database, await undoableCallIn(database, instanceId, entries, scope));
     await record({ database, log }, { elementId: sent.elementId, ...result }, { scope });
   } else if (!isWhole) log.warn('result.dropped', result);
 }
 
-/** Finds the call for whose answer compensation has waited in vain, among the entries of its key. */
-async function awaitedCall(
+/** Finds a call with undo steps among the entries of its key. Compensation has waited for it in vain, or an operator has resolved it. */
+async function undoableCallIn(
   database: StatementRunner,
   instanceId: string,
   entries: readonly FoundEntry[],
   scope: Place | null,
 ): Promise<UndoableCall | null> {
-  const { elementId, detail } = entries.find((entry) => 'interruptedCallId' in entry.detail) ?? {};
-  const channel = entries.find(({ event }) => event === 'sent')?.detail['channel'];
+  const sent = entries.find(({ event }) => event === 'sent');
+  const entry = entries.find(({ detail }) => 'interruptedCallId' in detail || 'undoableCall' in detail);
+  const [elementId, detail] = [entry?.elementId ?? sent?.elementId, entry?.detail];
   if (typeof elementId !== 'string' || detail === undefined) return null;
   const [origin] = await readInstanceOrigin(database, instanceId);
   if (
@@ -140,13 +143,13 @@ async function awaitedCall(
     (scope !== null && (scope.tenant !== origin.tenant || scope.module !== origin.module))
   )
     return null;
-  const number = Number(detail['interruptedCallId']);
+  const number = Number(detail['interruptedCallId'] ?? detail['undoableCall']);
   return {
     ...origin,
     instanceId,
     elementId,
     number,
-    channel: String(channel),
+    channel: String(sent?.detail['channel']),
     idempotencyKey: String(detail['idempotencyKey']),
   };
 }

@@ -41,14 +41,15 @@ export class InstanceCommands {
     return new InstanceCommands(this.#submit, this.#actor, key);
   }
 
-  /** The history records `reason` with the command, and `command` as its name. */
+  /** The history records `reason` and `detail` with the command, and `command` as its name. */
   async run(
     instanceId: string,
     stimulus: CommandStimulus,
     reason: string | null = null,
     command: string = stimulus.kind,
+    detail: Readonly<Record<string, string>> = {},
   ): Promise<InstanceAfterTurn> {
-    const cause = commandCause({ command, reason }, this.#actor);
+    const cause = commandCause({ command, reason, ...detail }, this.#actor);
     return appliedTo(instanceId, await this.#turn(instanceId, stimulus, { cause }));
   }
 

@@ -1,11 +1,12 @@
 /** Reads pending deliveries for operators. It never reads a body or a header, which may hold secrets. */
 import * as lists from '../../../base/operate/list-filters.ts';
 import type { Scope } from '../../ports/scope.ts';
-import type { Sent } from '../../ports/transport.ts';
+import type { Delivery, Sent } from '../../ports/transport.ts';
 import type { Database } from '../driver/database.ts';
 import { returningFirst } from '../driver/returning.ts';
 import { opening } from '../encryption/open-rows.ts';
 import { doubtSinceOf, IS_ADDRESS_CHANGED, isKeyExpired, isOnce, needsDecision } from '../outbox/doubt.ts';
+import { undoableCallOf } from '../tasks/contract-rules.ts';
 import { either, stateIs, whereFiltered, type FilterOf } from './filters.ts';
 import { byIdText, readLargePage, runComposed, type Page, type PageRequest } from './list.ts';
 import { rowsInScope, type Scoped } from './scope.ts';
@@ -141,7 +142,7 @@ export const listFailingChannels: typeof countFailingDeliveries = async (databas
 export const READ_DELIVERY_STATE = {
   name: 'read_delivery_state',
   text: `
-SELECT ${COLUMNS}, ${needsDecision('outbox')} AS "needsDecision"
+SELECT ${COLUMNS}, ${needsDecision('outbox')} AS "needsDecision", ${undoableCallOf('outbox')} AS "undoableCall"
 FROM outbox
 WHERE id = $1::uuid`,
 };
@@ -153,6 +154,6 @@ export type DeliveryState = Pick<
 
 /** Returns null if there is no such delivery, or it has been sent. */
 export const readDeliveryState = returningFirst<
-  Omit<DeliveryRow, 'lastError'> & { readonly needsDecision: boolean },
+  Omit<DeliveryRow, 'lastError'> & Pick<Delivery, 'undoableCall'> & { readonly needsDecision: boolean },
   [id: string]
 >(READ_DELIVERY_STATE);

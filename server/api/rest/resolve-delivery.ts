@@ -68,7 +68,12 @@ export const resolveDeliveryRoute: RestRoute = defineRoute({
       const own = instances.by(caller.principal);
       const commands =
         outcome.kind === 'bpmnError' ? own : own.withKey({ tenant, module, channel, dedupKey });
-      await commands.run(instanceId, stimulus, reason, RESOLVE_DELIVERY);
+      // The row goes, so only this entry can tell a later callback that the call has undo steps.
+      const call = row.undoableCall && {
+        idempotencyKey: dedupKey,
+        undoableCall: String(row.undoableCall.number),
+      };
+      await commands.run(instanceId, stimulus, reason, RESOLVE_DELIVERY, call ?? {});
     } else {
       if (body.errorCode !== null)
         throw invalidField('errorCode', 'needs a call, and this delivery is a send');

@@ -10,6 +10,7 @@ const flows = {
   judged: `steps: [${JUDGED}, { end: done }]`,
   looped: `steps: [{ for-each: item, in: '=[1]', steps: [${JUDGED}] }, { end: done }]`,
   beside: `steps: [{ parallel: [[${JUDGED}], [{ wait: { timer: { after: '=duration(script[2])' } } }]] }, { end: done }]`,
+  caught: `steps: [{ try: [{ call: plain, ${CALL}, response: { channel: answers } }], on-error: { steps: [{ end: no }] } }, { end: done }]`,
   echoed: `steps: [${JUDGED.replace('throws:', 'response: { channel: answers }, throws:')}, { end: done }]`,
   plain: `steps: [{ call: plain, ${CALL} }, { end: paid }]`,
   saga: `steps: [{ call: once, ${CALL}, ${UNDO} }, { end: paid }]`,
@@ -165,14 +166,14 @@ const historyOf = async (id) => (await shop.engine.get(`/sutra/instances/${id}/h
 const countOf = async (id, name) => (await historyOf(id)).filter(({ event }) => event === name).length;
 
 /** Resolves an order's held request with a result, twice. */
-async function resolvedWith(flow, result) {
+async function resolvedWith(flow, result, body: object = { result }) {
   const id = await shop.start(flow, ['hold']);
   const key = await eventually(() => shop.keysOf(id)[0]);
   if (flow === 'beside6') await eventually(async () => (await shop.engine.instance(id)).status === 'failed');
   const delivery = await deliveryOf(id);
   await shop.passTime(id, 'PT1M');
   await eventually(async () => (await deliveryOf(id)).state === 'poisoned');
-  const resolve = () => shop.engine.post(`/admin/deliveries/${delivery.id}/resolve`, { result });
+  const resolve = () => shop.engine.post(`/admin/deliveries/${delivery.id}/resolve`, body);
   assert.deepEqual([(await resolve()).status, (await resolve()).status], [200, 404]);
   return { id, answer: () => shop.release(key, 200), resolve };
 }
@@ -218,12 +219,14 @@ for (const [edition, header] of [
   [5, 'idempotency-key'],
   [6, 'correlation-id'],
 ] as const)
-  test(`a callback is noted once if the call has thrown for a resolution's result: ${header}`, async () => {
-    for (const [result, droppedCount] of [
-      ['no', 1],
-      ['yes', 0],
+  test(`a callback is noted once if a resolution has made the call throw, and is an incident if it has undo steps: ${header}`, async () => {
+    for (const [flow, body, droppedCount, incidentCount] of [
+      ['echoed', { result: { id: 'no' } }, 1, 1],
+      ['echoed', { errorCode: 'DECLINED' }, 1, 1],
+      ['echoed', { result: { id: 'yes' } }, 0, 0],
+      ['caught', { errorCode: 'DECLINED' }, 1, 0],
     ] as const) {
-      const { id } = await resolvedWith(`echoed${edition}`, { id: result });
+      const { id } = await resolvedWith(`${flow}${edition}`, null, body);
       for (const _try of [1, 2]) {
         const { status } = await shop.engine.post(
           `/answers${edition}`,
@@ -233,5 +236,9 @@ for (const [edition, header] of [
         assert.equal(status, 422);
       }
       assert.deepEqual([await countOf(id, 'resultDropped'), shop.keysOf(id).length], [droppedCount, 1]);
+      const incidents = await shop.incidentsOf(id);
+      assert.equal(incidents.length, incidentCount);
+      for (const { message } of incidents)
+        assert.match(message, /^call \d+ on once succeeded .* undo its effect there/);
     }
   });
