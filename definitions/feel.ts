@@ -14,7 +14,7 @@ import { childExpressions, type Expression } from './feel/ast.ts';
 import { Meter, type TurnBudget } from './feel/budget.ts';
 import { refusedBuiltins, usePatterns } from './feel/builtins/index.ts';
 import { ParseError } from './feel/check-text.ts';
-import { Evaluation, type Warning } from './feel/compile/evaluation.ts';
+import { Evaluation, type CallObserver, type Warning } from './feel/compile/evaluation.ts';
 import { compileProgram, type Program } from './feel/compile/program.ts';
 import { builtinsOf, type FeelDialect } from './feel/dialect.ts';
 import { FeelSyntaxError } from './feel/errors.ts';
@@ -27,7 +27,7 @@ export { defaultCostLimits, TurnBudget, TurnBudgetError, type CostLimits } from 
 export { FeelEvaluationError, FeelSyntaxError } from './feel/errors.ts';
 export { ALL_VARIABLES, type ResultForm } from './feel/camunda/names.ts';
 export type { FeelDialect } from './feel/dialect.ts';
-export type { Warning } from './feel/compile/evaluation.ts';
+export type { CallObserver, Warning } from './feel/compile/evaluation.ts';
 
 /**
  * Gives the value of a variable, or undefined when the scope has none of that name.
@@ -64,6 +64,7 @@ export interface CompiledExpression {
     turn: TurnBudget,
     onWarning?: (warning: Warning) => void,
     failures?: Failures,
+    onCall?: CallObserver,
   ) => Value;
 }
 
@@ -128,9 +129,10 @@ function refuseUnknownFunctions({ calledNames }: Program, dialect: FeelDialect):
 }
 
 function evaluatorOf(program: Program, patterns: RegularExpressions | null): CompiledExpression['evaluate'] {
-  return (lookup, turn, onWarning, failures) => {
+  return (lookup, turn, onWarning, failures, onCall) => {
     const meter = new Meter(turn);
     const run = new Evaluation(meter, onWarning, failures);
+    run.onCall = onCall;
     if (patterns !== null) {
       patterns.beginEvaluation();
       usePatterns(run, patterns);

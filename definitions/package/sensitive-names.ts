@@ -149,7 +149,7 @@ export function changingPartsOf(text: CompiledExpression): readonly CompiledExpr
 }
 
 /** Lists the operands of a chain of `+`, or else the expression itself. */
-export function operandsOf(tree: Expression): readonly Expression[] {
+function operandsOf(tree: Expression): readonly Expression[] {
   return tree.kind === 'arithmetic' && tree.operator === '+'
     ? [tree.left, tree.right].flatMap(operandsOf)
     : [tree];

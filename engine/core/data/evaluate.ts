@@ -5,6 +5,7 @@ import { ownProperty, Temporal, type Context, type Value } from '../../../defini
 import {
   ALL_VARIABLES,
   TurnBudgetError,
+  type CallObserver,
   type CompiledExpression,
   type VariableLookup,
   type Warning,
@@ -17,6 +18,7 @@ import { stopsAtFailures } from '../../../definitions/model/rules.ts';
 import { expressionsIn } from '../../../definitions/model/variables/variable-reads.ts';
 import { MAX_NAME_LENGTH } from '../../../definitions/notations/bpmn/q-values.ts';
 import { nullCauseOf, reportNullCondition } from '../conditions/null-conditions.ts';
+import { CallResults } from '../hiding/computed-parts.ts';
 import { noteCutsOfExpression } from '../hiding/cut-secrets.ts';
 import { sentValue } from '../messages/sent-value.ts';
 import { calledInstanceId } from '../state/called-instance.ts';
@@ -95,8 +97,9 @@ export function evaluate(step: Step, site: Site, expression: CompiledExpression,
 /** Evaluates an expression whose data may come later, so that it gives null where `evaluate` would fail. @throws ElementFailure */
 export function evaluateSoFar(step: Step, site: Site, expression: CompiledExpression): Value {
   const find = lookupAt(step, site, undefined);
-  const value = compute(step, expression, find);
-  noteCutsOfExpression(step, site, expression, find, value);
+  const calls = callResultsAt(site);
+  const value = compute(step, expression, find, undefined, undefined, calls?.note);
+  noteCutsOfExpression(step, site, expression, find, value, calls);
   return value;
 }
 
@@ -129,10 +132,15 @@ export function evaluateOver(
   find: VariableLookup,
 ): Value {
   const failures = new Failures(stopsAtFailures(site.scope.graph.rules));
-  const value = compute(step, expression, find, undefined, failures);
+  const calls = callResultsAt(site);
+  const value = compute(step, expression, find, undefined, failures, calls?.note);
   judge(step, site, expression, failures);
-  noteCutsOfExpression(step, site, expression, find, value);
+  noteCutsOfExpression(step, site, expression, find, value, calls);
   return value;
+}
+
+function callResultsAt({ scope }: Site): CallResults | null {
+  return scope.writes.hasSecrets ? new CallResults() : null;
 }
 
 /** @throws ElementFailure if a part of the expression could not be computed, and that is fatal */
@@ -167,10 +175,11 @@ function compute(
   find: VariableLookup,
   onWarning?: (warning: Warning) => void,
   failures?: Failures,
+  onCall?: CallObserver,
 ): Value {
   let value: Value;
   try {
-    value = expression.evaluate(find, step.budget, onWarning, failures);
+    value = expression.evaluate(find, step.budget, onWarning, failures, onCall);
   } catch (cause) {
     const reason = cause instanceof Error ? cause.message : 'unknown error';
     throw new ElementFailure(

@@ -1,8 +1,11 @@
 /** Finds the parts of an expression's result that are computed from a secret, by walking the expression and the result together. */
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import { isContext, ownProperty, type Value } from '../../../definitions/data/values/value.ts';
-import type { CompiledExpression } from '../../../definitions/feel.ts';
+import { partOf, type CallObserver, type CompiledExpression } from '../../../definitions/feel.ts';
 import { childExpressions, type Expression } from '../../../definitions/feel/ast.ts';
-import { isSelection, mentionsOf, operandsOf } from '../../../definitions/package/sensitive-names.ts';
+import { isSelection, mentionsOf } from '../../../definitions/package/sensitive-names.ts';
+
+const SPLITTERS = ['split', 'extract'];
 
 /** Leaves out the copies, and whatever only stands beside a secret in a context or a list. */
 export function partsComputedFrom(
@@ -20,9 +23,6 @@ export function partsComputedFrom(
     namesSecret(node) ? partsComputedFrom(secretNames, { ...expression, tree: node }, value) : [];
   if (tree.kind === 'if')
     return [tree.consequent, tree.alternative].flatMap((node) => partsOfNode(node, result));
-  const operands = operandsOf(tree);
-  if (typeof result === 'string' && operands.length > 1)
-    return [result, ...piecesOf(result, operands, (node) => namesSecret(node) && !isSelection(node))];
   if (Array.isArray(result)) {
     const items = result as readonly Value[];
     if (tree.kind === 'list') return tree.items.flatMap((node, index) => partsOfNode(node, items[index]));
@@ -44,23 +44,25 @@ export function partsComputedFrom(
   });
 }
 
-/** Cuts a joined text at its constants, because an answer may quote the number without the `"pan="` before it. */
-function piecesOf(
-  text: string,
-  operands: readonly Expression[],
-  isSecret: (operand: Expression) => boolean,
-): readonly string[] {
-  const pieces: string[] = [];
-  let [from, hasSecret] = [0, false];
-  for (const operand of operands) {
-    if (operand.kind !== 'string') {
-      hasSecret ||= isSecret(operand);
-      continue;
-    }
-    const to = operand.value === '' ? -1 : text.indexOf(operand.value, from);
-    if (to === -1) continue;
-    if (hasSecret) pieces.push(text.slice(from, to));
-    [from, hasSecret] = [to + operand.value.length, false];
+/** Keeps the texts that the functions of one evaluation give, because an answer may quote a number without the `"pan="` before it. */
+export class CallResults {
+  readonly #byCall = new Map<Expression, Set<string>>();
+
+  readonly note: CallObserver = (call, result) => {
+    // Of the functions that give a list, only these make new texts.
+    const isSplit =
+      call.callee.kind === 'name' && SPLITTERS.includes(call.callee.name) && Array.isArray(result);
+    for (const text of isSplit ? (result as readonly unknown[]) : [result])
+      if (typeof text === 'string') getOrAdd(this.#byCall, call, () => new Set()).add(text);
+  };
+
+  /** Returns the texts of the calls that may have read a secret. A name that the expression declares itself may hold one. */
+  from(names: readonly string[], expression: CompiledExpression): readonly string[] {
+    const isOwn = (name: string): boolean => !expression.names.includes(name);
+    return [...this.#byCall].flatMap(([call, texts]) => {
+      const part = partOf(expression, call);
+      const mentions = mentionsOf(part);
+      return names.some((name) => mentions.has(name)) || part.names.some(isOwn) ? [...texts] : [];
+    });
   }
-  return hasSecret ? [...pieces, text.slice(from)] : pieces;
 }

@@ -24,13 +24,13 @@ import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { NamedValue } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { isBare } from './arrivals.ts';
-import { partsComputedFrom } from './computed-parts.ts';
+import { partsComputedFrom, type CallResults } from './computed-parts.ts';
 import { hidingProcessOf, keysIn } from './former-names.ts';
 import type { CutSecrets, ShownCuts } from './read-secrets.ts';
 import { ReplacedSecrets } from './replaced-secrets.ts';
 import { MAX_SEARCHED, searchableText, SensitiveValues } from './sensitive-values.ts';
 import { listed, QuotingText } from './short-fields.ts';
-import { MIN_CHARACTERS } from './text-search.ts';
+import { MIN_CHARACTERS, TextSearch } from './text-search.ts';
 import { namesIn } from './turn-hiding.ts';
 
 type Site = Pick<LiveToken, 'scope' | 'elementId'>;
@@ -68,16 +68,17 @@ export function noteCutsOfExpression(
   expression: CompiledExpression,
   find: Find,
   result: Value,
+  calls: CallResults | null,
 ): void {
   const { scope } = site;
-  if (!scope.writes.hasSecrets) return;
+  if (calls === null) return;
   const cuts = cutsAt(step, site);
   const mentions = mentionsOf(expression);
   const named = [...namesIn(scope)].filter((name) => mentions.has(name));
   noteInherited(step, scope, named);
   // The result of an expression that names a secret is hidden by its name, unless its author has declared it open.
   const secretNames = named.filter((name) => !UNPACKING_FUNCTIONS.includes(name) && !isCutter(name));
-  if (secretNames.length > 0) return noteNamed(cuts, scope, expression, find, result, secretNames);
+  if (secretNames.length > 0) return noteNamed(cuts, scope, expression, find, { result, calls }, secretNames);
   noteJoins(step, site, expression, find, result);
   for (const [name = '', ...rest] of expression.joinedPaths ?? [])
     noteUnpackers(cuts, [UNNAMED_FIELD], [inputOf(find(name) ?? null, rest, namesIn(scope), null)]);
@@ -104,14 +105,19 @@ function noteNamed(
   scope: LiveScope,
   expression: CompiledExpression,
   find: Find,
-  result: Value,
+  { result, calls }: { readonly result: Value; readonly calls: CallResults },
   names: readonly string[],
 ): void {
   const parts = partsComputedFrom(names, expression, result);
   if (parts.length === 0) return;
   const constants = new Set([...mentionsOf(expression)].map((text) => text.toLowerCase()));
   // `context put(order, "pan", card)` passes on fields that it does not name.
-  for (const text of newTextsOf(parts, inputsOf(scope, expression, find, true)))
+  const inputs = inputsOf(scope, expression, find, true);
+  const whole = newTextsOf(parts, inputs);
+  const pieces = new TextSearch(new Set(newTextsOf(calls.from(names, expression), inputs))).foundIn(
+    whole.join('\0'),
+  );
+  for (const text of new Set([...whole, ...pieces]))
     if (text.length >= MIN_CHARACTERS - 1 && !constants.has(text)) cuts.computed.push([text, names[0] ?? '']);
 }
 

@@ -340,6 +340,7 @@ describe('the answer to a call that has got a transient secret', () => {
   for (const t of [
     '=context put(order, "pan", card)',
     '=[{pan: card, sum: order.amount * 41}]',
+    '=string(order.amount * 41) + lower case(order.id) + replace(card, "4", "")',
     '=if card = null then null else {pan: card, sum: order.amount * 41}',
     '=for n in [41] return {pan: card, sum: order.amount * n}',
   ])
@@ -353,6 +354,13 @@ describe('the answer to a call that has got a transient secret', () => {
     '=[1, {pan: replace(card, " ", "")}]',
     '=if card = null then {} else {pan: replace(card, " ", "")}',
     '=for each in [card] return {pan: replace(each, " ", "")}',
+    '=for each in [card] return "pan=" + replace(each, " ", "")',
+    '=order.id + "-" + replace(card, " ", "")',
+    '=order.id + replace(card, " ", "") + "1"',
+    '=string join(["pan", replace(card, " ", "")], "=")',
+    '={a: "pan=" + replace(card, " ", "")}.a',
+    '="pan=" + split(replace(card, " ", "") + "/12", "/")[1]',
+    '=context put(order, "pan", "pan=" + replace(card, " ", ""))',
   ])
     test(`is withheld if it quotes what is computed in ${t}`, async () => {
       const options = { card: SPACED, declared: KEPT };
