@@ -4,6 +4,7 @@
  * `get entries(order)[1].value * 12` may even calculate with a secret, so the instance takes that function for a sensitive name.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
+import { memorySize } from '../../../definitions/data/values/memory-size.ts';
 import { isContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import type { Decision } from '../../../definitions/dmn/decisions.ts';
 import { calledIn, fieldsNamedIn, writtenTextsOf } from '../../../definitions/dmn/written-text.ts';
@@ -51,6 +52,8 @@ type Parts = ReadonlyMap<string, string>;
 /** A script's method is mentioned with its language, as `juel substring`. */
 const CUTTING_METHOD = /^\w+ substring$/;
 const ENCODING_FUNCTION = 'to base64';
+const MAX_INSPECTIONS = 10;
+const MAX_INSPECTED_BYTES = 64 * 1024;
 
 export function readsSecret(
   step: Step,
@@ -72,8 +75,13 @@ export function noteCutsOfExpression(
 ): void {
   const { scope } = site;
   if (calls === null) return;
-  const cuts = cutsAt(step, site);
   const mentions = mentionsOf(expression);
+  const values = (): Value[] => [
+    result,
+    ...readsIn(expression).map(({ path: [name = ''] }) => (mentions.has(name) ? (find(name) ?? null) : null)),
+  ];
+  if (!mayHaveSecrets(scope) && !isInspected(step, expression, values)) return;
+  const cuts = cutsAt(step, site);
   const named = [...namesIn(scope)].filter((name) => mentions.has(name));
   noteInherited(step, scope, named);
   // The result of an expression that names a secret is hidden by its name, unless its author has declared it open.
@@ -157,6 +165,8 @@ export function noteCutsOfDecision(
 ): void {
   const { scope } = site;
   if (!scope.writes.hasSecrets) return;
+  const values = (): Value[] => [result, ...[...readNames].map((name) => lookup(name) ?? null)];
+  if (!mayHaveSecrets(scope) && !isInspected(step, decision, values)) return;
   const cuts = cutsAt(step, site);
   const [hidden, written] = [namesIn(scope), writtenTextsOf(decision)];
   const isWritten = (word: string): boolean => written.some((text) => text.includes(word));
@@ -181,6 +191,16 @@ export function noteCutsOfDecision(
   noteComputed(cuts, result, sources, inputs, (text) => written.some((each) => hasWord(each, text)));
   const isFlattened = isCutting || spellsHiddenName(scope, result);
   noteParts(cuts, result, [...(isFlattened ? fields : []), ...quoted], inputs);
+}
+
+const inspectionsOfSteps = new WeakMap<Step, Map<object, number>>();
+
+/** A mere warning must not slow a turn down, so it rests on the first evaluations whose inputs and result are small. */
+function isInspected(step: Step, source: object, values: () => readonly Value[]): boolean {
+  const counts = getOrAdd(inspectionsOfSteps, step, () => new Map<object, number>());
+  const count = (counts.get(source) ?? 0) + 1;
+  counts.set(source, count);
+  return count <= MAX_INSPECTIONS && values().every((value) => memorySize(value) <= MAX_INSPECTED_BYTES);
 }
 
 /** Where the rules hide no such text, it is noted for a warning. */

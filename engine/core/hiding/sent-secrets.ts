@@ -25,6 +25,9 @@ const IDLE = 'IDLE ';
 /** The start of a longer value tells it from ordinary texts well enough. */
 const MAX_PATTERN_LENGTH = 32;
 
+/** A repeated part takes no room in the list. It counts a little, so that the search ends soon. */
+const SHARE_OF_REPEAT = 1 / 64;
+
 /** The pattern has the length of the text, so a position in one is a position in the other. */
 function patternOf(text: string): string {
   return text.replace(/[^]/g, (unit) => {
@@ -111,15 +114,30 @@ export function partsPassedOn(
   if (byPattern.size === 0) return [];
   const search = new TextSearch(byPattern.keys());
   const parts: NamedValue[] = [];
+  const seen = new Set<string>();
   let room = MAX_QUOTED_CHARACTERS;
   for (const [text] of sentAmong([...earlier, ...added].filter(isText), effects))
     for (const { at, name, key, length } of matchesIn(text, byPattern, search)) {
       const part = text.slice(at, at + length).replace(/^\p{Cs}|\p{Cs}$/gu, '');
-      parts.push(key === null ? asWordIfShort([part, name]) : [part, name, { key }]);
-      room -= part.length;
+      const id = `${key ?? ''}\0${part}`;
+      room -= seen.has(id) ? part.length * SHARE_OF_REPEAT : part.length;
       if (room < 0) return [[UNLISTED, name]];
+      if (seen.has(id)) continue;
+      seen.add(id);
+      for (const form of withUnescaped(part))
+        parts.push(key === null ? asWordIfShort([form, name]) : [form, name, { key }]);
     }
   return parts;
+}
+
+/** A call that parses a text as JSON finds the secret without its escapes. */
+function withUnescaped(part: string): readonly string[] {
+  if (!part.includes('\\')) return [part];
+  try {
+    return [part, (JSON.parse(`"${part}"`) as string).toLowerCase()];
+  } catch {
+    return [part];
+  }
 }
 
 function* matchesIn(

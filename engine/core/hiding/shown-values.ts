@@ -18,18 +18,22 @@ export function withoutOpen(
   secrets: () => SensitiveValues,
 ): readonly NamedValue[] {
   if (cut.length === 0) return cut;
-  const namesByProcess = new Map<ProcessDefinition, readonly string[]>();
-  const texts = scopes.flatMap(({ graph: { process }, variables }) =>
-    getOrAdd(namesByProcess, process, () => openNamesOf(process)).flatMap((name) =>
-      shownTextOf(ownProperty(variables, name), NO_NAMES).split('\0'),
-    ),
-  );
+  const texts = openTextsOf(scopes);
   if (texts.length === 0) return cut;
   const [whole, parts] = [secrets(), new SensitiveValues()];
   parts.addQuoted(cut);
   const shown = texts.filter((text) => whole.quotedIn(text).length === 0).join('\0');
   const open = new Set(parts.foundIn(shown).map(([text]) => text));
   return cut.filter(([text]) => !open.has(text));
+}
+
+function openTextsOf(scopes: readonly LiveScope[]): readonly string[] {
+  const namesByProcess = new Map<ProcessDefinition, readonly string[]>();
+  return scopes.flatMap(({ graph: { process }, variables }) =>
+    getOrAdd(namesByProcess, process, () => openNamesOf(process)).flatMap((name) =>
+      shownTextOf(ownProperty(variables, name), NO_NAMES).split('\0'),
+    ),
+  );
 }
 
 /**
@@ -60,10 +64,14 @@ export function shownCutWarnings(
   exposed: () => string,
 ): readonly WarningEffect[] {
   let text: string | undefined;
+  let open: ReadonlySet<string> | undefined;
   return [...cutsByElement].flatMap(({ processId, elementId, cuts: { texts, joins, computed } }) => {
     const all = [...texts, ...joins, ...computed.map(asWordIfShort)];
     const unknown = all.filter(([each]) => secrets().quotedIn(each).length === 0);
-    const unwanted = withoutOpen(unknown, scopes, secrets);
+    // `withoutOpen` keeps a short text, even if it is the whole value of an open variable.
+    const unwanted = withoutOpen(unknown, scopes, secrets).filter(
+      ([each]) => !(open ??= new Set(openTextsOf(scopes))).has(each),
+    );
     const [first] = unwanted.length === 0 ? [] : quotedAmong(unwanted, (text ??= exposed()));
     if (first === undefined) return [];
     return { kind: 'warning', event: 'secretComputed', elementId, detail: { processId, variable: first[1] } };

@@ -144,7 +144,7 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
 type Secrets = Pick<Found, 'unkept'> & Pick<EffectHiding, 'values'>;
 
 function warningsOf(
-  { effects }: Advanced,
+  result: Advanced,
   { before, shownCuts }: HiddenTurn,
   scopes: readonly LiveScope[],
   { unkept, values }: Secrets,
@@ -153,7 +153,7 @@ function warningsOf(
     // The snapshot before the first turn has no token, but already has the start's variables.
     ...tinySecretWarnings(scopes, variablesByScope(before), before.tokens.length === 0),
     ...(hidesUnrecognised(scopes) ? [] : unkeptSecretWarnings(unkept)),
-    ...shownCutWarnings(shownCuts?.values() ?? [], scopes, values, () => exposedTextOf(scopes, effects)),
+    ...shownCutWarnings(shownCuts?.values() ?? [], scopes, values, () => exposedTextOf(scopes, result)),
   ];
 }
 
@@ -179,9 +179,14 @@ function listedForAnswers(
 }
 
 /** Joins the texts that no name hides from a view, and those that an answer may quote. */
-function exposedTextOf(scopes: readonly LiveScope[], effects: readonly Effect[]): string {
+function exposedTextOf(scopes: readonly LiveScope[], { snapshot, effects }: Advanced): string {
   const variables = scopes.map((scope) => shownTextOf(scope.variables, namesIn(scope)));
-  return [...variables, shownTextOf(requestsIn(effects), NO_NAMES)].join('\0');
+  const titles = [snapshot, ...(snapshot.parts ?? [])]
+    .flatMap(({ waits }) => waits)
+    .flatMap((wait) =>
+      wait.kind === 'user-task' ? [wait.task?.title ?? null, wait.task?.description ?? null] : [],
+    );
+  return [...variables, shownTextOf([titles, requestsIn(effects)], NO_NAMES)].join('\0');
 }
 
 function hasTransientIn(scopes: readonly LiveScope[]): boolean {

@@ -145,9 +145,26 @@ describe('the answer to a call that has got a transient secret', () => {
 
   test('withholds all data if a text that is passed on has too many parts with the pattern', async () => {
     const { name, id } = await begin((call) => [charge(call), tell(call)]);
-    await readers.answer(name, { note: `${'7'.repeat(100_000)}${NUMBER}7` });
+    const digits = Array.from({ length: 20_000 }, (_, index) => index).join('');
+    await readers.answer(name, { note: `${digits}${NUMBER}7` });
     await readers.answer(name, { pan: NUMBER });
     assert.doesNotMatch(await readers.read(id), SECRET);
+    assert.deepEqual((await variablesOf(id)).order, { withheld: 'card' });
+  });
+
+  test('shows other data if a text that is passed on only repeats a part', async () => {
+    const { name, id } = await begin((call) => [charge(call), tell(call)]);
+    await readers.answer(name, { note: `${'7'.repeat(100_000)}${NUMBER}7` });
+    await readers.answer(name, { pan: NUMBER, state: 'fine' });
+    assert.deepEqual((await variablesOf(id)).told, { pan: { withheld: 'card' }, state: 'fine' });
+  });
+
+  test('hides a secret that a later call takes out of a JSON text, where it is escaped', async () => {
+    const card = 'hu"nter\\42x';
+    const { name, id } = await begin((call) => [charge(call), tell(call)], { card });
+    await readers.answer(name, { note: JSON.stringify({ password: card }) });
+    await readers.answer(name, { password: card });
+    assert.deepEqual((await variablesOf(id)).told, { password: { withheld: 'card' } });
   });
 
   for (const isLoop of [false, true])
@@ -449,6 +466,32 @@ describe('the answer to a call that has got a transient secret', () => {
     ['no copy', (call) => [cleaned(call, { t: '="pay " + card', id: '=order.id + "x"' })], []],
     ['no value that a name hides', (call) => [{ set: { pan: CLEAN } }, cleaned(call, { t: '=pan' })], []],
     ['no open value', (call) => [{ set: { end: CLEAN } }, cleaned(call, { t: '=end' })], []],
+    [
+      'a cut in a title',
+      () => [{ 'user-task': 'Check', title: '=substring(note, 2, 9)', id: 'here' }],
+      ['card'],
+    ],
+    [
+      'no cut from a large text, whose inspection would be slow',
+      () => [
+        { set: { large: '=note + string join(for i in 1..20000 return "word ")' } },
+        { set: { cut: '=substring(large, 2, 9)' } },
+      ],
+      [],
+    ],
+    ['no short open value', () => [{ set: { end: '=substring(card, 17)' } }], []],
+    [
+      'no late run of a wide loop, whose inspection would be slow',
+      () => [
+        {
+          'for-each': 'i',
+          in: '=for k in 1..30 return k',
+          steps: [{ set: { cut: '=if i = 30 then substring(note, 2, 9) else null' } }],
+          collect: { cuts: 'cut' },
+        },
+      ],
+      [],
+    ],
     ['no body of a send, which has no answer', (send) => [{ send, body: CLEAN }], []],
     ['nothing in edition 6', (call) => [cleaned(call)], [], 6],
   ] as const)
