@@ -10,7 +10,7 @@ const flows = {
   judged: `steps: [${JUDGED}, { end: done }]`,
   looped: `steps: [{ for-each: item, in: '=[1]', steps: [${JUDGED}] }, { end: done }]`,
   beside: `steps: [{ parallel: [[${JUDGED}], [{ wait: { timer: { after: '=duration(script[2])' } } }]] }, { end: done }]`,
-  caught: `steps: [{ try: [{ call: plain, ${CALL}, response: { channel: answers } }], on-error: { steps: [{ end: no }] } }, { end: done }]`,
+  caught: `steps: [{ try: [{ call: once, ${CALL}, response: { channel: answers } }], on-error: { steps: [{ end: no }] } }, { end: done }]`,
   echoed: `steps: [${JUDGED.replace('throws:', 'response: { channel: answers }, throws:')}, { end: done }]`,
   plain: `steps: [{ call: plain, ${CALL} }, { end: paid }]`,
   saga: `steps: [{ call: once, ${CALL}, ${UNDO} }, { end: paid }]`,
@@ -236,7 +236,8 @@ for (const [edition, header] of [
         assert.equal(status, 422);
       }
       assert.deepEqual([await countOf(id, 'resultDropped'), shop.keysOf(id).length], [droppedCount, 1]);
-      const incidents = await shop.incidentsOf(id);
+      // An error code that nothing catches fails the instance, which is an incident of another kind.
+      const incidents = (await shop.incidentsOf(id)).filter(({ kind }) => kind === 'outcome-unknown');
       assert.equal(incidents.length, incidentCount);
       for (const { message } of incidents)
         assert.match(message, /^call \d+ on once succeeded .* undo its effect there/);
