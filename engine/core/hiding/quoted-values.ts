@@ -25,6 +25,11 @@ export interface Candidates {
   readonly inParts: readonly NamedValue[];
   /** The turn has computed these texts from parts of secrets, or has found that they may quote a tiny one. */
   readonly cut: readonly NamedValue[];
+  /**
+   * These texts of an answer may quote a transient secret, or this is null if the instance has no pattern of one. They are listed
+   * even under a sensitive name, because a later call may take the secret out of them.
+   */
+  readonly suspects: readonly NamedValue[] | null;
   /** These names are sensitive in the whole instance, so whatever stands under them is hidden anyway. */
   readonly rootNames: ReadonlySet<string>;
 }
@@ -33,12 +38,16 @@ export interface Candidates {
 export function quotedValuesOf(
   snapshot: Snapshot,
   { quotedValues: earlier = [], nextSequence }: Snapshot,
-  { dropped, droppedShared, droppedSent, inParts, cut, rootNames }: Candidates,
+  { dropped, droppedShared, droppedSent, inParts, cut, suspects, rootNames }: Candidates,
   marksOverflow: boolean,
 ): readonly NamedValue[] {
   const { parts = [], aliases, agenda = [], interruptedCalls = [] } = snapshot;
-  const search = (wanted: readonly NamedValue[], data: () => unknown): readonly NamedValue[] =>
-    wanted.length === 0 ? wanted : quotedAmong(wanted, shownTextOf(data() as Value, rootNames));
+  const search = (
+    wanted: readonly NamedValue[],
+    data: () => unknown,
+    hidden = rootNames,
+  ): readonly NamedValue[] =>
+    wanted.length === 0 ? wanted : quotedAmong(wanted, shownTextOf(data() as Value, hidden));
   const outsideParts = (): unknown => [
     dataIn(snapshot),
     snapshot.undoValues?.map(([, value]) => value),
@@ -54,13 +63,17 @@ export function quotedValuesOf(
   const awaitsOutcome =
     snapshot.waits.some(({ kind, id }) => kind === 'call' && id < nextSequence) ||
     interruptedCalls.some(({ state }) => state === 'awaited');
-  const kept = isLooping || awaitsOutcome ? earlier : search(earlier, everything);
+  const kept =
+    isLooping || awaitsOutcome
+      ? earlier
+      : search(earlier, everything, suspects === null ? rootNames : NO_NAMES);
   const isParted = snapshot.tokens.some(({ loop }) => loop?.isParted === true);
   const unchecked = [...(isParted || awaitsOutcome ? droppedShared : []), ...droppedSent];
   // The snapshot lacks a call's request, which may be the only place that holds a computed text.
   const hasCall = isParted || snapshot.waits.some(({ kind }) => kind === 'call');
   const computed = hasCall ? cut : search(cut, everything);
-  const added = [...search(dropped, everything), ...search(inParts, outsideParts), ...unchecked, ...computed];
+  const gone = [...search(dropped, everything), ...search(suspects ?? [], everything, NO_NAMES)];
+  const added = [...gone, ...search(inParts, outsideParts), ...unchecked, ...computed];
   return added.length === 0 ? kept : withinLimit([...kept, ...added], marksOverflow);
 }
 

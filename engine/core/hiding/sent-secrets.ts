@@ -10,7 +10,7 @@ import type { NamedValue } from '../state/snapshot.ts';
 import type { Stimulus } from '../state/stimulus.ts';
 import { arrivalOf, leavesOf } from './arrivals.ts';
 import { keysIn } from './former-names.ts';
-import { MAX_QUOTED_CHARACTERS, sentAmong, withinLimit } from './quoted-values.ts';
+import { MAX_QUOTED_CHARACTERS, NO_NAMES, sentAmong, withinLimit } from './quoted-values.ts';
 import { PREFIX_CHARACTERS, UNLISTED } from './sensitive-values.ts';
 import { MAX_SHORT_CHARACTERS, standsOut } from './short-fields.ts';
 import { TextSearch } from './text-search.ts';
@@ -88,13 +88,17 @@ export function withIdlePatterns(
   earlier: readonly NamedValue[],
 ): readonly NamedValue[] {
   if (listed === earlier) return listed;
-  const patterns = earlier.filter(([entry]) => entry.startsWith(PATTERN) || entry.startsWith(IDLE));
+  const patterns = earlier.filter(isPattern);
   if (patterns.length === 0 || !listed.some(isText)) return listed;
   const present = new Set(listed.map(([entry]) => entry));
   const idle = patterns
     .filter(([entry]) => !present.has(entry))
     .map(([entry, name]): NamedValue => [entry.replace(PATTERN, IDLE), name]);
   return withinLimit([...listed, ...idle], true);
+}
+
+export function isPattern([entry]: NamedValue): boolean {
+  return entry.startsWith(PATTERN) || entry.startsWith(IDLE);
 }
 
 function isText([entry]: NamedValue): boolean {
@@ -104,19 +108,35 @@ function isText([entry]: NamedValue): boolean {
 /**
  * Returns the parts that may be a secret, of the listed texts that a request holds, or `UNLISTED` if they do not fit the list.
  * @param added the texts that this turn lists
+ * @param computed the texts that it has computed from sensitive variables, which may hold a listed text
  */
 export function partsPassedOn(
   earlier: readonly NamedValue[],
   added: readonly NamedValue[],
+  computed: readonly NamedValue[],
   effects: readonly Effect[],
 ): readonly NamedValue[] {
   const byPattern = patternsIn(earlier, [PATTERN, IDLE]);
   if (byPattern.size === 0) return [];
+  const parts = partsOf([...sentAmong(earlier, effects), ...sentAmong(added, effects)], byPattern);
+  const inComputed = partsOf(sentAmong(computed, effects), byPattern);
+  const overflow = [parts, inComputed].find(([first]) => first?.[0] === UNLISTED);
+  if (overflow !== undefined || inComputed.length === 0) return overflow ?? parts;
+  // Any other part may be a new transient secret, which must not be stored.
+  const listed = [...earlier, ...added].map(([text]) => text).join('\0');
+  const known = new Set(new TextSearch(inComputed.map(([text]) => text)).foundIn(listed));
+  return [...parts, ...inComputed.filter(([text]) => known.has(text))];
+}
+
+function partsOf(
+  texts: readonly NamedValue[],
+  byPattern: ReadonlyMap<string, readonly Wanted[]>,
+): readonly NamedValue[] {
   const search = new TextSearch(byPattern.keys());
   const parts: NamedValue[] = [];
   const seen = new Set<string>();
   let room = MAX_QUOTED_CHARACTERS;
-  for (const [text] of sentAmong([...earlier, ...added].filter(isText), effects))
+  for (const [text] of texts.filter(isText))
     for (const { at, name, key, length } of matchesIn(text, byPattern, search)) {
       const part = text.slice(at, at + length).replace(/^\p{Cs}|\p{Cs}$/gu, '');
       const id = `${key ?? ''}\0${part}`;
@@ -153,22 +173,15 @@ function* matchesIn(
           yield { ...wanted, at };
 }
 
-/**
- * Returns the texts that a program has sent with the stimulus, and that have one of the listed patterns.
- * @param hidden whatever stands under these names is hidden anyway
- */
-export function textsWithPatterns(
-  stimulus: Stimulus,
-  listed: readonly NamedValue[],
-  hidden: ReadonlySet<string>,
-): readonly NamedValue[] {
+/** Returns the texts that a program has sent with the stimulus, and that have one of the listed patterns. */
+export function textsWithPatterns(stimulus: Stimulus, listed: readonly NamedValue[]): readonly NamedValue[] {
   const byPattern = patternsIn(listed, [PATTERN]);
   if (byPattern.size === 0) return [];
   const search = new TextSearch(byPattern.keys());
   const answer = answerIn(stimulus);
-  const keys = [...keysIn(answer, hidden)];
+  const keys = [...keysIn(answer)];
   const otherKeys = keys.filter((key) => !/^[\p{L}_-]+$/u.test(key));
-  const texts = lowered([...otherKeys, ...leavesOf(answer, hidden).map(([, text]) => text)]);
+  const texts = lowered([...otherKeys, ...leavesOf(answer, NO_NAMES).map(([, text]) => text)]);
   const inTexts = texts.flatMap((text): readonly NamedValue[] => {
     const [found] = matchesIn(text, byPattern, search);
     return found === undefined ? [] : [asWordIfShort([text, found.name])];

@@ -10,6 +10,7 @@ import { NO_NAMES, quotedAmong, shownTextOf } from './quoted-values.ts';
 import type { ShownCuts } from './read-secrets.ts';
 import { SensitiveValues, UNLISTED } from './sensitive-values.ts';
 import { asWordIfShort } from './sent-secrets.ts';
+import { TextSearch } from './text-search.ts';
 
 /** Leaves out the cuts that a variable with `sensitive: false` shows. A text that quotes a secret whole is not shown. */
 export function withoutOpen(
@@ -46,9 +47,10 @@ export function withoutShown(
   secrets: () => SensitiveValues,
 ): readonly NamedValue[] {
   if (values.length === 0 || values[0]?.[0] === UNLISTED) return values;
+  const search = new TextSearch(values.map(([text]) => text));
   const shown = joined()
     .split('\0')
-    .filter((text) => secrets().quotedIn(text).length === 0);
+    .filter((text) => search.foundIn(text).length > 0 && secrets().quotedIn(text).length === 0);
   const quoted = new Set(quotedAmong(values, shown.join('\0')).map(([text]) => text));
   return values.filter(([text]) => !quoted.has(text));
 }

@@ -33,6 +33,7 @@ import { SensitiveValues } from './sensitive-values.ts';
 import {
   asPatterns,
   asWordIfShort,
+  isPattern,
   partsPassedOn,
   textsWithPatterns,
   unkeptSecretWarnings,
@@ -111,7 +112,8 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
   const forAnswers = isStrict ? listedForAnswers(result, turn, scopes, { unkept, values }) : [];
   // A join may hold a transient secret whole, so it is listed only if stored data or a request has it anyway.
   const dropped = [...found.dropped, ...joins];
-  const parts = partsPassedOn(earlier, [...(turn.suspectTexts ?? []), ...cut, ...joins], result.effects);
+  const added = [...(turn.suspectTexts ?? []), ...cut, ...joins];
+  const parts = partsPassedOn(earlier, added, turn.cutSecrets?.computed ?? [], result.effects);
   const storedText = (): string => shownTextOf([...variablesByScope(before).values()], found.rootNames);
   const passedOn = [...sentAmong(joins, result.effects), ...withoutShown(parts, storedText, values)];
   const droppedSent = [...found.droppedSent, ...forAnswers, ...passedOn];
@@ -251,7 +253,7 @@ function suspectTextsOf(
   scopes: readonly LiveScope[],
   hidden: ReadonlySet<string>,
 ): readonly NamedValue[] {
-  const texts = stimulus === null ? [] : textsWithPatterns(stimulus, before.quotedValues ?? [], hidden);
+  const texts = stimulus === null ? [] : textsWithPatterns(stimulus, before.quotedValues ?? []);
   if (texts.length === 0) return texts;
   const old = new Set(shownTextOf([...variablesByScope(before).values()], hidden).split('\0'));
   const fresh = texts.filter(([text]) => !old.has(text));
@@ -372,6 +374,7 @@ function candidatesIn(
       effects,
     ),
     unkept: sentAmong(ordinary.secretsAmong(unstorable.collected(shared)), effects),
+    suspects: before.quotedValues?.some(isPattern) === true ? (suspectTexts ?? []) : null,
     inParts: ordinary.secretsAmong(inParts.collected(shared)),
     // Former names do not count, so their values stay listed for a replica that does not know them.
     rootNames: scopes[0] === undefined ? NO_NAMES : namesOf(scopes[0].graph.process),

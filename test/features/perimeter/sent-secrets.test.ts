@@ -107,13 +107,29 @@ describe('the answer to a call that has got a transient secret', () => {
     ['in a cut', (call) => [charge(call), tell(call, '=substring(answer.note, 3)')]],
     ['in a loop', (call) => [charge(call), { 'for-each': 'n', in: '=[1]', steps: [tell(call)] }]],
     ['and dropped', (call) => [charge(call), tell(call)], { declared: { answer: { transient: true } } }],
+    ...['answer', 'note'].flatMap((name) => {
+      const options = { declared: { [name]: { sensitive: true } } };
+      return [
+        [`under the sensitive name ${name}`, (call) => [charge(call), tell(call)], options],
+        [
+          `later, as ${name}`,
+          (call) => [charge(call), { call, id: 'pause', input: 'none' }, tell(call)],
+          options,
+        ],
+        [
+          `in a cut from ${name}`,
+          (call) => [charge(call), tell(call, '=substring(answer.note, 3)')],
+          options,
+        ],
+      ] as const;
+    }),
     ['with a long secret', (call) => [charge(call), tell(call)], { card: TOKEN }],
   ] as const)
     test(`is withheld from a call that takes the secret out of it, if it is passed on ${how}`, async () => {
       const { card = NUMBER } = options;
       const { name, id } = await begin(stepsOf, options);
       await readers.answer(name, { note: `charged 00${card}00 today` });
-      if (how === 'later') await readers.answer(name);
+      if (how.startsWith('later')) await readers.answer(name);
       const task = await readers.complain(name, `cannot read ${card} now`);
       assert.match(await readers.read(id), /cannot read \[withheld\] now/);
       await readers.retry(task);
@@ -121,6 +137,17 @@ describe('the answer to a call that has got a transient secret', () => {
       assert.doesNotMatch(await readers.read(id), SECRET);
       if (how !== 'in a loop') assert.equal((await variablesOf(id)).told.other, '1234567890123456');
     });
+
+  test('keeps no new transient secret that a later call gets in a computed input', async () => {
+    const steps = (call) => [
+      charge(call),
+      { set: { card: '=answer.next' } },
+      tell(call, '=replace(card, " ", "")'),
+    ];
+    const { name, id } = await begin(steps, { declared: { answer: { transient: true } } });
+    await readers.answer(name, { next: '5555 4444 3333 2222' });
+    assert.doesNotMatch(await stored(id), /5555 ?4444/);
+  });
 
   test('hides a short secret that a later call takes out of a word', async () => {
     const { name, id } = await begin((call) => [charge(call), tell(call)], { card: '7391' });
