@@ -109,16 +109,19 @@ function isText([entry]: NamedValue): boolean {
  * Returns the parts that may be a secret, of the listed texts that a request holds, or `UNLISTED` if they do not fit the list.
  * @param added the texts that this turn lists
  * @param computed the texts that it has computed from sensitive variables, which may hold a listed text
+ * @param stored returns the texts of the stored variables, joined by NUL
  */
 export function partsPassedOn(
   earlier: readonly NamedValue[],
   added: readonly NamedValue[],
   computed: readonly NamedValue[],
   effects: readonly Effect[],
+  stored: () => string,
 ): readonly NamedValue[] {
   const byPattern = patternsIn(earlier, [PATTERN, IDLE]);
   if (byPattern.size === 0) return [];
-  const parts = partsOf([...sentAmong(earlier, effects), ...sentAmong(added, effects)], byPattern);
+  const sent = withWholeTexts(sentAmong(earlier, effects), stored);
+  const parts = partsOf([...sent, ...sentAmong(added, effects)], byPattern);
   const inComputed = partsOf(sentAmong(computed, effects), byPattern);
   const overflow = [parts, inComputed].find(([first]) => first?.[0] === UNLISTED);
   if (overflow !== undefined || inComputed.length === 0) return overflow ?? parts;
@@ -126,6 +129,41 @@ export function partsPassedOn(
   const listed = [...earlier, ...added].map(([text]) => text).join('\0');
   const known = new Set(new TextSearch(inComputed.map(([text]) => text)).foundIn(listed));
   return [...parts, ...inComputed.filter(([text]) => known.has(text))];
+}
+
+/** The list has only the start of a text that did not fit, and the secret may come after it. */
+function withWholeTexts(texts: readonly NamedValue[], stored: () => string): readonly NamedValue[] {
+  const starts = texts.filter(
+    ([{ length }]) => length === PREFIX_CHARACTERS || length === PREFIX_CHARACTERS - 1,
+  );
+  if (starts.length === 0) return texts;
+  const long = new Set(
+    stored()
+      .split('\0')
+      .filter(({ length }) => length > PREFIX_CHARACTERS),
+  );
+  const whole = [...long].flatMap((text): readonly NamedValue[] => {
+    const found = starts.find(([start]) => text.startsWith(start));
+    return found === undefined ? [] : [[text, found[1]]];
+  });
+  return [...texts, ...whole];
+}
+
+/** Returns the computed texts that have taken over a part with a pattern from a listed text. A later turn may pass them on. */
+export function computedSuspects(
+  earlier: readonly NamedValue[],
+  added: readonly NamedValue[],
+  computed: readonly NamedValue[],
+): readonly NamedValue[] {
+  if (computed.length === 0) return computed;
+  const byPattern = patternsIn(earlier, [PATTERN, IDLE]);
+  if (byPattern.size === 0) return [];
+  const parts = partsOf(computed, byPattern);
+  if (parts.length === 0) return parts;
+  if (parts[0]?.[0] === UNLISTED) return computed.map(asWordIfShort);
+  const listed = [...earlier, ...added].map(([text]) => text).join('\0');
+  const known = new TextSearch(new TextSearch(parts.map(([text]) => text)).foundIn(listed));
+  return computed.filter(([text]) => known.foundIn(text).length > 0).map(asWordIfShort);
 }
 
 function partsOf(

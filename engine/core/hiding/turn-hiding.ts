@@ -33,6 +33,7 @@ import { SensitiveValues } from './sensitive-values.ts';
 import {
   asPatterns,
   asWordIfShort,
+  computedSuspects,
   isPattern,
   partsPassedOn,
   textsWithPatterns,
@@ -113,11 +114,17 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
   // A join may hold a transient secret whole, so it is listed only if stored data or a request has it anyway.
   const dropped = [...found.dropped, ...joins];
   const added = [...(turn.suspectTexts ?? []), ...cut, ...joins];
-  const parts = partsPassedOn(earlier, added, turn.cutSecrets?.computed ?? [], result.effects);
-  const storedText = (): string => shownTextOf([...variablesByScope(before).values()], found.rootNames);
+  const computed = turn.cutSecrets?.computed ?? [];
+  const storedText = (hidden = found.rootNames): string =>
+    shownTextOf([...variablesByScope(before).values()], hidden);
+  const parts = partsPassedOn(earlier, added, computed, result.effects, () => storedText(NO_NAMES));
   const passedOn = [...sentAmong(joins, result.effects), ...withoutShown(parts, storedText, values)];
   const droppedSent = [...found.droppedSent, ...forAnswers, ...passedOn];
-  const candidates = { cut, ...found, dropped, droppedSent };
+  const suspects = found.suspects && [
+    ...found.suspects,
+    ...withoutOpen(computedSuspects(earlier, added, computed), scopes, wholeValues),
+  ];
+  const candidates = { cut, ...found, dropped, droppedSent, suspects };
   let { failure } = result.snapshot;
   if (failure !== null && failure !== before.failure)
     failure = { ...failure, message: values().hide(failure.message) };

@@ -138,6 +138,57 @@ describe('the answer to a call that has got a transient secret', () => {
       if (how !== 'in a loop') assert.equal((await variablesOf(id)).told.other, '1234567890123456');
     });
 
+  const pause = (call) => ({ call, id: 'pause', input: 'none' });
+  const TAKEN = { pan: NUMBER, other: '1234567890123456' };
+  const TAKEN_SHOWN = { ...TAKEN, pan: { withheld: 'card' } };
+
+  for (const transient of [false, true])
+    test(`hides a secret that a later call takes out of a stored cut of a sensitive answer (transient: ${transient})`, async () => {
+      const set = { cut: '=substring(answer.note, 3)' };
+      const { name, id } = await begin((call) => [charge(call), { set }, pause(call), tell(call, '=cut')], {
+        declared: { answer: { sensitive: true, transient } },
+      });
+      for (const result of [{ note: QUOTE }, {}, TAKEN]) await readers.answer(name, result);
+      assert.deepEqual((await variablesOf(id)).told, TAKEN_SHOWN);
+    });
+
+  for (const sensitive of [undefined, true])
+    test(`hides a secret that a later call takes out of the end of a text that does not fit the list (sensitive: ${sensitive})`, async () => {
+      const { name, id } = await begin((call) => [charge(call), pause(call), tell(call)], {
+        declared: { answer: { sensitive } },
+      });
+      for (const result of [{ note: 'word '.repeat(56_000) + QUOTE }, {}, TAKEN])
+        await readers.answer(name, result);
+      assert.deepEqual((await variablesOf(id)).told, TAKEN_SHOWN);
+    });
+
+  for (const [where, request] of [
+    ['a path', { method: 'GET', path: '/texts/{text}' }],
+    ['a form', { 'content-type': 'application/x-www-form-urlencoded', body: '={t: text}' }],
+    ['XML', { 'content-type': 'application/xml', body: '={t: text}' }],
+    ['CSV', { 'content-type': 'text/csv', body: '=[{t: text}]' }],
+    ['a query', { method: 'GET', query: { q: '=text' } }],
+  ] as const)
+    for (const [what, card, stepsOf] of [
+      ['a text that quotes it', NUMBER, (call) => [charge(call), tell('peer')]],
+      ['it', "pä55 <w@rd>/+'&100%", () => [tell('peer', '=card')]],
+    ] as const)
+      test(`hides a secret if ${where} has encoded ${what}`, async (t) => {
+        const server = createServer((_, response) =>
+          response
+            .writeHead(200, { 'content-type': 'application/json' })
+            .end(JSON.stringify({ pan: card, state: 'fine' })),
+        );
+        const bind = `http://127.0.0.1:${await listen(t, server)}/`;
+        const { name, id } = await begin(stepsOf, {
+          card,
+          channels: [{ name: 'peer', transport: 'http', bind, request }],
+        });
+        if (card === NUMBER) await readers.answer(name, { note: `<a> & "${QUOTE}"` });
+        const told = await eventually(async () => (await variablesOf(id)).told);
+        assert.deepEqual(told, { pan: { withheld: 'card' }, state: 'fine' });
+      });
+
   test('keeps no new transient secret that a later call gets in a computed input', async () => {
     const steps = (call) => [
       charge(call),
