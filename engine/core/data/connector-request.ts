@@ -43,12 +43,16 @@ export interface Author {
   sent(value: Value): Value;
 }
 
-export function authorAt(step: Step, scope: LiveScope): Author {
+/** @param sentValues receives each value that leaves, before it is encoded */
+export function authorAt(step: Step, scope: LiveScope, sentValues?: Set<Value>): Author {
   const site = siteOf(scope, (step.running ?? scope).elementId);
   return {
     rules: scope.graph.rules,
     evaluate: (expression, find) => evaluateOver(step, site, expression, find),
-    sent: (value) => sentValue(step, site, value),
+    sent: (value) => {
+      sentValues?.add(value);
+      return sentValue(step, site, value);
+    },
   };
 }
 

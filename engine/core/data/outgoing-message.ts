@@ -38,8 +38,9 @@ export function outgoingMessage(
   scope: LiveScope,
   channel: ChannelDefinition | undefined,
   given: OutgoingMessage,
+  sentValues?: Set<Value>,
 ): OutgoingMessage {
-  return messageOn(channel, given, authorAt(step, scope));
+  return messageOn(channel, given, authorAt(step, scope, sentValues));
 }
 
 /** Does the work of `outgoingMessage` for any author. @throws ElementFailure */

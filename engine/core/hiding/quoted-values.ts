@@ -3,11 +3,9 @@
  * the quotation by the value. So when its variable goes, the snapshot lists the value for as long as something quotes it. It also
  * lists a part's value that is quoted outside that part, because a view reads only some parts.
  */
-import { formatOf } from '../../../definitions/data/formats/media-format.ts';
 import { LargeValueMemo } from '../../../definitions/data/values/large-value-memo.ts';
 import { isContext, type Value } from '../../../definitions/data/values/value.ts';
-import { URL_HEADER } from '../../../definitions/model/connector.ts';
-import type { Effect, SendEffect } from '../state/effect.ts';
+import type { Effect } from '../state/effect.ts';
 import type { CompensationRecord, NamedValue, Part, Snapshot, Wait } from '../state/snapshot.ts';
 import { PREFIX_CHARACTERS, searchableText, SensitiveValues, UNLISTED } from './sensitive-values.ts';
 import { ValueTable } from './value-table.ts';
@@ -96,33 +94,8 @@ export function sentAmong(values: readonly NamedValue[], effects: readonly Effec
 export function requestsIn(effects: readonly Effect[]): readonly Value[] {
   return effects.flatMap((effect) =>
     effect.kind === 'send' && effect.expectsAnswer
-      ? [effect.body, effect.headers, ...decodedTextsOf(effect)]
+      ? [effect.body, effect.headers, ...(effect.unencoded ?? [])]
       : [],
-  );
-}
-
-/** A service reads the values of a URL, a form, XML or CSV without their encoding. */
-function decodedTextsOf({ headers, contentType, body }: SendEffect): readonly string[] {
-  const url = headers[URL_HEADER] ?? '';
-  const texts = url.includes('%') ? [percentDecoded(url)] : [];
-  if (typeof body !== 'string') return texts;
-  const format = formatOf(contentType);
-  if (format === 'form') texts.push(percentDecoded(body.replaceAll('+', ' ')));
-  if (format === 'xml' && body.includes('&')) texts.push(xmlDecoded(body));
-  if (format === 'csv' && body.includes('""')) texts.push(body.replaceAll('""', '"'));
-  return texts;
-}
-
-function percentDecoded(text: string): string {
-  return text.replace(/(?:%[\da-f]{2})+/gi, (bytes) => new URLSearchParams(`v=${bytes}`).get('v') ?? bytes);
-}
-
-const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" };
-
-function xmlDecoded(text: string): string {
-  return text.replace(
-    /&(?:(amp|lt|gt|quot|apos)|#(\d{1,4}|x[\da-fA-F]{1,4}));/g,
-    (_, name: string = '', code: string = '') => ENTITIES[name] ?? String.fromCharCode(Number(`0${code}`)),
   );
 }
 

@@ -4,7 +4,7 @@
  * A `registered:` function is the same call on an internal channel, so that there is one way to wait for work.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
-import { setProperty, type Context } from '../../../definitions/data/values/value.ts';
+import { setProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import type { ServiceTask } from '../../../definitions/model/model.ts';
 import { originalBody, REQUEST_NAMES } from '../../../definitions/model/original-body.ts';
 import { callTarget, type CallTarget } from '../calls/call-target.ts';
@@ -101,6 +101,7 @@ export function startCall(
     terminalWait: terminalWaitOf(token, waitId),
     ...(callersUpToHandler(token) !== null && { isUndoable: true }),
     ...(digest !== null && { heedsDoubt: true }),
+    ...(request.unencoded.length > 0 && { unencoded: request.unencoded }),
   };
   const audited = auditRequest(step, token.scope, node, request.input, node.params);
   const keyed = fairnessKey === null ? effect : { fairnessKey, ...effect };
@@ -121,6 +122,7 @@ function deadlineOf({ context }: Step, { timeoutMs }: ServiceTask): number | nul
 interface Request extends Pick<SendEffect, 'channel' | 'headers' | 'contentType' | 'body' | 'priority'> {
   /** The request's body before it is converted to the channel's format. */
   readonly input: Context;
+  readonly unencoded: readonly Value[];
   readonly retries: number | null;
   readonly fairnessKey: string | null;
 }
@@ -157,10 +159,13 @@ function requestOf(
         }),
       }
     : { headers, contentType: node.contentType, body };
-  const message = outgoingMessage(step, token.scope, outgoing, given);
+  const sentValues = token.scope.writes.hasSecrets ? new Set<Value>() : undefined;
+  const message = outgoingMessage(step, token.scope, outgoing, given, sentValues);
+  sentValues?.delete(message.body);
   return {
     channel,
     input: body,
+    unencoded: [...(sentValues ?? [])],
     priority,
     retries,
     fairnessKey,

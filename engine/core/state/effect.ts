@@ -116,6 +116,8 @@ export interface SendEffect {
   readonly quotedCount?: number;
   /** The instance has sensitive values. The row says so, because a replica may not have heard of the package that declares them. */
   readonly hasSecrets?: true;
+  /** A call of such an instance has encoded these values in its URL, headers or body, where a search would miss them. They are not stored. */
+  readonly unencoded?: readonly Value[];
   /** Compensation can undo the call, so its outcome matters even after an interruption. */
   readonly isUndoable?: true;
   /** The call heeds doubt, which the rules of a caller may demand although its own do not. */
