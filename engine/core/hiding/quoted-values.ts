@@ -36,7 +36,7 @@ export interface Candidates {
 
 /** Returns the values to list in a turn's snapshot. The second parameter is the snapshot before that turn. */
 export function quotedValuesOf(
-  snapshot: Snapshot,
+  { snapshot, effects }: { readonly snapshot: Snapshot; readonly effects: readonly Effect[] },
   { quotedValues: earlier = [], nextSequence }: Snapshot,
   { dropped, droppedShared, droppedSent, inParts, cut, suspects, rootNames }: Candidates,
   marksOverflow: boolean,
@@ -63,12 +63,11 @@ export function quotedValuesOf(
   const awaitsOutcome =
     snapshot.waits.some(({ kind, id }) => kind === 'call' && id < nextSequence) ||
     interruptedCalls.some(({ state }) => state === 'awaited');
-  const kept =
-    isLooping || awaitsOutcome
-      ? earlier
-      : search(earlier, everything, suspects === null ? rootNames : NO_NAMES);
+  const keepsAll = isLooping || awaitsOutcome;
+  const kept = keepsAll ? earlier : search(earlier, everything, suspects === null ? rootNames : NO_NAMES);
+  const sentAgain = keepsAll ? [] : sentAmong(earlier, effects);
   const isParted = snapshot.tokens.some(({ loop }) => loop?.isParted === true);
-  const unchecked = [...(isParted || awaitsOutcome ? droppedShared : []), ...droppedSent];
+  const unchecked = [...(isParted || awaitsOutcome ? droppedShared : []), ...droppedSent, ...sentAgain];
   // The snapshot lacks a call's request, which may be the only place that holds a computed text.
   const hasCall = isParted || snapshot.waits.some(({ kind }) => kind === 'call');
   const computed = hasCall ? cut : search(cut, everything);

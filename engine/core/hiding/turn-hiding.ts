@@ -131,7 +131,7 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
   const hiding = { scopes, values, failure, hasUnseenValues, copies };
   const effects = result.effects.map((effect) => hiddenEffect(effect, hiding));
   effects.push(...warningsOf(result, turn, scopes, { unkept, values }));
-  const quoted = quotedValuesOf(result.snapshot, before, candidates, isStrict || parts.length > 0);
+  const quoted = quotedValuesOf(result, before, candidates, isStrict || parts.length > 0);
   const quotedValues = withIdlePatterns(quoted, earlier);
   const formerNames = scopes[0] && formerNamesAfter(before, result.snapshot, scopes[0].graph.process);
   const snapshot = {

@@ -230,6 +230,23 @@ describe('the answer to a call that has got a transient secret', () => {
       assert.doesNotMatch(await readers.read(id), SECRET);
     });
 
+  test('is withheld if the call before has got the same computed input', async () => {
+    const steps = (call) => [
+      { ...cleaned(call), id: 'first' },
+      cleaned(call),
+      { call, id: 'last', input: 'none' },
+    ];
+    for (const [note, shown] of [
+      [QUOTE, { withheld: 'card' }],
+      ['fine', 'fine'],
+    ]) {
+      const { name, id } = await begin(steps, { card: SPACED, declared: KEPT });
+      for (const result of [{}, { note }, {}]) await readers.answer(name, result);
+      assert.deepEqual((await variablesOf(id)).answer, { note: shown });
+      if (note === 'fine') assert.doesNotMatch(await stored(id), SECRET);
+    }
+  });
+
   test('shows the echoes of constants, of open variables and of what is computed beside a secret', async () => {
     const input = {
       all: '={t: substring(card, 2), kind: if card = null then "none" else "Plastic", sum: order.amount * 41}',
