@@ -62,7 +62,7 @@ export function quotedValuesOf(
   // The request of an earlier turn may hold the value, so its outcome may quote it, whether that is kept or has yet to come.
   const awaitsOutcome =
     snapshot.waits.some(({ kind, id }) => kind === 'call' && id < nextSequence) ||
-    interruptedCalls.some(({ state }) => state === 'awaited');
+    interruptedCalls.some(({ state }) => state !== 'succeeded' && state !== 'failed');
   const keepsAll = isLooping || awaitsOutcome;
   const kept = keepsAll ? earlier : search(earlier, everything, suspects === null ? rootNames : NO_NAMES);
   const sentAgain = keepsAll ? [] : sentAmong(earlier, effects);
