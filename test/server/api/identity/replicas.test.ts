@@ -5,6 +5,7 @@ import { request as httpRequest } from 'node:http';
 import { after, before, describe, it } from 'node:test';
 import pg from 'pg';
 import { within } from '../../../../base/within.ts';
+import { REFUSALS_PER_MINUTE } from '../../../../server/api/audit/refusal-budget.ts';
 import { postgresqlOnly } from '../../../support/database.ts';
 import { TestEngine } from '../../../support/engine.ts';
 import { eventually } from '../../../support/eventually.ts';
@@ -103,7 +104,12 @@ for (const target of postgresqlOnly()) {
         return database.statementCount() - countBefore - (performance.now() - startedAt) / 20;
       }
       assert.ok((await statementsOf(() => known.key)) < 15);
-      assert.ok((await statementsOf((index) => `sutra_wrong${index}`)) < 60);
+      const entryCount = async () => (await one.engine.database.knex('audit_entry')).length;
+      const entriesBefore = await entryCount();
+      const statements = await statementsOf((index) => `sutra_wrong${index}`);
+      // Each refusal that the audit log has room for takes one statement.
+      const entries = (await entryCount()) - entriesBefore;
+      assert.ok(entries <= REFUSALS_PER_MINUTE && statements - entries < 30, `${statements}, ${entries}`);
     });
 
     it('stop trusting their keys while they cannot read the principals, except for metrics', async (t) => {
