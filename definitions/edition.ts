@@ -151,6 +151,11 @@ export const behaviours = {
     now: 'On a channel with `ack-mode: on-complete`, the sender of a buffered message is held like any other, and gets its reply.',
     before: 'It gets 202 at once. It gets the reply only if it repeats the message with its idempotency key.',
   },
+  'nested-replies': {
+    since: 6,
+    now: 'If the replies ahead on a path outnumber the messages before them, an earlier request waits for the reply that is left over.',
+    before: 'It gets the first reply after which its path takes another message. The log says so once.',
+  },
   'acknowledged-dead-letters': {
     since: 6,
     now: 'A signed webhook that is stored as a dead letter is acknowledged, so its sender does not repeat it.',

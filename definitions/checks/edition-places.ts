@@ -13,6 +13,7 @@ import { requestExpressionsOf, type Connector } from '../model/connector.ts';
 import { lostJobDefaults } from '../model/job-defaults.ts';
 import { isActivity, messageTriggersOf, type FlowNode, type ProcessDefinition } from '../model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../model/package-model.ts';
+import { isReply, SPARE_REPLY, unansweredAfter } from '../model/paths.ts';
 import { dialectRules, rulesOfDecision, type DialectRule, type Rules } from '../model/rules.ts';
 import { DEFAULT_TERMS, editionTermsOf, type TaskTerms } from '../model/task-contract.ts';
 import { canBeInterrupted, startsParallelPath, undoableCallsOf } from '../model/undoable-calls.ts';
@@ -225,6 +226,7 @@ export const editionPlaces: Readonly<Record<LaterBehaviour, EditionPlaces | null
     }),
     edit: 'write ack-mode: on-persist, if no sender needs a reply',
   },
+  'nested-replies': { find: atNodes(mayLeaveEarlierRequests) },
   'one-content-for-a-key': {
     find: atChannels((channel, model) =>
       transportKindOf(channel)?.hasWorkers === true
@@ -421,13 +423,7 @@ function readsTerminalError(node: FlowNode): boolean {
 
 /** Whether the node replies on a branch that need not have taken a message, while a sender may wait on another. */
 function mayAnswerLosers(reply: FlowNode, process: ProcessDefinition, model: PackageModel): boolean {
-  if (!('reply' in reply) || reply.reply === null) return false;
-  const hasWaitingSender = (node: FlowNode, { id }: ProcessDefinition): boolean =>
-    (node.kind !== 'startEvent' || node.parentId !== id) &&
-    messageTriggersOf(node).some(
-      ({ source }) => model.channels.get(source.channel)?.ackMode === 'on-complete',
-    );
-  if (atNodes(hasWaitingSender)(model, model).length === 0) return false;
+  if (!isReply(reply) || !hasLaterSenders(model)) return false;
   const earlier = new Set<FlowNode>([reply]);
   for (const node of earlier) {
     if (messageTriggersOf(node).length > 0) continue;
@@ -440,6 +436,22 @@ function mayAnswerLosers(reply: FlowNode, process: ProcessDefinition, model: Pac
     for (const source of ids.flatMap((id) => process.nodes.get(id) ?? [])) earlier.add(source);
   }
   return isCalled(model, process);
+}
+
+/** The reply that is left over may be one of a caller. */
+function mayLeaveEarlierRequests(reply: FlowNode, process: ProcessDefinition, model: PackageModel): boolean {
+  if (!isReply(reply) || !hasLaterSenders(model)) return false;
+  return unansweredAfter(process, reply) === SPARE_REPLY || isCalled(model, process);
+}
+
+/** Whether a sender waits for a reply to a message that starts no instance. */
+function hasLaterSenders(model: PackageModel): boolean {
+  const hasWaitingSender = (node: FlowNode, { id }: ProcessDefinition): boolean =>
+    (node.kind !== 'startEvent' || node.parentId !== id) &&
+    messageTriggersOf(node).some(
+      ({ source }) => model.channels.get(source.channel)?.ackMode === 'on-complete',
+    );
+  return atNodes(hasWaitingSender)(model, model).length > 0;
 }
 
 function schemaText({ schemas }: PackageModel, name: string): string {

@@ -1,6 +1,6 @@
 /** Finds where a token can go along sequence flows and links. */
 import { getOrAdd } from '../../base/get-or-add.ts';
-import { isActivity, type FlowNode, type ProcessDefinition } from './model.ts';
+import { isActivity, messageTriggersOf, type FlowNode, type ProcessDefinition } from './model.ts';
 
 export function nodesOf({ nodes }: ProcessDefinition, ids: readonly string[]): readonly FlowNode[] {
   return ids.flatMap((id) => nodes.get(id) ?? []);
@@ -133,4 +133,41 @@ function reachedFrom(process: ProcessDefinition, first: readonly FlowNode[]): Re
   for (const node of reached)
     for (const next of nextNodesOf(process, node)) if (!beginsSidePath(next)) reached.add(next);
   return reached;
+}
+
+export const SPARE_REPLY = -1;
+
+/**
+ * Pairs the messages and replies on the paths from a node to the end of its process, like brackets.
+ * @param unanswered how many messages the path has passed without replying to them
+ * @returns `SPARE_REPLY` if a reply is left over on some path. Otherwise it is the least number of unanswered messages with which
+ *   the process can complete, or Infinity if it cannot.
+ */
+export function unansweredAfter(process: ProcessDefinition, from: FlowNode, unanswered = 0): number {
+  const pending: [FlowNode, number][] = [];
+  let leastAtEnd = Infinity;
+  const leave = (node: FlowNode, count: number): void => {
+    const next = nodesOf(process, successorsOf(process, node));
+    for (const each of next) pending.push([each, count]);
+    if (next.length > 0 || (node.kind === 'endEvent' && node.results.length > 0)) return;
+    const parent = process.nodes.get(node.parentId);
+    if (parent === undefined) leastAtEnd = Math.min(leastAtEnd, count);
+    else leave(parent, count);
+  };
+  leave(from, unanswered);
+  const leastAt = new Map<FlowNode, number>();
+  for (const [node, before] of pending) {
+    if (before >= (leastAt.get(node) ?? Infinity)) continue;
+    leastAt.set(node, before);
+    const count = before + Number(messageTriggersOf(node).length > 0) - Number(isReply(node));
+    if (count < 0) return SPARE_REPLY;
+    const firsts = node.kind === 'subProcess' ? nodesOf(process, node.start) : [];
+    for (const first of firsts) pending.push([first, count]);
+    if (firsts.length === 0) leave(node, count);
+  }
+  return leastAtEnd;
+}
+
+export function isReply(node: FlowNode): boolean {
+  return 'reply' in node && node.reply !== null;
 }

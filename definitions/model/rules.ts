@@ -302,6 +302,7 @@ const editionRules = {
   keepsDeadlinesOfFailures: 'deadlines-outlive-failures',
   keepsKeysInDoubt: 'doubt-of-requests',
   limitsEveryList: 'every-list-limited',
+  pairsNestedReplies: 'nested-replies',
   passesOnWorkerFailures: 'failures-of-workers',
   recordsDecisionValues: 'decision-values',
   refusesTasksForNobody: 'tasks-for-somebody',

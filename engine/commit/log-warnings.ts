@@ -26,6 +26,8 @@ const TINY_SHOWN = `${TINY_SECRET}; use edition 6, or declare each variable that
 const TINY_HIDDEN = `${TINY_SECRET}, so texts and results that look like it are withheld; to show one, declare its variable with sensitive: false`;
 const NOT_KEPT =
   'a call has sent this sensitive value, which the instance has not kept because it may be transient, so a result that quotes it is shown; use edition 6, or declare the result as sensitive too';
+const JOIN_STUCK =
+  'the join waits for a token that cannot come, and the instance only listens for events that do not interrupt it; move its tokens, or cancel it';
 
 export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void {
   for (const { event, elementId, detail } of warnings ?? []) {
@@ -52,12 +54,10 @@ export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void 
       log.warn('migration.variable-missing', { ...where, warning, ...detail });
     } else if (event === 'wideLoop') {
       const { fitsWithNewerFormat, ...facts } = detail;
-      const remedy =
-        fitsWithNewerFormat === true
-          ? ', or run sutra db migrate --raise-format for later loops, after which earlier releases cannot start'
-          : '';
-      const warning = `each turn of this instance reads all open runs of the loop, which is slow; limit them, in a flow with at-once: 100${remedy}`;
+      const warning = wideLoopWarning(fitsWithNewerFormat === true);
       if (isNew(event)) log.warn('loop.too-wide', { ...where, warning, ...facts });
+    } else if (event === 'joinStuck') {
+      if (isNew(origin.id)) log.warn('join.stuck', { ...where, warning: JOIN_STUCK, ...detail });
     } else if (event === 'ceilingApplied') {
       if (isFirst(log, [origin.deploymentId, detail['message']].join(' ')))
         log.warn('ceiling.exceeded', { ...where, ...detail });
@@ -99,6 +99,10 @@ const CONSTANT_WARNINGS = {
     'call.business-key-hidden',
     'the called instance gets no business key, so no message finds it by one, because the key may come from a sensitive value; if it may be seen, declare its source with sensitive: false',
   ],
+  replyShared: [
+    'reply.shared',
+    'this reply also goes to an earlier request of its path, although a later reply is left over for that one; edition 6 lets that request wait for it',
+  ],
   secretComputed: [
     'secret.computed',
     'this element has computed a value from a sensitive variable, and views show that value or an answer that quotes it; use edition 6, or put the value into a variable first, and declare whether that is sensitive',
@@ -125,6 +129,13 @@ function zoneWarning(hasDate: boolean): readonly [name: string, warning: string]
     'time.zone-sent',
     `a time leaves with the name of its zone, which other programs cannot read; ${remedy}`,
   ];
+}
+
+function wideLoopWarning(fitsWithNewerFormat: boolean): string {
+  const remedy = fitsWithNewerFormat
+    ? ', or run sutra db migrate --raise-format for later loops, after which earlier releases cannot start'
+    : '';
+  return `each turn of this instance reads all open runs of the loop, which is slow; limit them, in a flow with at-once: 100${remedy}`;
 }
 
 function preventionOf(doubt: unknown): string {

@@ -21,7 +21,6 @@ import { behaviourOf } from './behaviour/behaviours.ts';
 import { defaultLeave } from './behaviour/leave.ts';
 import { passesFlowEdge } from './calls/flow-passage.ts';
 import { keepActivity } from './compensation/compensation-records.ts';
-import { interruptedCallsOf } from './compensation/compensation.ts';
 import { announceChanges } from './conditions/condition-changes.ts';
 import { ConditionWatch } from './conditions/conditions.ts';
 import { beginWithInputs, completeWithOutputs, setOutputs } from './data/data-mappings.ts';
@@ -39,6 +38,7 @@ import {
 } from './depth-first/phases.ts';
 import { withoutSensitiveValues } from './hiding/failure-message.ts';
 import { leavesAdHoc } from './semantics/ad-hoc.ts';
+import { reportStuckJoins } from './semantics/dead-joins.ts';
 import { armBoundaryEvents, armDeadlines } from './semantics/event-waits.ts';
 import { removeInside } from './semantics/interrupt.ts';
 import { fireJoin } from './semantics/joins.ts';
@@ -48,7 +48,6 @@ import { endToken } from './semantics/token-flow.ts';
 import type { CoreCode } from './state/codes.ts';
 import { isDeadline } from './state/deadlines.ts';
 import { ElementFailure } from './state/element-failure.ts';
-import { isWaitedFor } from './state/interrupted-call.ts';
 import { isRun, isWithin, type LiveToken } from './state/live-state.ts';
 import { hasFrames } from './state/loop-facts.ts';
 import type { Failure } from './state/snapshot.ts';
@@ -105,7 +104,7 @@ export function runToQuiescence(step: Step, isFresh = false): void {
   );
   failOversizedAgenda(step);
   mergeStuckParts(step);
-  failStuckJoins(step);
+  reportStuckJoins(step);
 }
 
 /** Runs `work` for a token. If it throws ElementFailure, only that token fails, and the turn continues. */
@@ -307,20 +306,4 @@ function failOversizedAgenda(step: Step): void {
   const elementId = step.before.processId;
   step.history('failed', elementId, { code });
   failures.push({ code, message, elementId, tokenId: null, atMs: step.context.nowMs });
-}
-
-/** Fails an instance whose tokens are stuck at joins with nothing else to wait for. It would otherwise hang without any sign. */
-function failStuckJoins(step: Step): void {
-  if (step.waits.size > 0 || step.tokens.size === 0 || step.hasAbsentParts()) return;
-  let stuck: LiveToken | undefined;
-  for (const token of step.tokens.values()) {
-    // A token that compensates may wait for an interrupted call, which is not among the waits.
-    if (token.state === 'failed' || interruptedCallsOf(step, token).some(isWaitedFor)) return;
-    if (token.state === 'joining') stuck ??= token;
-  }
-  if (stuck === undefined) return;
-  const code = 'SUTRA.CORE.JOIN_STUCK';
-  const message = `the join ${stuck.elementId} waits for a token that cannot come`;
-  step.historyOf(stuck.scope, 'failed', stuck.elementId, { code });
-  step.failures.push({ code, message, elementId: stuck.elementId, tokenId: null, atMs: step.context.nowMs });
 }

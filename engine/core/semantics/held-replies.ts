@@ -21,7 +21,7 @@ import type { Step } from '../state/step.ts';
 
 /** If nobody on the token's own path waits for the reply, holds it for the requests that wait on other branches now. */
 export function holdReply(step: Step, token: LiveToken, reply: Omit<HeldReply, 'requestIds'>): void {
-  if (requestsOf(token).some((id) => id !== START_REQUEST || startAwaitsReply(step))) return;
+  if (requestsOf(token).some((id) => awaitsReply(step, id))) return;
   const openIds = new Set<string>();
   const tookMessageByRival = new Map<LiveToken, boolean>();
   const path = withOwners(token);
@@ -70,7 +70,12 @@ function withOwners(token: LiveToken | null): LiveToken[] {
   return token === null ? [] : [token, ...withOwners(token.scope.owner)];
 }
 
-function startAwaitsReply({ before: { replyTo }, hasAnsweredStart, root, context }: Step): boolean {
+/** A path carries the request of the start whether or not its sender waits. */
+export function awaitsReply(
+  { before: { replyTo }, hasAnsweredStart, root, context }: Step,
+  requestId: string,
+): boolean {
+  if (requestId !== START_REQUEST) return true;
   if (replyTo === null || hasAnsweredStart) return false;
   const { id, nodes } = root.graph.process;
   const start = [...nodes.values()]

@@ -4,22 +4,25 @@
  * R1 A reply goes to the last request that its own path has taken, and never to one that only another path has taken.
  * R2 It also goes to the path's earlier requests, as when a callback brings the answer for the request that started the instance.
  *    An earlier request is left out if it can get a reply of its own: later on this path, or on a branch beside it.
+ *    With `pairsNestedReplies`, that reply may follow later messages, if each of them has a reply of its own before it.
  * R3 Until a sender other than the first waits, no token carries another request, and a reply names none.
  * R4 Without `repliesOnlyToOwnPath`, R1 has one exception, for a reply that would reach nobody (`held-replies.ts`).
  */
 import type { Value } from '../../../definitions/data/values/value.ts';
 import { messageTriggersOf, type ReplyDefinition } from '../../../definitions/model/model.ts';
 import { verbatim } from '../../../definitions/model/original-body.ts';
+import { isReply, SPARE_REPLY, unansweredAfter } from '../../../definitions/model/paths.ts';
 import { evaluateVariables } from '../data/copied-values.ts';
 import { evaluateHeaders } from '../data/evaluate.ts';
 import { replyContent } from '../data/outgoing-message.ts';
+import { processScopeOf } from '../data/scope-variables.ts';
 import { sentValue } from '../messages/sent-value.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import { forgetRequests, requestsOf, unite } from '../state/open-requests.ts';
 import type { Step } from '../state/step.ts';
 import type { InboundMessage } from '../state/stimulus.ts';
-import { dropIdleReplies, holdReply } from './held-replies.ts';
+import { awaitsReply, dropIdleReplies, holdReply } from './held-replies.ts';
 import { channelsAt } from './send.ts';
 
 /** Notes that the token has taken a message whose sender waits. @param earlier the requests that its path had before */
@@ -70,10 +73,32 @@ export function sendReply(
   }
   if (mayHold) holdReply(step, token, reply);
   const open = requestsOf(token);
-  const requestIds = open.length > 1 && leadsToReply(token, true) ? open.slice(-1) : open;
+  const requestIds = open.length > 1 && leavesEarlierRequests(step, token) ? open.slice(-1) : open;
   step.effects.push({ kind: 'reply', requestIds, ...reply });
   for (let each: LiveToken | null = token; each !== null; each = each.scope.owner)
     forgetRequests(each, requestIds);
+}
+
+/** Whether the earlier requests of the replying token wait for a later reply on its path (R2). */
+function leavesEarlierRequests(step: Step, token: LiveToken): boolean {
+  if (leadsToReply(token, true)) return true;
+  if (!leadsToSpareReply(token, 0)) return false;
+  const { rules, process } = token.scope.graph;
+  if (rules.pairsNestedReplies) return true;
+  const detail = { processId: process.id };
+  if (
+    requestsOf(token)
+      .slice(0, -1)
+      .some((id) => awaitsReply(step, id))
+  )
+    step.effects.push({ kind: 'warning', event: 'replyShared', elementId: token.elementId, detail });
+  return false;
+}
+
+function leadsToSpareReply({ scope, elementId }: LiveToken, unanswered: number): boolean {
+  const count = unansweredAfter(scope.graph.process, scope.graph.node(elementId), unanswered);
+  const caller = processScopeOf(scope).owner;
+  return count === SPARE_REPLY || (caller !== null && leadsToSpareReply(caller, count));
 }
 
 /**
@@ -113,7 +138,7 @@ function leadsToReply(token: LiveToken, isReplying: boolean): boolean {
     const { node, outgoing } = graph.facts(id);
     const isAhead = id !== token.elementId;
     if (isReplying && isAhead && messageTriggersOf(node).length > 0) continue;
-    if ((isAhead || !isReplying) && 'reply' in node && node.reply !== null) return true;
+    if ((isAhead || !isReplying) && isReply(node)) return true;
     for (const { targetId } of outgoing) ids.add(targetId);
     if (isAhead) for (const firstId of graph.scopeFacts(id).start) ids.add(firstId);
     leavesScope ||= outgoing.length === 0 && (node.kind !== 'endEvent' || node.results.length === 0);

@@ -174,6 +174,8 @@ export interface WarningEffect extends Pick<HistoryEffect, 'elementId' | 'detail
     | 'secretNotKept'
     | 'secretComputed'
     | 'wideLoop'
+    | 'joinStuck'
+    | 'replyShared'
     | 'ceilingApplied'
     | 'commandWarning'
     | 'migrationNote'

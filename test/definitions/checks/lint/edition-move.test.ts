@@ -237,6 +237,22 @@ test('the move to edition 6 names a process that computes values, and no other',
   assert.equal(failuresIn([SET, { set: { more: { lines: [{ count: -1 }] } } }]), null);
 });
 
+test('the move to edition 6 names a reply after which another is left over', () => {
+  const asked = (id) => [
+    { wait: 'pay', id: `wait-${id}` },
+    { reply: '=1', id },
+  ];
+  const placesWith = (...last) =>
+    changesTo6(
+      filesOf([...asked('one'), ...asked('two'), ...last], {
+        edition: 5,
+        channels: [{ name: 'pay', transport: 'http' }],
+      }),
+    ).match(/^\w+(?=: .* is left over)/gm);
+  assert.deepEqual(placesWith({ reply: '=2', id: 'last' }), ['one', 'two']);
+  assert.equal(placesWith(), null);
+});
+
 const ZONES = /^.*in a named zone leaves.*\n?/gm;
 const IN_BERLIN = 'date and time(now(), "Europe/Berlin")';
 const placesIn = (files) => {

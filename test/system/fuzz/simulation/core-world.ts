@@ -57,6 +57,7 @@ class CoreWorld implements World {
   /** This maps the id of each timer to its due time. */
   readonly #timers = new Map<number, number>();
   readonly #history = [];
+  readonly #warnings = [];
   readonly #waiting = new Set<Message>();
   /** This maps the key of each interrupted call that has an incident to that incident. */
   readonly #callIncidents = new Map<string, object>();
@@ -226,6 +227,7 @@ class CoreWorld implements World {
       incidents,
       tasks,
       requests: [...this.#requests.values()],
+      warnings: this.#warnings,
       ...shown,
     };
   }
@@ -315,6 +317,7 @@ class CoreWorld implements World {
   #take(effect): void {
     const { kind, idempotencyKey: key, waitId } = effect;
     if (kind === 'history') this.#history.push(effect);
+    if (kind === 'warning') this.#warnings.push(effect);
     if (kind === 'timerSet') this.#timers.set(waitId, effect.dueAtMs);
     if (kind === 'timerCleared') this.#timers.delete(waitId);
     if (kind === 'callMigrated') this.#tasks.migrate(effect);

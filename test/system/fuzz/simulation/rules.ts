@@ -15,7 +15,8 @@ const APPLIED = [['completed', 'variablesSet'], ['signalReceived']];
 /** Rule 6. Call it when all work is done that needs no operator. */
 export function checkAtRest({ plan, steps }: Ledger, view: View): void {
   const { status, incidents, tokens, waits, tasks } = view;
-  if (tokens.length > 0 && incidents.length === 0) {
+  const isNamed = tokens.some(({ elementId }) => hasWarning(view, 'joinStuck', elementId));
+  if (tokens.length > 0 && incidents.length === 0 && !isNamed) {
     const places = tokens.map(({ elementId }) => elementId).join(', ');
     throw new FuzzFailure('rule 6: stuck', `the instance is ${status} at ${places}, without an incident`);
   }
@@ -81,7 +82,9 @@ export function checkReplies({ plan, messages, steps }: Ledger, view: View): voi
     )
       throw new FuzzFailure('rule 2: another branch', `the sender of ${channel} got the reply for ${from}`);
     const { step, around } = steps.get(from);
-    if (step.kind === 'ask' && around.at(-1)?.step.id === channel && around.at(-1).step.kind === 'ask')
+    const isInner =
+      step.kind === 'ask' && around.at(-1)?.step.id === channel && around.at(-1).step.kind === 'ask';
+    if (isInner && !hasWarning(view, 'replyShared', `reply-${from}`))
       throw new FuzzFailure('rule 2: inner request', `the sender of ${channel} got the reply for ${from}`);
     if (from === channel) repliedCounts.set(from, (repliedCounts.get(from) ?? 0) + 1);
   }
@@ -91,6 +94,9 @@ export function checkReplies({ plan, messages, steps }: Ledger, view: View): voi
     if (repliedCount > count(view, ['completed'], `reply-${id}`))
       throw new FuzzFailure('rule 2: another run', `one reply for ${id} went to several senders`);
 }
+
+const hasWarning = ({ warnings = [] }: View, event: string, elementId: string): boolean =>
+  warnings.some((each) => each.event === event && each.elementId === elementId);
 
 /** Rule 2 below edition 5: the reply's branch has taken no message, and has won a race against the sender's branch. */
 function answersLoser(plan: Plan, view: View, replier: PlacedStep, asked: PlacedStep): boolean {

@@ -90,6 +90,8 @@ export interface View {
   }[];
   /** The requests to HTTP services that have yet to be sent. Only the pure core has any. */
   readonly requests?: readonly Request[];
+  /** The warnings for the log. Only the pure core shows them. */
+  readonly warnings?: readonly { readonly event: string; readonly elementId: string }[];
   /** The tasks of the instance and of the jobs. */
   readonly tasks: readonly {
     readonly id: string;

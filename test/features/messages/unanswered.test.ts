@@ -1,0 +1,119 @@
+/** Requests that are nested on one path, and an instance that only listens for messages while it is stuck at a join. */
+import assert from 'node:assert/strict';
+import { after, before, it } from 'node:test';
+import { anyDatabase } from '../../support/database.ts';
+import { collectingLog, TestEngine } from '../../support/engine.ts';
+import { eventually } from '../../support/eventually.ts';
+
+const alias = { ref: '=payload.ref' };
+const reply = (id) => ({ reply: `="${id}"`, id });
+const asked = (id) => [{ wait: id, id, alias }, reply(`for-${id}`)];
+const LAST = reply('for-start');
+const block = (id, ...steps) => ({ try: steps, id, 'on-error': { steps: [] } });
+const FLOWS = {
+  nested: [...asked('one'), ...asked('two'), LAST],
+  blocks: [block('first', ...asked('one')), asked('two')[0], block('second', reply('for-two'), LAST)],
+  called: [{ flow: 'inner', input: { payload: '=payload' } }, ...asked('two'), LAST],
+  callbacks: [...asked('one'), ...asked('two')],
+  'inner-end': [
+    ...asked('one'),
+    asked('two')[0],
+    block('second', { choose: [{ when: '=payload = null', steps: [{ end: 'bad', reply: '=0' }] }] }),
+    reply('for-two'),
+  ],
+};
+
+const flow = (from, to) => `<sequenceFlow id="${from}-${to}" sourceRef="${from}" targetRef="${to}"/>`;
+/** Only one of the join's two flows gets a token, unless `rescue` leads to the other. */
+const joining = (id, { isInterrupting = false, rescue = '' }) => `
+<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" targetNamespace="t">
+  <signal id="note" name="note-${id}"/>
+  <process id="${id}" isExecutable="true">
+    <startEvent id="s"/><exclusiveGateway id="choice" default="choice-join"/><task id="never"/><parallelGateway id="join"/>
+    ${flow('s', 'choice')}${flow('choice', 'join')}${flow('never', 'join')}${rescue}
+    <sequenceFlow id="rare" sourceRef="choice" targetRef="never"><conditionExpression>=rare = true</conditionExpression></sequenceFlow>
+    <subProcess id="notes" triggeredByEvent="true">
+      <startEvent id="noted" isInterrupting="${isInterrupting}"><signalEventDefinition signalRef="note"/></startEvent>
+    </subProcess>
+  </process>
+</definitions>`;
+
+const filesOf = (edition) => ({
+  'package.yaml': JSON.stringify({ edition, labels: { tenant: 't', module: `m${edition}`, version: '1' } }),
+  'channels.yaml': JSON.stringify({
+    channels: [...Object.keys(FLOWS), 'one', 'two', 'unawaited'].map((name) => ({
+      name,
+      transport: 'http',
+      'ack-mode': name === 'unawaited' ? 'on-persist' : 'on-complete',
+    })),
+  }),
+  'flows/inner.yaml': JSON.stringify({ steps: asked('one') }),
+  ...Object.fromEntries(
+    Object.entries({ ...FLOWS, unawaited: FLOWS.nested }).map(([name, steps]) => [
+      `flows/${name}.yaml`,
+      JSON.stringify({ steps: [{ start: name, alias }, ...steps] }),
+    ]),
+  ),
+});
+
+const log = collectingLog();
+const linesOf = (pattern) => log.lines.filter((line) => pattern.test(line));
+let engine;
+before(async () => {
+  engine = await TestEngine.start({ database: await anyDatabase()[0].open(), log });
+  for (const edition of [5, 6]) await engine.deploy(filesOf(edition));
+});
+after(() => engine.stop());
+
+async function repliesOf(edition, name) {
+  const post = (channel) => engine.post(`/channels/t/m${edition}/${channel}`, { ref: `${name}${edition}` });
+  const started = post(name);
+  await eventually(
+    async () => (await engine.get(`/sutra/instances?key=${name}${edition}`)).body.instances[0],
+  );
+  const answers = [await post('one'), await post('two')];
+  return [await started, ...answers].map(({ body }) => body);
+}
+
+for (const name of ['nested', 'blocks', 'called']) {
+  it(`the first sender waits for the reply that is left over, in the flow ${name}`, async () => {
+    assert.deepEqual(await repliesOf(6, name), ['for-start', 'for-one', 'for-two']);
+  });
+}
+
+for (const name of ['callbacks', 'inner-end']) {
+  it(`the first sender gets a callback's reply, without a warning, if none is left over in the flow ${name}`, async () => {
+    for (const edition of [5, 6])
+      assert.deepEqual(await repliesOf(edition, name), ['for-one', 'for-one', 'for-two']);
+    assert.deepEqual(linesOf(new RegExp(`reply.shared.*"processId":"${name}"`)), []);
+  });
+}
+
+it('edition 5 gives the first sender an inner reply, and warns if that sender waits', async () => {
+  await repliesOf(5, 'unawaited');
+  assert.deepEqual(linesOf(/reply.shared.*"processId":"unawaited"/), []);
+  assert.deepEqual(await repliesOf(5, 'nested'), ['for-one', 'for-one', 'for-two']);
+  assert.equal(linesOf(/reply.shared.*"elementId":"for-one".*"processId":"nested"/).length, 1);
+});
+
+it('the log names each instance that listens while it is stuck at a join, once, and no other', async () => {
+  const rescue = `<parallelGateway id="fork"/><userTask id="late"/>${flow('s', 'fork')}${flow('fork', 'late')}${flow('late', 'never')}`;
+  await engine.deploy({
+    'package.yaml': "edition: 6\nlabels: { tenant: t, module: joins, version: '1' }",
+    'bpmn/stuck.bpmn': joining('stuck', {}),
+    'bpmn/guarded.bpmn': joining('guarded', { isInterrupting: true }),
+    'bpmn/busy.bpmn': joining('busy', { rescue }),
+  });
+  const ids = [];
+  for (const name of ['guarded', 'busy', 'stuck', 'stuck']) {
+    const { body } = await engine.post(`/sutra/processes/${name}/start`, { variables: { rare: false } });
+    const changed = await engine.post(`/sutra/instances/${body.instanceId}/variables`, {
+      variables: { more: 1 },
+    });
+    assert.equal(changed.status, 200, JSON.stringify(changed.body));
+    assert.equal((await engine.instance(body.instanceId)).status, 'running');
+    ids.push(body.instanceId);
+  }
+  const counts = ids.map((id) => linesOf(new RegExp(`join.stuck.*${id}.*"elementId":"join"`)).length);
+  assert.deepEqual(counts, [0, 0, 1, 1]);
+});
