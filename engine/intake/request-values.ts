@@ -68,7 +68,8 @@ export function addValuesOfRequest(request: SentRequest, model: PackageModel | n
   const parsed = parseExactJson(request.body);
   const body = parsed.ok ? (parsed.value as Value) : Buffer.from(request.body).toString();
   const words = new RequestWords(sender);
-  const content = { request, body, isJson: parsed.ok, words };
+  const outside = [...pathAndQueryOf(request), ...computedHeadersOf(request, model)];
+  const content = { request, body, outside, isJson: parsed.ok, words };
   const text = shownTextOf([body, request.headers], new Set());
   const isCall = model !== null && sender.isAwaited;
   const known = sender.hasForeignSecrets ? sender.values.foundIn(text) : sender.values.quotedIn(text);
@@ -104,9 +105,7 @@ function addShortValues(content: Content, model: PackageModel | null, sender: Se
   const tiny = short.filter((each) => isTiny(each) && !ordinary.isOrdinaryWord(each[0]));
   const isDeclared = ([, , field]: NamedValue): boolean => keys.has(field?.key ?? '');
   const isSent = (text: string): boolean =>
-    [content.body, ...pathAndQueryOf(content.request)].some((part) =>
-      shownTextOf(part, new Set()).includes(text),
-    );
+    [content.body, ...content.outside].some((part) => shownTextOf(part, new Set()).includes(text));
   const signs = [
     ...ordinary.tinySecrets().filter(({ text }) => runsIn(text).length === 0 && isSent(text)),
     ...ordinary.formerSecrets().filter(({ text }) => runsIn(text).length === 0),
@@ -138,20 +137,20 @@ function booleansOf(content: Content, model: PackageModel, sender: Sender): Unkn
 
 /** Collects the request's texts, however short, that may come from one of the names. */
 function textsFrom(names: readonly string[], content: Content, model: PackageModel): readonly NamedValue[] {
-  const { request, body } = content;
+  const { request, body, outside } = content;
   const nodes = nodesOf(request, model);
   const parts = new SensitiveValues({ findsShort: true });
   const isUnmapped =
     sourceOfReshaped(content, model, names) !== undefined ||
     nodes.flatMap(sendsOf).some((send) => send.body !== null && mentionsAny(send.body, names));
-  if (isUnmapped) parts.collect([body, pathAndQueryOf(request)], new Set(), names[0]);
+  if (isUnmapped) parts.collect([body, outside], new Set(), names[0]);
   const calls = nodes.filter((node) => 'implementation' in node);
   return partsFrom(names, calls, content, parts);
 }
 
 /** A flattened object has lost its properties, so this collects the request's texts that spell one of the names as a key. */
-function flattenedWith(names: readonly string[], { request, body }: Content): readonly NamedValue[] {
-  const leaves = leavesOf([body, request.headers, pathAndQueryOf(request)], new Set(), true);
+function flattenedWith(names: readonly string[], { request, body, outside }: Content): readonly NamedValue[] {
+  const leaves = leavesOf([body, request.headers, outside], new Set(), true);
   return names.flatMap((name) => {
     // A dot stands for each sign of the name, which then needs no escaping.
     const key = new RegExp(`(?<![\\p{L}\\p{N}_])${name.replace(/[^\p{L}\p{N}_]/gu, '.')}\\\\?"?[:=>]`, 'iu');
@@ -203,6 +202,8 @@ function runsAndNumbersIn(text: string): ReadonlySet<string> {
 interface Content {
   readonly request: SentRequest;
   readonly body: Value;
+  /** The parts of the URL, and the headers that the channel has computed. */
+  readonly outside: readonly string[];
   readonly isJson: boolean;
   readonly words: RequestWords;
 }
@@ -236,13 +237,13 @@ function valuesInCall(content: Content, model: PackageModel, sender: Sender): re
 
 /** A URL, a connector's body or another format than JSON does not tell where an input went, or how it was escaped. */
 function valuesInReshaped(content: Content, model: PackageModel, sender: Sender): readonly NamedValue[] {
-  const { request, body, words } = content;
+  const { body, outside, words } = content;
   const { values, ordinary, names } = sender;
   const source = sourceOfReshaped(content, model, [...summaryOf(model).hiddenNames, ...sender.formerNames]);
   if (source === undefined) return [];
   const held = ordinary.secretsAmong(values.collected());
   const whole = new SensitiveValues();
-  whole.collect([body, pathAndQueryOf(request)], names, source);
+  whole.collect([body, outside], names, source);
   const texts = whole.collected();
   const hasLostSource =
     sourceOfReshaped(content, model, lostNamesOf(content, model, texts, sender)) !== undefined;
@@ -270,7 +271,7 @@ function lostNamesOf(
   const { hiddenNames } = summaryOf(model);
   const text = textOfValues(texts);
   // A secret's new value may share one field with the old one, so each field is judged by itself.
-  const sent = [text, Buffer.from(content.request.body).toString(), ...pathAndQueryOf(content.request)];
+  const sent = [text, Buffer.from(content.request.body).toString(), ...content.outside];
   const fields = ordinary.fieldsIn(text, new Set(runsIn(sent.join(' ').toLowerCase())));
   const lostKeys = [...fields.keys()].filter((key) => fields.get(key) === false);
   if (readsField(content.request, model, lostKeys) || listsLostField(content.request, fields))
@@ -319,7 +320,7 @@ function sourceOfReshaped(
   const bodies = nodes.flatMap(sendsOf).map((send) => send.body);
   const inputs = [...bodies, ...calls.flatMap(({ params }) => params.map(({ expression }) => expression))];
   const passesAll = bodies.includes(null) || calls.some(passesAllVariables);
-  const read = [...inputs, ...(passesAll && connector ? partsOfConnector(connector) : [])];
+  const read = [...inputs, ...(connector ? partsOfConnector(connector) : [])];
   return names.find(
     (name) =>
       read.some((part) => part !== null && typeof part !== 'string' && mentionsOf(part).has(name)) ||
@@ -362,6 +363,13 @@ function pathAndQueryOf({ headers }: SentRequest): readonly string[] {
   return url === null
     ? []
     : [...url.pathname.split('/').map((part) => unescape(part)), ...url.searchParams.values()];
+}
+
+function computedHeadersOf({ channel, headers }: SentRequest, model: PackageModel | null): readonly string[] {
+  const parts = [...(model?.channels.get(channel)?.connector?.headers ?? [])];
+  return parts.flatMap(([name, part]) =>
+    typeof part === 'string' ? [] : (headers[name.toLowerCase()] ?? []),
+  );
 }
 
 /** The scope of a send or an interrupted call may have ended, so this collects all that the view of its task withholds. */

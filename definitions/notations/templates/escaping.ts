@@ -6,6 +6,7 @@ import { toText } from '../../data/values/number-text.ts';
 import { isFeelNumber } from '../../data/values/number.ts';
 import { toPlainJson } from '../../data/values/plain-json.ts';
 import { Temporal, type Value } from '../../data/values/value.ts';
+import { decodeText } from '../../data/xml/entities.ts';
 
 /** Maps each template format to the escaping that it uses for a value in an ordinary position. */
 export const ESCAPED_AS = {
@@ -48,4 +49,15 @@ export function written(value: Value, format: Escaping, isQuoted: boolean): stri
   if (format === 'text' || typeof value !== 'string') return text;
   const cell = csvCell(text);
   return isQuoted && cell.startsWith('"') ? cell.slice(1, -1) : cell;
+}
+
+/** Returns the text as a reader of each format would see its values, where that differs from the text. */
+export function unescapedForms(text: string): readonly string[] {
+  const forms = [
+    text.replaceAll(/&(?:[a-z]{2,4}|#\d{1,4});/g, (reference) => decodeText(reference)),
+    text.replaceAll(/\\(?:u[\da-f]{4}|["\\bfnrt])/g, (escape) => JSON.parse(`"${escape}"`) as string),
+    text.replaceAll('""', '"'),
+    text.replaceAll(/(?:%[\da-f]{2})+/gi, (bytes) => new URLSearchParams(`v=${bytes}`).get('v') ?? bytes),
+  ];
+  return forms.filter((form) => form !== text);
 }

@@ -5,6 +5,7 @@
  */
 import { LargeValueMemo } from '../../../definitions/data/values/large-value-memo.ts';
 import { isContext, type Value } from '../../../definitions/data/values/value.ts';
+import { unescapedForms } from '../../../definitions/notations/templates/escaping.ts';
 import type { Effect } from '../state/effect.ts';
 import type { CompensationRecord, NamedValue, Part, Snapshot, Wait } from '../state/snapshot.ts';
 import { PREFIX_CHARACTERS, searchableText, SensitiveValues, UNLISTED } from './sensitive-values.ts';
@@ -87,7 +88,10 @@ export function quotedAmong(wanted: readonly NamedValue[], joined: string): read
 export function sentAmong(values: readonly NamedValue[], effects: readonly Effect[]): readonly NamedValue[] {
   if (values.length === 0) return values;
   const requests = requestsIn(effects);
-  return requests.length === 0 ? [] : quotedAmong(values, shownTextOf(requests, NO_NAMES));
+  if (requests.length === 0) return [];
+  const text = shownTextOf(requests, NO_NAMES);
+  // A template has escaped its values before they became a part of the request.
+  return quotedAmong(values, [text, ...unescapedForms(text).map((form) => form.toLowerCase())].join('\0'));
 }
 
 export function requestsIn(effects: readonly Effect[]): readonly Value[] {
