@@ -13,7 +13,7 @@ import { requestExpressionsOf, type Connector } from '../model/connector.ts';
 import { lostJobDefaults } from '../model/job-defaults.ts';
 import { isActivity, messageTriggersOf, type FlowNode, type ProcessDefinition } from '../model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../model/package-model.ts';
-import { isReply, SPARE_REPLY, unansweredAfter } from '../model/paths.ts';
+import { isReply, ReplyPairs, SPARE_REPLY } from '../model/paths.ts';
 import { dialectRules, rulesOfDecision, type DialectRule, type Rules } from '../model/rules.ts';
 import { DEFAULT_TERMS, editionTermsOf, type TaskTerms } from '../model/task-contract.ts';
 import { canBeInterrupted, startsParallelPath, undoableCallsOf } from '../model/undoable-calls.ts';
@@ -441,7 +441,8 @@ function mayAnswerLosers(reply: FlowNode, process: ProcessDefinition, model: Pac
 /** The reply that is left over may be one of a caller. */
 function mayLeaveEarlierRequests(reply: FlowNode, process: ProcessDefinition, model: PackageModel): boolean {
   if (!isReply(reply) || !hasLaterSenders(model)) return false;
-  return unansweredAfter(process, reply) === SPARE_REPLY || isCalled(model, process);
+  const pairs = new ReplyPairs((id) => model.processes.get(id), false);
+  return pairs.after(process, reply) === SPARE_REPLY || isCalled(model, process);
 }
 
 /** Whether a sender waits for a reply to a message that starts no instance. */

@@ -1,6 +1,13 @@
 /** Finds where a token can go along sequence flows and links. */
 import { getOrAdd } from '../../base/get-or-add.ts';
-import { isActivity, messageTriggersOf, type FlowNode, type ProcessDefinition } from './model.ts';
+import { endedScopeOf } from './exits.ts';
+import {
+  firstNodesOf,
+  isActivity,
+  messageTriggersOf,
+  type FlowNode,
+  type ProcessDefinition,
+} from './model.ts';
 
 export function nodesOf({ nodes }: ProcessDefinition, ids: readonly string[]): readonly FlowNode[] {
   return ids.flatMap((id) => nodes.get(id) ?? []);
@@ -137,37 +144,91 @@ function reachedFrom(process: ProcessDefinition, first: readonly FlowNode[]): Re
 
 export const SPARE_REPLY = -1;
 
-/**
- * Pairs the messages and replies on the paths from a node to the end of its process, like brackets.
- * @param unanswered how many messages the path has passed without replying to them
- * @returns `SPARE_REPLY` if a reply is left over on some path. Otherwise it is the least number of unanswered messages with which
- *   the process can complete, or Infinity if it cannot.
- */
-export function unansweredAfter(process: ProcessDefinition, from: FlowNode, unanswered = 0): number {
-  const pending: [FlowNode, number][] = [];
-  let leastAtEnd = Infinity;
-  const leave = (node: FlowNode, count: number): void => {
-    const next = nodesOf(process, successorsOf(process, node));
-    for (const each of next) pending.push([each, count]);
-    if (next.length > 0 || (node.kind === 'endEvent' && node.results.length > 0)) return;
-    const parent = process.nodes.get(node.parentId);
-    if (parent === undefined) leastAtEnd = Math.min(leastAtEnd, count);
-    else leave(parent, count);
-  };
-  leave(from, unanswered);
-  const leastAt = new Map<FlowNode, number>();
-  for (const [node, before] of pending) {
-    if (before >= (leastAt.get(node) ?? Infinity)) continue;
-    leastAt.set(node, before);
-    const count = before + Number(messageTriggersOf(node).length > 0) - Number(isReply(node));
-    if (count < 0) return SPARE_REPLY;
-    const firsts = node.kind === 'subProcess' ? nodesOf(process, node.start) : [];
-    for (const first of firsts) pending.push([first, count]);
-    if (firsts.length === 0) leave(node, count);
-  }
-  return leastAtEnd;
-}
+/** No path remembers more requests, so more unanswered messages change nothing. */
+const MAX_UNANSWERED = 1000;
+
+/** A token is at the node, and has passed so many messages without replying to them. */
+type Position = readonly [node: FlowNode, unanswered: number];
 
 export function isReply(node: FlowNode): boolean {
   return 'reply' in node && node.reply !== null;
+}
+
+/** Pairs the messages and replies that lie ahead on a path, like brackets, to find a reply that is left over. */
+export class ReplyPairs {
+  readonly #processOf: (id: string) => ProcessDefinition | null | undefined;
+  readonly #passesUnknown: boolean;
+  readonly #entered = new Set<ProcessDefinition>();
+  readonly #afterCalls = new Map<string, number>();
+
+  /**
+   * @param processOf finds a process of the package
+   * @param passesUnknown a path goes on after a call that is recursive, computed or of another package, as if that took no message
+   */
+  constructor(processOf: (id: string) => ProcessDefinition | null | undefined, passesUnknown: boolean) {
+    this.#processOf = processOf;
+    this.#passesUnknown = passesUnknown;
+  }
+
+  /**
+   * Follows the paths from a node to the end of its process.
+   * @returns `SPARE_REPLY` if a reply is left over on some path. Otherwise it is the least number of unanswered messages with which
+   *   the process can complete, or Infinity if it cannot.
+   */
+  after(process: ProcessDefinition, from: FlowNode, unanswered = 0): number {
+    const next = nodesAfter(process, from);
+    return next === null ? unanswered : this.#from(process, next, unanswered);
+  }
+
+  #from(process: ProcessDefinition, firsts: readonly FlowNode[], unanswered: number): number {
+    const pending = firsts.map((node): Position => [node, unanswered]);
+    const leastAt = new Map<FlowNode, number>();
+    let leastAtEnd = Infinity;
+    for (const [node, before] of pending) {
+      if (before >= (leastAt.get(node) ?? Infinity)) continue;
+      leastAt.set(node, before);
+      const taken = this.#afterTaking(node, before);
+      const count = taken - Number(isReply(node));
+      if (count < 0) return SPARE_REPLY;
+      const inner = node.kind === 'subProcess' ? nodesOf(process, node.start) : [];
+      const next = inner.length > 0 ? inner : nodesAfter(process, node);
+      if (next === null) leastAtEnd = Math.min(leastAtEnd, count);
+      for (const each of next ?? []) pending.push([each, count]);
+    }
+    return leastAtEnd;
+  }
+
+  #afterTaking(node: FlowNode, before: number): number {
+    if (node.kind !== 'callActivity')
+      return Math.min(before + Number(messageTriggersOf(node).length > 0), MAX_UNANSWERED);
+    const { called, binding } = node;
+    const process = called.kind === 'process' && binding === 'caller' && this.#processOf(called.processId);
+    if (!process || this.#entered.has(process)) return this.#passesUnknown ? before : Infinity;
+    return getOrAdd(this.#afterCalls, `${before} ${process.id}`, () => {
+      this.#entered.add(process);
+      const count = this.#from(process, nodesOf(process, firstNodesOf(process)), before);
+      this.#entered.delete(process);
+      return count;
+    });
+  }
+}
+
+/** Returns where a path goes on, also out of its sub-processes, or null if it completes its process. */
+function nodesAfter(process: ProcessDefinition, node: FlowNode): readonly FlowNode[] | null {
+  const next = nodesOf(process, successorsOf(process, node));
+  if (next.length > 0) return next;
+  if (leadsNowhere(process, node)) return [];
+  const ended = process.nodes.get(endedScopeOf(process, node));
+  return ended === undefined ? null : nodesAfter(process, ended);
+}
+
+function leadsNowhere({ nodes }: ProcessDefinition, node: FlowNode): boolean {
+  if (node.kind === 'endEvent')
+    return node.results.some((result) =>
+      result.kind === 'terminate' ? result.isAll : ['error', 'escalation', 'cancel'].includes(result.kind),
+    );
+  // An event sub-process that does not interrupt runs beside its scope, whose own path goes on instead.
+  const start =
+    node.kind === 'subProcess' && node.variant.kind === 'event' && nodes.get(node.variant.startEventId);
+  return !!start && start.kind === 'startEvent' && !start.isInterrupting;
 }

@@ -101,7 +101,7 @@ const CONSTANT_WARNINGS = {
   ],
   replyShared: [
     'reply.shared',
-    'this reply also goes to an earlier request of its path, although a later reply is left over for that one; edition 6 lets that request wait for it',
+    'this reply also goes to an earlier request of its path, although a later reply may be left over for that one; edition 6 lets that request wait for it, unless a recursive or computed call, or one of another package, comes first',
   ],
   secretComputed: [
     'secret.computed',

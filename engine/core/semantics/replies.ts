@@ -11,7 +11,7 @@
 import type { Value } from '../../../definitions/data/values/value.ts';
 import { messageTriggersOf, type ReplyDefinition } from '../../../definitions/model/model.ts';
 import { verbatim } from '../../../definitions/model/original-body.ts';
-import { isReply, SPARE_REPLY, unansweredAfter } from '../../../definitions/model/paths.ts';
+import { isReply, ReplyPairs, SPARE_REPLY } from '../../../definitions/model/paths.ts';
 import { evaluateVariables } from '../data/copied-values.ts';
 import { evaluateHeaders } from '../data/evaluate.ts';
 import { replyContent } from '../data/outgoing-message.ts';
@@ -82,9 +82,9 @@ export function sendReply(
 /** Whether the earlier requests of the replying token wait for a later reply on its path (R2). */
 function leavesEarlierRequests(step: Step, token: LiveToken): boolean {
   if (leadsToReply(token, true)) return true;
-  if (!leadsToSpareReply(token, 0)) return false;
+  if (!leadsToSpareReply(step, token, true)) return false;
   const { rules, process } = token.scope.graph;
-  if (rules.pairsNestedReplies) return true;
+  if (rules.pairsNestedReplies && leadsToSpareReply(step, token, false)) return true;
   const detail = { processId: process.id };
   if (
     requestsOf(token)
@@ -95,10 +95,16 @@ function leavesEarlierRequests(step: Step, token: LiveToken): boolean {
   return false;
 }
 
-function leadsToSpareReply({ scope, elementId }: LiveToken, unanswered: number): boolean {
-  const count = unansweredAfter(scope.graph.process, scope.graph.node(elementId), unanswered);
+function leadsToSpareReply(
+  step: Step,
+  { scope, elementId }: LiveToken,
+  passesUnknown: boolean,
+  unanswered = 0,
+): boolean {
+  const pairs = new ReplyPairs((id) => step.context.calls?.get(scope.deploymentId, id), passesUnknown);
+  const count = pairs.after(scope.graph.process, scope.graph.node(elementId), unanswered);
   const caller = processScopeOf(scope).owner;
-  return count === SPARE_REPLY || (caller !== null && leadsToSpareReply(caller, count));
+  return count === SPARE_REPLY || (caller !== null && leadsToSpareReply(step, caller, passesUnknown, count));
 }
 
 /**

@@ -14,6 +14,15 @@ const FLOWS = {
   nested: [...asked('one'), ...asked('two'), LAST],
   blocks: [block('first', ...asked('one')), asked('two')[0], block('second', reply('for-two'), LAST)],
   called: [{ flow: 'inner', input: { payload: '=payload' } }, ...asked('two'), LAST],
+  'called-later': [...asked('one'), { flow: 'rest', input: { payload: '=payload' } }],
+  raced: [...asked('one'), { parallel: { any: [asked('two'), [{ wait: { timer: 'P1D' } }]] } }, LAST],
+  'called-callback': [
+    ...asked('one'),
+    ...asked('two'),
+    { flow: 'callback', input: { payload: '=payload' } },
+    reply('for-three'),
+  ],
+  recursive: [...asked('one'), ...asked('two'), { flow: 'again', input: { payload: '=payload' } }, LAST],
   callbacks: [...asked('one'), ...asked('two')],
   'inner-end': [
     ...asked('one'),
@@ -38,16 +47,44 @@ const joining = (id, { isInterrupting = false, rescue = '' }) => `
   </process>
 </definitions>`;
 
+const taking = (tag, id, channel, attributes = '') =>
+  `<${tag} id="${id}" ${attributes}><extensionElements><q:source channel="${channel}"/>
+    <q:alias name="ref" expression="payload.ref"/></extensionElements><messageEventDefinition/></${tag}>`;
+const replying = (id) =>
+  `<task id="${id}"><extensionElements><q:reply body='"${id}"'/></extensionElements></task>`;
+/** The reply after the block is not on the path of the event sub-process. */
+const BESIDE = `
+<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:q="urn:sutra:q:1.0" targetNamespace="t">
+  <process id="beside" isExecutable="true">
+    ${taking('startEvent', 's', 'beside')}${replying('for-start')}${flow('s', 'block')}${flow('block', 'for-start')}
+    <subProcess id="block">
+      <startEvent id="in"/><userTask id="look"/>${flow('in', 'look')}
+      <subProcess id="aside" triggeredByEvent="true">
+        ${taking('startEvent', 'one', 'one', 'isInterrupting="false"')}
+        ${taking('intermediateCatchEvent', 'two', 'two')}${replying('for-two')}
+        ${taking('intermediateCatchEvent', 'three', 'three')}${replying('for-three')}
+        ${flow('one', 'two')}${flow('two', 'for-two')}${flow('for-two', 'three')}${flow('three', 'for-three')}
+      </subProcess>
+    </subProcess>
+  </process>
+</definitions>`;
+
 const filesOf = (edition) => ({
   'package.yaml': JSON.stringify({ edition, labels: { tenant: 't', module: `m${edition}`, version: '1' } }),
   'channels.yaml': JSON.stringify({
-    channels: [...Object.keys(FLOWS), 'one', 'two', 'unawaited'].map((name) => ({
+    channels: [...Object.keys(FLOWS), 'one', 'two', 'three', 'unawaited', 'beside'].map((name) => ({
       name,
       transport: 'http',
-      'ack-mode': name === 'unawaited' ? 'on-persist' : 'on-complete',
+      'ack-mode': ['unawaited', 'beside'].includes(name) ? 'on-persist' : 'on-complete',
     })),
   }),
+  'bpmn/beside.bpmn': BESIDE,
   'flows/inner.yaml': JSON.stringify({ steps: asked('one') }),
+  'flows/rest.yaml': JSON.stringify({ steps: [...asked('two'), LAST] }),
+  'flows/callback.yaml': JSON.stringify({ steps: [asked('three')[0]] }),
+  'flows/again.yaml': JSON.stringify({
+    steps: [...asked('three'), { flow: 'again', input: { payload: '=payload' } }],
+  }),
   ...Object.fromEntries(
     Object.entries({ ...FLOWS, unawaited: FLOWS.nested }).map(([name, steps]) => [
       `flows/${name}.yaml`,
@@ -75,19 +112,35 @@ async function repliesOf(edition, name) {
   return [await started, ...answers].map(({ body }) => body);
 }
 
-for (const name of ['nested', 'blocks', 'called']) {
+for (const name of ['nested', 'blocks', 'called', 'called-later', 'raced']) {
   it(`the first sender waits for the reply that is left over, in the flow ${name}`, async () => {
     assert.deepEqual(await repliesOf(6, name), ['for-start', 'for-one', 'for-two']);
   });
 }
 
-for (const name of ['callbacks', 'inner-end']) {
+for (const name of ['callbacks', 'inner-end', 'called-callback']) {
   it(`the first sender gets a callback's reply, without a warning, if none is left over in the flow ${name}`, async () => {
     for (const edition of [5, 6])
       assert.deepEqual(await repliesOf(edition, name), ['for-one', 'for-one', 'for-two']);
     assert.deepEqual(linesOf(new RegExp(`reply.shared.*"processId":"${name}"`)), []);
   });
 }
+
+it('edition 6 gives the first sender an inner reply and warns, if a recursive call comes before the last reply', async () => {
+  assert.deepEqual(await repliesOf(6, 'recursive'), ['for-one', 'for-one', 'for-two']);
+  assert.equal(linesOf(/reply.shared.*"elementId":"for-one".*"processId":"recursive"/).length, 1);
+});
+
+it('a sender does not wait for a reply outside the event sub-process that has taken its message', async () => {
+  const post = (channel) => engine.post(`/channels/t/m6/${channel}`, { ref: 'beside6' });
+  await post('beside');
+  const first = post('one');
+  await eventually(async () => {
+    const [instance] = (await engine.get('/sutra/instances?key=beside6')).body.instances;
+    return instance.elementIds.includes('two');
+  });
+  assert.deepEqual([(await post('two')).body, (await first).body], ['for-two', 'for-two']);
+});
 
 it('edition 5 gives the first sender an inner reply, and warns if that sender waits', async () => {
   await repliesOf(5, 'unawaited');

@@ -84,7 +84,11 @@ export function checkReplies({ plan, messages, steps }: Ledger, view: View): voi
     const { step, around } = steps.get(from);
     const isInner =
       step.kind === 'ask' && around.at(-1)?.step.id === channel && around.at(-1).step.kind === 'ask';
-    if (isInner && !hasWarning(view, 'replyShared', `reply-${from}`))
+    // If a further reply has answered the inner request, that request's own reply goes to the last one that is open.
+    const hasFurtherReply = [...steps.values()].some(
+      (each) => each.step.kind === 'tell' && each.around.some((outer) => outer.step === step),
+    );
+    if (isInner && !hasFurtherReply && !hasWarning(view, 'replyShared', `reply-${from}`))
       throw new FuzzFailure('rule 2: inner request', `the sender of ${channel} got the reply for ${from}`);
     if (from === channel) repliedCounts.set(from, (repliedCounts.get(from) ?? 0) + 1);
   }
