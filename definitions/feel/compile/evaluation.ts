@@ -6,7 +6,7 @@
  * V3 Nested calls add up their estimated stack use (their height), so that no recursion overflows the stack.
  * V4 Code that evaluates another source text sets `text` and restores it afterwards, so a position always refers to `text`.
  */
-import type { Invocation, Span } from '../ast.ts';
+import type { Expression, Span } from '../ast.ts';
 import type { Meter } from '../budget.ts';
 import { FeelEvaluationError } from '../errors.ts';
 import { Failures, type PlacedText } from '../failures.ts';
@@ -16,7 +16,7 @@ import type { FeelValue, Run, WarningCode } from '../runtime.ts';
 export type ValueLookup = (name: string) => FeelValue | undefined;
 
 /** Receives the result of each call of a built-in function. */
-export type CallObserver = (call: Invocation, result: FeelValue) => void;
+export type CallObserver = (call: Expression, result: FeelValue) => void;
 
 /** Explains why a value is null, and points at the part of the expression that caused it. */
 export interface Warning extends Span {

@@ -30,6 +30,7 @@ import {
   Reads,
   TemplateSyntaxError,
   templateOf,
+  treeOf,
   type Rendering,
   type Tag,
 } from './template.ts';
@@ -38,6 +39,8 @@ export const MAX_TEMPLATE_DEPTH = 64;
 /** Such a part of a path belongs to a list, and is no field of its items. */
 const LIST_PART = /^(?:\d+|length)$/;
 const STEP_UNITS = 4;
+/** The parameter of a block has this path if a helper has computed it. No variable has such a name. */
+const UNKNOWN_PATH = ['#'];
 const BLOCKS = ['if', 'unless', 'with', 'each', 'let'];
 
 /** Holds the values that a block gives to the tags inside it. */
@@ -113,6 +116,8 @@ class Compiler {
   readonly #file: string;
   readonly #options: HandlebarsOptions;
   readonly #paths = new Map<Read, readonly string[]>();
+  /** The paths and texts that the template has read so far, from which a helper takes those of its arguments. */
+  readonly #arguments: (string | readonly string[])[] = [];
   #isQuoted = false;
   #depth = 0;
 
@@ -229,7 +234,7 @@ class Compiler {
       throw this.#problem(node, 'only names, literals and helpers can be used');
     const value = 'value' in node ? (node.value ?? null) : null;
     const constant = typeof value === 'number' ? readNumberLiteral(String(value)) : value;
-    if (typeof constant === 'string') this.reads.mentions.add(constant);
+    if (typeof constant === 'string') this.#mention(constant);
     return () => constant;
   }
 
@@ -240,15 +245,26 @@ class Compiler {
       const count = arity[1] === Infinity ? `${arity[0]} or more` : [...new Set(arity)].join(' or ');
       throw this.#problem(node, `${nameOf(node.path)} takes ${count} values, without names`);
     }
-    if (isOpaque === true) this.reads.mentions.add(ANY_PART);
-    if (nameOf(node.path) === 'lookup') this.reads.mentions.add(UNNAMED_FIELD);
+    const [name, first] = [nameOf(node.path), this.#arguments.length];
+    if (isOpaque === true) this.#mention(ANY_PART);
+    if (name === 'lookup') this.#mention(UNNAMED_FIELD);
+    // These cut a text as the FEEL functions with their names do.
+    if (name === 'substring' || name === 'replace') this.#mention(name);
     const reads = node.params.map((each) => this.#expression(each, scope));
+    const tree = treeOf(this.#arguments.slice(first));
     return (rendering, frame) => {
       const args = reads.map((read) => read(rendering, frame));
       for (const each of args)
         rendering.meter.spendCharacters(typeof each === 'string' ? each.length + 16 : 16);
-      return call(args, rendering.meter);
+      const result = call(args, rendering.meter);
+      rendering.onCall?.(tree, result);
+      return result;
     };
+  }
+
+  #mention(...texts: readonly string[]): void {
+    for (const text of texts) this.reads.mentions.add(text);
+    this.#arguments.push(...texts);
   }
 
   #helper(node: Call): Helper {
@@ -273,13 +289,13 @@ class Compiler {
     const named = isPlain ? scopes.findIndex(({ params }) => params.includes(head)) : -1;
     if (named >= 0) {
       const index = scopes[named]?.params.indexOf(head) ?? 0;
-      if (tail.length === 0) this.reads.mentions.add(ANY_PART).add(UNNAMED_FIELD);
+      if (tail.length === 0) this.#mention(ANY_PART, UNNAMED_FIELD);
       const base = index === 0 ? scopes[named]?.path : undefined;
       return this.#field((_, frame) => outerOf(frame, named)?.params[index] ?? null, base, tail);
     }
     const steps = scopes.flatMap(({ hasSelf }, index) => (hasSelf ? [index] : []))[node.depth];
     if (steps === undefined) return this.#variable(parts);
-    if (parts.length === 0) this.reads.mentions.add(ANY_PART).add(UNNAMED_FIELD);
+    if (parts.length === 0) this.#mention(ANY_PART, UNNAMED_FIELD);
     return this.#field((_, frame) => outerOf(frame, steps)?.self ?? null, scopes[steps]?.path, parts);
   }
 
@@ -293,8 +309,10 @@ class Compiler {
   /** Reads a field of the value that `from` gives, and records that. @param base the path of that value, if it is known */
   #field(from: Read, base: readonly string[] | undefined, parts: readonly string[]): Read {
     const read = readPath(from, parts);
-    if (base === undefined || base.length + parts.length > MAX_TEMPLATE_DEPTH) return read;
-    const path = [...base, ...parts.filter((part) => !LIST_PART.test(part))];
+    const isKnown = base !== undefined && base.length + parts.length <= MAX_TEMPLATE_DEPTH;
+    const path = isKnown ? [...base, ...parts.filter((part) => !LIST_PART.test(part))] : UNKNOWN_PATH;
+    this.#arguments.push(path);
+    if (!isKnown) return read;
     // An object may have such a key too, so a shortened path is only a guess.
     if (path.length === base.length + parts.length) this.#paths.set(read, path);
     this.reads.fields.push({ path, isConditional: true });

@@ -8,6 +8,7 @@ import { FormatError } from '../../data/formats/format-error.ts';
 import type { Value } from '../../data/values/value.ts';
 import {
   FeelEvaluationError,
+  type CallObserver,
   type CompiledExpression,
   type TemplateRead,
   type VariableLookup,
@@ -15,7 +16,7 @@ import {
 import type { Expression } from '../../feel/ast.ts';
 import { Meter } from '../../feel/budget.ts';
 import { uuid } from '../../feel/camunda/random-functions.ts';
-import { ANY_PART, SOURCE_TEXT } from '../../model/variables/template-names.ts';
+import { ALL_VARIABLES, ANY_PART, SOURCE_TEXT } from '../../model/variables/template-names.ts';
 
 /** A template that cannot be compiled. */
 export class TemplateSyntaxError extends Error {
@@ -36,15 +37,17 @@ export interface Tag {
 /** Holds the output and the state of a template while it is rendered once. */
 export class Rendering {
   readonly meter: Meter;
+  readonly onCall: CallObserver | undefined;
   readonly #lookup: VariableLookup;
   readonly #known = new Map<string, Value>();
   text = '';
   /** The values for the placeholders in `text`, in order. */
   readonly holes: { readonly value: Value; readonly tag: Tag }[] = [];
 
-  constructor(lookup: VariableLookup, meter: Meter) {
+  constructor(lookup: VariableLookup, meter: Meter, onCall?: CallObserver) {
     this.#lookup = lookup;
     this.meter = meter;
+    this.onCall = onCall;
   }
 
   variable(name: string): Value {
@@ -93,6 +96,21 @@ export class Reads {
   }
 }
 
+const NO_SPAN = { from: 0, to: 0 };
+
+/** Builds a FEEL tree that reads the paths and mentions the texts, because the search for secrets understands only those. */
+export function treeOf(reads: readonly (string | readonly string[])[]): Expression {
+  const items = reads.map((read): Expression => {
+    if (typeof read === 'string') return { kind: 'string', value: read, ...NO_SPAN };
+    const [variable = ALL_VARIABLES, ...keys] = read;
+    return keys.reduce<Expression>(
+      (source, name) => ({ kind: 'path', source, property: { name, ...NO_SPAN }, ...NO_SPAN }),
+      { kind: 'name', name: variable, ...NO_SPAN },
+    );
+  });
+  return { kind: 'list', items, ...NO_SPAN };
+}
+
 /** Wraps a render function as an expression. @param path the template's file, which messages show in place of its text */
 export function templateOf(
   path: string,
@@ -100,17 +118,16 @@ export function templateOf(
   reads: Reads,
   run: (rendering: Rendering) => void,
 ): CompiledExpression {
-  const items = [...reads.mentions].map((value): Expression => ({ kind: 'string', value, from: 0, to: 0 }));
   return {
     text: path,
     dialect: 'standard',
-    tree: { kind: 'list', items, from: 0, to: 0 },
+    tree: treeOf([...reads.mentions]),
     names: [...reads.variables],
     templateReads: reads.fields,
     templateText,
     joinedPaths: reads.joinedPaths,
-    evaluate: (lookup, turn) => {
-      const rendering = new Rendering(lookup, new Meter(turn));
+    evaluate: (lookup, turn, _onWarning, _failures, onCall) => {
+      const rendering = new Rendering(lookup, new Meter(turn), onCall);
       try {
         run(rendering);
         return rendering.text;

@@ -50,19 +50,25 @@ export class CallResults {
 
   readonly note: CallObserver = (call, result) => {
     // Of the functions that give a list, only these make new texts.
-    const isSplit =
-      call.callee.kind === 'name' && SPLITTERS.includes(call.callee.name) && Array.isArray(result);
+    const callee = call.kind === 'invocation' && call.callee.kind === 'name' ? call.callee.name : '';
+    const isSplit = SPLITTERS.includes(callee) && Array.isArray(result);
     for (const text of isSplit ? (result as readonly unknown[]) : [result])
       if (typeof text === 'string') getOrAdd(this.#byCall, call, () => new Set()).add(text);
   };
 
+  get isEmpty(): boolean {
+    return this.#byCall.size === 0;
+  }
+
   /** Returns the texts of the calls that may have read a secret. A name that the expression declares itself may hold one. */
-  from(names: readonly string[], expression: CompiledExpression): readonly string[] {
+  from(
+    expression: CompiledExpression,
+    readsSecret: (call: CompiledExpression) => boolean,
+  ): readonly string[] {
     const isOwn = (name: string): boolean => !expression.names.includes(name);
     return [...this.#byCall].flatMap(([call, texts]) => {
       const part = partOf(expression, call);
-      const mentions = mentionsOf(part);
-      return names.some((name) => mentions.has(name)) || part.names.some(isOwn) ? [...texts] : [];
+      return part.names.some(isOwn) || readsSecret(part) ? [...texts] : [];
     });
   }
 }

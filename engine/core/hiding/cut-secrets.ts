@@ -20,30 +20,33 @@ import {
   UNPACKING_FUNCTIONS,
 } from '../../../definitions/package/derivations.ts';
 import { declaredSensitiveNames, isSelection } from '../../../definitions/package/sensitive-names.ts';
-import { mapLeaves } from '../messages/redactions.ts';
 import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import type { NamedValue } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
 import { isBare } from './arrivals.ts';
+import {
+  inputOf,
+  inputsOf,
+  newTextsOf,
+  quotedIn,
+  readsSecret,
+  textsOf,
+  type Find,
+  type Input,
+} from './computation-inputs.ts';
 import { partsComputedFrom, type CallResults } from './computed-parts.ts';
 import { hidingProcessOf, keysIn } from './former-names.ts';
+import { readableTextOf } from './quoted-values.ts';
 import type { CutSecrets, ShownCuts } from './read-secrets.ts';
-import { ReplacedSecrets } from './replaced-secrets.ts';
-import { MAX_SEARCHED, searchableText, SensitiveValues } from './sensitive-values.ts';
 import { listed, QuotingText } from './short-fields.ts';
 import { MIN_CHARACTERS, TextSearch } from './text-search.ts';
 import { namesIn } from './turn-hiding.ts';
 
 type Site = Pick<LiveToken, 'scope' | 'elementId'>;
-type Find = (name: string) => Value | undefined;
 
-/** A computation has read these texts of one variable, all in lower case. */
-interface Input {
-  /** These stood under a hidden name. */
-  readonly fields: NamedValue[];
-  readonly others: Set<string>;
-  joined?: string;
-  readonly quoted: WeakMap<SensitiveValues, readonly NamedValue[]>;
+interface Evaluated {
+  readonly result: Value;
+  readonly calls: CallResults;
 }
 
 /** Holds each two characters in a row of a short secret, and each four of a longer one, with the name of its variable. */
@@ -54,16 +57,6 @@ const CUTTING_METHOD = /^\w+ substring$/;
 const ENCODING_FUNCTION = 'to base64';
 const MAX_INSPECTIONS = 10;
 const MAX_INSPECTED_BYTES = 64 * 1024;
-
-export function readsSecret(
-  step: Step,
-  scope: LiveScope,
-  expression: CompiledExpression,
-  find: Find,
-): boolean {
-  const inputs = inputsOf(scope, expression, find);
-  return inputs.some(({ fields }) => fields.length > 0) || quotedIn(step, scope, inputs).length > 0;
-}
 
 export function noteCutsOfExpression(
   step: Step,
@@ -84,6 +77,7 @@ export function noteCutsOfExpression(
   const cuts = cutsAt(step, site);
   const named = [...namesIn(scope)].filter((name) => mentions.has(name));
   noteInherited(step, scope, named);
+  noteCopies(step, site, expression, find, { result, calls });
   // The result of an expression that names a secret is hidden by its name, unless its author has declared it open.
   const secretNames = named.filter((name) => !UNPACKING_FUNCTIONS.includes(name) && !isCutter(name));
   if (secretNames.length > 0) return noteNamed(cuts, scope, expression, find, { result, calls }, secretNames);
@@ -104,29 +98,84 @@ export function noteCutsOfExpression(
     isCutting || isComputing
       ? [...inputs.map(({ fields }) => fields), ...quotedIn(step, scope, inputs)]
       : inputs.map(({ fields }) => fields.filter(([text]) => isBare(text)));
-  if (isComputing) noteComputed(cuts, result, secrets, inputs);
-  noteParts(cuts, result, secrets, inputs);
+  const fromSecrets = secrets.some(({ length }) => length > 0)
+    ? calls.from(expression, (call) => readsSecret(step, scope, call, find))
+    : [];
+  const pieces = piecesIn(result, fromSecrets, expression, inputs);
+  if (isComputing) noteComputed(cuts, [result, pieces], secrets, inputs);
+  noteParts(cuts, [result, pieces], secrets, inputs);
 }
+
+/** A channel reads a secret under the name of its call's input, which need not be sensitive. */
+function noteCopies(
+  step: Step,
+  site: Site,
+  expression: CompiledExpression,
+  find: Find,
+  { result, calls }: Evaluated,
+): void {
+  if (calls.isEmpty) return;
+  const { scope } = site;
+  const hidden = namesIn(scope);
+  const findOrdinary: Find = (name) => (hidden.has(name) ? null : find(name));
+  const inputs = inputsOf(scope, expression, findOrdinary);
+  const [copy] = quotedIn(step, scope, inputs).flatMap((quoted) =>
+    getOrAdd(copiesOfLists, quoted, () =>
+      quoted.filter(([text]) => inputs.some(({ others }) => others.has(text))).slice(0, 1),
+    ),
+  );
+  if (copy === undefined) return;
+  const texts = calls.from(expression, (call) => readsSecret(step, scope, call, findOrdinary));
+  noteSendable(cutsAt(step, site), piecesIn(result, texts, expression, inputs), expression, copy[1]);
+}
+
+/** Holds the first secret of a list that its input has whole. Each run of a loop may ask for it. */
+const copiesOfLists = new WeakMap<readonly NamedValue[], readonly NamedValue[]>();
 
 function noteNamed(
   cuts: CutSecrets,
   scope: LiveScope,
   expression: CompiledExpression,
   find: Find,
-  { result, calls }: { readonly result: Value; readonly calls: CallResults },
+  { result, calls }: Evaluated,
   names: readonly string[],
 ): void {
   const parts = partsComputedFrom(names, expression, result);
   if (parts.length === 0) return;
-  const constants = new Set([...mentionsOf(expression)].map((text) => text.toLowerCase()));
   // `context put(order, "pan", card)` passes on fields that it does not name.
   const inputs = inputsOf(scope, expression, find, true);
   const whole = newTextsOf(parts, inputs);
-  const pieces = new TextSearch(new Set(newTextsOf(calls.from(names, expression), inputs))).foundIn(
-    whole.join('\0'),
+  const fromNames = calls.from(expression, (call) => names.some((name) => mentionsOf(call).has(name)));
+  noteSendable(
+    cuts,
+    [...whole, ...piecesIn(whole, fromNames, expression, inputs)],
+    expression,
+    names[0] ?? '',
   );
-  for (const text of new Set([...whole, ...pieces]))
-    if (text.length >= MIN_CHARACTERS - 1 && !constants.has(text)) cuts.computed.push([text, names[0] ?? '']);
+}
+
+/** Returns the new texts among the results of functions that have become a part of the expression's result. */
+function piecesIn(
+  result: Value,
+  texts: readonly string[],
+  { templateText }: CompiledExpression,
+  inputs: readonly Input[],
+): readonly string[] {
+  if (texts.length === 0) return texts;
+  const whole = templateText === undefined ? textsOf(result).join('\0') : readableTextOf(result);
+  return new TextSearch(new Set(newTextsOf(texts, inputs))).foundIn(whole);
+}
+
+/** Notes the texts that an answer must not quote if a call sends them. */
+function noteSendable(
+  cuts: CutSecrets,
+  texts: readonly string[],
+  expression: CompiledExpression,
+  name: string,
+): void {
+  const constants = new Set([...mentionsOf(expression)].map((text) => text.toLowerCase()));
+  for (const text of new Set(texts))
+    if (text.length >= MIN_CHARACTERS - 1 && !constants.has(text)) cuts.computed.push([text, name]);
 }
 
 /** A short secret is recognised only as a word of its own, which it is no longer in `"PIN" + answer.echo`. */
@@ -303,13 +352,6 @@ function noteComputed(
   for (const text of newTextsOf(result, inputs)) if (!isConstant(text)) cuts.texts.push(listed(text, name));
 }
 
-function newTextsOf(result: Value, inputs: readonly Input[]): readonly string[] {
-  return textsOf(result).filter(
-    (text) =>
-      text.length > 1 && !/^(?:true|false)$/.test(text) && !inputs.some(({ others }) => others.has(text)),
-  );
-}
-
 /** Lists each text of the result that has a part of a secret. A plain copy has none. */
 function noteParts(
   cuts: CutSecrets,
@@ -352,143 +394,4 @@ function partsIn(text: string, parts: Parts): readonly (readonly [part: string, 
       if (name !== undefined) found.set(part, name);
     }
   return [...found];
-}
-
-function inputsOf(
-  scope: LiveScope,
-  expression: CompiledExpression,
-  find: Find,
-  seesAllFields = mentionsOf(expression).has(DISSOLVED),
-): readonly Input[] {
-  const [mentions, hidden] = [mentionsOf(expression), namesIn(scope)];
-  return readsIn(expression).flatMap(({ path: [name = '', ...rest] }) =>
-    mentions.has(name) ? inputOf(find(name) ?? null, rest, hidden, seesAllFields ? null : mentions) : [],
-  );
-}
-
-/** Each run of a loop may read the whole list, which is walked only once. */
-const inputsOfObjects = new WeakMap<object, Map<string, Input>>();
-
-/** @param keys the fields beyond the path that the computation can see, or null for all */
-function inputOf(
-  whole: Value,
-  wholePath: readonly string[],
-  hidden: ReadonlySet<string>,
-  keys: ReadonlySet<string> | null,
-): Input {
-  const input: Input = { fields: [], others: new Set(), quoted: new WeakMap() };
-  const add = (value: Value, path: readonly string[]): Input => {
-    if (Array.isArray(value)) for (const item of value as readonly Value[]) add(item, path);
-    else if (isContext(value))
-      for (const [key, inner] of Object.entries(value)) {
-        if (path.length > 0 ? key !== path[0] : keys?.has(key) === false) continue;
-        if (hidden.has(key)) for (const text of textsOf(inner)) input.fields.push([text, key]);
-        else add(inner, path.slice(1));
-      }
-    else input.others.add(searchableText(value));
-    return input;
-  };
-  if (!Array.isArray(whole) && !isContext(whole)) return add(whole, wholePath);
-  const known = getOrAdd(inputsOfObjects, whole, () => new Map<string, Input>());
-  return getOrAdd(known, JSON.stringify([wholePath, [...hidden], keys && [...keys]]), () =>
-    add(whole, wholePath),
-  );
-}
-
-function textsOf(value: Value): readonly string[] {
-  const texts: string[] = [];
-  mapLeaves(value, '', (_, leaf) => {
-    if (leaf !== null) texts.push(typeof leaf === 'boolean' ? String(leaf) : searchableText(leaf));
-    return leaf;
-  });
-  return texts;
-}
-
-/** Returns lists of the secrets that the inputs quote. No list is empty. */
-function quotedIn(
-  step: Step,
-  scope: LiveScope,
-  inputs: readonly Input[],
-): readonly (readonly NamedValue[])[] {
-  const around = [...secretsAround(step, scope)].filter(({ isEmpty }) => !isEmpty);
-  return inputs
-    .flatMap((input) =>
-      around.map((values) =>
-        getOrAdd(input.quoted, values, () =>
-          values.quotedIn((input.joined ??= [...input.others].join('\0'))),
-        ),
-      ),
-    )
-    .filter(({ length }) => length > 0);
-}
-
-/** A loop evaluates many expressions in one turn, which index its list only once. */
-const secretsOfObjects = new WeakMap<object, Map<string, SensitiveValues>>();
-
-/** Collects the values that the scope sees or has seen in this turn, and those of the scopes that the turn has ended. */
-function secretsAround(step: Step, from: LiveScope): ReadonlySet<SensitiveValues> {
-  const { before } = step;
-  const all = new Set<SensitiveValues>();
-  const scalars: Scalar[] = [];
-  const add = (name: string, value: Value, names: ReadonlySet<string>): void => {
-    const collect = (): SensitiveValues => {
-      const values = new SensitiveValues({ findsShort: true });
-      values.collectVariables({ [name]: value }, names);
-      return values;
-    };
-    if (Array.isArray(value) || isContext(value)) {
-      const known = getOrAdd(secretsOfObjects, value, () => new Map<string, SensitiveValues>());
-      all.add(getOrAdd(known, JSON.stringify([name, ...names]), collect));
-    } else if (names.has(name)) scalars.push([name, value]);
-  };
-  const gone = [secretsOfEnded(step)];
-  for (let scope: LiveScope | null = from; scope !== null; scope = scope.parent) {
-    const [scopeId, names] = [scope.id, namesIn(scope)];
-    const earlier = before.scopes.find(({ id }) => id === scopeId)?.variables ?? {};
-    for (const [name, value] of [scope.variables, earlier].flatMap((each) => Object.entries(each)))
-      add(name, value, names);
-    if (scope.replacedSecrets) gone.push(scope.replacedSecrets);
-  }
-  // A loop may compute a secret in each round. Those that have come from outside are the first.
-  for (const [name, values] of gone.flatMap((each) => Object.entries(each.asVariables())))
-    for (const value of values.slice(0, MAX_SEARCHED)) add(name, value, new Set([name]));
-  return new Set([looseSecretsOf(step, scalars), ...all]);
-}
-
-type Scalar = readonly [name: string, value: Value];
-
-/** An input remembers its search for these values, so the runs of a loop must get the same ones. */
-const looseOfSteps = new WeakMap<
-  Step,
-  { readonly sources: readonly unknown[]; readonly values: SensitiveValues }
->();
-
-/** Collects the scalars with the values that the instance has listed. */
-function looseSecretsOf(step: Step, scalars: readonly Scalar[]): SensitiveValues {
-  const sources = [step.suspectTexts, ...scalars.flat()];
-  const known = looseOfSteps.get(step);
-  if (known?.sources.length === sources.length && known.sources.every((each, at) => each === sources[at]))
-    return known.values;
-  const values = new SensitiveValues({ findsShort: true });
-  values.addQuoted(step.before.quotedValues ?? []);
-  values.addQuoted(step.suspectTexts ?? []);
-  for (const [name, value] of scalars) values.collectVariables({ [name]: value }, new Set([name]));
-  looseOfSteps.set(step, { sources, values });
-  return values;
-}
-
-const endedOfSteps = new WeakMap<Step, { readonly secrets: ReplacedSecrets; count: number }>();
-
-function secretsOfEnded(step: Step): ReplacedSecrets {
-  const known = getOrAdd(endedOfSteps, step, () => ({ secrets: new ReplacedSecrets(), count: 0 }));
-  for (const scope of step.endedScopes?.slice(known.count) ?? []) {
-    known.secrets.note(
-      namesIn(scope),
-      '',
-      [scope.variables, scope.replacedSecrets?.asVariables() ?? null],
-      null,
-    );
-    known.count += 1;
-  }
-  return known.secrets;
 }

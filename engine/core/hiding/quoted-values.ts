@@ -3,9 +3,10 @@
  * the quotation by the value. So when its variable goes, the snapshot lists the value for as long as something quotes it. It also
  * lists a part's value that is quoted outside that part, because a view reads only some parts.
  */
+import { getOrAdd } from '../../../base/get-or-add.ts';
 import { LargeValueMemo } from '../../../definitions/data/values/large-value-memo.ts';
 import { isContext, type Value } from '../../../definitions/data/values/value.ts';
-import { unescapedForms } from '../../../definitions/notations/templates/escaping.ts';
+import { withUnescapedForms } from '../../../definitions/notations/templates/escaping.ts';
 import type { Effect } from '../state/effect.ts';
 import type { CompensationRecord, NamedValue, Part, Snapshot, Wait } from '../state/snapshot.ts';
 import { PREFIX_CHARACTERS, searchableText, SensitiveValues, UNLISTED } from './sensitive-values.ts';
@@ -89,9 +90,21 @@ export function sentAmong(values: readonly NamedValue[], effects: readonly Effec
   if (values.length === 0) return values;
   const requests = requestsIn(effects);
   if (requests.length === 0) return [];
-  const text = shownTextOf(requests, NO_NAMES);
-  // A template has escaped its values before they became a part of the request.
-  return quotedAmong(values, [text, ...unescapedForms(text).map((form) => form.toLowerCase())].join('\0'));
+  const mayBeEscaped = values.some(([text]) => !/^[a-z\d]*$/.test(text));
+  if (!mayBeEscaped) return quotedAmong(values, shownTextOf(requests, NO_NAMES));
+  const texts = effects.map((effect) =>
+    getOrAdd(readableTexts, effect, () => readableTextOf(requestsIn([effect]))),
+  );
+  return quotedAmong(values, texts.join('\0'));
+}
+
+/** A turn searches its requests for several lists of values. */
+const readableTexts = new WeakMap<Effect, string>();
+
+/** Joins a value's texts, each also without the escapes that a template may have put into it. */
+export function readableTextOf(value: Value): string {
+  const texts = new Set(shownTextOf(value, NO_NAMES).split('\0'));
+  return [...texts].flatMap((text) => (/[&\\"%\]]/.test(text) ? withUnescapedForms(text) : text)).join('\0');
 }
 
 export function requestsIn(effects: readonly Effect[]): readonly Value[] {

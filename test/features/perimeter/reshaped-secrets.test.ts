@@ -8,7 +8,7 @@ import { cardFlows, charge } from './card-flows.ts';
 
 const SPACED = '4929 7183 5526 0417';
 const JOINED = SPACED.replaceAll(' ', '');
-const PASSWORD = 'PÄ55 <w@rd>/+\'&"7183%\\';
+const PASSWORD = 'PÄ55 <w@rd>/+\'&"71]]>83%\\';
 const FORM = 'application/x-www-form-urlencoded';
 
 describe('a service that quotes a transient secret', () => {
@@ -56,6 +56,31 @@ describe('a service that quotes a transient secret', () => {
             assert.match(read, / \[withheld\] today/);
           });
 
+  for (const card of [SPACED, '492 971 835 526'])
+    for (const input of ['pan', 'payload.pan'])
+      for (const [place, request] of Object.entries(placesOf(`"Card" + replace(${input}, " ", "")`)))
+        for (const status of [200, 400])
+          test(`has ${card} hidden in a ${status}, if ${place} has a text with digits from ${input}`, async (t) => {
+            const echo = card.replaceAll(' ', '');
+            const channels = await peerOf(t, request, status, { echo, state: 'fine' });
+            const pay = { call: 'peer', input: { pan: '=card' }, output: 'paid' };
+            const { id } = await begin(() => [pay], { card, channels });
+            if (status === 200) await eventually(async () => (await variablesOf(id)).paid);
+            const read = await (status === 200 ? readers.read(id) : readFailed(id));
+            assert.doesNotMatch(read, /49297183/);
+            assert.match(read, /fine/);
+          });
+
+  test('has it withheld from an answer, if a body computes from its input beside one with a sensitive name', async (t) => {
+    const request = { body: '={pin: pin, pan: "Card" + replace(pan, " ", ""), ref: replace(ref, "-", "/")}' };
+    const channels = await peerOf(t, request, 200, { echo: JOINED, ref: 'ORD/2027/0042' });
+    const pay = { call: 'peer', input: { pin: '=pin', pan: '=card', ref: '=order.id' }, output: 'paid' };
+    const options = { card: SPACED, declared: { pin: { sensitive: true } }, given: { pin: 'opal-77' } };
+    const { id } = await begin(() => [pay], { ...options, channels });
+    const paid = await eventually(async () => (await variablesOf(id)).paid);
+    assert.deepEqual(paid, { echo: { withheld: 'card' }, ref: 'ORD/2027/0042' });
+  });
+
   test('has a short one hidden in an error, if a header has it', async (t) => {
     const channels = await peerOf(t, placesOf('code')['a header'], 400, { error: 'bad code 739 today' });
     const { id } = await begin(() => [{ call: 'peer', input: { code: '=card' }, output: 'paid' }], {
@@ -74,24 +99,64 @@ describe('a service that quotes a transient secret', () => {
     assert.match(await readFailed(id), new RegExp(error));
   });
 
-  for (const [format, template] of Object.entries({
-    'xml.hbs': '<pay><pw>{{card}}</pw></pay>',
-    'csv.hbs': 'pw\n{{card}}\n',
-    'url.txt.hbs': 'pw={{escapeUrl card}}',
-    'json.txt.hbs': 'pw: "{{escapeJson card}}"',
+  /** Renders the templates in turn, each into `doc` and its number, and returns what a view shows of the answer to the last. */
+  async function answerAfter(t, templates, answer, { isWorker = false, ...options }) {
+    const channels = await peerOf(t, { 'content-type': 'text/plain', body: '=doc' }, 200, answer);
+    const steps = (call) => [
+      ...templates.map(([format], index) => ({ render: `r${index}.${format}`, output: `doc${index}` })),
+      { call: isWorker ? call : 'peer', input: { doc: `=doc${templates.length - 1}` }, output: 'paid' },
+    ];
+    const files = Object.fromEntries(
+      templates.map(([format, text], index) => [`templates/r${index}.${format}`, text]),
+    );
+    const { name, id } = await begin(steps, { channels, files, ...options });
+    if (isWorker) await readers.answer(name, answer);
+    return eventually(async () => (await variablesOf(id)).paid);
+  }
+
+  const XML = ['xml.hbs', '<pay><pw>{{card}}</pw></pay>'];
+  for (const [way, templates] of Object.entries({
+    XML: [XML],
+    CDATA: [['xml.hbs', '<pw><![CDATA[{{card}}]]></pw>']],
+    CSV: [['csv.hbs', 'pw\n{{card}}\n']],
+    'a URL': [['txt.hbs', 'pw={{escapeUrl card}}']],
+    JSON: [['txt.hbs', 'pw: "{{escapeJson card}}"']],
+    'a URL of XML': [['txt.hbs', 'pw={{escapeUrl (escapeXml card)}}']],
+    'XML in XML': [XML, ['xml.hbs', '<outer>{{doc0}}</outer>']],
+    'XML in JSON in a URL': [XML, ['txt.hbs', '"{{escapeJson doc0}}"'], ['txt.hbs', 'q={{escapeUrl doc1}}']],
   }))
     for (const isWorker of [false, true])
-      test(`has it withheld from an answer, if ${format} has escaped it for ${isWorker ? 'a worker' : 'HTTP'}`, async (t) => {
+      test(`has it withheld from an answer, if it was escaped as ${way} for ${isWorker ? 'a worker' : 'HTTP'}`, async (t) => {
         const answer = { echo: PASSWORD, state: 'fine' };
-        const channels = await peerOf(t, { 'content-type': 'text/plain', body: '=doc' }, 200, answer);
-        const steps = (call) => [
-          { render: `r.${format}`, output: 'doc' },
-          { call: isWorker ? call : 'peer', input: { doc: '=doc' }, output: 'paid' },
-        ];
-        const files = { [`templates/r.${format}`]: template };
-        const { name, id } = await begin(steps, { card: PASSWORD, channels, files });
-        if (isWorker) await readers.answer(name, answer);
-        const paid = await eventually(async () => (await variablesOf(id)).paid);
+        const paid = await answerAfter(t, templates, answer, { card: PASSWORD, isWorker });
         assert.deepEqual(paid, { echo: { withheld: 'card' }, state: 'fine' });
       });
+
+  for (const [template, echo] of [
+    ['{{replace card " " ""}}', JOINED],
+    ['{{substring card 5 14}}', '7183 5526'],
+    ['{{substring (replace card " " "") 4 16}}', JOINED.slice(4)],
+    ['{{#with card}}{{replace this " " ""}}{{/with}}', JOINED],
+    ['{{#let (coalesce card "") as |pan|}}{{replace pan " " ""}}{{/let}}', JOINED],
+    ['{{replace (lookup vars "card") " " ""}}', JOINED],
+  ])
+    for (const transient of [true, false])
+      test(`has the result of ${template} withheld from an answer, and no other helper's (transient: ${transient})`, async (t) => {
+        const text = `<pay><pan>${template}</pan><ref>{{replace order.id "-" "/"}}</ref></pay>`;
+        const options = { card: SPACED, declared: { card: { sensitive: true, transient } } };
+        const paid = await answerAfter(t, [['xml.hbs', text]], { echo, ref: 'ORD/2027/0042' }, options);
+        assert.deepEqual([Object.keys(paid.echo), paid.ref], [['withheld'], 'ORD/2027/0042']);
+      });
+
+  test('has no part of it shown that a template cuts from an answer', async () => {
+    const files = {
+      'templates/cut.txt.hbs': 'from {{substring answer.echo 0 14}}',
+      'templates/plain.txt.hbs': 'from {{substring order.id 0 3}}',
+    };
+    const renders = ['cut', 'plain'].map((output) => ({ render: `${output}.txt.hbs`, output }));
+    const { name, id } = await begin((call) => [charge(call), ...renders], { card: SPACED, files });
+    await readers.answer(name, { echo: SPACED });
+    assert.equal(await eventually(async () => (await variablesOf(id)).plain), 'from ORD');
+    assert.doesNotMatch(await readers.read(id), /4929 7183/);
+  });
 });
