@@ -187,7 +187,7 @@ export class ReplyPairs {
     for (const [node, before] of pending) {
       if (before >= (leastAt.get(node) ?? Infinity)) continue;
       leastAt.set(node, before);
-      const taken = this.#afterTaking(node, before);
+      const taken = this.afterTaking(node, before);
       const count = taken - Number(isReply(node));
       if (count < 0) return SPARE_REPLY;
       const inner = node.kind === 'subProcess' ? nodesOf(process, node.start) : [];
@@ -198,7 +198,8 @@ export class ReplyPairs {
     return leastAtEnd;
   }
 
-  #afterTaking(node: FlowNode, before: number): number {
+  /** Counts the node's own message, or all that its called process does. */
+  afterTaking(node: FlowNode, before: number): number {
     if (node.kind !== 'callActivity')
       return Math.min(before + Number(messageTriggersOf(node).length > 0), MAX_UNANSWERED);
     const { called, binding } = node;

@@ -18,7 +18,7 @@ import { replyContent } from '../data/outgoing-message.ts';
 import { processScopeOf } from '../data/scope-variables.ts';
 import { sentValue } from '../messages/sent-value.ts';
 import { ElementFailure } from '../state/element-failure.ts';
-import type { LiveToken } from '../state/live-state.ts';
+import type { LiveScope, LiveToken } from '../state/live-state.ts';
 import { forgetRequests, requestsOf, unite } from '../state/open-requests.ts';
 import type { Step } from '../state/step.ts';
 import type { InboundMessage } from '../state/stimulus.ts';
@@ -81,7 +81,7 @@ export function sendReply(
 
 /** Whether the earlier requests of the replying token wait for a later reply on its path (R2). */
 function leavesEarlierRequests(step: Step, token: LiveToken): boolean {
-  if (leadsToReply(token, true)) return true;
+  if (leadsToReply(step, token, true)) return true;
   if (!leadsToSpareReply(step, token, true)) return false;
   const { rules, process } = token.scope.graph;
   if (rules.pairsNestedReplies && leadsToSpareReply(step, token, false)) return true;
@@ -101,10 +101,17 @@ function leadsToSpareReply(
   passesUnknown: boolean,
   unanswered = 0,
 ): boolean {
-  const pairs = new ReplyPairs((id) => step.context.calls?.get(scope.deploymentId, id), passesUnknown);
-  const count = pairs.after(scope.graph.process, scope.graph.node(elementId), unanswered);
+  const count = pairsAt(step, scope, passesUnknown).after(
+    scope.graph.process,
+    scope.graph.node(elementId),
+    unanswered,
+  );
   const caller = processScopeOf(scope).owner;
   return count === SPARE_REPLY || (caller !== null && leadsToSpareReply(step, caller, passesUnknown, count));
+}
+
+function pairsAt({ context }: Step, { deploymentId }: LiveScope, passesUnknown: boolean): ReplyPairs {
+  return new ReplyPairs((id) => context.calls?.get(deploymentId, id), passesUnknown);
 }
 
 /**
@@ -123,7 +130,8 @@ export function addressReplies(step: Step): void {
     const hasOwnReply = (id: string): boolean =>
       replies.slice(number + 1).some((later) => later.effect.requestIds?.at(-1) === id) ||
       [...step.tokens.values()].some(
-        (token) => !token.childScopes?.size && isBeside(requestsOf(token), id) && leadsToReply(token, false),
+        (token) =>
+          !token.childScopes?.size && isBeside(requestsOf(token), id) && leadsToReply(step, token, false),
       );
     const requestIds = all.filter((id, at) => at === all.length - 1 || !hasOwnReply(id));
     step.effects[index] = { ...effect, requestIds };
@@ -136,18 +144,24 @@ export function addressReplies(step: Step): void {
  * Whether sequence flows lead from the token to a reply, also out of its sub-processes.
  * @param isReplying the token's own reply does not count, and neither does one that another message precedes
  */
-function leadsToReply(token: LiveToken, isReplying: boolean): boolean {
+function leadsToReply(step: Step, token: LiveToken, isReplying: boolean): boolean {
   const { graph, owner } = token.scope;
   const ids = new Set([token.elementId]);
+  const pairs = graph.rules.pairsNestedReplies ? pairsAt(step, token.scope, true) : null;
   let leavesScope = false;
   for (const id of ids) {
     const { node, outgoing } = graph.facts(id);
     const isAhead = id !== token.elementId;
     if (isReplying && isAhead && messageTriggersOf(node).length > 0) continue;
+    const taken = isAhead && node.kind === 'callActivity' ? (pairs?.afterTaking(node, 0) ?? 0) : 0;
+    if (taken === SPARE_REPLY) return true;
+    if (isReplying && taken > 0 && taken < Infinity) continue;
     if ((isAhead || !isReplying) && isReply(node)) return true;
     for (const { targetId } of outgoing) ids.add(targetId);
     if (isAhead) for (const firstId of graph.scopeFacts(id).start) ids.add(firstId);
     leavesScope ||= outgoing.length === 0 && (node.kind !== 'endEvent' || node.results.length === 0);
   }
-  return owner !== null && (leavesScope || token.scope.kind === 'frame') && leadsToReply(owner, isReplying);
+  return (
+    owner !== null && (leavesScope || token.scope.kind === 'frame') && leadsToReply(step, owner, isReplying)
+  );
 }

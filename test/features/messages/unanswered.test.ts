@@ -23,6 +23,15 @@ const FLOWS = {
     reply('for-three'),
   ],
   recursive: [...asked('one'), ...asked('two'), { flow: 'again', input: { payload: '=payload' } }, LAST],
+  'called-wait': [...asked('one'), { flow: 'second', input: { payload: '=payload' } }, reply('for-two')],
+  'called-beside': [
+    {
+      parallel: [
+        [...asked('one'), ...asked('two')],
+        [{ wait: 'three', alias }, { flow: 'last' }],
+      ],
+    },
+  ],
   callbacks: [...asked('one'), ...asked('two')],
   'inner-end': [
     ...asked('one'),
@@ -81,6 +90,8 @@ const filesOf = (edition) => ({
   'bpmn/beside.bpmn': BESIDE,
   'flows/inner.yaml': JSON.stringify({ steps: asked('one') }),
   'flows/rest.yaml': JSON.stringify({ steps: [...asked('two'), LAST] }),
+  'flows/second.yaml': JSON.stringify({ steps: [asked('two')[0]] }),
+  'flows/last.yaml': JSON.stringify({ steps: [LAST] }),
   'flows/callback.yaml': JSON.stringify({ steps: [asked('three')[0]] }),
   'flows/again.yaml': JSON.stringify({
     steps: [...asked('three'), { flow: 'again', input: { payload: '=payload' } }],
@@ -102,13 +113,14 @@ before(async () => {
 });
 after(() => engine.stop());
 
-async function repliesOf(edition, name) {
+async function repliesOf(edition, name, channels = ['one', 'two']) {
   const post = (channel) => engine.post(`/channels/t/m${edition}/${channel}`, { ref: `${name}${edition}` });
   const started = post(name);
   await eventually(
     async () => (await engine.get(`/sutra/instances?key=${name}${edition}`)).body.instances[0],
   );
-  const answers = [await post('one'), await post('two')];
+  const answers = [];
+  for (const channel of channels) answers.push(await post(channel));
   return [await started, ...answers].map(({ body }) => body);
 }
 
@@ -140,6 +152,15 @@ it('a sender does not wait for a reply outside the event sub-process that has ta
     return instance.elementIds.includes('two');
   });
   assert.deepEqual([(await post('two')).body, (await first).body], ['for-two', 'for-two']);
+});
+
+it("the first sender gets a callback's reply if the next message comes in a called flow", async () => {
+  assert.deepEqual(await repliesOf(6, 'called-wait'), ['for-one', 'for-one', 'for-two']);
+});
+
+it('the first sender waits for a reply in a flow that another branch calls', async () => {
+  const replies = await repliesOf(6, 'called-beside', ['one', 'two', 'three']);
+  assert.deepEqual(replies, ['for-start', 'for-one', 'for-two', 'for-start']);
 });
 
 it('edition 5 gives the first sender an inner reply, and warns if that sender waits', async () => {
