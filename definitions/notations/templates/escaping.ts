@@ -56,18 +56,16 @@ const MAX_ESCAPINGS = 3;
 
 /** Each function reads a text in lower case as a reader of its format would. */
 const READERS: readonly ((text: string) => string)[] = [
-  (text) =>
-    text
-      .replaceAll(/\]\]>(&#13;)?<!\[cdata\[/g, '$1')
-      .replaceAll(/&(?:[a-z]{2,4}|#\d{1,4});/g, (reference) => decodeText(reference)),
+  (text) => text.replaceAll(']]><![cdata[', '').replaceAll(']]>&#13;<![cdata[', '\r'),
+  (text) => text.replaceAll(/&(?:[a-z]{2,4}|#\d{1,4});/g, (reference) => decodeText(reference)),
   (text) => text.replaceAll(/\\(?:u[\da-f]{4}|["\\bfnrt])/g, (escape) => JSON.parse(`"${escape}"`) as string),
   (text) => text.replaceAll('""', '"'),
   (text) => text.replaceAll(/(?:%[\da-f]{2})+/g, decodeBytes),
 ];
 
 function decodeBytes(bytes: string): string {
-  if (bytes.length === 3) return String.fromCharCode(Number.parseInt(bytes.slice(1), 16)).toLowerCase();
-  return (new URLSearchParams(`v=${bytes}`).get('v') ?? bytes).toLowerCase();
+  if (bytes.length === 3) return String.fromCharCode(Number.parseInt(bytes.slice(1), 16));
+  return new URLSearchParams(`v=${bytes}`).get('v') ?? bytes;
 }
 
 /** Returns a text in lower case with the forms in which readers of our formats would see its values. */
@@ -75,7 +73,7 @@ export function withUnescapedForms(text: string): readonly string[] {
   const escapings = new Map([[text, 0]]);
   for (const [form, count] of escapings)
     for (const read of count < MAX_ESCAPINGS ? READERS : []) {
-      const next = read(form);
+      const next = read(form).toLowerCase();
       if (!escapings.has(next)) escapings.set(next, count + 1);
     }
   return [...escapings.keys()];

@@ -7,7 +7,7 @@ import { evaluateCopy } from '../data/copied-values.ts';
 import { siteOf } from '../data/evaluate.ts';
 import { assignAll, define, ownContext } from '../data/scope-variables.ts';
 import { returnedVariables } from '../data/task-variables.ts';
-import { noteReturned } from '../hiding/cut-secrets.ts';
+import { noteReturned } from '../hiding/computed/cut-secrets.ts';
 import { ElementFailure, unlessItFails } from '../state/element-failure.ts';
 import { hasReturned, type LiveScope, type LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';

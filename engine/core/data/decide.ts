@@ -12,7 +12,7 @@ import type { DecisionCall } from '../../../definitions/model/call-binding.ts';
 import type { ServiceTask } from '../../../definitions/model/model.ts';
 import { stopsAtFailures } from '../../../definitions/model/rules.ts';
 import { bindingAt, textAt, whichIsMissing } from '../calls/call-binding.ts';
-import { noteCutsOfDecision } from '../hiding/cut-secrets.ts';
+import { noteCutsOfDecision } from '../hiding/computed/cut-secrets.ts';
 import { quotable } from '../hiding/secret-texts.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';

@@ -22,7 +22,7 @@ import {
 } from '../../../definitions/data/values/value.ts';
 import { isActivity } from '../../../definitions/model/model.ts';
 import { ReplacedSecrets } from '../hiding/replaced-secrets.ts';
-import { namesIn } from '../hiding/turn-hiding.ts';
+import { namesIn } from '../hiding/scope-names.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import { isSequential, outputsInOrder } from '../state/loop-facts.ts';

@@ -89,22 +89,31 @@ export function quotedAmong(wanted: readonly NamedValue[], joined: string): read
 export function sentAmong(values: readonly NamedValue[], effects: readonly Effect[]): readonly NamedValue[] {
   if (values.length === 0) return values;
   const requests = requestsIn(effects);
-  if (requests.length === 0) return [];
-  const mayBeEscaped = values.some(([text]) => !/^[a-z\d]*$/.test(text));
-  if (!mayBeEscaped) return quotedAmong(values, shownTextOf(requests, NO_NAMES));
-  const texts = effects.map((effect) =>
-    getOrAdd(readableTexts, effect, () => readableTextOf(requestsIn([effect]))),
-  );
-  return quotedAmong(values, texts.join('\0'));
+  return requests.length === 0 ? [] : writtenAmong(values, requests, effects);
 }
 
-/** A turn searches its requests for several lists of values. */
-const readableTexts = new WeakMap<Effect, string>();
+/** A turn searches the same texts for several lists of values. */
+const readableTextsOfTurns = new WeakMap<readonly Effect[], Map<string, string>>();
+
+/** Returns the values that the data quotes, also where a template has escaped them. */
+export function writtenAmong(
+  values: readonly NamedValue[],
+  data: Value,
+  turn: readonly Effect[],
+): readonly NamedValue[] {
+  if (values.length === 0) return values;
+  const mayBeEscaped = values.some(([text]) => !/^[a-z\d]*$/.test(text));
+  const known = getOrAdd(readableTextsOfTurns, turn, () => new Map<string, string>());
+  return quotedAmong(values, mayBeEscaped ? readableTextOf(data, known) : shownTextOf(data, NO_NAMES));
+}
 
 /** Joins a value's texts, each also without the escapes that a template may have put into it. */
-export function readableTextOf(value: Value): string {
-  const texts = new Set(shownTextOf(value, NO_NAMES).split('\0'));
-  return [...texts].flatMap((text) => (/[&\\"%\]]/.test(text) ? withUnescapedForms(text) : text)).join('\0');
+export function readableTextOf(value: Value, known = new Map<string, string>()): string {
+  return [...new Set(shownTextOf(value, NO_NAMES).split('\0'))]
+    .map((text) =>
+      /[&\\"%\]]/.test(text) ? getOrAdd(known, text, () => withUnescapedForms(text).join('\0')) : text,
+    )
+    .join('\0');
 }
 
 export function requestsIn(effects: readonly Effect[]): readonly Value[] {

@@ -16,8 +16,8 @@ export interface CutSecrets {
   readonly texts: NamedValue[];
   /** The results in which a short secret is joined to other characters. */
   readonly joins: NamedValue[];
-  /** The results that are computed from a named secret. Their names hide them, but not their echoes. */
-  readonly computed: NamedValue[];
+  /** Maps each result that is computed from a named secret to that name. Their own names hide them, but not their echoes. */
+  readonly computed: Map<string, string>;
   /** Maps each part that they show to the name of its secret. */
   readonly parts: Map<string, string>;
   /** The functions that have unpacked an object with a sensitive field. */

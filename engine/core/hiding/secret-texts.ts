@@ -6,12 +6,12 @@ import { readsIn } from '../../../definitions/model/variables/accesses.ts';
 import { changingPartsOf, mentionsOf, namesChangedIn } from '../../../definitions/package/sensitive-names.ts';
 import { resolve, type Site } from '../data/evaluate.ts';
 import type { Step } from '../state/step.ts';
-import { readsSecret } from './computation-inputs.ts';
-import { mayHaveSecrets } from './cut-secrets.ts';
+import { readsSecret } from './computed/computation-inputs.ts';
+import { mayHaveSecrets } from './computed/cut-secrets.ts';
 import { WITHHELD_TEXT } from './hidden-spans.ts';
 import { ReplacedSecrets } from './replaced-secrets.ts';
+import { namesIn } from './scope-names.ts';
 import { MIN_CHARACTERS } from './text-search.ts';
-import { namesIn } from './turn-hiding.ts';
 
 /** Returns a computed value as a failure's message may quote it. */
 export function quotable(

@@ -68,7 +68,7 @@ export function shownCutWarnings(
   let text: string | undefined;
   let open: ReadonlySet<string> | undefined;
   return [...cutsByElement].flatMap(({ processId, elementId, cuts: { texts, joins, computed } }) => {
-    const all = [...texts, ...joins, ...computed.map(asWordIfShort)];
+    const all = [...texts, ...joins, ...[...computed].map(asWordIfShort)];
     const unknown = all.filter(([each]) => secrets().quotedIn(each).length === 0);
     // `withoutOpen` keeps a short text, even if it is the whole value of an open variable.
     const unwanted = withoutOpen(unknown, scopes, secrets).filter(

@@ -2,14 +2,12 @@
  * Hides sensitive values in the texts that a turn stores for people: its history, its failure, and the titles of completed tasks.
  * This cannot wait until somebody reads them, because the variables by which a value is recognised may be gone by then.
  */
-import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { Context } from '../../../definitions/data/values/value.ts';
-import type { ProcessDefinition } from '../../../definitions/model/model.ts';
-import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
 import type { AdvanceResult, Effect, SendEffect } from '../state/effect.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { NamedValue, Snapshot } from '../state/snapshot.ts';
 import type { AdvanceContext, Stimulus } from '../state/stimulus.ts';
+import { listedForAnswers } from './answer-entries.ts';
 import { computedKeysOf, withSecretMarks, type NamesByProcess } from './computed-keys.ts';
 import { showsCopy, type Copies } from './copies.ts';
 import { formerNamesAfter, hidingProcessOf } from './former-names.ts';
@@ -21,7 +19,6 @@ import { NO_QUOTATIONS, quotationsOf, type Quotations } from './outside-quotatio
 import {
   countQuoted,
   NO_NAMES,
-  quotedAmong,
   quotedValuesOf,
   requestsIn,
   sentAmong,
@@ -29,10 +26,9 @@ import {
   type Candidates,
 } from './quoted-values.ts';
 import { namesReadAsSecrets, type CutSecrets, type ShownCuts } from './read-secrets.ts';
+import { hasTransientIn, namesIn, namesOf, namesOfSender } from './scope-names.ts';
 import { SensitiveValues } from './sensitive-values.ts';
 import {
-  asPatterns,
-  asWordIfShort,
   computedSuspects,
   isPattern,
   partsPassedOn,
@@ -40,6 +36,7 @@ import {
   unkeptSecretWarnings,
   withIdlePatterns,
 } from './sent-secrets.ts';
+import { MAX_SHORT_CHARACTERS } from './short-fields.ts';
 import { shownCutWarnings, withoutOpen, withoutShown } from './shown-values.ts';
 import { scopesOf, secretsOf, type ProcessOf } from './snapshot-values.ts';
 import {
@@ -110,21 +107,13 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
     isStrict || formerValues.length > 0 || scopes.some(({ called }) => called !== undefined);
   let known: SensitiveValues | undefined;
   const values = (): SensitiveValues => (known ??= valuesWith(formerValues));
-  const forAnswers = isStrict ? listedForAnswers(result, turn, scopes, { unkept, values }) : [];
-  // A join may hold a transient secret whole, so it is listed only if stored data or a request has it anyway.
-  const dropped = [...found.dropped, ...joins];
-  const added = [...(turn.suspectTexts ?? []), ...cut, ...joins];
-  const computed = turn.cutSecrets?.computed ?? [];
-  const storedText = (hidden = found.rootNames): string =>
-    shownTextOf([...variablesByScope(before).values()], hidden);
-  const parts = partsPassedOn(earlier, added, computed, result.effects, () => storedText(NO_NAMES));
-  const passedOn = [...sentAmong(joins, result.effects), ...withoutShown(parts, storedText, values)];
-  const droppedSent = [...found.droppedSent, ...forAnswers, ...passedOn];
-  const suspects = found.suspects && [
-    ...found.suspects,
-    ...withoutOpen(computedSuspects(earlier, added, computed), scopes, wholeValues),
-  ];
-  const candidates = { cut, ...found, dropped, droppedSent, suspects };
+  const { candidates, parts } = withComputed(
+    result,
+    turn,
+    scopes,
+    { ...found, cut },
+    { joins, unkept, values, wholeValues },
+  );
   let { failure } = result.snapshot;
   if (failure !== null && failure !== before.failure)
     failure = { ...failure, message: values().hide(failure.message) };
@@ -152,6 +141,52 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
 /** The values that a turn has sent without keeping them, and all the values that it knows. */
 type Secrets = Pick<Found, 'unkept'> & Pick<EffectHiding, 'values'>;
 
+/** Adds what the turn has computed or passed on to the candidates. `parts` are those of listed texts that it has sent. */
+function withComputed(
+  result: Advanced,
+  turn: HiddenTurn,
+  scopes: readonly LiveScope[],
+  found: Candidates,
+  {
+    joins,
+    unkept,
+    values,
+    wholeValues,
+  }: Secrets & { readonly joins: readonly NamedValue[]; readonly wholeValues: () => SensitiveValues },
+): { readonly candidates: Candidates; readonly parts: readonly NamedValue[] } {
+  const [{ before }, { cut }] = [turn, found];
+  const earlier = before.quotedValues ?? [];
+  // A join or a long cut may hold a transient secret whole, so it is listed only if stored data or a request has it anyway.
+  const risky = new Set([...joins, ...(hasTransientIn(scopes) ? longCutsAmong(cut, turn) : [])]);
+  const dropped = [...found.dropped, ...risky];
+  const added = [...(turn.suspectTexts ?? []), ...cut, ...joins];
+  const computed = [...(turn.cutSecrets?.computed ?? [])];
+  const storedText = (hidden = found.rootNames): string =>
+    shownTextOf([...variablesByScope(before).values()], hidden);
+  const parts = partsPassedOn(earlier, added, computed, result.effects, () => storedText(NO_NAMES));
+  const passedOn = [...sentAmong([...risky], result.effects), ...withoutShown(parts, storedText, values)];
+  let { droppedSent } = found;
+  if (hidesUnrecognised(scopes)) {
+    const secrets = { dropped: found.dropped, unkept, computed, values };
+    const listed = listedForAnswers({ before, scopes, ...result }, secrets);
+    // A failed instance keeps an outcome where no search looks, and applies it without judging it again.
+    droppedSent = [
+      ...droppedSent,
+      ...listed,
+      ...(before.status === 'failed' ? (turn.suspectTexts ?? []) : []),
+    ];
+  }
+  const suspects = found.suspects && [
+    ...found.suspects,
+    ...withoutOpen(computedSuspects(earlier, added, computed), scopes, wholeValues),
+  ];
+  const safe = cut.filter((each) => !risky.has(each));
+  return {
+    candidates: { ...found, cut: safe, dropped, droppedSent: [...droppedSent, ...passedOn], suspects },
+    parts,
+  };
+}
+
 function warningsOf(
   result: Advanced,
   { before, shownCuts }: HiddenTurn,
@@ -166,25 +201,9 @@ function warningsOf(
   ];
 }
 
-/** Returns further entries for the snapshot's list, by which the answers to open calls are hidden. */
-function listedForAnswers(
-  { snapshot, effects }: Advanced,
-  { before, cutSecrets, suspectTexts }: HiddenTurn,
-  scopes: readonly LiveScope[],
-  { unkept, values }: Secrets,
-): readonly NamedValue[] {
-  const sent = sentAmong(cutSecrets?.computed ?? [], effects);
-  const unknown = sent.filter(([text]) => values().quotedIn(text).length === 0);
-  const computed = withoutOpen(unknown, scopes, values).map(asWordIfShort);
-  // A loop would list a value for each of its runs, and these have few patterns.
-  const needsPatterns = hasTransientIn(scopes) || snapshot.tokens.some(({ loop }) => loop !== undefined);
-  return [
-    ...asPatterns(unkept),
-    ...sentUnnamed(unkept, scopes, effects),
-    ...(needsPatterns ? asPatterns(computed) : computed),
-    // A failed instance keeps an outcome where no search looks, and applies it without judging it again.
-    ...(before.status === 'failed' ? (suspectTexts ?? []) : []),
-  ];
+function longCutsAmong(cut: readonly NamedValue[], { cutSecrets }: HiddenTurn): readonly NamedValue[] {
+  const computed = new Set(cutSecrets?.texts);
+  return cut.filter((each) => computed.has(each) && each[0].length > MAX_SHORT_CHARACTERS);
 }
 
 /** Joins the texts that no name hides from a view, and those that an answer may quote. */
@@ -196,10 +215,6 @@ function exposedTextOf(scopes: readonly LiveScope[], { snapshot, effects }: Adva
       wait.kind === 'user-task' ? [wait.task?.title ?? null, wait.task?.description ?? null] : [],
     );
   return [...variables, shownTextOf([titles, requestsIn(effects)], NO_NAMES)].join('\0');
-}
-
-function hasTransientIn(scopes: readonly LiveScope[]): boolean {
-  return scopes.some(({ graph }) => graph.transientVariables.length > 0);
 }
 
 interface EffectHiding {
@@ -295,11 +310,6 @@ function withQuotedCount(
   return quotedCount === 0 ? send : { quotedCount, ...send };
 }
 
-function namesOfSender(send: SendEffect, scopes: readonly LiveScope[]): ReadonlySet<string> {
-  const sender = scopes.find(({ deploymentId }) => deploymentId === send.deploymentId);
-  return (sender && hidingProcessOf(sender).sensitiveNames) ?? NO_NAMES;
-}
-
 function hasFreeText({ detail }: Entry): boolean {
   return FREE_TEXT_DETAILS.some((name) => typeof detail[name] === 'string');
 }
@@ -388,25 +398,6 @@ function candidatesIn(
   };
 }
 
-/** Returns the values that an ordinary variable has brought into a request. No name hides them there or in the call's errors. */
-function sentUnnamed(
-  values: readonly NamedValue[],
-  scopes: readonly LiveScope[],
-  effects: readonly Effect[],
-): readonly NamedValue[] {
-  if (values.length === 0) return values;
-  const bodies = effects.flatMap((effect) =>
-    effect.kind === 'send' && effect.expectsAnswer
-      ? shownTextOf(effect.body, namesOfSender(effect, scopes))
-      : [],
-  );
-  const unnamed = quotedAmong(values, bodies.join('\0'));
-  if (unnamed.length === 0) return [];
-  // A channel's `request` may have renamed a field that is hidden by its input's name.
-  const ordinary = scopes.map(({ variables, graph }) => shownTextOf(variables, namesOf(graph.process)));
-  return quotedAmong(unnamed, ordinary.join('\0'));
-}
-
 /** Leaves out the keys that an earlier turn has listed, or each turn of a wide loop would index and search for them all. */
 function unlisted(keys: readonly NamedValue[], { quotedValues = [] }: Snapshot): readonly NamedValue[] {
   if (keys.length === 0) return keys;
@@ -421,20 +412,4 @@ export function namesByProcessIn(scopes: Iterable<LiveScope>): NamesByProcess {
 
 function variablesByScope(snapshot: Snapshot): ReadonlyMap<number, Context> {
   return new Map(scopesOf(snapshot).map(({ id, variables }) => [id, variables]));
-}
-
-const declaredNames = new WeakMap<ProcessDefinition, ReadonlySet<string>>();
-
-function namesOf(process: ProcessDefinition): ReadonlySet<string> {
-  return getOrAdd(declaredNames, process, () => new Set(declaredSensitiveNames([process])));
-}
-
-/** Returns the names that the scope's process and its callers declare as sensitive. */
-export function namesIn(from: LiveScope | null): ReadonlySet<string> {
-  let all = NO_NAMES;
-  for (let scope = from; scope !== null; scope = scope.parent) {
-    const own = namesOf(hidingProcessOf(scope));
-    if (own !== all) all = all.size === 0 ? own : new Set([...all, ...own]);
-  }
-  return all;
 }

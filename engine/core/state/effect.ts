@@ -255,7 +255,7 @@ export type AdvanceResult =
       readonly effects: readonly Effect[];
       /** These sensitive values may no longer be in the snapshot. The lists are absent if the instance has no sensitive data. */
       readonly formerValues?: readonly (readonly NamedValue[])[];
-      /** The turn must run again if any of these names was not yet sensitive (hiding/copies.ts, hiding/cut-secrets.ts). */
+      /** The turn must run again if any of these names was not yet sensitive (hiding/copies.ts, hiding/computed/cut-secrets.ts). */
       readonly copyNames?: readonly FormerName[];
       /** The turn must run again with these texts among its secrets, because they may quote a transient one (hiding/sent-secrets.ts). */
       readonly suspectTexts?: readonly NamedValue[];

@@ -12,7 +12,7 @@ const PASSWORD = 'PÄ55 <w@rd>/+\'&"71]]>83%\\';
 const FORM = 'application/x-www-form-urlencoded';
 
 describe('a service that quotes a transient secret', () => {
-  const { readers, begin, variablesOf } = cardFlows();
+  const { readers, begin, variablesOf, stored } = cardFlows();
 
   async function peerOf(t, request, status, answer) {
     const server = createServer((_, response) =>
@@ -147,6 +147,92 @@ describe('a service that quotes a transient secret', () => {
         const paid = await answerAfter(t, [['xml.hbs', text]], { echo, ref: 'ORD/2027/0042' }, options);
         assert.deepEqual([Object.keys(paid.echo), paid.ref], [['withheld'], 'ORD/2027/0042']);
       });
+
+  for (const [card, template] of [
+    ['ΚΩΔΙΚΟΣx71', ['txt.hbs', '{{escapeUrl card}}']],
+    ['pw&amp;71]]>x', ['xml.hbs', '<pw><![CDATA[{{card}}]]></pw>']],
+  ])
+    test(`has ${card} withheld from an answer to ${template[1]}`, async (t) => {
+      assert.deepEqual(await answerAfter(t, [template], { echo: card }, { card }), {
+        echo: { withheld: 'card' },
+      });
+    });
+
+  test('has it withheld from an answer, if a helper has changed a longer text with it', async (t) => {
+    const templates = [
+      ['txt.hbs', 'p={{card}};ref={{order.id}}'],
+      ['txt.hbs', '{{replace doc0 " " ""}}'],
+    ];
+    const paid = await answerAfter(t, templates, { echo: JOINED, ref: 'ORD-2027-0042' }, { card: SPACED });
+    assert.deepEqual([Object.keys(paid.echo), paid.ref], [['withheld'], 'ORD-2027-0042']);
+  });
+
+  for (const transient of [true, false]) {
+    const declared = { card: { sensitive: true, transient } };
+
+    test(`has it withheld from an answer, if a channel cuts a computed input (transient: ${transient})`, async (t) => {
+      const request = { body: '={bin: substring(pan, 1, 12)}' };
+      const channels = await peerOf(t, request, 200, { echo: JOINED.slice(0, 12), state: 'fine' });
+      const pay = { call: 'peer', input: { pan: '=replace(card, " ", "")' }, output: 'paid' };
+      const { id } = await begin(() => [pay], { card: SPACED, declared, channels });
+      const paid = await eventually(async () => (await variablesOf(id)).paid);
+      assert.deepEqual(paid, { echo: { withheld: 'card' }, state: 'fine' });
+    });
+
+    for (const input of ['pay', 'payload.pay'])
+      test(`has a number withheld that a channel calculates from ${input} (transient: ${transient})`, async (t) => {
+        const request = { body: `={cents: ${input} * 100, fee: fee * 100}` };
+        const channels = await peerOf(t, request, 200, { echo: 8_431_700, fee: 25_000 });
+        const pay = { call: 'peer', input: { pay: '=card', fee: '=order.amount' }, output: 'paid' };
+        const { id } = await begin(() => [pay], { card: 84_317, declared, channels });
+        await eventually(async () => (await variablesOf(id)).paid);
+        assert.doesNotMatch(await readers.read(id), /84317/);
+        assert.equal((await variablesOf(id)).paid.fee, 25_000);
+      });
+
+    for (const [card, template, echo] of [
+      [SPACED, '{{card}}', SPACED],
+      [PASSWORD, '{{card}}', PASSWORD],
+      [SPACED, '{{replace card " " ""}}', JOINED],
+    ])
+      test(`has ${echo} withheld, if ${template} is sent two turns later (transient: ${transient})`, async () => {
+        const steps = (call) => [
+          { render: 'r.xml.hbs', output: 'doc' },
+          ...['one', 'two'].map((id) => ({ id, call, input: { a: 1 } })),
+          { call, input: { doc: '=doc' }, output: 'paid' },
+        ];
+        const files = { 'templates/r.xml.hbs': `<pay><pan>${template}</pan><id>{{order.id}}</id></pay>` };
+        const { name, id } = await begin(steps, { card, declared, files });
+        for (const answer of [{}, {}, { echo, ref: 'ORD-2027-0042' }]) await readers.answer(name, answer);
+        const paid = await eventually(async () => (await variablesOf(id)).paid);
+        assert.deepEqual(paid, { echo: { withheld: 'card' }, ref: 'ORD-2027-0042' });
+      });
+  }
+
+  for (const step of [
+    { render: 'r.txt.hbs', output: 'doc' },
+    { set: { doc: '=replace(string(basket), "-", "/")' } },
+    { set: { doc: '=replace(string(basket), " ", "")' } },
+  ])
+    test(`does not have it stored after ${JSON.stringify(step)}, whose result is transient and not sent`, async () => {
+      const transient = { transient: true };
+      const { id } = await begin((call) => [step, { call, input: { a: 1 } }], {
+        declared: { basket: transient, doc: transient, responseBody: transient },
+        given: { basket: { card: SPACED, id: 'B-1' } },
+        files: { 'templates/r.txt.hbs': '{{json basket}} {{replace order.id "-" "/"}}' },
+      });
+      assert.doesNotMatch(await stored(id), /4929 ?7183/);
+    });
+
+  test('has a rendered text shown whose own words are a part of it by chance', async () => {
+    const files = {
+      'templates/r.txt.hbs': '{{#if answer.echo}}paid on 0417{{/if}} {{replace order.id "-" "/"}}',
+    };
+    const steps = (call) => [charge(call), { render: 'r.txt.hbs', output: 'doc' }];
+    const { name, id } = await begin(steps, { card: SPACED, files });
+    await readers.answer(name, { echo: SPACED });
+    assert.equal(await eventually(async () => (await variablesOf(id)).doc), 'paid on 0417 ORD/2027/0042');
+  });
 
   test('has no part of it shown that a template cuts from an answer', async () => {
     const files = {

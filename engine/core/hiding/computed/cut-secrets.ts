@@ -3,27 +3,34 @@
  * No search for the secret finds such a result, so the turn lists the result itself as a sensitive value (quoted-values.ts).
  * `get entries(order)[1].value * 12` may even calculate with a secret, so the instance takes that function for a sensitive name.
  */
-import { getOrAdd } from '../../../base/get-or-add.ts';
-import { memorySize } from '../../../definitions/data/values/memory-size.ts';
-import { isContext, type Context, type Value } from '../../../definitions/data/values/value.ts';
-import type { Decision } from '../../../definitions/dmn/decisions.ts';
-import { calledIn, fieldsNamedIn, writtenTextsOf } from '../../../definitions/dmn/written-text.ts';
-import type { CompiledExpression } from '../../../definitions/feel.ts';
-import { childExpressions, type Expression } from '../../../definitions/feel/ast.ts';
-import type { CallActivity } from '../../../definitions/model/model.ts';
-import { readsIn } from '../../../definitions/model/variables/accesses.ts';
-import { UNNAMED_FIELD } from '../../../definitions/model/variables/template-names.ts';
+import { getOrAdd } from '../../../../base/get-or-add.ts';
+import { memorySize } from '../../../../definitions/data/values/memory-size.ts';
+import { isFeelNumber } from '../../../../definitions/data/values/number.ts';
+import { isContext, type Context, type Value } from '../../../../definitions/data/values/value.ts';
+import type { Decision } from '../../../../definitions/dmn/decisions.ts';
+import { calledIn, fieldsNamedIn, writtenTextsOf } from '../../../../definitions/dmn/written-text.ts';
+import type { CompiledExpression } from '../../../../definitions/feel.ts';
+import { childExpressions, type Expression } from '../../../../definitions/feel/ast.ts';
+import type { CallActivity } from '../../../../definitions/model/model.ts';
+import { readsIn } from '../../../../definitions/model/variables/accesses.ts';
+import { UNNAMED_FIELD } from '../../../../definitions/model/variables/template-names.ts';
 import {
   CUTTING_FUNCTIONS,
   DISSOLVED,
   mentionsOf,
   UNPACKING_FUNCTIONS,
-} from '../../../definitions/package/derivations.ts';
-import { declaredSensitiveNames, isSelection } from '../../../definitions/package/sensitive-names.ts';
-import type { LiveScope, LiveToken } from '../state/live-state.ts';
-import type { NamedValue } from '../state/snapshot.ts';
-import type { Step } from '../state/step.ts';
-import { isBare } from './arrivals.ts';
+} from '../../../../definitions/package/derivations.ts';
+import { declaredSensitiveNames, isSelection } from '../../../../definitions/package/sensitive-names.ts';
+import type { LiveScope, LiveToken } from '../../state/live-state.ts';
+import type { NamedValue } from '../../state/snapshot.ts';
+import type { Step } from '../../state/step.ts';
+import { isBare } from '../arrivals.ts';
+import { hidingProcessOf, keysIn } from '../former-names.ts';
+import { readableTextOf } from '../quoted-values.ts';
+import type { CutSecrets, ShownCuts } from '../read-secrets.ts';
+import { namesIn } from '../scope-names.ts';
+import { listed, QuotingText } from '../short-fields.ts';
+import { MIN_CHARACTERS, TextSearch } from '../text-search.ts';
 import {
   inputOf,
   inputsOf,
@@ -31,16 +38,11 @@ import {
   quotedIn,
   readsSecret,
   textsOf,
+  withNewWords,
   type Find,
   type Input,
 } from './computation-inputs.ts';
 import { partsComputedFrom, type CallResults } from './computed-parts.ts';
-import { hidingProcessOf, keysIn } from './former-names.ts';
-import { readableTextOf } from './quoted-values.ts';
-import type { CutSecrets, ShownCuts } from './read-secrets.ts';
-import { listed, QuotingText } from './short-fields.ts';
-import { MIN_CHARACTERS, TextSearch } from './text-search.ts';
-import { namesIn } from './turn-hiding.ts';
 
 type Site = Pick<LiveToken, 'scope' | 'elementId'>;
 
@@ -93,17 +95,22 @@ export function noteCutsOfExpression(
   const inputs = inputsOf(scope, expression, find);
   noteUnpackers(cuts, unpackers, inputs);
   noteCutters(cuts, cutters, inputs);
+  if (isCutting || isComputing) {
+    const secrets = [...inputs.map(({ fields }) => fields), ...quotedIn(step, scope, inputs)];
+    const mayBeCut = (call: CompiledExpression): boolean =>
+      [...mentionsOf(call)].some((name) => isCutter(name) || name === ENCODING_FUNCTION) &&
+      ((cuts.parts.size > 0 && !isComputing) || readsSecret(step, scope, call, find));
+    const hasSecrets = cuts.parts.size > 0 || secrets.some(({ length }) => length > 0);
+    const pieces = hasSecrets ? piecesIn(result, calls.from(expression, mayBeCut), expression, inputs) : [];
+    // Only a template's helpers cut, so the text around their results is no cut.
+    const cut = expression.templateText === undefined ? [result, pieces] : pieces;
+    if (isComputing) noteComputed(cuts, cut, secrets, inputs);
+    noteParts(cuts, cut, secrets, inputs);
+    if (cut !== pieces || (!isFlattening && unpackers.length === 0)) return;
+  }
   // A flattened object has its secrets whole, so only the short ones and booleans escape a search.
-  const secrets =
-    isCutting || isComputing
-      ? [...inputs.map(({ fields }) => fields), ...quotedIn(step, scope, inputs)]
-      : inputs.map(({ fields }) => fields.filter(([text]) => isBare(text)));
-  const fromSecrets = secrets.some(({ length }) => length > 0)
-    ? calls.from(expression, (call) => readsSecret(step, scope, call, find))
-    : [];
-  const pieces = piecesIn(result, fromSecrets, expression, inputs);
-  if (isComputing) noteComputed(cuts, [result, pieces], secrets, inputs);
-  noteParts(cuts, [result, pieces], secrets, inputs);
+  const bare = inputs.map(({ fields }) => fields.filter(([text]) => isBare(text)));
+  noteParts(cuts, result, bare, inputs);
 }
 
 /** A channel reads a secret under the name of its call's input, which need not be sensitive. */
@@ -114,23 +121,40 @@ function noteCopies(
   find: Find,
   { result, calls }: Evaluated,
 ): void {
-  if (calls.isEmpty) return;
+  if (calls.isEmpty && !calculates(expression.tree)) return;
   const { scope } = site;
   const hidden = namesIn(scope);
   const findOrdinary: Find = (name) => (hidden.has(name) ? null : find(name));
   const inputs = inputsOf(scope, expression, findOrdinary);
-  const [copy] = quotedIn(step, scope, inputs).flatMap((quoted) =>
-    getOrAdd(copiesOfLists, quoted, () =>
-      quoted.filter(([text]) => inputs.some(({ others }) => others.has(text))).slice(0, 1),
-    ),
+  const cuts = cutsAt(step, site);
+  const copiedBy = (input: Input): readonly string[] =>
+    getOrAdd(copiedNames, input, () => {
+      const quoted = quotedIn(step, scope, [input]).flat();
+      const copies = quoted.flatMap(([text, name]) => (input.others.has(text) ? name : []));
+      return [...copies, ...[...input.others].flatMap((text) => cuts.computed.get(text) ?? [])].slice(0, 1);
+    });
+  const [name] = inputs.flatMap(copiedBy);
+  if (name === undefined) return;
+  const texts = calls.from(
+    expression,
+    (call) => inputsOf(scope, call, findOrdinary).flatMap(copiedBy).length > 0,
   );
-  if (copy === undefined) return;
-  const texts = calls.from(expression, (call) => readsSecret(step, scope, call, findOrdinary));
-  noteSendable(cutsAt(step, site), piecesIn(result, texts, expression, inputs), expression, copy[1]);
+  noteSendable(cuts, withNewWords(piecesIn(result, texts, expression, inputs), inputs), expression, name);
+  const keys = readsIn(expression).flatMap(({ path }) => {
+    const [variable = '', ...rest] = path;
+    const input = inputOf(findOrdinary(variable) ?? null, rest, hidden, mentionsOf(expression));
+    return copiedBy(input).length > 0 ? path.slice(-1) : [];
+  });
+  const numbers = partsComputedFrom(keys, expression, result).filter(isFeelNumber);
+  if (keys.length > 0) noteSendable(cuts, newTextsOf(numbers, inputs), expression, name);
 }
 
-/** Holds the first secret of a list that its input has whole. Each run of a loop may ask for it. */
-const copiesOfLists = new WeakMap<readonly NamedValue[], readonly NamedValue[]>();
+function calculates(node: Expression): boolean {
+  return node.kind === 'arithmetic' || childExpressions(node).some(calculates);
+}
+
+/** Holds the name of a secret that an input has whole. Each run of a loop may ask for it. */
+const copiedNames = new WeakMap<Input, readonly string[]>();
 
 function noteNamed(
   cuts: CutSecrets,
@@ -148,7 +172,7 @@ function noteNamed(
   const fromNames = calls.from(expression, (call) => names.some((name) => mentionsOf(call).has(name)));
   noteSendable(
     cuts,
-    [...whole, ...piecesIn(whole, fromNames, expression, inputs)],
+    [...whole, ...withNewWords(piecesIn(whole, fromNames, expression, inputs), inputs)],
     expression,
     names[0] ?? '',
   );
@@ -175,7 +199,8 @@ function noteSendable(
 ): void {
   const constants = new Set([...mentionsOf(expression)].map((text) => text.toLowerCase()));
   for (const text of new Set(texts))
-    if (text.length >= MIN_CHARACTERS - 1 && !constants.has(text)) cuts.computed.push([text, name]);
+    if (text.length >= MIN_CHARACTERS - 1 && !constants.has(text) && !cuts.computed.has(text))
+      cuts.computed.set(text, name);
 }
 
 /** A short secret is recognised only as a word of its own, which it is no longer in `"PIN" + answer.echo`. */
@@ -265,7 +290,7 @@ function noCuts(): CutSecrets {
   return {
     texts: [],
     joins: [],
-    computed: [],
+    computed: new Map(),
     parts: new Map(),
     unpackers: new Set(),
     cutters: new Map(),

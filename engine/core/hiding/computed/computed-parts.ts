@@ -1,9 +1,9 @@
 /** Finds the parts of an expression's result that are computed from a secret, by walking the expression and the result together. */
-import { getOrAdd } from '../../../base/get-or-add.ts';
-import { isContext, ownProperty, type Value } from '../../../definitions/data/values/value.ts';
-import { partOf, type CallObserver, type CompiledExpression } from '../../../definitions/feel.ts';
-import { childExpressions, type Expression } from '../../../definitions/feel/ast.ts';
-import { isSelection, mentionsOf } from '../../../definitions/package/sensitive-names.ts';
+import { getOrAdd } from '../../../../base/get-or-add.ts';
+import { isContext, ownProperty, type Value } from '../../../../definitions/data/values/value.ts';
+import { partOf, type CallObserver, type CompiledExpression } from '../../../../definitions/feel.ts';
+import { childExpressions, type Expression } from '../../../../definitions/feel/ast.ts';
+import { isSelection, mentionsOf } from '../../../../definitions/package/sensitive-names.ts';
 
 const SPLITTERS = ['split', 'extract'];
 
