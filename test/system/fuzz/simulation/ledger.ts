@@ -33,6 +33,8 @@ export class Ledger {
   progressCount = 0;
   eventCount = 0;
   readonly #declinedKeys = new Set<string>();
+  /** An operator has barred these at the target, which no report of a worker undoes. */
+  readonly #barredKeys = new Set<string>();
   #markCount = 0;
   #entryCount = 0;
 
@@ -73,7 +75,7 @@ export class Ledger {
     const mayDecline = this.steps.has(channel) || (this.plan.isWide && channel.startsWith('undo-'));
     if (declines && (this.effects.has(key) || !mayDecline)) return false;
     this.held.splice(this.held.indexOf(attempt), 1);
-    if (works && this.#declinedKeys.has(key)) return false;
+    if (works && (this.#declinedKeys.has(key) || this.#barredKeys.has(key))) return false;
     if (declines) this.#declinedKeys.add(key);
     if (works && !this.effects.has(key))
       this.effects.set(key, { channel, body: attempt.body, isReported: false });
@@ -126,7 +128,7 @@ export class Ledger {
 
   /** An operator asks the target whether the key had its effect, and makes sure that it gets none afterwards. */
   lookUp(key: string): boolean {
-    if (!this.effects.has(key)) this.#declinedKeys.add(key);
+    if (!this.effects.has(key)) this.#barredKeys.add(key);
     return this.effects.has(key);
   }
 
