@@ -1,14 +1,14 @@
 /** Chooses the further entries of a snapshot's list by which the answers to calls are hidden. */
-import type { Value } from '../../../definitions/data/values/value.ts';
 import type { Effect } from '../state/effect.ts';
 import type { LiveScope } from '../state/live-state.ts';
-import type { NamedValue, Snapshot } from '../state/snapshot.ts';
-import { NO_NAMES, quotedAmong, sentAmong, shownTextOf, writtenAmong } from './quoted-values.ts';
+import type { NamedValue, Scope, Snapshot } from '../state/snapshot.ts';
+import { quotedAmong, sentAmong, shownTextOf, writtenAmong } from './quoted-values.ts';
 import { hasTransientIn, namesIn, namesOf, namesOfSender } from './scope-names.ts';
-import type { SensitiveValues } from './sensitive-values.ts';
+import { SensitiveValues } from './sensitive-values.ts';
 import { asPatterns, asWordIfShort } from './sent-secrets.ts';
 import { MAX_SHORT_CHARACTERS } from './short-fields.ts';
 import { withoutOpen } from './shown-values.ts';
+import { scopesOf } from './snapshot-values.ts';
 import { changedOf } from './tiny-secrets.ts';
 
 interface Turn {
@@ -19,7 +19,7 @@ interface Turn {
 }
 
 interface Secrets {
-  /** The turn has removed or overwritten the variables of these values. */
+  /** The turn has removed or overwritten the variables of these values, or has cut them from a secret. */
   readonly dropped: readonly NamedValue[];
   /** It has sent these without keeping them. */
   readonly unkept: readonly NamedValue[];
@@ -40,11 +40,20 @@ export function listedForAnswers(
     );
   const sent = unrecognised(sentAmong(computed, effects)).map(asWordIfShort);
   const isLooping = snapshot.tokens.some(({ loop }) => loop !== undefined);
-  // A loop keeps the earlier values listed anyway.
-  const gone = isLooping ? dropped : [...dropped, ...(before.quotedValues ?? [])];
+  // Each earlier value of a growing text is a part of the next, and the secret inside them is enough.
+  const isInnermost = ([text]: NamedValue): boolean =>
+    !values()
+      .foundIn(text)
+      .some(([{ length }]) => length > MAX_SHORT_CHARACTERS && length < text.length);
+  const embeddedIn = (stored: readonly Scope[]): readonly NamedValue[] => [
+    ...embeddedAmong(dropped, stored, turn, isLooping).filter(isInnermost),
+    ...unrecognised(embeddedAmong(computed, stored, turn, isLooping)),
+  ];
   return [
-    ...embeddedAmong(gone, turn, isLooping),
-    ...unrecognised(embeddedAmong(computed, turn, isLooping)),
+    // A loop keeps the earlier values listed anyway.
+    ...(isLooping ? [] : embeddedAmong(before.quotedValues ?? [], snapshot.scopes, turn, false)),
+    ...embeddedIn(snapshot.scopes),
+    ...asPatterns(embeddedIn((snapshot.parts ?? []).flatMap((part) => part.scopes))),
     ...asPatterns(unkept),
     ...sentUnnamed(unkept, scopes, effects),
     // A loop would list a value for each of its runs, and these have few patterns.
@@ -59,25 +68,25 @@ export function listedForAnswers(
  */
 function embeddedAmong(
   values: readonly NamedValue[],
-  { before, snapshot, effects, scopes }: Turn,
+  stored: readonly Scope[],
+  { before, effects, scopes }: Turn,
   isLooping: boolean,
 ): readonly NamedValue[] {
   const long = values.filter(([text, , field]) => field === undefined && text.length > MAX_SHORT_CHARACTERS);
-  if (long.length === 0) return long;
-  const secrets = snapshot.scopes.flatMap(({ id, variables }): readonly Value[] => {
-    const hidden = namesIn(scopes.find((scope) => scope.id === id) ?? null);
-    const earlier = isLooping ? before.scopes.find((scope) => scope.id === id)?.variables : undefined;
-    return Object.entries(changedOf(variables, earlier)).flatMap(([name, value]) =>
-      hidden.has(name) ? [value] : [],
-    );
-  });
-  if (secrets.length === 0) return [];
-  const whole = new Set(shownTextOf(secrets, NO_NAMES).split('\0'));
-  return writtenAmong(
-    long.filter(([text]) => !whole.has(text)),
-    secrets,
-    effects,
-  );
+  if (long.length === 0 || stored.length === 0) return [];
+  const live = new Map(scopes.map((scope) => [scope.id, scope]));
+  const earlier = new Map(isLooping ? scopesOf(before).map(({ id, variables }) => [id, variables]) : []);
+  const secrets = new SensitiveValues();
+  for (const { id, variables } of stored)
+    secrets.collectVariables(changedOf(variables, earlier.get(id)), namesIn(live.get(id) ?? null));
+  const texts = new Set(secrets.collected().map(([text]) => text));
+  return texts.size === 0
+    ? []
+    : writtenAmong(
+        long.filter(([text]) => !texts.has(text)),
+        [...texts],
+        effects,
+      );
 }
 
 /** Returns the values that an ordinary variable has brought into a request. No name hides them there or in the call's errors. */

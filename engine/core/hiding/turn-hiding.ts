@@ -167,7 +167,7 @@ function withComputed(
   const passedOn = [...sentAmong([...risky], result.effects), ...withoutShown(parts, storedText, values)];
   let { droppedSent } = found;
   if (hidesUnrecognised(scopes)) {
-    const secrets = { dropped: found.dropped, unkept, computed, values };
+    const secrets = { dropped: [...found.dropped, ...cut, ...joins], unkept, computed, values };
     const listed = listedForAnswers({ before, scopes, ...result }, secrets);
     // A failed instance keeps an outcome where no search looks, and applies it without judging it again.
     droppedSent = [

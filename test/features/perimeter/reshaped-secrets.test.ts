@@ -181,13 +181,13 @@ describe('a service that quotes a transient secret', () => {
 
     for (const input of ['pay', 'payload.pay'])
       test(`has a number withheld that a channel calculates from ${input} (transient: ${transient})`, async (t) => {
-        const request = { body: `={cents: ${input} * 100, fee: fee * 100}` };
-        const channels = await peerOf(t, request, 200, { echo: 8_431_700, fee: 25_000 });
+        const request = { body: `={cents: ${input} * 100, fee: fee * 2}` };
+        const channels = await peerOf(t, request, 200, { echo: 8_431_700, fee: 500 });
         const pay = { call: 'peer', input: { pay: '=card', fee: '=order.amount' }, output: 'paid' };
         const { id } = await begin(() => [pay], { card: 84_317, declared, channels });
         await eventually(async () => (await variablesOf(id)).paid);
         assert.doesNotMatch(await readers.read(id), /84317/);
-        assert.equal((await variablesOf(id)).paid.fee, 25_000);
+        assert.equal((await variablesOf(id)).paid.fee, 500);
       });
 
     for (const [card, template, echo] of [
@@ -233,6 +233,94 @@ describe('a service that quotes a transient secret', () => {
     await readers.answer(name, { echo: SPACED });
     assert.equal(await eventually(async () => (await variablesOf(id)).doc), 'paid on 0417 ORD/2027/0042');
   });
+
+  for (const [set, doc] of [
+    [[{ tmp: '=substring(string(basket), 1, 22)' }, { doc: '=pin + ";" + tmp' }], '=doc'],
+    [[{ held: '={pin: "k;" + substring(string(basket), 1, 22)}' }], '=held.pin'],
+  ])
+    test(`has a cut withheld that ${JSON.stringify(doc)} has kept for a later call`, async () => {
+      const steps = (call) => [
+        ...set.map((each) => ({ set: each })),
+        { id: 'one', call, input: { a: 1 } },
+        { call, input: { doc }, output: 'paid' },
+      ];
+      const { name, id } = await begin(steps, {
+        declared: { pin: { sensitive: true }, tmp: { transient: true } },
+        given: { basket: { card: SPACED }, pin: 'opal-77' },
+      });
+      for (const answer of [{}, { echo: '{card: "4929 7183 5526' }]) await readers.answer(name, answer);
+      await eventually(async () => (await variablesOf(id)).paid);
+      assert.doesNotMatch(await readers.read(id), /4929 7183/);
+    });
+
+  test("has a helper's result withheld that a loop's run renders and sends later", async () => {
+    const run = (call) => [
+      { render: 'r.txt.hbs', output: 'doc' },
+      { id: 'one', call, input: { a: 1 } },
+      { call, input: { doc: '=doc' }, output: 'paid' },
+    ];
+    const { name, id } = await begin(
+      (call) => [{ 'for-each': 'x', in: '=[1]', collect: { all: 'paid' }, steps: run(call) }],
+      {
+        card: SPACED,
+        declared: { card: { sensitive: true } },
+        files: { 'templates/r.txt.hbs': 'p={{replace card " " ""}};' },
+      },
+    );
+    for (const answer of [{}, { echo: JOINED, state: 'fine' }]) await readers.answer(name, answer);
+    const all = await eventually(async () => (await variablesOf(id)).all);
+    assert.deepEqual(all, [{ echo: { withheld: 'card' }, state: 'fine' }]);
+  });
+
+  test('has ordinary data shown while a sensitive text grows', async () => {
+    const append = { set: { notes: `=notes + "${'.'.repeat(64)}" + string(i)`, i: '=i + 1' } };
+    const { id } = await begin(() => [
+      { set: { notes: '="card " + card', i: 0 } },
+      { repeat: { until: '=i >= 200', 'at-most': 400 }, steps: [append] },
+    ]);
+    const variables = await eventually(async () => (await variablesOf(id)).i === 200 && variablesOf(id));
+    assert.equal(variables.order.id, 'ORD-2027-0042');
+  });
+
+  test('has a result shown that is computed from an open variable', async () => {
+    const steps = (call) => [
+      { set: { age: '=card - 80000' } },
+      { set: { next: '=age + 1' } },
+      { call, input: { next: '=next' }, output: 'paid' },
+    ];
+    const { name, id } = await begin(steps, { card: 84_317, declared: { age: { sensitive: false } } });
+    await readers.answer(name, { echo: 4318 });
+    assert.deepEqual(await eventually(async () => (await variablesOf(id)).paid), { echo: 4318 });
+  });
+
+  test('has ordinary words shown that a helper has joined beside it', async (t) => {
+    const templates = [
+      ['txt.hbs', 'p={{card}};n={{name}}'],
+      ['txt.hbs', '{{replace doc0 " " ""}}'],
+    ];
+    const answer = { name: 'AcmeTrading', state: 'Transferred' };
+    const options = { card: SPACED, given: { name: 'Acme Trading' } };
+    assert.deepEqual(await answerAfter(t, templates, answer, options), answer);
+  });
+
+  for (const value of ['answer.echo', 'substring answer.echo 0 14', 'escapeUrl cut'])
+    test(`has a text withheld in which {{${value}}} has escaped it`, async () => {
+      const card = 'Pa55&word<71>83&xyz';
+      const files = {
+        'templates/r.xml.hbs': `<a>{{${value}}}</a>`,
+        'templates/plain.xml.hbs': '<a>{{name}}</a>',
+      };
+      const steps = (call) => [
+        charge(call),
+        ...(value.endsWith('cut') ? [{ set: { cut: '=substring(answer.echo, 1, 14)' } }] : []),
+        { render: 'r.xml.hbs', output: 'doc' },
+        { render: 'plain.xml.hbs', output: 'plain' },
+      ];
+      const { name, id } = await begin(steps, { card, files, given: { name: 'A & B' } });
+      await readers.answer(name, { echo: card });
+      assert.equal(await eventually(async () => (await variablesOf(id)).plain), '<a>A &amp; B</a>');
+      assert.doesNotMatch(await readers.read(id), /Pa55/);
+    });
 
   test('has no part of it shown that a template cuts from an answer', async () => {
     const files = {

@@ -11,7 +11,6 @@ import type { Step } from '../../state/step.ts';
 import { ReplacedSecrets } from '../replaced-secrets.ts';
 import { namesIn } from '../scope-names.ts';
 import { MAX_SEARCHED, searchableText, SensitiveValues } from '../sensitive-values.ts';
-import { MAX_SHORT_CHARACTERS, runsIn } from '../short-fields.ts';
 
 export type Find = (name: string) => Value | undefined;
 
@@ -21,7 +20,6 @@ export interface Input {
   readonly fields: NamedValue[];
   readonly others: Set<string>;
   joined?: string;
-  words?: ReadonlySet<string>;
   readonly quoted: WeakMap<SensitiveValues, readonly NamedValue[]>;
 }
 
@@ -40,15 +38,6 @@ export function newTextsOf(result: Value, inputs: readonly Input[]): readonly st
     (text) =>
       text.length > 1 && !/^(?:true|false)$/.test(text) && !inputs.some(({ others }) => others.has(text)),
   );
-}
-
-/** Adds the long words of the texts that no input has, because `replace(request, " ", "")` makes one word of a card's number. */
-export function withNewWords(texts: readonly string[], inputs: readonly Input[]): readonly string[] {
-  const wordsIn = (text: string): readonly string[] =>
-    runsIn(text).filter(({ length }) => length > MAX_SHORT_CHARACTERS);
-  const isOld = (word: string): boolean =>
-    inputs.some((input) => (input.words ??= new Set([...input.others].flatMap(wordsIn))).has(word));
-  return [...texts, ...texts.flatMap(wordsIn).filter((word) => !isOld(word))];
 }
 
 export function inputsOf(

@@ -5,7 +5,6 @@
  */
 import { getOrAdd } from '../../../../base/get-or-add.ts';
 import { memorySize } from '../../../../definitions/data/values/memory-size.ts';
-import { isFeelNumber } from '../../../../definitions/data/values/number.ts';
 import { isContext, type Context, type Value } from '../../../../definitions/data/values/value.ts';
 import type { Decision } from '../../../../definitions/dmn/decisions.ts';
 import { calledIn, fieldsNamedIn, writtenTextsOf } from '../../../../definitions/dmn/written-text.ts';
@@ -26,11 +25,11 @@ import type { NamedValue } from '../../state/snapshot.ts';
 import type { Step } from '../../state/step.ts';
 import { isBare } from '../arrivals.ts';
 import { hidingProcessOf, keysIn } from '../former-names.ts';
-import { readableTextOf } from '../quoted-values.ts';
+import { NO_NAMES, readableTextOf } from '../quoted-values.ts';
 import type { CutSecrets, ShownCuts } from '../read-secrets.ts';
 import { namesIn } from '../scope-names.ts';
 import { listed, QuotingText } from '../short-fields.ts';
-import { MIN_CHARACTERS, TextSearch } from '../text-search.ts';
+import { MIN_CHARACTERS } from '../text-search.ts';
 import {
   inputOf,
   inputsOf,
@@ -38,18 +37,13 @@ import {
   quotedIn,
   readsSecret,
   textsOf,
-  withNewWords,
   type Find,
   type Input,
 } from './computation-inputs.ts';
-import { partsComputedFrom, type CallResults } from './computed-parts.ts';
+import type { CallResults } from './computed-parts.ts';
+import { noteCopies, noteNamed, piecesIn, type Evaluation } from './sendable-results.ts';
 
 type Site = Pick<LiveToken, 'scope' | 'elementId'>;
-
-interface Evaluated {
-  readonly result: Value;
-  readonly calls: CallResults;
-}
 
 /** Holds each two characters in a row of a short secret, and each four of a longer one, with the name of its variable. */
 type Parts = ReadonlyMap<string, string>;
@@ -79,11 +73,18 @@ export function noteCutsOfExpression(
   const cuts = cutsAt(step, site);
   const named = [...namesIn(scope)].filter((name) => mentions.has(name));
   noteInherited(step, scope, named);
-  noteCopies(step, site, expression, find, { result, calls });
+  const evaluation = { step, scope, expression, find, result, calls };
+  noteCopies(cuts, evaluation);
   // The result of an expression that names a secret is hidden by its name, unless its author has declared it open.
   const secretNames = named.filter((name) => !UNPACKING_FUNCTIONS.includes(name) && !isCutter(name));
-  if (secretNames.length > 0) return noteNamed(cuts, scope, expression, find, { result, calls }, secretNames);
+  if (secretNames.length > 0) return noteNamed(cuts, evaluation, secretNames);
   noteJoins(step, site, expression, find, result);
+  noteUnnamed(cuts, evaluation);
+  if (expression.templateText !== undefined) noteEscaped(cuts, evaluation);
+}
+
+function noteUnnamed(cuts: CutSecrets, { step, scope, expression, find, result, calls }: Evaluation): void {
+  const mentions = mentionsOf(expression);
   for (const [name = '', ...rest] of expression.joinedPaths ?? [])
     noteUnpackers(cuts, [UNNAMED_FIELD], [inputOf(find(name) ?? null, rest, namesIn(scope), null)]);
   const cutters = [...mentions].filter(isCutter);
@@ -113,94 +114,16 @@ export function noteCutsOfExpression(
   noteParts(cuts, result, bare, inputs);
 }
 
-/** A channel reads a secret under the name of its call's input, which need not be sensitive. */
-function noteCopies(
-  step: Step,
-  site: Site,
-  expression: CompiledExpression,
-  find: Find,
-  { result, calls }: Evaluated,
-): void {
-  if (calls.isEmpty && !calculates(expression.tree)) return;
-  const { scope } = site;
-  const hidden = namesIn(scope);
-  const findOrdinary: Find = (name) => (hidden.has(name) ? null : find(name));
-  const inputs = inputsOf(scope, expression, findOrdinary);
-  const cuts = cutsAt(step, site);
-  const copiedBy = (input: Input): readonly string[] =>
-    getOrAdd(copiedNames, input, () => {
-      const quoted = quotedIn(step, scope, [input]).flat();
-      const copies = quoted.flatMap(([text, name]) => (input.others.has(text) ? name : []));
-      return [...copies, ...[...input.others].flatMap((text) => cuts.computed.get(text) ?? [])].slice(0, 1);
-    });
-  const [name] = inputs.flatMap(copiedBy);
-  if (name === undefined) return;
-  const texts = calls.from(
-    expression,
-    (call) => inputsOf(scope, call, findOrdinary).flatMap(copiedBy).length > 0,
-  );
-  noteSendable(cuts, withNewWords(piecesIn(result, texts, expression, inputs), inputs), expression, name);
-  const keys = readsIn(expression).flatMap(({ path }) => {
-    const [variable = '', ...rest] = path;
-    const input = inputOf(findOrdinary(variable) ?? null, rest, hidden, mentionsOf(expression));
-    return copiedBy(input).length > 0 ? path.slice(-1) : [];
-  });
-  const numbers = partsComputedFrom(keys, expression, result).filter(isFeelNumber);
-  if (keys.length > 0) noteSendable(cuts, newTextsOf(numbers, inputs), expression, name);
-}
-
-function calculates(node: Expression): boolean {
-  return node.kind === 'arithmetic' || childExpressions(node).some(calculates);
-}
-
-/** Holds the name of a secret that an input has whole. Each run of a loop may ask for it. */
-const copiedNames = new WeakMap<Input, readonly string[]>();
-
-function noteNamed(
-  cuts: CutSecrets,
-  scope: LiveScope,
-  expression: CompiledExpression,
-  find: Find,
-  { result, calls }: Evaluated,
-  names: readonly string[],
-): void {
-  const parts = partsComputedFrom(names, expression, result);
-  if (parts.length === 0) return;
-  // `context put(order, "pan", card)` passes on fields that it does not name.
-  const inputs = inputsOf(scope, expression, find, true);
-  const whole = newTextsOf(parts, inputs);
-  const fromNames = calls.from(expression, (call) => names.some((name) => mentionsOf(call).has(name)));
-  noteSendable(
-    cuts,
-    [...whole, ...withNewWords(piecesIn(whole, fromNames, expression, inputs), inputs)],
-    expression,
-    names[0] ?? '',
-  );
-}
-
-/** Returns the new texts among the results of functions that have become a part of the expression's result. */
-function piecesIn(
-  result: Value,
-  texts: readonly string[],
-  { templateText }: CompiledExpression,
-  inputs: readonly Input[],
-): readonly string[] {
-  if (texts.length === 0) return texts;
-  const whole = templateText === undefined ? textsOf(result).join('\0') : readableTextOf(result);
-  return new TextSearch(new Set(newTextsOf(texts, inputs))).foundIn(whole);
-}
-
-/** Notes the texts that an answer must not quote if a call sends them. */
-function noteSendable(
-  cuts: CutSecrets,
-  texts: readonly string[],
-  expression: CompiledExpression,
-  name: string,
-): void {
-  const constants = new Set([...mentionsOf(expression)].map((text) => text.toLowerCase()));
-  for (const text of new Set(texts))
-    if (text.length >= MIN_CHARACTERS - 1 && !constants.has(text) && !cuts.computed.has(text))
-      cuts.computed.set(text, name);
+/** No search finds a secret that a template has escaped, so the rendered text is listed itself. */
+function noteEscaped(cuts: CutSecrets, { step, scope, result }: Evaluation): void {
+  const [[text = ''], readable] = [textsOf(result), readableTextOf(result)];
+  if (readable === text) return;
+  const secretIn = (form: string): NamedValue | undefined =>
+    quotedIn(step, scope, [inputOf(form, [], NO_NAMES, null)])[0]?.[0];
+  if (secretIn(text) !== undefined) return;
+  const parts = cuts.parts.size === 0 ? [] : partsIn(readable, cuts.parts);
+  const [, name] = secretIn(readable) ?? parts.find(([part]) => !text.includes(part)) ?? [];
+  if (name !== undefined) cuts.texts.push(listed(text, name));
 }
 
 /** A short secret is recognised only as a word of its own, which it is no longer in `"PIN" + answer.echo`. */

@@ -1,0 +1,155 @@
+/** Notes the results that are computed from a secret, so that an answer which quotes one is hidden if a call sends it. */
+import { getOrAdd } from '../../../../base/get-or-add.ts';
+import { isFeelNumber } from '../../../../definitions/data/values/number.ts';
+import type { Value } from '../../../../definitions/data/values/value.ts';
+import type { CompiledExpression } from '../../../../definitions/feel.ts';
+import { childExpressions, type Expression } from '../../../../definitions/feel/ast.ts';
+import { readsIn } from '../../../../definitions/model/variables/accesses.ts';
+import { mentionsOf, openNamesOf } from '../../../../definitions/package/sensitive-names.ts';
+import { lookUp } from '../../data/scope-variables.ts';
+import type { LiveScope } from '../../state/live-state.ts';
+import type { Step } from '../../state/step.ts';
+import { readableTextOf } from '../quoted-values.ts';
+import type { CutSecrets } from '../read-secrets.ts';
+import { namesIn } from '../scope-names.ts';
+import { MAX_SHORT_CHARACTERS, runsIn } from '../short-fields.ts';
+import { MIN_CHARACTERS, TextSearch } from '../text-search.ts';
+import {
+  inputOf,
+  inputsOf,
+  newTextsOf,
+  quotedIn,
+  textsOf,
+  type Find,
+  type Input,
+} from './computation-inputs.ts';
+import { partsComputedFrom, type CallResults } from './computed-parts.ts';
+
+export interface Evaluation {
+  readonly step: Step;
+  readonly scope: LiveScope;
+  readonly expression: CompiledExpression;
+  readonly find: Find;
+  readonly result: Value;
+  readonly calls: CallResults;
+}
+
+/** @param names the sensitive names that the expression mentions */
+export function noteNamed(cuts: CutSecrets, evaluation: Evaluation, names: readonly string[]): void {
+  const { scope, expression, find, result, calls } = evaluation;
+  const parts = partsComputedFrom(names, expression, result);
+  if (parts.length === 0) return;
+  // `context put(order, "pan", card)` passes on fields that it does not name.
+  const inputs = inputsOf(scope, expression, find, true);
+  const whole = newTextsOf(parts, inputs);
+  const texts = calls.from(expression, (call) => names.some((name) => mentionsOf(call).has(name)));
+  const pieces = piecesIn(whole, texts, expression, inputs);
+  noteSendable(
+    cuts,
+    [...whole, ...pieces, ...newWordsIn(pieces, inputs, evaluation)],
+    expression,
+    names[0] ?? '',
+  );
+}
+
+/** A channel reads a secret under the name of its call's input, which need not be sensitive. */
+export function noteCopies(cuts: CutSecrets, evaluation: Evaluation): void {
+  const { scope, expression, find, result, calls } = evaluation;
+  if (calls.isEmpty && !calculates(expression.tree)) return;
+  const hidden = namesIn(scope);
+  const findOrdinary: Find = (name) => (hidden.has(name) ? null : find(name));
+  const inputs = inputsOf(scope, expression, findOrdinary);
+  const copiedBy = (input: Input): readonly string[] => copiedNameOf(input, cuts, evaluation);
+  const [name] = inputs.flatMap(copiedBy);
+  if (name === undefined) return;
+  const texts = calls.from(
+    expression,
+    (call) => inputsOf(scope, call, findOrdinary).flatMap(copiedBy).length > 0,
+  );
+  const pieces = piecesIn(result, texts, expression, inputs);
+  const keys = readsIn(expression).flatMap(({ path }) => {
+    const [variable = '', ...rest] = path;
+    const input = inputOf(findOrdinary(variable) ?? null, rest, hidden, mentionsOf(expression));
+    return copiedBy(input).length > 0 ? path.slice(-1) : [];
+  });
+  const numbers = newTextsOf(partsComputedFrom(keys, expression, result).filter(isFeelNumber), inputs);
+  noteSendable(cuts, [...pieces, ...newWordsIn(pieces, inputs, evaluation), ...numbers], expression, name);
+}
+
+function calculates(node: Expression): boolean {
+  return node.kind === 'arithmetic' || childExpressions(node).some(calculates);
+}
+
+/** Each run of a loop may ask about the same input. */
+const copiedNames = new WeakMap<Input, readonly string[]>();
+
+/** Returns the name of a secret that the input has whole, or from which the turn has computed one of its texts. */
+function copiedNameOf(
+  input: Input,
+  { computed }: CutSecrets,
+  { step, scope }: Evaluation,
+): readonly string[] {
+  return getOrAdd(copiedNames, input, () => {
+    const copy = quotedIn(step, scope, [input])
+      .flat()
+      .find(([text]) => input.others.has(text));
+    if (copy !== undefined) return [copy[1]];
+    const results = [...input.others].filter((text) => computed.has(text));
+    if (results.length === 0) return [];
+    const open = new Set(
+      textsOf(openNamesOf(scope.graph.process).map((name) => lookUp(scope, name) ?? null)),
+    );
+    return results.flatMap((text) => (open.has(text) ? [] : (computed.get(text) ?? []))).slice(0, 1);
+  });
+}
+
+/** Returns the long words that a function has made of a secret inside a text, as `replace(request, " ", "")` does. */
+function newWordsIn(
+  texts: readonly string[],
+  inputs: readonly Input[],
+  evaluation: Evaluation,
+): readonly string[] {
+  return texts
+    .flatMap(runsIn)
+    .filter((word) => word.length > MAX_SHORT_CHARACTERS)
+    .filter((word) => inputs.some((input) => squeezedSecretsOf(input, evaluation).foundIn(word).length > 0));
+}
+
+const squeezedSecrets = new WeakMap<Input, TextSearch>();
+
+/** Searches for an input's secrets without their spaces and signs. A text that only holds another secret does not count. */
+function squeezedSecretsOf(input: Input, { step, scope }: Evaluation): TextSearch {
+  return getOrAdd(squeezedSecrets, input, () => {
+    const all = [...input.fields, ...quotedIn(step, scope, [input]).flat()].map(([text]) => text);
+    const long = new Set(all.filter(({ length }) => length > MAX_SHORT_CHARACTERS));
+    const search = new TextSearch(long);
+    const innermost = [...long].filter((text) => search.foundIn(text).length === 1);
+    const squeezed = innermost.map((text) => runsIn(text).join(''));
+    return new TextSearch(squeezed.filter((text) => text.length >= MIN_CHARACTERS && !long.has(text)));
+  });
+}
+
+/** Returns the new texts among the results of functions that have become a part of the expression's result. */
+export function piecesIn(
+  result: Value,
+  texts: readonly string[],
+  { templateText }: CompiledExpression,
+  inputs: readonly Input[],
+): readonly string[] {
+  if (texts.length === 0) return texts;
+  const whole = templateText === undefined ? textsOf(result).join('\0') : readableTextOf(result);
+  return new TextSearch(new Set(newTextsOf(texts, inputs))).foundIn(whole);
+}
+
+/** Notes the texts that an answer must not quote if a call sends them. */
+function noteSendable(
+  cuts: CutSecrets,
+  texts: readonly string[],
+  expression: CompiledExpression,
+  name: string,
+): void {
+  const constants = new Set([...mentionsOf(expression)].map((text) => text.toLowerCase()));
+  for (const text of new Set(texts))
+    if (text.length >= MIN_CHARACTERS - 1 && !constants.has(text) && !cuts.computed.has(text))
+      cuts.computed.set(text, name);
+}
