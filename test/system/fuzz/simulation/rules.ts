@@ -102,15 +102,20 @@ export function checkReplies({ plan, messages, steps }: Ledger, view: View): voi
 const hasWarning = ({ warnings = [] }: View, event: string, elementId: string): boolean =>
   warnings.some((each) => each.event === event && each.elementId === elementId);
 
-/** Rule 2 below edition 5: the reply's branch has taken no message, and has won a race against the sender's branch. */
+/** Rule 2 below edition 5: the reply's branch has taken no message, and has ended the sender's branch by a race or an error. */
 function answersLoser(plan: Plan, view: View, replier: PlacedStep, asked: PlacedStep): boolean {
   const { step: race, block } = replier.around.at(-1) ?? {};
-  if (isOfEdition5(plan) || replier.step.kind !== 'tell' || race?.kind !== 'race') return false;
+  if (isOfEdition5(plan) || replier.step.kind !== 'tell' || race === undefined) return false;
   const branch = race.blocks[block];
   const last = branch.at(-1);
+  const hasWon =
+    last.kind === 'throw'
+      ? count(view, ['entered'], last.id) > 0
+      : race.kind === 'race' &&
+        count(view, ['completed'], last === replier.step ? `reply-${last.id}` : last.id) > 0;
   return (
     !branch.some(takesMessage) &&
-    count(view, ['completed'], last === replier.step ? `reply-${last.id}` : last.id) > 0 &&
+    hasWon &&
     asked.around.some((each) => each.step === race && each.block !== block)
   );
 }
