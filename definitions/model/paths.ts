@@ -4,6 +4,7 @@ import { endedScopeOf } from './exits.ts';
 import {
   firstNodesOf,
   isActivity,
+  isEventSubProcess,
   messageTriggersOf,
   type FlowNode,
   type ProcessDefinition,
@@ -144,10 +145,10 @@ function reachedFrom(process: ProcessDefinition, first: readonly FlowNode[]): Re
 
 export const SPARE_REPLY = -1;
 
-/** No path remembers more requests, so more unanswered messages change nothing. */
-const MAX_UNANSWERED = 1000;
+/** A path forgets older requests than these, so that a loop that never replies cannot grow its token without end. */
+export const MAX_OPEN_REQUESTS = 1_000;
 
-/** A token is at the node, and has passed so many messages without replying to them. */
+/** Pairs a node with the number of messages that a path to it has taken and not answered. */
 type Position = readonly [node: FlowNode, unanswered: number];
 
 export function isReply(node: FlowNode): boolean {
@@ -198,10 +199,10 @@ export class ReplyPairs {
     return leastAtEnd;
   }
 
-  /** Counts the node's own message, or all that its called process does. */
+  /** Returns the number of unanswered messages after the node has taken its message, or has run the process that it calls. */
   afterTaking(node: FlowNode, before: number): number {
     if (node.kind !== 'callActivity')
-      return Math.min(before + Number(messageTriggersOf(node).length > 0), MAX_UNANSWERED);
+      return Math.min(before + Number(messageTriggersOf(node).length > 0), MAX_OPEN_REQUESTS);
     const { called, binding } = node;
     const process = called.kind === 'process' && binding === 'caller' && this.#processOf(called.processId);
     if (!process || this.#entered.has(process)) return this.#passesUnknown ? before : Infinity;
@@ -229,7 +230,6 @@ function leadsNowhere({ nodes }: ProcessDefinition, node: FlowNode): boolean {
       result.kind === 'terminate' ? result.isAll : ['error', 'escalation', 'cancel'].includes(result.kind),
     );
   // An event sub-process that does not interrupt runs beside its scope, whose own path goes on instead.
-  const start =
-    node.kind === 'subProcess' && node.variant.kind === 'event' && nodes.get(node.variant.startEventId);
-  return !!start && start.kind === 'startEvent' && !start.isInterrupting;
+  const start = isEventSubProcess(node) ? nodes.get(node.variant.startEventId) : undefined;
+  return start?.kind === 'startEvent' && !start.isInterrupting;
 }

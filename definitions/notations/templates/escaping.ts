@@ -68,7 +68,7 @@ function decodeBytes(bytes: string): string {
   return new URLSearchParams(`v=${bytes}`).get('v') ?? bytes;
 }
 
-/** Returns a text in lower case with the forms in which readers of our formats would see its values. */
+/** Returns the text, which must be in lower case, and each text that results from undoing its escapes. */
 export function withUnescapedForms(text: string): readonly string[] {
   const escapings = new Map([[text, 0]]);
   for (const [form, count] of escapings)

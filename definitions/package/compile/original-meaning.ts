@@ -14,6 +14,7 @@ import {
 } from '../../model/model.ts';
 import { ANSWER, REQUEST_NAMES } from '../../model/original-body.ts';
 import type { ChannelDefinition, PackageModel } from '../../model/package-model.ts';
+import { isReply } from '../../model/paths.ts';
 import { readsAndWrites } from '../../model/variables/reads-and-writes.ts';
 import type { ChannelRequest } from '../../model/vendor-model.ts';
 import { transportKindOf } from '../../notations/channels/transports.ts';
@@ -197,7 +198,7 @@ function unsupportedWrites(node: FlowNode): readonly Finding[] {
 /** The original engine answers a request with `responseBody` even if no element replies. */
 function missingReply({ nodes }: ProcessDefinition, channels: PackageModel['channels']): readonly Finding[] {
   const all = [...nodes.values()];
-  if (all.some((node) => 'reply' in node && node.reply !== null)) return [];
+  if (all.some(isReply)) return [];
   if (all.some((node) => node.kind === 'serviceTask' && node.implementation.kind === 'channel')) return [];
   const hasWaitingSender = all.flatMap(messageTriggersOf).some(({ source }) => {
     const channel = channels.get(source.channel);

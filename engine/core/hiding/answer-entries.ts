@@ -8,7 +8,7 @@ import { SensitiveValues } from './sensitive-values.ts';
 import { asPatterns, asWordIfShort } from './sent-secrets.ts';
 import { MAX_SHORT_CHARACTERS } from './short-fields.ts';
 import { withoutOpen } from './shown-values.ts';
-import { scopesOf } from './snapshot-values.ts';
+import { variablesByScope } from './snapshot-values.ts';
 import { changedOf } from './tiny-secrets.ts';
 
 interface Turn {
@@ -75,10 +75,10 @@ function embeddedAmong(
   const long = values.filter(([text, , field]) => field === undefined && text.length > MAX_SHORT_CHARACTERS);
   if (long.length === 0 || stored.length === 0) return [];
   const live = new Map(scopes.map((scope) => [scope.id, scope]));
-  const earlier = new Map(isLooping ? scopesOf(before).map(({ id, variables }) => [id, variables]) : []);
+  const earlier = isLooping ? variablesByScope(before) : undefined;
   const secrets = new SensitiveValues();
   for (const { id, variables } of stored)
-    secrets.collectVariables(changedOf(variables, earlier.get(id)), namesIn(live.get(id) ?? null));
+    secrets.collectVariables(changedOf(variables, earlier?.get(id)), namesIn(live.get(id) ?? null));
   const texts = new Set(secrets.collected().map(([text]) => text));
   return texts.size === 0
     ? []

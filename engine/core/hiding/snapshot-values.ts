@@ -1,4 +1,5 @@
 /** Finds the sensitive names and values of a stored instance. */
+import type { Context } from '../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import type { PackageModel } from '../../../definitions/model/package-model.ts';
 import { declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
@@ -37,6 +38,10 @@ export function formerRequestNames(
 
 export function scopesOf(snapshot: Snapshot): readonly Scope[] {
   return [snapshot, ...(snapshot.parts ?? [])].flatMap(scopesIn);
+}
+
+export function variablesByScope(snapshot: Snapshot): ReadonlyMap<number, Context> {
+  return new Map(scopesOf(snapshot).map(({ id, variables }) => [id, variables]));
 }
 
 /** The local variables that a task's wait keeps are shown as one more scope, which has the id of that wait. */

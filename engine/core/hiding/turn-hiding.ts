@@ -38,7 +38,7 @@ import {
 } from './sent-secrets.ts';
 import { MAX_SHORT_CHARACTERS } from './short-fields.ts';
 import { shownCutWarnings, withoutOpen, withoutShown } from './shown-values.ts';
-import { scopesOf, secretsOf, type ProcessOf } from './snapshot-values.ts';
+import { secretsOf, variablesByScope, type ProcessOf } from './snapshot-values.ts';
 import {
   asFormer,
   changedOf,
@@ -408,8 +408,4 @@ function unlisted(keys: readonly NamedValue[], { quotedValues = [] }: Snapshot):
 export function namesByProcessIn(scopes: Iterable<LiveScope>): NamesByProcess {
   const byProcess = new Map([...scopes].map((scope) => [scope.graph.process, scope]));
   return new Map([...byProcess].map(([process, scope]) => [process, namesIn(scope)]));
-}
-
-function variablesByScope(snapshot: Snapshot): ReadonlyMap<number, Context> {
-  return new Map(scopesOf(snapshot).map(({ id, variables }) => [id, variables]));
 }

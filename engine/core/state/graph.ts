@@ -17,6 +17,7 @@ import {
   type StartEvent,
   type SubProcess,
 } from '../../../definitions/model/model.ts';
+import { isReply } from '../../../definitions/model/paths.ts';
 import type { Rules } from '../../../definitions/model/rules.ts';
 import {
   catchesCompensation,
@@ -124,7 +125,7 @@ export class Graph {
     this.undoesLateResults = (isSaga || nodes.some(isCall)) && mayUndoLateResults(process);
     this.rethrownIds = orNone(nodes.flatMap(rethrownIdsOf));
     this.compensatesWithoutSnapshots = this.rules.compensatesWithoutSnapshots && !this.hasNestedCompensation;
-    this.mayReply = nodes.some((node) => isCall(node) || ('reply' in node && node.reply !== null));
+    this.mayReply = nodes.some((node) => isCall(node) || isReply(node));
     const undoesCalls = this.hasNestedCompensation && process.rules.undoesInterruptedCalls;
     this.undoableCalls = undoesCalls ? undoableCallsOf(process) : null;
     // A called process begins at its none start event, so the triggers of its other start events do not matter.

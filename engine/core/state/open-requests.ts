@@ -4,13 +4,11 @@
  * A new scope's tokens begin with the requests of the scope's owner, and a token that is removed hands its own to that owner.
  * The branches of a fork each get a copy, and a join unites them. `semantics/replies.ts` says which of them a reply answers.
  */
+import { MAX_OPEN_REQUESTS } from '../../../definitions/model/paths.ts';
 import type { LiveScope, LiveToken } from './live-state.ts';
 
 /** The id of the request that has started the instance. */
 export const START_REQUEST = 'start';
-
-/** A path forgets older requests than these, so that a loop that never replies cannot grow its token without end. */
-const MAX_OPEN_REQUESTS = 1_000;
 
 const ONLY_START: readonly string[] = [START_REQUEST];
 

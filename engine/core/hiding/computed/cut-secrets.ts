@@ -104,10 +104,11 @@ function noteUnnamed(cuts: CutSecrets, { step, scope, expression, find, result, 
     const hasSecrets = cuts.parts.size > 0 || secrets.some(({ length }) => length > 0);
     const pieces = hasSecrets ? piecesIn(result, calls.from(expression, mayBeCut), expression, inputs) : [];
     // Only a template's helpers cut, so the text around their results is no cut.
-    const cut = expression.templateText === undefined ? [result, pieces] : pieces;
+    const isTemplate = expression.templateText !== undefined;
+    const cut = isTemplate ? pieces : [result, pieces];
     if (isComputing) noteComputed(cuts, cut, secrets, inputs);
     noteParts(cuts, cut, secrets, inputs);
-    if (cut !== pieces || (!isFlattening && unpackers.length === 0)) return;
+    if (!isTemplate || (!isFlattening && unpackers.length === 0)) return;
   }
   // A flattened object has its secrets whole, so only the short ones and booleans escape a search.
   const bare = inputs.map(({ fields }) => fields.filter(([text]) => isBare(text)));
