@@ -108,7 +108,9 @@ function addShortValues(content: Content, model: PackageModel | null, sender: Se
     [content.body, ...content.outside].some((part) => shownTextOf(part, new Set()).includes(text));
   const signs = [
     ...ordinary.tinySecrets().filter(({ text }) => runsIn(text).length === 0 && isSent(text)),
-    ...ordinary.formerSecrets().filter(({ text }) => runsIn(text).length === 0),
+    ...[...ordinary.formerSecrets(), ...ordinary.embeddedSecrets()].filter(
+      ({ text }) => runsIn(text).length === 0,
+    ),
   ];
   const places = [
     lookalikesOf(tiny.filter(isDeclared)),

@@ -6,7 +6,6 @@ import { toText } from '../../data/values/number-text.ts';
 import { isFeelNumber } from '../../data/values/number.ts';
 import { toPlainJson } from '../../data/values/plain-json.ts';
 import { Temporal, type Value } from '../../data/values/value.ts';
-import { decodeText } from '../../data/xml/entities.ts';
 
 /** Maps each template format to the escaping that it uses for a value in an ordinary position. */
 export const ESCAPED_AS = {
@@ -49,32 +48,4 @@ export function written(value: Value, format: Escaping, isQuoted: boolean): stri
   if (format === 'text' || typeof value !== 'string') return text;
   const cell = csvCell(text);
   return isQuoted && cell.startsWith('"') ? cell.slice(1, -1) : cell;
-}
-
-/** A template may escape the text of another one, as when XML stands in JSON in a form. */
-const MAX_ESCAPINGS = 3;
-
-/** Each function reads a text in lower case as a reader of its format would. */
-const READERS: readonly ((text: string) => string)[] = [
-  (text) => text.replaceAll(']]><![cdata[', '').replaceAll(']]>&#13;<![cdata[', '\r'),
-  (text) => text.replaceAll(/&(?:[a-z]{2,4}|#\d{1,4});/g, (reference) => decodeText(reference)),
-  (text) => text.replaceAll(/\\(?:u[\da-f]{4}|["\\bfnrt])/g, (escape) => JSON.parse(`"${escape}"`) as string),
-  (text) => text.replaceAll('""', '"'),
-  (text) => text.replaceAll(/(?:%[\da-f]{2})+/g, decodeBytes),
-];
-
-function decodeBytes(bytes: string): string {
-  if (bytes.length === 3) return String.fromCharCode(Number.parseInt(bytes.slice(1), 16));
-  return new URLSearchParams(`v=${bytes}`).get('v') ?? bytes;
-}
-
-/** Returns the text, which must be in lower case, and each text that results from undoing its escapes. */
-export function withUnescapedForms(text: string): readonly string[] {
-  const escapings = new Map([[text, 0]]);
-  for (const [form, count] of escapings)
-    for (const read of count < MAX_ESCAPINGS ? READERS : []) {
-      const next = read(form).toLowerCase();
-      if (!escapings.has(next)) escapings.set(next, count + 1);
-    }
-  return [...escapings.keys()];
 }

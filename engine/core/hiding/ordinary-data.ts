@@ -19,7 +19,7 @@ import { shownTextOf } from './quoted-values.ts';
 import { searchableText, SensitiveValues } from './sensitive-values.ts';
 import { isShort, runsIn, wordsIn } from './short-fields.ts';
 import { MIN_CHARACTERS } from './text-search.ts';
-import { distinct, formerSecretsIn, tinySecretsAmong, tinySecretsIn } from './tiny-secrets.ts';
+import { distinct, EMBEDDED, formerSecretsIn, tinySecretsAmong, tinySecretsIn } from './tiny-secrets.ts';
 
 export interface ScopeData {
   readonly variables: Context;
@@ -113,6 +113,11 @@ export class OrdinaryData {
   /** Lists a sample for each tiny secret that has gone while a request is unanswered. */
   formerSecrets(): readonly TinySecret[] {
     return formerSecretsIn(this.#quoted);
+  }
+
+  /** Lists a sample for each tiny secret that has gone, and that a stored sensitive text still holds. */
+  embeddedSecrets(): readonly TinySecret[] {
+    return formerSecretsIn(this.#quoted, EMBEDDED);
   }
 
   /** A field of three letters is searched for by its value. If the input has it too, as `EUR`, hiding it would only tell it. */

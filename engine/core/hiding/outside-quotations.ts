@@ -110,8 +110,9 @@ class OutsideQuotations {
       const declared = this.#turn.scopes.map(hidingProcessOf).flatMap(declaredSecretsOf);
       return held.filter(({ name, field }) => field === null && declared.includes(name));
     }
-    const isKnown = held.length > 0 && (requestKey === null || this.#mayHaveHeldSecret());
-    return [...(isKnown ? held : []), ...ordinary.formerSecrets()];
+    const stored = [...held, ...ordinary.embeddedSecrets()];
+    const isKnown = stored.length > 0 && (requestKey === null || this.#mayHaveHeldSecret());
+    return [...(isKnown ? stored : []), ...ordinary.formerSecrets()];
   }
 
   #mayHaveHeldSecret(): boolean {

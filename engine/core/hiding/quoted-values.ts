@@ -6,10 +6,15 @@
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { LargeValueMemo } from '../../../definitions/data/values/large-value-memo.ts';
 import { isContext, type Value } from '../../../definitions/data/values/value.ts';
-import { withUnescapedForms } from '../../../definitions/notations/templates/escaping.ts';
+import {
+  unescapableRunsOf,
+  unescaped,
+  type Unescaped,
+} from '../../../definitions/notations/templates/unescaping.ts';
 import type { Effect } from '../state/effect.ts';
 import type { CompensationRecord, NamedValue, Part, Snapshot, Wait } from '../state/snapshot.ts';
 import { PREFIX_CHARACTERS, searchableText, SensitiveValues, UNLISTED } from './sensitive-values.ts';
+import { TextSearch } from './text-search.ts';
 import { ValueTable } from './value-table.ts';
 
 /** The listed values have at most this many characters together, because every turn parses them. */
@@ -93,7 +98,7 @@ export function sentAmong(values: readonly NamedValue[], effects: readonly Effec
 }
 
 /** A turn searches the same texts for several lists of values. */
-const readableTextsOfTurns = new WeakMap<readonly Effect[], Map<string, string>>();
+const unescapedOfTurns = new WeakMap<readonly Effect[], Map<string, Unescaped>>();
 
 /** Returns the values that the data quotes, also where a template has escaped them. */
 export function writtenAmong(
@@ -102,18 +107,40 @@ export function writtenAmong(
   turn: readonly Effect[],
 ): readonly NamedValue[] {
   if (values.length === 0) return values;
-  const mayBeEscaped = values.some(([text]) => !/^[a-z\d]*$/.test(text));
-  const known = getOrAdd(readableTextsOfTurns, turn, () => new Map<string, string>());
-  return quotedAmong(values, mayBeEscaped ? readableTextOf(data, known) : shownTextOf(data, NO_NAMES));
+  // An escape beside a short value may join it to a word, as in "%2522737".
+  const escapable = values.filter(([text, , field]) => (field ? !field.isCommon : !/^[a-z\d]*$/.test(text)));
+  if (escapable.length === 0) return quotedAmong(values, shownTextOf(data, NO_NAMES));
+  const { readable, unread } = readingOf(data, turn);
+  const possible = possibleIn(
+    unread,
+    escapable.map(([text]) => text),
+  );
+  return [...quotedAmong(values, readable), ...escapable.filter(([text]) => possible.has(text))];
 }
 
-/** Joins a value's texts, each also without the escapes that a template may have put into it. */
-export function readableTextOf(value: Value, known = new Map<string, string>()): string {
-  return [...new Set(shownTextOf(value, NO_NAMES).split('\0'))]
-    .map((text) =>
-      /[&\\"%\]]/.test(text) ? getOrAdd(known, text, () => withUnescapedForms(text).join('\0')) : text,
-    )
-    .join('\0');
+export interface Reading {
+  /** Joins a value's texts, each also without the escapes that a template may have put into it. */
+  readonly readable: string;
+  /** Joins those that have more escapes than were undone. It is empty if there are none. */
+  readonly unread: string;
+}
+
+export function readingOf(value: Value, turn: readonly Effect[] = []): Reading {
+  const known = getOrAdd(unescapedOfTurns, turn, () => new Map<string, Unescaped>());
+  const texts = [...new Set(shownTextOf(value, NO_NAMES).split('\0'))].map((text): Unescaped =>
+    /[&\\"%\]]/.test(text) ? getOrAdd(known, text, () => unescaped(text)) : { forms: [text], unread: [] },
+  );
+  return {
+    readable: texts.flatMap(({ forms }) => forms).join('\0'),
+    unread: texts.flatMap(({ unread }) => unread).join('\0'),
+  };
+}
+
+/** A text that cannot be read counts as holding each value whose letters and digits it has. */
+export function possibleIn(unread: string, texts: readonly string[]): ReadonlySet<string> {
+  if (unread === '') return new Set();
+  const found = new Set(new TextSearch(new Set(texts.flatMap(unescapableRunsOf))).foundIn(unread));
+  return new Set(texts.filter((text) => unescapableRunsOf(text).every((run) => found.has(run))));
 }
 
 export function requestsIn(effects: readonly Effect[]): readonly Value[] {

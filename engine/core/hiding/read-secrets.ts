@@ -10,6 +10,13 @@ import { isBare } from './arrivals.ts';
 import { asCopyNames, keysIn, withNamesInCalls } from './former-names.ts';
 import type { OrdinaryData } from './ordinary-data.ts';
 
+/** A computation has read these texts of one variable, all in lower case. */
+export interface ReadTexts {
+  /** These stood under a hidden name. */
+  readonly fields: NamedValue[];
+  readonly others: Set<string>;
+}
+
 /** What a turn has computed from secrets (cut-secrets.ts). */
 export interface CutSecrets {
   /** The results that show a part of a secret. */
@@ -18,6 +25,10 @@ export interface CutSecrets {
   readonly joins: NamedValue[];
   /** Maps each result that is computed from a named secret to that name. Their own names hide them, but not their echoes. */
   readonly computed: Map<string, string>;
+  /** Maps each text that is computed from a named secret to what the computation has read. */
+  readonly sources: Map<string, Set<ReadTexts>>;
+  /** Each list has one rendered text in which a secret is escaped. The rest of the turn takes it for a secret itself. */
+  readonly escaped: (readonly NamedValue[])[];
   /** Maps each part that they show to the name of its secret. */
   readonly parts: Map<string, string>;
   /** The functions that have unpacked an object with a sensitive field. */

@@ -101,7 +101,7 @@ export function isPattern([entry]: NamedValue): boolean {
   return entry.startsWith(PATTERN) || entry.startsWith(IDLE);
 }
 
-function isText([entry]: NamedValue): boolean {
+export function isText([entry]: NamedValue): boolean {
   return !/^[A-Z]/.test(entry);
 }
 
@@ -147,6 +147,23 @@ function withWholeTexts(texts: readonly NamedValue[], stored: () => string): rea
     return found === undefined ? [] : [[text, found[1]]];
   });
   return [...texts, ...whole];
+}
+
+/** Returns the parts with a listed pattern that longer texts have, or `UNLISTED` if they do not fit the list. */
+export function partsWithPatterns(
+  earlier: readonly NamedValue[],
+  texts: () => readonly string[],
+): readonly NamedValue[] {
+  const byPattern = patternsIn(earlier, [PATTERN]);
+  if (byPattern.size === 0) return [];
+  const isWhole = (text: string): boolean =>
+    byPattern
+      .get(patternOf(text.slice(0, MAX_PATTERN_LENGTH)))
+      ?.some(({ length }) => length === text.length) === true;
+  return partsOf(
+    texts().flatMap((text): NamedValue[] => (isWhole(text) ? [] : [[text, '']])),
+    byPattern,
+  );
 }
 
 /** Returns the computed texts that have taken over a part with a pattern from a listed text. A later turn may pass them on. */

@@ -81,15 +81,18 @@ export function withFewFields(secrets: readonly TinySecret[]): readonly TinySecr
 /** No text matches a listed value that begins so, because texts are searched in lower case. */
 const FORMER = 'FORMER ';
 
+/** Such a secret has gone too, but a stored sensitive text holds it (embedded-values.ts). */
+export const EMBEDDED = 'EMBEDDED ';
+
 /** When a secret goes, the snapshot lists its shape for as long as an answer may quote it. The value may be transient, and is not kept. */
-export function asFormer({ text, name, field }: TinySecret): NamedValue {
-  return [FORMER + JSON.stringify([sampleLike(text), field]), name];
+export function asFormer({ text, name, field }: TinySecret, kind = FORMER): NamedValue {
+  return [kind + JSON.stringify([sampleLike(text), field]), name];
 }
 
-export function formerSecretsIn(listed: readonly NamedValue[]): readonly TinySecret[] {
+export function formerSecretsIn(listed: readonly NamedValue[], kind = FORMER): readonly TinySecret[] {
   return listed.flatMap(([entry, name]) => {
-    if (!entry.startsWith(FORMER)) return [];
-    const [text, field] = JSON.parse(entry.slice(FORMER.length)) as [string, string | null];
+    if (!entry.startsWith(kind)) return [];
+    const [text, field] = JSON.parse(entry.slice(kind.length)) as [string, string | null];
     return { text, name, field };
   });
 }

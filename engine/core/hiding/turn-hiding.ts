@@ -167,7 +167,15 @@ function withComputed(
   const passedOn = [...sentAmong([...risky], result.effects), ...withoutShown(parts, storedText, values)];
   let { droppedSent } = found;
   if (hidesUnrecognised(scopes)) {
-    const secrets = { dropped: [...found.dropped, ...cut, ...joins], unkept, computed, values };
+    const sources = turn.cutSecrets?.sources ?? new Map();
+    const secrets = {
+      ...found,
+      dropped: [...found.dropped, ...cut, ...joins],
+      unkept,
+      computed,
+      sources,
+      values,
+    };
     const listed = listedForAnswers({ before, scopes, ...result }, secrets);
     // A failed instance keeps an outcome where no search looks, and applies it without judging it again.
     droppedSent = [
@@ -266,7 +274,7 @@ function tinyValuesOf(
     return tinySecretsIn(gone, hidingProcessOf(scope));
   });
   const former = dropped.length === 0 ? [] : withFewFields([...ordinary.formerSecrets(), ...dropped]);
-  return { ...found, texts: [...found.texts, ...former.map(asFormer)] };
+  return { ...found, texts: [...found.texts, ...former.map((each) => asFormer(each))] };
 }
 
 /** Finds the new texts that may quote a transient secret. A text that the instance already has was judged when it came. */

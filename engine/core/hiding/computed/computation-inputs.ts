@@ -8,17 +8,15 @@ import { mapLeaves } from '../../messages/redactions.ts';
 import type { LiveScope } from '../../state/live-state.ts';
 import type { NamedValue } from '../../state/snapshot.ts';
 import type { Step } from '../../state/step.ts';
+import type { ReadTexts } from '../read-secrets.ts';
 import { ReplacedSecrets } from '../replaced-secrets.ts';
 import { namesIn } from '../scope-names.ts';
 import { MAX_SEARCHED, searchableText, SensitiveValues } from '../sensitive-values.ts';
+import { SourceMemo } from './source-memo.ts';
 
 export type Find = (name: string) => Value | undefined;
 
-/** A computation has read these texts of one variable, all in lower case. */
-export interface Input {
-  /** These stood under a hidden name. */
-  readonly fields: NamedValue[];
-  readonly others: Set<string>;
+export interface Input extends ReadTexts {
   joined?: string;
   readonly quoted: WeakMap<SensitiveValues, readonly NamedValue[]>;
 }
@@ -144,23 +142,18 @@ function secretsAround(step: Step, from: LiveScope): ReadonlySet<SensitiveValues
 type Scalar = readonly [name: string, value: Value];
 
 /** An input remembers its search for these values, so the runs of a loop must get the same ones. */
-const looseOfSteps = new WeakMap<
-  Step,
-  { readonly sources: readonly unknown[]; readonly values: SensitiveValues }
->();
+const looseOfSteps = new SourceMemo<Step, SensitiveValues>();
 
 /** Collects the scalars with the values that the instance has listed. */
 function looseSecretsOf(step: Step, scalars: readonly Scalar[]): SensitiveValues {
-  const sources = [step.suspectTexts, ...scalars.flat()];
-  const known = looseOfSteps.get(step);
-  if (known?.sources.length === sources.length && known.sources.every((each, at) => each === sources[at]))
-    return known.values;
-  const values = new SensitiveValues({ findsShort: true });
-  values.addQuoted(step.before.quotedValues ?? []);
-  values.addQuoted(step.suspectTexts ?? []);
-  for (const [name, value] of scalars) values.collectVariables({ [name]: value }, new Set([name]));
-  looseOfSteps.set(step, { sources, values });
-  return values;
+  const escaped = step.cutSecrets?.escaped ?? [];
+  return looseOfSteps.of(step, [step.suspectTexts, escaped.length, ...scalars.flat()], () => {
+    const values = new SensitiveValues({ findsShort: true });
+    for (const list of [step.before.quotedValues, step.suspectTexts, ...escaped])
+      values.addQuoted(list ?? []);
+    for (const [name, value] of scalars) values.collectVariables({ [name]: value }, new Set([name]));
+    return values;
+  });
 }
 
 const endedOfSteps = new WeakMap<Step, { readonly secrets: ReplacedSecrets; count: number }>();

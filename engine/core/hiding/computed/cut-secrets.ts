@@ -25,7 +25,7 @@ import type { NamedValue } from '../../state/snapshot.ts';
 import type { Step } from '../../state/step.ts';
 import { isBare } from '../arrivals.ts';
 import { hidingProcessOf, keysIn } from '../former-names.ts';
-import { NO_NAMES, readableTextOf } from '../quoted-values.ts';
+import { NO_NAMES, readingOf } from '../quoted-values.ts';
 import type { CutSecrets, ShownCuts } from '../read-secrets.ts';
 import { namesIn } from '../scope-names.ts';
 import { listed, QuotingText } from '../short-fields.ts';
@@ -41,7 +41,7 @@ import {
   type Input,
 } from './computation-inputs.ts';
 import type { CallResults } from './computed-parts.ts';
-import { noteCopies, noteNamed, piecesIn, type Evaluation } from './sendable-results.ts';
+import { noteCopies, noteNamed, noteSources, piecesIn, type Evaluation } from './sendable-results.ts';
 
 type Site = Pick<LiveToken, 'scope' | 'elementId'>;
 
@@ -116,15 +116,31 @@ function noteUnnamed(cuts: CutSecrets, { step, scope, expression, find, result, 
 }
 
 /** No search finds a secret that a template has escaped, so the rendered text is listed itself. */
-function noteEscaped(cuts: CutSecrets, { step, scope, result }: Evaluation): void {
-  const [[text = ''], readable] = [textsOf(result), readableTextOf(result)];
+function noteEscaped(cuts: CutSecrets, evaluation: Evaluation): void {
+  const { step, scope, result } = evaluation;
+  const [[text = ''], { readable, unread }] = [textsOf(result), readingOf(result)];
   if (readable === text) return;
   const secretIn = (form: string): NamedValue | undefined =>
     quotedIn(step, scope, [inputOf(form, [], NO_NAMES, null)])[0]?.[0];
   if (secretIn(text) !== undefined) return;
   const parts = cuts.parts.size === 0 ? [] : partsIn(readable, cuts.parts);
-  const [, name] = secretIn(readable) ?? parts.find(([part]) => !text.includes(part)) ?? [];
-  if (name !== undefined) cuts.texts.push(listed(text, name));
+  const found = secretIn(readable) ?? parts.find(([part]) => !text.includes(part));
+  // A text that cannot be read counts as holding whatever its template has read.
+  const [, name] = found ?? (unread === '' ? undefined : secretReadBy(cuts, evaluation)) ?? [];
+  if (name === undefined) return;
+  const entry = listed(text, name);
+  cuts.texts.push(entry);
+  cuts.escaped.push([entry]);
+}
+
+function secretReadBy(
+  cuts: CutSecrets,
+  { step, scope, expression, find }: Evaluation,
+): NamedValue | undefined {
+  const inputs = inputsOf(scope, expression, find);
+  const [whole] = [...inputs.map(({ fields }) => fields), ...quotedIn(step, scope, inputs)].flat();
+  if (whole !== undefined || cuts.parts.size === 0) return whole;
+  return partsIn(inputs.flatMap(({ others }) => [...others]).join('\0'), cuts.parts)[0];
 }
 
 /** A short secret is recognised only as a word of its own, which it is no longer in `"PIN" + answer.echo`. */
@@ -175,11 +191,14 @@ export function noteCutsOfDecision(
   const [fields, quoted] = [inputs.map((input) => input.fields), quotedIn(step, scope, inputs)];
   const keys = [...hidden].filter((name) => written.some((text) => hasWord(text, name.toLowerCase())));
   const named = keys.length === 0 ? [] : fields.map((each) => each.filter(([, key]) => keys.includes(key)));
+  const fieldNames = new Set(fieldsNamedIn(decision));
+  const allInputs = [...readNames].map((name) => inputOf(lookup(name) ?? null, [], hidden, fieldNames));
+  noteSources(cuts, newTextsOf(result, allInputs), allInputs);
   noteUnpackers(cuts, calledIn(decision, UNPACKING_FUNCTIONS), inputs);
   noteInherited(
     step,
     scope,
-    [...readNames, ...fieldsNamedIn(decision)].filter((name) => hidden.has(name)),
+    [...readNames, ...fieldNames].filter((name) => hidden.has(name)),
   );
   const cutters = calledIn(decision, CUTTING_FUNCTIONS);
   noteCutters(cuts, cutters, inputs);
@@ -215,6 +234,8 @@ function noCuts(): CutSecrets {
     texts: [],
     joins: [],
     computed: new Map(),
+    sources: new Map(),
+    escaped: [],
     parts: new Map(),
     unpackers: new Set(),
     cutters: new Map(),

@@ -9,7 +9,7 @@ import { mentionsOf, openNamesOf } from '../../../../definitions/package/sensiti
 import { lookUp } from '../../data/scope-variables.ts';
 import type { LiveScope } from '../../state/live-state.ts';
 import type { Step } from '../../state/step.ts';
-import { readableTextOf } from '../quoted-values.ts';
+import { possibleIn, readingOf } from '../quoted-values.ts';
 import type { CutSecrets } from '../read-secrets.ts';
 import { namesIn } from '../scope-names.ts';
 import { MAX_SHORT_CHARACTERS, runsIn } from '../short-fields.ts';
@@ -24,6 +24,7 @@ import {
   type Input,
 } from './computation-inputs.ts';
 import { partsComputedFrom, type CallResults } from './computed-parts.ts';
+import { SourceMemo } from './source-memo.ts';
 
 export interface Evaluation {
   readonly step: Step;
@@ -42,6 +43,7 @@ export function noteNamed(cuts: CutSecrets, evaluation: Evaluation, names: reado
   // `context put(order, "pan", card)` passes on fields that it does not name.
   const inputs = inputsOf(scope, expression, find, true);
   const whole = newTextsOf(parts, inputs);
+  noteSources(cuts, whole, inputsOf(scope, expression, find));
   const texts = calls.from(expression, (call) => names.some((name) => mentionsOf(call).has(name)));
   const pieces = piecesIn(whole, texts, expression, inputs);
   noteSendable(
@@ -50,6 +52,15 @@ export function noteNamed(cuts: CutSecrets, evaluation: Evaluation, names: reado
     expression,
     names[0] ?? '',
   );
+}
+
+/** Only its sources tell whether a text holds a short secret, or has its characters by chance (embedded-values.ts). */
+export function noteSources(
+  { sources }: CutSecrets,
+  texts: readonly string[],
+  inputs: readonly Input[],
+): void {
+  for (const text of texts) for (const input of inputs) getOrAdd(sources, text, () => new Set()).add(input);
 }
 
 /** A channel reads a secret under the name of its call's input, which need not be sensitive. */
@@ -80,8 +91,8 @@ function calculates(node: Expression): boolean {
   return node.kind === 'arithmetic' || childExpressions(node).some(calculates);
 }
 
-/** Each run of a loop may ask about the same input. */
-const copiedNames = new WeakMap<Input, readonly string[]>();
+/** Each run of a loop may ask about the same input. An input outlasts its turn, and the secrets in it may change. */
+const copiedNames = new SourceMemo<Input, readonly string[]>();
 
 /** Returns the name of a secret that the input has whole, or from which the turn has computed one of its texts. */
 function copiedNameOf(
@@ -89,12 +100,13 @@ function copiedNameOf(
   { computed }: CutSecrets,
   { step, scope }: Evaluation,
 ): readonly string[] {
-  return getOrAdd(copiedNames, input, () => {
-    const copy = quotedIn(step, scope, [input])
-      .flat()
-      .find(([text]) => input.others.has(text));
+  const { others } = input;
+  const quoted = quotedIn(step, scope, [input]);
+  return copiedNames.of(input, [computed, ...quoted], () => {
+    const copy = quoted.flat().find(([text]) => others.has(text));
     if (copy !== undefined) return [copy[1]];
-    const results = [...input.others].filter((text) => computed.has(text));
+    const texts = [...(others.size < computed.size ? others : computed.keys())];
+    const results = texts.filter((text) => others.has(text) && computed.has(text));
     if (results.length === 0) return [];
     const open = new Set(
       textsOf(openNamesOf(scope.graph.process).map((name) => lookUp(scope, name) ?? null)),
@@ -115,12 +127,13 @@ function newWordsIn(
     .filter((word) => inputs.some((input) => squeezedSecretsOf(input, evaluation).foundIn(word).length > 0));
 }
 
-const squeezedSecrets = new WeakMap<Input, TextSearch>();
+const squeezedSecrets = new SourceMemo<Input, TextSearch>();
 
 /** Searches for an input's secrets without their spaces and signs. A text that only holds another secret does not count. */
 function squeezedSecretsOf(input: Input, { step, scope }: Evaluation): TextSearch {
-  return getOrAdd(squeezedSecrets, input, () => {
-    const all = [...input.fields, ...quotedIn(step, scope, [input]).flat()].map(([text]) => text);
+  const quoted = quotedIn(step, scope, [input]);
+  return squeezedSecrets.of(input, quoted, () => {
+    const all = [...input.fields, ...quoted.flat()].map(([text]) => text);
     const long = new Set(all.filter(({ length }) => length > MAX_SHORT_CHARACTERS));
     const search = new TextSearch(long);
     const innermost = [...long].filter((text) => search.foundIn(text).length === 1);
@@ -137,8 +150,10 @@ export function piecesIn(
   inputs: readonly Input[],
 ): readonly string[] {
   if (texts.length === 0) return texts;
-  const whole = templateText === undefined ? textsOf(result).join('\0') : readableTextOf(result);
-  return new TextSearch(new Set(newTextsOf(texts, inputs))).foundIn(whole);
+  const pieces = [...new Set(newTextsOf(texts, inputs))];
+  if (templateText === undefined) return new TextSearch(pieces).foundIn(textsOf(result).join('\0'));
+  const { readable, unread } = readingOf(result);
+  return [...new Set([...new TextSearch(pieces).foundIn(readable), ...possibleIn(unread, pieces)])];
 }
 
 /** Notes the texts that an answer must not quote if a call sends them. */

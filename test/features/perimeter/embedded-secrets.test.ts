@@ -1,0 +1,283 @@
+/** A flow writes a secret into a longer text, and a worker that gets this text quotes the secret alone. */
+import assert from 'node:assert/strict';
+import { describe, test } from 'node:test';
+import { eventually } from '../../support/eventually.ts';
+import { cardFlows } from './card-flows.ts';
+
+const NUMBER = '4929718355260418';
+const CARD = { number: NUMBER, cvv: '739', month: 11, holder: 'Okafor' };
+const PASSWORD = 'PÄ55 <w@rd>/+\'&"71]]>83%\\';
+const ORDINARY = { ref: 'ORD-2027-0042', state: 'accepted-today' };
+const IDLE = ['one', 'two'];
+
+describe('a secret inside a longer text', () => {
+  const { readers, begin, variablesOf, stored } = cardFlows();
+
+  const idleCalls = (call, ids = IDLE) => ids.map((id) => ({ id, call, input: { a: 1 } }));
+  const sendDoc = (call) => ({ call, input: { doc: '=doc' }, output: 'paid' });
+  const render = { render: 'r.txt.hbs', output: 'doc' };
+
+  /** Answers the idle calls with nothing and the last one with the answer, and returns what a view shows of that. */
+  async function shownAnswer(stepsOf, idleCount, answer, options) {
+    const { name, id } = await begin(stepsOf, options);
+    for (const each of [...Array(idleCount).fill({}), answer]) await readers.answer(name, each);
+    const paid = await eventually(async () => {
+      const { paid: one, all } = await variablesOf(id);
+      return one ?? all?.[0] ?? all;
+    });
+    return { id, paid };
+  }
+
+  const WAYS = {
+    'at once': [0, true, (call) => [render, sendDoc(call)]],
+    'two turns later': [2, true, (call) => [render, ...idleCalls(call), sendDoc(call)]],
+    'after the secret was cleared': [
+      2,
+      false,
+      (call) => [
+        render,
+        ...idleCalls(call, ['one']),
+        { set: { card: null } },
+        ...idleCalls(call, ['two']),
+        sendDoc(call),
+      ],
+    ],
+    'as a part of another text': [
+      2,
+      true,
+      (call) => [render, { set: { doc: '="v1;" + doc' } }, ...idleCalls(call), sendDoc(call)],
+    ],
+    "later in a loop's run": [
+      2,
+      true,
+      (call) => [
+        {
+          'for-each': 'x',
+          in: '=[1]',
+          collect: { all: 'paid' },
+          steps: [render, ...idleCalls(call), sendDoc(call)],
+        },
+      ],
+    ],
+  };
+  for (const [way, [idleCount, transient, stepsOf]] of Object.entries(WAYS))
+    for (const [card, template, echo] of [
+      ['4711', 'pin={{card}};', '4711'],
+      ['4711', 'PIN{{card}}X', '4711'],
+      ['739', 'code={{card}};', 'code 739 is wrong'],
+      ['739', 'q={{escapeUrl (escapeUrl (json card))}}', '739'],
+      [CARD, '{{card.number}};{{card.cvv}}', '739'],
+      [CARD, '{{card.number}}{{card.cvv}}', '739'],
+      [CARD, '{{json card}}', 'Okafor'],
+      [CARD, 'month={{card.month}};', 'month 11 is over'],
+      [NUMBER, 'bin={{substring card 0 6}};', '492971'],
+      [NUMBER, 'B{{substring card 0 6}}00', '492971'],
+      ['17', 'age={{card}};', '17 years'],
+      [true, 'ill={{card}};', 'it is true'],
+    ] as const)
+      test(`is withheld as ${echo}, if ${template} is sent ${way}`, async () => {
+        const { paid } = await shownAnswer(
+          stepsOf,
+          idleCount,
+          { echo, state: ORDINARY.state },
+          {
+            card,
+            declared: { card: { sensitive: true, transient } },
+            files: { 'templates/r.txt.hbs': template },
+          },
+        );
+        assert.deepEqual([Object.keys(paid.echo), paid.state], [['withheld'], ORDINARY.state]);
+      });
+
+  for (const [card, template, echo] of [
+    [NUMBER, 'card={{card}};', NUMBER],
+    [CARD, '{{json card}}', '739'],
+    [CARD, '{{card.number}}{{card.cvv}}', '739'],
+    ['17', 'age{{card}}', '17 years'],
+  ] as const)
+    test(`is withheld as ${echo}, if a loop has collected ${template} for a later call`, async () => {
+      const steps = (call) => [
+        {
+          'for-each': 'x',
+          in: '=[1]',
+          collect: { docs: 'doc' },
+          steps: [render, ...idleCalls(call, ['one'])],
+        },
+        ...idleCalls(call, ['two']),
+        { call, input: { docs: '=docs' }, output: 'paid' },
+      ];
+      const files = { 'templates/r.txt.hbs': template };
+      const { name, id } = await begin(steps, { card, files });
+      for (const answer of [{}, {}, { echo, ...ORDINARY }]) await readers.answer(name, answer);
+      const paid = await eventually(async () => (await variablesOf(id)).paid);
+      assert.deepEqual(paid, { echo: { withheld: 'card' }, ...ORDINARY });
+    });
+
+  for (const [card, echo] of [
+    [CARD, '739'],
+    ['17', '17 years'],
+  ] as const)
+    test(`is withheld as ${echo}, if the turn that sends its text also clears that`, async () => {
+      const clear = { set: { doc: null, responseBody: null } };
+      const steps = (call) => [
+        render,
+        ...idleCalls(call),
+        { set: { sent: '=doc' } },
+        clear,
+        { call, input: { doc: '=sent' }, output: 'paid' },
+      ];
+      const files = { 'templates/r.txt.hbs': card === CARD ? '{{card.number}}{{card.cvv}}' : 'age{{card}}' };
+      const { paid } = await shownAnswer(
+        steps,
+        2,
+        { echo },
+        { card, files, declared: { sent: { transient: true } } },
+      );
+      assert.deepEqual(paid, { echo: { withheld: 'card' } });
+    });
+
+  test("is withheld, if a loop's run has got it from a worker and has cleared it since", async () => {
+    const steps = (call) => [
+      { id: 'get', call, input: { a: 1 }, output: 'pin' },
+      { set: { doc: '="pin=" + pin.value' } },
+      ...idleCalls(call, ['one']),
+      { set: { pin: null } },
+      ...idleCalls(call, ['two']),
+      sendDoc(call),
+    ];
+    const { name, id } = await begin(
+      (call) => [{ 'for-each': 'x', in: '=[1]', collect: { all: 'paid' }, steps: steps(call) }],
+      { declared: { pin: { sensitive: true, 'per-run': true } } },
+    );
+    for (const answer of [{ value: 'opal-7788' }, {}, {}, { echo: 'opal-7788' }])
+      await readers.answer(name, answer);
+    await eventually(async () => (await variablesOf(id)).all);
+    assert.doesNotMatch(await readers.read(id), /opal/);
+  });
+
+  test('is neither stored nor hidden, if a stored text has its digits by chance', async () => {
+    const steps = (call) => [
+      { set: { sent: '=card.number + card.cvv', doc: '="pan " + card.number' } },
+      ...idleCalls(call),
+      sendDoc(call),
+    ];
+    const answer = { count: 971, note: '2 items' };
+    const options = { card: { ...CARD, cvv: '971' }, declared: { sent: { transient: true } } };
+    const { name, id } = await begin(steps, options);
+    await readers.answer(name);
+    assert.doesNotMatch(await stored(id), /"971\\?"/);
+    for (const each of [{}, answer]) await readers.answer(name, each);
+    assert.deepEqual(await eventually(async () => (await variablesOf(id)).paid), answer);
+  });
+
+  test('is forgotten with the text that has held it', async () => {
+    const steps = (call) => [
+      render,
+      ...idleCalls(call, ['one']),
+      { set: { doc: null, responseBody: null } },
+      ...idleCalls(call, ['two']),
+      { call, input: { a: 1 }, output: 'paid' },
+    ];
+    const answer = { count: 739, note: '2 items' };
+    const files = { 'templates/r.txt.hbs': '{{json card}}' };
+    const { id, paid } = await shownAnswer(steps, 2, answer, { card: CARD, files });
+    assert.deepEqual(paid, answer);
+    assert.doesNotMatch(await stored(id), /okafor/i);
+  });
+
+  test('is withheld, if an ordinary object had it and was read before it became a secret', async () => {
+    const steps = (call) => [
+      { set: { isLarge: '=basket.pay * 2 > 9' } },
+      { set: { pin: '=given' } },
+      { call, input: { yearly: '=basket.pay * 12' }, output: 'paid' },
+    ];
+    const options = {
+      declared: { pin: { sensitive: true } },
+      given: { basket: { pay: 84_317 }, given: 84_317 },
+    };
+    const { name, id } = await begin(steps, options);
+    await readers.answer(name, { echo: 1_011_804 });
+    assert.deepEqual(await eventually(async () => (await variablesOf(id)).paid), {
+      echo: { withheld: 'pin' },
+    });
+  });
+
+  const escaped = (value, helpers) => helpers.reduce((inner, helper) => `(${helper} ${inner})`, value);
+  const MIXED = ['escapeXml', 'escapeJson', 'escapeUrl', 'escapeXml', 'escapeUrl', 'escapeJson'];
+  for (const helpers of [MIXED, ...['escapeXml', 'escapeUrl'].map((helper) => Array(12).fill(helper))]) {
+    const templateOf = (value) => `x={{${escaped(value, helpers).slice(1, -1)}}};`;
+
+    for (const [way, [idleCount, transient, stepsOf]] of Object.entries(WAYS).slice(0, 3))
+      for (const [card, value, echo] of [
+        [PASSWORD, 'card', PASSWORD],
+        ['ΚΩΔΙΚΟΣ ΜΟΥ', 'card', 'ΚΩΔΙΚΟΣ ΜΟΥ'],
+        [PASSWORD, '(substring card 2 14)', PASSWORD.slice(2, 14)],
+        ['739', '(json card)', '739'],
+      ])
+        test(`is withheld as ${echo}, if it is sent ${way} after ${helpers.join(' ')}`, async () => {
+          const { paid } = await shownAnswer(
+            stepsOf,
+            idleCount,
+            { echo, ...ORDINARY },
+            {
+              card,
+              declared: { card: { sensitive: true, transient } },
+              files: { 'templates/r.txt.hbs': templateOf(value) },
+            },
+          );
+          assert.deepEqual(paid, { echo: { withheld: 'card' }, ...ORDINARY });
+        });
+
+    test(`withholds a text in which ${helpers.join(' ')} has escaped its quotation, and no other`, async () => {
+      const steps = (call) => [
+        { call, input: { card: '=card' }, output: 'answer' },
+        render,
+        { render: 'plain.txt.hbs', output: 'plain' },
+      ];
+      const files = {
+        'templates/r.txt.hbs': templateOf('answer.echo'),
+        'templates/plain.txt.hbs': templateOf('name'),
+      };
+      const { name, id } = await begin(steps, { card: PASSWORD, files, given: { name: 'A & B' } });
+      await readers.answer(name, { echo: PASSWORD });
+      const plain = await eventually(async () => (await variablesOf(id)).plain);
+      assert.doesNotMatch(await readers.read(id), /x=P/);
+      assert.match(plain, /^x=A.*B;$/);
+    });
+
+    test(`is not looked for in the answer to an ordinary text after ${helpers.join(' ')}`, async () => {
+      const answer = { echo: 'AB12 <x@yz>' };
+      const { paid } = await shownAnswer(WAYS['at once'][2], 0, answer, {
+        card: 'PÄ55 <w@rd>',
+        given: { name: 'A & B' },
+        files: { 'templates/r.txt.hbs': templateOf('name') },
+      });
+      assert.deepEqual(paid, answer);
+    });
+  }
+
+  for (const [what, more] of Object.entries({
+    'escaped it again and again': [1, 2, 3, 4, 5].map((n) => ({
+      id: `again${n}`,
+      render: 'again.xml.hbs',
+      output: 'doc',
+    })),
+    'cut its escaped form': [{ set: { doc: '=substring(doc, 1, 16)' } }],
+  }))
+    test(`withholds a text, if one turn has ${what}`, async () => {
+      const steps = (call) => [
+        { call, input: { card: '=card' }, output: 'answer' },
+        { render: 'r.xml.hbs', output: 'doc' },
+        ...more,
+      ];
+      const files = {
+        'templates/r.xml.hbs': '<a>{{answer.echo}}</a>',
+        ...(more.length > 1 && { 'templates/again.xml.hbs': '<a>{{doc}}</a>' }),
+      };
+      const card = 'Pa55&word<71>83&xyz';
+      const { name, id } = await begin(steps, { card, files });
+      await readers.answer(name, { echo: card });
+      await eventually(async () => (await readers.get(`/sutra/user-tasks?instanceId=${id}`)).userTasks[0]);
+      assert.doesNotMatch(await readers.read(id), /Pa55/);
+    });
+});
