@@ -6,7 +6,7 @@ import type { Effect } from '../state/effect.ts';
 import type { NamedValue } from '../state/snapshot.ts';
 import { isBare } from './arrivals.ts';
 import { byShape, ShortWords, type TinySecret } from './lookalikes.ts';
-import { readingOf, writtenAmong } from './quoted-values.ts';
+import { quotedAmong, readingOf, writtenAmong } from './quoted-values.ts';
 import type { CutSecrets, ReadTexts } from './read-secrets.ts';
 import { asWordIfShort, isText } from './sent-secrets.ts';
 import { MAX_SHORT_CHARACTERS } from './short-fields.ts';
@@ -24,7 +24,7 @@ export class Holders {
   readonly #texts: ReadonlySet<string>;
   readonly #sources: CutSecrets['sources'];
   readonly #turn: readonly Effect[];
-  #origins: readonly string[] | undefined;
+  #origins: string | undefined;
 
   constructor(texts: readonly string[], sources: CutSecrets['sources'], turn: readonly Effect[]) {
     this.#texts = new Set(texts.filter((text) => !isBare(text)));
@@ -60,8 +60,9 @@ export class Holders {
     const words = parts.flatMap(([text, name, field]): NamedValue[] =>
       field ? [[text, name, { key: field.key }]] : [],
     );
-    const found = words.length === 0 ? null : this.#foundIn(this.#withSources(), words);
-    return parts.filter(([text, , field]) => field === undefined || found?.has(text));
+    if (words.length === 0) return parts;
+    const found = new Set(quotedAmong(words, this.#withSources()).map(([text]) => text));
+    return parts.filter(([text, , field]) => field === undefined || found.has(text));
   }
 
   /** Returns the short values that are no word of any text. */
@@ -88,15 +89,17 @@ export class Holders {
       secrets.map((each) => ({ ...each, text: each.text.toLowerCase() })),
       byShape,
     );
-    const { readable } = readingOf(this.#withSources(), this.#turn);
-    return readable.split('\0').some((text) => words.firstIn(text) !== undefined);
+    return this.#withSources()
+      .split('\0')
+      .some((text) => words.firstIn(text) !== undefined);
   }
 
   #foundIn(texts: readonly string[], values: readonly NamedValue[]): ReadonlySet<string> {
     return new Set(writtenAmong(values, texts, this.#turn).map(([text]) => text));
   }
 
-  #withSources(): readonly string[] {
+  /** Joins the texts and their sources by NUL, each also without its escapes. */
+  #withSources(): string {
     if (this.#origins !== undefined) return this.#origins;
     const [all, seen] = [new Set(this.#texts), new Set<ReadTexts>()];
     // A set's iterator also visits the texts that are added meanwhile.
@@ -107,6 +110,6 @@ export class Holders {
         for (const other of read.others) all.add(other);
         for (const [field] of read.fields) all.add(field);
       }
-    return (this.#origins = [...all]);
+    return (this.#origins = readingOf([...all], this.#turn).readable);
   }
 }

@@ -25,7 +25,7 @@ export interface CutSecrets {
   readonly joins: NamedValue[];
   /** Maps each result that is computed from a named secret to that name. Their own names hide them, but not their echoes. */
   readonly computed: Map<string, string>;
-  /** Maps each text that is computed from a named secret to what the computation has read. */
+  /** Maps each text that is computed from a secret to what the computation has read. */
   readonly sources: Map<string, Set<ReadTexts>>;
   /** Each list has one rendered text in which a secret is escaped. The rest of the turn takes it for a secret itself. */
   readonly escaped: (readonly NamedValue[])[];

@@ -117,9 +117,10 @@ function noteUnnamed(cuts: CutSecrets, { step, scope, expression, find, result, 
 
 /** No search finds a secret that a template has escaped, so the rendered text is listed itself. */
 function noteEscaped(cuts: CutSecrets, evaluation: Evaluation): void {
-  const { step, scope, result } = evaluation;
+  const { step, scope, expression, find, result } = evaluation;
   const [[text = ''], { readable, unread }] = [textsOf(result), readingOf(result)];
   if (readable === text) return;
+  if (unread !== '') noteSources(cuts, [text], inputsOf(scope, expression, find));
   const secretIn = (form: string): NamedValue | undefined =>
     quotedIn(step, scope, [inputOf(form, [], NO_NAMES, null)])[0]?.[0];
   if (secretIn(text) !== undefined) return;
