@@ -118,6 +118,7 @@ function addShortValues(content: Content, model: PackageModel | null, sender: Se
     wordsLike([...tinySecretsAmong(tiny), ...signs]),
     model && booleansOf(content, model, sender),
     joinedCodesOf(short.filter((each) => !isTiny(each))),
+    ordinary.embeddedPatterns(),
   ];
   for (const unknown of places) if (unknown !== null) values.addUnknown(unknown);
 }

@@ -25,7 +25,7 @@ function decodeBytes(bytes: string): string {
 export interface Unescaped {
   /** Holds the text itself, and each text that results from undoing up to `MAX_ESCAPINGS` escapings. */
   readonly forms: readonly string[];
-  /** If escapes are left after that, these texts together have the `unescapableRunsOf` each value that was written. */
+  /** If escapes are left after that, these texts have the letters and digits of each value that was written. */
   readonly unread: readonly string[];
 }
 

@@ -1,115 +1,229 @@
 /**
- * Finds the secrets inside a sensitive text, such as a rendered request. A call may send that text after their variables have
+ * Lists the secrets inside a stored hidden text, such as a rendered request. A call may send that text after their variables have
  * gone, and the answer may quote one of them alone.
  */
+import type { Value } from '../../../definitions/data/values/value.ts';
 import type { Effect } from '../state/effect.ts';
-import type { NamedValue } from '../state/snapshot.ts';
-import { isBare } from './arrivals.ts';
-import { byShape, ShortWords, type TinySecret } from './lookalikes.ts';
-import { quotedAmong, readingOf, writtenAmong } from './quoted-values.ts';
-import type { CutSecrets, ReadTexts } from './read-secrets.ts';
-import { asWordIfShort, isText } from './sent-secrets.ts';
+import type { LiveScope } from '../state/live-state.ts';
+import type { NamedValue, Part, Scope, Snapshot } from '../state/snapshot.ts';
+import { Holders } from './computed/holders.ts';
+import type { OrdinaryData } from './ordinary-data.ts';
+import {
+  dataOfPart,
+  dataOutsideParts,
+  mayHaveEscapes,
+  NO_NAMES,
+  quotedAmong,
+  requestsIn,
+  sentAmong,
+  shownTextOf,
+} from './quoted-values.ts';
+import type { CutSecrets } from './read-secrets.ts';
+import { hasTransientIn, namesIn } from './scope-names.ts';
+import { SensitiveValues } from './sensitive-values.ts';
+import { asPatterns, isText, patternsOfHolder } from './sent-secrets.ts';
 import { MAX_SHORT_CHARACTERS } from './short-fields.ts';
-import { MIN_CHARACTERS } from './text-search.ts';
+import { withoutOpen } from './shown-values.ts';
+import { variablesByScope } from './snapshot-values.ts';
+import { asFormer, changedOf, EMBEDDED, formerSecretsIn, withFewFields } from './tiny-secrets.ts';
 
-/** A shorter secret is known only by its shape (tiny-secrets.ts). */
-const MIN_LISTED = MIN_CHARACTERS - 1;
+/** Once the list has so many entries, the secrets of a loop's runs are listed by their patterns. The number is a guess. */
+const MAX_LISTED_IN_LOOP = 1_000;
 
-export function isLong([text, , field]: NamedValue): boolean {
-  return field === undefined && text.length > MAX_SHORT_CHARACTERS;
+export interface Turn {
+  readonly before: Snapshot;
+  readonly snapshot: Snapshot;
+  readonly effects: readonly Effect[];
+  readonly scopes: readonly LiveScope[];
 }
 
-/** The lower-case texts in which secrets are looked for. */
-export class Holders {
-  readonly #texts: ReadonlySet<string>;
-  readonly #sources: CutSecrets['sources'];
-  readonly #turn: readonly Effect[];
-  #origins: string | undefined;
+export interface Secrets {
+  /** The turn has removed or overwritten the variables of these values, or has cut them from a secret. */
+  readonly dropped: readonly NamedValue[];
+  /** An earlier turn has stored these dropped values outside the parts, so none is transient. */
+  readonly droppedShared: readonly NamedValue[];
+  /** It has stored these in a part. */
+  readonly droppedInParts: readonly NamedValue[];
+  readonly inParts: readonly NamedValue[];
+  readonly computed: readonly NamedValue[];
+  readonly sources: CutSecrets['sources'];
+  readonly values: () => SensitiveValues;
+  readonly ordinary: OrdinaryData;
+}
 
-  constructor(texts: readonly string[], sources: CutSecrets['sources'], turn: readonly Effect[]) {
-    this.#texts = new Set(texts.filter((text) => !isBare(text)));
-    this.#sources = sources;
+export function isLooping({ tokens }: Snapshot): boolean {
+  return tokens.some(({ loop }) => loop !== undefined);
+}
+
+/** Leaves out the computed texts that quote a known secret, or that an open variable shows. */
+export function unrecognised(
+  texts: readonly NamedValue[],
+  { scopes }: Turn,
+  { values }: Secrets,
+): readonly NamedValue[] {
+  return withoutOpen(
+    texts.filter(([text]) => values().quotedIn(text).length === 0),
+    scopes,
+    values,
+  );
+}
+
+export function embeddedInStored(turn: Turn, secrets: Secrets): readonly NamedValue[] {
+  return new EmbeddedValues(turn, secrets).entries();
+}
+
+class EmbeddedValues {
+  readonly #turn: Turn;
+  readonly #secrets: Secrets;
+  readonly #isLooping: boolean;
+  readonly #earlier: readonly NamedValue[];
+  #live: ReadonlyMap<number, LiveScope> | undefined;
+
+  constructor(turn: Turn, secrets: Secrets) {
     this.#turn = turn;
+    this.#secrets = secrets;
+    this.#isLooping = isLooping(turn.snapshot);
+    this.#earlier = turn.before.quotedValues ?? [];
   }
 
-  get isEmpty(): boolean {
-    return this.#texts.size === 0;
-  }
-
-  /** Returns the values that are a part of a text, even if only by chance. A short one is returned as a word. */
-  containing(values: readonly NamedValue[], minLength = MIN_LISTED): readonly NamedValue[] {
-    if (this.isEmpty) return [];
-    const parts = values.filter(
-      (value) => isText(value) && value[0].length >= minLength && !this.#texts.has(value[0]),
+  entries(): readonly NamedValue[] {
+    const { dropped, droppedShared, droppedInParts, inParts, computed, sources, ordinary } = this.#secrets;
+    const hasNews = dropped.length + computed.length + sources.size + inParts.length > 0;
+    if (!hasNews && (this.#isLooping || this.#earlier.length === 0)) return this.#collectedPatterns();
+    const shared = this.#holdersOf(this.#sharedTexts());
+    const inRuns = this.#holdersOf(
+      (this.#turn.snapshot.parts ?? []).flatMap((part) => this.#textsOfPart(part)),
     );
-    const short = parts.filter((value) => !isLong(value));
-    const anywhere = short.map(([text, name]): NamedValue => [text, name]);
-    const found = this.#foundIn([...this.#texts], anywhere);
+    const stored = [...droppedShared, ...droppedInParts];
+    const tiny = [shared, inRuns].flatMap((holders) => holders.computedFrom(() => ordinary.tinySecrets()));
     return [
-      ...writtenAmong(parts.filter(isLong), [...this.#texts], this.#turn),
-      ...short.filter(([text]) => found.has(text)).map((value) => (value[2] ? value : asWordIfShort(value))),
+      ...this.#stillHeld(shared),
+      // A later turn of the loop will not search a shared text again, so the secrets that a run has put into it are listed now.
+      ...this.#newIn(shared, [...dropped, ...inParts], stored),
+      ...this.#newIn(inRuns, dropped, stored),
+      ...withFewFields(tiny).map((each) => asFormer(each, EMBEDDED)),
+      ...this.#collectedPatterns(),
     ];
   }
 
-  /**
-   * Leaves out the short values that the texts have by chance, since a transient one must not be stored. A short value counts if
-   * it is a word of a text, or of something from which this turn has computed one.
-   */
-  holding(values: readonly NamedValue[]): readonly NamedValue[] {
-    const parts = this.containing(values);
-    const words = parts.flatMap(([text, name, field]): NamedValue[] =>
-      field ? [[text, name, { key: field.key }]] : [],
-    );
-    if (words.length === 0) return parts;
-    const found = new Set(quotedAmong(words, this.#withSources()).map(([text]) => text));
-    return parts.filter(([text, , field]) => field === undefined || found.has(text));
+  /** A pattern or a shape does not tell which text holds its secret, so it stays listed while there is any. */
+  #stillHeld(shared: Holders): readonly NamedValue[] {
+    // The turn that sends a text may also drop it.
+    const isSending = requestsIn(this.#turn.effects).length > 0;
+    const sendable = this.#holdersOf(isSending ? textsOf(this.#secrets.dropped) : []);
+    const inSendable = sendable.containing(this.#secrets.droppedShared.filter(isShortValue));
+    // While a loop runs, the whole list is kept anyway.
+    if (this.#isLooping || (shared.isEmpty && sendable.isEmpty)) return inSendable;
+    return [
+      ...inSendable,
+      ...[shared, sendable].flatMap((holders) => holders.containing(this.#earlier)),
+      ...patternsOfHolder(this.#earlier, 'text'),
+      ...formerSecretsIn(this.#earlier, EMBEDDED).map((each) => asFormer(each, EMBEDDED)),
+    ];
   }
 
-  /** Returns the short values that are no word of any text. */
-  joining(values: readonly NamedValue[]): readonly NamedValue[] {
-    const short = values.filter((value) => !isLong(value));
-    const words = this.#foundIn([...this.#texts], short);
-    return short.filter(([text]) => !words.has(text));
+  /** @param stored these values are known not to be transient, and no source tells which earlier text has joined them */
+  #newIn(
+    holders: Holders,
+    values: readonly NamedValue[],
+    stored: readonly NamedValue[],
+  ): readonly NamedValue[] {
+    const { computed } = this.#secrets;
+    const own = holders.holding(values);
+    // A secret contains the short parts that were cut from it, so these are looked for only in computed texts.
+    const results = [
+      holders.holding(computed.filter((value) => !isShortValue(value))),
+      holders.computed().holding(computed.filter(isShortValue)),
+    ];
+    const entriesOf = (
+      kind: 'quoted' | 'likely',
+      more: readonly NamedValue[] = [],
+    ): readonly NamedValue[] => [
+      ...[...own[kind], ...more].filter((value) => this.#isInnermost(value)),
+      ...unrecognised(
+        results.flatMap((each) => each[kind]),
+        this.#turn,
+        this.#secrets,
+      ),
+    ];
+    const [quoted, likely] = [entriesOf('quoted', holders.containing(stored)), entriesOf('likely')];
+    // A transient value is stored only if a stored text surely has it.
+    const hasTransient = hasTransientIn(this.#turn.scopes);
+    const byValue = hasTransient ? quoted : [...quoted, ...likely];
+    const known = new Set(byValue.map(([text]) => text));
+    const isCrowded = this.#isLooping && this.#earlier.length + known.size > MAX_LISTED_IN_LOOP;
+    return [
+      ...(isCrowded ? asPatterns(byValue, 'run') : byValue),
+      ...asPatterns(
+        likely.filter(([text]) => !known.has(text)),
+        'text',
+      ),
+    ];
   }
 
-  /** Returns the texts that this turn has computed. */
-  computed(): Holders {
-    return new Holders(
-      [...this.#texts].filter((text) => this.#sources.has(text)),
-      this.#sources,
-      this.#turn,
-    );
+  /** Each earlier value of a growing text is a part of the next, and the secret inside them is enough. */
+  #isInnermost([text]: NamedValue): boolean {
+    const inner = this.#secrets.values().foundIn(text);
+    return !inner.some(([{ length }]) => length > MAX_SHORT_CHARACTERS && length < text.length);
   }
 
-  /** Whether a text, or one of its sources, has a word that looks like one of the secrets. */
-  hasLookalike(secrets: readonly TinySecret[]): boolean {
-    if (secrets.length === 0 || this.isEmpty) return false;
-    // The texts have lost their case.
-    const words = new ShortWords(
-      secrets.map((each) => ({ ...each, text: each.text.toLowerCase() })),
-      byShape,
-    );
-    return this.#withSources()
-      .split('\0')
-      .some((text) => words.firstIn(text) !== undefined);
+  /** The patterns of a loop's runs end with it, unless it leaves a text that may hold their secrets. */
+  #collectedPatterns(): readonly NamedValue[] {
+    const { before, snapshot, effects } = this.#turn;
+    const looping = new Set(snapshot.tokens.flatMap(({ id, loop }) => (loop ? id : [])));
+    if (before.tokens.every(({ id, loop }) => loop === undefined || looping.has(id))) return [];
+    const patterns = patternsOfHolder(this.#earlier, 'run');
+    if (patterns.length === 0) return patterns;
+    const leavesText = this.#sharedTexts().length > 0 || sentAmong(this.#secrets.dropped, effects).length > 0;
+    return leavesText ? patterns : [];
   }
 
-  #foundIn(texts: readonly string[], values: readonly NamedValue[]): ReadonlySet<string> {
-    return new Set(writtenAmong(values, texts, this.#turn).map(([text]) => text));
+  /** Returns the hidden texts outside the parts, and those that the instance keeps beside its variables, as for compensation. */
+  #sharedTexts(): readonly string[] {
+    const { before, snapshot } = this.#turn;
+    const { dropped, droppedShared, values } = this.#secrets;
+    const kept = (): string => keptTextOf(snapshot, dataOutsideParts({ ...snapshot, scopes: [] }));
+    // A loop has many turns, so these search only the texts that they have changed or moved, unless a shared secret has gone.
+    if (this.#isLooping && droppedShared.length === 0) {
+      const moved = dropped.length === 0 ? [] : quotedAmong(dropped, kept());
+      return [...this.#sensitiveTextsIn(snapshot.scopes, before), ...textsOf(moved)];
+    }
+    const shown = shownTextOf(
+      snapshot.scopes.map(({ variables }) => variables),
+      NO_NAMES,
+    ).split('\0');
+    const escaped = shown.filter((text) => mayHaveEscapes(text) && values().quotedIn(text).length > 0);
+    return [...this.#sensitiveTextsIn(snapshot.scopes), ...escaped, ...kept().split('\0')];
   }
 
-  /** Joins the texts and their sources by NUL, each also without its escapes. */
-  #withSources(): string {
-    if (this.#origins !== undefined) return this.#origins;
-    const [all, seen] = [new Set(this.#texts), new Set<ReadTexts>()];
-    // A set's iterator also visits the texts that are added meanwhile.
-    for (const text of all)
-      for (const read of this.#sources.get(text) ?? []) {
-        if (seen.has(read)) continue;
-        seen.add(read);
-        for (const other of read.others) all.add(other);
-        for (const [field] of read.fields) all.add(field);
-      }
-    return (this.#origins = readingOf([...all], this.#turn).readable);
+  #textsOfPart(part: Part): readonly string[] {
+    const kept = keptTextOf(part, dataOfPart({ ...part, scopes: [] }));
+    return [...this.#sensitiveTextsIn(part.scopes), ...kept.split('\0')];
   }
+
+  /** @param since only the variables that have changed since this snapshot are read */
+  #sensitiveTextsIn(stored: readonly Scope[], since?: Snapshot): readonly string[] {
+    const live = (this.#live ??= new Map(this.#turn.scopes.map((scope) => [scope.id, scope])));
+    const earlier = since && variablesByScope(since);
+    const secrets = new SensitiveValues({ findsShort: true });
+    for (const { id, variables } of stored)
+      secrets.collectVariables(changedOf(variables, earlier?.get(id)), namesIn(live.get(id) ?? null));
+    return secrets.collected().map(([text]) => text);
+  }
+
+  #holdersOf(texts: readonly string[]): Holders {
+    return new Holders(texts, this.#secrets.sources, this.#turn.effects);
+  }
+}
+
+function keptTextOf({ tokens }: Snapshot | Part, data: unknown): string {
+  return shownTextOf([data, tokens.map(({ loop }) => [loop?.items, loop?.sharedInputs])] as Value, NO_NAMES);
+}
+
+function isShortValue([text]: NamedValue): boolean {
+  return text.length <= MAX_SHORT_CHARACTERS;
+}
+
+function textsOf(values: readonly NamedValue[]): readonly string[] {
+  return values.filter(isText).map(([text]) => text);
 }

@@ -14,9 +14,10 @@ import { declaredSecretsOf, declaredSensitiveNames } from '../../../definitions/
 import type { NamedValue } from '../state/snapshot.ts';
 import { isBare } from './arrivals.ts';
 import { keysIn, namesComposedFromGuesses, withoutGuesses } from './former-names.ts';
-import { THREE_LETTERS, type TinySecret } from './lookalikes.ts';
+import { THREE_LETTERS, type TinySecret, type UnknownValues } from './lookalikes.ts';
 import { shownTextOf } from './quoted-values.ts';
 import { searchableText, SensitiveValues } from './sensitive-values.ts';
+import { embeddedPatternsIn } from './sent-secrets.ts';
 import { isShort, runsIn, wordsIn } from './short-fields.ts';
 import { MIN_CHARACTERS } from './text-search.ts';
 import { distinct, EMBEDDED, formerSecretsIn, tinySecretsAmong, tinySecretsIn } from './tiny-secrets.ts';
@@ -118,6 +119,10 @@ export class OrdinaryData {
   /** Lists a sample for each tiny secret that has gone, and that a stored sensitive text still holds. */
   embeddedSecrets(): readonly TinySecret[] {
     return formerSecretsIn(this.#quoted, EMBEDDED);
+  }
+
+  embeddedPatterns(): UnknownValues | null {
+    return embeddedPatternsIn(this.#quoted);
   }
 
   /** A field of three letters is searched for by its value. If the input has it too, as `EUR`, hiding it would only tell it. */

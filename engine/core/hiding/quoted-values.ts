@@ -48,22 +48,15 @@ export function quotedValuesOf(
   { dropped, droppedShared, droppedSent, inParts, cut, suspects, rootNames }: Candidates,
   marksOverflow: boolean,
 ): readonly NamedValue[] {
-  const { parts = [], aliases, agenda = [], interruptedCalls = [] } = snapshot;
+  const { parts = [], interruptedCalls = [] } = snapshot;
   const search = (
     wanted: readonly NamedValue[],
     data: () => unknown,
     hidden = rootNames,
   ): readonly NamedValue[] =>
     wanted.length === 0 ? wanted : quotedAmong(wanted, shownTextOf(data() as Value, hidden));
-  const outsideParts = (): unknown => [
-    dataIn(snapshot),
-    snapshot.undoValues?.map(([, value]) => value),
-    aliases.map(({ value }) => value),
-    interruptedCalls.map(({ variables }) => variables),
-    agenda.map(({ variables, payload }) => [variables, payload]),
-    parts.map(({ waits }) => waits.map(computedNameOf)),
-  ];
-  const everything = (): unknown => [outsideParts(), parts.map((part) => [dataIn(part), part.output])];
+  const outsideParts = (): unknown => dataOutsideParts(snapshot);
+  const everything = (): unknown => [outsideParts(), parts.map(dataOfPart)];
   // While a loop runs, a part that is not loaded may quote an earlier value.
   const isLooping = snapshot.tokens.some(({ loop }) => loop !== undefined);
   // The request of an earlier turn may hold the value, so its outcome may quote it, whether that is kept or has yet to come.
@@ -80,7 +73,9 @@ export function quotedValuesOf(
   const computed = hasCall ? cut : search(cut, everything);
   const gone = [...search(dropped, everything), ...search(suspects ?? [], everything, NO_NAMES)];
   const added = [...gone, ...search(inParts, outsideParts), ...unchecked, ...computed];
-  return added.length === 0 ? kept : withinLimit([...kept, ...added], marksOverflow);
+  if (added.length === 0) return kept;
+  const known = new Set(kept.flatMap(([text, , field]) => (field === undefined ? text : [])));
+  return added.every(([text]) => known.has(text)) ? kept : withinLimit([...kept, ...added], marksOverflow);
 }
 
 /** Returns the values that lower-case texts quote. The texts are joined by NUL. */
@@ -101,21 +96,15 @@ export function sentAmong(values: readonly NamedValue[], effects: readonly Effec
 const unescapedOfTurns = new WeakMap<readonly Effect[], Map<string, Unescaped>>();
 
 /** Returns the values that the data quotes, also where a template has escaped them. */
-export function writtenAmong(
+function writtenAmong(
   values: readonly NamedValue[],
   data: Value,
   turn: readonly Effect[],
 ): readonly NamedValue[] {
   if (values.length === 0) return values;
   // An escape beside a short value may join it to a word, as in "%2522737".
-  const escapable = values.filter(([text, , field]) => (field ? !field.isCommon : !/^[a-z\d]*$/.test(text)));
-  if (escapable.length === 0) return quotedAmong(values, shownTextOf(data, NO_NAMES));
-  const { readable, unread } = readingOf(data, turn);
-  const possible = possibleIn(
-    unread,
-    escapable.map(([text]) => text),
-  );
-  return [...quotedAmong(values, readable), ...escapable.filter(([text]) => possible.has(text))];
+  const mayBeEscaped = values.some(([text, , field]) => (field ? !field.isCommon : isEscapable(text)));
+  return quotedAmong(values, mayBeEscaped ? readingOf(data, turn).readable : shownTextOf(data, NO_NAMES));
 }
 
 export interface Reading {
@@ -125,10 +114,18 @@ export interface Reading {
   readonly unread: string;
 }
 
+export function isEscapable(text: string): boolean {
+  return !/^[a-z\d]*$/.test(text);
+}
+
+export function mayHaveEscapes(text: string): boolean {
+  return /[&\\"%\]]/.test(text);
+}
+
 export function readingOf(value: Value, turn: readonly Effect[] = []): Reading {
   const known = getOrAdd(unescapedOfTurns, turn, () => new Map<string, Unescaped>());
   const texts = [...new Set(shownTextOf(value, NO_NAMES).split('\0'))].map((text): Unescaped =>
-    /[&\\"%\]]/.test(text) ? getOrAdd(known, text, () => unescaped(text)) : { forms: [text], unread: [] },
+    mayHaveEscapes(text) ? getOrAdd(known, text, () => unescaped(text)) : { forms: [text], unread: [] },
   );
   return {
     readable: texts.flatMap(({ forms }) => forms).join('\0'),
@@ -169,6 +166,22 @@ export function withinLimit(values: Iterable<NamedValue>, marksOverflow = false)
     listed.push(text === whole ? value : [text, name]);
   }
   return listed;
+}
+
+export function dataOutsideParts(snapshot: Snapshot): unknown {
+  const { parts = [], aliases, agenda = [], interruptedCalls = [] } = snapshot;
+  return [
+    dataIn(snapshot),
+    snapshot.undoValues?.map(([, value]) => value),
+    aliases.map(({ value }) => value),
+    interruptedCalls.map(({ variables }) => variables),
+    agenda.map(({ variables, payload }) => [variables, payload]),
+    parts.map(({ waits }) => waits.map(computedNameOf)),
+  ];
+}
+
+export function dataOfPart(part: Part): unknown {
+  return [dataIn(part), part.output];
 }
 
 function dataIn({ scopes, tokens, waits, compensations = [] }: Snapshot | Part): unknown {

@@ -9,6 +9,7 @@ import type { AdvanceContext } from '../state/stimulus.ts';
 import { isBare } from './arrivals.ts';
 import { asCopyNames, keysIn, withNamesInCalls } from './former-names.ts';
 import type { OrdinaryData } from './ordinary-data.ts';
+import type { SensitiveValues } from './sensitive-values.ts';
 
 /** A computation has read these texts of one variable, all in lower case. */
 export interface ReadTexts {
@@ -27,8 +28,8 @@ export interface CutSecrets {
   readonly computed: Map<string, string>;
   /** Maps each text that is computed from a secret to what the computation has read. */
   readonly sources: Map<string, Set<ReadTexts>>;
-  /** Each list has one rendered text in which a secret is escaped. The rest of the turn takes it for a secret itself. */
-  readonly escaped: (readonly NamedValue[])[];
+  /** Finds the rendered texts in which a secret is escaped. The rest of the turn takes them for secrets themselves. */
+  readonly escaped: SensitiveValues[];
   /** Maps each part that they show to the name of its secret. */
   readonly parts: Map<string, string>;
   /** The functions that have unpacked an object with a sensitive field. */

@@ -10,6 +10,7 @@ import type { NamedValue } from '../state/snapshot.ts';
 import type { Stimulus } from '../state/stimulus.ts';
 import { arrivalOf, leavesOf } from './arrivals.ts';
 import { keysIn } from './former-names.ts';
+import type { UnknownValues } from './lookalikes.ts';
 import { MAX_QUOTED_CHARACTERS, NO_NAMES, sentAmong, withinLimit } from './quoted-values.ts';
 import { PREFIX_CHARACTERS, UNLISTED } from './sensitive-values.ts';
 import { MAX_SHORT_CHARACTERS, standsOut } from './short-fields.ts';
@@ -37,20 +38,42 @@ function patternOf(text: string): string {
   });
 }
 
+/** The secret of such a pattern is inside a stored text, the text of a loop's run, or a request (embedded-values.ts). */
+const HOLDERS = ['text', 'run', 'request'] as const;
+type Holder = (typeof HOLDERS)[number];
+
 /** Returns the entries that stand for the values in the snapshot's list. A tiny secret has its own (tiny-secrets.ts). */
-export function asPatterns(values: readonly NamedValue[]): readonly NamedValue[] {
+export function asPatterns(values: readonly NamedValue[], holder?: Holder): readonly NamedValue[] {
   return values
     .filter((value) => !isTiny(value))
     .flatMap(([text, name, field]) =>
       // A message that quotes a value escapes its quotes and line breaks.
       [text, JSON.stringify(text).slice(1, -1)].map((form): NamedValue => {
         const pattern = patternOf(form.slice(0, MAX_PATTERN_LENGTH));
-        return [
-          PATTERN + JSON.stringify([pattern, field?.key ?? null, Math.min(form.length, PREFIX_CHARACTERS)]),
-          name,
-        ];
+        const shape = [pattern, field?.key ?? null, Math.min(form.length, PREFIX_CHARACTERS)];
+        return [PATTERN + JSON.stringify(holder ? [...shape, holder] : shape), name];
       }),
     );
+}
+
+/** Returns the listed patterns that have the holder, each as the pattern of a stored text. */
+export function patternsOfHolder(listed: readonly NamedValue[], holder: Holder): readonly NamedValue[] {
+  const end = `"${holder}"]`;
+  return listed
+    .filter(([entry]) => entry.startsWith(PATTERN) && entry.endsWith(end))
+    .map(([entry, name]) => [`${entry.slice(0, -end.length)}"text"]`, name]);
+}
+
+/** Finds what may quote a secret from inside a longer text. No word of the request tells that secret to whoever hides an error. */
+export function embeddedPatternsIn(listed: readonly NamedValue[]): UnknownValues | null {
+  const entries = HOLDERS.flatMap((holder) => patternsOfHolder(listed, holder));
+  const [, name] = entries[0] ?? [];
+  if (name === undefined) return null;
+  const byPattern = patternsIn(entries, [PATTERN]);
+  const search = new TextSearch(byPattern.keys());
+  const spansIn: UnknownValues['spansIn'] = (text) =>
+    [...matchesIn(text, byPattern, search)].map(({ at, length }) => [at, Math.min(at + length, text.length)]);
+  return { name, spansIn };
 }
 
 /** Names the secrets of an instance whose rules do not look for patterns. */
@@ -147,23 +170,6 @@ function withWholeTexts(texts: readonly NamedValue[], stored: () => string): rea
     return found === undefined ? [] : [[text, found[1]]];
   });
   return [...texts, ...whole];
-}
-
-/** Returns the parts with a listed pattern that longer texts have, or `UNLISTED` if they do not fit the list. */
-export function partsWithPatterns(
-  earlier: readonly NamedValue[],
-  texts: () => readonly string[],
-): readonly NamedValue[] {
-  const byPattern = patternsIn(earlier, [PATTERN]);
-  if (byPattern.size === 0) return [];
-  const isWhole = (text: string): boolean =>
-    byPattern
-      .get(patternOf(text.slice(0, MAX_PATTERN_LENGTH)))
-      ?.some(({ length }) => length === text.length) === true;
-  return partsOf(
-    texts().flatMap((text): NamedValue[] => (isWhole(text) ? [] : [[text, '']])),
-    byPattern,
-  );
 }
 
 /** Returns the computed texts that have taken over a part with a pattern from a listed text. A later turn may pass them on. */

@@ -112,7 +112,7 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
     turn,
     scopes,
     { ...found, cut },
-    { joins, unkept, values, wholeValues },
+    { joins, unkept, values, wholeValues, ordinary },
   );
   let { failure } = result.snapshot;
   if (failure !== null && failure !== before.failure)
@@ -141,18 +141,19 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
 /** The values that a turn has sent without keeping them, and all the values that it knows. */
 type Secrets = Pick<Found, 'unkept'> & Pick<EffectHiding, 'values'>;
 
+interface Known extends Secrets {
+  readonly joins: readonly NamedValue[];
+  readonly wholeValues: () => SensitiveValues;
+  readonly ordinary: OrdinaryData;
+}
+
 /** Adds what the turn has computed or passed on to the candidates. `parts` are those of listed texts that it has sent. */
 function withComputed(
   result: Advanced,
   turn: HiddenTurn,
   scopes: readonly LiveScope[],
-  found: Candidates,
-  {
-    joins,
-    unkept,
-    values,
-    wholeValues,
-  }: Secrets & { readonly joins: readonly NamedValue[]; readonly wholeValues: () => SensitiveValues },
+  found: Candidates & Pick<Found, 'droppedInParts'>,
+  { joins, unkept, values, wholeValues, ordinary }: Known,
 ): { readonly candidates: Candidates; readonly parts: readonly NamedValue[] } {
   const [{ before }, { cut }] = [turn, found];
   const earlier = before.quotedValues ?? [];
@@ -171,12 +172,12 @@ function withComputed(
     const secrets = {
       ...found,
       dropped: [...found.dropped, ...cut, ...joins],
-      unkept,
       computed,
       sources,
       values,
+      ordinary,
     };
-    const listed = listedForAnswers({ before, scopes, ...result }, secrets);
+    const listed = listedForAnswers({ before, scopes, ...result }, secrets, unkept);
     // A failed instance keeps an outcome where no search looks, and applies it without judging it again.
     droppedSent = [
       ...droppedSent,
@@ -349,6 +350,8 @@ function statesOf(scope: LiveScope, earlier: ReadonlyMap<number, Context>): read
 interface Found extends Omit<Candidates, 'cut'> {
   /** A call of this turn has sent these dropped values, which may be transient. */
   readonly unkept: readonly NamedValue[];
+  /** An earlier turn has stored these dropped values in a part. */
+  readonly droppedInParts: readonly NamedValue[];
 }
 
 function candidatesIn(
@@ -361,7 +364,7 @@ function candidatesIn(
   const options = { findsShort: hidesUnrecognised(scopes) };
   const [dropped, inParts] = [new SensitiveValues(options), new SensitiveValues(options)];
   const [droppedShared, storable] = [new SensitiveValues(options), new SensitiveValues(options)];
-  const unstorable = new SensitiveValues(options);
+  const [unstorable, droppedInParts] = [new SensitiveValues(options), new SensitiveValues(options)];
   const hasTransient = hasTransientIn(scopes);
   for (const scope of scopes) {
     const [names, kept = {}] = [namesIn(scope), stored.get(scope.id)];
@@ -375,8 +378,8 @@ function candidatesIn(
       const isStorable = !hasTransient || (isEarlier && before.tokens.length > 0);
       (isStorable ? storable : unstorable).collectVariables(gone, names);
       // Without patterns, a loop of the first turn needs the value itself to hide the answers to its calls.
-      if (isEarlier && scope.partId === null && (isStorable || !options.findsShort))
-        droppedShared.collectVariables(gone, names);
+      if (isEarlier && (isStorable || !options.findsShort))
+        (scope.partId === null ? droppedShared : droppedInParts).collectVariables(gone, names);
     }
   }
   // Every view finds the values outside the parts, such as the list over which a loop runs, so those need no listing yet.
@@ -393,6 +396,7 @@ function candidatesIn(
       ...(suspectTexts ?? []),
     ],
     droppedShared: ordinary.secretsAmong(droppedShared.collected(shared)),
+    droppedInParts: ordinary.secretsAmong(droppedInParts.collected(shared)),
     // No name hides a suspect text in a request or in its errors, so it is listed even if no variable keeps it.
     droppedSent: sentAmong(
       [...ordinary.secretsAmong(storable.collected(shared)), ...(suspectTexts ?? [])],

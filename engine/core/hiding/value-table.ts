@@ -54,11 +54,19 @@ export class ValueTable {
     for (const [text, value] of this.#byText) {
       const escaped = JSON.stringify(text).slice(1, -1);
       forms.set(text, value).set(escaped, value);
+      // A capital sigma at the edge of a value becomes another small letter if the value is joined to a word.
+      if (/^σ|ς$/.test(text))
+        for (const form of [text, text.replace(/^σ/, 'ς')])
+          forms.set(form, value).set(form.replace(/ς$/, 'σ'), value);
       if (escaped !== text) forms.set(text.replaceAll(/["\\]/g, '\\$&'), value);
     }
     const fragmented = [...forms].slice(0, MAX_FRAGMENTED);
     return (this.#index = { forms, fragmented, search: new TextSearch(forms.keys()) });
   }
+}
+
+export function withPlainSigma(text: string): string {
+  return text.replaceAll('ς', 'σ');
 }
 
 function reachOf([, , field]: NamedValue): number {

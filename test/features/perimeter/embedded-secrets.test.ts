@@ -47,6 +47,17 @@ describe('a secret inside a longer text', () => {
       true,
       (call) => [render, { set: { doc: '="v1;" + doc' } }, ...idleCalls(call), sendDoc(call)],
     ],
+    'by a compensation step': [
+      3,
+      true,
+      (call) => [
+        render,
+        { id: 'book', call, input: { a: 1 }, compensate: [sendDoc(call)] },
+        { set: { doc: null, responseBody: null } },
+        ...idleCalls(call),
+        { compensate: 'all' },
+      ],
+    ],
     "later in a loop's run": [
       2,
       true,
@@ -72,7 +83,10 @@ describe('a secret inside a longer text', () => {
       [CARD, 'month={{card.month}};', 'month 11 is over'],
       [NUMBER, 'bin={{substring card 0 6}};', '492971'],
       [NUMBER, 'B{{substring card 0 6}}00', '492971'],
+      [NUMBER, 'end={{substring card 14 16}};', 'ends 18'],
+      ['ΚΩΔΙΚΟΣΜΟΥΣ', '{{card}}X', 'ΚΩΔΙΚΟΣΜΟΥΣ'],
       ['17', 'age={{card}};', '17 years'],
+      ['7', 'L={{card}}', 'level 7'],
       [true, 'ill={{card}};', 'it is true'],
     ] as const)
       test(`is withheld as ${echo}, if ${template} is sent ${way}`, async () => {
@@ -154,6 +168,108 @@ describe('a secret inside a longer text', () => {
     await eventually(async () => (await variablesOf(id)).all);
     assert.doesNotMatch(await readers.read(id), /opal/);
   });
+
+  for (const [card, template, echo] of [
+    [CARD, '{{v.number}}{{v.cvv}}', '739'],
+    [NUMBER, 'B{{substring v 0 6}}00', '492971'],
+    ['17', 'age={{v}};', '17 years'],
+  ] as const)
+    test(`is withheld as ${echo}, if ${template} reads it as an input`, async () => {
+      const steps = (call) => [{ ...render, input: { v: '=card' } }, ...idleCalls(call), sendDoc(call)];
+      const { paid } = await shownAnswer(
+        steps,
+        2,
+        { echo },
+        { card, files: { 'templates/r.txt.hbs': template } },
+      );
+      assert.deepEqual(Object.keys(paid.echo), ['withheld']);
+    });
+
+  for (const idleCount of [0, 2])
+    test(`is hidden in an error after ${idleCount} turns, if a record has joined it to other digits`, async () => {
+      const steps = (call) => [render, ...idleCalls(call, IDLE.slice(0, idleCount)), sendDoc(call)];
+      const files = { 'templates/r.txt.hbs': '{{card.number}}{{card.cvv}}' };
+      const { name, id } = await begin(steps, { card: CARD, files });
+      for (let count = 0; count < idleCount; count += 1) await readers.answer(name);
+      await readers.complain(name, 'bad 739 today');
+      const read = await readers.read(id);
+      assert.doesNotMatch(read, /bad 739/);
+      assert.match(read, /bad \[withheld\] today/);
+    });
+
+  for (const [template, echo] of [
+    ['{{got.number}}{{got.cvv}}', '739'],
+    ['month={{got.month}};', 'month 11 is over'],
+  ])
+    test(`is withheld as ${echo}, if a run has got it, and has ended after it has rendered ${template}`, async () => {
+      const run = (call) => [
+        { id: 'get', call, input: { a: 1 }, output: 'got' },
+        render,
+        ...idleCalls(call, ['one']),
+      ];
+      const steps = (call) => [
+        { 'for-each': 'x', in: '=[1]', collect: { docs: 'doc' }, steps: run(call) },
+        ...idleCalls(call, ['two']),
+        { call, input: { docs: '=docs' }, output: 'paid' },
+      ];
+      const { name, id } = await begin(steps, {
+        declared: { got: { sensitive: true, 'per-run': true } },
+        files: { 'templates/r.txt.hbs': template },
+      });
+      for (const answer of [CARD, {}, {}, { echo }]) await readers.answer(name, answer);
+      assert.deepEqual(Object.keys((await eventually(async () => (await variablesOf(id)).paid)).echo), [
+        'withheld',
+      ]);
+    });
+
+  test('is withheld by its pattern, if a loop has collected texts with more secrets than are kept', async () => {
+    const steps = (call) => [
+      {
+        'for-each': 'x',
+        in: '=card',
+        collect: { docs: 'doc' },
+        steps: [render, { wait: { timer: 'PT0.01S' } }],
+      },
+      ...idleCalls(call),
+      { call, input: { docs: '=docs' }, output: 'paid' },
+    ];
+    const card = Array.from({ length: 1_100 }, (_, index) => `DE${89_370_400 + index}`);
+    const files = { 'templates/r.txt.hbs': 'iban={{x}};' };
+    const { id, paid } = await shownAnswer(steps, 2, { echo: card[1_050], ...ORDINARY }, { card, files });
+    assert.deepEqual([Object.keys(paid.echo), paid.ref], [['withheld'], ORDINARY.ref]);
+    assert.doesNotMatch(await stored(id), /de8937/);
+  });
+
+  test('leaves ordinary data shown after a loop that has sent it and has collected other sensitive texts', async () => {
+    const run = (call) => [{ call, input: { card: '=card' }, output: 'token' }];
+    const steps = (call) => [
+      { 'for-each': 'x', in: '=[1]', collect: { tokens: 'token' }, steps: run(call) },
+      ...idleCalls(call),
+      { id: 'last', call, input: { a: 1 }, output: 'paid' },
+    ];
+    const { name, id } = await begin(steps, {
+      card: CARD,
+      declared: { token: { sensitive: true, 'per-run': true } },
+    });
+    for (const answer of [{ text: 'tok_9f8e; amount 250 booked' }, {}, {}, { amount: 250 }])
+      await readers.answer(name, answer);
+    assert.deepEqual(await eventually(async () => (await variablesOf(id)).paid), { amount: 250 });
+  });
+
+  for (const [template, unwritten] of [
+    ['u={{card.user}};q={{escapeUrl (escapeUrl (escapeUrl (escapeUrl link)))}}', /#!\$|summer#/],
+    ['pan={{card.number}}{{#if card.cvv}};checked{{/if}}', /"971\\?"/],
+  ] as const)
+    test(`is not stored, if ${template} does not write it`, async () => {
+      const card = { number: NUMBER, cvv: '971', user: 'alexander', pw: '#!$*?^@~+', old: 'Summer#2027!' };
+      const files = { 'templates/r.txt.hbs': template };
+      const { id } = await begin((call) => [render, ...idleCalls(call)], {
+        card,
+        files,
+        given: { link: 'summer sale 2027' },
+      });
+      assert.doesNotMatch(await stored(id), unwritten);
+    });
 
   test('is neither stored nor hidden, if a stored text has its digits by chance', async () => {
     const steps = (call) => [

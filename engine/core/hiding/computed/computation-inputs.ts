@@ -136,7 +136,7 @@ function secretsAround(step: Step, from: LiveScope): ReadonlySet<SensitiveValues
   // A loop may compute a secret in each round. Those that have come from outside are the first.
   for (const [name, values] of gone.flatMap((each) => Object.entries(each.asVariables())))
     for (const value of values.slice(0, MAX_SEARCHED)) add(name, value, new Set([name]));
-  return new Set([looseSecretsOf(step, scalars), ...all]);
+  return new Set([looseSecretsOf(step, scalars), ...all, ...(step.cutSecrets?.escaped ?? [])]);
 }
 
 type Scalar = readonly [name: string, value: Value];
@@ -146,11 +146,10 @@ const looseOfSteps = new SourceMemo<Step, SensitiveValues>();
 
 /** Collects the scalars with the values that the instance has listed. */
 function looseSecretsOf(step: Step, scalars: readonly Scalar[]): SensitiveValues {
-  const escaped = step.cutSecrets?.escaped ?? [];
-  return looseOfSteps.of(step, [step.suspectTexts, escaped.length, ...scalars.flat()], () => {
+  return looseOfSteps.of(step, [step.suspectTexts, ...scalars.flat()], () => {
     const values = new SensitiveValues({ findsShort: true });
-    for (const list of [step.before.quotedValues, step.suspectTexts, ...escaped])
-      values.addQuoted(list ?? []);
+    values.addQuoted(step.before.quotedValues ?? []);
+    values.addQuoted(step.suspectTexts ?? []);
     for (const [name, value] of scalars) values.collectVariables({ [name]: value }, new Set([name]));
     return values;
   });

@@ -25,9 +25,10 @@ import type { NamedValue } from '../../state/snapshot.ts';
 import type { Step } from '../../state/step.ts';
 import { isBare } from '../arrivals.ts';
 import { hidingProcessOf, keysIn } from '../former-names.ts';
-import { NO_NAMES, readingOf } from '../quoted-values.ts';
+import { NO_NAMES, possibleIn, readingOf } from '../quoted-values.ts';
 import type { CutSecrets, ShownCuts } from '../read-secrets.ts';
 import { namesIn } from '../scope-names.ts';
+import { SensitiveValues } from '../sensitive-values.ts';
 import { listed, QuotingText } from '../short-fields.ts';
 import { MIN_CHARACTERS } from '../text-search.ts';
 import {
@@ -41,7 +42,14 @@ import {
   type Input,
 } from './computation-inputs.ts';
 import type { CallResults } from './computed-parts.ts';
-import { noteCopies, noteNamed, noteSources, piecesIn, type Evaluation } from './sendable-results.ts';
+import {
+  addSources,
+  noteCopies,
+  noteNamed,
+  noteSources,
+  piecesIn,
+  type Evaluation,
+} from './sendable-results.ts';
 
 type Site = Pick<LiveToken, 'scope' | 'elementId'>;
 
@@ -75,12 +83,24 @@ export function noteCutsOfExpression(
   noteInherited(step, scope, named);
   const evaluation = { step, scope, expression, find, result, calls };
   noteCopies(cuts, evaluation);
+  const given = expression.templateText === undefined && typeof result !== 'string' ? [] : namesGivenAt(site);
+  if (given.length > 0) noteSources(cuts, evaluation, [], given);
   // The result of an expression that names a secret is hidden by its name, unless its author has declared it open.
   const secretNames = named.filter((name) => !UNPACKING_FUNCTIONS.includes(name) && !isCutter(name));
   if (secretNames.length > 0) return noteNamed(cuts, evaluation, secretNames);
   noteJoins(step, site, expression, find, result);
   noteUnnamed(cuts, evaluation);
   if (expression.templateText !== undefined) noteEscaped(cuts, evaluation);
+}
+
+/** A template or a decision reads these secrets under the names of its step's inputs. */
+function namesGivenAt({ scope, elementId }: Site): readonly string[] {
+  const node = scope.graph.process.nodes.get(elementId);
+  const params = (node && 'params' in node && node.params) || [];
+  if (params.length === 0) return [];
+  return [...namesIn(scope)].filter((name) =>
+    params.some(({ expression }) => mentionsOf(expression).has(name)),
+  );
 }
 
 function noteUnnamed(cuts: CutSecrets, { step, scope, expression, find, result, calls }: Evaluation): void {
@@ -117,31 +137,54 @@ function noteUnnamed(cuts: CutSecrets, { step, scope, expression, find, result, 
 
 /** No search finds a secret that a template has escaped, so the rendered text is listed itself. */
 function noteEscaped(cuts: CutSecrets, evaluation: Evaluation): void {
-  const { step, scope, expression, find, result } = evaluation;
+  const { step, scope, result } = evaluation;
   const [[text = ''], { readable, unread }] = [textsOf(result), readingOf(result)];
   if (readable === text) return;
-  if (unread !== '') noteSources(cuts, [text], inputsOf(scope, expression, find));
+  if (unread !== '') noteSources(cuts, evaluation, [], []);
   const secretIn = (form: string): NamedValue | undefined =>
     quotedIn(step, scope, [inputOf(form, [], NO_NAMES, null)])[0]?.[0];
   if (secretIn(text) !== undefined) return;
   const parts = cuts.parts.size === 0 ? [] : partsIn(readable, cuts.parts);
   const found = secretIn(readable) ?? parts.find(([part]) => !text.includes(part));
-  // A text that cannot be read counts as holding whatever its template has read.
-  const [, name] = found ?? (unread === '' ? undefined : secretReadBy(cuts, evaluation)) ?? [];
+  const [, name] = found ?? (unread === '' ? undefined : secretLikelyIn(unread, cuts, evaluation)) ?? [];
   if (name === undefined) return;
   const entry = listed(text, name);
   cuts.texts.push(entry);
-  cuts.escaped.push([entry]);
+  addEscaped(cuts, entry);
 }
 
-function secretReadBy(
+const entriesOfSearches = new WeakMap<SensitiveValues, readonly NamedValue[]>();
+
+/** A loop may add a text in each run. Searches of equal size are merged, so that they stay few and a text is seldom indexed anew. */
+function addEscaped({ escaped }: CutSecrets, entry: NamedValue): void {
+  let entries: readonly NamedValue[] = [entry];
+  for (const search of escaped.toReversed()) {
+    const earlier = entriesOfSearches.get(search) ?? [];
+    if (earlier.length > entries.length) break;
+    entries = [...earlier, ...entries];
+    escaped.pop();
+  }
+  const search = new SensitiveValues();
+  search.addQuoted(entries);
+  entriesOfSearches.set(search, entries);
+  escaped.push(search);
+}
+
+/** Returns a secret that the template has read, and whose letters and digits are in a text that is escaped too often for a search. */
+function secretLikelyIn(
+  unread: string,
   cuts: CutSecrets,
   { step, scope, expression, find }: Evaluation,
 ): NamedValue | undefined {
   const inputs = inputsOf(scope, expression, find);
-  const [whole] = [...inputs.map(({ fields }) => fields), ...quotedIn(step, scope, inputs)].flat();
-  if (whole !== undefined || cuts.parts.size === 0) return whole;
-  return partsIn(inputs.flatMap(({ others }) => [...others]).join('\0'), cuts.parts)[0];
+  const parts =
+    cuts.parts.size === 0 ? [] : partsIn(inputs.flatMap(({ others }) => [...others]).join('\0'), cuts.parts);
+  const read = [...inputs.map(({ fields }) => fields), ...quotedIn(step, scope, inputs), parts].flat();
+  const possible = possibleIn(
+    unread,
+    read.map(([text]) => text),
+  );
+  return read.find(([text]) => text !== '' && possible.has(text));
 }
 
 /** A short secret is recognised only as a word of its own, which it is no longer in `"PIN" + answer.echo`. */
@@ -194,7 +237,8 @@ export function noteCutsOfDecision(
   const named = keys.length === 0 ? [] : fields.map((each) => each.filter(([, key]) => keys.includes(key)));
   const fieldNames = new Set(fieldsNamedIn(decision));
   const allInputs = [...readNames].map((name) => inputOf(lookup(name) ?? null, [], hidden, fieldNames));
-  noteSources(cuts, newTextsOf(result, allInputs), allInputs);
+  const names = [...[...readNames].filter((name) => hidden.has(name)), ...namesGivenAt(site)];
+  addSources(cuts, newTextsOf(result, allInputs), allInputs, names);
   noteUnpackers(cuts, calledIn(decision, UNPACKING_FUNCTIONS), inputs);
   noteInherited(
     step,

@@ -8,12 +8,14 @@ import { readsIn } from '../../../../definitions/model/variables/accesses.ts';
 import { mentionsOf, openNamesOf } from '../../../../definitions/package/sensitive-names.ts';
 import { lookUp } from '../../data/scope-variables.ts';
 import type { LiveScope } from '../../state/live-state.ts';
+import type { NamedValue } from '../../state/snapshot.ts';
 import type { Step } from '../../state/step.ts';
 import { possibleIn, readingOf } from '../quoted-values.ts';
-import type { CutSecrets } from '../read-secrets.ts';
+import type { CutSecrets, ReadTexts } from '../read-secrets.ts';
 import { namesIn } from '../scope-names.ts';
 import { MAX_SHORT_CHARACTERS, runsIn } from '../short-fields.ts';
 import { MIN_CHARACTERS, TextSearch } from '../text-search.ts';
+import { withPlainSigma } from '../value-table.ts';
 import {
   inputOf,
   inputsOf,
@@ -43,9 +45,9 @@ export function noteNamed(cuts: CutSecrets, evaluation: Evaluation, names: reado
   // `context put(order, "pan", card)` passes on fields that it does not name.
   const inputs = inputsOf(scope, expression, find, true);
   const whole = newTextsOf(parts, inputs);
-  noteSources(cuts, whole, inputsOf(scope, expression, find));
   const texts = calls.from(expression, (call) => names.some((name) => mentionsOf(call).has(name)));
   const pieces = piecesIn(whole, texts, expression, inputs);
+  noteSources(cuts, { ...evaluation, result: whole }, pieces, names);
   noteSendable(
     cuts,
     [...whole, ...pieces, ...newWordsIn(pieces, inputs, evaluation)],
@@ -54,13 +56,30 @@ export function noteNamed(cuts: CutSecrets, evaluation: Evaluation, names: reado
   );
 }
 
-/** Only its sources tell whether a text holds a short secret, or has its characters by chance (embedded-values.ts). */
-export function noteSources(
+/**
+ * Notes from what the texts are computed, which tells a secret inside them from characters that they have by chance (holders.ts).
+ * @param names the sensitive names that the computation mentions
+ */
+export function addSources(
   { sources }: CutSecrets,
   texts: readonly string[],
-  inputs: readonly Input[],
+  inputs: readonly ReadTexts[],
+  names: readonly string[],
 ): void {
-  for (const text of texts) for (const input of inputs) getOrAdd(sources, text, () => new Set()).add(input);
+  const named = { fields: names.map((name): NamedValue => ['', name]), others: new Set<string>() };
+  for (const text of texts)
+    for (const input of [...inputs, named]) getOrAdd(sources, text, () => new Set()).add(input);
+}
+
+/** @param pieces the results of functions that the expression has put into its result */
+export function noteSources(
+  cuts: CutSecrets,
+  { scope, expression, find, result }: Evaluation,
+  pieces: readonly string[],
+  names: readonly string[],
+): void {
+  const inputs = inputsOf(scope, expression, find);
+  addSources(cuts, newTextsOf(result, inputs), [...inputs, { fields: [], others: new Set(pieces) }], names);
 }
 
 /** A channel reads a secret under the name of its call's input, which need not be sensitive. */
@@ -78,6 +97,7 @@ export function noteCopies(cuts: CutSecrets, evaluation: Evaluation): void {
     (call) => inputsOf(scope, call, findOrdinary).flatMap(copiedBy).length > 0,
   );
   const pieces = piecesIn(result, texts, expression, inputs);
+  if (pieces.length > 0) noteSources(cuts, evaluation, pieces, [name]);
   const keys = readsIn(expression).flatMap(({ path }) => {
     const [variable = '', ...rest] = path;
     const input = inputOf(findOrdinary(variable) ?? null, rest, hidden, mentionsOf(expression));
@@ -151,9 +171,11 @@ export function piecesIn(
 ): readonly string[] {
   if (texts.length === 0) return texts;
   const pieces = [...new Set(newTextsOf(texts, inputs))];
-  if (templateText === undefined) return new TextSearch(pieces).foundIn(textsOf(result).join('\0'));
-  const { readable, unread } = readingOf(result);
-  return [...new Set([...new TextSearch(pieces).foundIn(readable), ...possibleIn(unread, pieces)])];
+  const { readable, unread } =
+    templateText === undefined ? { readable: textsOf(result).join('\0'), unread: '' } : readingOf(result);
+  const found = new Set(new TextSearch(pieces.map(withPlainSigma)).foundIn(withPlainSigma(readable)));
+  const possible = possibleIn(unread, pieces);
+  return pieces.filter((piece) => found.has(withPlainSigma(piece)) || possible.has(piece));
 }
 
 /** Notes the texts that an answer must not quote if a call sends them. */
@@ -165,6 +187,5 @@ function noteSendable(
 ): void {
   const constants = new Set([...mentionsOf(expression)].map((text) => text.toLowerCase()));
   for (const text of new Set(texts))
-    if (text.length >= MIN_CHARACTERS - 1 && !constants.has(text) && !cuts.computed.has(text))
-      cuts.computed.set(text, name);
+    if (!constants.has(text) && !cuts.computed.has(text)) cuts.computed.set(text, name);
 }
