@@ -11,15 +11,16 @@ import { asPatterns, asWordIfShort } from './sent-secrets.ts';
 /** @param unkept the turn has sent these values without keeping them */
 export function listedForAnswers(
   turn: Turn,
-  secrets: Secrets,
+  found: Omit<Secrets, 'requests'>,
   unkept: readonly NamedValue[],
 ): readonly NamedValue[] {
   const { snapshot, effects, scopes } = turn;
-  const { dropped, computed, sources } = secrets;
-  const sent = unrecognised(sentAmong(computed, effects), turn, secrets).map(asWordIfShort);
-  // A request may have joined a short value to other characters, or escaped a value too often for a search.
+  const { dropped, computed, sources } = found;
   const texts = sources.size === 0 ? [] : shownTextOf(requestsIn(effects), NO_NAMES).split('\0');
   const requests = new Holders(texts, sources, effects).computed();
+  const secrets = { ...found, requests };
+  const sent = unrecognised(sentAmong(computed, effects), turn, secrets).map(asWordIfShort);
+  // A request may have joined a short value to other characters, or escaped a value too often for a search.
   const likely = [
     ...requests.holding(dropped).likely,
     ...unrecognised(requests.holding(computed).likely, turn, secrets),

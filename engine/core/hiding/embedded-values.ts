@@ -6,15 +6,15 @@ import type { Value } from '../../../definitions/data/values/value.ts';
 import type { Effect } from '../state/effect.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { NamedValue, Part, Scope, Snapshot } from '../state/snapshot.ts';
-import { Holders } from './computed/holders.ts';
+import { Holders, keyTextsOf, type Held } from './computed/holders.ts';
 import type { OrdinaryData } from './ordinary-data.ts';
 import {
   dataOfPart,
   dataOutsideParts,
+  MAX_QUOTED_CHARACTERS,
   mayHaveEscapes,
   NO_NAMES,
   quotedAmong,
-  requestsIn,
   sentAmong,
   shownTextOf,
 } from './quoted-values.ts';
@@ -27,7 +27,7 @@ import { withoutOpen } from './shown-values.ts';
 import { variablesByScope } from './snapshot-values.ts';
 import { asFormer, changedOf, EMBEDDED, formerSecretsIn, withFewFields } from './tiny-secrets.ts';
 
-/** Once the list has so many entries, the secrets of a loop's runs are listed by their patterns. The number is a guess. */
+/** Once the list has so many values or is half full, the secrets of a loop's runs are listed by their patterns. The number is a guess. */
 const MAX_LISTED_IN_LOOP = 1_000;
 
 export interface Turn {
@@ -47,6 +47,8 @@ export interface Secrets {
   readonly inParts: readonly NamedValue[];
   readonly computed: readonly NamedValue[];
   readonly sources: CutSecrets['sources'];
+  /** The turn has computed these texts of its requests. */
+  readonly requests: Holders;
   readonly values: () => SensitiveValues;
   readonly ordinary: OrdinaryData;
 }
@@ -95,7 +97,9 @@ class EmbeddedValues {
       (this.#turn.snapshot.parts ?? []).flatMap((part) => this.#textsOfPart(part)),
     );
     const stored = [...droppedShared, ...droppedInParts];
-    const tiny = [shared, inRuns].flatMap((holders) => holders.computedFrom(() => ordinary.tinySecrets()));
+    const tiny = [shared, inRuns].flatMap((holders) =>
+      holders.tinySourcesAmong(() => ordinary.tinySecrets()),
+    );
     return [
       ...this.#stillHeld(shared),
       // A later turn of the loop will not search a shared text again, so the secrets that a run has put into it are listed now.
@@ -106,28 +110,69 @@ class EmbeddedValues {
     ];
   }
 
-  /** A pattern or a shape does not tell which text holds its secret, so it stays listed while there is any. */
+  /** Returns the earlier entries whose text is still there. A pattern or a shape does not tell its text, so any will do. */
   #stillHeld(shared: Holders): readonly NamedValue[] {
+    const { dropped, droppedShared, requests } = this.#secrets;
     // The turn that sends a text may also drop it.
-    const isSending = requestsIn(this.#turn.effects).length > 0;
-    const sendable = this.#holdersOf(isSending ? textsOf(this.#secrets.dropped) : []);
-    const inSendable = sendable.containing(this.#secrets.droppedShared.filter(isShortValue));
+    const gone = dropped.filter((value) => isText(value) && value[2] === undefined);
+    const sent = this.#holdersOf(
+      textsOf([
+        ...sentAmong(gone, this.#turn.effects),
+        ...(requests.isEmpty ? [] : requests.computedFrom(gone)),
+      ]),
+    );
+    const inSent = sent.containing(droppedShared.filter(isShortValue));
     // While a loop runs, the whole list is kept anyway.
-    if (this.#isLooping || (shared.isEmpty && sendable.isEmpty)) return inSendable;
+    if (this.#isLooping || (shared.isEmpty && sent.isEmpty)) return inSent;
+    const isJoined = (value: NamedValue): boolean => !isShortValue(value) || value[2]?.isJoined === true;
+    const [joined, words] = [
+      this.#earlier.filter(isJoined),
+      this.#earlier.filter((value) => !isJoined(value)),
+    ];
     return [
-      ...inSendable,
-      ...[shared, sendable].flatMap((holders) => holders.containing(this.#earlier)),
+      ...inSent,
+      ...[shared, sent].flatMap((holders) => {
+        const { quoted, likely } = holders.holding(words);
+        return [...holders.containing(joined), ...quoted, ...asPatterns(likely, 'text')];
+      }),
       ...patternsOfHolder(this.#earlier, 'text'),
       ...formerSecretsIn(this.#earlier, EMBEDDED).map((each) => asFormer(each, EMBEDDED)),
     ];
   }
 
-  /** @param stored these values are known not to be transient, and no source tells which earlier text has joined them */
+  /** @param stored an earlier turn has stored these values, and may have joined them to a text without leaving a trace */
   #newIn(
     holders: Holders,
     values: readonly NamedValue[],
     stored: readonly NamedValue[],
   ): readonly NamedValue[] {
+    const { quoted, likely } = this.#heldBy(holders, values);
+    // A transient value is stored only if a text surely has it. A short one may be a word of an unrelated text by chance.
+    const words = quoted.filter(isShortValue);
+    const traced = new Set(holders.computedFrom(words));
+    const unsure = [...likely, ...words.filter((value) => !traced.has(value))];
+    const byValue = [
+      ...quoted.filter((value) => !isShortValue(value) || traced.has(value)),
+      ...(hasTransientIn(this.#turn.scopes) ? [] : unsure.map(asJoined)),
+      ...holders
+        .containing(stored)
+        .filter((value) => this.#isInnermost(value))
+        .map(asJoined),
+    ];
+    const known = new Set(textsOf(byValue));
+    return [
+      ...(this.#isLooping && isCrowded([...textsOf(this.#earlier), ...known])
+        ? asPatterns(byValue, 'run')
+        : byValue),
+      ...asPatterns(
+        unsure.filter(([text]) => !known.has(text)),
+        'text',
+      ),
+    ];
+  }
+
+  /** Finds the values in the texts, and the results that this turn has computed from secrets. */
+  #heldBy(holders: Holders, values: readonly NamedValue[]): Held {
     const { computed } = this.#secrets;
     const own = holders.holding(values);
     // A secret contains the short parts that were cut from it, so these are looked for only in computed texts.
@@ -135,30 +180,15 @@ class EmbeddedValues {
       holders.holding(computed.filter((value) => !isShortValue(value))),
       holders.computed().holding(computed.filter(isShortValue)),
     ];
-    const entriesOf = (
-      kind: 'quoted' | 'likely',
-      more: readonly NamedValue[] = [],
-    ): readonly NamedValue[] => [
-      ...[...own[kind], ...more].filter((value) => this.#isInnermost(value)),
+    const allOf = (kind: keyof Held): readonly NamedValue[] => [
+      ...own[kind].filter((value) => this.#isInnermost(value)),
       ...unrecognised(
         results.flatMap((each) => each[kind]),
         this.#turn,
         this.#secrets,
       ),
     ];
-    const [quoted, likely] = [entriesOf('quoted', holders.containing(stored)), entriesOf('likely')];
-    // A transient value is stored only if a stored text surely has it.
-    const hasTransient = hasTransientIn(this.#turn.scopes);
-    const byValue = hasTransient ? quoted : [...quoted, ...likely];
-    const known = new Set(byValue.map(([text]) => text));
-    const isCrowded = this.#isLooping && this.#earlier.length + known.size > MAX_LISTED_IN_LOOP;
-    return [
-      ...(isCrowded ? asPatterns(byValue, 'run') : byValue),
-      ...asPatterns(
-        likely.filter(([text]) => !known.has(text)),
-        'text',
-      ),
-    ];
+    return { quoted: allOf('quoted'), likely: allOf('likely') };
   }
 
   /** Each earlier value of a growing text is a part of the next, and the secret inside them is enough. */
@@ -206,9 +236,12 @@ class EmbeddedValues {
     const live = (this.#live ??= new Map(this.#turn.scopes.map((scope) => [scope.id, scope])));
     const earlier = since && variablesByScope(since);
     const secrets = new SensitiveValues({ findsShort: true });
-    for (const { id, variables } of stored)
-      secrets.collectVariables(changedOf(variables, earlier?.get(id)), namesIn(live.get(id) ?? null));
-    return secrets.collected().map(([text]) => text);
+    const keys = stored.flatMap(({ id, variables }) => {
+      const [read, names] = [changedOf(variables, earlier?.get(id)), namesIn(live.get(id) ?? null)];
+      secrets.collectVariables(read, names);
+      return keyTextsOf(Object.entries(read).flatMap(([name, value]) => (names.has(name) ? [value] : [])));
+    });
+    return [...textsOf(secrets.collected()), ...keys];
   }
 
   #holdersOf(texts: readonly string[]): Holders {
@@ -218,6 +251,17 @@ class EmbeddedValues {
 
 function keptTextOf({ tokens }: Snapshot | Part, data: unknown): string {
   return shownTextOf([data, tokens.map(({ loop }) => [loop?.items, loop?.sharedInputs])] as Value, NO_NAMES);
+}
+
+function isCrowded(texts: readonly string[]): boolean {
+  return (
+    texts.length > MAX_LISTED_IN_LOOP ||
+    texts.reduce((sum, { length }) => sum + length, 0) > MAX_QUOTED_CHARACTERS / 2
+  );
+}
+
+function asJoined([text, name, field]: NamedValue): NamedValue {
+  return field === undefined ? [text, name] : [text, name, { ...field, isJoined: true }];
 }
 
 function isShortValue([text]: NamedValue): boolean {

@@ -210,12 +210,20 @@ function computedNameOf(wait: Wait): string | null {
   return wait.kind === 'message' ? wait.channel : null;
 }
 
-const shownTexts = new LargeValueMemo<{ readonly names: ReadonlySet<string>; readonly text: string }>();
+interface ShownText {
+  readonly names: ReadonlySet<string>;
+  readonly text: string;
+}
+
+const shownTexts = new LargeValueMemo<ShownText>();
+/** A turn asks for the same value with and without names, and one memo would forget each in turn. */
+const wholeTexts = new LargeValueMemo<ShownText>();
 
 /** Joins the keys and scalars of a value in lower case, without the properties that have one of the names. */
 export function shownTextOf(value: Value | undefined, names: ReadonlySet<string>): string {
   if (!Array.isArray(value) && !isContext(value)) return searchableText(value ?? null);
-  const known = shownTexts.get(value);
+  const memo = names === NO_NAMES ? wholeTexts : shownTexts;
+  const known = memo.get(value);
   if (known?.names === names) return known.text;
   const items = isContext(value)
     ? Object.entries(value)
@@ -223,6 +231,6 @@ export function shownTextOf(value: Value | undefined, names: ReadonlySet<string>
         .flat()
     : (value as readonly Value[]);
   const text = items.map((item) => shownTextOf(item, names)).join('\0');
-  shownTexts.offer(value, { names, text });
+  memo.offer(value, { names, text });
   return text;
 }

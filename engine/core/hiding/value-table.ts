@@ -70,6 +70,7 @@ export function withPlainSigma(text: string): string {
 }
 
 function reachOf([, , field]: NamedValue): number {
-  if (field === undefined) return 2;
+  if (field === undefined) return 3;
+  if (field.isJoined === true && field.isCommon !== true) return 2;
   return field.isCommon === true ? 0 : 1;
 }

@@ -456,6 +456,8 @@ export interface ShortField {
   readonly key: string;
   /** The instance's ordinary data has the same word, so a text quotes the field only if it names the key or the variable. */
   readonly isCommon?: true;
+  /** A stored text may have joined the value to other characters (hiding/embedded-values.ts). */
+  readonly isJoined?: true;
 }
 
 /** The instance hides these names although its model does not, as after a migration (hiding/former-names.ts). */

@@ -1,5 +1,6 @@
 /** A flow writes a secret into a longer text, and a worker that gets this text quotes the secret alone. */
 import assert from 'node:assert/strict';
+import { createHash } from 'node:crypto';
 import { describe, test } from 'node:test';
 import { eventually } from '../../support/eventually.ts';
 import { cardFlows } from './card-flows.ts';
@@ -270,6 +271,111 @@ describe('a secret inside a longer text', () => {
       });
       assert.doesNotMatch(await stored(id), unwritten);
     });
+
+  const book = (call) => ({
+    id: 'book',
+    call,
+    input: { a: 1 },
+    compensate: [{ id: 'undo', call, input: { card: '=card' } }],
+  });
+  for (const [card, template] of [
+    [NUMBER, 'p={{card}};'],
+    [PASSWORD, 'p={{escapeUrl card}};'],
+    ['4711', 'X{{card}}00'],
+  ])
+    test(`is withheld from an answer to ${template}, if a compensation step has it alone too`, async () => {
+      const steps = (call) => [
+        render,
+        book(call),
+        { set: { card: null } },
+        ...idleCalls(call),
+        sendDoc(call),
+      ];
+      const options = {
+        card,
+        declared: { card: { sensitive: true } },
+        files: { 'templates/r.txt.hbs': template },
+      };
+      assert.deepEqual((await shownAnswer(steps, 3, { echo: card }, options)).paid, {
+        echo: { withheld: 'card' },
+      });
+    });
+
+  test('is withheld, if the loop that writes it into a text keeps it as an item', async () => {
+    const card = [NUMBER, '5105105105105100'];
+    const steps = (call) => [
+      { set: { doc: '=string join(card, ";")' } },
+      { 'for-each': 'x', in: '=card', 'one-by-one': true, steps: idleCalls(call, ['one']) },
+      ...idleCalls(call, ['two']),
+      sendDoc(call),
+    ];
+    const { paid } = await shownAnswer(steps, 3, { echoes: card }, { card });
+    assert.deepEqual(paid.echoes.flatMap(Object.keys), ['withheld', 'withheld']);
+  });
+
+  for (const [card, key] of [
+    [NUMBER, 'card'],
+    ['4711', '"k" + card'],
+  ])
+    test(`is withheld, if it is in the key ${key} of a hidden object`, async () => {
+      const steps = (call) => [
+        { set: { doc: `=context put({}, ${key}, 250)` } },
+        ...idleCalls(call),
+        sendDoc(call),
+      ];
+      assert.deepEqual((await shownAnswer(steps, 2, { echo: card }, { card })).paid, {
+        echo: { withheld: 'card' },
+      });
+    });
+
+  test('goes with its text, although a stored token has its digits and the same turn makes a call', async () => {
+    const steps = (call) => [
+      render,
+      { call, input: { a: 1 }, output: 'token' },
+      { set: { doc: null, responseBody: null } },
+      ...idleCalls(call),
+    ];
+    const options = {
+      card: CARD,
+      declared: { token: { sensitive: true } },
+      files: { 'templates/r.txt.hbs': '{{json card}}' },
+    };
+    const { name, id } = await begin(steps, options);
+    await readers.answer(name, { id: 'tok_9f8e17391c' });
+    await readers.engine.fetchTask(name);
+    assert.doesNotMatch(await stored(id), /"739\\?"|4929718|okafor/);
+  });
+
+  test('is not stored, if an unrelated sensitive text has it as a word', async () => {
+    const options = {
+      card: CARD,
+      declared: { address: { sensitive: true } },
+      given: { address: '739 Main Street' },
+    };
+    const { id } = await begin((call) => idleCalls(call), options);
+    assert.doesNotMatch(await stored(id), /"739\\?"/);
+  });
+
+  test('leaves ordinary data shown, if a loop keeps more long secrets for compensation than the list can take', async () => {
+    const run = (call) => [
+      { id: 'login', call, input: { a: 1 }, output: 'login' },
+      { set: { auth: '="Bearer " + login.token' } },
+      { id: 'book', call, input: { a: 1 }, compensate: [{ id: 'undo', call, input: { auth: '=auth' } }] },
+    ];
+    const tokenOf = (index) =>
+      createHash('shake256', { outputLength: 6_000 }).update(`${index}`).digest('base64url');
+    const runs = Array.from({ length: 40 }, (_, index) => index);
+    const { name, id } = await begin(
+      (call) => [{ 'for-each': 'x', in: '=runs', 'one-by-one': true, steps: run(call) }],
+      {
+        declared: { login: { sensitive: true, 'per-run': true }, auth: { 'per-run': true } },
+        given: { runs },
+      },
+    );
+    for (const index of runs)
+      for (const answer of [{ token: tokenOf(index) }, {}]) await readers.answer(name, answer);
+    assert.equal((await variablesOf(id)).order.id, ORDINARY.ref);
+  });
 
   test('is neither stored nor hidden, if a stored text has its digits by chance', async () => {
     const steps = (call) => [

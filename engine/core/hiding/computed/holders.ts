@@ -1,10 +1,13 @@
 /** Finds the secrets inside longer texts, which templates may have escaped or joined to other characters. */
+import type { Value } from '../../../../definitions/data/values/value.ts';
 import type { Effect } from '../../state/effect.ts';
 import type { NamedValue } from '../../state/snapshot.ts';
+import { keysIn } from '../former-names.ts';
 import { sampleLike, THREE_LETTERS, type TinySecret } from '../lookalikes.ts';
 import { isEscapable, possibleIn, quotedAmong, readingOf, type Reading } from '../quoted-values.ts';
 import type { CutSecrets, ReadTexts } from '../read-secrets.ts';
 import { asWordIfShort, isText } from '../sent-secrets.ts';
+import { TextSearch } from '../text-search.ts';
 import { isTiny } from '../tiny-secrets.ts';
 import { withPlainSigma } from '../value-table.ts';
 
@@ -45,35 +48,40 @@ export class Holders {
     return new Holders(texts, this.#sources, this.#turn);
   }
 
-  /** Returns the values whose characters a text has, even if only by chance. A short one is returned as a word. */
+  /** Returns the values whose characters a longer text has, even if only by chance. A short one is returned as a word. */
   containing(values: readonly NamedValue[]): readonly NamedValue[] {
     if (this.isEmpty) return [];
-    const parts = values.filter((value) => isSearchable(value) && !this.#texts.has(value[0]));
-    if (parts.length === 0) return parts;
-    const anywhere = parts.map(([text, name]): NamedValue => [text, name]);
-    const found = this.#quoting(anywhere);
+    const wanted = values.filter(isSearchable);
+    const parts = wanted.flatMap(([text, name]): NamedValue[] =>
+      this.#texts.has(text) ? [] : [[text, name]],
+    );
+    const found = this.#quoting(parts);
     const others = parts.flatMap(([text]) => (found.has(text) || !isEscapable(text) ? [] : text));
     const possible = others.length === 0 ? null : possibleIn(this.#read().unread, others);
-    return parts
-      .filter(([text]) => found.has(text) || possible?.has(text))
+    const inner = this.#insideOthers(wanted.flatMap(([text]) => (this.#texts.has(text) ? text : [])));
+    return wanted
+      .filter(([text]) => found.has(text) || inner.has(text) || possible?.has(text))
       .map((value) => (value[2] ? value : asWordIfShort(value)));
   }
 
   holding(values: readonly NamedValue[]): Held {
     const parts = this.containing(values);
-    if (parts.length === 0) return { quoted: parts, likely: parts };
     const found = this.#quoting(parts);
-    const others = parts.filter(([text]) => !found.has(text));
-    const origins = others.length === 0 ? '' : readingOf([...this.#traced().texts], this.#turn).readable;
-    const read = foundAmong(others, origins);
     return {
       quoted: parts.filter(([text]) => found.has(text)),
-      likely: others.filter(([text]) => read.has(text)),
+      likely: this.computedFrom(parts.filter(([text]) => !found.has(text))),
     };
   }
 
+  /** Returns the values that a computed text quotes, or that this turn has read to compute one. */
+  computedFrom(values: readonly NamedValue[]): readonly NamedValue[] {
+    if (values.length === 0) return values;
+    const read = foundAmong(values, readingOf([...this.#traced().texts], this.#turn).readable);
+    return values.filter(([text]) => read.has(text));
+  }
+
   /** Returns the tiny secrets from which this turn may have computed a text. It goes by shapes, which tell nothing of a value. */
-  computedFrom(secrets: () => readonly TinySecret[]): readonly TinySecret[] {
+  tinySourcesAmong(secrets: () => readonly TinySecret[]): readonly TinySecret[] {
     const { texts, names } = this.#traced();
     if (names.size === 0) return [];
     const shapes = new Set([...texts].filter(isTinyText).map(sampleLike));
@@ -86,8 +94,24 @@ export class Holders {
     );
   }
 
+  /** Returns those of its own texts that another one contains, as when a loop keeps a secret beside the text that has it. */
+  #insideOthers(own: readonly string[]): ReadonlySet<string> {
+    const shortest = own.reduce((least, { length }) => Math.min(least, length), Infinity);
+    const [search, inner] = [new TextSearch(own), new Set<string>()];
+    const escapable = own.filter(isEscapable);
+    for (const text of this.#texts) {
+      if (text.length <= shortest) continue;
+      const { readable, unread } =
+        escapable.length === 0 ? { readable: text, unread: '' } : readingOf(text, this.#turn);
+      for (const part of [...search.foundIn(readable), ...possibleIn(unread, escapable)])
+        if (part.length < text.length) inner.add(part);
+    }
+    return inner;
+  }
+
   /** Undoes the escapes only if that may find more, because it is slow. */
   #quoting(values: readonly NamedValue[]): ReadonlySet<string> {
+    if (values.length === 0) return new Set();
     const found = foundAmong(values, [...this.#texts].join('\0'));
     const others = values.filter(
       ([text, , field]) => !found.has(text) && (field !== undefined || isEscapable(text)),
@@ -116,6 +140,11 @@ export class Holders {
       }
     return (this.#origins = { texts, names });
   }
+}
+
+/** A key may be a secret or hold one, and no variable hides it by its value. So it counts as a text that is longer than itself. */
+export function keyTextsOf(value: Value): readonly string[] {
+  return [...keysIn(value)].map((key) => `${key.toLowerCase()}:`);
 }
 
 function isTinyText(text: string): boolean {

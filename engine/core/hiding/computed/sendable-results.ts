@@ -26,7 +26,10 @@ import {
   type Input,
 } from './computation-inputs.ts';
 import { partsComputedFrom, type CallResults } from './computed-parts.ts';
+import { keyTextsOf } from './holders.ts';
 import { SourceMemo } from './source-memo.ts';
+
+const KEY_MAKERS = ['context', 'context put'];
 
 export interface Evaluation {
   readonly step: Step;
@@ -42,6 +45,8 @@ export function noteNamed(cuts: CutSecrets, evaluation: Evaluation, names: reado
   const { scope, expression, find, result, calls } = evaluation;
   const parts = partsComputedFrom(names, expression, result);
   if (parts.length === 0) return;
+  if (KEY_MAKERS.some((name) => mentionsOf(expression).has(name)))
+    addSources(cuts, keyTextsOf(parts), inputsOf(scope, expression, find), names);
   // `context put(order, "pan", card)` passes on fields that it does not name.
   const inputs = inputsOf(scope, expression, find, true);
   const whole = newTextsOf(parts, inputs);
