@@ -15,6 +15,7 @@ import {
   mayHaveEscapes,
   NO_NAMES,
   quotedAmong,
+  requestsIn,
   sentAmong,
   shownTextOf,
 } from './quoted-values.ts';
@@ -112,32 +113,29 @@ class EmbeddedValues {
 
   /** Returns the earlier entries whose text is still there. A pattern or a shape does not tell its text, so any will do. */
   #stillHeld(shared: Holders): readonly NamedValue[] {
-    const { dropped, droppedShared, requests } = this.#secrets;
-    // The turn that sends a text may also drop it.
-    const gone = dropped.filter((value) => isText(value) && value[2] === undefined);
-    const sent = this.#holdersOf(
-      textsOf([
-        ...sentAmong(gone, this.#turn.effects),
-        ...(requests.isEmpty ? [] : requests.computedFrom(gone)),
-      ]),
-    );
-    const inSent = sent.containing(droppedShared.filter(isShortValue));
+    const sent = this.#holdersOf(this.#sentAndDropped());
+    const inSent = sent.containing(this.#secrets.droppedShared.filter(isShortValue));
     // While a loop runs, the whole list is kept anyway.
     if (this.#isLooping || (shared.isEmpty && sent.isEmpty)) return inSent;
-    const isJoined = (value: NamedValue): boolean => !isShortValue(value) || value[2]?.isJoined === true;
-    const [joined, words] = [
-      this.#earlier.filter(isJoined),
-      this.#earlier.filter((value) => !isJoined(value)),
-    ];
+    const [words, others] = [this.#earlier.filter(isWord), this.#earlier.filter((value) => !isWord(value))];
     return [
       ...inSent,
-      ...[shared, sent].flatMap((holders) => {
-        const { quoted, likely } = holders.holding(words);
-        return [...holders.containing(joined), ...quoted, ...asPatterns(likely, 'text')];
-      }),
+      ...[shared, sent].flatMap((holders) => [
+        ...holders.containing(others),
+        ...holders.holding(words).quoted,
+      ]),
       ...patternsOfHolder(this.#earlier, 'text'),
       ...formerSecretsIn(this.#earlier, EMBEDDED).map((each) => asFormer(each, EMBEDDED)),
     ];
+  }
+
+  /** The turn that sends a text may also drop it. */
+  #sentAndDropped(): readonly string[] {
+    const { before, snapshot, effects } = this.#turn;
+    if (requestsIn(effects).length === 0) return [];
+    const gone = this.#secrets.dropped.filter(isText);
+    const sent = [...sentAmong(gone, effects), ...this.#secrets.requests.computedFrom(gone)];
+    return [...textsOf(sent), ...this.#hiddenIn(before.scopes, snapshot).keys];
   }
 
   /** @param stored an earlier turn has stored these values, and may have joined them to a text without leaving a trace */
@@ -147,23 +145,24 @@ class EmbeddedValues {
     stored: readonly NamedValue[],
   ): readonly NamedValue[] {
     const { quoted, likely } = this.#heldBy(holders, values);
-    // A transient value is stored only if a text surely has it. A short one may be a word of an unrelated text by chance.
-    const words = quoted.filter(isShortValue);
-    const traced = new Set(holders.computedFrom(words));
-    const unsure = [...likely, ...words.filter((value) => !traced.has(value))];
-    const byValue = [
-      ...quoted.filter((value) => !isShortValue(value) || traced.has(value)),
-      ...(hasTransientIn(this.#turn.scopes) ? [] : unsure.map(asJoined)),
-      ...holders
-        .containing(stored)
-        .filter((value) => this.#isInnermost(value))
-        .map(asJoined),
+    // An unrelated text may have a short number by chance.
+    const numbers = quoted.filter((value) => isShortValue(value) && /^\d+$/.test(value[0]));
+    const traced = new Set(holders.computedFrom(numbers));
+    const untraced = new Set(numbers.filter((value) => !traced.has(value)));
+    const computed = holders.computed();
+    const unsure = [
+      ...likely,
+      ...untraced,
+      ...(computed.isEmpty ? [] : computed.holding(this.#earlier.filter(isWord)).likely),
     ];
-    const known = new Set(textsOf(byValue));
+    const joined = holders.containing(stored).filter((value) => this.#isInnermost(value));
+    // A transient value is stored only if a text surely has it.
+    const lasting = [...joined, ...(hasTransientIn(this.#turn.scopes) ? [] : unsure)].map(asJoined);
+    const byValue = [...quoted.filter((value) => !untraced.has(value)), ...lasting];
+    const isFull = this.#isLooping && isCrowded([...new Set(textsOf([...this.#earlier, ...byValue]))]);
+    const known = new Set(textsOf(lasting));
     return [
-      ...(this.#isLooping && isCrowded([...textsOf(this.#earlier), ...known])
-        ? asPatterns(byValue, 'run')
-        : byValue),
+      ...(isFull ? asPatterns(byValue, 'run') : byValue),
       ...asPatterns(
         unsure.filter(([text]) => !known.has(text)),
         'text',
@@ -231,17 +230,25 @@ class EmbeddedValues {
     return [...this.#sensitiveTextsIn(part.scopes), ...kept.split('\0')];
   }
 
-  /** @param since only the variables that have changed since this snapshot are read */
-  #sensitiveTextsIn(stored: readonly Scope[], since?: Snapshot): readonly string[] {
-    const live = (this.#live ??= new Map(this.#turn.scopes.map((scope) => [scope.id, scope])));
-    const earlier = since && variablesByScope(since);
-    const secrets = new SensitiveValues({ findsShort: true });
-    const keys = stored.flatMap(({ id, variables }) => {
-      const [read, names] = [changedOf(variables, earlier?.get(id)), namesIn(live.get(id) ?? null)];
-      secrets.collectVariables(read, names);
-      return keyTextsOf(Object.entries(read).flatMap(([name, value]) => (names.has(name) ? [value] : [])));
-    });
+  #sensitiveTextsIn(stored: readonly Scope[], other?: Snapshot): readonly string[] {
+    const { secrets, keys } = this.#hiddenIn(stored, other);
     return [...textsOf(secrets.collected()), ...keys];
+  }
+
+  /** @param other only the variables that differ in this snapshot are read */
+  #hiddenIn(
+    stored: readonly Scope[],
+    other?: Snapshot,
+  ): { readonly secrets: SensitiveValues; readonly keys: ReadonlySet<string> } {
+    const live = (this.#live ??= new Map(this.#turn.scopes.map((scope) => [scope.id, scope])));
+    const same = other && variablesByScope(other);
+    const [secrets, keys] = [new SensitiveValues({ findsShort: true }), new Set<string>()];
+    for (const { id, variables } of stored) {
+      const [read, names] = [changedOf(variables, same?.get(id)), namesIn(live.get(id) ?? null)];
+      secrets.collectVariables(read, names);
+      for (const [name, value] of Object.entries(read)) if (names.has(name)) keyTextsOf(value, keys);
+    }
+    return { secrets, keys };
   }
 
   #holdersOf(texts: readonly string[]): Holders {
@@ -262,6 +269,11 @@ function isCrowded(texts: readonly string[]): boolean {
 
 function asJoined([text, name, field]: NamedValue): NamedValue {
   return field === undefined ? [text, name] : [text, name, { ...field, isJoined: true }];
+}
+
+/** Such an entry stays only while a text has it as a word. */
+function isWord(value: NamedValue): boolean {
+  return isShortValue(value) && value[2]?.isJoined !== true;
 }
 
 function isShortValue([text]: NamedValue): boolean {

@@ -313,17 +313,64 @@ describe('a secret inside a longer text', () => {
     assert.deepEqual(paid.echoes.flatMap(Object.keys), ['withheld', 'withheld']);
   });
 
-  for (const [card, key] of [
-    [NUMBER, 'card'],
-    ['4711', '"k" + card'],
-  ])
-    test(`is withheld, if it is in the key ${key} of a hidden object`, async () => {
+  for (const [way, first, second] of [
+    ['the same turn', { doc: '="PIN" + card + "X"' }, { other: 1 }],
+    ['a later turn', { other: 1 }, { doc: '=note + "00"' }],
+  ] as const)
+    test(`is withheld, if ${way} has joined it and the text that has it as a word has gone`, async () => {
       const steps = (call) => [
-        { set: { doc: `=context put({}, ${key}, 250)` } },
+        { set: { note: '="pin=" + card', ...first } },
+        ...idleCalls(call, ['a']),
+        { set: second },
+        ...idleCalls(call, ['b']),
+        { set: { note: null } },
         ...idleCalls(call),
         sendDoc(call),
       ];
-      assert.deepEqual((await shownAnswer(steps, 2, { echo: card }, { card })).paid, {
+      assert.deepEqual((await shownAnswer(steps, 4, { echo: '4711' }, { card: '4711' })).paid, {
+        echo: { withheld: 'card' },
+      });
+    });
+
+  for (const doc of ['={q: "p" + card}', '=context put({}, "k" + card, 1)'])
+    test(`is withheld, if the turn that sends ${doc} also clears that`, async () => {
+      const steps = (call) => [
+        { set: { doc } },
+        ...idleCalls(call),
+        { set: { sent: '=doc' } },
+        { set: { doc: null } },
+        { call, input: { doc: '=sent' }, output: 'paid' },
+      ];
+      const options = { card: '4711', declared: { sent: { transient: true } } };
+      assert.deepEqual((await shownAnswer(steps, 2, { echo: '4711' }, options)).paid, {
+        echo: { withheld: 'card' },
+      });
+    });
+
+  test("leaves ordinary words shown, if a stored name has the card's holder", async () => {
+    const answer = { state: 'booked', note: 'thanks a lot' };
+    const options = {
+      card: CARD,
+      declared: { billing: { sensitive: true } },
+      given: { billing: { name: 'Ada Okafor' } },
+    };
+    const steps = (call) => [{ call, input: { a: 1 }, output: 'paid' }];
+    assert.deepEqual((await shownAnswer(steps, 0, answer, options)).paid, answer);
+  });
+
+  for (const [card, key, echo] of [
+    [NUMBER, 'card', NUMBER],
+    [NUMBER, 'substring(card, 1, 6)', '492971'],
+    [NUMBER, '"b" + substring(card, 1, 6)', '492971'],
+    ['4711', '"k" + card', '4711'],
+  ])
+    test(`is withheld, if it is in the key ${key} of a hidden object`, async () => {
+      const steps = (call) => [
+        { set: { doc: `=context put({}, ${key}, null)` } },
+        ...idleCalls(call),
+        sendDoc(call),
+      ];
+      assert.deepEqual((await shownAnswer(steps, 2, { echo }, { card })).paid, {
         echo: { withheld: 'card' },
       });
     });

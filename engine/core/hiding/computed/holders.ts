@@ -1,8 +1,7 @@
 /** Finds the secrets inside longer texts, which templates may have escaped or joined to other characters. */
-import type { Value } from '../../../../definitions/data/values/value.ts';
+import { isContext, type Value } from '../../../../definitions/data/values/value.ts';
 import type { Effect } from '../../state/effect.ts';
 import type { NamedValue } from '../../state/snapshot.ts';
-import { keysIn } from '../former-names.ts';
 import { sampleLike, THREE_LETTERS, type TinySecret } from '../lookalikes.ts';
 import { isEscapable, possibleIn, quotedAmong, readingOf, type Reading } from '../quoted-values.ts';
 import type { CutSecrets, ReadTexts } from '../read-secrets.ts';
@@ -67,9 +66,12 @@ export class Holders {
   holding(values: readonly NamedValue[]): Held {
     const parts = this.containing(values);
     const found = this.#quoting(parts);
+    const joined = this.#joinedAmong(
+      parts.filter(([text, , field]) => field !== undefined && found.has(text)),
+    );
     return {
       quoted: parts.filter(([text]) => found.has(text)),
-      likely: this.computedFrom(parts.filter(([text]) => !found.has(text))),
+      likely: this.computedFrom(parts.filter(([text]) => !found.has(text) || joined.has(text))),
     };
   }
 
@@ -94,19 +96,37 @@ export class Holders {
     );
   }
 
+  /** Returns the words that a computed text has joined to other characters. It may outlast the text that quotes them. */
+  #joinedAmong(words: readonly NamedValue[]): ReadonlySet<string> {
+    const byText = new Map(words.map((word) => [word[0], word]));
+    const [search, joined] = [new TextSearch(byText.keys()), new Set<string>()];
+    for (const text of words.length === 0 ? [] : this.#texts) {
+      if (!this.#sources.has(text)) continue;
+      const inside = search
+        .foundIn(text)
+        .map((part) => byText.get(part))
+        .filter((word) => word !== undefined);
+      const quoted = new Holders([text], this.#sources, this.#turn).#quoting(inside);
+      for (const [part] of inside) if (!quoted.has(part)) joined.add(part);
+    }
+    return joined;
+  }
+
   /** Returns those of its own texts that another one contains, as when a loop keeps a secret beside the text that has it. */
   #insideOthers(own: readonly string[]): ReadonlySet<string> {
     const shortest = own.reduce((least, { length }) => Math.min(least, length), Infinity);
-    const [search, inner] = [new TextSearch(own), new Set<string>()];
-    const escapable = own.filter(isEscapable);
-    for (const text of this.#texts) {
-      if (text.length <= shortest) continue;
-      const { readable, unread } =
-        escapable.length === 0 ? { readable: text, unread: '' } : readingOf(text, this.#turn);
-      for (const part of [...search.foundIn(readable), ...possibleIn(unread, escapable)])
-        if (part.length < text.length) inner.add(part);
-    }
-    return inner;
+    const longer = [...this.#texts].filter(({ length }) => length > shortest);
+    if (longer.length === 0) return new Set();
+    const [search, escapable] = [new TextSearch(own), own.filter(isEscapable)];
+    const inner = longer.flatMap((text) =>
+      search
+        .foundIn(escapable.length === 0 ? text : readingOf(text, this.#turn).readable)
+        .filter(({ length }) => length < text.length),
+    );
+    // A text that cannot be read would be found in itself.
+    const readable = escapable.filter((text) => readingOf(text, this.#turn).unread === '');
+    const unread = readable.length === 0 ? '' : readingOf(longer, this.#turn).unread;
+    return new Set([...inner, ...possibleIn(unread, readable)]);
   }
 
   /** Undoes the escapes only if that may find more, because it is slow. */
@@ -142,9 +162,12 @@ export class Holders {
   }
 }
 
-/** A key may be a secret or hold one, and no variable hides it by its value. So it counts as a text that is longer than itself. */
-export function keyTextsOf(value: Value): readonly string[] {
-  return [...keysIn(value)].map((key) => `${key.toLowerCase()}:`);
+/** Returns the keys at any depth, which may hold a secret too. A colon keeps each from being taken for that secret's own variable. */
+export function keyTextsOf(value: Value, texts = new Set<string>()): ReadonlySet<string> {
+  if (Array.isArray(value)) for (const item of value as readonly Value[]) keyTextsOf(item, texts);
+  else if (isContext(value))
+    for (const [key, inner] of Object.entries(value)) keyTextsOf(inner, texts.add(`${key.toLowerCase()}:`));
+  return texts;
 }
 
 function isTinyText(text: string): boolean {

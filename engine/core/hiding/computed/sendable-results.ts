@@ -45,14 +45,13 @@ export function noteNamed(cuts: CutSecrets, evaluation: Evaluation, names: reado
   const { scope, expression, find, result, calls } = evaluation;
   const parts = partsComputedFrom(names, expression, result);
   if (parts.length === 0) return;
-  if (KEY_MAKERS.some((name) => mentionsOf(expression).has(name)))
-    addSources(cuts, keyTextsOf(parts), inputsOf(scope, expression, find), names);
   // `context put(order, "pan", card)` passes on fields that it does not name.
   const inputs = inputsOf(scope, expression, find, true);
   const whole = newTextsOf(parts, inputs);
   const texts = calls.from(expression, (call) => names.some((name) => mentionsOf(call).has(name)));
-  const pieces = piecesIn(whole, texts, expression, inputs);
-  noteSources(cuts, { ...evaluation, result: whole }, pieces, names);
+  const keys = KEY_MAKERS.some((name) => mentionsOf(expression).has(name)) ? keyTextsOf(parts) : [];
+  const pieces = piecesIn([...whole, ...keys], texts, expression, inputs);
+  noteSources(cuts, { ...evaluation, result: [...whole, ...keys] }, pieces, names);
   noteSendable(
     cuts,
     [...whole, ...pieces, ...newWordsIn(pieces, inputs, evaluation)],
