@@ -229,14 +229,17 @@ describe('a secret inside a longer text', () => {
         'for-each': 'x',
         in: '=card',
         collect: { docs: 'doc' },
-        steps: [render, { wait: { timer: 'PT0.01S' } }],
+        steps: [
+          render,
+          { choose: [{ when: '=x = card[1]', steps: idleCalls(call, ['run']) }, { else: [] }] },
+        ],
       },
       ...idleCalls(call),
       { call, input: { docs: '=docs' }, output: 'paid' },
     ];
     const card = Array.from({ length: 1_100 }, (_, index) => `DE${89_370_400 + index}`);
     const files = { 'templates/r.txt.hbs': 'iban={{x}};' };
-    const { id, paid } = await shownAnswer(steps, 2, { echo: card[1_050], ...ORDINARY }, { card, files });
+    const { id, paid } = await shownAnswer(steps, 3, { echo: card[1_050], ...ORDINARY }, { card, files });
     assert.deepEqual([Object.keys(paid.echo), paid.ref], [['withheld'], ORDINARY.ref]);
     assert.doesNotMatch(await stored(id), /de8937/);
   });
