@@ -237,11 +237,11 @@ describe('a secret inside a longer text', () => {
       ...idleCalls(call),
       { call, input: { docs: '=docs' }, output: 'paid' },
     ];
-    const card = Array.from({ length: 1_100 }, (_, index) => `DE${89_370_400 + index}`);
-    const files = { 'templates/r.txt.hbs': 'iban={{x}};' };
+    const card = Array.from({ length: 1_100 }, (_, index) => `DE ${89_370_400 + index}`);
+    const files = { 'templates/r.txt.hbs': 'iban={{escapeUrl x}};' };
     const { id, paid } = await shownAnswer(steps, 3, { echo: card[1_050], ...ORDINARY }, { card, files });
     assert.deepEqual([Object.keys(paid.echo), paid.ref], [['withheld'], ORDINARY.ref]);
-    assert.doesNotMatch(await stored(id), /de8937/);
+    assert.doesNotMatch(await stored(id), /de 8937/);
   });
 
   test('leaves ordinary data shown after a loop that has sent it and has collected other sensitive texts', async () => {
