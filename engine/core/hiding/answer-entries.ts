@@ -3,8 +3,8 @@ import type { Effect } from '../state/effect.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { NamedValue } from '../state/snapshot.ts';
 import { Holders } from './computed/holders.ts';
-import { embeddedInStored, isLooping, unrecognised, type Secrets, type Turn } from './embedded-values.ts';
-import { NO_NAMES, quotedAmong, requestsIn, sentAmong, shownTextOf } from './quoted-values.ts';
+import { embeddedInStored, unrecognised, type Secrets, type Turn } from './embedded-values.ts';
+import { isLooping, NO_NAMES, quotedAmong, requestsIn, sentAmong, shownTextOf } from './quoted-values.ts';
 import { hasTransientIn, namesOf, namesOfSender } from './scope-names.ts';
 import { asPatterns, asWordIfShort } from './sent-secrets.ts';
 

@@ -7,10 +7,11 @@ import type { Effect } from '../state/effect.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { NamedValue, Part, Scope, Snapshot } from '../state/snapshot.ts';
 import { Holders, keyTextsOf, type Held } from './computed/holders.ts';
-import type { OrdinaryData } from './ordinary-data.ts';
+import type { OrdinaryData, ScopeData } from './ordinary-data.ts';
 import {
   dataOfPart,
   dataOutsideParts,
+  isLooping,
   MAX_QUOTED_CHARACTERS,
   mayHaveEscapes,
   NO_NAMES,
@@ -52,10 +53,6 @@ export interface Secrets {
   readonly requests: Holders;
   readonly values: () => SensitiveValues;
   readonly ordinary: OrdinaryData;
-}
-
-export function isLooping({ tokens }: Snapshot): boolean {
-  return tokens.some(({ loop }) => loop !== undefined);
 }
 
 /** Leaves out the computed texts that quote a known secret, or that an open variable shows. */
@@ -120,22 +117,19 @@ class EmbeddedValues {
     const [words, others] = [this.#earlier.filter(isWord), this.#earlier.filter((value) => !isWord(value))];
     return [
       ...inSent,
-      ...[shared, sent].flatMap((holders) => [
-        ...holders.containing(others),
-        ...holders.holding(words).quoted,
-      ]),
+      ...[shared, sent].flatMap((holders) => [...holders.containing(others), ...holders.quoted(words)]),
       ...patternsOfHolder(this.#earlier, 'text'),
       ...formerSecretsIn(this.#earlier, EMBEDDED).map((each) => asFormer(each, EMBEDDED)),
     ];
   }
 
-  /** The turn that sends a text may also drop it. */
+  /** Returns the texts that this turn has dropped, and that one of its requests may hold. */
   #sentAndDropped(): readonly string[] {
     const { before, snapshot, effects } = this.#turn;
     if (requestsIn(effects).length === 0) return [];
     const gone = this.#secrets.dropped.filter(isText);
     const sent = [...sentAmong(gone, effects), ...this.#secrets.requests.computedFrom(gone)];
-    return [...textsOf(sent), ...this.#hiddenIn(before.scopes, snapshot).keys];
+    return [...textsOf(sent), ...hiddenKeysIn(this.#variablesIn(before.scopes, snapshot))];
   }
 
   /** @param stored an earlier turn has stored these values, and may have joined them to a text without leaving a trace */
@@ -231,29 +225,34 @@ class EmbeddedValues {
   }
 
   #sensitiveTextsIn(stored: readonly Scope[], other?: Snapshot): readonly string[] {
-    const { secrets, keys } = this.#hiddenIn(stored, other);
-    return [...textsOf(secrets.collected()), ...keys];
+    const read = this.#variablesIn(stored, other);
+    const secrets = new SensitiveValues({ findsShort: true });
+    for (const { variables, names } of read) secrets.collectVariables(variables, names);
+    return [...textsOf(secrets.collected()), ...hiddenKeysIn(read)];
   }
 
-  /** @param other only the variables that differ in this snapshot are read */
-  #hiddenIn(
-    stored: readonly Scope[],
-    other?: Snapshot,
-  ): { readonly secrets: SensitiveValues; readonly keys: ReadonlySet<string> } {
+  /** @param other only the variables that differ in this snapshot are returned */
+  #variablesIn(stored: readonly Scope[], other?: Snapshot): readonly Variables[] {
     const live = (this.#live ??= new Map(this.#turn.scopes.map((scope) => [scope.id, scope])));
     const same = other && variablesByScope(other);
-    const [secrets, keys] = [new SensitiveValues({ findsShort: true }), new Set<string>()];
-    for (const { id, variables } of stored) {
-      const [read, names] = [changedOf(variables, same?.get(id)), namesIn(live.get(id) ?? null)];
-      secrets.collectVariables(read, names);
-      for (const [name, value] of Object.entries(read)) if (names.has(name)) keyTextsOf(value, keys);
-    }
-    return { secrets, keys };
+    return stored.map(({ id, variables }) => ({
+      variables: changedOf(variables, same?.get(id)),
+      names: namesIn(live.get(id) ?? null),
+    }));
   }
 
   #holdersOf(texts: readonly string[]): Holders {
     return new Holders(texts, this.#secrets.sources, this.#turn.effects);
   }
+}
+
+type Variables = Pick<ScopeData, 'variables' | 'names'>;
+
+function hiddenKeysIn(scopes: readonly Variables[]): ReadonlySet<string> {
+  const hidden = scopes.flatMap(({ variables, names }) =>
+    Object.entries(variables).filter(([name]) => names.has(name)),
+  );
+  return keyTextsOf(hidden.map(([, value]) => value));
 }
 
 function keptTextOf({ tokens }: Snapshot | Part, data: unknown): string {

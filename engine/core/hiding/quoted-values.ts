@@ -57,13 +57,12 @@ export function quotedValuesOf(
     wanted.length === 0 ? wanted : quotedAmong(wanted, shownTextOf(data() as Value, hidden));
   const outsideParts = (): unknown => dataOutsideParts(snapshot);
   const everything = (): unknown => [outsideParts(), parts.map(dataOfPart)];
-  // While a loop runs, a part that is not loaded may quote an earlier value.
-  const isLooping = snapshot.tokens.some(({ loop }) => loop !== undefined);
   // The request of an earlier turn may hold the value, so its outcome may quote it, whether that is kept or has yet to come.
   const awaitsOutcome =
     snapshot.waits.some(({ kind, id }) => kind === 'call' && id < nextSequence) ||
     interruptedCalls.some(({ state }) => state !== 'succeeded' && state !== 'failed');
-  const keepsAll = isLooping || awaitsOutcome;
+  // While a loop runs, a part that is not loaded may quote an earlier value.
+  const keepsAll = isLooping(snapshot) || awaitsOutcome;
   const kept = keepsAll ? earlier : search(earlier, everything, suspects === null ? rootNames : NO_NAMES);
   const sentAgain = keepsAll ? [] : sentAmong(earlier, effects);
   const isParted = snapshot.tokens.some(({ loop }) => loop?.isParted === true);
@@ -76,6 +75,10 @@ export function quotedValuesOf(
   if (added.length === 0) return kept;
   const known = new Set(kept.flatMap(([text, , field]) => (field === undefined ? text : [])));
   return added.every(([text]) => known.has(text)) ? kept : withinLimit([...kept, ...added], marksOverflow);
+}
+
+export function isLooping({ tokens }: Snapshot): boolean {
+  return tokens.some(({ loop }) => loop !== undefined);
 }
 
 /** Returns the values that lower-case texts quote. The texts are joined by NUL. */
@@ -133,7 +136,7 @@ export function readingOf(value: Value, turn: readonly Effect[] = []): Reading {
   };
 }
 
-/** A text that cannot be read counts as holding each value whose letters and digits it has. */
+/** Guesses which texts a text holds that is escaped too often to be searched: those whose letters and digits it has. */
 export function possibleIn(unread: string, texts: readonly string[]): ReadonlySet<string> {
   if (unread === '') return new Set();
   const found = new Set(new TextSearch(new Set(texts.flatMap(unescapableRunsOf))).foundIn(unread));

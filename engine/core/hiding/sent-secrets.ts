@@ -64,7 +64,7 @@ export function patternsOfHolder(listed: readonly NamedValue[], holder: Holder):
     .map(([entry, name]) => [`${entry.slice(0, -end.length)}"text"]`, name]);
 }
 
-/** Finds what may quote a secret from inside a longer text. No word of the request tells that secret to whoever hides an error. */
+/** Returns a search for the patterns of secrets that were inside longer texts, because an error may quote such a secret alone. */
 export function embeddedPatternsIn(listed: readonly NamedValue[]): UnknownValues | null {
   const entries = HOLDERS.flatMap((holder) => patternsOfHolder(listed, holder));
   const [, name] = entries[0] ?? [];

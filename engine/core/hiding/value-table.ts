@@ -71,6 +71,6 @@ export function withPlainSigma(text: string): string {
 
 function reachOf([, , field]: NamedValue): number {
   if (field === undefined) return 3;
-  if (field.isJoined === true && field.isCommon !== true) return 2;
-  return field.isCommon === true ? 0 : 1;
+  if (field.isCommon === true) return 0;
+  return field.isJoined === true ? 2 : 1;
 }

@@ -63,6 +63,13 @@ export class Holders {
       .map((value) => (value[2] ? value : asWordIfShort(value)));
   }
 
+  /** Returns only the `quoted` values of `holding`, which needs no look at the sources. */
+  quoted(values: readonly NamedValue[]): readonly NamedValue[] {
+    const parts = this.containing(values);
+    const found = this.#quoting(parts);
+    return parts.filter(([text]) => found.has(text));
+  }
+
   holding(values: readonly NamedValue[]): Held {
     const parts = this.containing(values);
     const found = this.#quoting(parts);
@@ -96,7 +103,7 @@ export class Holders {
     );
   }
 
-  /** Returns the words that a computed text has joined to other characters. It may outlast the text that quotes them. */
+  /** Returns the words that a computed text has joined to other characters, although another text may have them as words. */
   #joinedAmong(words: readonly NamedValue[]): ReadonlySet<string> {
     const byText = new Map(words.map((word) => [word[0], word]));
     const [search, joined] = [new TextSearch(byText.keys()), new Set<string>()];
