@@ -24,6 +24,7 @@ import {
   lookalikesOf,
   matchesOf,
   wordsLike,
+  type TinySecret,
   type UnknownValues,
 } from '../core/hiding/lookalikes.ts';
 import { countQuoted, shownTextOf } from '../core/hiding/quoted-values.ts';
@@ -106,14 +107,13 @@ function addShortValues(content: Content, model: PackageModel | null, sender: Se
   const isDeclared = ([, , field]: NamedValue): boolean => keys.has(field?.key ?? '');
   const isSent = (text: string): boolean =>
     [content.body, ...content.outside].some((part) => shownTextOf(part, new Set()).includes(text));
+  const shapes = [...ordinary.formerSecrets(), ...ordinary.embeddedSecrets()];
   const signs = [
     ...ordinary.tinySecrets().filter(({ text }) => runsIn(text).length === 0 && isSent(text)),
-    ...[...ordinary.formerSecrets(), ...ordinary.embeddedSecrets()].filter(
-      ({ text }) => runsIn(text).length === 0,
-    ),
+    ...shapes.filter(({ text }) => runsIn(text).length === 0),
   ];
   const places = [
-    lookalikesOf(tiny.filter(isDeclared)),
+    lookalikesOf([...tiny.filter(isDeclared), ...(model ? wordsAmong(shapes, content, model, sender) : [])]),
     // A field counts only as a word of its own, or a card's month would hide a part of every id and date.
     wordsLike([...tinySecretsAmong(tiny), ...signs]),
     model && booleansOf(content, model, sender),
@@ -123,11 +123,26 @@ function addShortValues(content: Content, model: PackageModel | null, sender: Se
   for (const unknown of places) if (unknown !== null) values.addUnknown(unknown);
 }
 
+/** The request's words do not tell a tiny result of a secret from a constant, so the instance's shapes count if it has any secret. */
+function wordsAmong(
+  shapes: readonly TinySecret[],
+  content: Content,
+  model: PackageModel,
+  { formerNames }: Sender,
+): readonly NamedValue[] {
+  const words = shapes.filter(({ text, field }) => field === null && /^[\p{L}\p{Nd}]$/u.test(text));
+  if (words.length === 0) return [];
+  const hasSecret = textsFrom([...summaryOf(model).hiddenNames, ...formerNames], content, model).length > 0;
+  return hasSecret ? words.map(({ text, name }) => [text, name]) : [];
+}
+
 const BOOLEAN = /(?<!\p{L})(?:true|false)(?!\p{L})/gu;
 
 /** If the request may hold a sensitive boolean, both words are hidden, so that the hidden one cannot be told. */
 function booleansOf(content: Content, model: PackageModel, sender: Sender): UnknownValues | null {
-  if (!/true|false/i.test(Buffer.from(content.request.body).toString())) return null;
+  const { request } = content;
+  const sent = [Buffer.from(request.body).toString(), ...Object.values(request.headers)];
+  if (!sent.some((text) => /true|false/i.test(text))) return null;
   const body = mapLeaves(content.body, '', (_, leaf) => (typeof leaf === 'boolean' ? String(leaf) : leaf));
   const { hiddenNames } = summaryOf(model);
   const texts = [

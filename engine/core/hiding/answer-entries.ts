@@ -4,15 +4,21 @@ import type { LiveScope } from '../state/live-state.ts';
 import type { NamedValue } from '../state/snapshot.ts';
 import { Holders } from './computed/holders.ts';
 import { embeddedInStored, unrecognised, type Secrets, type Turn } from './embedded-values.ts';
+import type { TinySecret } from './lookalikes.ts';
 import { isLooping, NO_NAMES, quotedAmong, requestsIn, sentAmong, shownTextOf } from './quoted-values.ts';
 import { hasTransientIn, namesOf, namesOfSender } from './scope-names.ts';
 import { asPatterns, asWordIfShort } from './sent-secrets.ts';
+import { asFormer, withFewFields } from './tiny-secrets.ts';
 
-/** @param unkept the turn has sent these values without keeping them */
+/**
+ * @param unkept the turn has sent these values without keeping them
+ * @param tiny it has computed these for its requests
+ */
 export function listedForAnswers(
   turn: Turn,
   found: Omit<Secrets, 'requests'>,
   unkept: readonly NamedValue[],
+  tiny: readonly TinySecret[],
 ): readonly NamedValue[] {
   const { snapshot, effects, scopes } = turn;
   const { dropped, computed, sources } = found;
@@ -27,6 +33,7 @@ export function listedForAnswers(
   ];
   return [
     ...embeddedInStored(turn, secrets),
+    ...withFewFields([...tiny, ...requests.tinyResults()]).map((each) => asFormer(each)),
     ...asPatterns(unkept),
     ...asPatterns(likely, 'request'),
     ...sentUnnamed(unkept, scopes, effects),

@@ -95,9 +95,10 @@ class EmbeddedValues {
       (this.#turn.snapshot.parts ?? []).flatMap((part) => this.#textsOfPart(part)),
     );
     const stored = [...droppedShared, ...droppedInParts];
-    const tiny = [shared, inRuns].flatMap((holders) =>
-      holders.tinySourcesAmong(() => ordinary.tinySecrets()),
-    );
+    const tiny = [shared, inRuns].flatMap((holders) => [
+      ...holders.tinySourcesAmong(() => ordinary.tinySecrets()),
+      ...holders.tinyResults(),
+    ]);
     return [
       ...this.#stillHeld(shared),
       // A later turn of the loop will not search a shared text again, so the secrets that a run has put into it are listed now.

@@ -8,6 +8,7 @@ import type { FormerName, NamedValue } from '../state/snapshot.ts';
 import type { AdvanceContext } from '../state/stimulus.ts';
 import { isBare } from './arrivals.ts';
 import { asCopyNames, keysIn, withNamesInCalls } from './former-names.ts';
+import type { TinySecret } from './lookalikes.ts';
 import type { OrdinaryData } from './ordinary-data.ts';
 import type { SensitiveValues } from './sensitive-values.ts';
 
@@ -16,6 +17,8 @@ export interface ReadTexts {
   /** These stood under a hidden name. */
   readonly fields: NamedValue[];
   readonly others: Set<string>;
+  /** It has computed these tiny secrets on the way, and its result has them (tiny-results.ts). */
+  readonly tiny?: readonly TinySecret[];
 }
 
 /** What a turn has computed from secrets (cut-secrets.ts). */
@@ -28,6 +31,8 @@ export interface CutSecrets {
   readonly computed: Map<string, string>;
   /** Maps each text that is computed from a secret to what the computation has read. */
   readonly sources: Map<string, Set<ReadTexts>>;
+  /** The requests of calls hold these tiny results, which no variable has. */
+  readonly tinyInRequests: TinySecret[];
   /** Finds the rendered texts in which a secret is escaped. The rest of the turn takes them for secrets themselves. */
   readonly escaped: SensitiveValues[];
   /** Maps each part that they show to the name of its secret. */

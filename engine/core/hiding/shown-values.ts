@@ -67,7 +67,8 @@ export function shownCutWarnings(
 ): readonly WarningEffect[] {
   let text: string | undefined;
   let open: ReadonlySet<string> | undefined;
-  return [...cutsByElement].flatMap(({ processId, elementId, cuts: { texts, joins, computed } }) => {
+  return [...cutsByElement].flatMap(({ processId, elementId, cuts }) => {
+    const { texts, joins, computed, tinyInRequests } = cuts;
     const all = [...texts, ...joins, ...[...computed].map(asWordIfShort)];
     const unknown = all.filter(([each]) => secrets().quotedIn(each).length === 0);
     // `withoutOpen` keeps a short text, even if it is the whole value of an open variable.
@@ -75,7 +76,8 @@ export function shownCutWarnings(
       ([each]) => !(open ??= new Set(openTextsOf(scopes))).has(each),
     );
     const [first] = unwanted.length === 0 ? [] : quotedAmong(unwanted, (text ??= exposed()));
-    if (first === undefined) return [];
-    return { kind: 'warning', event: 'secretComputed', elementId, detail: { processId, variable: first[1] } };
+    const variable = first?.[1] ?? tinyInRequests[0]?.name;
+    if (variable === undefined) return [];
+    return { kind: 'warning', event: 'secretComputed', elementId, detail: { processId, variable } };
   });
 }

@@ -177,7 +177,8 @@ function withComputed(
       values,
       ordinary,
     };
-    const listed = listedForAnswers({ before, scopes, ...result }, secrets, unkept);
+    const tiny = turn.cutSecrets?.tinyInRequests ?? [];
+    const listed = listedForAnswers({ before, scopes, ...result }, secrets, unkept, tiny);
     // A failed instance keeps an outcome where no search looks, and applies it without judging it again.
     droppedSent = [
       ...droppedSent,

@@ -24,6 +24,7 @@ import { taskPriority } from '../data/task-priority.ts';
 import { jobRetries, jobType } from '../data/task-settings.ts';
 import { loopCounts } from '../data/task-variables.ts';
 import { holdForInlineWork } from '../depth-first/inline-work.ts';
+import { buildingRequest } from '../hiding/computed/built-request.ts';
 import { withoutSensitiveValues } from '../hiding/failure-message.ts';
 import { shownText } from '../hiding/hidden-spans.ts';
 import type { SendEffect } from '../state/effect.ts';
@@ -59,7 +60,9 @@ export function startCall(
   next: CallAttempt | null = null,
   more?: Context,
 ): void {
-  const request = requestOf(step, token, node, target, more);
+  const request = buildingRequest(step, { token, params: node.params }, () =>
+    requestOf(step, token, node, target, more),
+  );
   const { channel, headers, contentType, body, priority, retries, fairnessKey } = request;
   if (next === null || step.callsInDoubt.mayHaveEarlierAttempts(next)) holdRepetition(step, token, request);
   const digest = digestForDoubt(step, token.scope, request);

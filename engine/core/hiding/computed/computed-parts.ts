@@ -7,22 +7,27 @@ import { isSelection, mentionsOf } from '../../../../definitions/package/sensiti
 
 const SPLITTERS = ['split', 'extract'];
 
-/** Leaves out the copies, and whatever only stands beside a secret in a context or a list. */
+/**
+ * Leaves out the copies, and whatever only stands beside a secret in a context or a list.
+ * @param withChoices a value counts too if an `if` has chosen it by a secret
+ */
 export function partsComputedFrom(
   names: readonly string[],
   expression: CompiledExpression,
   result: Value,
+  withChoices = false,
 ): readonly Value[] {
   const { tree } = expression;
   const secretNames = [...names];
-  const namesSecret = (node: Expression): boolean => {
-    const mentions = mentionsOf({ ...expression, tree: node });
-    return secretNames.some((name) => mentions.has(name));
-  };
+  const namesSecret = (node: Expression): boolean => mentionsAny(secretNames, { ...expression, tree: node });
   const partsOfNode = (node: Expression, value: Value = null): readonly Value[] =>
-    namesSecret(node) ? partsComputedFrom(secretNames, { ...expression, tree: node }, value) : [];
-  if (tree.kind === 'if')
-    return [tree.consequent, tree.alternative].flatMap((node) => partsOfNode(node, result));
+    namesSecret(node)
+      ? partsComputedFrom(secretNames, { ...expression, tree: node }, value, withChoices)
+      : [];
+  if (tree.kind === 'if') {
+    const parts = [tree.consequent, tree.alternative].flatMap((node) => partsOfNode(node, result));
+    return withChoices && testsSecret(tree.condition, namesSecret) ? [result, ...parts] : parts;
+  }
   if (Array.isArray(result)) {
     const items = result as readonly Value[];
     if (tree.kind === 'list') return tree.items.flatMap((node, index) => partsOfNode(node, items[index]));
@@ -44,6 +49,37 @@ export function partsComputedFrom(
   });
 }
 
+/** Returns the branches among which the expression chooses by the value of a secret. */
+export function branchesChosenBy(
+  names: readonly string[],
+  expression: CompiledExpression,
+): readonly Expression[] {
+  const namesSecret = (node: Expression): boolean => mentionsAny(names, { ...expression, tree: node });
+  const branchesOf = (node: Expression): readonly Expression[] =>
+    node.kind === 'if' ? [node.consequent, node.alternative].flatMap(branchesOf) : [node];
+  const chosenIn = (node: Expression): readonly Expression[] =>
+    node.kind === 'if' && testsSecret(node.condition, namesSecret)
+      ? branchesOf(node).flatMap((branch) => [branch, ...chosenIn(branch)])
+      : childExpressions(node).flatMap(chosenIn);
+  return chosenIn(expression.tree);
+}
+
+/** `card = null` tells only whether there is a secret. */
+function testsSecret(condition: Expression, namesSecret: (node: Expression) => boolean): boolean {
+  if (condition.kind === 'conjunction' || condition.kind === 'disjunction')
+    return condition.operands.some((operand) => testsSecret(operand, namesSecret));
+  const isNullTest =
+    condition.kind === 'comparison' && condition.right.kind === 'null' && isSelection(condition.left);
+  return !isNullTest && namesSecret(condition);
+}
+
+function mentionsAny(names: readonly string[], expression: CompiledExpression): boolean {
+  const mentions = mentionsOf(expression);
+  return names.some((name) => mentions.has(name));
+}
+
+type CallTest = (call: CompiledExpression) => boolean;
+
 /** Keeps the texts that the functions of one evaluation give, because an answer may quote a number without the `"pan="` before it. */
 export class CallResults {
   readonly #byCall = new Map<Expression, Set<string>>();
@@ -53,22 +89,28 @@ export class CallResults {
     const callee = call.kind === 'invocation' && call.callee.kind === 'name' ? call.callee.name : '';
     const isSplit = SPLITTERS.includes(callee) && Array.isArray(result);
     for (const text of isSplit ? (result as readonly unknown[]) : [result])
-      if (typeof text === 'string') getOrAdd(this.#byCall, call, () => new Set()).add(text);
+      if (typeof text === 'string' || typeof text === 'boolean')
+        getOrAdd(this.#byCall, call, () => new Set()).add(String(text));
   };
 
   get isEmpty(): boolean {
     return this.#byCall.size === 0;
   }
 
-  /** Returns the texts of the calls that may have read a secret. A name that the expression declares itself may hold one. */
-  from(
+  /** Returns the texts of the calls that may have read a secret. */
+  from(expression: CompiledExpression, readsSecret: CallTest): readonly string[] {
+    return this.byCall(expression, readsSecret).flatMap(([, texts]) => [...texts]);
+  }
+
+  /** A name that the expression declares itself may hold a secret too. */
+  byCall(
     expression: CompiledExpression,
-    readsSecret: (call: CompiledExpression) => boolean,
-  ): readonly string[] {
+    readsSecret: CallTest,
+  ): readonly (readonly [call: CompiledExpression, texts: ReadonlySet<string>])[] {
     const isOwn = (name: string): boolean => !expression.names.includes(name);
     return [...this.#byCall].flatMap(([call, texts]) => {
       const part = partOf(expression, call);
-      return part.names.some(isOwn) || readsSecret(part) ? [...texts] : [];
+      return part.names.some(isOwn) || readsSecret(part) ? [[part, texts] as const] : [];
     });
   }
 }

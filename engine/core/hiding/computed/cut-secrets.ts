@@ -10,6 +10,7 @@ import type { Decision } from '../../../../definitions/dmn/decisions.ts';
 import { calledIn, fieldsNamedIn, writtenTextsOf } from '../../../../definitions/dmn/written-text.ts';
 import type { CompiledExpression } from '../../../../definitions/feel.ts';
 import { childExpressions, type Expression } from '../../../../definitions/feel/ast.ts';
+import type { ParamDefinition } from '../../../../definitions/model/messaging.ts';
 import type { CallActivity } from '../../../../definitions/model/model.ts';
 import { readsIn } from '../../../../definitions/model/variables/accesses.ts';
 import { UNNAMED_FIELD } from '../../../../definitions/model/variables/template-names.ts';
@@ -31,6 +32,7 @@ import { namesIn } from '../scope-names.ts';
 import { SensitiveValues } from '../sensitive-values.ts';
 import { listed, QuotingText } from '../short-fields.ts';
 import { MIN_CHARACTERS } from '../text-search.ts';
+import { callBeingBuilt } from './built-request.ts';
 import {
   inputOf,
   inputsOf,
@@ -50,6 +52,7 @@ import {
   piecesIn,
   type Evaluation,
 } from './sendable-results.ts';
+import { addTinySources, notePieces, noteRequestParts, tinyInputsOf } from './tiny-results.ts';
 
 type Site = Pick<LiveToken, 'scope' | 'elementId'>;
 
@@ -87,20 +90,28 @@ export function noteCutsOfExpression(
   if (given.length > 0) noteSources(cuts, evaluation, [], given);
   // The result of an expression that names a secret is hidden by its name, unless its author has declared it open.
   const secretNames = named.filter((name) => !UNPACKING_FUNCTIONS.includes(name) && !isCutter(name));
-  if (secretNames.length > 0) return noteNamed(cuts, evaluation, secretNames);
+  if (secretNames.length > 0) noteNamed(cuts, evaluation, secretNames);
+  const call = callBeingBuilt(step);
+  if (call !== undefined) noteRequestParts(cutsAt(step, call.token), evaluation, call.params);
+  else notePieces(cuts, evaluation, expression.templateText === undefined ? [] : paramsAt(site));
+  if (secretNames.length > 0) return;
   noteJoins(step, site, expression, find, result);
   noteUnnamed(cuts, evaluation);
   if (expression.templateText !== undefined) noteEscaped(cuts, evaluation);
 }
 
 /** A template or a decision reads these secrets under the names of its step's inputs. */
-function namesGivenAt({ scope, elementId }: Site): readonly string[] {
-  const node = scope.graph.process.nodes.get(elementId);
-  const params = (node && 'params' in node && node.params) || [];
+function namesGivenAt(site: Site): readonly string[] {
+  const params = paramsAt(site);
   if (params.length === 0) return [];
-  return [...namesIn(scope)].filter((name) =>
+  return [...namesIn(site.scope)].filter((name) =>
     params.some(({ expression }) => mentionsOf(expression).has(name)),
   );
+}
+
+function paramsAt({ scope, elementId }: Site): readonly ParamDefinition[] {
+  const node = scope.graph.process.nodes.get(elementId);
+  return (node && 'params' in node && node.params) || [];
 }
 
 function noteUnnamed(cuts: CutSecrets, { step, scope, expression, find, result, calls }: Evaluation): void {
@@ -239,6 +250,7 @@ export function noteCutsOfDecision(
   const allInputs = [...readNames].map((name) => inputOf(lookup(name) ?? null, [], hidden, fieldNames));
   const names = [...[...readNames].filter((name) => hidden.has(name)), ...namesGivenAt(site)];
   addSources(cuts, newTextsOf(result, allInputs), allInputs, names);
+  addTinySources(cuts, result, tinyInputsOf(paramsAt(site), scope, lookup));
   noteUnpackers(cuts, calledIn(decision, UNPACKING_FUNCTIONS), inputs);
   noteInherited(
     step,
@@ -280,6 +292,7 @@ function noCuts(): CutSecrets {
     joins: [],
     computed: new Map(),
     sources: new Map(),
+    tinyInRequests: [],
     escaped: [],
     parts: new Map(),
     unpackers: new Set(),

@@ -14,6 +14,7 @@ import { withPlainSigma } from '../value-table.ts';
 interface Origins {
   readonly texts: ReadonlySet<string>;
   readonly names: ReadonlySet<string>;
+  readonly tiny: readonly TinySecret[];
 }
 
 export interface Held {
@@ -87,6 +88,11 @@ export class Holders {
     if (values.length === 0) return values;
     const read = foundAmong(values, readingOf([...this.#traced().texts], this.#turn).readable);
     return values.filter(([text]) => read.has(text));
+  }
+
+  /** Returns the tiny results that this turn has computed from secrets and put into a text. */
+  tinyResults(): readonly TinySecret[] {
+    return this.#traced().tiny;
   }
 
   /** Returns the tiny secrets from which this turn may have computed a text. It goes by shapes, which tell nothing of a value. */
@@ -165,7 +171,7 @@ export class Holders {
           names.add(name);
         }
       }
-    return (this.#origins = { texts, names });
+    return (this.#origins = { texts, names, tiny: [...seen].flatMap(({ tiny = [] }) => tiny) });
   }
 }
 

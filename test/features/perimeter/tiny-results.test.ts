@@ -1,0 +1,220 @@
+/** A flow computes a boolean, a letter or a small number from a secret, and whoever gets it in a request repeats it. */
+import assert from 'node:assert/strict';
+import { createServer } from 'node:http';
+import { describe, test } from 'node:test';
+import { eventually } from '../../support/eventually.ts';
+import { listen } from '../../support/lines.ts';
+import { cardFlows } from './card-flows.ts';
+
+const CARD = { number: '4929718355260418', holder: 'Okafor', limit: 84_317, month: 11 };
+const ORDINARY = { ref: 'ORD-2027-0042', state: 'accepted-today' };
+const SMALL = { tries: 3, isNew: true, lane: 'B' };
+const WITHHELD = { withheld: 'card' };
+
+/** Pairs each expression with its result. */
+const RESULTS = [
+  ['card.limit > 50000', true],
+  ['card.limit < 50000', false],
+  ['starts with(card.number, "4")', true],
+  ['substring(card.holder, 1, 1)', 'O'],
+  ['substring(card.number, 1, 1)', '4'],
+  ['substring(card.number, order.amount - 246, 1)', '9'],
+  ['floor(card.limit / 10000)', 8],
+  ['floor(card.limit / 1000)', 84],
+  ['string(card.limit > 50000)', 'true'],
+  ['if card.limit > 50000 then "H" else "L"', 'H'],
+  ['if card.limit > 50000 then "premium" else "basic"', 'premium'],
+] as const;
+
+describe('a tiny result of a secret', () => {
+  const { readers, begin, variablesOf, stored } = cardFlows();
+
+  const declaredAs = (transient) => ({ card: { sensitive: true, transient } });
+  const paidOf = (id) => eventually(async () => (await variablesOf(id)).paid);
+  const pay = (call, v) => ({ call, input: { v: `=${v}` }, output: 'paid' });
+
+  /** Answers the calls in turn, and returns what a view shows of the variable `paid`. */
+  async function shown(stepsOf, answers, { transient = false, ...options } = {}) {
+    const { name, id } = await begin(stepsOf, { card: CARD, declared: declaredAs(transient), ...options });
+    for (const answer of answers) await readers.answer(name, answer);
+    return paidOf(id);
+  }
+
+  const PLACES = {
+    'an input': (call, v) => pay(call, v),
+    'a field of an input': (call, v) => pay(call, `{id: order.id, items: [{it: ${v}}]}`),
+    'a header': (call, v) => ({ call, input: 'none', headers: { 'x-v': `=${v}` }, output: 'paid' }),
+  };
+  for (const [place, stepOf] of Object.entries(PLACES))
+    for (const transient of [true, false])
+      for (const [v, echo] of RESULTS)
+        test(`is withheld in the answer if ${place} is ${v}, with transient: ${transient}`, async () => {
+          const paid = await shown((call) => [stepOf(call, v)], [{ echo, ...ORDINARY }], { transient });
+          assert.deepEqual(Object.keys(paid.echo), ['withheld']);
+          assert.deepEqual({ ...paid, echo }, { ...ORDINARY, echo });
+        });
+
+  test('hides both booleans, so that the hidden place tells nothing', async () => {
+    const paid = await shown((call) => [pay(call, 'card.limit > 50000')], [{ a: true, b: false, n: 3 }]);
+    assert.deepEqual([typeof paid.a, typeof paid.b, paid.n], ['object', 'object', 3]);
+  });
+
+  const BESIDE = {
+    ...PLACES,
+    'a text with the secret': (call, v) => pay(call, `card.number + " " + string(${v})`),
+    'an input beside the secret': (call, v) => ({ ...pay(call, v), input: { v: `=${v}`, card: '=card' } }),
+  };
+  for (const [place, stepOf] of Object.entries(BESIDE))
+    for (const transient of [true, false])
+      for (const [v, echo] of [0, 3, 6, 9, 10].map((index) => RESULTS[index]))
+        test(`is hidden in errors and sentences if ${place} has ${v}, with transient: ${transient}`, async () => {
+          const [text, word] = [`that was ${echo} today`, new RegExp(`was ${echo}|"seen":"?${echo}`)];
+          const options = { card: CARD, declared: declaredAs(transient) };
+          const { name, id } = await begin((call) => [stepOf(call, v)], options);
+          const task = await readers.engine.fetchTask(name);
+          await readers.report(task, 'progress', { progress: text });
+          await readers.report(task, 'publish', { values: [text, { seen: echo }] });
+          await readers.report(task, 'failure', { errorMessage: text, retryable: false });
+          assert.doesNotMatch(await readers.read(id), word);
+          await readers.retry(task);
+          await readers.answer(name, { note: text });
+          assert.deepEqual(await paidOf(id), { note: WITHHELD });
+          assert.doesNotMatch(await readers.read(id), word);
+        });
+
+  const idle = (call, id) => ({ call, id, input: 'none' });
+  const TEXTS = {
+    'an expression': (v) => [{ set: { doc: `="field=" + string(${v}) + ";"` } }],
+    'the input of a template': (v) => [{ render: 'v.txt.hbs', input: { v: `=${v}` }, output: 'doc' }],
+    'a text inside another': (v) => [
+      { set: { part: `="field=" + string(${v})` } },
+      { set: { doc: '="v1;" + part', part: null } },
+    ],
+  };
+  const files = { 'templates/v.txt.hbs': 'field={{v}};' };
+  for (const [maker, stepsOf] of Object.entries(TEXTS))
+    for (const waits of [0, 2])
+      for (const [v, echo] of [0, 3, 6, 9].map((index) => RESULTS[index]))
+        test(`is withheld if ${maker} has ${v}, and is sent after ${waits} calls`, async () => {
+          const before = ['one', 'two'].slice(0, waits);
+          const paid = await shown(
+            (call) => [...stepsOf(v), ...before.map((id) => idle(call, id)), pay(call, 'doc')],
+            [...before.map(() => ({})), { echo, ...ORDINARY }],
+            { transient: true, files },
+          );
+          assert.deepEqual(Object.keys(paid.echo), ['withheld']);
+          assert.equal(paid.ref, ORDINARY.ref);
+        });
+
+  test('is withheld if a stored text has a word that was chosen by the secret', async () => {
+    const set = { doc: '="tier=" + (if card.limit > 50000 then "premium" else "basic")' };
+    const stepsOf = (call) => [{ set }, idle(call, 'one'), pay(call, 'doc')];
+    const paid = await shown(stepsOf, [{}, { echo: 'premium', ...SMALL }], { transient: true });
+    assert.deepEqual(paid, { echo: WITHHELD, ...SMALL });
+  });
+
+  for (const [template, echo] of [
+    ['big={{gt card.limit 50000}};', true],
+    ['initial={{substring card.holder 0 1}};', 'O'],
+    ['initial={{substring who 0 1}};', 'O'],
+  ] as const)
+    test(`is withheld if the template is ${template}`, async () => {
+      const render = { render: 'v.txt.hbs', input: { who: '=card.holder' }, output: 'doc' };
+      const paid = await shown((call) => [render, idle(call, 'one'), pay(call, 'doc')], [{}, { echo }], {
+        transient: true,
+        files: { 'templates/v.txt.hbs': template },
+      });
+      assert.deepEqual(Object.keys(paid.echo), ['withheld']);
+    });
+
+  for (const [request, echo] of [
+    [{ body: '={big: limit > 50000}' }, true],
+    [{ body: '={big: payload.limit > 50000}' }, true],
+    [{ method: 'GET', query: { big: '=limit > 50000' } }, true],
+    [{ headers: { 'X-Big': '=limit > 50000' } }, true],
+    [{ query: { initial: '=substring(who, 1, 1)' } }, 'O'],
+    [{ body: '={text: "initial=" + substring(who, 1, 1)}' }, 'O'],
+    [{ headers: { 'X-Tier': '=if limit > 50000 then "premium" else "basic"' } }, 'premium'],
+  ] as const)
+    for (const status of [200, 400])
+      test(`is hidden in a status ${status} if the channel's request is ${JSON.stringify(request)}`, async (t) => {
+        const body = JSON.stringify({ echo, note: `it was ${echo} today` });
+        const server = createServer((_, response) =>
+          response.writeHead(status, { 'content-type': 'application/json' }).end(body),
+        );
+        const bind = `http://127.0.0.1:${await listen(t, server)}/`;
+        const input = { limit: '=card.limit', who: '=card.holder' };
+        const { id } = await begin(() => [{ call: 'peer', input, output: 'paid' }], {
+          card: CARD,
+          declared: declaredAs(false),
+          channels: [{ name: 'peer', transport: 'http', bind, request }],
+        });
+        if (status === 200) assert.deepEqual(Object.keys((await paidOf(id)).echo), ['withheld']);
+        else
+          await eventually(async () => (await readers.get(`/sutra/incidents?instanceId=${id}`)).incidents[0]);
+        assert.doesNotMatch(await readers.read(id), new RegExp(`was ${echo}`));
+      });
+
+  test('is withheld in the answers to the runs of a loop', async () => {
+    const steps = (call) => [
+      {
+        'for-each': 'n',
+        in: '=[1000, 90000]',
+        steps: [pay(call, 'card.limit > n')],
+        collect: { all: 'paid' },
+      },
+      { set: { paid: '=all' } },
+    ];
+    const paid = await shown(steps, [{ echo: true }, { echo: false }]);
+    assert.doesNotMatch(JSON.stringify(paid), /true|false/);
+  });
+
+  for (const [what, input] of Object.entries({
+    'a copy': { v: '=card.number' },
+    'a field as a text': { v: '=string(card.month)', w: '=string(card.month) + "/27"' },
+    'a long result': { v: '=substring(card.number, 2)' },
+    'ordinary results beside a secret': { v: '={pan: card.number, big: order.amount > 5, n: 1 + 1}' },
+    'a choice by whether there is a secret': { v: '=if card = null then "N" else "B"' },
+    'a choice by ordinary data': { v: '=if order.amount > 5 then "B" else card.number' },
+    'a long result of a tiny one': { v: '=if substring(card.number, 1, 1) = "4" then "visa" else "other"' },
+  }))
+    test(`does not hide the small values of an answer to ${what}`, async () => {
+      assert.deepEqual(await shown((call) => [{ call, input, output: 'paid' }], [SMALL]), SMALL);
+    });
+
+  test('does not hide the answer to a later call, and leaves no entry', async () => {
+    const stepsOf = (call) => [
+      { call, id: 'first', input: { v: '=card.limit > 50000', w: '=floor(card.limit / 10000)' } },
+      pay(call, 'card.number'),
+    ];
+    const { name, id } = await begin(stepsOf, { card: CARD, declared: declaredAs(false) });
+    assert.match(await stored(id), /FORMER/);
+    await readers.answer(name, {});
+    assert.doesNotMatch(await stored(id), /FORMER|EMBEDDED/);
+    await readers.answer(name, SMALL);
+    assert.deepEqual(await paidOf(id), SMALL);
+  });
+
+  test('does not hide an answer if its variable is declared open', async () => {
+    const declared = { ...declaredAs(false), big: { sensitive: false } };
+    const stepsOf = (call) => [{ set: { big: '=card.limit > 50000' } }, pay(call, 'big')];
+    assert.deepEqual(await shown(stepsOf, [SMALL], { declared }), SMALL);
+  });
+
+  test('is shown in edition 5, whose log names the call', async () => {
+    const stepsOf = (call) => [
+      { set: { big: '=card.limit > 50000' } },
+      { ...pay(call, 'card.limit > 50000'), id: 'here' },
+    ];
+    const { name, id } = await begin(stepsOf, { card: CARD, declared: declaredAs(false), edition: 5 });
+    await readers.answer(name, SMALL);
+    assert.deepEqual(await paidOf(id), SMALL);
+    const warnings = readers.engine.log.lines
+      .filter((line) => line.includes('secret.computed') && line.includes(id))
+      .map((line) => JSON.parse(line.slice(line.indexOf('{'))));
+    assert.deepEqual(
+      warnings.map(({ elementId, variable }) => [elementId, variable]),
+      [['here', 'card']],
+    );
+  });
+});
