@@ -17,6 +17,8 @@ export interface ReadTexts {
   /** These stood under a hidden name. */
   readonly fields: NamedValue[];
   readonly others: Set<string>;
+  /** It may have written these keys of its objects into its result. */
+  readonly keys?: Set<string>;
   /** It has computed these tiny secrets on the way, and its result has them (tiny-results.ts). */
   readonly tiny?: readonly TinySecret[];
 }

@@ -30,6 +30,9 @@ export const UNLISTED = 'UNLISTED';
 /** A document that does not fit into that list is recognised by so many characters at its start. */
 export const PREFIX_CHARACTERS = 4_096;
 
+/** A key such as an account's number or an e-mail address is no field's name, but a value of its object. */
+const DATA_KEY = /\d{6}|\w@\w/;
+
 type Purpose = 'view' | 'store';
 
 interface Ordinary {
@@ -128,7 +131,9 @@ export class SensitiveValues {
       for (const item of value as readonly Value[]) this.#collect(item, names, under, field);
     } else if (isContext(value)) {
       if (under === REDACTED_VALUES) this.#redactions.add(value);
+      const hasDataKeys = this.findsShort && under !== null && under !== REDACTED_VALUES;
       for (const [key, inner] of Object.entries(value)) {
+        if (hasDataKeys && DATA_KEY.test(key)) this.#collect(key, names, under, 'key');
         if (names.has(key) || under === REDACTED_VALUES) this.#collect(inner, names, under ?? key, null);
         else this.#collect(inner, names, under, key);
       }

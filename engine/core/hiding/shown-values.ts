@@ -76,7 +76,7 @@ export function shownCutWarnings(
       ([each]) => !(open ??= new Set(openTextsOf(scopes))).has(each),
     );
     const [first] = unwanted.length === 0 ? [] : quotedAmong(unwanted, (text ??= exposed()));
-    const variable = first?.[1] ?? tinyInRequests[0]?.name;
+    const variable = first?.[1] ?? tinyInRequests.find(({ field }) => field === null)?.name;
     if (variable === undefined) return [];
     return { kind: 'warning', event: 'secretComputed', elementId, detail: { processId, variable } };
   });

@@ -273,7 +273,7 @@ function tinyValuesOf(
     // The calls of a loop's run end with that run.
     if (partId !== null && !stored.has(id)) return [];
     const gone = statesOf(scope, earlier).map((each) => changedOf(each, stored.get(id)));
-    return tinySecretsIn(gone, hidingProcessOf(scope));
+    return ordinary.withoutSecretKeys(tinySecretsIn(gone, hidingProcessOf(scope)));
   });
   const former = dropped.length === 0 ? [] : withFewFields([...ordinary.formerSecrets(), ...dropped]);
   return { ...found, texts: [...found.texts, ...former.map((each) => asFormer(each))] };

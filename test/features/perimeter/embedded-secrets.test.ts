@@ -29,6 +29,34 @@ describe('a secret inside a longer text', () => {
     return { id, paid };
   }
 
+  test('is withheld if it was a key, which a later turn has joined to other characters', async () => {
+    const stepsOf = (call) => [
+      { set: { note: '=context put({}, card, "some text")' } },
+      ...idleCalls(call, ['zero']),
+      render,
+      { set: { note: null } },
+      ...idleCalls(call),
+      sendDoc(call),
+    ];
+    const files = { 'templates/r.txt.hbs': '{{#each note}}K{{@key}}00{{/each}}' };
+    const { paid } = await shownAnswer(stepsOf, 3, { echo: '4711' }, { card: '4711', files });
+    assert.deepEqual(Object.keys(paid.echo), ['withheld']);
+  });
+
+  for (const transient of [true, false])
+    for (const key of [NUMBER, 'ada@example.org'])
+      test(`is withheld if it came as the key ${key} of a sensitive object, with transient: ${transient}`, async () => {
+        const options = {
+          card: { [key]: 5, addressLine1: 'Hauptstrasse' },
+          declared: { card: { sensitive: true, transient } },
+        };
+        const stepsOf = (call) => [{ call, input: { all: '=card' }, output: 'paid' }];
+        const { name, id } = await begin(stepsOf, options);
+        if (transient) assert.ok(!(await stored(id)).includes(key));
+        await readers.answer(name, { echo: `blocked ${key}`, field: 'addressLine1' });
+        assert.deepEqual((await variablesOf(id)).paid, { echo: { withheld: 'card' }, field: 'addressLine1' });
+      });
+
   const WAYS = {
     'at once': [0, true, (call) => [render, sendDoc(call)]],
     'two turns later': [2, true, (call) => [render, ...idleCalls(call), sendDoc(call)]],
@@ -361,9 +389,9 @@ describe('a secret inside a longer text', () => {
     assert.deepEqual((await shownAnswer(steps, 0, answer, options)).paid, answer);
   });
 
-  for (const [card, key, echo] of [
-    [NUMBER, 'card', NUMBER],
-    [NUMBER, 'substring(card, 1, 6)', '492971'],
+  for (const [card, key, echo, withheld = 'card'] of [
+    [NUMBER, 'card', NUMBER, 'doc'],
+    [NUMBER, 'substring(card, 1, 6)', '492971', 'doc'],
     [NUMBER, '"b" + substring(card, 1, 6)', '492971'],
     ['4711', '"k" + card', '4711'],
   ])
@@ -374,7 +402,7 @@ describe('a secret inside a longer text', () => {
         sendDoc(call),
       ];
       assert.deepEqual((await shownAnswer(steps, 2, { echo }, { card })).paid, {
-        echo: { withheld: 'card' },
+        echo: { withheld },
       });
     });
 

@@ -23,7 +23,6 @@ const RESULTS = [
   ['floor(card.limit / 1000)', 84],
   ['string(card.limit > 50000)', 'true'],
   ['if card.limit > 50000 then "H" else "L"', 'H'],
-  ['if card.limit > 50000 then "premium" else "basic"', 'premium'],
 ] as const;
 
 describe('a tiny result of a secret', () => {
@@ -54,6 +53,12 @@ describe('a tiny result of a secret', () => {
           assert.deepEqual({ ...paid, echo }, { ...ORDINARY, echo });
         });
 
+  test('is withheld if it is the month of a sensitive date', async () => {
+    const stepsOf = (call) => [{ set: { born: '=date(card)' } }, pay(call, 'born.month')];
+    const paid = await shown(stepsOf, [{ echo: 5 }], { card: '1987-05-16' });
+    assert.deepEqual(Object.keys(paid.echo), ['withheld']);
+  });
+
   test('hides both booleans, so that the hidden place tells nothing', async () => {
     const paid = await shown((call) => [pay(call, 'card.limit > 50000')], [{ a: true, b: false, n: 3 }]);
     assert.deepEqual([typeof paid.a, typeof paid.b, paid.n], ['object', 'object', 3]);
@@ -66,7 +71,7 @@ describe('a tiny result of a secret', () => {
   };
   for (const [place, stepOf] of Object.entries(BESIDE))
     for (const transient of [true, false])
-      for (const [v, echo] of [0, 3, 6, 9, 10].map((index) => RESULTS[index]))
+      for (const [v, echo] of [0, 3, 6, 9].map((index) => RESULTS[index]))
         test(`is hidden in errors and sentences if ${place} has ${v}, with transient: ${transient}`, async () => {
           const [text, word] = [`that was ${echo} today`, new RegExp(`was ${echo}|"seen":"?${echo}`)];
           const options = { card: CARD, declared: declaredAs(transient) };
@@ -106,13 +111,6 @@ describe('a tiny result of a secret', () => {
           assert.equal(paid.ref, ORDINARY.ref);
         });
 
-  test('is withheld if a stored text has a word that was chosen by the secret', async () => {
-    const set = { doc: '="tier=" + (if card.limit > 50000 then "premium" else "basic")' };
-    const stepsOf = (call) => [{ set }, idle(call, 'one'), pay(call, 'doc')];
-    const paid = await shown(stepsOf, [{}, { echo: 'premium', ...SMALL }], { transient: true });
-    assert.deepEqual(paid, { echo: WITHHELD, ...SMALL });
-  });
-
   for (const [template, echo] of [
     ['big={{gt card.limit 50000}};', true],
     ['initial={{substring card.holder 0 1}};', 'O'],
@@ -134,7 +132,7 @@ describe('a tiny result of a secret', () => {
     [{ headers: { 'X-Big': '=limit > 50000' } }, true],
     [{ query: { initial: '=substring(who, 1, 1)' } }, 'O'],
     [{ body: '={text: "initial=" + substring(who, 1, 1)}' }, 'O'],
-    [{ headers: { 'X-Tier': '=if limit > 50000 then "premium" else "basic"' } }, 'premium'],
+    [{ headers: { 'X-Tier': '=if limit > 50000 then "H" else "L"' } }, 'H'],
   ] as const)
     for (const status of [200, 400])
       test(`is hidden in a status ${status} if the channel's request is ${JSON.stringify(request)}`, async (t) => {
@@ -175,11 +173,17 @@ describe('a tiny result of a secret', () => {
     'a long result': { v: '=substring(card.number, 2)' },
     'ordinary results beside a secret': { v: '={pan: card.number, big: order.amount > 5, n: 1 + 1}' },
     'a choice by whether there is a secret': { v: '=if card = null then "N" else "B"' },
+    'a choice by whether there is none': { v: '=if not(null = card) then "B" else "N"' },
+    'the fields of an ordinary object': { v: '=context put(box, "pan", card.number)' },
+    'a field under another key': { mm: '=card.month' },
     'a choice by ordinary data': { v: '=if order.amount > 5 then "B" else card.number' },
     'a long result of a tiny one': { v: '=if substring(card.number, 1, 1) = "4" then "visa" else "other"' },
   }))
     test(`does not hide the small values of an answer to ${what}`, async () => {
-      assert.deepEqual(await shown((call) => [{ call, input, output: 'paid' }], [SMALL]), SMALL);
+      assert.deepEqual(
+        await shown((call) => [{ call, input, output: 'paid' }], [SMALL], { given: { box: SMALL } }),
+        SMALL,
+      );
     });
 
   test('does not hide the answer to a later call, and leaves no entry', async () => {
@@ -201,20 +205,75 @@ describe('a tiny result of a secret', () => {
     assert.deepEqual(await shown(stepsOf, [SMALL], { declared }), SMALL);
   });
 
+  for (const [v, answer] of [
+    ['context put(order, "big", card.limit > 50000)', { echo: true }],
+    ['for each in [card] return {big: each.limit > 50000}', { echo: true }],
+    ['if card.limit > 50000 then {lane: "H"} else {lane: "L"}', { echo: 'H' }],
+    ['context put({}, substring(card.holder, 1, 1), "some text")', { echo: 'O' }],
+    ['context put(box, "isNew", card.limit > 50000)', { isNew: true }],
+    ['context merge([box, {isNew: card.limit > 50000}])', { isNew: true }],
+    ['card.month', { v: 11 }],
+    ['string(card.month)', { v: '11' }],
+    ['{all: [{mm: card.month}]}', { mm: 11 }],
+  ] as const)
+    for (const transient of [true, false])
+      test(`is withheld in ${JSON.stringify(answer)} if the input is ${v}, with transient: ${transient}`, async () => {
+        const paid = await shown((call) => [pay(call, v)], [{ ...answer, ...ORDINARY }], {
+          transient,
+          given: { box: SMALL },
+        });
+        const [key] = Object.keys(answer);
+        assert.deepEqual(Object.keys(paid[key]), ['withheld']);
+        assert.equal(paid.ref, ORDINARY.ref);
+      });
+
+  for (const [where, stepsOf] of Object.entries({
+    'an input': (call, v) => [pay(call, v)],
+    'a transient variable': (call, v) => [{ set: { box: `=${v}` } }, pay(call, 'box')],
+  }))
+    for (const value of ['true', '"2027"', '"739"'])
+      test(`stores no transient secret that is the key of ${value} in ${where}`, async () => {
+        const declared = { ...declaredAs(true), box: { transient: true } };
+        const v = `context put({}, card.number, ${value})`;
+        const { id } = await begin((call) => stepsOf(call, v), { card: CARD, declared });
+        assert.doesNotMatch(await stored(id), new RegExp(CARD.number));
+      });
+
+  const warningsOf = (id) =>
+    readers.engine.log.lines
+      .filter((line) => line.includes('secret.computed') && line.includes(id))
+      .map((line) => JSON.parse(line.slice(line.indexOf('{'))))
+      .map(({ elementId, variable }) => [elementId, variable]);
+
+  for (const [v, isNamed] of [
+    ['if card.limit > 50000 then "premium" else "basic"', true],
+    ['context put({}, if card.limit > 50000 then "premium" else "basic", null)', true],
+    ['if card.limit > 50000 then 100 else 200', true],
+    ['for each in [card.limit] return if each > 50000 then "premium" else "basic"', true],
+    ['{big: card.limit > 50000, tier: if big then "premium" else "basic"}', true],
+    ['if card.limit > 50000 then "H" else "L"', false],
+    ['if card.limit > 50000 then substring(card.number, 2) else card.number', false],
+    ['if card != null then "premium" else "basic"', false],
+    ['if order.amount > 5 then "premium" else substring(card.number, 2)', false],
+  ] as const)
+    test(`${isNamed ? 'names' : 'does not name'} the call in the log, and hides no input, for ${v}`, async () => {
+      const given = { plans: ['basic', 'premium'] };
+      const options = { card: CARD, declared: declaredAs(false), given };
+      const { id } = await begin((call) => [{ ...pay(call, v), id: 'here' }], options);
+      assert.deepEqual(warningsOf(id), isNamed ? [['here', 'card']] : []);
+      assert.deepEqual((await variablesOf(id)).plans, given.plans);
+    });
+
   test('is shown in edition 5, whose log names the call', async () => {
     const stepsOf = (call) => [
       { set: { big: '=card.limit > 50000' } },
+      { call, id: 'copy', input: { mm: '=card.month' } },
       { ...pay(call, 'card.limit > 50000'), id: 'here' },
     ];
     const { name, id } = await begin(stepsOf, { card: CARD, declared: declaredAs(false), edition: 5 });
+    await readers.answer(name, {});
     await readers.answer(name, SMALL);
     assert.deepEqual(await paidOf(id), SMALL);
-    const warnings = readers.engine.log.lines
-      .filter((line) => line.includes('secret.computed') && line.includes(id))
-      .map((line) => JSON.parse(line.slice(line.indexOf('{'))));
-    assert.deepEqual(
-      warnings.map(({ elementId, variable }) => [elementId, variable]),
-      [['here', 'card']],
-    );
+    assert.deepEqual(warningsOf(id), [['here', 'card']]);
   });
 });

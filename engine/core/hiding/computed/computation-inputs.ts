@@ -60,11 +60,12 @@ export function inputOf(
   hidden: ReadonlySet<string>,
   keys: ReadonlySet<string> | null,
 ): Input {
-  const input: Input = { fields: [], others: new Set(), quoted: new WeakMap() };
+  const input: Input = { fields: [], others: new Set(), keys: new Set(), quoted: new WeakMap() };
   const add = (value: Value, path: readonly string[]): Input => {
     if (Array.isArray(value)) for (const item of value as readonly Value[]) add(item, path);
     else if (isContext(value))
       for (const [key, inner] of Object.entries(value)) {
+        if (path.length === 0) input.keys?.add(key.toLowerCase());
         if (path.length > 0 ? key !== path[0] : keys?.has(key) === false) continue;
         if (hidden.has(key)) for (const text of textsOf(inner)) input.fields.push([text, key]);
         else add(inner, path.slice(1));

@@ -7,26 +7,28 @@ import { isSelection, mentionsOf } from '../../../../definitions/package/sensiti
 
 const SPLITTERS = ['split', 'extract'];
 
-/**
- * Leaves out the copies, and whatever only stands beside a secret in a context or a list.
- * @param withChoices a value counts too if an `if` has chosen it by a secret
- */
+interface Options {
+  /** A value counts too if an `if` has chosen it by a secret. */
+  readonly withChoices?: boolean;
+  /** Recognises the copies that the tree alone does not show. */
+  readonly isCopy?: (node: Expression, value: Value) => boolean;
+}
+
+/** Leaves out the copies, and whatever only stands beside a secret in a context or a list. */
 export function partsComputedFrom(
   names: readonly string[],
   expression: CompiledExpression,
   result: Value,
-  withChoices = false,
+  options: Options = {},
 ): readonly Value[] {
   const { tree } = expression;
   const secretNames = [...names];
   const namesSecret = (node: Expression): boolean => mentionsAny(secretNames, { ...expression, tree: node });
   const partsOfNode = (node: Expression, value: Value = null): readonly Value[] =>
-    namesSecret(node)
-      ? partsComputedFrom(secretNames, { ...expression, tree: node }, value, withChoices)
-      : [];
+    namesSecret(node) ? partsComputedFrom(secretNames, { ...expression, tree: node }, value, options) : [];
   if (tree.kind === 'if') {
     const parts = [tree.consequent, tree.alternative].flatMap((node) => partsOfNode(node, result));
-    return withChoices && testsSecret(tree.condition, namesSecret) ? [result, ...parts] : parts;
+    return options.withChoices && testsSecret(tree.condition, namesSecret) ? [result, ...parts] : parts;
   }
   if (Array.isArray(result)) {
     const items = result as readonly Value[];
@@ -41,7 +43,8 @@ export function partsComputedFrom(
       return items.flatMap((item) => partsOfNode(tree.body, item));
     }
   }
-  if (tree.kind !== 'context' || !isContext(result)) return isSelection(tree) ? [] : [result];
+  if (tree.kind !== 'context' || !isContext(result))
+    return isSelection(tree) || options.isCopy?.(tree, result) ? [] : [result];
   return tree.entries.flatMap(({ key, value }) => {
     // A later entry may read this one.
     if (namesSecret(value)) secretNames.push(key.name);
@@ -49,31 +52,36 @@ export function partsComputedFrom(
   });
 }
 
-/** Returns the branches among which the expression chooses by the value of a secret. */
-export function branchesChosenBy(
-  names: readonly string[],
-  expression: CompiledExpression,
-): readonly Expression[] {
-  const namesSecret = (node: Expression): boolean => mentionsAny(names, { ...expression, tree: node });
-  const branchesOf = (node: Expression): readonly Expression[] =>
-    node.kind === 'if' ? [node.consequent, node.alternative].flatMap(branchesOf) : [node];
-  const chosenIn = (node: Expression): readonly Expression[] =>
-    node.kind === 'if' && testsSecret(node.condition, namesSecret)
-      ? branchesOf(node).flatMap((branch) => [branch, ...chosenIn(branch)])
-      : childExpressions(node).flatMap(chosenIn);
-  return chosenIn(expression.tree);
+/** Whether an `if` may choose by the value of a secret. A name that the expression declares itself may hold one. */
+export function mayChooseBy(names: readonly string[], expression: CompiledExpression): boolean {
+  const mayRead = (node: Expression): boolean => {
+    const part = partOf(expression, node);
+    return readsOwnName(part, expression) || mentionsAny(names, part);
+  };
+  const chooses = (node: Expression): boolean =>
+    (node.kind === 'if' && testsSecret(node.condition, mayRead)) || childExpressions(node).some(chooses);
+  return chooses(expression.tree);
 }
 
 /** `card = null` tells only whether there is a secret. */
 function testsSecret(condition: Expression, namesSecret: (node: Expression) => boolean): boolean {
-  if (condition.kind === 'conjunction' || condition.kind === 'disjunction')
-    return condition.operands.some((operand) => testsSecret(operand, namesSecret));
-  const isNullTest =
-    condition.kind === 'comparison' && condition.right.kind === 'null' && isSelection(condition.left);
+  const isNegation = calleeOf(condition) === 'not';
+  if (isNegation || condition.kind === 'conjunction' || condition.kind === 'disjunction')
+    return childExpressions(condition).some((operand) => testsSecret(operand, namesSecret));
+  const sides = condition.kind === 'comparison' ? [condition.left, condition.right] : [];
+  const isNullTest = sides.some(({ kind }) => kind === 'null') && sides.some(isSelection);
   return !isNullTest && namesSecret(condition);
 }
 
-function mentionsAny(names: readonly string[], expression: CompiledExpression): boolean {
+function calleeOf(call: Expression): string {
+  return call.kind === 'invocation' && call.callee.kind === 'name' ? call.callee.name : '';
+}
+
+function readsOwnName(part: CompiledExpression, whole: CompiledExpression): boolean {
+  return part.names.some((name) => !whole.names.includes(name));
+}
+
+export function mentionsAny(names: readonly string[], expression: CompiledExpression): boolean {
   const mentions = mentionsOf(expression);
   return names.some((name) => mentions.has(name));
 }
@@ -86,8 +94,7 @@ export class CallResults {
 
   readonly note: CallObserver = (call, result) => {
     // Of the functions that give a list, only these make new texts.
-    const callee = call.kind === 'invocation' && call.callee.kind === 'name' ? call.callee.name : '';
-    const isSplit = SPLITTERS.includes(callee) && Array.isArray(result);
+    const isSplit = SPLITTERS.includes(calleeOf(call)) && Array.isArray(result);
     for (const text of isSplit ? (result as readonly unknown[]) : [result])
       if (typeof text === 'string' || typeof text === 'boolean')
         getOrAdd(this.#byCall, call, () => new Set()).add(String(text));
@@ -107,10 +114,9 @@ export class CallResults {
     expression: CompiledExpression,
     readsSecret: CallTest,
   ): readonly (readonly [call: CompiledExpression, texts: ReadonlySet<string>])[] {
-    const isOwn = (name: string): boolean => !expression.names.includes(name);
     return [...this.#byCall].flatMap(([call, texts]) => {
       const part = partOf(expression, call);
-      return part.names.some(isOwn) || readsSecret(part) ? [[part, texts] as const] : [];
+      return readsOwnName(part, expression) || readsSecret(part) ? [[part, texts] as const] : [];
     });
   }
 }

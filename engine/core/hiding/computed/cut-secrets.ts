@@ -32,7 +32,7 @@ import { namesIn } from '../scope-names.ts';
 import { SensitiveValues } from '../sensitive-values.ts';
 import { listed, QuotingText } from '../short-fields.ts';
 import { MIN_CHARACTERS } from '../text-search.ts';
-import { callBeingBuilt } from './built-request.ts';
+import { callBeingBuilt, type Call } from './built-request.ts';
 import {
   inputOf,
   inputsOf,
@@ -52,7 +52,7 @@ import {
   piecesIn,
   type Evaluation,
 } from './sendable-results.ts';
-import { addTinySources, notePieces, noteRequestParts, tinyInputsOf } from './tiny-results.ts';
+import { addTinySources, chosenTextsOf, notePieces, noteRequestParts, tinyInputsOf } from './tiny-results.ts';
 
 type Site = Pick<LiveToken, 'scope' | 'elementId'>;
 
@@ -92,12 +92,21 @@ export function noteCutsOfExpression(
   const secretNames = named.filter((name) => !UNPACKING_FUNCTIONS.includes(name) && !isCutter(name));
   if (secretNames.length > 0) noteNamed(cuts, evaluation, secretNames);
   const call = callBeingBuilt(step);
-  if (call !== undefined) noteRequestParts(cutsAt(step, call.token), evaluation, call.params);
+  if (call !== undefined) noteRequest(call, evaluation, values);
   else notePieces(cuts, evaluation, expression.templateText === undefined ? [] : paramsAt(site));
   if (secretNames.length > 0) return;
   noteJoins(step, site, expression, find, result);
   noteUnnamed(cuts, evaluation);
   if (expression.templateText !== undefined) noteEscaped(cuts, evaluation);
+}
+
+function noteRequest({ token, params }: Call, evaluation: Evaluation, values: () => readonly Value[]): void {
+  const { step, expression } = evaluation;
+  const cuts = cutsAt(step, token);
+  noteRequestParts(cuts, evaluation, params);
+  if (!isInspected(step, expression.tree, values)) return;
+  for (const [text, name] of chosenTextsOf(evaluation, params))
+    if (!cuts.computed.has(text)) shownCutsAt(step, token).computed.set(text, name);
 }
 
 /** A template or a decision reads these secrets under the names of its step's inputs. */
@@ -278,8 +287,11 @@ function isInspected(step: Step, source: object, values: () => readonly Value[])
 }
 
 /** Where the rules hide no such text, it is noted for a warning. */
-function cutsAt(step: Step, { scope, elementId }: Site): CutSecrets {
-  if (mayHaveSecrets(scope)) return (step.cutSecrets ??= noCuts());
+function cutsAt(step: Step, site: Site): CutSecrets {
+  return mayHaveSecrets(site.scope) ? (step.cutSecrets ??= noCuts()) : shownCutsAt(step, site);
+}
+
+function shownCutsAt(step: Step, { scope, elementId }: Site): CutSecrets {
   const processId = scope.graph.process.id;
   const create = (): ShownCuts => ({ processId, elementId, cuts: noCuts() });
   step.shownCuts ??= new Map<string, ShownCuts>();

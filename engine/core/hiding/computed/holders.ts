@@ -13,6 +13,7 @@ import { withPlainSigma } from '../value-table.ts';
 /** The texts from which a turn has computed others, directly or not, and the sensitive names under which it has read them. */
 interface Origins {
   readonly texts: ReadonlySet<string>;
+  readonly keys: ReadonlySet<string>;
   readonly names: ReadonlySet<string>;
   readonly tiny: readonly TinySecret[];
 }
@@ -86,7 +87,8 @@ export class Holders {
   /** Returns the values that a computed text quotes, or that this turn has read to compute one. */
   computedFrom(values: readonly NamedValue[]): readonly NamedValue[] {
     if (values.length === 0) return values;
-    const read = foundAmong(values, readingOf([...this.#traced().texts], this.#turn).readable);
+    const { texts, keys } = this.#traced();
+    const read = foundAmong(values, readingOf([...texts, ...keys], this.#turn).readable);
     return values.filter(([text]) => read.has(text));
   }
 
@@ -159,19 +161,20 @@ export class Holders {
   #traced(): Origins {
     if (this.#origins !== undefined) return this.#origins;
     const texts = new Set([...this.#texts].filter((text) => this.#sources.has(text)));
-    const [names, seen] = [new Set<string>(), new Set<ReadTexts>()];
+    const [names, keys, seen] = [new Set<string>(), new Set<string>(), new Set<ReadTexts>()];
     // A set's iterator also visits the texts that are added meanwhile.
     for (const text of texts)
       for (const read of this.#sources.get(text) ?? []) {
         if (seen.has(read)) continue;
         seen.add(read);
         for (const other of read.others) texts.add(other);
+        for (const key of read.keys ?? []) keys.add(key);
         for (const [field, name] of read.fields) {
           texts.add(field);
           names.add(name);
         }
       }
-    return (this.#origins = { texts, names, tiny: [...seen].flatMap(({ tiny = [] }) => tiny) });
+    return (this.#origins = { texts, keys, names, tiny: [...seen].flatMap(({ tiny = [] }) => tiny) });
   }
 }
 

@@ -25,7 +25,7 @@ import {
   type Find,
   type Input,
 } from './computation-inputs.ts';
-import { partsComputedFrom, type CallResults } from './computed-parts.ts';
+import { mentionsAny, partsComputedFrom, type CallResults } from './computed-parts.ts';
 import { keyTextsOf } from './holders.ts';
 import { SourceMemo } from './source-memo.ts';
 
@@ -48,8 +48,8 @@ export function noteNamed(cuts: CutSecrets, evaluation: Evaluation, names: reado
   // `context put(order, "pan", card)` passes on fields that it does not name.
   const inputs = inputsOf(scope, expression, find, true);
   const whole = newTextsOf(parts, inputs);
-  const texts = calls.from(expression, (call) => names.some((name) => mentionsOf(call).has(name)));
-  const keys = KEY_MAKERS.some((name) => mentionsOf(expression).has(name)) ? keyTextsOf(parts) : [];
+  const texts = calls.from(expression, (call) => mentionsAny(names, call));
+  const keys = madeKeysOf(parts, expression);
   const pieces = piecesIn([...whole, ...keys], texts, expression, inputs);
   noteSources(cuts, { ...evaluation, result: [...whole, ...keys] }, pieces, names);
   noteSendable(
@@ -58,6 +58,11 @@ export function noteNamed(cuts: CutSecrets, evaluation: Evaluation, names: reado
     expression,
     names[0] ?? '',
   );
+}
+
+/** Returns the keys of a result, each with a colon, if the expression may have computed one. */
+export function madeKeysOf(result: Value, expression: CompiledExpression): readonly string[] {
+  return mentionsAny(KEY_MAKERS, expression) ? [...keyTextsOf(result)] : [];
 }
 
 /**

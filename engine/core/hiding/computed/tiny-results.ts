@@ -1,23 +1,25 @@
 /**
  * `card > 50000` or `substring(name, 1, 1)` is a tiny secret, although no variable may ever hold it. No search finds such a result,
- * so the instance lists its shape while a request or a stored text has it (tiny-secrets.ts). A constant that an `if` has chosen
- * by a secret tells as much, so it counts as a result too.
+ * so the instance lists its shape while a request or a stored text has it (tiny-secrets.ts).
  */
 import { getOrAdd } from '../../../../base/get-or-add.ts';
-import type { Value } from '../../../../definitions/data/values/value.ts';
-import type { CompiledExpression } from '../../../../definitions/feel.ts';
-import type { Expression } from '../../../../definitions/feel/ast.ts';
+import { isContext, ownProperty, type Value } from '../../../../definitions/data/values/value.ts';
+import { partOf, type CompiledExpression } from '../../../../definitions/feel.ts';
+import { childExpressions, type Expression } from '../../../../definitions/feel/ast.ts';
 import type { ParamDefinition } from '../../../../definitions/model/messaging.ts';
 import { mentionsOf } from '../../../../definitions/package/sensitive-names.ts';
 import type { LiveScope } from '../../state/live-state.ts';
+import type { NamedValue } from '../../state/snapshot.ts';
+import { isBare } from '../arrivals.ts';
 import type { TinySecret } from '../lookalikes.ts';
 import type { CutSecrets } from '../read-secrets.ts';
 import { namesIn } from '../scope-names.ts';
+import { searchableText } from '../sensitive-values.ts';
 import { TextSearch } from '../text-search.ts';
 import { tinySecretsIn } from '../tiny-secrets.ts';
 import { inputsOf, newTextsOf, textsOf, type Find } from './computation-inputs.ts';
-import { branchesChosenBy, partsComputedFrom } from './computed-parts.ts';
-import type { Evaluation } from './sendable-results.ts';
+import { mayChooseBy, mentionsAny, partsComputedFrom } from './computed-parts.ts';
+import { madeKeysOf, type Evaluation } from './sendable-results.ts';
 
 /** An expression reads a secret under these names. */
 interface Reads {
@@ -26,29 +28,45 @@ interface Reads {
   readonly secret: string;
 }
 
-/** Notes the tiny results of an expression that builds a part of a call's request, and what it chooses by a secret. */
+/** Notes the tiny results of an expression that builds a part of a call's request. */
 export function noteRequestParts(
   cuts: CutSecrets,
   evaluation: Evaluation,
   params: readonly ParamDefinition[],
 ): void {
-  const { scope, expression, find, result } = evaluation;
+  const { expression, result } = evaluation;
   const reads = readsOf(evaluation, params);
   if (reads === null) return;
-  const parts = partsComputedFrom(reads.names, expression, result, true);
-  const { pieces, copies } = tinyPiecesOf(evaluation, reads);
-  const computed = parts.filter((part) => typeof part !== 'string' || !copies.has(part));
-  const branches = branchesChosenBy(reads.names, expression);
-  const inner = [...pieces, ...noteConstants(cuts, evaluation, branches, reads.secret)];
-  const inTexts = searchFor(inner)(textsOf(parts).join('\0'));
-  for (const each of [...tinyIn(computed, reads.secret, scope), ...inTexts]) cuts.tinyInRequests.push(each);
-  if (branches.length === 0) return;
-  for (const text of newTextsOf(parts, inputsOf(scope, expression, find, true)))
-    getOrAdd(cuts.computed, text, () => reads.secret);
+  const parts = partsOf(reads.names, evaluation);
+  const pieces = tinyPiecesOf(evaluation, reads);
+  const key = params.find((param) => param.expression === expression)?.name ?? null;
+  const found = [
+    ...newTinyIn(parts, reads.secret, evaluation),
+    ...(pieces.length === 0
+      ? []
+      : searchFor(pieces)(textsOf([parts, madeKeysOf(parts, expression)]).join('\0'))),
+    ...renamedFieldsIn(expression.tree, result, key, reads, evaluation),
+  ];
+  for (const each of found) cuts.tinyInRequests.push(each);
+}
+
+/** Returns the longer texts of a request's part that an `if` may have chosen by a secret. Hiding only those would tell the choice. */
+export function chosenTextsOf(
+  evaluation: Evaluation,
+  params: readonly ParamDefinition[],
+): readonly NamedValue[] {
+  const { scope, expression, find } = evaluation;
+  const reads = readsOf(evaluation, params);
+  if (reads === null || !mayChooseBy(reads.names, expression)) return [];
+  const parts = partsOf(reads.names, evaluation);
+  const keys = madeKeysOf(parts, expression).map((key) => key.slice(0, -1));
+  return newTextsOf([parts, keys], inputsOf(scope, expression, find, true)).flatMap(
+    (text): readonly NamedValue[] => (text.length > 2 ? [[text, reads.secret]] : []),
+  );
 }
 
 /**
- * Does the same for any other expression, whose result a name hides. So only the pieces inside its texts need a note.
+ * Notes the tiny pieces inside the texts of an expression whose result a name hides.
  * @param params the inputs of the step, if the expression is its template
  */
 export function notePieces(
@@ -59,33 +77,8 @@ export function notePieces(
   const { scope, expression, find, result } = evaluation;
   const reads = readsOf(evaluation, params);
   if (reads === null) return;
-  addTinySources(cuts, result, [
-    ...tinyPiecesOf(evaluation, reads).pieces,
-    ...noteConstants(cuts, evaluation, branchesChosenBy(reads.names, expression), reads.secret),
-    ...tinyInputsOf(params, scope, find),
-  ]);
-}
-
-/** Notes the constants among the branches that a longer text of the result has. The tiny ones are returned instead. */
-function noteConstants(
-  { computed }: CutSecrets,
-  { scope, result }: Evaluation,
-  branches: readonly Expression[],
-  secret: string,
-): readonly TinySecret[] {
-  const texts = branches.length === 0 ? [] : textsOf(result);
-  return branches.flatMap(constantOf).flatMap((constant) => {
-    const [tiny, lower] = [tinyIn([constant], secret, scope), constant.toLowerCase()];
-    const isPiece = tiny.length === 0 && /\S/.test(lower);
-    if (isPiece && texts.some((text) => text !== lower && text.includes(lower)))
-      getOrAdd(computed, lower, () => secret);
-    return tiny;
-  });
-}
-
-function constantOf(node: Expression): readonly string[] {
-  if (node.kind === 'number') return [node.text];
-  return node.kind === 'string' || node.kind === 'boolean' ? [String(node.value)] : [];
+  const values = [...tinyPiecesOf(evaluation, reads), ...tinyInputsOf(params, scope, find)];
+  if (values.length > 0) addTinySources(cuts, [result, madeKeysOf(result, expression)], values);
 }
 
 /** Returns the tiny values that a step has computed from secrets, as inputs of its template or decision. */
@@ -97,7 +90,8 @@ export function tinyInputsOf(
   return params.flatMap(({ name, expression }) => {
     const names = secretNamesIn(expression, scope);
     if (names[0] === undefined) return [];
-    return tinyIn(partsComputedFrom(names, expression, find(name) ?? null, true), names[0], scope);
+    const input = { scope, expression, find, result: find(name) ?? null };
+    return newTinyIn(partsOf(names, input), names[0], input);
   });
 }
 
@@ -128,31 +122,86 @@ function secretNamesIn(expression: CompiledExpression, scope: LiveScope): readon
   return [...namesIn(scope)].filter((name) => mentions.has(name));
 }
 
-interface Pieces {
-  readonly pieces: readonly TinySecret[];
-  /** A function has returned these texts as it read them, as `string(card.month)` does. The rules for their fields apply. */
-  readonly copies: ReadonlySet<string>;
+type Computation = Pick<Evaluation, 'scope' | 'expression' | 'find' | 'result'>;
+
+function partsOf(names: readonly string[], computation: Computation): readonly Value[] {
+  const { expression, result } = computation;
+  return partsComputedFrom(names, expression, result, {
+    withChoices: true,
+    isCopy: (node, value) => isShortCopy(partOf(expression, node), searchableText(value), computation),
+  });
 }
 
 /** Returns the tiny results of the functions that may have read a secret. */
-function tinyPiecesOf({ scope, expression, find, calls }: Evaluation, { names, secret }: Reads): Pieces {
-  const [pieces, copies] = [new Set<string>(), new Set<string>()];
-  const readsSecret = (call: CompiledExpression): boolean => names.some((name) => mentionsOf(call).has(name));
-  for (const [call, results] of calls.byCall(expression, readsSecret)) {
-    const tiny = tinyIn([...results], secret, scope);
-    const read = tiny.length === 0 ? null : onlyTextReadBy(call, scope, find);
-    for (const { text } of tiny) (text.toLowerCase() === read ? copies : pieces).add(text);
-  }
-  return {
-    pieces: [...pieces].map((text) => ({ text, name: secret, field: null })),
-    copies: new Set([...copies].filter((text) => !pieces.has(text))),
-  };
+function tinyPiecesOf(evaluation: Evaluation, { names, secret }: Reads): readonly TinySecret[] {
+  const { scope, expression, calls } = evaluation;
+  return calls
+    .byCall(expression, (call) => mentionsAny(names, call))
+    .flatMap(([call, results]) =>
+      tinyIn([...results], secret, scope).filter(
+        ({ text }) => !isShortCopy(call, text.toLowerCase(), evaluation),
+      ),
+    );
 }
 
-function onlyTextReadBy(call: CompiledExpression, scope: LiveScope, find: Find): string | null {
-  const [input, ...more] = inputsOf(scope, call, find);
-  if (input === undefined || more.length > 0 || input.others.size + input.fields.length !== 1) return null;
-  return [...input.others][0] ?? input.fields[0]?.[0] ?? null;
+/** Whether the part has read nothing but this text, as `string(card.month)` does. The rules for that field then apply. */
+function isShortCopy(part: CompiledExpression, text: string, { scope, find }: Computation): boolean {
+  if (text === '' || !isBare(text)) return false;
+  const [input, ...more] = inputsOf(scope, part, find);
+  if (input === undefined || more.length > 0 || input.others.size + input.fields.length !== 1) return false;
+  return input.others.has(text) || input.fields[0]?.[0] === text;
+}
+
+/** Leaves out the fields that an object has taken over from a variable. No key is kept, because it may be data. */
+function newTinyIn(
+  parts: readonly Value[],
+  name: string,
+  { scope, expression, find }: Computation,
+): readonly TinySecret[] {
+  const all = tinyIn(parts, name, scope);
+  if (all.every(({ field }) => field === null)) return all;
+  const idOf = ({ text, field }: TinySecret): string => JSON.stringify([text, field]);
+  const variables = expression.names.map((each) => find(each) ?? null);
+  // A computed field may have replaced one with the same value.
+  const written = new Set(writtenKeysOf(expression.tree));
+  const kept = tinyIn(variables, name, scope).filter(({ field }) => field !== null && !written.has(field));
+  const old = new Set(kept.map(idOf));
+  return all.flatMap((each) => (old.has(idOf(each)) ? [] : { ...each, field: null }));
+}
+
+/** Returns the keys under which the expression may put a computed value. A string may be the key of `context put`. */
+function writtenKeysOf(node: Expression): readonly string[] {
+  if (node.kind === 'string') return [node.value];
+  const entries = node.kind === 'context' ? node.entries : [];
+  return [
+    ...entries.flatMap(({ key, value }) => (value.kind === 'path' ? [] : key.name)),
+    ...childExpressions(node).flatMap(writtenKeysOf),
+  ];
+}
+
+/** An answer may repeat `isVip: customer.vip` under the request's key, which does not name the field. */
+function renamedFieldsIn(
+  node: Expression,
+  value: Value,
+  key: string | null,
+  reads: Reads,
+  evaluation: Evaluation,
+): readonly TinySecret[] {
+  const inner = (child: Expression, item: Value = null, own = key): readonly TinySecret[] =>
+    renamedFieldsIn(child, item, own, reads, evaluation);
+  if (node.kind === 'if') return [node.consequent, node.alternative].flatMap((each) => inner(each, value));
+  if (Array.isArray(value))
+    return node.kind === 'list' ? node.items.flatMap((item, at) => inner(item, (value as Value[])[at])) : [];
+  if (isContext(value))
+    return node.kind === 'context'
+      ? node.entries.flatMap(({ key: { name }, value: entry }) =>
+          inner(entry, ownProperty(value, name), name),
+        )
+      : [];
+  const ownKey = node.kind === 'path' ? node.property.name : node.kind === 'name' && node.name;
+  const tiny = key === null || key === ownKey ? [] : tinyIn([value], reads.secret, evaluation.scope);
+  if (tiny.length === 0 || !mentionsAny(reads.names, partOf(evaluation.expression, node))) return [];
+  return tiny.map((each) => ({ ...each, field: key }));
 }
 
 function tinyIn(values: readonly Value[], name: string, { graph }: LiveScope): readonly TinySecret[] {
