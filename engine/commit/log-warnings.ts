@@ -105,7 +105,7 @@ const CONSTANT_WARNINGS = {
   ],
   secretComputed: [
     'secret.computed',
-    'this element has computed a value from a sensitive variable, and views show that value or an answer that quotes it; put the value into a variable first, and declare whether that is sensitive; edition 6 hides it unless an `if` has chosen it',
+    'this element has computed a value from a sensitive variable, and views may show that value or an answer that quotes it; put the value into a variable first, and declare whether that is sensitive; edition 6 hides it unless the secret has only chosen it',
   ],
 } as const;
 

@@ -70,7 +70,7 @@ export function addValuesOfRequest(request: SentRequest, model: PackageModel | n
   const body = parsed.ok ? (parsed.value as Value) : Buffer.from(request.body).toString();
   const words = new RequestWords(sender);
   const outside = [...pathAndQueryOf(request), ...computedHeadersOf(request, model)];
-  const content = { request, body, outside, isJson: parsed.ok, words };
+  const content = { request, body, outside, isJson: parsed.ok, words, findsKeys: sender.values.findsShort };
   const text = shownTextOf([body, request.headers], new Set());
   const isCall = model !== null && sender.isAwaited;
   const known = sender.hasForeignSecrets ? sender.values.foundIn(text) : sender.values.quotedIn(text);
@@ -224,6 +224,8 @@ interface Content {
   readonly outside: readonly string[];
   readonly isJson: boolean;
   readonly words: RequestWords;
+  /** A key that is data counts as a value of its object. */
+  readonly findsKeys: boolean;
 }
 
 /** Collects a call's inputs that come from a sensitive variable, which may be transient or have been overwritten. */
@@ -260,7 +262,7 @@ function valuesInReshaped(content: Content, model: PackageModel, sender: Sender)
   const source = sourceOfReshaped(content, model, [...summaryOf(model).hiddenNames, ...sender.formerNames]);
   if (source === undefined) return [];
   const held = ordinary.secretsAmong(values.collected());
-  const whole = new SensitiveValues();
+  const whole = new SensitiveValues({ findsKeys: content.findsKeys });
   whole.collect([body, outside], names, source);
   const texts = whole.collected();
   const hasLostSource =
@@ -358,8 +360,8 @@ function passesAllVariables({ params, hasNoInput }: ServiceTask): boolean {
 function partsFrom(
   names: readonly string[],
   nodes: readonly ServiceTask[],
-  { request, body }: Content,
-  parts = new SensitiveValues(),
+  { request, body, findsKeys }: Content,
+  parts = new SensitiveValues({ findsKeys }),
 ): readonly NamedValue[] {
   const headerNames = nodes
     .flatMap(({ headers }) => headers.filter(({ value }) => mentionsAny(value, names)))
@@ -395,7 +397,7 @@ function valuesInUnawaited(content: Content, sender: Sender): readonly NamedValu
   const { request, body, isJson, words } = content;
   const { headers, channel, idempotencyKey, quotedCount } = request;
   const { names, values: known, ordinary } = sender;
-  const values = new SensitiveValues();
+  const values = new SensitiveValues({ findsKeys: content.findsKeys });
   const [first = null] = names;
   const holders = idempotencyKey.includes('call-') ? [] : [`channel:${channel}`, 'channel:*'];
   const isWhollyHidden =

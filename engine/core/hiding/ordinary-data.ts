@@ -37,7 +37,6 @@ const MAX_MERGED_TEXTS = 100;
 export class OrdinaryData {
   readonly #scopes: readonly ScopeData[];
   readonly #quoted: readonly NamedValue[];
-  readonly #secretKeys = new Map<string, boolean>();
   #declared: SensitiveValues | undefined;
   #certain: SensitiveValues | null | undefined;
   #neighbours: readonly Texts[] | undefined;
@@ -57,9 +56,8 @@ export class OrdinaryData {
     const declared = this.#declaredValues().get(text);
     if (declared === undefined && this.#neighbourTexts().some((texts) => texts.has(text))) return null;
     // A copy of a short field is as short under a name of its own.
-    const [, owner, given] = declared ?? value;
-    if (given === undefined) return [text, name];
-    const field = this.#isSecretKey(given.key) ? { ...given, key: owner.toLowerCase() } : given;
+    const [, owner, field] = declared ?? value;
+    if (field === undefined) return [text, name];
     // A person may have typed a card's code into a text of the input.
     if (isShort(value)) return [text, owner, field];
     return [text, owner, this.#isCommon(text) ? { key: field.key, isCommon: true } : field];
@@ -110,13 +108,7 @@ export class OrdinaryData {
       tinySecretsIn(variables, process, names),
     );
     const all = distinct([...held, ...tinySecretsAmong(this.#quoted)]);
-    return this.withoutSecretKeys(all.filter(({ text }) => !this.isOrdinaryWord(text.toLowerCase())));
-  }
-
-  withoutSecretKeys(secrets: readonly TinySecret[]): readonly TinySecret[] {
-    return secrets.map((each) =>
-      each.field !== null && this.#isSecretKey(each.field) ? { ...each, field: null } : each,
-    );
+    return all.filter(({ text }) => !this.isOrdinaryWord(text.toLowerCase()));
   }
 
   /** Lists a sample for each tiny secret that has gone while a request is unanswered. */
@@ -183,15 +175,6 @@ export class OrdinaryData {
   /** Whether the instance's own input has the lower-case text as a whole value, outside its secrets. */
   isInput(text: string): boolean {
     return this.#inputContents().some(({ texts }) => texts.has(text));
-  }
-
-  /** The snapshot lists a field with its key, and `context put({}, card, 1)` makes a key of a secret that may be transient. */
-  #isSecretKey(key: string): boolean {
-    return getOrAdd(
-      this.#secretKeys,
-      key,
-      () => this.#declaredValues().quotedIn(key.toLowerCase()).length > 0,
-    );
   }
 
   #declaredValues(): SensitiveValues {

@@ -35,6 +35,8 @@ export interface CutSecrets {
   readonly sources: Map<string, Set<ReadTexts>>;
   /** The requests of calls hold these tiny results, which no variable has. */
   readonly tinyInRequests: TinySecret[];
+  /** A request has chosen a longer value by the secrets with these names. Only a warning can follow. */
+  readonly choosers: Set<string>;
   /** Finds the rendered texts in which a secret is escaped. The rest of the turn takes them for secrets themselves. */
   readonly escaped: SensitiveValues[];
   /** Maps each part that they show to the name of its secret. */

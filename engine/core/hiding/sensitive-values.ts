@@ -31,7 +31,7 @@ export const UNLISTED = 'UNLISTED';
 export const PREFIX_CHARACTERS = 4_096;
 
 /** A key such as an account's number or an e-mail address is no field's name, but a value of its object. */
-const DATA_KEY = /\d{6}|\w@\w/;
+const DATA_KEY = /\p{Nd}{6}|[^\s@]@[\p{L}\p{Nd}]/u;
 
 type Purpose = 'view' | 'store';
 
@@ -48,6 +48,8 @@ interface Options {
   readonly ordinary?: Ordinary;
   /** Values under `MIN_CHARACTERS` are collected too, and recognised as words (short-fields.ts). */
   readonly findsShort?: boolean;
+  /** The keys that are data are collected too. */
+  readonly findsKeys?: boolean;
 }
 
 /** A loop's turns see the same large variables and the same list of quoted values, so each of them is indexed only once. */
@@ -62,10 +64,12 @@ export class SensitiveValues {
   readonly #redactions = new Redactions();
   readonly #ordinary: Ordinary;
   readonly #unknown: UnknownValues[] = [];
+  readonly #findsKeys: boolean;
   #unlisted: NamedValue | undefined;
   readonly findsShort: boolean;
 
-  constructor({ ordinary = NOTHING_ORDINARY, findsShort = false }: Options = {}) {
+  constructor({ ordinary = NOTHING_ORDINARY, findsShort = false, findsKeys = findsShort }: Options = {}) {
+    this.#findsKeys = findsKeys;
     this.#ordinary = ordinary;
     this.findsShort = findsShort;
   }
@@ -131,7 +135,7 @@ export class SensitiveValues {
       for (const item of value as readonly Value[]) this.#collect(item, names, under, field);
     } else if (isContext(value)) {
       if (under === REDACTED_VALUES) this.#redactions.add(value);
-      const hasDataKeys = this.findsShort && under !== null && under !== REDACTED_VALUES;
+      const hasDataKeys = this.#findsKeys && under !== null && under !== REDACTED_VALUES;
       for (const [key, inner] of Object.entries(value)) {
         if (hasDataKeys && DATA_KEY.test(key)) this.#collect(key, names, under, 'key');
         if (names.has(key) || under === REDACTED_VALUES) this.#collect(inner, names, under ?? key, null);

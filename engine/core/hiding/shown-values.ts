@@ -68,7 +68,7 @@ export function shownCutWarnings(
   let text: string | undefined;
   let open: ReadonlySet<string> | undefined;
   return [...cutsByElement].flatMap(({ processId, elementId, cuts }) => {
-    const { texts, joins, computed, tinyInRequests } = cuts;
+    const { texts, joins, computed, tinyInRequests, choosers } = cuts;
     const all = [...texts, ...joins, ...[...computed].map(asWordIfShort)];
     const unknown = all.filter(([each]) => secrets().quotedIn(each).length === 0);
     // `withoutOpen` keeps a short text, even if it is the whole value of an open variable.
@@ -76,7 +76,8 @@ export function shownCutWarnings(
       ([each]) => !(open ??= new Set(openTextsOf(scopes))).has(each),
     );
     const [first] = unwanted.length === 0 ? [] : quotedAmong(unwanted, (text ??= exposed()));
-    const variable = first?.[1] ?? tinyInRequests.find(({ field }) => field === null)?.name;
+    const variable =
+      first?.[1] ?? tinyInRequests.find(({ field }) => field === null)?.name ?? [...choosers][0];
     if (variable === undefined) return [];
     return { kind: 'warning', event: 'secretComputed', elementId, detail: { processId, variable } };
   });

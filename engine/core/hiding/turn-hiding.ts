@@ -9,6 +9,7 @@ import type { NamedValue, Snapshot } from '../state/snapshot.ts';
 import type { AdvanceContext, Stimulus } from '../state/stimulus.ts';
 import { listedForAnswers } from './answer-entries.ts';
 import { computedKeysOf, withSecretMarks, type NamesByProcess } from './computed-keys.ts';
+import { withoutSecretKeys } from './computed/secret-keys.ts';
 import { showsCopy, type Copies } from './copies.ts';
 import { formerNamesAfter, hidingProcessOf } from './former-names.ts';
 import { withHiddenScalars } from './hidden-payloads.ts';
@@ -120,7 +121,9 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
   const hiding = { scopes, values, failure, hasUnseenValues, copies };
   const effects = result.effects.map((effect) => hiddenEffect(effect, hiding));
   effects.push(...warningsOf(result, turn, scopes, { unkept, values }));
-  const quoted = quotedValuesOf(result, before, candidates, isStrict || parts.length > 0);
+  let quoted = quotedValuesOf(result, before, candidates, isStrict || parts.length > 0);
+  if (isStrict && hasTransientIn(scopes))
+    quoted = withoutSecretKeys(quoted, earlier, { values, computed: turn.cutSecrets?.computed.keys() ?? [] });
   const quotedValues = withIdlePatterns(quoted, earlier);
   const formerNames = scopes[0] && formerNamesAfter(before, result.snapshot, scopes[0].graph.process);
   const snapshot = {
@@ -273,7 +276,7 @@ function tinyValuesOf(
     // The calls of a loop's run end with that run.
     if (partId !== null && !stored.has(id)) return [];
     const gone = statesOf(scope, earlier).map((each) => changedOf(each, stored.get(id)));
-    return ordinary.withoutSecretKeys(tinySecretsIn(gone, hidingProcessOf(scope)));
+    return tinySecretsIn(gone, hidingProcessOf(scope));
   });
   const former = dropped.length === 0 ? [] : withFewFields([...ordinary.formerSecrets(), ...dropped]);
   return { ...found, texts: [...found.texts, ...former.map((each) => asFormer(each))] };

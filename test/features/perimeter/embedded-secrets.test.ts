@@ -44,7 +44,7 @@ describe('a secret inside a longer text', () => {
   });
 
   for (const transient of [true, false])
-    for (const key of [NUMBER, 'ada@example.org'])
+    for (const key of [NUMBER, 'ada@example.org', 'josé@übung.example'])
       test(`is withheld if it came as the key ${key} of a sensitive object, with transient: ${transient}`, async () => {
         const options = {
           card: { [key]: 5, addressLine1: 'Hauptstrasse' },
@@ -53,6 +53,10 @@ describe('a secret inside a longer text', () => {
         const stepsOf = (call) => [{ call, input: { all: '=card' }, output: 'paid' }];
         const { name, id } = await begin(stepsOf, options);
         if (transient) assert.ok(!(await stored(id)).includes(key));
+        const task = await readers.complain(name, `no account ${key} here`);
+        assert.match(await readers.read(id), /no account \[withheld\] here/);
+        assert.ok(!(await readers.read(id)).includes(key));
+        await readers.retry(task);
         await readers.answer(name, { echo: `blocked ${key}`, field: 'addressLine1' });
         assert.deepEqual((await variablesOf(id)).paid, { echo: { withheld: 'card' }, field: 'addressLine1' });
       });

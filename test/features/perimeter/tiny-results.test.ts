@@ -212,6 +212,11 @@ describe('a tiny result of a secret', () => {
     ['context put({}, substring(card.holder, 1, 1), "some text")', { echo: 'O' }],
     ['context put(box, "isNew", card.limit > 50000)', { isNew: true }],
     ['context merge([box, {isNew: card.limit > 50000}])', { isNew: true }],
+    ['context put(box, "is" + "New", card.limit > 50000)', { isNew: true }],
+    ['[box][tries < card.limit][1].lane', { echo: 'B' }],
+    ['if [box][tries > card.limit][1] = null then "Y" else "N"', { echo: 'Y' }],
+    ['"tier=" + (if card.limit > 50000 then "H" else "L")', { echo: 'H' }],
+    ['if card.limit > 50000 then 495 else 0', { tries: 1 }],
     ['card.month', { v: 11 }],
     ['string(card.month)', { v: '11' }],
     ['{all: [{mm: card.month}]}', { mm: 11 }],
@@ -231,13 +236,31 @@ describe('a tiny result of a secret', () => {
     'an input': (call, v) => [pay(call, v)],
     'a transient variable': (call, v) => [{ set: { box: `=${v}` } }, pay(call, 'box')],
   }))
-    for (const value of ['true', '"2027"', '"739"'])
-      test(`stores no transient secret that is the key of ${value} in ${where}`, async () => {
-        const declared = { ...declaredAs(true), box: { transient: true } };
-        const v = `context put({}, card.number, ${value})`;
-        const { id } = await begin((call) => stepsOf(call, v), { card: CARD, declared });
-        assert.doesNotMatch(await stored(id), new RegExp(CARD.number));
-      });
+    for (const [key, secret] of [
+      ['card.number', /49297183/],
+      ['substring(card.number, 1, 12)', /49297183/],
+      ['"k" + card.holder', /okafor/i],
+      ['substring(card.holder, 1, 4)', /okaf/i],
+    ] as const)
+      for (const value of ['true', '"2027"', '"739"'])
+        test(`stores no transient secret that is in the key ${key} of ${value} in ${where}`, async () => {
+          const declared = { ...declaredAs(true), box: { transient: true } };
+          const v = `context put({}, ${key}, ${value})`;
+          const { id } = await begin((call) => stepsOf(call, v), { card: CARD, declared });
+          assert.doesNotMatch(await stored(id), secret);
+        });
+
+  for (const [edition, transient] of [
+    [5, false],
+    [6, false],
+    [6, true],
+  ] as const)
+    test(`hides a field whose key is also a value, in edition ${edition} with transient: ${transient}`, async () => {
+      const stepsOf = (call) => [pay(call, 'card'), { set: { card: null } }];
+      const card = { kind: 'code', code: '4711' };
+      const paid = await shown(stepsOf, [{ note: 'refused CODE_4711' }], { card, edition, transient });
+      assert.deepEqual(paid, { note: WITHHELD });
+    });
 
   const warningsOf = (id) =>
     readers.engine.log.lines
@@ -248,6 +271,9 @@ describe('a tiny result of a secret', () => {
   for (const [v, isNamed] of [
     ['if card.limit > 50000 then "premium" else "basic"', true],
     ['context put({}, if card.limit > 50000 then "premium" else "basic", null)', true],
+    ['if card.limit > 50000 then 0 else 495', true],
+    ['"tier=" + (if card.limit > 50000 then "premium" else "basic")', true],
+    ['plans[string length(item) < card.limit][1]', true],
     ['if card.limit > 50000 then 100 else 200', true],
     ['for each in [card.limit] return if each > 50000 then "premium" else "basic"', true],
     ['{big: card.limit > 50000, tier: if big then "premium" else "basic"}', true],

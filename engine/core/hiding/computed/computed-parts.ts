@@ -2,13 +2,13 @@
 import { getOrAdd } from '../../../../base/get-or-add.ts';
 import { isContext, ownProperty, type Value } from '../../../../definitions/data/values/value.ts';
 import { partOf, type CallObserver, type CompiledExpression } from '../../../../definitions/feel.ts';
-import { childExpressions, type Expression } from '../../../../definitions/feel/ast.ts';
+import { argumentValues, childExpressions, type Expression } from '../../../../definitions/feel/ast.ts';
 import { isSelection, mentionsOf } from '../../../../definitions/package/sensitive-names.ts';
 
 const SPLITTERS = ['split', 'extract'];
 
 interface Options {
-  /** A value counts too if an `if` has chosen it by a secret. */
+  /** A value counts too if an `if` or a filter has chosen it by a secret. */
   readonly withChoices?: boolean;
   /** Recognises the copies that the tree alone does not show. */
   readonly isCopy?: (node: Expression, value: Value) => boolean;
@@ -30,6 +30,7 @@ export function partsComputedFrom(
     const parts = [tree.consequent, tree.alternative].flatMap((node) => partsOfNode(node, result));
     return options.withChoices && testsSecret(tree.condition, namesSecret) ? [result, ...parts] : parts;
   }
+  if (options.withChoices && filtersOf(tree).some(namesSecret)) return [result];
   if (Array.isArray(result)) {
     const items = result as readonly Value[];
     if (tree.kind === 'list') return tree.items.flatMap((node, index) => partsOfNode(node, items[index]));
@@ -52,28 +53,49 @@ export function partsComputedFrom(
   });
 }
 
-/** Whether an `if` may choose by the value of a secret. A name that the expression declares itself may hold one. */
-export function mayChooseBy(names: readonly string[], expression: CompiledExpression): boolean {
-  const mayRead = (node: Expression): boolean => {
-    const part = partOf(expression, node);
-    return readsOwnName(part, expression) || mentionsAny(names, part);
+/**
+ * Returns the branches of each `if`, and the list of each filter, that may choose by the value of a secret. A name that the
+ * expression declares itself may hold one. The options that name a secret themselves are left out.
+ */
+export function optionsChosenBy(
+  names: readonly string[],
+  expression: CompiledExpression,
+): readonly Expression[] {
+  const namesSecret = (node: Expression): boolean => mentionsAny(names, partOf(expression, node));
+  const mayRead = (node: Expression): boolean =>
+    namesSecret(node) || readsOwnName(partOf(expression, node), expression);
+  const branchesOf = (node: Expression): readonly Expression[] =>
+    node.kind === 'if' ? [node.consequent, node.alternative].flatMap(branchesOf) : [node];
+  const optionsIn = (node: Expression): readonly Expression[] => {
+    if (node.kind === 'if' && testsSecret(node.condition, mayRead))
+      return [...branchesOf(node), ...branchesOf(node).flatMap(optionsIn)];
+    const list = node.kind === 'filter' && namesSecret(node.condition) ? [node.source] : [];
+    return [...list, ...childExpressions(node).flatMap(optionsIn)];
   };
-  const chooses = (node: Expression): boolean =>
-    (node.kind === 'if' && testsSecret(node.condition, mayRead)) || childExpressions(node).some(chooses);
-  return chooses(expression.tree);
+  return optionsIn(expression.tree).filter((node) => node.kind !== 'null' && !namesSecret(node));
+}
+
+/** Returns the conditions and indexes by which a selection filters. */
+function filtersOf(selection: Expression): readonly Expression[] {
+  if (selection.kind === 'filter') return [selection.condition, ...filtersOf(selection.source)];
+  return selection.kind === 'path' ? filtersOf(selection.source) : [];
 }
 
 /** `card = null` tells only whether there is a secret. */
 function testsSecret(condition: Expression, namesSecret: (node: Expression) => boolean): boolean {
-  const isNegation = calleeOf(condition) === 'not';
-  if (isNegation || condition.kind === 'conjunction' || condition.kind === 'disjunction')
-    return childExpressions(condition).some((operand) => testsSecret(operand, namesSecret));
+  const tests = (operand: Expression): boolean => testsSecret(operand, namesSecret);
+  if (condition.kind === 'conjunction' || condition.kind === 'disjunction')
+    return condition.operands.some(tests);
+  if (condition.kind === 'invocation' && calleeOf(condition) === 'not')
+    return argumentValues(condition.arguments).some(tests);
   const sides = condition.kind === 'comparison' ? [condition.left, condition.right] : [];
-  const isNullTest = sides.some(({ kind }) => kind === 'null') && sides.some(isSelection);
+  const isPlace = (side: Expression): boolean =>
+    isSelection(side) && filtersOf(side).every(({ kind }) => kind === 'number');
+  const isNullTest = sides.some(({ kind }) => kind === 'null') && sides.some(isPlace);
   return !isNullTest && namesSecret(condition);
 }
 
-function calleeOf(call: Expression): string {
+export function calleeOf(call: Expression): string {
   return call.kind === 'invocation' && call.callee.kind === 'name' ? call.callee.name : '';
 }
 

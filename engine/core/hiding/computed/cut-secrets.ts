@@ -52,7 +52,7 @@ import {
   piecesIn,
   type Evaluation,
 } from './sendable-results.ts';
-import { addTinySources, chosenTextsOf, notePieces, noteRequestParts, tinyInputsOf } from './tiny-results.ts';
+import { addTinySources, notePieces, noteRequestParts, tinyInputsOf } from './tiny-results.ts';
 
 type Site = Pick<LiveToken, 'scope' | 'elementId'>;
 
@@ -92,7 +92,7 @@ export function noteCutsOfExpression(
   const secretNames = named.filter((name) => !UNPACKING_FUNCTIONS.includes(name) && !isCutter(name));
   if (secretNames.length > 0) noteNamed(cuts, evaluation, secretNames);
   const call = callBeingBuilt(step);
-  if (call !== undefined) noteRequest(call, evaluation, values);
+  if (call !== undefined) noteRequest(call, evaluation);
   else notePieces(cuts, evaluation, expression.templateText === undefined ? [] : paramsAt(site));
   if (secretNames.length > 0) return;
   noteJoins(step, site, expression, find, result);
@@ -100,13 +100,10 @@ export function noteCutsOfExpression(
   if (expression.templateText !== undefined) noteEscaped(cuts, evaluation);
 }
 
-function noteRequest({ token, params }: Call, evaluation: Evaluation, values: () => readonly Value[]): void {
-  const { step, expression } = evaluation;
-  const cuts = cutsAt(step, token);
-  noteRequestParts(cuts, evaluation, params);
-  if (!isInspected(step, expression.tree, values)) return;
-  for (const [text, name] of chosenTextsOf(evaluation, params))
-    if (!cuts.computed.has(text)) shownCutsAt(step, token).computed.set(text, name);
+function noteRequest({ token, params }: Call, evaluation: Evaluation): void {
+  const { step } = evaluation;
+  const chooser = noteRequestParts(cutsAt(step, token), evaluation, params);
+  if (chooser !== null) shownCutsAt(step, token).choosers.add(chooser);
 }
 
 /** A template or a decision reads these secrets under the names of its step's inputs. */
@@ -305,6 +302,7 @@ function noCuts(): CutSecrets {
     computed: new Map(),
     sources: new Map(),
     tinyInRequests: [],
+    choosers: new Set(),
     escaped: [],
     parts: new Map(),
     unpackers: new Set(),

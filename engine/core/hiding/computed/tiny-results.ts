@@ -5,11 +5,10 @@
 import { getOrAdd } from '../../../../base/get-or-add.ts';
 import { isContext, ownProperty, type Value } from '../../../../definitions/data/values/value.ts';
 import { partOf, type CompiledExpression } from '../../../../definitions/feel.ts';
-import { childExpressions, type Expression } from '../../../../definitions/feel/ast.ts';
+import { argumentValues, childExpressions, type Expression } from '../../../../definitions/feel/ast.ts';
 import type { ParamDefinition } from '../../../../definitions/model/messaging.ts';
 import { mentionsOf } from '../../../../definitions/package/sensitive-names.ts';
 import type { LiveScope } from '../../state/live-state.ts';
-import type { NamedValue } from '../../state/snapshot.ts';
 import { isBare } from '../arrivals.ts';
 import type { TinySecret } from '../lookalikes.ts';
 import type { CutSecrets } from '../read-secrets.ts';
@@ -17,8 +16,8 @@ import { namesIn } from '../scope-names.ts';
 import { searchableText } from '../sensitive-values.ts';
 import { TextSearch } from '../text-search.ts';
 import { tinySecretsIn } from '../tiny-secrets.ts';
-import { inputsOf, newTextsOf, textsOf, type Find } from './computation-inputs.ts';
-import { mayChooseBy, mentionsAny, partsComputedFrom } from './computed-parts.ts';
+import { inputsOf, textsOf, type Find } from './computation-inputs.ts';
+import { calleeOf, mentionsAny, optionsChosenBy, partsComputedFrom } from './computed-parts.ts';
 import { madeKeysOf, type Evaluation } from './sendable-results.ts';
 
 /** An expression reads a secret under these names. */
@@ -28,19 +27,25 @@ interface Reads {
   readonly secret: string;
 }
 
-/** Notes the tiny results of an expression that builds a part of a call's request. */
+/**
+ * Notes the tiny results of an expression that builds a part of a call's request.
+ * @returns the name of a secret by which it chooses a longer value, or null. Hiding only that value would tell the choice.
+ */
 export function noteRequestParts(
   cuts: CutSecrets,
   evaluation: Evaluation,
   params: readonly ParamDefinition[],
-): void {
-  const { expression, result } = evaluation;
+): string | null {
+  const { scope, expression, result } = evaluation;
   const reads = readsOf(evaluation, params);
-  if (reads === null) return;
+  if (reads === null) return null;
+  const options = optionsChosenBy(reads.names, expression);
+  const constants = tinyConstantsAmong(options, reads.secret, scope);
   const parts = partsOf(reads.names, evaluation);
   const pieces = tinyPiecesOf(evaluation, reads);
   const key = params.find((param) => param.expression === expression)?.name ?? null;
   const found = [
+    ...constants,
     ...newTinyIn(parts, reads.secret, evaluation),
     ...(pieces.length === 0
       ? []
@@ -48,21 +53,19 @@ export function noteRequestParts(
     ...renamedFieldsIn(expression.tree, result, key, reads, evaluation),
   ];
   for (const each of found) cuts.tinyInRequests.push(each);
+  return constants.length < options.length ? reads.secret : null;
 }
 
-/** Returns the longer texts of a request's part that an `if` may have chosen by a secret. Hiding only those would tell the choice. */
-export function chosenTextsOf(
-  evaluation: Evaluation,
-  params: readonly ParamDefinition[],
-): readonly NamedValue[] {
-  const { scope, expression, find } = evaluation;
-  const reads = readsOf(evaluation, params);
-  if (reads === null || !mayChooseBy(reads.names, expression)) return [];
-  const parts = partsOf(reads.names, evaluation);
-  const keys = madeKeysOf(parts, expression).map((key) => key.slice(0, -1));
-  return newTextsOf([parts, keys], inputsOf(scope, expression, find, true)).flatMap(
-    (text): readonly NamedValue[] => (text.length > 2 ? [[text, reads.secret]] : []),
-  );
+/** Returns the tiny constants among the options, also those that were not chosen, or the hiding would tell the choice. */
+function tinyConstantsAmong(
+  options: readonly Expression[],
+  name: string,
+  scope: LiveScope,
+): readonly TinySecret[] {
+  return options.flatMap((node) => {
+    if (node.kind === 'number') return tinyIn([node.text], name, scope);
+    return node.kind === 'string' || node.kind === 'boolean' ? tinyIn([node.value], name, scope) : [];
+  });
 }
 
 /**
@@ -160,20 +163,36 @@ function newTinyIn(
 ): readonly TinySecret[] {
   const all = tinyIn(parts, name, scope);
   if (all.every(({ field }) => field === null)) return all;
-  const idOf = ({ text, field }: TinySecret): string => JSON.stringify([text, field]);
-  const variables = expression.names.map((each) => find(each) ?? null);
   // A computed field may have replaced one with the same value.
   const written = new Set(writtenKeysOf(expression.tree));
-  const kept = tinyIn(variables, name, scope).filter(({ field }) => field !== null && !written.has(field));
-  const old = new Set(kept.map(idOf));
-  return all.flatMap((each) => (old.has(idOf(each)) ? [] : { ...each, field: null }));
+  const variables = written.has(ANY_KEY) ? [] : expression.names.map((each) => find(each) ?? null);
+  const known = variables.map((value) => tinyFieldsOf(value, name, scope));
+  const isTakenOver = (each: TinySecret): boolean =>
+    each.field !== null && !written.has(each.field) && known.some((ids) => ids.has(idOf(each)));
+  return all.flatMap((each) => (isTakenOver(each) ? [] : { ...each, field: null }));
 }
 
-/** Returns the keys under which the expression may put a computed value. A string may be the key of `context put`. */
-function writtenKeysOf(node: Expression): readonly string[] {
-  if (node.kind === 'string') return [node.value];
+/** Each run of a loop may read the same large table. */
+const fieldsOfObjects = new WeakMap<object, ReadonlySet<string>>();
+
+function tinyFieldsOf(value: Value, name: string, scope: LiveScope): ReadonlySet<string> {
+  if (!Array.isArray(value) && !isContext(value)) return new Set();
+  return getOrAdd(fieldsOfObjects, value, () => new Set(tinyIn([value], name, scope).map(idOf)));
+}
+
+function idOf({ text, field }: TinySecret): string {
+  return JSON.stringify([text, field]);
+}
+
+const ANY_KEY = Symbol('any key');
+
+/** Returns the keys under which the expression may put a computed value. */
+function writtenKeysOf(node: Expression): readonly (string | typeof ANY_KEY)[] {
+  const isPut = node.kind === 'invocation' && calleeOf(node) === 'context put';
+  const put = isPut ? argumentValues(node.arguments).slice(1, 2) : [];
   const entries = node.kind === 'context' ? node.entries : [];
   return [
+    ...put.map((key) => (key.kind === 'string' ? key.value : ANY_KEY)),
     ...entries.flatMap(({ key, value }) => (value.kind === 'path' ? [] : key.name)),
     ...childExpressions(node).flatMap(writtenKeysOf),
   ];
