@@ -37,6 +37,8 @@ export interface CutSecrets {
   readonly tinyInRequests: TinySecret[];
   /** A request has chosen a longer value by the secrets with these names. Only a warning can follow. */
   readonly choosers: Set<string>;
+  /** An expression has computed a key, which may be a transient value (secret-keys.ts). */
+  hasMadeKeys: boolean;
   /** Finds the rendered texts in which a secret is escaped. The rest of the turn takes them for secrets themselves. */
   readonly escaped: SensitiveValues[];
   /** Maps each part that they show to the name of its secret. */

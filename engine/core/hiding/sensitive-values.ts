@@ -31,7 +31,7 @@ export const UNLISTED = 'UNLISTED';
 export const PREFIX_CHARACTERS = 4_096;
 
 /** A key such as an account's number or an e-mail address is no field's name, but a value of its object. */
-const DATA_KEY = /\p{Nd}{6}|[^\s@]@[\p{L}\p{Nd}]/u;
+export const DATA_KEY = /\p{Nd}{6}|[^\s@]@[\p{L}\p{Nd}]/u;
 
 type Purpose = 'view' | 'store';
 

@@ -13,7 +13,7 @@ import { keysIn } from './former-names.ts';
 import type { UnknownValues } from './lookalikes.ts';
 import { MAX_QUOTED_CHARACTERS, NO_NAMES, sentAmong, withinLimit } from './quoted-values.ts';
 import { PREFIX_CHARACTERS, UNLISTED } from './sensitive-values.ts';
-import { MAX_SHORT_CHARACTERS, standsOut } from './short-fields.ts';
+import { listedKey, MAX_SHORT_CHARACTERS, standsOut } from './short-fields.ts';
 import { TextSearch } from './text-search.ts';
 import { isTiny } from './tiny-secrets.ts';
 
@@ -50,7 +50,7 @@ export function asPatterns(values: readonly NamedValue[], holder?: Holder): read
       // A message that quotes a value escapes its quotes and line breaks.
       [text, JSON.stringify(text).slice(1, -1)].map((form): NamedValue => {
         const pattern = patternOf(form.slice(0, MAX_PATTERN_LENGTH));
-        const shape = [pattern, field?.key ?? null, Math.min(form.length, PREFIX_CHARACTERS)];
+        const shape = [pattern, listedKey(field?.key ?? null), Math.min(form.length, PREFIX_CHARACTERS)];
         return [PATTERN + JSON.stringify(holder ? [...shape, holder] : shape), name];
       }),
     );

@@ -31,6 +31,13 @@ const SEPARATORS = [
 /** The patterns look no further than this from a word. */
 const CONTEXT_CHARACTERS = 8;
 
+/** A longer key names no field. The list would cut an entry that has it. */
+const MAX_KEY_CHARACTERS = 200;
+
+export function listedKey(key: string | null): string | null {
+  return key !== null && key.length <= MAX_KEY_CHARACTERS ? key : null;
+}
+
 export function isShort([text]: NamedValue): boolean {
   return text.length < MIN_CHARACTERS;
 }

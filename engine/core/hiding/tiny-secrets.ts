@@ -11,7 +11,7 @@ import type { NamedValue } from '../state/snapshot.ts';
 import { copiedFieldsOf } from './former-names.ts';
 import { sampleLike, type TinySecret } from './lookalikes.ts';
 import { searchableText } from './sensitive-values.ts';
-import { isShort, runsIn, shortValue } from './short-fields.ts';
+import { isShort, listedKey, runsIn, shortValue } from './short-fields.ts';
 import { MIN_CHARACTERS } from './text-search.ts';
 
 export function isTiny(value: NamedValue): boolean {
@@ -86,7 +86,7 @@ export const EMBEDDED = 'EMBEDDED ';
 
 /** When a secret goes, the snapshot lists its shape for as long as an answer may quote it. The value may be transient, and is not kept. */
 export function asFormer({ text, name, field }: TinySecret, kind = FORMER): NamedValue {
-  return [kind + JSON.stringify([sampleLike(text), field]), name];
+  return [kind + JSON.stringify([sampleLike(text), listedKey(field)]), name];
 }
 
 export function formerSecretsIn(listed: readonly NamedValue[], kind = FORMER): readonly TinySecret[] {

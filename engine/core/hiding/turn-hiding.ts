@@ -123,7 +123,7 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
   effects.push(...warningsOf(result, turn, scopes, { unkept, values }));
   let quoted = quotedValuesOf(result, before, candidates, isStrict || parts.length > 0);
   if (isStrict && hasTransientIn(scopes))
-    quoted = withoutSecretKeys(quoted, earlier, { values, computed: turn.cutSecrets?.computed.keys() ?? [] });
+    quoted = withoutSecretKeys(quoted, { ...turn, hasMadeKeys: turn.cutSecrets?.hasMadeKeys === true });
   const quotedValues = withIdlePatterns(quoted, earlier);
   const formerNames = scopes[0] && formerNamesAfter(before, result.snapshot, scopes[0].graph.process);
   const snapshot = {

@@ -176,6 +176,9 @@ describe('a tiny result of a secret', () => {
     'a choice by whether there is none': { v: '=if not(null = card) then "B" else "N"' },
     'the fields of an ordinary object': { v: '=context put(box, "pan", card.number)' },
     'a field under another key': { mm: '=card.month' },
+    'a choice by an ordinary entry': {
+      v: '={pan: card.number, sum: order.amount, sca: if sum > 30 then true else false}',
+    },
     'a choice by ordinary data': { v: '=if order.amount > 5 then "B" else card.number' },
     'a long result of a tiny one': { v: '=if substring(card.number, 1, 1) = "4" then "visa" else "other"' },
   }))
@@ -217,6 +220,7 @@ describe('a tiny result of a secret', () => {
     ['if [box][tries > card.limit][1] = null then "Y" else "N"', { echo: 'Y' }],
     ['"tier=" + (if card.limit > 50000 then "H" else "L")', { echo: 'H' }],
     ['if card.limit > 50000 then 495 else 0', { tries: 1 }],
+    ['context merge([order, {lane: [box][tries < card.limit][1].lane}])', { echo: 'B' }],
     ['card.month', { v: 11 }],
     ['string(card.month)', { v: '11' }],
     ['{all: [{mm: card.month}]}', { mm: 11 }],
@@ -240,13 +244,18 @@ describe('a tiny result of a secret', () => {
       ['card.number', /49297183/],
       ['substring(card.number, 1, 12)', /49297183/],
       ['"k" + card.holder', /okafor/i],
-      ['substring(card.holder, 1, 4)', /okaf/i],
+      ['"k_" + substring(card.holder, 1, 2)', /k_ok/i],
+      ['token', /tok-abcdefgh/],
     ] as const)
       for (const value of ['true', '"2027"', '"739"'])
         test(`stores no transient secret that is in the key ${key} of ${value} in ${where}`, async () => {
-          const declared = { ...declaredAs(true), box: { transient: true } };
-          const v = `context put({}, ${key}, ${value})`;
-          const { id } = await begin((call) => stepsOf(call, v), { card: CARD, declared });
+          const declared = { ...declaredAs(true), box: { transient: true }, token: { transient: true } };
+          const v = `context put({pan: card.number}, ${key}, ${value})`;
+          const { id } = await begin((call) => stepsOf(call, v), {
+            card: CARD,
+            declared,
+            given: { token: 'tok-abcdefgh' },
+          });
           assert.doesNotMatch(await stored(id), secret);
         });
 
@@ -262,6 +271,28 @@ describe('a tiny result of a secret', () => {
       assert.deepEqual(paid, { note: WITHHELD });
     });
 
+  test('hides a code after its key, although another variable is transient', async () => {
+    const stepsOf = (call) => [pay(call, 'card'), { set: { card: null } }];
+    const declared = { ...declaredAs(false), other: { transient: true } };
+    const card = { number: CARD.number, verifyBy: 'cvc', cvc: 739 };
+    assert.deepEqual(await shown(stepsOf, [{ note: 'CVC739' }], { card, declared }), { note: WITHHELD });
+  });
+
+  test('keeps the name of a field that has another value in it', async () => {
+    const card = { type: 'card', card_year: 2027, card_month: 11 };
+    const answer = { ref: 'INV-2031-0007', tries: 3 };
+    assert.deepEqual(await shown((call) => [pay(call, 'card')], [answer], { card, transient: true }), answer);
+  });
+
+  test('takes an answer although a transient secret has huge keys', async () => {
+    const card = { ['a'.repeat(300_000)]: 1, ['b'.repeat(300_000)]: 'gold' };
+    const paid = await shown((call) => [pay(call, 'card')], [{ ref: ORDINARY.ref }], {
+      card,
+      transient: true,
+    });
+    assert.deepEqual(Object.keys(paid), ['ref']);
+  });
+
   const warningsOf = (id) =>
     readers.engine.log.lines
       .filter((line) => line.includes('secret.computed') && line.includes(id))
@@ -274,6 +305,8 @@ describe('a tiny result of a secret', () => {
     ['if card.limit > 50000 then 0 else 495', true],
     ['"tier=" + (if card.limit > 50000 then "premium" else "basic")', true],
     ['plans[string length(item) < card.limit][1]', true],
+    ['for each in [card] return plans[string length(item) < each.limit][1]', true],
+    ['{pan: card.number, all: for each in plans return if each = "basic" then "low" else "high"}', false],
     ['if card.limit > 50000 then 100 else 200', true],
     ['for each in [card.limit] return if each > 50000 then "premium" else "basic"', true],
     ['{big: card.limit > 50000, tier: if big then "premium" else "basic"}', true],

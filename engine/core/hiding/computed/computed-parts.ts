@@ -2,7 +2,12 @@
 import { getOrAdd } from '../../../../base/get-or-add.ts';
 import { isContext, ownProperty, type Value } from '../../../../definitions/data/values/value.ts';
 import { partOf, type CallObserver, type CompiledExpression } from '../../../../definitions/feel.ts';
-import { argumentValues, childExpressions, type Expression } from '../../../../definitions/feel/ast.ts';
+import {
+  argumentValues,
+  childExpressions,
+  type Expression,
+  type Identifier,
+} from '../../../../definitions/feel/ast.ts';
 import { isSelection, mentionsOf } from '../../../../definitions/package/sensitive-names.ts';
 
 const SPLITTERS = ['split', 'extract'];
@@ -53,21 +58,48 @@ export function partsComputedFrom(
   });
 }
 
-/**
- * Returns the branches of each `if`, and the list of each filter, that may choose by the value of a secret. A name that the
- * expression declares itself may hold one. The options that name a secret themselves are left out.
- */
+const optionsOfTrees = new WeakMap<Expression, Map<string, readonly Expression[]>>();
+
+/** Returns the branches of each `if`, and the list of each filter, that chooses by the value of a secret, unless they name one too. */
 export function optionsChosenBy(
   names: readonly string[],
   expression: CompiledExpression,
 ): readonly Expression[] {
-  const namesSecret = (node: Expression): boolean => mentionsAny(names, partOf(expression, node));
-  const mayRead = (node: Expression): boolean =>
-    namesSecret(node) || readsOwnName(partOf(expression, node), expression);
+  const known = getOrAdd(optionsOfTrees, expression.tree, () => new Map<string, readonly Expression[]>());
+  return getOrAdd(known, JSON.stringify(names), () =>
+    findOptions(withLocalNames(names, expression), expression),
+  );
+}
+
+/** Adds the names that the expression itself gives to a secret, or to what it computes from one. */
+function withLocalNames(names: readonly string[], expression: CompiledExpression): readonly string[] {
+  const all = [...names];
+  const bind = ({ name }: Identifier, values: readonly Expression[]): void => {
+    for (const value of values) visit(value);
+    if (values.some((tree) => mentionsAny(all, { ...expression, tree }))) all.push(name);
+  };
+  function visit(node: Expression): void {
+    if (node.kind === 'context') for (const { key, value } of node.entries) bind(key, [value]);
+    else if (node.kind === 'for' || node.kind === 'quantified') {
+      for (const { variable, domain } of node.iterations)
+        bind(variable, domain.kind === 'iteration-range' ? [domain.start, domain.end] : [domain]);
+      visit(node.kind === 'for' ? node.body : node.condition);
+    } else {
+      // A function may be called with anything.
+      if (node.kind === 'function') all.push(...node.parameters.map(({ name }) => name.name));
+      for (const child of childExpressions(node)) visit(child);
+    }
+  }
+  visit(expression.tree);
+  return all;
+}
+
+function findOptions(names: readonly string[], expression: CompiledExpression): readonly Expression[] {
+  const namesSecret = (tree: Expression): boolean => mentionsAny(names, { ...expression, tree });
   const branchesOf = (node: Expression): readonly Expression[] =>
     node.kind === 'if' ? [node.consequent, node.alternative].flatMap(branchesOf) : [node];
   const optionsIn = (node: Expression): readonly Expression[] => {
-    if (node.kind === 'if' && testsSecret(node.condition, mayRead))
+    if (node.kind === 'if' && testsSecret(node.condition, namesSecret))
       return [...branchesOf(node), ...branchesOf(node).flatMap(optionsIn)];
     const list = node.kind === 'filter' && namesSecret(node.condition) ? [node.source] : [];
     return [...list, ...childExpressions(node).flatMap(optionsIn)];
@@ -97,10 +129,6 @@ function testsSecret(condition: Expression, namesSecret: (node: Expression) => b
 
 export function calleeOf(call: Expression): string {
   return call.kind === 'invocation' && call.callee.kind === 'name' ? call.callee.name : '';
-}
-
-function readsOwnName(part: CompiledExpression, whole: CompiledExpression): boolean {
-  return part.names.some((name) => !whole.names.includes(name));
 }
 
 export function mentionsAny(names: readonly string[], expression: CompiledExpression): boolean {
@@ -136,9 +164,10 @@ export class CallResults {
     expression: CompiledExpression,
     readsSecret: CallTest,
   ): readonly (readonly [call: CompiledExpression, texts: ReadonlySet<string>])[] {
+    const isOwn = (name: string): boolean => !expression.names.includes(name);
     return [...this.#byCall].flatMap(([call, texts]) => {
       const part = partOf(expression, call);
-      return readsOwnName(part, expression) || readsSecret(part) ? [[part, texts] as const] : [];
+      return part.names.some(isOwn) || readsSecret(part) ? [[part, texts] as const] : [];
     });
   }
 }

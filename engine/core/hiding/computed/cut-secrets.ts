@@ -44,6 +44,7 @@ import {
   type Input,
 } from './computation-inputs.ts';
 import type { CallResults } from './computed-parts.ts';
+import { KEY_MAKERS, makesKeys } from './secret-keys.ts';
 import {
   addSources,
   noteCopies,
@@ -85,6 +86,7 @@ export function noteCutsOfExpression(
   const named = [...namesIn(scope)].filter((name) => mentions.has(name));
   noteInherited(step, scope, named);
   const evaluation = { step, scope, expression, find, result, calls };
+  cuts.hasMadeKeys ||= makesKeys(expression, result);
   noteCopies(cuts, evaluation);
   const given = expression.templateText === undefined && typeof result !== 'string' ? [] : namesGivenAt(site);
   if (given.length > 0) noteSources(cuts, evaluation, [], given);
@@ -257,6 +259,7 @@ export function noteCutsOfDecision(
   const names = [...[...readNames].filter((name) => hidden.has(name)), ...namesGivenAt(site)];
   addSources(cuts, newTextsOf(result, allInputs), allInputs, names);
   addTinySources(cuts, result, tinyInputsOf(paramsAt(site), scope, lookup));
+  cuts.hasMadeKeys ||= calledIn(decision, KEY_MAKERS).length > 0;
   noteUnpackers(cuts, calledIn(decision, UNPACKING_FUNCTIONS), inputs);
   noteInherited(
     step,
@@ -303,6 +306,7 @@ function noCuts(): CutSecrets {
     sources: new Map(),
     tinyInRequests: [],
     choosers: new Set(),
+    hasMadeKeys: false,
     escaped: [],
     parts: new Map(),
     unpackers: new Set(),

@@ -27,9 +27,8 @@ import {
 } from './computation-inputs.ts';
 import { mentionsAny, partsComputedFrom, type CallResults } from './computed-parts.ts';
 import { keyTextsOf } from './holders.ts';
+import { KEY_MAKERS } from './secret-keys.ts';
 import { SourceMemo } from './source-memo.ts';
-
-const KEY_MAKERS = ['context', 'context put'];
 
 export interface Evaluation {
   readonly step: Step;

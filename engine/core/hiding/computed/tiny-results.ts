@@ -18,6 +18,7 @@ import { TextSearch } from '../text-search.ts';
 import { tinySecretsIn } from '../tiny-secrets.ts';
 import { inputsOf, textsOf, type Find } from './computation-inputs.ts';
 import { calleeOf, mentionsAny, optionsChosenBy, partsComputedFrom } from './computed-parts.ts';
+import { makesKeys } from './secret-keys.ts';
 import { madeKeysOf, type Evaluation } from './sendable-results.ts';
 
 /** An expression reads a secret under these names. */
@@ -165,7 +166,7 @@ function newTinyIn(
   if (all.every(({ field }) => field === null)) return all;
   // A computed field may have replaced one with the same value.
   const written = new Set(writtenKeysOf(expression.tree));
-  const variables = written.has(ANY_KEY) ? [] : expression.names.map((each) => find(each) ?? null);
+  const variables = makesKeys(expression, parts) ? [] : expression.names.map((each) => find(each) ?? null);
   const known = variables.map((value) => tinyFieldsOf(value, name, scope));
   const isTakenOver = (each: TinySecret): boolean =>
     each.field !== null && !written.has(each.field) && known.some((ids) => ids.has(idOf(each)));
@@ -184,18 +185,21 @@ function idOf({ text, field }: TinySecret): string {
   return JSON.stringify([text, field]);
 }
 
-const ANY_KEY = Symbol('any key');
-
 /** Returns the keys under which the expression may put a computed value. */
-function writtenKeysOf(node: Expression): readonly (string | typeof ANY_KEY)[] {
+function writtenKeysOf(node: Expression): readonly string[] {
   const isPut = node.kind === 'invocation' && calleeOf(node) === 'context put';
   const put = isPut ? argumentValues(node.arguments).slice(1, 2) : [];
   const entries = node.kind === 'context' ? node.entries : [];
   return [
-    ...put.map((key) => (key.kind === 'string' ? key.value : ANY_KEY)),
-    ...entries.flatMap(({ key, value }) => (value.kind === 'path' ? [] : key.name)),
+    ...put.flatMap((key) => (key.kind === 'string' ? key.value : [])),
+    ...entries.flatMap(({ key, value }) => (isPath(value) ? [] : key.name)),
     ...childExpressions(node).flatMap(writtenKeysOf),
   ];
+}
+
+/** A filter may choose by a secret, so only a path without one surely copies. */
+function isPath(node: Expression): boolean {
+  return node.kind === 'path' && (node.source.kind === 'name' || isPath(node.source));
 }
 
 /** An answer may repeat `isVip: customer.vip` under the request's key, which does not name the field. */
