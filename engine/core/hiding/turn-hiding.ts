@@ -14,7 +14,7 @@ import { showsCopy, type Copies } from './copies.ts';
 import { formerNamesAfter, hidingProcessOf } from './former-names.ts';
 import { withHiddenScalars } from './hidden-payloads.ts';
 import { WITHHELD_TEXT } from './hidden-spans.ts';
-import { byShape, byValue, ShortWords } from './lookalikes.ts';
+import { byShape, byValue, ShortWords, THREE_LETTERS } from './lookalikes.ts';
 import { OrdinaryData } from './ordinary-data.ts';
 import { NO_QUOTATIONS, quotationsOf, type Quotations } from './outside-quotations.ts';
 import {
@@ -122,8 +122,7 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
   const effects = result.effects.map((effect) => hiddenEffect(effect, hiding));
   effects.push(...warningsOf(result, turn, scopes, { unkept, values }));
   let quoted = quotedValuesOf(result, before, candidates, isStrict || parts.length > 0);
-  if (isStrict && hasTransientIn(scopes))
-    quoted = withoutSecretKeys(quoted, { ...turn, hasMadeKeys: turn.cutSecrets?.hasMadeKeys === true });
+  if (isStrict && hasTransientIn(scopes)) quoted = withoutSecretKeys(quoted, turn, values);
   const quotedValues = withIdlePatterns(quoted, earlier);
   const formerNames = scopes[0] && formerNamesAfter(before, result.snapshot, scopes[0].graph.process);
   const snapshot = {
@@ -406,12 +405,21 @@ function candidatesIn(
       [...ordinary.secretsAmong(storable.collected(shared)), ...(suspectTexts ?? [])],
       effects,
     ),
-    unkept: sentAmong(ordinary.secretsAmong(unstorable.collected(shared)), effects),
+    unkept: sentAmong(withShortWords(ordinary.secretsAmong(unstorable.collected(shared)), ordinary), effects),
     suspects: before.quotedValues?.some(isPattern) === true ? (suspectTexts ?? []) : null,
     inParts: ordinary.secretsAmong(inParts.collected(shared)),
     // Former names do not count, so their values stay listed for a replica that does not know them.
     rootNames: scopes[0] === undefined ? NO_NAMES : namesOf(scopes[0].graph.process),
   };
+}
+
+/** A field of three letters is hidden by its value and has no shape. So a transient one needs a pattern, as longer ones do. */
+function withShortWords(values: readonly NamedValue[], ordinary: OrdinaryData): readonly NamedValue[] {
+  return values.map((value) => {
+    const [text, name, field] = value;
+    const isWord = field !== undefined && THREE_LETTERS.test(text) && !ordinary.isOrdinaryWord(text);
+    return isWord ? [text, name, { key: field.key }] : value;
+  });
 }
 
 /** Leaves out the keys that an earlier turn has listed, or each turn of a wide loop would index and search for them all. */

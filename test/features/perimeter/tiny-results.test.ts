@@ -179,6 +179,8 @@ describe('a tiny result of a secret', () => {
     'a choice by an ordinary entry': {
       v: '={pan: card.number, sum: order.amount, sca: if sum > 30 then true else false}',
     },
+    'a copy from a list': { v: '=context merge([box, {pan: card.number, isNew: box.isNew}])' },
+    'named arguments': { v: '=context put(value: card.number, context: box, key: "pan")' },
     'a choice by ordinary data': { v: '=if order.amount > 5 then "B" else card.number' },
     'a long result of a tiny one': { v: '=if substring(card.number, 1, 1) = "4" then "visa" else "other"' },
   }))
@@ -271,6 +273,30 @@ describe('a tiny result of a secret', () => {
       assert.deepEqual(paid, { note: WITHHELD });
     });
 
+  for (const v of [
+    'context put(context: {}, value: "AB", key: card.holder)',
+    '{f: context put, r: f({}, card.holder, true)}.r',
+    'context put(card.seen, card.holder, true)',
+  ])
+    test(`stores no transient secret that is a key of ${v}`, async () => {
+      const declared = { ...declaredAs(true), box: { transient: true } };
+      const card = { ...CARD, seen: v.includes('seen') ? { Okafor: false } : {} };
+      const { id } = await begin((call) => [{ set: { box: `=${v}` } }, pay(call, 'box')], { card, declared });
+      assert.match(await stored(id), /FORMER/);
+      assert.doesNotMatch(await stored(id), /okafor/i);
+    });
+
+  for (const transient of [true, false])
+    test(`hides a field of three letters, unless the input has it too, with transient: ${transient}`, async () => {
+      const stepsOf = (call) => [pay(call, '{card: card, buyer: buyer}')];
+      const answer = { name: 'Bob', note: 'Bob is unknown', ref: 4711 };
+      const card = { number: CARD.number, name: 'Bob' };
+      const paid = await shown(stepsOf, [answer], { card, transient, given: { buyer: 'Ingrid' } });
+      assert.doesNotMatch(JSON.stringify(paid), /Bob/);
+      assert.equal(paid.ref, 4711);
+      assert.deepEqual(await shown(stepsOf, [answer], { card, transient, given: { buyer: 'Bob' } }), answer);
+    });
+
   test('hides a code after its key, although another variable is transient', async () => {
     const stepsOf = (call) => [pay(call, 'card'), { set: { card: null } }];
     const declared = { ...declaredAs(false), other: { transient: true } };
@@ -312,6 +338,7 @@ describe('a tiny result of a secret', () => {
     ['{big: card.limit > 50000, tier: if big then "premium" else "basic"}', true],
     ['if card.limit > 50000 then "H" else "L"', false],
     ['if card.limit > 50000 then substring(card.number, 2) else card.number', false],
+    ['{amount: card.limit, tier: if order.amount > 30 then "premium" else "basic"}', false],
     ['if card != null then "premium" else "basic"', false],
     ['if order.amount > 5 then "premium" else substring(card.number, 2)', false],
   ] as const)

@@ -28,9 +28,9 @@ export function partsComputedFrom(
 ): readonly Value[] {
   const { tree } = expression;
   const secretNames = [...names];
-  const namesSecret = (node: Expression): boolean => mentionsAny(secretNames, { ...expression, tree: node });
+  const namesSecret = (node: Expression): boolean => mentionsAny(secretNames, withTree(expression, node));
   const partsOfNode = (node: Expression, value: Value = null): readonly Value[] =>
-    namesSecret(node) ? partsComputedFrom(secretNames, { ...expression, tree: node }, value, options) : [];
+    namesSecret(node) ? partsComputedFrom(secretNames, withTree(expression, node), value, options) : [];
   if (tree.kind === 'if') {
     const parts = [tree.consequent, tree.alternative].flatMap((node) => partsOfNode(node, result));
     return options.withChoices && testsSecret(tree.condition, namesSecret) ? [result, ...parts] : parts;
@@ -67,16 +67,22 @@ export function optionsChosenBy(
 ): readonly Expression[] {
   const known = getOrAdd(optionsOfTrees, expression.tree, () => new Map<string, readonly Expression[]>());
   return getOrAdd(known, JSON.stringify(names), () =>
-    findOptions(withLocalNames(names, expression), expression),
+    findOptions(expression.tree, secretTestOf(names, expression)),
   );
 }
 
-/** Adds the names that the expression itself gives to a secret, or to what it computes from one. */
-function withLocalNames(names: readonly string[], expression: CompiledExpression): readonly string[] {
-  const all = [...names];
+/** Returns a test that also knows the names which the expression itself gives to a secret, or to what it computes from one. */
+function secretTestOf(
+  names: readonly string[],
+  expression: CompiledExpression,
+): (node: Expression) => boolean {
+  const locals = new Set<string>();
+  const namesSecret = (node: Expression): boolean =>
+    mentionsAny(names, withTree(expression, node)) ||
+    (locals.size > 0 && partOf(expression, node).names.some((name) => locals.has(name)));
   const bind = ({ name }: Identifier, values: readonly Expression[]): void => {
     for (const value of values) visit(value);
-    if (values.some((tree) => mentionsAny(all, { ...expression, tree }))) all.push(name);
+    if (values.some(namesSecret)) locals.add(name);
   };
   function visit(node: Expression): void {
     if (node.kind === 'context') for (const { key, value } of node.entries) bind(key, [value]);
@@ -86,16 +92,15 @@ function withLocalNames(names: readonly string[], expression: CompiledExpression
       visit(node.kind === 'for' ? node.body : node.condition);
     } else {
       // A function may be called with anything.
-      if (node.kind === 'function') all.push(...node.parameters.map(({ name }) => name.name));
+      if (node.kind === 'function') for (const { name } of node.parameters) locals.add(name.name);
       for (const child of childExpressions(node)) visit(child);
     }
   }
   visit(expression.tree);
-  return all;
+  return namesSecret;
 }
 
-function findOptions(names: readonly string[], expression: CompiledExpression): readonly Expression[] {
-  const namesSecret = (tree: Expression): boolean => mentionsAny(names, { ...expression, tree });
+function findOptions(tree: Expression, namesSecret: (node: Expression) => boolean): readonly Expression[] {
   const branchesOf = (node: Expression): readonly Expression[] =>
     node.kind === 'if' ? [node.consequent, node.alternative].flatMap(branchesOf) : [node];
   const optionsIn = (node: Expression): readonly Expression[] => {
@@ -104,13 +109,19 @@ function findOptions(names: readonly string[], expression: CompiledExpression): 
     const list = node.kind === 'filter' && namesSecret(node.condition) ? [node.source] : [];
     return [...list, ...childExpressions(node).flatMap(optionsIn)];
   };
-  return optionsIn(expression.tree).filter((node) => node.kind !== 'null' && !namesSecret(node));
+  return optionsIn(tree).filter((node) => node.kind !== 'null' && !namesSecret(node));
 }
 
 /** Returns the conditions and indexes by which a selection filters. */
 function filtersOf(selection: Expression): readonly Expression[] {
   if (selection.kind === 'filter') return [selection.condition, ...filtersOf(selection.source)];
   return selection.kind === 'path' ? filtersOf(selection.source) : [];
+}
+
+/** Whether the node only names a place in a variable, as `cards[1].month` does. */
+export function isPlace(node: Expression): boolean {
+  if (node.kind === 'filter') return node.condition.kind === 'number' && isPlace(node.source);
+  return node.kind === 'path' ? isPlace(node.source) : node.kind === 'name';
 }
 
 /** `card = null` tells only whether there is a secret. */
@@ -121,14 +132,19 @@ function testsSecret(condition: Expression, namesSecret: (node: Expression) => b
   if (condition.kind === 'invocation' && calleeOf(condition) === 'not')
     return argumentValues(condition.arguments).some(tests);
   const sides = condition.kind === 'comparison' ? [condition.left, condition.right] : [];
-  const isPlace = (side: Expression): boolean =>
-    isSelection(side) && filtersOf(side).every(({ kind }) => kind === 'number');
   const isNullTest = sides.some(({ kind }) => kind === 'null') && sides.some(isPlace);
   return !isNullTest && namesSecret(condition);
 }
 
 export function calleeOf(call: Expression): string {
   return call.kind === 'invocation' && call.callee.kind === 'name' ? call.callee.name : '';
+}
+
+const expressionsOfNodes = new WeakMap<Expression, CompiledExpression>();
+
+/** Returns the same object for a node each time, so that its mentions are collected only once. */
+function withTree(expression: CompiledExpression, tree: Expression): CompiledExpression {
+  return getOrAdd(expressionsOfNodes, tree, () => ({ ...expression, tree }));
 }
 
 export function mentionsAny(names: readonly string[], expression: CompiledExpression): boolean {

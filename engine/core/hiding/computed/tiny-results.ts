@@ -5,7 +5,7 @@
 import { getOrAdd } from '../../../../base/get-or-add.ts';
 import { isContext, ownProperty, type Value } from '../../../../definitions/data/values/value.ts';
 import { partOf, type CompiledExpression } from '../../../../definitions/feel.ts';
-import { argumentValues, childExpressions, type Expression } from '../../../../definitions/feel/ast.ts';
+import { childExpressions, type Expression } from '../../../../definitions/feel/ast.ts';
 import type { ParamDefinition } from '../../../../definitions/model/messaging.ts';
 import { mentionsOf } from '../../../../definitions/package/sensitive-names.ts';
 import type { LiveScope } from '../../state/live-state.ts';
@@ -17,8 +17,8 @@ import { searchableText } from '../sensitive-values.ts';
 import { TextSearch } from '../text-search.ts';
 import { tinySecretsIn } from '../tiny-secrets.ts';
 import { inputsOf, textsOf, type Find } from './computation-inputs.ts';
-import { calleeOf, mentionsAny, optionsChosenBy, partsComputedFrom } from './computed-parts.ts';
-import { makesKeys } from './secret-keys.ts';
+import { isPlace, mentionsAny, optionsChosenBy, partsComputedFrom } from './computed-parts.ts';
+import { keyPutBy, makesKeys } from './secret-keys.ts';
 import { madeKeysOf, type Evaluation } from './sendable-results.ts';
 
 /** An expression reads a secret under these names. */
@@ -187,19 +187,10 @@ function idOf({ text, field }: TinySecret): string {
 
 /** Returns the keys under which the expression may put a computed value. */
 function writtenKeysOf(node: Expression): readonly string[] {
-  const isPut = node.kind === 'invocation' && calleeOf(node) === 'context put';
-  const put = isPut ? argumentValues(node.arguments).slice(1, 2) : [];
   const entries = node.kind === 'context' ? node.entries : [];
-  return [
-    ...put.flatMap((key) => (key.kind === 'string' ? key.value : [])),
-    ...entries.flatMap(({ key, value }) => (isPath(value) ? [] : key.name)),
-    ...childExpressions(node).flatMap(writtenKeysOf),
-  ];
-}
-
-/** A filter may choose by a secret, so only a path without one surely copies. */
-function isPath(node: Expression): boolean {
-  return node.kind === 'path' && (node.source.kind === 'name' || isPath(node.source));
+  const computed = entries.filter(({ value }) => value.kind !== 'path' || !isPlace(value));
+  const own = [keyPutBy(node), ...computed.map(({ key }) => key.name)];
+  return [...own.filter((key) => key !== null), ...childExpressions(node).flatMap(writtenKeysOf)];
 }
 
 /** An answer may repeat `isVip: customer.vip` under the request's key, which does not name the field. */
