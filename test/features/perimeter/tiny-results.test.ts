@@ -223,6 +223,7 @@ describe('a tiny result of a secret', () => {
     ['"tier=" + (if card.limit > 50000 then "H" else "L")', { echo: 'H' }],
     ['if card.limit > 50000 then 495 else 0', { tries: 1 }],
     ['context merge([order, {lane: [box][tries < card.limit][1].lane}])', { echo: 'B' }],
+    ['if card.limit > 50000 then {lane: box.lane} else {}', { echo: 'B' }],
     ['card.month', { v: 11 }],
     ['string(card.month)', { v: '11' }],
     ['{all: [{mm: card.month}]}', { mm: 11 }],

@@ -47,7 +47,10 @@ export function noteRequestParts(
   const key = params.find((param) => param.expression === expression)?.name ?? null;
   const found = [
     ...constants,
-    ...newTinyIn(parts, reads.secret, evaluation),
+    // A field that a secret has chosen tells something, even if it is copied.
+    ...(options.length > 0
+      ? withoutKeys(tinyIn(parts, reads.secret, scope))
+      : newTinyIn(parts, reads.secret, evaluation)),
     ...(pieces.length === 0
       ? []
       : searchFor(pieces)(textsOf([parts, madeKeysOf(parts, expression)]).join('\0'))),
@@ -156,7 +159,7 @@ function isShortCopy(part: CompiledExpression, text: string, { scope, find }: Co
   return input.others.has(text) || input.fields[0]?.[0] === text;
 }
 
-/** Leaves out the fields that an object has taken over from a variable. No key is kept, because it may be data. */
+/** Leaves out the fields that an object has taken over from a variable. */
 function newTinyIn(
   parts: readonly Value[],
   name: string,
@@ -170,7 +173,12 @@ function newTinyIn(
   const known = variables.map((value) => tinyFieldsOf(value, name, scope));
   const isTakenOver = (each: TinySecret): boolean =>
     each.field !== null && !written.has(each.field) && known.some((ids) => ids.has(idOf(each)));
-  return all.flatMap((each) => (isTakenOver(each) ? [] : { ...each, field: null }));
+  return withoutKeys(all.filter((each) => !isTakenOver(each)));
+}
+
+/** An answer may repeat a result under any key, and the result's own key may be data. */
+function withoutKeys(values: readonly TinySecret[]): readonly TinySecret[] {
+  return values.map((each) => ({ ...each, field: null }));
 }
 
 /** Each run of a loop may read the same large table. */
