@@ -6,7 +6,6 @@ import { unescape } from 'node:querystring';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { parseExactJson } from '../../definitions/data/values/exact-json.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
-import type { CompiledExpression } from '../../definitions/feel.ts';
 import { sendsOf } from '../../definitions/model/channel-uses.ts';
 import { partsOfConnector, URL_HEADER } from '../../definitions/model/connector.ts';
 import type { FlowNode, ServiceTask } from '../../definitions/model/model.ts';
@@ -19,6 +18,7 @@ import {
   namesComputedFrom,
 } from '../../definitions/package/sensitive-names.ts';
 import { leavesOf } from '../core/hiding/arrivals.ts';
+import { mentionsAny } from '../core/hiding/computed/computed-parts.ts';
 import {
   joinedCodesOf,
   lookalikesOf,
@@ -160,7 +160,7 @@ function textsFrom(names: readonly string[], content: Content, model: PackageMod
   const parts = new SensitiveValues({ findsShort: true });
   const isUnmapped =
     sourceOfReshaped(content, model, names) !== undefined ||
-    nodes.flatMap(sendsOf).some((send) => send.body !== null && mentionsAny(send.body, names));
+    nodes.flatMap(sendsOf).some((send) => send.body !== null && mentionsAny(names, send.body));
   if (isUnmapped) parts.collect([body, outside], new Set(), names[0]);
   const calls = nodes.filter((node) => 'implementation' in node);
   return partsFrom(names, calls, content, parts);
@@ -307,7 +307,7 @@ function readsField(request: SentRequest, model: PackageModel, keys: readonly st
   const { hiddenNames } = summaryOf(model);
   const nodes = nodesOf(request, model);
   const params = nodes.flatMap((node) => ('implementation' in node ? node.params : []));
-  const copies = params.filter(({ expression }) => mentionsAny(expression, hiddenNames));
+  const copies = params.filter(({ expression }) => mentionsAny(hiddenNames, expression));
   const names = [...hiddenNames, ...copies.map(({ name }) => name)];
   const connector = model.channels.get(request.channel)?.connector;
   return [
@@ -316,7 +316,7 @@ function readsField(request: SentRequest, model: PackageModel, keys: readonly st
     ...(connector ? partsOfConnector(connector) : []),
   ].some(
     (part) =>
-      part !== null && typeof part !== 'string' && mentionsAny(part, keys) && mentionsAny(part, names),
+      part !== null && typeof part !== 'string' && mentionsAny(keys, part) && mentionsAny(names, part),
   );
 }
 
@@ -364,18 +364,14 @@ function partsFrom(
   parts = new SensitiveValues({ findsKeys }),
 ): readonly NamedValue[] {
   const headerNames = nodes
-    .flatMap(({ headers }) => headers.filter(({ value }) => mentionsAny(value, names)))
+    .flatMap(({ headers }) => headers.filter(({ value }) => mentionsAny(names, value)))
     .flatMap(({ name }) => [name, name.toLowerCase()]);
   const inputs = nodes.flatMap(({ params }) =>
-    params.filter(({ expression }) => mentionsAny(expression, names)),
+    params.filter(({ expression }) => mentionsAny(names, expression)),
   );
   parts.collect(body, new Set([...names, ...inputs.map(({ name }) => name)]));
   parts.collect(request.headers, new Set(headerNames));
   return parts.collected();
-}
-
-function mentionsAny(expression: CompiledExpression, names: readonly string[]): boolean {
-  return names.some((name) => mentionsOf(expression).has(name));
 }
 
 function pathAndQueryOf({ headers }: SentRequest): readonly string[] {

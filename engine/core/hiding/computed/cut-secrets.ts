@@ -53,7 +53,7 @@ import {
   piecesIn,
   type Evaluation,
 } from './sendable-results.ts';
-import { addTinySources, notePieces, noteRequestParts, tinyInputsOf } from './tiny-results.ts';
+import { addTinySources, notePieces, noteRequestParts, secretNamesIn, tinyInputsOf } from './tiny-results.ts';
 
 type Site = Pick<LiveToken, 'scope' | 'elementId'>;
 
@@ -83,7 +83,7 @@ export function noteCutsOfExpression(
   ];
   if (!mayHaveSecrets(scope) && !isInspected(step, expression, values)) return;
   const cuts = cutsAt(step, site);
-  const named = [...namesIn(scope)].filter((name) => mentions.has(name));
+  const named = secretNamesIn(expression, scope);
   noteInherited(step, scope, named);
   const evaluation = { step, scope, expression, find, result, calls };
   cuts.hasMadeKeys ||= makesKeys(expression, result);

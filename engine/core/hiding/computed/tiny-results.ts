@@ -124,7 +124,7 @@ function readsOf({ scope, expression }: Evaluation, params: readonly ParamDefini
   return secret === undefined ? null : { names: [...named, ...inputs.map(({ name }) => name)], secret };
 }
 
-function secretNamesIn(expression: CompiledExpression, scope: LiveScope): readonly string[] {
+export function secretNamesIn(expression: CompiledExpression, scope: LiveScope): readonly string[] {
   const mentions = mentionsOf(expression);
   return [...namesIn(scope)].filter((name) => mentions.has(name));
 }
