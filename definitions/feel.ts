@@ -50,6 +50,8 @@ export interface CompiledExpression {
   readonly templateReads?: readonly TemplateRead[];
   /** A template's own text, without the values that it fills in. */
   readonly templateText?: string;
+  /** A template's blocks and look-ups, each as an `if` or a filter over the texts and fields that it may write. */
+  readonly templateChoices?: readonly Expression[];
   /** A stylesheet writes the values at these paths. Of an object, it joins all the values without their keys. */
   readonly joinedPaths?: readonly (readonly string[])[];
   /**

@@ -26,6 +26,8 @@ const TINY_SHOWN = `${TINY_SECRET}; use edition 6, or declare each variable that
 const TINY_HIDDEN = `${TINY_SECRET}, so texts and results that look like it are withheld; to show one, declare its variable with sensitive: false`;
 const NOT_KEPT =
   'a call has sent this sensitive value, which the instance has not kept because it may be transient, so a result that quotes it is shown; use edition 6, or declare the result as sensitive too';
+const KEYS_SHOWN =
+  'this sensitive variable holds an object whose keys the model does not name, and a text that quotes such a key is shown; if the keys are data, such as the names of people, use a list that has them as values';
 const JOIN_STUCK =
   'the join waits for a token that cannot come, and the instance only listens for events that do not interrupt it; move its tokens, or cancel it';
 
@@ -71,7 +73,7 @@ export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void 
       const [name, warning] =
         event === 'zoneSent' ? zoneWarning(detail['hasDate'] === true) : CONSTANT_WARNINGS[event];
       if (isNew(event)) log.warn(name, { ...where, warning, ...detail });
-    } else if (event === 'tinySecret' || event === 'secretNotKept') {
+    } else if (event === 'tinySecret' || event === 'secretNotKept' || event === 'secretKeysShown') {
       // The instance is not named, because the length of its secret is a secret too.
       const { isHidden, ...names } = detail;
       const [name, warning] = secretWarning(event, isHidden === true);
@@ -105,7 +107,7 @@ const CONSTANT_WARNINGS = {
   ],
   secretComputed: [
     'secret.computed',
-    'this element has computed a value from a sensitive variable, and views may show that value or an answer that quotes it; put the value into a variable first, and declare whether that is sensitive; edition 6 hides it unless the secret has only chosen it',
+    'this element has computed a value from a sensitive variable, and views may show that value or an answer that quotes it; put the value into a variable first, and declare whether that is sensitive, or use edition 6, which hides it',
   ],
 } as const;
 
@@ -114,10 +116,11 @@ function isConstant(event: string): event is keyof typeof CONSTANT_WARNINGS {
 }
 
 function secretWarning(
-  event: 'tinySecret' | 'secretNotKept',
+  event: 'tinySecret' | 'secretNotKept' | 'secretKeysShown',
   isHidden: boolean,
 ): readonly [name: string, warning: string] {
   if (event === 'secretNotKept') return ['secret.not-kept', NOT_KEPT];
+  if (event === 'secretKeysShown') return ['secret.keys-shown', KEYS_SHOWN];
   return ['secret.too-short', isHidden ? TINY_HIDDEN : TINY_SHOWN];
 }
 

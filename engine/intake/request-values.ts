@@ -24,7 +24,6 @@ import {
   lookalikesOf,
   matchesOf,
   wordsLike,
-  type TinySecret,
   type UnknownValues,
 } from '../core/hiding/lookalikes.ts';
 import { countQuoted, shownTextOf } from '../core/hiding/quoted-values.ts';
@@ -112,8 +111,14 @@ function addShortValues(content: Content, model: PackageModel | null, sender: Se
     ...ordinary.tinySecrets().filter(({ text }) => runsIn(text).length === 0 && isSent(text)),
     ...shapes.filter(({ text }) => runsIn(text).length === 0),
   ];
+  // The request's words do not tell a result of a secret from a constant, so the instance's results count if it has any secret.
+  const words = shapes.filter(({ text, field }) => field === null && /^[\p{L}\p{Nd}]$/u.test(text));
+  const options = ordinary.options();
+  const hasResults = (words.length > 0 || options !== null) && mayHoldSecret(content, model, sender);
+  const results = hasResults ? words.map(({ text, name }): NamedValue => [text, name]) : [];
   const places = [
-    lookalikesOf([...tiny.filter(isDeclared), ...(model ? wordsAmong(shapes, content, model, sender) : [])]),
+    lookalikesOf([...tiny.filter(isDeclared), ...results]),
+    hasResults ? options : null,
     // A field counts only as a word of its own, or a card's month would hide a part of every id and date.
     wordsLike([...tinySecretsAmong(tiny), ...signs]),
     model && booleansOf(content, model, sender),
@@ -123,17 +128,9 @@ function addShortValues(content: Content, model: PackageModel | null, sender: Se
   for (const unknown of places) if (unknown !== null) values.addUnknown(unknown);
 }
 
-/** The request's words do not tell a tiny result of a secret from a constant, so the instance's shapes count if it has any secret. */
-function wordsAmong(
-  shapes: readonly TinySecret[],
-  content: Content,
-  model: PackageModel,
-  { formerNames }: Sender,
-): readonly NamedValue[] {
-  const words = shapes.filter(({ text, field }) => field === null && /^[\p{L}\p{Nd}]$/u.test(text));
-  if (words.length === 0) return [];
-  const hasSecret = textsFrom([...summaryOf(model).hiddenNames, ...formerNames], content, model).length > 0;
-  return hasSecret ? words.map(({ text, name }) => [text, name]) : [];
+function mayHoldSecret(content: Content, model: PackageModel | null, { formerNames }: Sender): boolean {
+  if (model === null) return true;
+  return textsFrom([...summaryOf(model).hiddenNames, ...formerNames], content, model).length > 0;
 }
 
 const BOOLEAN = /(?<!\p{L})(?:true|false)(?!\p{L})/gu;

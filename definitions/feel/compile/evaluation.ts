@@ -15,8 +15,8 @@ import type { FeelValue, Run, WarningCode } from '../runtime.ts';
 /** Gives the value of a variable, or undefined when there is none of that name. */
 export type ValueLookup = (name: string) => FeelValue | undefined;
 
-/** Receives the result of each call of a built-in function. */
-export type CallObserver = (call: Expression, result: FeelValue) => void;
+/** Receives the result of each call of a built-in function. With `isChoice`, the node is a filter, or the branch that an `if` has taken. */
+export type CallObserver = (call: Expression, result: FeelValue, isChoice?: boolean) => void;
 
 /** Explains why a value is null, and points at the part of the expression that caused it. */
 export interface Warning extends Span {

@@ -55,12 +55,13 @@ export function compileIf(node: If, scope: Scope): Code {
   const alternative = scope.compile(node.alternative);
   return (frame) => {
     const value = test(frame);
-    if (value === true) return consequent(frame);
-    if (value !== false) {
+    if (value !== true && value !== false) {
       const message = `the condition of 'if' is ${describe(value)}`;
       frame.run.noteFailure(node, message, value === null ? condition : null);
       warn(frame, condition, 'CONDITION', `${message}, which counts as false`);
     }
-    return alternative(frame);
+    const result = value === true ? consequent(frame) : alternative(frame);
+    frame.run.onCall?.(value === true ? node.consequent : node.alternative, result, true);
+    return result;
   };
 }

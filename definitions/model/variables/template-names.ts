@@ -10,3 +10,5 @@ export const RENDERED_TEXT = 'responseBody';
 export const ANY_PART = 'any:text';
 /** This marker says that a template may take a field out of an object without its key, as `get entries` does. */
 export const UNNAMED_FIELD = '#each';
+/** The parameter of a block has this path if a helper has computed it. No variable has such a name. */
+export const UNKNOWN_PATH: readonly string[] = ['#'];

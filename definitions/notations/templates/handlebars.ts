@@ -9,7 +9,12 @@ import { FormatError } from '../../data/formats/format-error.ts';
 import { readNumberLiteral } from '../../data/values/number-literal.ts';
 import { isContext, type Context, type Value } from '../../data/values/value.ts';
 import type { CompiledExpression } from '../../feel.ts';
-import { ALL_VARIABLES, ANY_PART, UNNAMED_FIELD } from '../../model/variables/template-names.ts';
+import {
+  ALL_VARIABLES,
+  ANY_PART,
+  UNKNOWN_PATH,
+  UNNAMED_FIELD,
+} from '../../model/variables/template-names.ts';
 import { ESCAPED_AS, scalarText, written, type TemplateFormat } from './escaping.ts';
 import { helpers, isTruthy, partOf, type Helper } from './functions.ts';
 import {
@@ -26,21 +31,22 @@ import {
 import { fillerOf, HOLE, type Filler, type ValuePlace } from './places.ts';
 import {
   atTag,
+  branchingOf,
   failureAt,
+  lookupOf,
   Reads,
   TemplateSyntaxError,
   templateOf,
   treeOf,
   type Rendering,
   type Tag,
+  type TextOrPath,
 } from './template.ts';
 
 export const MAX_TEMPLATE_DEPTH = 64;
 /** Such a part of a path belongs to a list, and is no field of its items. */
 const LIST_PART = /^(?:\d+|length)$/;
 const STEP_UNITS = 4;
-/** The parameter of a block has this path if a helper has computed it. No variable has such a name. */
-const UNKNOWN_PATH = ['#'];
 const BLOCKS = ['if', 'unless', 'with', 'each', 'let'];
 
 /** Holds the values that a block gives to the tags inside it. */
@@ -117,7 +123,9 @@ class Compiler {
   readonly #options: HandlebarsOptions;
   readonly #paths = new Map<Read, readonly string[]>();
   /** The paths and texts that the template has read so far, from which a helper takes those of its arguments. */
-  readonly #arguments: (string | readonly string[])[] = [];
+  readonly #arguments: TextOrPath[] = [];
+  /** The texts and paths that it may have written so far, from which a block takes those of its branches. */
+  readonly #written: TextOrPath[] = [];
   #isQuoted = false;
   #depth = 0;
 
@@ -145,6 +153,7 @@ class Compiler {
     const { value } = node;
     this.outline += value;
     this.texts.push(value);
+    this.#written.push(value);
     const unescaped = this.#options.format === 'json' ? value.replaceAll(/\\./g, '') : value;
     if (unescaped.split('"').length % 2 === 0) this.#isQuoted = !this.#isQuoted;
     return (rendering) => rendering.write(value);
@@ -153,7 +162,9 @@ class Compiler {
   #mustache(node: Mustache, scope: Scope): Write {
     const tag = { name: quoteText(nameOf(node.path)), place: this.#placeOf(node) };
     const isCall = node.params.length > 0 || node.hash !== undefined;
+    const first = this.#arguments.length;
     const read = isCall ? this.#call(node, scope) : this.#expression(node.path, scope);
+    for (const each of [...this.#pathsSince(first), ...literalsIn(node)]) this.#written.push(each);
     const path = this.#paths.get(read);
     if (path !== undefined && this.#depth === 1) this.reads.fields.push({ path, isConditional: false });
     const print = this.#printer(
@@ -206,7 +217,9 @@ class Compiler {
     const [argument, more] = node.params;
     if (argument === undefined || more !== undefined || node.hash !== undefined)
       throw this.#problem(node, `#${name} takes one value`);
+    const [firstRead, firstWritten] = [this.#arguments.length, this.#written.length];
     const [given, place] = [this.#expression(argument, scope), this.#placeOf(node)];
+    const condition = this.#arguments.slice(firstRead);
     const read: Read = (rendering, frame) => atTag(`#${name}`, place, () => given(rendering, frame));
     const isCondition = name === 'if' || name === 'unless';
     const params = node.program?.blockParams ?? [];
@@ -219,6 +232,12 @@ class Compiler {
     this.#isQuoted = wasQuoted;
     const otherwise = this.program(node.inverse, scope);
     this.#isQuoted = isQuotedAfter;
+    const inside = this.#pathsSince(firstRead + condition.length);
+    // A block that uses its value asks only whether there is one.
+    const tested = this.#paths.get(given);
+    const usesValue = inside.some((path) => tested?.every((key, at) => key === path[at]) === true);
+    if (name !== 'let' && !usesValue)
+      this.reads.choices.push(branchingOf(condition, this.#written.slice(firstWritten)));
     if (name === 'each') return eachOf(read, body, otherwise);
     return (rendering, outer) => {
       const self = read(rendering, outer);
@@ -250,16 +269,27 @@ class Compiler {
     if (name === 'lookup') this.#mention(UNNAMED_FIELD);
     // These cut a text as the FEEL functions with their names do.
     if (name === 'substring' || name === 'replace') this.#mention(name);
-    const reads = node.params.map((each) => this.#expression(each, scope));
+    let last = first;
+    const reads = node.params.map((each) => {
+      last = this.#arguments.length;
+      return this.#expression(each, scope);
+    });
     const tree = treeOf(this.#arguments.slice(first));
+    const choice = name === 'lookup' && lookupOf(this.#pathsSince(first, last), this.#arguments.slice(last));
+    if (choice) this.reads.choices.push(choice);
     return (rendering, frame) => {
       const args = reads.map((read) => read(rendering, frame));
       for (const each of args)
         rendering.meter.spendCharacters(typeof each === 'string' ? each.length + 16 : 16);
       const result = call(args, rendering.meter);
       rendering.onCall?.(tree, result);
+      if (choice) rendering.onCall?.(choice, result, true);
       return result;
     };
+  }
+
+  #pathsSince(first: number, end?: number): readonly (readonly string[])[] {
+    return this.#arguments.slice(first, end).filter((each) => typeof each !== 'string');
   }
 
   #mention(...texts: readonly string[]): void {
@@ -341,6 +371,14 @@ function printRaw(rendering: Rendering, value: Value): void {
   const text = scalarText(value);
   if (text.includes(HOLE)) throw new FormatError('it has a NUL character');
   rendering.write(text);
+}
+
+/** Returns the strings that a tag may write, as `{{coalesce plan "basic"}}` does. */
+function literalsIn({ path, params }: Call): readonly string[] {
+  return [path, ...params].flatMap((node) => {
+    if (node.type === 'SubExpression') return literalsIn(node);
+    return node.type === 'StringLiteral' ? [String(node.value)] : [];
+  });
 }
 
 function nameOf(node: Expression): string {

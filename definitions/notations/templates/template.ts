@@ -88,6 +88,7 @@ export class Reads {
   readonly mentions = new Set<string>();
   readonly fields: TemplateRead[] = [];
   readonly joinedPaths: (readonly string[])[] = [];
+  readonly choices: Expression[] = [];
 
   variable(name: string): void {
     this.variables.add(name);
@@ -98,8 +99,20 @@ export class Reads {
 
 const NO_SPAN = { from: 0, to: 0 };
 
+/** A text, or the path of a field. */
+export type TextOrPath = string | readonly string[];
+
+export function branchingOf(condition: readonly TextOrPath[], written: readonly TextOrPath[]): Expression {
+  const [consequent, alternative] = [treeOf(written), treeOf([])];
+  return { kind: 'if', condition: treeOf(condition), consequent, alternative, ...NO_SPAN };
+}
+
+export function lookupOf(table: readonly TextOrPath[], key: readonly TextOrPath[]): Expression {
+  return { kind: 'filter', source: treeOf(table), condition: treeOf(key), ...NO_SPAN };
+}
+
 /** Builds a FEEL tree that reads the paths and mentions the texts, because the search for secrets understands only those. */
-export function treeOf(reads: readonly (string | readonly string[])[]): Expression {
+export function treeOf(reads: readonly TextOrPath[]): Expression {
   const items = reads.map((read): Expression => {
     if (typeof read === 'string') return { kind: 'string', value: read, ...NO_SPAN };
     const [variable = ALL_VARIABLES, ...keys] = read;
@@ -125,6 +138,7 @@ export function templateOf(
     names: [...reads.variables],
     templateReads: reads.fields,
     templateText,
+    templateChoices: reads.choices,
     joinedPaths: reads.joinedPaths,
     evaluate: (lookup, turn, _onWarning, _failures, onCall) => {
       const rendering = new Rendering(lookup, new Meter(turn), onCall);

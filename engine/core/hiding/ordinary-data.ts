@@ -13,6 +13,7 @@ import { neighboursIn, type Path } from '../../../definitions/package/neighbours
 import { declaredSecretsOf, declaredSensitiveNames } from '../../../definitions/package/sensitive-names.ts';
 import type { NamedValue } from '../state/snapshot.ts';
 import { isBare } from './arrivals.ts';
+import { optionsIn, type Options } from './computed/listed-options.ts';
 import { keysIn, namesComposedFromGuesses, withoutGuesses } from './former-names.ts';
 import { THREE_LETTERS, type TinySecret, type UnknownValues } from './lookalikes.ts';
 import { shownTextOf } from './quoted-values.ts';
@@ -63,10 +64,11 @@ export class OrdinaryData {
     return [text, owner, this.#isCommon(text) ? { key: field.key, isCommon: true } : field];
   };
 
-  /** A hidden result, or an unpacked object, may repeat an input such as the order's id. That does not make the input a secret. */
+  /** A hidden result, or an unpacked object, may repeat an input such as the order's id, or an option. That does not make either a secret. */
   isEcho([text]: NamedValue): boolean {
     const certain = this.#certainValues();
     if (certain === null || isBare(text) || certain.get(text) !== undefined) return false;
+    if (this.options()?.has(text) === true) return true;
     if (this.#unpackedContents().some(({ texts }) => texts.has(text))) return true;
     return this.isInput(text) && this.#declaredValues().get(text) !== undefined;
   }
@@ -119,6 +121,11 @@ export class OrdinaryData {
   /** Lists a sample for each tiny secret that has gone, and that a stored sensitive text still holds. */
   embeddedSecrets(): readonly TinySecret[] {
     return formerSecretsIn(this.#quoted, EMBEDDED);
+  }
+
+  /** Returns the values among which the instance has chosen by a secret. */
+  options(): Options | null {
+    return optionsIn(this.#quoted);
   }
 
   embeddedPatterns(): UnknownValues | null {

@@ -21,6 +21,7 @@ import type { LiveScope } from '../state/live-state.ts';
 import type { NamedValue, Snapshot } from '../state/snapshot.ts';
 import type { Stimulus } from '../state/stimulus.ts';
 import { arrivalOf, isBare, leavesOf, type Arrival } from './arrivals.ts';
+import type { Options } from './computed/listed-options.ts';
 import { copiesOf, NO_COPIES, type Copies } from './copies.ts';
 import { copyNamesIn, hidingProcessOf, withFormerNames } from './former-names.ts';
 import { byShape, byValue, ShortWords, type TinySecret } from './lookalikes.ts';
@@ -78,11 +79,12 @@ class OutsideQuotations {
   find(): Quotations {
     const arrival = this.#arrival;
     const secrets = this.#secretsKnownTo(arrival);
-    const code = this.#codeOf(arrival);
-    if (secrets.length === 0) return { texts: code, copies: NO_COPIES };
-    const texts = [...this.#textsOf(arrival, secrets), ...code];
+    const options = this.#optionsKnownTo(arrival);
+    const code = this.#codeOf(arrival).filter(([text]) => options?.has(text) !== true);
+    if (secrets.length === 0 && options === null) return { texts: code, copies: NO_COPIES };
+    const texts = [...this.#textsOf(arrival, secrets, options), ...code];
     if (arrival.source === 'start') return { texts, copies: NO_COPIES };
-    const copies = copiesOf(arrival, withFewFields(secrets), {
+    const copies = copiesOf(arrival, withFewFields(secrets), options, {
       before: this.#turn.before,
       processes: [...new Set(this.#turn.scopes.map(({ graph }) => graph.process))],
       hidden: this.#hidden,
@@ -115,6 +117,11 @@ class OutsideQuotations {
     return [...(isKnown ? stored : []), ...ordinary.formerSecrets()];
   }
 
+  #optionsKnownTo({ source, requestKey = null }: Arrival): Options | null {
+    const options = source === 'program' ? this.#turn.ordinary.options() : null;
+    return options !== null && (requestKey === null || this.#mayHaveHeldSecret()) ? options : null;
+  }
+
   #mayHaveHeldSecret(): boolean {
     const { before, scopes } = this.#turn;
     const reads = this.#call && readsAndWrites(this.#call);
@@ -134,14 +141,17 @@ class OutsideQuotations {
   #textsOf(
     { source, value, details = null }: Arrival,
     secrets: readonly TinySecret[],
+    options: Options | null,
   ): readonly NamedValue[] {
     const words = new ShortWords(secrets, source === 'person' ? byValue : byShape);
     const judged = new Set<string>();
     const quotationsIn = (data: Value): readonly NamedValue[] =>
       leavesOf(data, this.#hidden).flatMap(([, text]): readonly NamedValue[] => {
-        const secret = isBare(text) || judged.has(text) ? undefined : words.firstIn(text);
+        if (isBare(text) || judged.has(text)) return [];
         judged.add(text);
-        return secret === undefined ? [] : [[text.toLowerCase(), secret.name]];
+        const lower = text.toLowerCase();
+        const secret = words.firstIn(text) ?? (options?.isQuotedIn(lower) === true ? options : undefined);
+        return secret === undefined ? [] : [[lower, secret.name]];
       });
     const arrived = quotationsIn([value, details]);
     if (arrived.length === 0) return arrived;

@@ -31,7 +31,7 @@ export const UNLISTED = 'UNLISTED';
 export const PREFIX_CHARACTERS = 4_096;
 
 /** A key such as an account's number or an e-mail address is no field's name, but a value of its object. */
-export const DATA_KEY = /\p{Nd}{6}|[^\s@]@[\p{L}\p{Nd}]/u;
+export const DATA_KEY = /\p{Nd}(?:[ ./-]?\p{Nd}){5}|[^\s@]@[\p{L}\p{Nd}]/u;
 
 type Purpose = 'view' | 'store';
 
@@ -66,6 +66,7 @@ export class SensitiveValues {
   readonly #unknown: UnknownValues[] = [];
   readonly #findsKeys: boolean;
   #unlisted: NamedValue | undefined;
+  #options: UnknownValues | undefined;
   readonly findsShort: boolean;
 
   constructor({ ordinary = NOTHING_ORDINARY, findsShort = false, findsKeys = findsShort }: Options = {}) {
@@ -102,6 +103,11 @@ export class SensitiveValues {
   /** Makes `hide`, `hideIn` and `spansIn` cover these places too. */
   addUnknown(unknown: UnknownValues): void {
     this.#unknown.push(unknown);
+  }
+
+  /** Does the same as `addUnknown`. One of the options is among the values, whose name must not tell which (listed-options.ts). */
+  addOptions(options: UnknownValues): void {
+    this.addUnknown((this.#options = options));
   }
 
   /** Collects all scalar values inside properties that have one of the names, at any depth. */
@@ -291,6 +297,7 @@ export class SensitiveValues {
 
   #findAny(texts: readonly string[], purpose: Purpose): string | null {
     for (const text of texts.map((each) => each.toLowerCase())) {
+      if (this.#options?.spansIn(text)[0] !== undefined) return this.#options.name;
       const found = this.#quotedInOne(text, purpose);
       const best = found.find(([form]) => form === text) ?? found[0] ?? this.#unlistedIn(text)[0];
       if (best !== undefined) return best[1];

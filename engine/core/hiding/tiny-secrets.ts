@@ -8,6 +8,7 @@ import { declaredSecretsOf, declaredSensitiveNames } from '../../../definitions/
 import type { WarningEffect } from '../state/effect.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { NamedValue } from '../state/snapshot.ts';
+import { secretsWithTables } from './computed/table-keys.ts';
 import { copiedFieldsOf } from './former-names.ts';
 import { sampleLike, type TinySecret } from './lookalikes.ts';
 import { searchableText } from './sensitive-values.ts';
@@ -102,8 +103,8 @@ export function changedOf(variables: Context, other: Context | undefined): Conte
   return Object.fromEntries(Object.entries(variables).filter(([name, value]) => other?.[name] !== value));
 }
 
-/** Names each declared variable that this turn has given a value which is not recognised in free text. */
-export function tinySecretWarnings(
+/** Names each declared variable that this turn has given a value which is not recognised in free text, or keys that may be data. */
+export function unrecognisedSecretWarnings(
   scopes: readonly LiveScope[],
   earlier: ReadonlyMap<number, Context>,
   isFirstTurn: boolean,
@@ -114,15 +115,12 @@ export function tinySecretWarnings(
     const declared = getOrAdd(declaredNames, process, () => new Set(declaredSecretsOf(process)));
     if (declared.size === 0) continue;
     const given = [isFirstTurn ? (earlier.get(id) ?? null) : null, changedOf(variables, earlier.get(id))];
-    for (const { name: variable } of tinySecretsIn(given, process, declared)) {
+    const warn = (event: WarningEffect['event'], variable: string): void => {
       const detail = { processId: process.id, variable, isHidden: process.rules.hidesUnrecognisedSecrets };
-      warnings.set(`${process.id} ${variable}`, {
-        kind: 'warning',
-        event: 'tinySecret',
-        elementId: null,
-        detail,
-      });
-    }
+      warnings.set(`${event} ${process.id} ${variable}`, { kind: 'warning', event, elementId: null, detail });
+    };
+    for (const { name } of tinySecretsIn(given, process, declared)) warn('tinySecret', name);
+    for (const name of secretsWithTables(given, process)) warn('secretKeysShown', name);
   }
   return [...warnings.values()];
 }

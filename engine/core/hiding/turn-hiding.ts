@@ -9,6 +9,7 @@ import type { NamedValue, Snapshot } from '../state/snapshot.ts';
 import type { AdvanceContext, Stimulus } from '../state/stimulus.ts';
 import { listedForAnswers } from './answer-entries.ts';
 import { computedKeysOf, withSecretMarks, type NamesByProcess } from './computed-keys.ts';
+import { addHeldOptions, optionEntries } from './computed/listed-options.ts';
 import { withoutSecretKeys } from './computed/secret-keys.ts';
 import { showsCopy, type Copies } from './copies.ts';
 import { formerNamesAfter, hidingProcessOf } from './former-names.ts';
@@ -38,14 +39,14 @@ import {
   withIdlePatterns,
 } from './sent-secrets.ts';
 import { MAX_SHORT_CHARACTERS } from './short-fields.ts';
-import { shownCutWarnings, withoutOpen, withoutShown } from './shown-values.ts';
+import { hiddenChoices, shownCutWarnings, withoutOpen, withoutShown } from './shown-values.ts';
 import { secretsOf, variablesByScope, type ProcessOf } from './snapshot-values.ts';
 import {
   asFormer,
   changedOf,
   formerSecretsIn,
   tinySecretsIn,
-  tinySecretWarnings,
+  unrecognisedSecretWarnings,
   withFewFields,
 } from './tiny-secrets.ts';
 
@@ -92,10 +93,12 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
   const isStrict = hidesUnrecognised(scopes);
   const ordinary = ordinaryDataIn(scopes, before);
   const { unkept, ...found } = candidatesIn(scopes, turn, result, ordinary);
+  const options = optionEntries(earlier, hiddenChoices(turn.cutSecrets?.choices ?? [], scopes));
   const valuesWith = (lists: readonly (readonly NamedValue[])[]): SensitiveValues => {
     const all = new SensitiveValues({ ordinary, findsShort: isStrict });
     for (const scope of scopes) all.collectVariables(scope.variables, namesIn(scope));
     for (const list of lists) all.addQuoted(list);
+    addHeldOptions(all, options);
     return all;
   };
   const { texts: listed, copies } = tinyValuesOf(turn, scopes, result.snapshot, ordinary);
@@ -112,7 +115,7 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
     result,
     turn,
     scopes,
-    { ...found, cut },
+    { ...found, cut, droppedSent: [...found.droppedSent, ...options] },
     { joins, unkept, values, wholeValues, ordinary },
   );
   let { failure } = result.snapshot;
@@ -207,7 +210,7 @@ function warningsOf(
 ): readonly Effect[] {
   return [
     // The snapshot before the first turn has no token, but already has the start's variables.
-    ...tinySecretWarnings(scopes, variablesByScope(before), before.tokens.length === 0),
+    ...unrecognisedSecretWarnings(scopes, variablesByScope(before), before.tokens.length === 0),
     ...(hidesUnrecognised(scopes) ? [] : unkeptSecretWarnings(unkept)),
     ...shownCutWarnings(shownCuts?.values() ?? [], scopes, values, () => exposedTextOf(scopes, result)),
   ];

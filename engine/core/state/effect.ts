@@ -172,6 +172,7 @@ export interface WarningEffect extends Pick<HistoryEffect, 'elementId' | 'detail
     | 'zoneSent'
     | 'tinySecret'
     | 'secretNotKept'
+    | 'secretKeysShown'
     | 'secretComputed'
     | 'wideLoop'
     | 'joinStuck'

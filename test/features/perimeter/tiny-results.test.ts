@@ -320,36 +320,38 @@ describe('a tiny result of a secret', () => {
     assert.deepEqual(Object.keys(paid), ['ref']);
   });
 
+  for (const [card, isNamed] of [
+    [{ Okafor: 84_000, 'Ingrid Berg': 61_000 }, true],
+    [{ number: CARD.number, owed: [{ okafor: { sum: 5, cur: 'EUR' } }] }, true],
+    [{ number: CARD.number, holder: 'Okafor' }, false],
+    [{ pan: CARD.number, cvc: 737 }, false],
+    [{ 'DE89 3704 0044 0532 0130 00': 120 }, false],
+  ] as const)
+    test(`${isNamed ? 'names' : 'does not name'} the variable in the log for the keys of ${JSON.stringify(card)}`, async () => {
+      const { name } = await begin((call) => [pay(call, '[card, card.number]')], { card });
+      const lines = readers.engine.log.lines.filter(
+        (line) => line.includes('secret.keys-shown') && line.includes(`"${name}"`),
+      );
+      assert.equal(lines.length, Number(isNamed));
+      assert.doesNotMatch(lines.join(), /okafor/i);
+    });
+
+  for (const transient of [true, false])
+    for (const key of ['DE89 3704 0044 0532 0130 00', '078-05-1120'])
+      test(`hides the key ${key} in an answer, with transient: ${transient}`, async () => {
+        const answer = { note: `${key} is closed`, ref: ORDINARY.ref };
+        const paid = await shown((call) => [pay(call, 'card')], [answer], {
+          card: { [key]: 120 },
+          transient,
+        });
+        assert.deepEqual(paid, { ...answer, note: WITHHELD });
+      });
+
   const warningsOf = (id) =>
     readers.engine.log.lines
       .filter((line) => line.includes('secret.computed') && line.includes(id))
       .map((line) => JSON.parse(line.slice(line.indexOf('{'))))
       .map(({ elementId, variable }) => [elementId, variable]);
-
-  for (const [v, isNamed] of [
-    ['if card.limit > 50000 then "premium" else "basic"', true],
-    ['context put({}, if card.limit > 50000 then "premium" else "basic", null)', true],
-    ['if card.limit > 50000 then 0 else 495', true],
-    ['"tier=" + (if card.limit > 50000 then "premium" else "basic")', true],
-    ['plans[string length(item) < card.limit][1]', true],
-    ['for each in [card] return plans[string length(item) < each.limit][1]', true],
-    ['{pan: card.number, all: for each in plans return if each = "basic" then "low" else "high"}', false],
-    ['if card.limit > 50000 then 100 else 200', true],
-    ['for each in [card.limit] return if each > 50000 then "premium" else "basic"', true],
-    ['{big: card.limit > 50000, tier: if big then "premium" else "basic"}', true],
-    ['if card.limit > 50000 then "H" else "L"', false],
-    ['if card.limit > 50000 then substring(card.number, 2) else card.number', false],
-    ['{amount: card.limit, tier: if order.amount > 30 then "premium" else "basic"}', false],
-    ['if card != null then "premium" else "basic"', false],
-    ['if order.amount > 5 then "premium" else substring(card.number, 2)', false],
-  ] as const)
-    test(`${isNamed ? 'names' : 'does not name'} the call in the log, and hides no input, for ${v}`, async () => {
-      const given = { plans: ['basic', 'premium'] };
-      const options = { card: CARD, declared: declaredAs(false), given };
-      const { id } = await begin((call) => [{ ...pay(call, v), id: 'here' }], options);
-      assert.deepEqual(warningsOf(id), isNamed ? [['here', 'card']] : []);
-      assert.deepEqual((await variablesOf(id)).plans, given.plans);
-    });
 
   test('is shown in edition 5, whose log names the call', async () => {
     const stepsOf = (call) => [

@@ -3,7 +3,7 @@ import type { ParamDefinition } from '../../../../definitions/model/messaging.ts
 import type { LiveToken } from '../../state/live-state.ts';
 import type { Step } from '../../state/step.ts';
 
-export interface Call {
+interface Call {
   readonly token: LiveToken;
   readonly params: readonly ParamDefinition[];
 }

@@ -8,6 +8,7 @@ import {
   type Expression,
   type Identifier,
 } from '../../../../definitions/feel/ast.ts';
+import { UNKNOWN_PATH } from '../../../../definitions/model/variables/template-names.ts';
 import { isSelection, mentionsOf } from '../../../../definitions/package/sensitive-names.ts';
 
 const SPLITTERS = ['split', 'extract'];
@@ -58,25 +59,12 @@ export function partsComputedFrom(
   });
 }
 
-const optionsOfTrees = new WeakMap<Expression, Map<string, readonly Expression[]>>();
+export type NodeTest = (node: Expression) => boolean;
 
-/** Returns the branches of each `if`, and the list of each filter, that chooses by the value of a secret, unless they name one too. */
-export function optionsChosenBy(
-  names: readonly string[],
-  expression: CompiledExpression,
-): readonly Expression[] {
-  const known = getOrAdd(optionsOfTrees, expression.tree, () => new Map<string, readonly Expression[]>());
-  return getOrAdd(known, JSON.stringify(names), () =>
-    findOptions(expression.tree, secretTestOf(names, expression)),
-  );
-}
-
-/** Returns a test that also knows the names which the expression itself gives to a secret, or to what it computes from one. */
-function secretTestOf(
-  names: readonly string[],
-  expression: CompiledExpression,
-): (node: Expression) => boolean {
-  const locals = new Set<string>();
+/** Returns a test for the names that also knows those which the expression itself gives to their values, or to what it computes from them. */
+export function nameTestOf(names: readonly string[], expression: CompiledExpression): NodeTest {
+  // A template's helper may have computed such a value from anything.
+  const locals = new Set(expression.templateChoices ? UNKNOWN_PATH : []);
   const namesSecret = (node: Expression): boolean =>
     mentionsAny(names, withTree(expression, node)) ||
     (locals.size > 0 && partOf(expression, node).names.some((name) => locals.has(name)));
@@ -100,18 +88,6 @@ function secretTestOf(
   return namesSecret;
 }
 
-function findOptions(tree: Expression, namesSecret: (node: Expression) => boolean): readonly Expression[] {
-  const branchesOf = (node: Expression): readonly Expression[] =>
-    node.kind === 'if' ? [node.consequent, node.alternative].flatMap(branchesOf) : [node];
-  const optionsIn = (node: Expression): readonly Expression[] => {
-    if (node.kind === 'if' && testsSecret(node.condition, namesSecret))
-      return [...branchesOf(node), ...branchesOf(node).flatMap(optionsIn)];
-    const list = node.kind === 'filter' && namesSecret(node.condition) ? [node.source] : [];
-    return [...list, ...childExpressions(node).flatMap(optionsIn)];
-  };
-  return optionsIn(tree).filter((node) => node.kind !== 'null' && !namesSecret(node));
-}
-
 /** Returns the conditions and indexes by which a selection filters. */
 function filtersOf(selection: Expression): readonly Expression[] {
   if (selection.kind === 'filter') return [selection.condition, ...filtersOf(selection.source)];
@@ -124,20 +100,29 @@ export function isPlace(node: Expression): boolean {
   return node.kind === 'path' ? isPlace(node.source) : node.kind === 'name';
 }
 
-/** `card = null` tells only whether there is a secret. */
-function testsSecret(condition: Expression, namesSecret: (node: Expression) => boolean): boolean {
+/** `card = null` tells only whether there is a secret, which views show too. They do not show whether it has a field. */
+export function testsSecret(condition: Expression, namesSecret: NodeTest): boolean {
   const tests = (operand: Expression): boolean => testsSecret(operand, namesSecret);
   if (condition.kind === 'conjunction' || condition.kind === 'disjunction')
     return condition.operands.some(tests);
   if (condition.kind === 'invocation' && calleeOf(condition) === 'not')
     return argumentValues(condition.arguments).some(tests);
   const sides = condition.kind === 'comparison' ? [condition.left, condition.right] : [];
-  const isNullTest = sides.some(({ kind }) => kind === 'null') && sides.some(isPlace);
+  const isWhole = (node: Expression): boolean =>
+    node.kind === 'name' || (node.kind === 'path' && isPlace(node) && !namesSecret(node.source));
+  const isNullTest = sides.some(({ kind }) => kind === 'null') && sides.some(isWhole);
   return !isNullTest && namesSecret(condition);
 }
 
 export function calleeOf(call: Expression): string {
   return call.kind === 'invocation' && call.callee.kind === 'name' ? call.callee.name : '';
+}
+
+/** These functions give a part of their first argument, which the others select. */
+const LOOKUPS = ['get value', 'sublist', 'remove', 'juelElement', 'juelIndex', 'juelProperty', 'juelProp'];
+
+export function isLookup(node: Expression): boolean {
+  return LOOKUPS.includes(calleeOf(node));
 }
 
 const expressionsOfNodes = new WeakMap<Expression, CompiledExpression>();
@@ -157,8 +142,11 @@ type CallTest = (call: CompiledExpression) => boolean;
 /** Keeps the texts that the functions of one evaluation give, because an answer may quote a number without the `"pan="` before it. */
 export class CallResults {
   readonly #byCall = new Map<Expression, Set<string>>();
+  readonly #taken = new Map<Expression, Set<unknown>>();
 
-  readonly note: CallObserver = (call, result) => {
+  readonly note: CallObserver = (call, result, isChoice = false) => {
+    if (isChoice || isLookup(call)) getOrAdd(this.#taken, call, () => new Set()).add(result);
+    if (isChoice) return;
     // Of the functions that give a list, only these make new texts.
     const isSplit = SPLITTERS.includes(calleeOf(call)) && Array.isArray(result);
     for (const text of isSplit ? (result as readonly unknown[]) : [result])
@@ -168,6 +156,11 @@ export class CallResults {
 
   get isEmpty(): boolean {
     return this.#byCall.size === 0;
+  }
+
+  /** Returns the values that a branch, a filter or a look-up has given. */
+  takenAt(node: Expression): readonly Value[] {
+    return [...(this.#taken.get(node) ?? [])] as readonly Value[];
   }
 
   /** Returns the texts of the calls that may have read a secret. */

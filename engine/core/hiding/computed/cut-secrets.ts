@@ -32,7 +32,7 @@ import { namesIn } from '../scope-names.ts';
 import { SensitiveValues } from '../sensitive-values.ts';
 import { listed, QuotingText } from '../short-fields.ts';
 import { MIN_CHARACTERS } from '../text-search.ts';
-import { callBeingBuilt, type Call } from './built-request.ts';
+import { callBeingBuilt } from './built-request.ts';
 import {
   inputOf,
   inputsOf,
@@ -94,18 +94,12 @@ export function noteCutsOfExpression(
   const secretNames = named.filter((name) => !UNPACKING_FUNCTIONS.includes(name) && !isCutter(name));
   if (secretNames.length > 0) noteNamed(cuts, evaluation, secretNames);
   const call = callBeingBuilt(step);
-  if (call !== undefined) noteRequest(call, evaluation);
+  if (call !== undefined) noteRequestParts(cutsAt(step, call.token), evaluation, call.params);
   else notePieces(cuts, evaluation, expression.templateText === undefined ? [] : paramsAt(site));
   if (secretNames.length > 0) return;
   noteJoins(step, site, expression, find, result);
   noteUnnamed(cuts, evaluation);
   if (expression.templateText !== undefined) noteEscaped(cuts, evaluation);
-}
-
-function noteRequest({ token, params }: Call, evaluation: Evaluation): void {
-  const { step } = evaluation;
-  const chooser = noteRequestParts(cutsAt(step, token), evaluation, params);
-  if (chooser !== null) shownCutsAt(step, token).choosers.add(chooser);
 }
 
 /** A template or a decision reads these secrets under the names of its step's inputs. */
@@ -305,7 +299,7 @@ function noCuts(): CutSecrets {
     computed: new Map(),
     sources: new Map(),
     tinyInRequests: [],
-    choosers: new Set(),
+    choices: [],
     hasMadeKeys: false,
     escaped: [],
     parts: new Map(),

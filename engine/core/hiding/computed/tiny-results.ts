@@ -17,7 +17,9 @@ import { searchableText } from '../sensitive-values.ts';
 import { TextSearch } from '../text-search.ts';
 import { tinySecretsIn } from '../tiny-secrets.ts';
 import { inputsOf, textsOf, type Find } from './computation-inputs.ts';
-import { isPlace, mentionsAny, optionsChosenBy, partsComputedFrom } from './computed-parts.ts';
+import { isPlace, mentionsAny, partsComputedFrom } from './computed-parts.ts';
+import { isListable } from './listed-options.ts';
+import { optionValuesOf, withoutSecrets } from './option-values.ts';
 import { keyPutBy, makesKeys } from './secret-keys.ts';
 import { madeKeysOf, type Evaluation } from './sendable-results.ts';
 
@@ -26,29 +28,26 @@ interface Reads {
   readonly names: readonly string[];
   /** The sensitive name that a view gives as the cause. */
   readonly secret: string;
+  readonly params: readonly ParamDefinition[];
 }
 
-/**
- * Notes the tiny results of an expression that builds a part of a call's request.
- * @returns the name of a secret by which it chooses a longer value, or null. Hiding only that value would tell the choice.
- */
+/** Notes the tiny results and the choices of an expression that builds a part of a call's request. */
 export function noteRequestParts(
   cuts: CutSecrets,
   evaluation: Evaluation,
   params: readonly ParamDefinition[],
-): string | null {
+): void {
   const { scope, expression, result } = evaluation;
   const reads = readsOf(evaluation, params);
-  if (reads === null) return null;
-  const options = optionsChosenBy(reads.names, expression);
-  const constants = tinyConstantsAmong(options, reads.secret, scope);
+  if (reads === null) return;
+  const options = noteChoice(cuts, evaluation, reads, true);
   const parts = partsOf(reads.names, evaluation);
   const pieces = tinyPiecesOf(evaluation, reads);
   const key = params.find((param) => param.expression === expression)?.name ?? null;
   const found = [
-    ...constants,
+    ...(options ?? []),
     // A field that a secret has chosen tells something, even if it is copied.
-    ...(options.length > 0
+    ...(options !== null
       ? withoutKeys(tinyIn(parts, reads.secret, scope))
       : newTinyIn(parts, reads.secret, evaluation)),
     ...(pieces.length === 0
@@ -57,23 +56,25 @@ export function noteRequestParts(
     ...renamedFieldsIn(expression.tree, result, key, reads, evaluation),
   ];
   for (const each of found) cuts.tinyInRequests.push(each);
-  return constants.length < options.length ? reads.secret : null;
 }
 
-/** Returns the tiny constants among the options, also those that were not chosen, or the hiding would tell the choice. */
-function tinyConstantsAmong(
-  options: readonly Expression[],
-  name: string,
-  scope: LiveScope,
-): readonly TinySecret[] {
-  return options.flatMap((node) => {
-    if (node.kind === 'number') return tinyIn([node.text], name, scope);
-    return node.kind === 'string' || node.kind === 'boolean' ? tinyIn([node.value], name, scope) : [];
-  });
+/** Notes the longer values among which the expression has chosen by a secret. Returns the tiny ones, or null if it has not chosen. */
+function noteChoice(
+  cuts: CutSecrets,
+  evaluation: Evaluation,
+  { names, secret, params }: Reads,
+  isSent: boolean,
+): readonly TinySecret[] | null {
+  const { isChoice, scalars, hasUnlisted } = optionValuesOf(names, evaluation, params);
+  if (!isChoice) return null;
+  const options = withoutSecrets(scalars.map(searchableText).filter(isListable), evaluation);
+  if (options.length > 0 || hasUnlisted)
+    cuts.choices.push({ secret, options, hasUnlisted, result: isSent ? null : textsOf(evaluation.result) });
+  return tinyIn(scalars, secret, evaluation.scope);
 }
 
 /**
- * Notes the tiny pieces inside the texts of an expression whose result a name hides.
+ * Notes the choices, and the tiny pieces inside the texts, of an expression whose result a name hides.
  * @param params the inputs of the step, if the expression is its template
  */
 export function notePieces(
@@ -84,7 +85,8 @@ export function notePieces(
   const { scope, expression, find, result } = evaluation;
   const reads = readsOf(evaluation, params);
   if (reads === null) return;
-  const values = [...tinyPiecesOf(evaluation, reads), ...tinyInputsOf(params, scope, find)];
+  const options = noteChoice(cuts, evaluation, reads, false) ?? [];
+  const values = [...options, ...tinyPiecesOf(evaluation, reads), ...tinyInputsOf(params, scope, find)];
   if (values.length > 0) addTinySources(cuts, [result, madeKeysOf(result, expression)], values);
 }
 
@@ -121,7 +123,8 @@ function readsOf({ scope, expression }: Evaluation, params: readonly ParamDefini
   });
   const named = secretNamesIn(expression, scope);
   const secret = named[0] ?? inputs[0]?.secret;
-  return secret === undefined ? null : { names: [...named, ...inputs.map(({ name }) => name)], secret };
+  const names = [...named, ...inputs.map(({ name }) => name)];
+  return secret === undefined ? null : { names, secret, params };
 }
 
 export function secretNamesIn(expression: CompiledExpression, scope: LiveScope): readonly string[] {

@@ -2,7 +2,7 @@
  * Rule 7: nobody who only reads sees a sensitive value. Each flow and each run of a loop gets one, and passes it to its calls. The
  * workers quote it in all that they report, and the flow clears it at its end.
  *
- * In edition 6 calls also get a value that is computed from it. The first call of a flow or a run gets a transient secret, and
+ * In edition 6 calls also get a value that is computed from it, and one that it chooses. The first call of a flow or a run gets a transient secret, and
  * the later calls get its answer, from which the worker takes that secret.
  *
  * Its converse: data that no secret has touched is never hidden. Called flows and runs also get a card, and the main flow has
@@ -18,7 +18,8 @@ const CARD = { colour: 'plum', word: 'shush' };
 /** The secrets that are recognised by their patterns have signs that no ordinary data has. */
 const ONCE = '7~7~7~once';
 const MUM = '0~0~mum-';
-export const SECRETS = new RegExp(`HUSH-[\\w-]+!|shush|${ONCE}|${MUM}`, 'gi');
+const CHOSEN = 'quietly';
+export const SECRETS = new RegExp(`HUSH-[\\w-]+!|shush|${ONCE}|${MUM}|${CHOSEN}`, 'gi');
 const ORDINARY = {
   id: 'ORD-plum-0042',
   trade: 'plumbing',
@@ -75,7 +76,10 @@ export function withSecrets(plan, id: string, flow) {
     const secrets = {
       told: `=${name}`,
       ...(`card_${name}` in variables && { word: `=card_${name}.word` }),
-      ...(isStrict && { changed: `=if ${name} = null then null else replace(${name}, "HUSH-", "${MUM}")` }),
+      ...(isStrict && {
+        changed: `=if ${name} = null then null else replace(${name}, "HUSH-", "${MUM}")`,
+        chosen: `=if ${name} = "" then "loudly" else "${CHOSEN}"`,
+      }),
     };
     return 'call' in node && 'input' in node ? withInput(copy, secrets) : copy;
   };
@@ -114,6 +118,7 @@ export function quotesIn({ body }: Attempt): Record<string, string> {
   return {
     note: quoteOf(body?.told, body?.word),
     ...(body?.changed && { changedNote: quoteOf(body.changed) }),
+    ...(body?.chosen && { chosenNote: quoteOf(body.chosen), chosenEcho: body.chosen }),
     ...(body?.once && { onceNote: quoteOf(body.once) }),
     ...(body?.heard?.includes(ONCE) && { takenOut: ONCE }),
   };

@@ -1,0 +1,300 @@
+/** A flow chooses a value by a secret. Two instances that differ only in that secret must look the same to a reader. */
+import assert from 'node:assert/strict';
+import { createServer } from 'node:http';
+import { describe, test } from 'node:test';
+import { eventually } from '../../support/eventually.ts';
+import { listen } from '../../support/lines.ts';
+import { cardFlows } from './card-flows.ts';
+
+const CARDS = [
+  { number: '4929718355260418', limit: 84_317, kind: 'upper', at: 2, note: 'flagged' },
+  { number: '4929718355260418', limit: 12_093, kind: 'lower', at: 1, note: null },
+];
+const GIVEN = {
+  plans: ['basic', 'premium'],
+  byKind: { lower: 'basic', upper: 'premium' },
+  bands: [
+    { min: 50_000, name: 'premium' },
+    { min: 0, name: 'basic' },
+  ],
+};
+const ORDINARY = { ref: 'ORD-2027-0042', state: 'went through' };
+const BIG = 'card.limit > 50000';
+const PLANS = ['premium', 'basic'];
+const IF = `if ${BIG} then "premium" else "basic"`;
+
+/** Pairs each expression with what it gives for the two cards. */
+const CHOICES = [
+  [IF, PLANS],
+  [`if ${BIG} then "H" else "L"`, ['H', 'L']],
+  [`if ${BIG} then 4950 else 9900`, [4950, 9900]],
+  [`if ${BIG} then plans[2] else plans[1]`, PLANS],
+  ['if card.note != null then "premium" else "basic"', PLANS],
+  ['bands[min <= card.limit][1].name', PLANS],
+  ['sort(bands, function(a, b) a.min > b.min)[min <= card.limit][1].name', PLANS],
+  ['plans[card.at]', PLANS],
+  ['get value(byKind, card.kind)', PLANS],
+  ['get value(key: card.kind, m: {upper: "premium", lower: "basic"})', PLANS],
+  [`{big: ${BIG}, plan: if big then "premium" else "basic"}.plan`, PLANS],
+  ['(for each in [card] return bands[min <= each.limit][1].name)[1]', PLANS],
+  [`(if ${BIG} then {pan: card.number, plan: "premium"} else {pan: card.number, plan: "basic"}).plan`, PLANS],
+  [`if ${BIG} then "card" else "cash"`, ['card', 'cash']],
+] as const;
+
+describe('a value that a secret has chosen', () => {
+  const { readers, begin, variablesOf, stored } = cardFlows();
+  const KEPT = { card: { sensitive: true } };
+  const pay = (call, v) => ({ call, input: { v: `=${v}` }, output: 'paid' });
+  const idle = (call) => ({ call, id: 'idle', input: 'none' });
+  const paidOf = (id) => eventually(async () => (await variablesOf(id)).paid);
+  const start = (stepsOf, options = {}) =>
+    begin(stepsOf, { card: CARDS[0], declared: KEPT, given: GIVEN, ...options });
+
+  /** Answers the last call of an instance for each card, and returns the variables, which must look the same. */
+  async function seenWithBoth(stepsOf, answerOf, options = {}) {
+    const views = [];
+    for (const [index, card] of CARDS.entries()) {
+      const { name, id } = await start(stepsOf, { ...options, card });
+      if (stepsOf(name).some((step) => step.id === 'idle')) await readers.answer(name, {});
+      await readers.answer(name, { ...answerOf(index), ...ORDINARY });
+      await paidOf(id);
+      views.push(await variablesOf(id));
+    }
+    assert.deepEqual(views[0], views[1]);
+    if (!options.isHeld) assert.deepEqual([views[0].plans, views[0].bands], [GIVEN.plans, GIVEN.bands]);
+    return views[0];
+  }
+
+  async function assertHidden(stepsOf, taken, options = {}) {
+    const { paid } = await seenWithBoth(stepsOf, (index) => ({ echo: taken[index] }), options);
+    assert.deepEqual({ ...paid, echo: Object.keys(paid.echo) }, { ...ORDINARY, echo: ['withheld'] });
+    // An answer may have one of the values whatever the choice was.
+    const fixed = { usual: taken[0], hint: `try ${taken[1]} next time` };
+    assert.equal((await seenWithBoth(stepsOf, () => fixed, options)).paid.ref, ORDINARY.ref);
+  }
+
+  const files = { 'templates/v.txt.hbs': 'field={{v}};' };
+  const PLACES = {
+    'an input': (call, v) => [pay(call, v)],
+    'a text in an input': (call, v) => [pay(call, `{all: ["tier=" + string(${v})]}`)],
+    'a header': (call, v) => [{ call, input: 'none', headers: { 'x-v': `=${v}` }, output: 'paid' }],
+    'a stored text': (call, v) => [{ set: { doc: `="tier=" + string(${v})` } }, idle(call), pay(call, 'doc')],
+    'the input of a template': (call, v) => [
+      { render: 'v.txt.hbs', input: { v: `=${v}` }, output: 'doc' },
+      idle(call),
+      pay(call, 'doc'),
+    ],
+  };
+  for (const [at, [place, stepsOf]] of Object.entries(PLACES).entries())
+    for (const [index, [v, taken]] of CHOICES.entries()) {
+      const transient = (at + index) % 2 === 0;
+      test(`is withheld if ${place} has ${v}, with transient: ${transient}`, async () => {
+        const declared = { card: { sensitive: true, transient } };
+        await assertHidden((call) => stepsOf(call, v), taken, {
+          declared,
+          files,
+          isHeld: place.includes('template'),
+        });
+      });
+    }
+
+  for (const [template, taken = PLANS] of [
+    ['{{#if (gt card.limit 50000)}}premium{{else}}basic{{/if}}'],
+    ['tier={{#if big}}H{{else}}L{{/if}};', ['H', 'L']],
+    ['{ {{#unless big}}"tier": "basic"{{else}}"tier": "premium"{{/unless}} }'],
+    ['{{#if big}}<a tier="premium"/>{{else}}<tier>basic</tier>{{/if}}'],
+    ['{{#if big}}As a premium customer you pay less.{{else}}You have the basic plan.{{/if}}'],
+    ['{{#with card}}{{#if note}}{{../byKind.upper}}{{else}}{{../byKind.lower}}{{/if}}{{/with}}'],
+    ['{{#let (gt card.limit 50000) as |rich|}}{{#if rich}}premium{{else}}basic{{/if}}{{/let}}'],
+    ['{{#each bands}}{{#if (lte min ../card.limit)}}{{name}};{{/if}}{{/each}}'],
+    ['tier={{lookup byKind card.kind}}'],
+  ] as const)
+    test(`is withheld if a template is ${template}`, async () => {
+      const render = { render: 'v.txt.hbs', input: { big: `=${BIG}` }, output: 'doc' };
+      await assertHidden((call) => [render, idle(call), pay(call, 'doc')], taken, {
+        files: { 'templates/v.txt.hbs': `plan=${template}` },
+      });
+    });
+
+  for (const [v, taken] of CHOICES.filter(([, taken]) => taken === PLANS))
+    test(`is hidden with the other options wherever they stand, if a variable holds ${v}`, async () => {
+      const stepsOf = (call) => [{ set: { plan: `=${v}` } }, pay(call, 'plan')];
+      const views = [
+        await seenWithBoth(stepsOf, (index) => ({ echo: taken[index] }), { isHeld: true }),
+        await seenWithBoth(
+          (call) => [...stepsOf(call), { set: { plan: null } }],
+          () => ({}),
+          { isHeld: true },
+        ),
+      ];
+      assert.doesNotMatch(JSON.stringify(views[0]), /premium|basic/);
+      assert.equal(views[0].paid.ref, ORDINARY.ref);
+    });
+
+  for (const [v, answers] of [
+    [`if ${BIG} then order.amount * 0.9 else order.amount`, [{ echo: 225 }, { echo: 250 }]],
+    ['min(card.limit, 20000)', [{ echo: 20_000 }, { echo: 12_093 }]],
+    [IF, [{ echo: { premium: 3 } }, { echo: { basic: 3 } }]],
+    [IF, [{ echo: 'E_PREMIUM_ONLY' }, { echo: 'E_BASIC_ONLY' }]],
+  ] as const)
+    test(`is withheld in ${JSON.stringify(answers)} if the input is ${v}`, async () => {
+      for (const [index, card] of CARDS.entries()) {
+        const { name, id } = await start((call) => [pay(call, v)], { card });
+        await readers.answer(name, answers[index]);
+        assert.deepEqual(Object.keys((await paidOf(id)).echo), ['withheld']);
+      }
+    });
+
+  for (const place of ['an input', 'a stored text'])
+    test(`is hidden in errors, with the values that were not taken, if ${place} has it`, async () => {
+      const { name, id } = await start((call) => PLACES[place](call, IF), { given: {} });
+      if (place !== 'an input') await readers.answer(name, {});
+      await readers.complain(name, 'premium is refused, use basic');
+      const views = await readers.read(id);
+      assert.doesNotMatch(views, /premium|basic/);
+      assert.match(views, /\[withheld\] is refused, use \[withheld\]/);
+    });
+
+  test('is withheld in the message that a handler stores', async () => {
+    const stepsOf = (call) => [
+      { try: [pay(call, IF)], 'on-error': { 'message-variable': 'why', steps: [{ set: { caught: true } }] } },
+    ];
+    for (const errorMessage of ['premium', 'no premium today']) {
+      const { name, id } = await start(stepsOf, { given: {} });
+      await readers.report(await readers.engine.fetchTask(name), 'bpmn-error', {
+        errorCode: 'NO',
+        errorMessage,
+      });
+      await eventually(async () => (await variablesOf(id)).caught);
+      assert.doesNotMatch(await readers.read(id), /premium/);
+    }
+  });
+
+  for (const request of [
+    { body: '={tier: if limit > 50000 then "premium" else "basic"}' },
+    { query: { tier: '=if payload.limit > 50000 then "premium" else "basic"' } },
+  ])
+    for (const status of [200, 400])
+      test(`is hidden in a status ${status} if the channel's request is ${JSON.stringify(request)}`, async (t) => {
+        const body = JSON.stringify({ echo: 'premium', note: 'it was premium today' });
+        const server = createServer((_, response) =>
+          response.writeHead(status, { 'content-type': 'application/json' }).end(body),
+        );
+        const bind = `http://127.0.0.1:${await listen(t, server)}/`;
+        const { id } = await start(
+          () => [{ call: 'peer', input: { limit: '=card.limit' }, output: 'paid' }],
+          {
+            given: {},
+            channels: [{ name: 'peer', transport: 'http', bind, request }],
+          },
+        );
+        if (status === 200) await paidOf(id);
+        else
+          await eventually(async () => (await readers.get(`/sutra/incidents?instanceId=${id}`)).incidents[0]);
+        assert.doesNotMatch(await readers.read(id), /premium/);
+      });
+
+  for (const [v, echo] of [
+    ["tier=${card.limit > 50000 ? 'H' : 'L'}", 'H'],
+    ["tier=${card.limit > 50000 ? 'premium' : 'basic'}", 'premium'],
+    ['${plans[card.at - 1]}', 'premium'],
+    ['${byKind.get(card.kind)}', 'premium'],
+    ['${card.limit > 50000 ? byKind.upper : byKind.lower}', 'premium'],
+  ])
+    test(`is withheld if JUEL has chosen it in ${v}`, async () => {
+      const name = `juel${Buffer.from(v).toString('hex').slice(-24)}`;
+      await readers.engine.deploy({
+        'package.yaml': `edition: 6\ndialect: camunda7\nlabels: { tenant: main, module: ${name}, version: '1' }`,
+        'bpmn/m.bpmn': `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:camunda="http://camunda.org/schema/1.0/bpmn" xmlns:q="urn:sutra:q:1.0" targetNamespace="x">
+          <process id="${name}" isExecutable="true">
+            <extensionElements><q:variables><q:variable name="card" sensitive="true"/></q:variables></extensionElements>
+            <startEvent id="s"/><sequenceFlow id="a" sourceRef="s" targetRef="t"/>
+            <serviceTask id="t" camunda:type="external" camunda:topic="${name}"><extensionElements><camunda:inputOutput>
+              <camunda:inputParameter name="v">${v}</camunda:inputParameter>
+            </camunda:inputOutput></extensionElements></serviceTask>
+            <sequenceFlow id="b" sourceRef="t" targetRef="u"/><userTask id="u"/>
+          </process></definitions>`,
+      });
+      const id = await readers.start(name, { card: CARDS[0], ...GIVEN });
+      await readers.answer(name, { echo, ...ORDINARY });
+      const seen = await variablesOf(id);
+      assert.deepEqual([seen.echo, seen.ref], [undefined, ORDINARY.ref]);
+    });
+
+  test('is withheld if it is selected from a large table, whose other values are shown', async () => {
+    const rows = Array.from({ length: 3_000 }, (_, n) => ({ key: n, name: `name-${n}-x` }));
+    const { name, id } = await start((call) => [pay(call, 'rows[key = card.at][1].name')], {
+      given: { rows },
+    });
+    await readers.answer(name, { echo: 'name-2-x', other: 'name-7-x' });
+    assert.deepEqual(await paidOf(id), { echo: { withheld: 'echo' }, other: 'name-7-x' });
+    assert.deepEqual((await variablesOf(id)).rows, rows);
+  });
+
+  for (const [what, given, declared] of [
+    ['too many', Array.from({ length: 3_000 }, (_, n) => `tok-${n}`), {}],
+    ['transient', ['tok-1', 'tok-2'], { all: { transient: true } }],
+  ] as const)
+    test(`withholds each value of an answer if the options are ${what}`, async () => {
+      const { name, id } = await start((call) => [pay(call, `if ${BIG} then all else null`)], {
+        given: { all: given },
+        declared: { ...KEPT, ...declared },
+      });
+      assert.doesNotMatch(await stored(id), /OPTION \\*"tok/);
+      await readers.answer(name, { echo: 'tok-2', note: 'got tok-2 today' });
+      assert.doesNotMatch(JSON.stringify(await paidOf(id)), /tok-/);
+      assert.equal((await variablesOf(id)).order.id, ORDINARY.ref);
+    });
+
+  test('is not stored as an option if it quotes a transient secret', async () => {
+    const { id } = await start(
+      (call) => [pay(call, `if ${BIG} then note else "none"`), { set: { note: null } }],
+      {
+        given: { note: `for ${CARDS[0].number}` },
+        declared: { card: { sensitive: true, transient: true } },
+      },
+    );
+    assert.doesNotMatch(await stored(id), /OPTION \\*"for/);
+  });
+
+  const ECHO = { echo: 'premium', note: 'basic is cheaper' };
+  for (const [what, stepsOf, options = {}] of [
+    [
+      'a choice by ordinary data',
+      (call) => [pay(call, `{pan: card.number, plan: plans[order.amount / 125]}`)],
+    ],
+    ['a test whether there is a secret', (call) => [pay(call, 'if card = null then "basic" else "premium"')]],
+    ['a choice that is only tested', (call) => [pay(call, `(${IF}) = "basic"`)]],
+    ['a choice that is only counted', (call) => [pay(call, 'count(bands[min <= card.limit])')]],
+    ['a request without a secret', (call) => [{ set: { doc: `="tier=" + (${IF})` } }, pay(call, 'order.id')]],
+    [
+      'a choice that is declared open',
+      (call) => [{ set: { plan: `=${IF}` } }, pay(call, '[plan, card.number]')],
+      { declared: { ...KEPT, plan: { sensitive: false } } },
+    ],
+    ['an open result', (call) => [pay(call, IF)], { declared: { ...KEPT, paid: { sensitive: false } } }],
+    [
+      'a block that writes the field which it tests',
+      (call) => [{ render: 'v.txt.hbs', output: 'doc' }, pay(call, 'doc')],
+      { files: { 'templates/v.txt.hbs': '{{#if card.note}}premium {{card.note}}{{/if}}' } },
+    ],
+  ] as const)
+    test(`does not hide the answer to ${what}`, async () => {
+      const { name, id } = await start(stepsOf, options);
+      await readers.answer(name, ECHO);
+      assert.deepEqual(await paidOf(id), ECHO);
+    });
+
+  for (const edition of [5, 6])
+    test(`is ${edition === 5 ? 'shown, and the log names the call' : 'no cause for a warning'} in edition ${edition}`, async () => {
+      const { name, id } = await start((call) => [{ ...pay(call, IF), id: 'here' }], { edition });
+      await readers.answer(name, { echo: 'premium' });
+      const warnings = readers.engine.log.lines.filter(
+        (line) => line.includes('secret.computed') && line.includes(id),
+      );
+      assert.deepEqual(
+        [warnings.length, (await paidOf(id)).echo],
+        edition === 5 ? [1, 'premium'] : [0, { withheld: 'echo' }],
+      );
+    });
+});
