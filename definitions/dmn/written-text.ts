@@ -38,6 +38,24 @@ export function fieldsNamedIn(decision: Decision): readonly string[] {
   });
 }
 
+/** Finds a string or a number that is a whole expression, or a whole branch. */
+const RESULT = /(?:^|\bthen\b|\belse\b)\s*(?:"([^"\\]*)"|(-?\d+(?:\.\d+)?))\s*(?=$|else\b|[),}\]])/g;
+const outputsOfDecisions = new WeakMap<Decision, readonly string[]>();
+
+/** Returns the constants that the decision's own table or expression may give, in lower case. */
+export function constantOutputsOf(decision: Decision): readonly string[] {
+  return getOrAdd(outputsOfDecisions, decision, () => {
+    const own = decision.sources.find(({ file }) => file === decision.place.file);
+    const logic = own?.decisions.find(({ name }) => name === decision.name)?.logic;
+    const results =
+      logic?.kind === 'decision-table'
+        ? [logic.rules.map(({ outputs }) => outputs), logic.outputs.map(({ defaultValue }) => defaultValue)]
+        : logic;
+    const found = expressionsIn(results).flatMap((text) => [...text.matchAll(RESULT)]);
+    return [...new Set(found.map(([, text, number]) => text?.toLowerCase() ?? String(Number(number))))];
+  });
+}
+
 function pathsIn(model: DmnModel): readonly (readonly string[])[] {
   const words = new Set(expressionsIn(model).flatMap((text) => text.match(/[\p{L}\p{N}_.]+/gu) ?? []));
   return [...words].filter((word) => word.includes('.')).map((word) => word.split('.'));
@@ -59,9 +77,9 @@ function modelsOf({ sources, place }: Decision): readonly DmnModel[] {
   return own?.imports.length === 0 ? [own] : sources;
 }
 
-function expressionsIn(model: DmnModel): readonly string[] {
+function expressionsIn(root: unknown): readonly string[] {
   const texts: string[] = [];
-  const parts = new Set<unknown>([model]);
+  const parts = new Set([root]);
   for (const part of parts) {
     if (typeof part !== 'object' || part === null) continue;
     if ('placeAt' in part && 'text' in part) texts.push(String(part.text));

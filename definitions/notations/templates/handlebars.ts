@@ -228,7 +228,7 @@ class Compiler {
       node.program,
       isCondition ? scope : { outer: scope, params, hasSelf: name !== 'let', path: this.#paths.get(given) },
     );
-    const isQuotedAfter = this.#isQuoted;
+    const [isQuotedAfter, inBody] = [this.#isQuoted, this.#written.slice(firstWritten)];
     this.#isQuoted = wasQuoted;
     const otherwise = this.program(node.inverse, scope);
     this.#isQuoted = isQuotedAfter;
@@ -237,7 +237,9 @@ class Compiler {
     const tested = this.#paths.get(given);
     const usesValue = inside.some((path) => tested?.every((key, at) => key === path[at]) === true);
     if (name !== 'let' && !usesValue)
-      this.reads.choices.push(branchingOf(condition, this.#written.slice(firstWritten)));
+      this.reads.choices.push(
+        branchingOf(condition, inBody, this.#written.slice(firstWritten + inBody.length)),
+      );
     if (name === 'each') return eachOf(read, body, otherwise);
     return (rendering, outer) => {
       const self = read(rendering, outer);

@@ -102,8 +102,15 @@ const NO_SPAN = { from: 0, to: 0 };
 /** A text, or the path of a field. */
 export type TextOrPath = string | readonly string[];
 
-export function branchingOf(condition: readonly TextOrPath[], written: readonly TextOrPath[]): Expression {
-  const [consequent, alternative] = [treeOf(written), treeOf([])];
+/** Leaves out what both branches write in the same place, which tells nothing of the condition. */
+export function branchingOf(
+  condition: readonly TextOrPath[],
+  one: readonly TextOrPath[],
+  other: readonly TextOrPath[],
+): Expression {
+  const only = (own: readonly TextOrPath[], rest: readonly TextOrPath[]): Expression =>
+    treeOf(own.filter((each, at) => JSON.stringify(each) !== JSON.stringify(rest[at])));
+  const [consequent, alternative] = [only(one, other), only(other, one)];
   return { kind: 'if', condition: treeOf(condition), consequent, alternative, ...NO_SPAN };
 }
 

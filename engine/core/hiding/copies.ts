@@ -1,5 +1,5 @@
 /**
- * A worker may return a tiny secret, or a value that a secret has chosen, under another key. Hiding that value wherever it stands would tell it, as in the seats 16,
+ * A worker may return a tiny secret under another key. Hiding that value wherever it stands would tell it, as in the seats 16,
  * [withheld] and 18. So the instance takes the key for a sensitive name (former-names.ts), and the turn runs again with it.
  *
  * It takes the receiving variables instead if the value has no key, if other data has a longer value under it, or if the keys are many.
@@ -11,7 +11,6 @@ import { openNamesOf } from '../../../definitions/package/sensitive-names.ts';
 import { mapLeaves } from '../messages/redactions.ts';
 import type { FormerName, Snapshot } from '../state/snapshot.ts';
 import { isBare, leavesOf, type Arrival } from './arrivals.ts';
-import type { Options } from './computed/listed-options.ts';
 import { asCopyNames, keysIn } from './former-names.ts';
 import { byShape, byValue, ShortWords, THREE_LETTERS, type TinySecret } from './lookalikes.ts';
 import { searchableText } from './sensitive-values.ts';
@@ -20,7 +19,7 @@ import { searchableText } from './sensitive-values.ts';
 const MAX_NAMES = 20;
 
 /** Maps each key with a possible copy to its secret. A value outside any object has the key null. */
-type Found = ReadonlyMap<string | null, Pick<TinySecret, 'field'>>;
+type Found = ReadonlyMap<string | null, TinySecret>;
 
 export interface Destination {
   readonly before: Snapshot;
@@ -44,21 +43,21 @@ export interface Copies {
 
 export const NO_COPIES: Copies = { names: [], unnamed: new Map() };
 
+/** @param unlisted the name of a secret that has chosen among unknown options, so that any value may be a copy */
 export function copiesOf(
   arrival: Arrival,
   secrets: readonly TinySecret[],
-  options: Options | null,
+  unlisted: string | null,
   to: Destination,
 ): Copies {
-  const tiny = keysWithCopies(arrival, secrets, to.hidden);
-  const chosen = options?.keysOfCopiesIn(arrival.value, to.hidden) ?? new Set();
-  const found = new Map<string | null, Pick<TinySecret, 'field'>>(tiny);
-  for (const key of chosen) found.set(key, { field: null });
+  const leaves = unlisted === null ? [] : leavesOf(arrival.value, to.hidden);
+  const found: Found =
+    unlisted === null
+      ? keysWithCopies(arrival, secrets, to.hidden)
+      : new Map(leaves.map(([key, text]) => [key, { text, name: unlisted, field: null }]));
   if (found.size === 0) return NO_COPIES;
   const { open, processes } = to;
-  const hasOption = (name: string, value: Value): boolean =>
-    chosen.has(name) || [...(options?.keysOfCopiesIn(value, to.hidden) ?? [])].some((key) => chosen.has(key));
-  const receivers = receiversOf(tiny, hasOption, to);
+  const receivers = receiversOf(found, new Set(leaves.map(([, text]) => text)), to);
   const closed = [...receivers].filter((name) => !open.includes(name));
   if (receivers.size > 0 && closed.length === 0) return NO_COPIES;
   const keys = [...found].flatMap(([key, { field }]) =>
@@ -96,7 +95,7 @@ function keysWithCopies(
   { source, value }: Arrival,
   secrets: readonly TinySecret[],
   hidden: ReadonlySet<string>,
-): ReadonlyMap<string | null, TinySecret> {
+): Found {
   const byField = new Map<string, TinySecret[]>();
   for (const secret of secrets) {
     // Three letters are found by their value, under any key.
@@ -133,17 +132,19 @@ function namesField(keyWords: string, field: string): boolean {
   return keyWords.includes(field) || (letters.length > 3 && keyWords.replaceAll(' ', '').includes(letters));
 }
 
+/** @param texts these are copies, whatever they look like */
 function receiversOf(
-  found: ReadonlyMap<string | null, TinySecret>,
-  hasOption: (name: string, value: Value) => boolean,
+  found: Found,
+  texts: ReadonlySet<string>,
   { hidden, written, outputs }: Destination,
 ): ReadonlySet<string> {
   const words = new ShortWords([...found.values()], byShape);
   const hasCopy = (name: string, value: Value): boolean =>
     found.has(name) ||
-    hasOption(name, value) ||
     leavesOf(value, hidden).some(
-      ([key, text]) => found.has(key) && (key === null ? words.firstIn(text) !== undefined : isBare(text)),
+      ([key, text]) =>
+        found.has(key) &&
+        (texts.has(text) || (key === null ? words.firstIn(text) !== undefined : isBare(text))),
     );
   const variables = written.flatMap((each) => Object.entries(each));
   return new Set([...outputs, ...variables.flatMap(([name, value]) => (hasCopy(name, value) ? name : []))]);

@@ -64,11 +64,10 @@ export class OrdinaryData {
     return [text, owner, this.#isCommon(text) ? { key: field.key, isCommon: true } : field];
   };
 
-  /** A hidden result, or an unpacked object, may repeat an input such as the order's id, or an option. That does not make either a secret. */
+  /** A hidden result, or an unpacked object, may repeat an input such as the order's id. That does not make the input a secret. */
   isEcho([text]: NamedValue): boolean {
     const certain = this.#certainValues();
     if (certain === null || isBare(text) || certain.get(text) !== undefined) return false;
-    if (this.options()?.has(text) === true) return true;
     if (this.#unpackedContents().some(({ texts }) => texts.has(text))) return true;
     return this.isInput(text) && this.#declaredValues().get(text) !== undefined;
   }

@@ -7,7 +7,7 @@
  * - Nearly every sensitive object has a tiny field. So a field is not looked for in the input that brings it, and a bare value
  *   counts as its copy only if its key names the field.
  */
-import type { Context, Value } from '../../../definitions/data/values/value.ts';
+import { ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import type { FlowNode, ProcessDefinition } from '../../../definitions/model/model.ts';
 import { readsIn } from '../../../definitions/model/variables/accesses.ts';
 import { namesWrittenBy, readsAndWrites } from '../../../definitions/model/variables/reads-and-writes.ts';
@@ -26,7 +26,7 @@ import { copiesOf, NO_COPIES, type Copies } from './copies.ts';
 import { copyNamesIn, hidingProcessOf, withFormerNames } from './former-names.ts';
 import { byShape, byValue, ShortWords, type TinySecret } from './lookalikes.ts';
 import { propertyOf, type OrdinaryData } from './ordinary-data.ts';
-import { shownTextOf } from './quoted-values.ts';
+import { NO_NAMES, shownTextOf } from './quoted-values.ts';
 import { listed } from './short-fields.ts';
 import { changedOf, tinySecretsIn, withFewFields } from './tiny-secrets.ts';
 
@@ -42,10 +42,12 @@ export interface Turn {
 export interface Quotations {
   /** The turn must add these to the snapshot's list. */
   readonly texts: readonly NamedValue[];
+  /** It must add these too, even if some open variable has them by chance. */
+  readonly echoes: readonly NamedValue[];
   readonly copies: Copies;
 }
 
-export const NO_QUOTATIONS: Quotations = { texts: [], copies: NO_COPIES };
+export const NO_QUOTATIONS: Quotations = { texts: [], echoes: [], copies: NO_COPIES };
 
 export function quotationsOf(turn: Turn): Quotations {
   const arrival = arrivalOf(turn.stimulus);
@@ -80,20 +82,37 @@ class OutsideQuotations {
     const arrival = this.#arrival;
     const secrets = this.#secretsKnownTo(arrival);
     const options = this.#optionsKnownTo(arrival);
-    const code = this.#codeOf(arrival).filter(([text]) => options?.has(text) !== true);
-    if (secrets.length === 0 && options === null) return { texts: code, copies: NO_COPIES };
+    const code = this.#codeOf(arrival);
+    if (secrets.length === 0 && options === null) return { ...NO_QUOTATIONS, texts: code };
     const texts = [...this.#textsOf(arrival, secrets, options), ...code];
-    if (arrival.source === 'start') return { texts, copies: NO_COPIES };
-    const copies = copiesOf(arrival, withFewFields(secrets), options, {
-      before: this.#turn.before,
-      processes: [...new Set(this.#turn.scopes.map(({ graph }) => graph.process))],
-      hidden: this.#hidden,
-      open: this.#commonTo(({ graph }) => openNamesOf(graph.process)),
-      earlier: [...this.#turn.earlier.values()],
-      written: this.#written(),
-      outputs: this.#call ? namesWrittenBy(this.#call).after : [],
-    });
-    return { texts, copies };
+    if (arrival.source === 'start') return { ...NO_QUOTATIONS, texts };
+    const open = this.#commonTo(({ graph }) => openNamesOf(graph.process));
+    const copies = copiesOf(
+      arrival,
+      withFewFields(secrets),
+      options?.hasUnlisted === true ? options.name : null,
+      {
+        before: this.#turn.before,
+        processes: [...new Set(this.#turn.scopes.map(({ graph }) => graph.process))],
+        hidden: this.#hidden,
+        open,
+        earlier: [...this.#turn.earlier.values()],
+        written: this.#written(),
+        outputs: this.#call ? namesWrittenBy(this.#call).after : [],
+      },
+    );
+    return { texts, echoes: options === null ? [] : this.#echoesOf(options, open), copies };
+  }
+
+  /** Returns the options that the arrival has as a whole value or as a key, unless it has put them into an open variable. */
+  #echoesOf(options: Options, open: readonly string[]): readonly NamedValue[] {
+    const { value, details = null } = this.#arrival;
+    const opened = this.#written().flatMap((each) => open.map((name) => ownProperty(each, name) ?? null));
+    const shown = new Set(shownTextOf(opened, NO_NAMES).split('\0'));
+    const texts = new Set(shownTextOf([value, details], this.#hidden).split('\0'));
+    return [...texts]
+      .flatMap((text) => (shown.has(text) ? [] : [options.get(text)]))
+      .filter((each) => each !== undefined);
   }
 
   #commonTo(namesOf: (scope: LiveScope) => readonly string[]): readonly string[] {
@@ -119,7 +138,12 @@ class OutsideQuotations {
 
   #optionsKnownTo({ source, requestKey = null }: Arrival): Options | null {
     const options = source === 'program' ? this.#turn.ordinary.options() : null;
-    return options !== null && (requestKey === null || this.#mayHaveHeldSecret()) ? options : null;
+    if (options === null || requestKey === null || this.#mayHaveHeldSecret()) return options;
+    // An earlier answer with an option may have been passed on.
+    const paths = readsIn(this.#call ? readsAndWrites(this.#call).expressions : []);
+    const states = [...this.#turn.earlier.values()];
+    const read = paths.flatMap(({ path }) => states.map((variables) => path.reduce(propertyOf, variables)));
+    return options.spansIn(shownTextOf(read, NO_NAMES)).length > 0 ? options : null;
   }
 
   #mayHaveHeldSecret(): boolean {
@@ -150,7 +174,8 @@ class OutsideQuotations {
         if (isBare(text) || judged.has(text)) return [];
         judged.add(text);
         const lower = text.toLowerCase();
-        const secret = words.firstIn(text) ?? (options?.isQuotedIn(lower) === true ? options : undefined);
+        const hasOption = options?.isListedIn(lower) === true && options.get(lower) === undefined;
+        const secret = words.firstIn(text) ?? (hasOption ? options : undefined);
         return secret === undefined ? [] : [[lower, secret.name]];
       });
     const arrived = quotationsIn([value, details]);

@@ -7,7 +7,7 @@ import type { LiveScope } from '../state/live-state.ts';
 import type { FormerName, NamedValue } from '../state/snapshot.ts';
 import type { AdvanceContext } from '../state/stimulus.ts';
 import { isBare } from './arrivals.ts';
-import type { Choice } from './computed/listed-options.ts';
+import type { ChosenOption } from './computed/listed-options.ts';
 import { asCopyNames, keysIn, withNamesInCalls } from './former-names.ts';
 import type { TinySecret } from './lookalikes.ts';
 import type { OrdinaryData } from './ordinary-data.ts';
@@ -36,7 +36,8 @@ export interface CutSecrets {
   readonly sources: Map<string, Set<ReadTexts>>;
   /** The requests of calls hold these tiny results, which no variable has. */
   readonly tinyInRequests: TinySecret[];
-  readonly choices: Choice[];
+  /** Maps the entry of each value that a secret may have chosen to that option (listed-options.ts). */
+  readonly options: Map<string, ChosenOption>;
   /** An expression has computed a key, which may be a transient value (secret-keys.ts). */
   hasMadeKeys: boolean;
   /** Finds the rendered texts in which a secret is escaped. The rest of the turn takes them for secrets themselves. */

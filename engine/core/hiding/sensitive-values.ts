@@ -30,8 +30,9 @@ export const UNLISTED = 'UNLISTED';
 /** A document that does not fit into that list is recognised by so many characters at its start. */
 export const PREFIX_CHARACTERS = 4_096;
 
-/** A key such as an account's number or an e-mail address is no field's name, but a value of its object. */
-export const DATA_KEY = /\p{Nd}(?:[ ./-]?\p{Nd}){5}|[^\s@]@[\p{L}\p{Nd}]/u;
+/** A key such as an account's number or an e-mail address is no field's name, but a value of its object. A date is too common. */
+export const DATA_KEY =
+  /^(?!\d{4}-\d\d(?:-\d\d)?$).*?\p{Nd}(?:[^\p{L}\p{Nd}]{0,3}\p{Nd}){5}|[^\s@]@[\p{L}\p{Nd}]/su;
 
 type Purpose = 'view' | 'store';
 

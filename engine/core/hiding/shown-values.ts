@@ -6,7 +6,6 @@ import { openNamesOf } from '../../../definitions/package/sensitive-names.ts';
 import type { WarningEffect } from '../state/effect.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { NamedValue } from '../state/snapshot.ts';
-import type { Choice } from './computed/listed-options.ts';
 import { NO_NAMES, quotedAmong, shownTextOf } from './quoted-values.ts';
 import type { ShownCuts } from './read-secrets.ts';
 import { SensitiveValues, UNLISTED } from './sensitive-values.ts';
@@ -27,12 +26,6 @@ export function withoutOpen(
   const shown = texts.filter((text) => whole.quotedIn(text).length === 0).join('\0');
   const open = new Set(parts.foundIn(shown).map(([text]) => text));
   return cut.filter(([text]) => !open.has(text));
-}
-
-/** Leaves out the choices whose result a variable with `sensitive: false` shows. */
-export function hiddenChoices(choices: readonly Choice[], scopes: readonly LiveScope[]): readonly Choice[] {
-  const open = new Set(choices.length === 0 ? [] : openTextsOf(scopes));
-  return choices.filter(({ result }) => result?.every((text) => open.has(text)) !== true || open.size === 0);
 }
 
 function openTextsOf(scopes: readonly LiveScope[]): readonly string[] {
@@ -75,7 +68,7 @@ export function shownCutWarnings(
   let text: string | undefined;
   let open: ReadonlySet<string> | undefined;
   return [...cutsByElement].flatMap(({ processId, elementId, cuts }) => {
-    const { texts, joins, computed, tinyInRequests, choices } = cuts;
+    const { texts, joins, computed, tinyInRequests, options } = cuts;
     const all = [...texts, ...joins, ...[...computed].map(asWordIfShort)];
     const unknown = all.filter(([each]) => secrets().quotedIn(each).length === 0);
     // `withoutOpen` keeps a short text, even if it is the whole value of an open variable.
@@ -86,7 +79,7 @@ export function shownCutWarnings(
     const variable =
       first?.[1] ??
       tinyInRequests.find(({ field }) => field === null)?.name ??
-      choices.find(({ result }) => result === null)?.secret;
+      [...options.values()][0]?.secret;
     if (variable === undefined) return [];
     return { kind: 'warning', event: 'secretComputed', elementId, detail: { processId, variable } };
   });

@@ -6,7 +6,7 @@ import { declaredSensitiveNames } from '../../../definitions/package/sensitive-n
 import type { ProcessReference } from '../state/interrupted-call.ts';
 import type { Part, Scope, Snapshot } from '../state/snapshot.ts';
 import { computedKeysOf, withSecretMarks, type NamesByProcess } from './computed-keys.ts';
-import { addHeldOptions } from './computed/listed-options.ts';
+import { optionsIn } from './computed/listed-options.ts';
 import { withFormerNames } from './former-names.ts';
 import { OrdinaryData, type ScopeData } from './ordinary-data.ts';
 import { SensitiveValues } from './sensitive-values.ts';
@@ -80,7 +80,7 @@ export function secretsOf(snapshot: Snapshot, processOf: ProcessOf): Secrets {
   values.addQuoted(quotedValues);
   const keys = computedKeysOf(snapshot.aliases, namesByProcessOf(known));
   values.addQuoted(keys.filter((key) => !ordinary.isEcho(key)));
-  addHeldOptions(values, quotedValues);
+  optionsIn(quotedValues)?.addTo(values);
   return { values, ordinary };
 }
 

@@ -9,7 +9,7 @@ import type { NamedValue, Snapshot } from '../state/snapshot.ts';
 import type { AdvanceContext, Stimulus } from '../state/stimulus.ts';
 import { listedForAnswers } from './answer-entries.ts';
 import { computedKeysOf, withSecretMarks, type NamesByProcess } from './computed-keys.ts';
-import { addHeldOptions, optionEntries } from './computed/listed-options.ts';
+import { optionEntries, optionsIn } from './computed/listed-options.ts';
 import { withoutSecretKeys } from './computed/secret-keys.ts';
 import { showsCopy, type Copies } from './copies.ts';
 import { formerNamesAfter, hidingProcessOf } from './former-names.ts';
@@ -39,7 +39,7 @@ import {
   withIdlePatterns,
 } from './sent-secrets.ts';
 import { MAX_SHORT_CHARACTERS } from './short-fields.ts';
-import { hiddenChoices, shownCutWarnings, withoutOpen, withoutShown } from './shown-values.ts';
+import { shownCutWarnings, withoutOpen, withoutShown } from './shown-values.ts';
 import { secretsOf, variablesByScope, type ProcessOf } from './snapshot-values.ts';
 import {
   asFormer,
@@ -93,18 +93,22 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
   const isStrict = hidesUnrecognised(scopes);
   const ordinary = ordinaryDataIn(scopes, before);
   const { unkept, ...found } = candidatesIn(scopes, turn, result, ordinary);
-  const options = optionEntries(earlier, hiddenChoices(turn.cutSecrets?.choices ?? [], scopes));
+  const options = optionEntries(
+    earlier,
+    turn.cutSecrets?.options,
+    lastingTestOf(scopes, result, found.dropped),
+  );
   const valuesWith = (lists: readonly (readonly NamedValue[])[]): SensitiveValues => {
     const all = new SensitiveValues({ ordinary, findsShort: isStrict });
     for (const scope of scopes) all.collectVariables(scope.variables, namesIn(scope));
     for (const list of lists) all.addQuoted(list);
-    addHeldOptions(all, options);
+    optionsIn(options)?.addTo(all);
     return all;
   };
-  const { texts: listed, copies } = tinyValuesOf(turn, scopes, result.snapshot, ordinary);
+  const { texts: listed, echoes, copies } = tinyValuesOf(turn, scopes, result.snapshot, ordinary);
   const allCut = [...(turn.cutSecrets?.texts ?? []), ...listed];
   const wholeValues = (): SensitiveValues => valuesWith([found.dropped, earlier]);
-  const cut = withoutOpen(allCut, scopes, wholeValues);
+  const cut = [...withoutOpen(allCut, scopes, wholeValues), ...echoes];
   const joins = withoutOpen(turn.cutSecrets?.joins ?? [], scopes, wholeValues);
   const formerValues = [found.dropped, cut, joins, earlier].filter(({ length }) => length > 0);
   const hasUnseenValues =
@@ -141,6 +145,19 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
   ];
   const suspectTexts = turn.suspectTexts ?? suspectTextsOf(turn, scopes, found.rootNames);
   return { formerValues, copyNames, suspectTexts, ...result, snapshot, effects };
+}
+
+/** Returns a test for the lower-case texts that are surely not transient. A stored table may have the digits of a transient secret. */
+function lastingTestOf(
+  scopes: readonly LiveScope[],
+  { snapshot }: Advanced,
+  dropped: readonly NamedValue[],
+): (text: string) => boolean {
+  if (!hasTransientIn(scopes)) return () => true;
+  let stored: string | undefined;
+  return (text) =>
+    (stored ??= shownTextOf([...variablesByScope(snapshot).values()], NO_NAMES)).includes(text) &&
+    !(/^\d{6,}$/.test(text) && dropped.some(([secret]) => secret.includes(text)));
 }
 
 /** The values that a turn has sent without keeping them, and all the values that it knows. */

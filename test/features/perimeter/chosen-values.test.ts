@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import { describe, test } from 'node:test';
+import { decisionModel, inputData, literal } from '../../support/decisions.ts';
 import { eventually } from '../../support/eventually.ts';
 import { listen } from '../../support/lines.ts';
 import { cardFlows } from './card-flows.ts';
@@ -19,6 +20,7 @@ const GIVEN = {
   ],
 };
 const ORDINARY = { ref: 'ORD-2027-0042', state: 'went through' };
+const WITHHELD = { withheld: 'card' };
 const BIG = 'card.limit > 50000';
 const PLANS = ['premium', 'basic'];
 const IF = `if ${BIG} then "premium" else "basic"`;
@@ -61,7 +63,6 @@ describe('a value that a secret has chosen', () => {
       views.push(await variablesOf(id));
     }
     assert.deepEqual(views[0], views[1]);
-    if (!options.isHeld) assert.deepEqual([views[0].plans, views[0].bands], [GIVEN.plans, GIVEN.bands]);
     return views[0];
   }
 
@@ -103,7 +104,7 @@ describe('a value that a secret has chosen', () => {
     ['tier={{#if big}}H{{else}}L{{/if}};', ['H', 'L']],
     ['{ {{#unless big}}"tier": "basic"{{else}}"tier": "premium"{{/unless}} }'],
     ['{{#if big}}<a tier="premium"/>{{else}}<tier>basic</tier>{{/if}}'],
-    ['{{#if big}}As a premium customer you pay less.{{else}}You have the basic plan.{{/if}}'],
+    ['{{#if big}}Your plan: premium service.{{else}}Your plan: basic service.{{/if}}'],
     ['{{#with card}}{{#if note}}{{../byKind.upper}}{{else}}{{../byKind.lower}}{{/if}}{{/with}}'],
     ['{{#let (gt card.limit 50000) as |rich|}}{{#if rich}}premium{{else}}basic{{/if}}{{/let}}'],
     ['{{#each bands}}{{#if (lte min ../card.limit)}}{{name}};{{/if}}{{/each}}'],
@@ -116,25 +117,83 @@ describe('a value that a secret has chosen', () => {
       });
     });
 
-  for (const [v, taken] of CHOICES.filter(([, taken]) => taken === PLANS))
-    test(`is hidden with the other options wherever they stand, if a variable holds ${v}`, async () => {
-      const stepsOf = (call) => [{ set: { plan: `=${v}` } }, pay(call, 'plan')];
-      const views = [
-        await seenWithBoth(stepsOf, (index) => ({ echo: taken[index] }), { isHeld: true }),
-        await seenWithBoth(
-          (call) => [...stepsOf(call), { set: { plan: null } }],
+  const TABLE = `<definitions xmlns="https://www.omg.org/spec/DMN/20191111/MODEL/" name="plans" namespace="x">
+    <inputData id="limit" name="limit"><variable name="limit"/></inputData>
+    <decision id="pick" name="pick"><informationRequirement><requiredInput href="#limit"/></informationRequirement>
+      <decisionTable hitPolicy="FIRST"><input><inputExpression><text>limit</text></inputExpression></input><output/>
+        <rule><inputEntry><text>&gt; 50000</text></inputEntry><outputEntry><text>"premium"</text></outputEntry></rule>
+        <rule><inputEntry><text>-</text></inputEntry><outputEntry><text>"basic"</text></outputEntry></rule>
+      </decisionTable></decision></definitions>`;
+  for (const [what, step, options = {}] of [
+    ...CHOICES.flatMap(([v, taken]) => (taken === PLANS ? [[v, { set: { plan: `=${v}` } }]] : [])),
+    ['a value or null', { set: { plan: `=if ${BIG} then "premium" else "no"` } }],
+    [
+      'a value that an open variable has by chance',
+      { set: { plan: `=${IF}` } },
+      { declared: { ...KEPT, usual: { sensitive: false } }, given: { ...GIVEN, usual: 'basic' } },
+    ],
+    [
+      'the output of a decision',
+      { decide: 'pick', input: { limit: '=card.limit' }, output: 'plan' },
+      { files: { 'rules/plans.dmn': TABLE } },
+    ],
+    [
+      "the result of a decision's expression",
+      { decide: 'pick', output: 'plan' },
+      {
+        files: {
+          'rules/plans.dmn': decisionModel(
+            inputData('card') + literal('pick', IF, { inputs: ['card'] }),
+            'pick',
+          ),
+        },
+      },
+    ],
+  ])
+    test(`is hidden with the other options wherever they stand, if a variable holds ${what as string}`, async () => {
+      for (const last of [[], [{ set: { plan: null } }]]) {
+        const seen = await seenWithBoth(
+          (call) => [step, pay(call, 'plan'), ...last],
           () => ({}),
-          { isHeld: true },
-        ),
-      ];
-      assert.doesNotMatch(JSON.stringify(views[0]), /premium|basic/);
-      assert.equal(views[0].paid.ref, ORDINARY.ref);
+          options,
+        );
+        assert.doesNotMatch(JSON.stringify(seen), /premium/);
+        assert.deepEqual(seen.paid, ORDINARY);
+      }
+    });
+
+  for (const place of ['an input', 'a stored text'])
+    test(`is shown in other data until an answer repeats it, if ${place} has it`, async () => {
+      const stepsOf = (call) => PLACES[place](call, IF);
+      assert.deepEqual((await seenWithBoth(stepsOf, () => ({}))).plans, GIVEN.plans);
+      const { plans } = await seenWithBoth(stepsOf, (index) => ({ echo: PLANS[index] }));
+      assert.deepEqual(plans, [WITHHELD, WITHHELD]);
+    });
+
+  for (const [first, v] of [
+    [{ echo: 'premium' }, 'first'],
+    [{ note: 'it is premium' }, 'first.note'],
+  ] as const)
+    test(`stays hidden if the answer ${JSON.stringify(first)} is passed on`, async () => {
+      const { name, id } = await start(
+        (call) => [
+          { ...pay(call, IF), id: 'one', output: 'first' },
+          pay(call, v),
+          { 'user-task': 'Check', title: '="Got " + string(first)' },
+        ],
+        { given: {} },
+      );
+      await readers.answer(name, first);
+      await readers.answer(name, { again: 'premium', note: 'premium again' });
+      await paidOf(id);
+      assert.doesNotMatch(await readers.read(id), /premium/);
     });
 
   for (const [v, answers] of [
     [`if ${BIG} then order.amount * 0.9 else order.amount`, [{ echo: 225 }, { echo: 250 }]],
     ['min(card.limit, 20000)', [{ echo: 20_000 }, { echo: 12_093 }]],
     [IF, [{ echo: { premium: 3 } }, { echo: { basic: 3 } }]],
+    [`if ${BIG} then "★★★★" else "★★★★★"`, [{ echo: '★★★★' }, { echo: '★★★★★' }]],
     [IF, [{ echo: 'E_PREMIUM_ONLY' }, { echo: 'E_BASIC_ONLY' }]],
   ] as const)
     test(`is withheld in ${JSON.stringify(answers)} if the input is ${v}`, async () => {
@@ -155,20 +214,21 @@ describe('a value that a secret has chosen', () => {
       assert.match(views, /\[withheld\] is refused, use \[withheld\]/);
     });
 
-  test('is withheld in the message that a handler stores', async () => {
-    const stepsOf = (call) => [
-      { try: [pay(call, IF)], 'on-error': { 'message-variable': 'why', steps: [{ set: { caught: true } }] } },
-    ];
-    for (const errorMessage of ['premium', 'no premium today']) {
-      const { name, id } = await start(stepsOf, { given: {} });
-      await readers.report(await readers.engine.fetchTask(name), 'bpmn-error', {
-        errorCode: 'NO',
-        errorMessage,
+  for (const error of [
+    { errorCode: 'NO', errorMessage: 'premium' },
+    { errorCode: 'NO', errorMessage: 'no premium today' },
+    { errorCode: 'premium' },
+  ])
+    test(`is withheld where a handler stores the error ${JSON.stringify(error)}`, async () => {
+      const steps = [{ set: { caught: true } }, { 'user-task': 'Check', title: '="Refused " + code' }];
+      const handler = { 'code-variable': 'code', 'message-variable': 'why', steps };
+      const { name, id } = await start((call) => [{ try: [pay(call, IF)], 'on-error': handler }], {
+        given: {},
       });
+      await readers.report(await readers.engine.fetchTask(name), 'bpmn-error', error);
       await eventually(async () => (await variablesOf(id)).caught);
       assert.doesNotMatch(await readers.read(id), /premium/);
-    }
-  });
+    });
 
   for (const request of [
     { body: '={tier: if limit > 50000 then "premium" else "basic"}' },
@@ -227,12 +287,12 @@ describe('a value that a secret has chosen', () => {
       given: { rows },
     });
     await readers.answer(name, { echo: 'name-2-x', other: 'name-7-x' });
-    assert.deepEqual(await paidOf(id), { echo: { withheld: 'echo' }, other: 'name-7-x' });
-    assert.deepEqual((await variablesOf(id)).rows, rows);
+    assert.deepEqual(await paidOf(id), { echo: WITHHELD, other: 'name-7-x' });
+    assert.deepEqual((await variablesOf(id)).rows.slice(3), rows.slice(3));
   });
 
   for (const [what, given, declared] of [
-    ['too many', Array.from({ length: 3_000 }, (_, n) => `tok-${n}`), {}],
+    ['too many', Array.from({ length: 400 }, (_, n) => `tok-${n}`), {}],
     ['transient', ['tok-1', 'tok-2'], { all: { transient: true } }],
   ] as const)
     test(`withholds each value of an answer if the options are ${what}`, async () => {
@@ -240,22 +300,37 @@ describe('a value that a secret has chosen', () => {
         given: { all: given },
         declared: { ...KEPT, ...declared },
       });
-      assert.doesNotMatch(await stored(id), /OPTION \\*"tok/);
+      assert.doesNotMatch(await stored(id), /OPTION[^,]*tok/);
       await readers.answer(name, { echo: 'tok-2', note: 'got tok-2 today' });
       assert.doesNotMatch(JSON.stringify(await paidOf(id)), /tok-/);
       assert.equal((await variablesOf(id)).order.id, ORDINARY.ref);
     });
 
-  test('is not stored as an option if it quotes a transient secret', async () => {
-    const { id } = await start(
-      (call) => [pay(call, `if ${BIG} then note else "none"`), { set: { note: null } }],
-      {
-        given: { note: `for ${CARDS[0].number}` },
-        declared: { card: { sensitive: true, transient: true } },
-      },
-    );
-    assert.doesNotMatch(await stored(id), /OPTION \\*"for/);
-  });
+  const each = (list, v) => ({ 'for-each': 'x', in: `=${list}`, steps: [{ set: { y: `=${v}` } }] });
+  const bins = Array.from({ length: 200 }, (_, n) => String(49_297_100 + n));
+  for (const [what, steps, body = '=payload'] of [
+    ['the items of a loop', [each('[token]', `if ${BIG} then x else "none"`)]],
+    ['a changed quotation', [each('[note]', `if ${BIG} then replace(x, " ", "") else "none"`)]],
+    ['a row that matches it', [{ set: { y: '=bins[item = substring(card.number, 1, 8)][1]' } }]],
+    ['all variables in a channel', [{ call: 'peer' }], `=if ${BIG} then payload else {}`],
+    [
+      'an input in a channel',
+      [{ call: 'peer', input: { pan: '=substring(card.number, 2)', limit: '=card.limit' } }],
+      '=if limit > 50000 then context put(payload, "review", "manual") else payload',
+    ],
+  ] as const)
+    test(`keeps no transient value as an option from ${what}`, async (t) => {
+      const server = createServer(() => undefined);
+      const bind = `http://127.0.0.1:${await listen(t, server)}/`;
+      const transient = { transient: true };
+      const { id } = await start(() => [...steps], {
+        given: { token: 'tok-sesame-77', note: `for ${CARDS[0].number}`, bins },
+        declared: { card: { sensitive: true, ...transient }, token: transient, note: transient },
+        channels: [{ name: 'peer', transport: 'http', bind, request: { body } }],
+      });
+      assert.doesNotMatch(await stored(id), /OPTION[^,]*(?:sesame|9297183)/);
+      t.after(() => server.closeAllConnections());
+    });
 
   const ECHO = { echo: 'premium', note: 'basic is cheaper' };
   for (const [what, stepsOf, options = {}] of [
@@ -264,6 +339,20 @@ describe('a value that a secret has chosen', () => {
       (call) => [pay(call, `{pan: card.number, plan: plans[order.amount / 125]}`)],
     ],
     ['a test whether there is a secret', (call) => [pay(call, 'if card = null then "basic" else "premium"')]],
+    [
+      'a text with the name of a secret',
+      (call) => [pay(call, 'if order.id = "card" then "basic" else "premium"')],
+    ],
+    [
+      'what both branches have',
+      (call) => [
+        pay(call, `if ${BIG} then {plan: byKind.upper, to: "one"} else {plan: byKind.upper, to: "other"}`),
+      ],
+    ],
+    [
+      'the words of a sentence',
+      (call) => [pay(call, `"Dear " + (if ${BIG} then "you are our premium customer" else "")`)],
+    ],
     ['a choice that is only tested', (call) => [pay(call, `(${IF}) = "basic"`)]],
     ['a choice that is only counted', (call) => [pay(call, 'count(bands[min <= card.limit])')]],
     ['a request without a secret', (call) => [{ set: { doc: `="tier=" + (${IF})` } }, pay(call, 'order.id')]],
@@ -294,7 +383,7 @@ describe('a value that a secret has chosen', () => {
       );
       assert.deepEqual(
         [warnings.length, (await paidOf(id)).echo],
-        edition === 5 ? [1, 'premium'] : [0, { withheld: 'echo' }],
+        edition === 5 ? [1, 'premium'] : [0, WITHHELD],
       );
     });
 });

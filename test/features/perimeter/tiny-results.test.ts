@@ -325,6 +325,7 @@ describe('a tiny result of a secret', () => {
     [{ number: CARD.number, owed: [{ okafor: { sum: 5, cur: 'EUR' } }] }, true],
     [{ number: CARD.number, holder: 'Okafor' }, false],
     [{ pan: CARD.number, cvc: 737 }, false],
+    [{ '2027-01-05': 84_000 }, true],
     [{ 'DE89 3704 0044 0532 0130 00': 120 }, false],
   ] as const)
     test(`${isNamed ? 'names' : 'does not name'} the variable in the log for the keys of ${JSON.stringify(card)}`, async () => {
@@ -337,7 +338,7 @@ describe('a tiny result of a secret', () => {
     });
 
   for (const transient of [true, false])
-    for (const key of ['DE89 3704 0044 0532 0130 00', '078-05-1120'])
+    for (const key of ['DE89 3704 0044 0532 0130 00', '078-05-1120', '(030) 12_34 - 56'])
       test(`hides the key ${key} in an answer, with transient: ${transient}`, async () => {
         const answer = { note: `${key} is closed`, ref: ORDINARY.ref };
         const paid = await shown((call) => [pay(call, 'card')], [answer], {

@@ -1,26 +1,35 @@
 /** Finds where an expression chooses a part of its result by a secret: with an `if`, a filter, a look-up, `min` or `max`. */
 import { getOrAdd } from '../../../../base/get-or-add.ts';
 import type { CompiledExpression } from '../../../../definitions/feel.ts';
-import { argumentValues, childExpressions, type Expression } from '../../../../definitions/feel/ast.ts';
+import {
+  argumentValues,
+  childExpressions,
+  pathOf,
+  type ContextLiteral,
+  type Expression,
+  type If,
+  type Invocation,
+} from '../../../../definitions/feel/ast.ts';
 import type { Path } from '../../../../definitions/package/neighbours.ts';
 import { calleeOf, isLookup, nameTestOf, testsSecret, type NodeTest } from './computed-parts.ts';
 
-/** A part of an expression that a secret may choose. */
-export interface Option {
-  readonly node: Expression;
+/** Says how the result uses a node. */
+interface Use {
+  /** This is null if no secret chooses the node. In a table, a secret selects, and the selection is an option too. */
+  readonly role: 'option' | 'table' | null;
   /** The expression reads these fields of the node's value, one after the other. */
   readonly keys: Path;
-  /** The node is the list or object in which a secret selects. The selection is an option too. */
+  /** The value may become a part of a longer text. */
+  readonly isJoined: boolean;
+  /** Both branches of the choice have the same value under these keys. */
+  readonly sharedKeys: readonly string[];
+}
+
+/** A part of an expression that a secret may choose. */
+export interface Option extends Omit<Use, 'role'> {
+  readonly node: Expression;
   readonly isTable: boolean;
 }
-
-/** Says how a node is used. Its `role` is null if no secret chooses it. */
-interface Use {
-  readonly role: 'option' | 'table' | null;
-  readonly keys: Path;
-}
-
-const UNCHOSEN: Use = { role: null, keys: [] };
 
 /** A look-up takes its table under one of these names. */
 const TABLE_PARAMETERS = ['m', 'context', 'list'];
@@ -37,50 +46,81 @@ const optionsOfTrees = new WeakMap<Expression, Map<string, readonly Option[]>>()
 export function optionsChosenBy(names: readonly string[], expression: CompiledExpression): readonly Option[] {
   const known = getOrAdd(optionsOfTrees, expression.tree, () => new Map<string, readonly Option[]>());
   return getOrAdd(known, JSON.stringify(names), () => {
-    const search = new OptionSearch(nameTestOf(names, expression));
-    for (const tree of expression.templateChoices ?? [expression.tree]) search.visit(tree, UNCHOSEN);
+    const { templateChoices, tree, text } = expression;
+    const search = new OptionSearch(nameTestOf(names, expression), text);
+    for (const each of templateChoices ?? [tree])
+      search.visit(each, { role: null, keys: [], isJoined: templateChoices !== undefined, sharedKeys: [] });
     return search.options;
   });
+}
+
+function unchosen({ isJoined }: Use): Use {
+  return { role: null, keys: [], isJoined, sharedKeys: [] };
 }
 
 class OptionSearch {
   readonly options: Option[] = [];
   readonly #namesSecret: NodeTest;
+  readonly #text: string;
 
-  constructor(namesSecret: NodeTest) {
+  constructor(namesSecret: NodeTest, text: string) {
     this.#namesSecret = namesSecret;
+    this.#text = text;
   }
 
   visit(node: Expression, use: Use): void {
-    const { role, keys } = use;
-    if (node.kind === 'if') {
-      const isChoice = testsSecret(node.condition, this.#namesSecret);
-      for (const branch of [node.consequent, node.alternative])
-        this.visit(branch, { role: isChoice ? 'option' : role, keys });
-      return;
-    }
-    // The text "card" mentions the variable `card`, but does not read it.
-    if (role !== null && (node.kind === 'string' || !this.#namesSecret(node))) this.#add(node, use);
-    if (node.kind === 'path') this.#visitField(node, node.source, node.property.name, use);
+    if (use.role !== null && node.kind !== 'if' && !this.#namesSecret(node)) this.#add(node, use);
+    if (node.kind === 'if') this.#visitBranches(node, use);
+    else if (node.kind === 'path') this.#visitField(node, node.source, node.property.name, use);
     else if (node.kind === 'filter') this.#visitSelection(node, node.source, [node.condition], use);
     else if (node.kind === 'invocation') this.#visitCall(node, use);
-    else if (node.kind === 'context')
-      for (const { key, value } of node.entries)
-        this.visit(value, (keys[0] ?? key.name) === key.name ? { role, keys: keys.slice(1) } : UNCHOSEN);
-    else if (node.kind === 'list' || (node.kind === 'arithmetic' && node.operator === '+'))
-      for (const child of childExpressions(node)) this.visit(child, use);
+    else if (node.kind === 'context') this.#visitEntries(node, use);
+    else if (node.kind === 'list') for (const item of node.items) this.visit(item, use);
+    else if (node.kind === 'arithmetic' && node.operator === '+')
+      for (const child of childExpressions(node)) this.visit(child, { ...use, isJoined: true });
     else if (!TESTS.includes(node.kind))
       for (const child of childExpressions(node))
-        this.visit(child, node.kind === 'for' && child === node.body ? use : UNCHOSEN);
+        this.visit(child, node.kind === 'for' && child === node.body ? use : unchosen(use));
   }
 
-  #add(node: Expression, { role, keys }: Use): void {
-    this.options.push({ node, keys, isTable: role === 'table' });
+  #add(node: Expression, { role, ...use }: Use): void {
+    this.options.push({ ...use, node, isTable: role === 'table' });
   }
 
-  #visitField(node: Expression, source: Expression, key: string, { role, keys }: Use): void {
+  #visitBranches({ condition, consequent, alternative }: If, use: Use): void {
+    const isChoice = testsSecret(condition, this.#namesSecret);
+    const [one, other] = [this.#entriesOf(consequent), this.#entriesOf(alternative)];
+    const shared = [...one].flatMap(([key, text]) => (other.get(key) === text ? key : []));
+    const own: Use = isChoice ? { ...use, role: 'option', sharedKeys: use.role === null ? shared : [] } : use;
+    for (const branch of [consequent, alternative]) this.visit(branch, own);
+  }
+
+  /** Maps each key of a context that has a constant or a path to that value as it is written. */
+  #entriesOf(node: Expression): ReadonlyMap<string, string> {
+    const entries = node.kind === 'context' ? node.entries : [];
+    const keys = entries.map(({ key }) => key.name);
+    // A path may begin with another entry, which the branches need not share.
+    const plain = entries.filter(
+      ({ value }) =>
+        value.kind === 'string' ||
+        pathOf(value)
+          ?.slice(0, 1)
+          .some((name) => !keys.includes(name)),
+    );
+    return new Map(plain.map(({ key, value }) => [key.name, this.#text.slice(value.from, value.to)]));
+  }
+
+  #visitEntries({ entries }: ContextLiteral, use: Use): void {
+    const [wanted, ...keys] = use.keys;
+    for (const { key, value } of entries) {
+      const isUsed = (wanted ?? key.name) === key.name && !use.sharedKeys.includes(key.name);
+      this.visit(value, isUsed ? { ...use, keys, sharedKeys: [] } : unchosen(use));
+    }
+  }
+
+  #visitField(node: Expression, source: Expression, key: string, use: Use): void {
     const isSecretField = this.#namesSecret(node) && !this.#namesSecret(source);
-    this.visit(source, isSecretField ? UNCHOSEN : { role, keys: [key, ...keys] });
+    this.visit(source, isSecretField ? unchosen(use) : { ...use, keys: [key, ...use.keys] });
   }
 
   #visitSelection(node: Expression, table: Expression, selectors: readonly Expression[], use: Use): void {
@@ -89,23 +129,23 @@ class OptionSearch {
     this.visit(table, { ...use, role: isChoice || use.role !== null ? 'table' : null });
   }
 
-  #visitCall(node: Extract<Expression, { kind: 'invocation' }>, use: Use): void {
+  #visitCall(node: Invocation, use: Use): void {
     const given = node.arguments;
     const values = argumentValues(given);
     const named = given.kind === 'named' ? given.entries : [];
     const first = named.find(({ name }) => TABLE_PARAMETERS.includes(name.name))?.value ?? values[0];
     const others = values.filter((each) => each !== first);
-    this.visit(node.callee, UNCHOSEN);
+    this.visit(node.callee, unchosen(use));
     if (first === undefined || MEASURES.includes(calleeOf(node))) return;
     if (isLookup(node)) {
       if (others[0]?.kind === 'string') this.#visitField(node, first, others[0].value, use);
       else this.#visitSelection(node, first, others, use);
     } else if (EXTREMES.includes(calleeOf(node)) && this.#namesSecret(node)) {
-      for (const each of values) this.visit(each, { role: 'option', keys: [] });
+      for (const each of values) this.visit(each, { ...unchosen(use), role: 'option' });
     } else {
       // Most functions change their first argument, as `upper case` and `sort` do.
       this.visit(first, use);
-      for (const each of others) this.visit(each, UNCHOSEN);
+      for (const each of others) this.visit(each, unchosen(use));
     }
   }
 }

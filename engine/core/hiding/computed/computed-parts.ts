@@ -65,9 +65,15 @@ export type NodeTest = (node: Expression) => boolean;
 export function nameTestOf(names: readonly string[], expression: CompiledExpression): NodeTest {
   // A template's helper may have computed such a value from anything.
   const locals = new Set(expression.templateChoices ? UNKNOWN_PATH : []);
+  // The text in `method = "card"` mentions the variable `card`, but reads it only as the key of a look-up.
+  const reads = (node: Expression): boolean =>
+    (node.kind === 'name' && names.includes(node.name)) ||
+    (node.kind === 'path' && names.includes(node.property.name)) ||
+    childExpressions(node).some((child) =>
+      child.kind === 'string' ? isLookup(node) && names.includes(child.value) : reads(child),
+    );
   const namesSecret = (node: Expression): boolean =>
-    mentionsAny(names, withTree(expression, node)) ||
-    (locals.size > 0 && partOf(expression, node).names.some((name) => locals.has(name)));
+    reads(node) || (locals.size > 0 && partOf(expression, node).names.some((name) => locals.has(name)));
   const bind = ({ name }: Identifier, values: readonly Expression[]): void => {
     for (const value of values) visit(value);
     if (values.some(namesSecret)) locals.add(name);

@@ -44,6 +44,7 @@ import {
   type Input,
 } from './computation-inputs.ts';
 import type { CallResults } from './computed-parts.ts';
+import { noteOutputs } from './option-values.ts';
 import { KEY_MAKERS, makesKeys } from './secret-keys.ts';
 import {
   addSources,
@@ -85,7 +86,9 @@ export function noteCutsOfExpression(
   const cuts = cutsAt(step, site);
   const named = secretNamesIn(expression, scope);
   noteInherited(step, scope, named);
-  const evaluation = { step, scope, expression, find, result, calls };
+  const call = callBeingBuilt(step);
+  const { elementId } = call?.token ?? site;
+  const evaluation = { step, scope, elementId, expression, find, result, calls };
   cuts.hasMadeKeys ||= makesKeys(expression, result);
   noteCopies(cuts, evaluation);
   const given = expression.templateText === undefined && typeof result !== 'string' ? [] : namesGivenAt(site);
@@ -93,7 +96,6 @@ export function noteCutsOfExpression(
   // The result of an expression that names a secret is hidden by its name, unless its author has declared it open.
   const secretNames = named.filter((name) => !UNPACKING_FUNCTIONS.includes(name) && !isCutter(name));
   if (secretNames.length > 0) noteNamed(cuts, evaluation, secretNames);
-  const call = callBeingBuilt(step);
   if (call !== undefined) noteRequestParts(cutsAt(step, call.token), evaluation, call.params);
   else notePieces(cuts, evaluation, expression.templateText === undefined ? [] : paramsAt(site));
   if (secretNames.length > 0) return;
@@ -253,6 +255,7 @@ export function noteCutsOfDecision(
   const names = [...[...readNames].filter((name) => hidden.has(name)), ...namesGivenAt(site)];
   addSources(cuts, newTextsOf(result, allInputs), allInputs, names);
   addTinySources(cuts, result, tinyInputsOf(paramsAt(site), scope, lookup));
+  if (names[0] !== undefined && mayHaveSecrets(scope)) noteOutputs(cuts, site, decision, names[0]);
   cuts.hasMadeKeys ||= calledIn(decision, KEY_MAKERS).length > 0;
   noteUnpackers(cuts, calledIn(decision, UNPACKING_FUNCTIONS), inputs);
   noteInherited(
@@ -299,7 +302,7 @@ function noCuts(): CutSecrets {
     computed: new Map(),
     sources: new Map(),
     tinyInRequests: [],
-    choices: [],
+    options: new Map(),
     hasMadeKeys: false,
     escaped: [],
     parts: new Map(),

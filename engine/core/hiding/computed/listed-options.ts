@@ -1,65 +1,62 @@
 /**
- * `if salary > 50000 then "high" else "low"` makes a secret of a value that other data may have too. Hiding it wherever it stands
- * would tell the choice, as in the plans "low" and [withheld]. So the snapshot lists all the options for as long as the instance
- * exists, and they are looked for only in answers: a value that is an option counts as a copy (copies.ts), and a longer text with
- * one is withheld (outside-quotations.ts).
+ * `if salary > 50000 then "high" else "low"` makes a secret of a value that other data may have too. Hiding only that value would
+ * tell the choice, as in the plans "low" and [withheld]. So the snapshot lists all the options for as long as the instance exists.
+ *
+ * They are looked for in answers, whose texts with an option become secrets (outside-quotations.ts). Other data shows the options
+ * of a choice until one of them is a secret, and then shows none.
  */
 import { getOrAdd } from '../../../../base/get-or-add.ts';
-import { isContext, type Value } from '../../../../definitions/data/values/value.ts';
 import type { NamedValue } from '../../state/snapshot.ts';
 import type { Span } from '../cut-values.ts';
 import type { UnknownValues } from '../lookalikes.ts';
-import { searchableText, SensitiveValues } from '../sensitive-values.ts';
-import { listed, MAX_SHORT_CHARACTERS, runsIn } from '../short-fields.ts';
-import { MIN_CHARACTERS } from '../text-search.ts';
+import { SensitiveValues } from '../sensitive-values.ts';
+import { listed, MAX_SHORT_CHARACTERS } from '../short-fields.ts';
 
 /** No text matches a listed value that begins so, because texts are searched in lower case. */
-const OPTION = 'OPTION ';
-
-/** A variable has got one of these options as its value. */
-const HELD_OPTION = `${OPTION}HELD `;
+const OPTION = 'OPTION:';
 
 /** This entry stands for options that are not listed, so any value of an answer may be one. */
-const ANY_OPTION = `${OPTION}null`;
+const ANY_OPTION = `${OPTION}ANY`;
 
-/** Every turn parses the list, so more options than this are not listed. */
-export const MAX_OPTIONS = 1_000;
+/** Every turn parses and indexes the list, so more options than this are not listed. */
+export const MAX_OPTIONS = 300;
 
 /** A longer option is known by so many characters at its start. */
 const MAX_OPTION_CHARACTERS = 64;
 
-/** What one evaluation has chosen by a secret. */
-export interface Choice {
+export interface ChosenOption {
+  /** The text is in lower case. It is null if there are options that were not collected. */
+  readonly text: string | null;
   readonly secret: string;
-  /** The options that are not tiny, in lower case. */
-  readonly options: readonly string[];
-  readonly hasUnlisted: boolean;
-  /** The texts of the value that the evaluation has given, or null if that is a part of a request. */
-  readonly result: readonly string[] | null;
+  /** The element that has made the choice, or null if a sensitive variable has got the chosen value. */
+  readonly elementId: string | null;
+  readonly isConstant: boolean;
 }
 
-/** A shorter option is a tiny secret, which is hidden by its shape (tiny-results.ts). */
-export function isListable(text: string): boolean {
-  return text.length >= MIN_CHARACTERS - 1 && runsIn(text).length > 0;
+type Entry = readonly [text: string, elementId: string | null];
+
+export function entryOf({ text, elementId }: ChosenOption): string {
+  return text === null ? ANY_OPTION : OPTION + JSON.stringify([startOf(text), elementId] satisfies Entry);
 }
 
 function startOf(text: string): string {
   return text.slice(0, MAX_OPTION_CHARACTERS).replace(/\p{Cs}$/u, '');
 }
 
-/** Returns the entries of the earlier options, and of the turn's choices. */
+/**
+ * Returns the entries of the earlier options, and of those that the turn has added.
+ * @param mayKeep whether the snapshot may keep a text that is no constant of the model
+ */
 export function optionEntries(
   earlier: readonly NamedValue[],
-  choices: readonly Choice[],
+  added: ReadonlyMap<string, ChosenOption> | undefined,
+  mayKeep: (text: string) => boolean,
 ): readonly NamedValue[] {
   const entries = new Map(earlier.filter(isOption).map((each) => [each[0], each]));
-  for (const { secret, options, hasUnlisted, result } of choices) {
-    const isHeld = result?.some((text) => options.includes(text)) === true;
-    const own = options.map((text) => (isHeld ? HELD_OPTION : OPTION) + JSON.stringify(startOf(text)));
-    for (const entry of hasUnlisted ? [...own, ANY_OPTION] : own) {
-      const key = entries.has(entry) || entries.size < MAX_OPTIONS ? entry : ANY_OPTION;
-      if (!entries.has(key)) entries.set(key, [key, secret]);
-    }
+  for (const [entry, { text, secret, isConstant }] of added ?? []) {
+    if (entries.has(entry)) continue;
+    const key = entries.size < MAX_OPTIONS && (isConstant || mayKeep(text ?? '')) ? entry : ANY_OPTION;
+    if (!entries.has(key)) entries.set(key, [key, secret]);
   }
   return [...entries.values()];
 }
@@ -71,78 +68,56 @@ function isOption([entry]: NamedValue): boolean {
 const optionsOfLists = new WeakMap<readonly NamedValue[], Options | null>();
 
 export function optionsIn(list: readonly NamedValue[]): Options | null {
-  return getOrAdd(optionsOfLists, list, () => optionsOf(list.filter(isOption)));
-}
-
-function optionsOf(entries: readonly NamedValue[]): Options | null {
-  return entries[0] === undefined ? null : new Options(entries[0][1], entries);
-}
-
-/** A variable that holds an option hides that value wherever it stands. The other options must then be hidden there too. */
-export function addHeldOptions(values: SensitiveValues, list: readonly NamedValue[]): void {
-  const entries = list.filter(([entry]) => entry.startsWith(HELD_OPTION));
-  const options = entries.some(([entry]) => values.get(textOf(entry)) !== undefined) && optionsOf(entries);
-  if (options) values.addOptions(options);
-}
-
-function textOf(entry: string): string {
-  return JSON.parse(entry.slice(entry.indexOf('"'))) as string;
+  return getOrAdd(optionsOfLists, list, () => {
+    const entries = list.filter(isOption);
+    if (entries[0] === undefined) return null;
+    const known = entries.filter(([entry]) => entry !== ANY_OPTION);
+    const parsed = known.map(([entry]) => JSON.parse(entry.slice(OPTION.length)) as Entry);
+    return new Options(entries[0][1], parsed, known.length < entries.length);
+  });
 }
 
 export class Options implements UnknownValues {
   readonly name: string;
+  readonly hasUnlisted: boolean;
+  readonly #entries: readonly Entry[];
   readonly #search = new SensitiveValues();
-  readonly #hasUnlisted: boolean;
 
-  constructor(name: string, entries: readonly NamedValue[]) {
+  constructor(name: string, entries: readonly Entry[], hasUnlisted: boolean) {
     this.name = name;
-    this.#hasUnlisted = entries.some(([entry]) => entry === ANY_OPTION);
-    this.#search.addQuoted(
-      entries.flatMap(([entry, secret]): NamedValue[] => {
-        if (entry === ANY_OPTION) return [];
-        const text = textOf(entry);
-        // An id has a short number by chance.
-        const isNumber = text.length <= MAX_SHORT_CHARACTERS && !/\p{L}/u.test(text);
-        return [isNumber ? [text, secret, { key: '\0' }] : listed(text, secret)];
-      }),
-    );
+    this.hasUnlisted = hasUnlisted;
+    this.#entries = entries;
+    this.#search.addQuoted(entries.map(([text]) => this.#asValue(text)));
   }
 
-  /** Whether the lower-case text is one of the listed options. */
-  has(text: string): boolean {
-    return this.#search.get(startOf(text)) !== undefined;
+  /** Returns the value by which the lower-case text is hidden, if it is one of the listed options. */
+  get(text: string): NamedValue | undefined {
+    return this.#search.get(startOf(text));
   }
 
-  /** Whether the lower-case text has an option beside other characters. */
-  isQuotedIn(text: string): boolean {
-    return !this.#mayBe(text) && this.spansIn(text).length > 0;
+  isListedIn(text: string): boolean {
+    return this.#search.quotedIn(text).length > 0;
   }
 
   readonly spansIn = (text: string): readonly Span[] => {
-    if (this.#hasUnlisted) return text === '' ? [] : [[0, text.length]];
+    if (this.hasUnlisted) return text === '' ? [] : [[0, text.length]];
     // The end of a long option is not known.
     return this.#search
       .spansIn(text)
       .map(([from, to]) => [from, to - from < MAX_OPTION_CHARACTERS - 1 ? to : text.length]);
   };
 
-  /** Returns the keys under which the value has an option, as a scalar or as a key. A value outside any object has the key null. */
-  keysOfCopiesIn(value: Value, hidden: ReadonlySet<string>): ReadonlySet<string | null> {
-    const keys = new Set<string | null>();
-    const visit = (node: Value, key: string | null): void => {
-      if (Array.isArray(node)) for (const item of node as readonly Value[]) visit(item, key);
-      else if (isContext(node))
-        for (const [name, inner] of Object.entries(node)) {
-          if (this.has(name.toLowerCase())) keys.add(key);
-          if (!hidden.has(name)) visit(inner, name);
-        }
-      else if (node !== null && this.#mayBe(searchableText(node))) keys.add(key);
-    };
-    visit(value, null);
-    return keys;
+  /** Makes the values hide all the options of each choice of which they have one. */
+  addTo(values: SensitiveValues): void {
+    const held = this.#entries.filter(([text]) => values.get(text) !== undefined);
+    const elementIds = new Set([null, ...held.map(([, elementId]) => elementId)]);
+    const hidden = this.#entries.filter(([, elementId]) => elementIds.has(elementId));
+    if (hidden.length > 0) values.addOptions(new Options(this.name, hidden, false));
   }
 
-  #mayBe(text: string): boolean {
-    return this.has(text) || (this.#hasUnlisted && !/\s/.test(text));
+  /** An id has a short number by chance, so that counts only as a word of its own. */
+  #asValue(text: string): NamedValue {
+    const isNumber = text.length <= MAX_SHORT_CHARACTERS && !/\p{L}/u.test(text);
+    return isNumber ? [text, this.name, { key: '#' }] : listed(text, this.name);
   }
 }

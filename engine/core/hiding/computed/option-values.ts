@@ -1,92 +1,142 @@
 /** Collects the values among which a secret has chosen. Those that it has not taken count too, or the hiding would tell the choice. */
 import { isFeelNumber } from '../../../../definitions/data/values/number.ts';
 import { isContext, ownProperty, Temporal, type Value } from '../../../../definitions/data/values/value.ts';
-import type { Expression } from '../../../../definitions/feel/ast.ts';
+import type { Decision } from '../../../../definitions/dmn/decisions.ts';
+import { constantOutputsOf } from '../../../../definitions/dmn/written-text.ts';
 import { constantOf } from '../../../../definitions/feel/compile/constants.ts';
-import type { ParamDefinition } from '../../../../definitions/model/messaging.ts';
 import { ALL_VARIABLES } from '../../../../definitions/model/variables/template-names.ts';
+import { writesOf, type Write } from '../../../../definitions/model/variables/variable-writes.ts';
 import type { Path } from '../../../../definitions/package/neighbours.ts';
+import { openNamesOf } from '../../../../definitions/package/sensitive-names.ts';
+import type { LiveScope } from '../../state/live-state.ts';
 import { NO_NAMES } from '../quoted-values.ts';
+import type { CutSecrets } from '../read-secrets.ts';
 import { namesIn } from '../scope-names.ts';
-import { SensitiveValues } from '../sensitive-values.ts';
+import { searchableText, SensitiveValues } from '../sensitive-values.ts';
+import { runsIn } from '../short-fields.ts';
 import { MIN_CHARACTERS } from '../text-search.ts';
 import { optionsChosenBy, type Option } from './choices.ts';
 import { inputOf, quotedIn } from './computation-inputs.ts';
-import { mentionsAny, nameTestOf } from './computed-parts.ts';
-import { MAX_OPTIONS } from './listed-options.ts';
+import { entryOf, MAX_OPTIONS, type ChosenOption } from './listed-options.ts';
 import type { Evaluation } from './sendable-results.ts';
 
-export interface OptionValues {
-  /** The expression chooses by a secret. */
-  readonly isChoice: boolean;
-  readonly scalars: readonly Value[];
-  /** Some values are missing, because they are too many or must not be stored. */
-  readonly hasUnlisted: boolean;
+/** An expression reads a secret under these names. */
+export interface Reads {
+  readonly names: readonly string[];
+  /** The sensitive name that a view gives as the cause. */
+  readonly secret: string;
 }
 
 /** Of a table with more values, only the selected ones count. No answer is likely to list the others. */
 const MAX_TABLE_VALUES = 100;
 
-/** @param names the expression reads a secret under these */
-export function optionValuesOf(
-  names: readonly string[],
+/** Notes the options that a search can find. Returns them all, or null if no secret chooses anything that is hidden. */
+export function noteOptions(
+  cuts: CutSecrets,
   evaluation: Evaluation,
-  params: readonly ParamDefinition[],
-): OptionValues {
-  const options = optionsChosenBy(names, evaluation.expression);
-  const scalars = new Set<Value>();
-  let hasUnlisted = false;
-  const readsTransient = options.length === 0 ? () => false : transientTestOf(evaluation, params);
-  for (const option of options) {
-    const limit = option.isTable ? MAX_TABLE_VALUES : MAX_OPTIONS;
-    const own = scalarsOf(option, evaluation, limit);
-    if (own.size <= limit && (own.size === 0 || !readsTransient(option.node)))
-      for (const scalar of own) scalars.add(scalar);
-    else hasUnlisted ||= !option.isTable;
+  { names, secret }: Reads,
+  isSent: boolean,
+): readonly Value[] | null {
+  const { scope, elementId, expression } = evaluation;
+  const options = optionsChosenBy(names, expression);
+  if (options.length === 0) return null;
+  const target = isSent ? 'other' : targetOf(evaluation);
+  if (target === 'open') return null;
+  const hidden = new Set([...namesIn(scope), ...names]);
+  const collected = options.map((option) => ({ ...option, scalars: scalarsOf(option, evaluation, hidden) }));
+  const all = collected.flatMap(({ scalars }) => scalars ?? []);
+  const isSecret = secretTestAmong(all.map(searchableText), cuts, evaluation);
+  const literals = collected.filter(({ node }) => constantOf(node) !== undefined);
+  const constants = new Set(literals.flatMap(({ scalars }) => scalars ?? []).map(searchableText));
+  for (const { scalars, isTable, isJoined } of collected) {
+    const texts = scalars?.map(searchableText).filter((text) => isListable(text) && !isSecret(text));
+    const place = target === 'hidden' && !isJoined ? null : elementId;
+    for (const text of texts ?? (isTable ? [] : [null]))
+      addOption(cuts, { text, secret, elementId: place, isConstant: text === null || constants.has(text) });
   }
-  return { isChoice: options.length > 0, scalars: [...scalars], hasUnlisted };
+  return all;
 }
 
-/** Leaves out the lower-case texts that quote a secret. They are hidden by it, and must not be kept longer than it. */
-export function withoutSecrets(texts: readonly string[], { step, scope }: Evaluation): readonly string[] {
-  const quoted = texts.length === 0 ? [] : quotedIn(step, scope, [inputOf(texts, [], NO_NAMES, null)]).flat();
-  if (quoted.length === 0) return texts;
+/** Notes the outputs of a decision's table, if a sensitive variable gets its result. */
+export function noteOutputs(
+  cuts: CutSecrets,
+  { scope, elementId }: Pick<Evaluation, 'scope' | 'elementId'>,
+  decision: Decision,
+  secret: string,
+): void {
+  const texts = constantOutputsOf(decision);
+  if (texts.length > MAX_TABLE_VALUES || kindOf(writesAt(scope, elementId), scope) !== 'hidden') return;
+  for (const text of texts.filter(isListable))
+    addOption(cuts, { text, secret, elementId: null, isConstant: true });
+}
+
+function addOption({ options }: CutSecrets, option: ChosenOption): void {
+  const fitting = options.size < MAX_OPTIONS ? option : { ...option, text: null };
+  const entry = entryOf(option);
+  if (!options.has(entry)) options.set(entryOf(fitting), fitting);
+}
+
+/** A shorter option is a tiny secret, which is hidden by its shape (tiny-results.ts). */
+function isListable(text: string): boolean {
+  return text.length >= MIN_CHARACTERS - (runsIn(text).length > 0 ? 1 : 0);
+}
+
+/** Says whether a value goes into a variable that is sensitive, or that has `sensitive: false`. */
+type Target = 'hidden' | 'open' | 'other';
+
+function targetOf({ scope, elementId, expression }: Evaluation): Target {
+  const writes = writesAt(scope, elementId);
+  const own = writes.filter(({ origin }) => 'expression' in origin && origin.expression === expression);
+  if (own.length > 0) return kindOf(own, scope);
+  const results = writes.filter(({ origin }) => origin.kind === 'template' || origin.kind === 'decision');
+  return kindOf(results, scope) === 'open' ? 'open' : 'other';
+}
+
+function writesAt({ graph }: LiveScope, elementId: string): readonly Write[] {
+  const node = graph.process.nodes.get(elementId);
+  return node === undefined ? [] : writesOf(node);
+}
+
+function kindOf(writes: readonly Write[], scope: LiveScope): Target {
+  const names = writes.map(({ path }) => path.at(-1) ?? '');
+  if (names.some((name) => namesIn(scope).has(name))) return 'hidden';
+  const open = openNamesOf(scope.graph.process);
+  return names.length > 0 && names.every((name) => open.includes(name)) ? 'open' : 'other';
+}
+
+/** Returns a test for the texts that quote a secret or are computed from one. They must not be kept longer than it. */
+function secretTestAmong(
+  texts: readonly string[],
+  { computed }: CutSecrets,
+  { step, scope }: Evaluation,
+): (text: string) => boolean {
   const secrets = new SensitiveValues();
-  secrets.addQuoted(quoted);
-  return texts.filter((text) => secrets.quotedIn(text).length === 0);
+  secrets.addQuoted(quotedIn(step, scope, [inputOf(texts, [], NO_NAMES, null)]).flat());
+  return (text) => (!secrets.isEmpty && secrets.quotedIn(text).length > 0) || computed.has(text);
 }
 
-function transientTestOf(
-  { scope, expression }: Evaluation,
-  params: readonly ParamDefinition[],
-): (node: Expression) => boolean {
-  const transient = scope.graph.transientVariables.filter((name) => !namesIn(scope).has(name));
-  if (transient.length === 0) return () => false;
-  const inputs = params.filter((param) => mentionsAny(transient, param.expression));
-  const reads = nameTestOf([...transient, ...inputs.map(({ name }) => name)], expression);
-  return (node) => node.kind !== 'string' && reads(node);
-}
-
-/** Stops as soon as it has more than `limit` values. */
-function scalarsOf({ node, keys }: Option, { scope, find, calls }: Evaluation, limit: number): Set<Value> {
-  const [scalars, hidden] = [new Set<Value>(), namesIn(scope)];
+/** Returns null if the option has too many values. */
+function scalarsOf(
+  { node, keys, isTable, isJoined, sharedKeys }: Option,
+  { find, calls }: Evaluation,
+  hidden: ReadonlySet<string>,
+): readonly Value[] | null {
+  const [scalars, limit] = [new Set<Value>(), isTable ? MAX_TABLE_VALUES : MAX_OPTIONS];
   const add = (value: Value | undefined, path: Path): void => {
     const [key, ...rest] = path;
     if (Array.isArray(value)) {
       for (const item of value as readonly Value[]) if (scalars.size <= limit) add(item, path);
     } else if (isContext(value)) {
       for (const name of key === undefined ? Object.keys(value) : [key])
-        if (scalars.size <= limit && !hidden.has(name)) add(ownProperty(value, name), rest);
+        if (scalars.size <= limit && !hidden.has(name) && !sharedKeys.includes(name))
+          add(ownProperty(value, name), rest);
     } else if (key === undefined && isScalar(value)) scalars.add(value);
   };
-  if (node.kind === 'string') add(phrasesIn(node.value), []);
-  else if (node.kind === 'number' || node.kind === 'boolean' || node.kind === 'at')
-    add(constantOf(node) as Value, keys);
-  else {
-    if (node.kind === 'name' && node.name !== ALL_VARIABLES) add(find(node.name), keys);
-    add(calls.takenAt(node), keys);
-  }
-  return scalars;
+  if (node.kind === 'string' && isJoined) add(phrasesIn(node.value), []);
+  else if (node.kind === 'name' && node.name !== ALL_VARIABLES) add(find(node.name), keys);
+  else if (node.kind !== 'list') add(constantOf(node) as Value | undefined, keys);
+  if (node.kind !== 'string') add(calls.takenAt(node), keys);
+  return scalars.size > limit ? null : [...scalars];
 }
 
 function isScalar(value: Value | undefined): value is Value {
@@ -99,11 +149,15 @@ const FIELD_NAME = /<\/?[\w:.-]+|(?<![\p{L}\p{N}_-])\p{L}[\p{L}\p{N}_-]*["']?\s?
 const PHRASE = /[\p{L}\p{N}]+(?:[-_./@ ][\p{L}\p{N}]+)*/gu;
 const MARKUP = /["<>{},;\n]/;
 
+/** A longer phrase is a sentence, whose words are in any text. */
+const MAX_SPLIT_WORDS = 3;
+
 /** A constant may be a piece of a document, such as `"tier": "gold",`, from which a worker takes only the value. */
 function phrasesIn(constant: string): readonly string[] {
   const phrases = constant.replace(FIELD_NAME, '\0').match(PHRASE) ?? [];
   const words = phrases
-    .flatMap((phrase) => phrase.split(' '))
+    .map((phrase) => phrase.split(' '))
+    .flatMap((own) => (own.length > MAX_SPLIT_WORDS ? [] : own))
     .filter(({ length }) => length >= MIN_CHARACTERS);
   return [...(MARKUP.test(constant) ? [] : [constant.trim()]), ...phrases, ...words];
 }

@@ -33,6 +33,7 @@ import { SourceMemo } from './source-memo.ts';
 export interface Evaluation {
   readonly step: Step;
   readonly scope: LiveScope;
+  readonly elementId: string;
   readonly expression: CompiledExpression;
   readonly find: Find;
   readonly result: Value;

@@ -18,18 +18,9 @@ import { TextSearch } from '../text-search.ts';
 import { tinySecretsIn } from '../tiny-secrets.ts';
 import { inputsOf, textsOf, type Find } from './computation-inputs.ts';
 import { isPlace, mentionsAny, partsComputedFrom } from './computed-parts.ts';
-import { isListable } from './listed-options.ts';
-import { optionValuesOf, withoutSecrets } from './option-values.ts';
+import { noteOptions, type Reads } from './option-values.ts';
 import { keyPutBy, makesKeys } from './secret-keys.ts';
 import { madeKeysOf, type Evaluation } from './sendable-results.ts';
-
-/** An expression reads a secret under these names. */
-interface Reads {
-  readonly names: readonly string[];
-  /** The sensitive name that a view gives as the cause. */
-  readonly secret: string;
-  readonly params: readonly ParamDefinition[];
-}
 
 /** Notes the tiny results and the choices of an expression that builds a part of a call's request. */
 export function noteRequestParts(
@@ -40,12 +31,12 @@ export function noteRequestParts(
   const { scope, expression, result } = evaluation;
   const reads = readsOf(evaluation, params);
   if (reads === null) return;
-  const options = noteChoice(cuts, evaluation, reads, true);
+  const options = noteOptions(cuts, evaluation, reads, true);
   const parts = partsOf(reads.names, evaluation);
   const pieces = tinyPiecesOf(evaluation, reads);
   const key = params.find((param) => param.expression === expression)?.name ?? null;
   const found = [
-    ...(options ?? []),
+    ...tinyIn(options ?? [], reads.secret, scope),
     // A field that a secret has chosen tells something, even if it is copied.
     ...(options !== null
       ? withoutKeys(tinyIn(parts, reads.secret, scope))
@@ -56,21 +47,6 @@ export function noteRequestParts(
     ...renamedFieldsIn(expression.tree, result, key, reads, evaluation),
   ];
   for (const each of found) cuts.tinyInRequests.push(each);
-}
-
-/** Notes the longer values among which the expression has chosen by a secret. Returns the tiny ones, or null if it has not chosen. */
-function noteChoice(
-  cuts: CutSecrets,
-  evaluation: Evaluation,
-  { names, secret, params }: Reads,
-  isSent: boolean,
-): readonly TinySecret[] | null {
-  const { isChoice, scalars, hasUnlisted } = optionValuesOf(names, evaluation, params);
-  if (!isChoice) return null;
-  const options = withoutSecrets(scalars.map(searchableText).filter(isListable), evaluation);
-  if (options.length > 0 || hasUnlisted)
-    cuts.choices.push({ secret, options, hasUnlisted, result: isSent ? null : textsOf(evaluation.result) });
-  return tinyIn(scalars, secret, evaluation.scope);
 }
 
 /**
@@ -85,8 +61,15 @@ export function notePieces(
   const { scope, expression, find, result } = evaluation;
   const reads = readsOf(evaluation, params);
   if (reads === null) return;
-  const options = noteChoice(cuts, evaluation, reads, false) ?? [];
-  const values = [...options, ...tinyPiecesOf(evaluation, reads), ...tinyInputsOf(params, scope, find)];
+  // Other rules only warn, and only of the choices in a request.
+  const options = scope.graph.rules.hidesUnrecognisedSecrets
+    ? noteOptions(cuts, evaluation, reads, false)
+    : null;
+  const values = [
+    ...tinyIn(options ?? [], reads.secret, scope),
+    ...tinyPiecesOf(evaluation, reads),
+    ...tinyInputsOf(params, scope, find),
+  ];
   if (values.length > 0) addTinySources(cuts, [result, madeKeysOf(result, expression)], values);
 }
 
@@ -123,8 +106,7 @@ function readsOf({ scope, expression }: Evaluation, params: readonly ParamDefini
   });
   const named = secretNamesIn(expression, scope);
   const secret = named[0] ?? inputs[0]?.secret;
-  const names = [...named, ...inputs.map(({ name }) => name)];
-  return secret === undefined ? null : { names, secret, params };
+  return secret === undefined ? null : { names: [...named, ...inputs.map(({ name }) => name)], secret };
 }
 
 export function secretNamesIn(expression: CompiledExpression, scope: LiveScope): readonly string[] {
