@@ -51,7 +51,10 @@ export function constantOutputsOf(decision: Decision): readonly string[] {
       logic?.kind === 'decision-table'
         ? [logic.rules.map(({ outputs }) => outputs), logic.outputs.map(({ defaultValue }) => defaultValue)]
         : logic;
-    const found = expressionsIn(results).flatMap((text) => [...text.matchAll(RESULT)]);
+    const texts = expressionsIn(results).flatMap(
+      (text) => /^\[(.*)\]$/s.exec(text.trim())?.[1]?.split(',') ?? text,
+    );
+    const found = texts.flatMap((text) => [...text.matchAll(RESULT)]);
     return [...new Set(found.map(([, text, number]) => text?.toLowerCase() ?? String(Number(number))))];
   });
 }

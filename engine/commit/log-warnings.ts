@@ -105,6 +105,10 @@ const CONSTANT_WARNINGS = {
     'reply.shared',
     'this reply also goes to an earlier request of its path, although a later reply may be left over for that one; edition 6 lets that request wait for it, unless a recursive or computed call, or one of another package, comes first',
   ],
+  optionsUnlisted: [
+    'secret.options-unlisted',
+    'this element chooses by a sensitive variable among values that are too many or may be transient, so the instance now withholds every later answer and error about a request with a secret; if the choice may be seen, put it into a variable with sensitive: false',
+  ],
   secretComputed: [
     'secret.computed',
     'this element has computed a value from a sensitive variable, and views may show that value or an answer that quotes it; put the value into a variable first, and declare whether that is sensitive, or use edition 6, which hides it',

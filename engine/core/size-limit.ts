@@ -43,7 +43,7 @@ export function namesError(
   // A rerun begins with the names of its original.
   if (count <= MAX_COPY_NAMES || before === null || count <= copyNamesIn(before.formerNames).length)
     return null;
-  return `the instance hides ${count} names that may hold a copy of a very short secret; the limit is ${MAX_COPY_NAMES}, so put each result into one variable instead of merging it`;
+  return `the instance hides ${count} names that may hold a copy of a very short or a chosen secret; the limit is ${MAX_COPY_NAMES}, so put each result into one variable instead of merging it`;
 }
 
 function exceeds(what: string, size: number, maxBytes: number): string {

@@ -114,8 +114,7 @@ function addShortValues(content: Content, model: PackageModel | null, sender: Se
   // The request's words do not tell a result of a secret from a constant, so the instance's results count if it has any secret.
   const words = shapes.filter(({ text, field }) => field === null && /^[\p{L}\p{Nd}]$/u.test(text));
   const options = ordinary.options();
-  const hasOption =
-    options?.spansIn(shownTextOf([content.body, content.outside], new Set()))[0] !== undefined;
+  const hasOption = options?.isListedIn(shownTextOf([content.body, content.outside], new Set())) === true;
   const hasResults =
     hasOption || ((words.length > 0 || options !== null) && mayHoldSecret(content, model, sender));
   const results = hasResults ? words.map(({ text, name }): NamedValue => [text, name]) : [];

@@ -256,7 +256,7 @@ export const LIMITS: Rows = [
     '413 `SUTRA.CORE.INSTANCE_TOO_LARGE`, or the instance fails.',
   ],
   [
-    '[Names that one instance hides](security.md#very-short-secrets) for possible copies of a very short secret',
+    '[Names that one instance hides](security.md#very-short-secrets) for possible copies of a very short or a chosen secret',
     count(MAX_COPY_NAMES),
     'The instance fails with `SUTRA.CORE.INSTANCE_TOO_LARGE`.',
   ],

@@ -47,7 +47,7 @@ export function arrivalOf(stimulus: Stimulus): Arrival | null {
   }
 }
 
-type Leaf = readonly [key: string | null, text: string];
+export type Leaf = readonly [key: string | null, text: string];
 
 /** Lists the scalars outside the hidden names, each with its key. A key that is a sentence or a small number counts too. */
 export function leavesOf(value: Value, hidden: ReadonlySet<string>, onlyStrings = false): readonly Leaf[] {

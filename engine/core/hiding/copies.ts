@@ -10,7 +10,8 @@ import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { openNamesOf } from '../../../definitions/package/sensitive-names.ts';
 import { mapLeaves } from '../messages/redactions.ts';
 import type { FormerName, Snapshot } from '../state/snapshot.ts';
-import { isBare, leavesOf, type Arrival } from './arrivals.ts';
+import { isBare, leavesOf, type Arrival, type Leaf } from './arrivals.ts';
+import type { Options } from './computed/listed-options.ts';
 import { asCopyNames, keysIn } from './former-names.ts';
 import { byShape, byValue, ShortWords, THREE_LETTERS, type TinySecret } from './lookalikes.ts';
 import { searchableText } from './sensitive-values.ts';
@@ -43,18 +44,17 @@ export interface Copies {
 
 export const NO_COPIES: Copies = { names: [], unnamed: new Map() };
 
-/** @param unlisted the name of a secret that has chosen among unknown options, so that any value may be a copy */
 export function copiesOf(
   arrival: Arrival,
   secrets: readonly TinySecret[],
-  unlisted: string | null,
+  options: Options | null,
   to: Destination,
 ): Copies {
-  const leaves = unlisted === null ? [] : leavesOf(arrival.value, to.hidden);
-  const found: Found =
-    unlisted === null
-      ? keysWithCopies(arrival, secrets, to.hidden)
-      : new Map(leaves.map(([key, text]) => [key, { text, name: unlisted, field: null }]));
+  const leaves = options === null ? [] : optionsAmong(leavesOf(arrival.value, to.hidden), secrets, options);
+  const found: Found = new Map([
+    ...keysWithCopies(arrival, secrets, to.hidden),
+    ...leaves.map(([key, text]) => [key, { text, name: options?.name ?? '', field: null }] as const),
+  ]);
   if (found.size === 0) return NO_COPIES;
   const { open, processes } = to;
   const receivers = receiversOf(found, new Set(leaves.map(([, text]) => text)), to);
@@ -81,6 +81,17 @@ export function copiesOf(
         names: unhidden.flatMap((name) => asCopyNames(name, found.get(name)?.field ?? null, processes)),
         unnamed: found,
       };
+}
+
+/** A listed option is hidden by its value. Beside a tiny one it counts as a copy too, or the two would be hidden differently. */
+function optionsAmong(
+  leaves: readonly Leaf[],
+  secrets: readonly TinySecret[],
+  options: Options,
+): readonly Leaf[] {
+  if (options.hasUnlisted) return leaves;
+  if (!secrets.some(({ field }) => field === null)) return [];
+  return leaves.filter(([, text]) => options.get(text.toLowerCase()) !== undefined);
 }
 
 /** Whether the payload of a history entry may show a copy that no name hides. */

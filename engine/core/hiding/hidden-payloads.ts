@@ -1,14 +1,20 @@
 /** Hides sensitive values in the data that a turn stores beside an instance: its history's payloads, and the summaries of tasks. */
 import { isContext, type Value } from '../../../definitions/data/values/value.ts';
 import { mapLeaves } from '../messages/redactions.ts';
+import { keysIn } from './former-names.ts';
 import { WITHHELD_TEXT } from './hidden-spans.ts';
 import { searchableText, type SensitiveValues } from './sensitive-values.ts';
 
 /** The payload keeps its shape, on which the readers of a decision's record rely. */
 export function withHiddenScalars(payload: Value, values: SensitiveValues): Value {
+  const isHidden = (text: string): boolean => values.quotedIn(text).length > 0 || values.hasOptionIn(text);
   return mapLeaves(values.findsShort ? withoutQuotingKeys(payload, values) : payload, '', (key, leaf) =>
-    key === 'withheld' || values.quotedIn(searchableText(leaf)).length === 0 ? leaf : WITHHELD_TEXT,
+    key !== 'withheld' && isHidden(searchableText(leaf)) ? WITHHELD_TEXT : leaf,
   );
+}
+
+export function hasOptionAsKey(payload: Value, values: SensitiveValues): boolean {
+  return [...keysIn(payload)].some((key) => values.hasOptionIn(key.toLowerCase()));
 }
 
 function withoutQuotingKeys(value: Value, values: SensitiveValues): Value {

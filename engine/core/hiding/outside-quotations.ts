@@ -23,7 +23,7 @@ import type { Stimulus } from '../state/stimulus.ts';
 import { arrivalOf, isBare, leavesOf, type Arrival } from './arrivals.ts';
 import type { Options } from './computed/listed-options.ts';
 import { copiesOf, NO_COPIES, type Copies } from './copies.ts';
-import { copyNamesIn, hidingProcessOf, withFormerNames } from './former-names.ts';
+import { copyNamesIn, hidingProcessOf, keysIn, withFormerNames } from './former-names.ts';
 import { byShape, byValue, ShortWords, type TinySecret } from './lookalikes.ts';
 import { propertyOf, type OrdinaryData } from './ordinary-data.ts';
 import { NO_NAMES, shownTextOf } from './quoted-values.ts';
@@ -87,20 +87,15 @@ class OutsideQuotations {
     const texts = [...this.#textsOf(arrival, secrets, options), ...code];
     if (arrival.source === 'start') return { ...NO_QUOTATIONS, texts };
     const open = this.#commonTo(({ graph }) => openNamesOf(graph.process));
-    const copies = copiesOf(
-      arrival,
-      withFewFields(secrets),
-      options?.hasUnlisted === true ? options.name : null,
-      {
-        before: this.#turn.before,
-        processes: [...new Set(this.#turn.scopes.map(({ graph }) => graph.process))],
-        hidden: this.#hidden,
-        open,
-        earlier: [...this.#turn.earlier.values()],
-        written: this.#written(),
-        outputs: this.#call ? namesWrittenBy(this.#call).after : [],
-      },
-    );
+    const copies = copiesOf(arrival, withFewFields(secrets), options, {
+      before: this.#turn.before,
+      processes: [...new Set(this.#turn.scopes.map(({ graph }) => graph.process))],
+      hidden: this.#hidden,
+      open,
+      earlier: [...this.#turn.earlier.values()],
+      written: this.#written(),
+      outputs: this.#call ? namesWrittenBy(this.#call).after : [],
+    });
     return { texts, echoes: options === null ? [] : this.#echoesOf(options, open), copies };
   }
 
@@ -143,7 +138,8 @@ class OutsideQuotations {
     const paths = readsIn(this.#call ? readsAndWrites(this.#call).expressions : []);
     const states = [...this.#turn.earlier.values()];
     const read = paths.flatMap(({ path }) => states.map((variables) => path.reduce(propertyOf, variables)));
-    return options.spansIn(shownTextOf(read, NO_NAMES)).length > 0 ? options : null;
+    const hasCopy = [...keysIn(read)].some((key) => this.#hidden.has(key));
+    return hasCopy || options.isListedIn(shownTextOf(read, NO_NAMES)) ? options : null;
   }
 
   #mayHaveHeldSecret(): boolean {

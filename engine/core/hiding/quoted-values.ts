@@ -29,6 +29,8 @@ export interface Candidates {
   readonly droppedShared: readonly NamedValue[];
   /** The outcome of an open call may quote these values or have these patterns, so they are listed without a search. */
   readonly droppedSent: readonly NamedValue[];
+  /** A secret has chosen among these, which are listed without a search too (turn-options.ts). */
+  readonly options: readonly NamedValue[];
   readonly inParts: readonly NamedValue[];
   /** The turn has computed these texts from parts of secrets, or has found that they may quote a tiny one. */
   readonly cut: readonly NamedValue[];
@@ -45,7 +47,7 @@ export interface Candidates {
 export function quotedValuesOf(
   { snapshot, effects }: { readonly snapshot: Snapshot; readonly effects: readonly Effect[] },
   { quotedValues: earlier = [], nextSequence }: Snapshot,
-  { dropped, droppedShared, droppedSent, inParts, cut, suspects, rootNames }: Candidates,
+  { dropped, droppedShared, droppedSent, options, inParts, cut, suspects, rootNames }: Candidates,
   marksOverflow: boolean,
 ): readonly NamedValue[] {
   const { parts = [], interruptedCalls = [] } = snapshot;
@@ -66,7 +68,12 @@ export function quotedValuesOf(
   const kept = keepsAll ? earlier : search(earlier, everything, suspects === null ? rootNames : NO_NAMES);
   const sentAgain = keepsAll ? [] : sentAmong(earlier, effects);
   const isParted = snapshot.tokens.some(({ loop }) => loop?.isParted === true);
-  const unchecked = [...(isParted || awaitsOutcome ? droppedShared : []), ...droppedSent, ...sentAgain];
+  const unchecked = [
+    ...(isParted || awaitsOutcome ? droppedShared : []),
+    ...droppedSent,
+    ...options,
+    ...sentAgain,
+  ];
   // The snapshot lacks a call's request, which may be the only place that holds a computed text.
   const hasCall = isParted || snapshot.waits.some(({ kind }) => kind === 'call');
   const computed = hasCall ? cut : search(cut, everything);

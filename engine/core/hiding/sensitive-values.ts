@@ -106,9 +106,13 @@ export class SensitiveValues {
     this.#unknown.push(unknown);
   }
 
-  /** Does the same as `addUnknown`. One of the options is among the values, whose name must not tell which (listed-options.ts). */
+  /** Hides these places too. `mask` gives them all one name, which does not tell the option that is among the values. */
   addOptions(options: UnknownValues): void {
     this.addUnknown((this.#options = options));
+  }
+
+  hasOptionIn(text: string): boolean {
+    return this.#options?.spansIn(text)[0] !== undefined;
   }
 
   /** Collects all scalar values inside properties that have one of the names, at any depth. */
@@ -298,7 +302,7 @@ export class SensitiveValues {
 
   #findAny(texts: readonly string[], purpose: Purpose): string | null {
     for (const text of texts.map((each) => each.toLowerCase())) {
-      if (this.#options?.spansIn(text)[0] !== undefined) return this.#options.name;
+      if (this.#options !== undefined && this.hasOptionIn(text)) return this.#options.name;
       const found = this.#quotedInOne(text, purpose);
       const best = found.find(([form]) => form === text) ?? found[0] ?? this.#unlistedIn(text)[0];
       if (best !== undefined) return best[1];

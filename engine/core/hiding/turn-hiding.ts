@@ -9,11 +9,12 @@ import type { NamedValue, Snapshot } from '../state/snapshot.ts';
 import type { AdvanceContext, Stimulus } from '../state/stimulus.ts';
 import { listedForAnswers } from './answer-entries.ts';
 import { computedKeysOf, withSecretMarks, type NamesByProcess } from './computed-keys.ts';
-import { optionEntries, optionsIn } from './computed/listed-options.ts';
+import { optionsIn } from './computed/listed-options.ts';
 import { withoutSecretKeys } from './computed/secret-keys.ts';
+import { optionsOfTurn } from './computed/turn-options.ts';
 import { showsCopy, type Copies } from './copies.ts';
 import { formerNamesAfter, hidingProcessOf } from './former-names.ts';
-import { withHiddenScalars } from './hidden-payloads.ts';
+import { hasOptionAsKey, withHiddenScalars } from './hidden-payloads.ts';
 import { WITHHELD_TEXT } from './hidden-spans.ts';
 import { byShape, byValue, ShortWords, THREE_LETTERS } from './lookalikes.ts';
 import { OrdinaryData } from './ordinary-data.ts';
@@ -93,16 +94,12 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
   const isStrict = hidesUnrecognised(scopes);
   const ordinary = ordinaryDataIn(scopes, before);
   const { unkept, ...found } = candidatesIn(scopes, turn, result, ordinary);
-  const options = optionEntries(
-    earlier,
-    turn.cutSecrets?.options,
-    lastingTestOf(scopes, result, found.dropped),
-  );
+  const options = optionsOfTurn({ before, scopes, ...result }, turn.cutSecrets?.options);
   const valuesWith = (lists: readonly (readonly NamedValue[])[]): SensitiveValues => {
     const all = new SensitiveValues({ ordinary, findsShort: isStrict });
     for (const scope of scopes) all.collectVariables(scope.variables, namesIn(scope));
     for (const list of lists) all.addQuoted(list);
-    optionsIn(options)?.addTo(all);
+    optionsIn(options.known)?.addTo(all);
     return all;
   };
   const { texts: listed, echoes, copies } = tinyValuesOf(turn, scopes, result.snapshot, ordinary);
@@ -119,7 +116,7 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
     result,
     turn,
     scopes,
-    { ...found, cut, droppedSent: [...found.droppedSent, ...options] },
+    { ...found, cut, options: options.lasting },
     { joins, unkept, values, wholeValues, ordinary },
   );
   let { failure } = result.snapshot;
@@ -127,7 +124,7 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
     failure = { ...failure, message: values().hide(failure.message) };
   const hiding = { scopes, values, failure, hasUnseenValues, copies };
   const effects = result.effects.map((effect) => hiddenEffect(effect, hiding));
-  effects.push(...warningsOf(result, turn, scopes, { unkept, values }));
+  effects.push(...warningsOf(result, turn, scopes, { unkept, values }), ...options.warnings);
   let quoted = quotedValuesOf(result, before, candidates, isStrict || parts.length > 0);
   if (isStrict && hasTransientIn(scopes)) quoted = withoutSecretKeys(quoted, turn, values);
   const quotedValues = withIdlePatterns(quoted, earlier);
@@ -145,19 +142,6 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
   ];
   const suspectTexts = turn.suspectTexts ?? suspectTextsOf(turn, scopes, found.rootNames);
   return { formerValues, copyNames, suspectTexts, ...result, snapshot, effects };
-}
-
-/** Returns a test for the lower-case texts that are surely not transient. A stored table may have the digits of a transient secret. */
-function lastingTestOf(
-  scopes: readonly LiveScope[],
-  { snapshot }: Advanced,
-  dropped: readonly NamedValue[],
-): (text: string) => boolean {
-  if (!hasTransientIn(scopes)) return () => true;
-  let stored: string | undefined;
-  return (text) =>
-    (stored ??= shownTextOf([...variablesByScope(snapshot).values()], NO_NAMES)).includes(text) &&
-    !(/^\d{6,}$/.test(text) && dropped.some(([secret]) => secret.includes(text)));
 }
 
 /** The values that a turn has sent without keeping them, and all the values that it knows. */
@@ -276,7 +260,9 @@ function hiddenEffect(effect: Effect, hiding: EffectHiding): Effect {
   // Auditing has looked neither for short values, nor for those that the element does not see, as of a called process.
   if (entry.payload === undefined || !hasUnseenValues) return entry;
   // A decision reads variables, and their names hide its copies.
-  const isWithheld = entry.event !== 'decided' && showsCopy(entry.payload, copies);
+  const isWithheld =
+    entry.event !== 'decided' &&
+    (showsCopy(entry.payload, copies) || hasOptionAsKey(entry.payload, values()));
   return { ...entry, payload: isWithheld ? WITHHELD_TEXT : withHiddenScalars(entry.payload, values()) };
 }
 
@@ -370,7 +356,7 @@ function statesOf(scope: LiveScope, earlier: ReadonlyMap<number, Context>): read
   return scope.replacedSecrets ? [...states, scope.replacedSecrets.asVariables()] : states;
 }
 
-interface Found extends Omit<Candidates, 'cut'> {
+interface Found extends Omit<Candidates, 'cut' | 'options'> {
   /** A call of this turn has sent these dropped values, which may be transient. */
   readonly unkept: readonly NamedValue[];
   /** An earlier turn has stored these dropped values in a part. */

@@ -41,6 +41,10 @@ const CHOICES = [
   ['(for each in [card] return bands[min <= each.limit][1].name)[1]', PLANS],
   [`(if ${BIG} then {pan: card.number, plan: "premium"} else {pan: card.number, plan: "basic"}).plan`, PLANS],
   [`if ${BIG} then "card" else "cash"`, ['card', 'cash']],
+  [`if ${BIG} then 4950 else 0`, [4950, 0]],
+  [`if ${BIG} then ">" else "<"`, ['>', '<']],
+  [`{p: "premium", b: "basic", r: if ${BIG} then p else b}.r`, PLANS],
+  [`(function(a, b) if ${BIG} then a else b)("premium", "basic")`, PLANS],
 ] as const;
 
 describe('a value that a secret has chosen', () => {
@@ -108,6 +112,7 @@ describe('a value that a secret has chosen', () => {
     ['{{#with card}}{{#if note}}{{../byKind.upper}}{{else}}{{../byKind.lower}}{{/if}}{{/with}}'],
     ['{{#let (gt card.limit 50000) as |rich|}}{{#if rich}}premium{{else}}basic{{/if}}{{/let}}'],
     ['{{#each bands}}{{#if (lte min ../card.limit)}}{{name}};{{/if}}{{/each}}'],
+    ['{{#if big}}premium:{{else}}basic:{{/if}}{{order.id}}'],
     ['tier={{lookup byKind card.kind}}'],
   ] as const)
     test(`is withheld if a template is ${template}`, async () => {
@@ -304,7 +309,46 @@ describe('a value that a secret has chosen', () => {
       await readers.answer(name, { echo: 'tok-2', note: 'got tok-2 today' });
       assert.doesNotMatch(JSON.stringify(await paidOf(id)), /tok-/);
       assert.equal((await variablesOf(id)).order.id, ORDINARY.ref);
+      assert.ok(
+        readers.engine.log.lines.some(
+          (line) => line.includes('secret.options-unlisted') && line.includes(id),
+        ),
+      );
     });
+
+  test('is withheld if the expression reads the secret by a text', async () => {
+    const v = '"t=" + (if get value(box, ["card", "limit"]) > 50000 then "H" else "L")';
+    const { name, id } = await start((call) => [pay(call, v)], {
+      card: null,
+      given: { box: { card: CARDS[0] } },
+    });
+    await readers.answer(name, { echo: 'H' });
+    assert.deepEqual(Object.keys((await paidOf(id)).echo), ['withheld']);
+  });
+
+  test('is hidden in the history if it is a key of an audited answer', async () => {
+    const { name, id } = await start((call) => [{ ...pay(call, IF), audit: true }], { given: {} });
+    await readers.answer(name, { prices: { premium: 300 } });
+    await paidOf(id);
+    assert.doesNotMatch(await readers.read(id), /premium/);
+  });
+
+  test('is forgotten with the variable from which it came', async () => {
+    const stepsOf = (call) => [pay(call, `if ${BIG} then street else "none"`), { set: { street: null } }];
+    const { name, id } = await start(stepsOf, { given: { street: 'Mill Lane 7' } });
+    assert.match(await stored(id), /OPTION[^,]*mill lane/);
+    await readers.answer(name, {});
+    await paidOf(id);
+    assert.doesNotMatch(await stored(id), /mill lane/i);
+  });
+
+  test('hides only a calculated option beside a transient secret', async () => {
+    const v = `if ${BIG} then order.amount * 2 else order.amount * 3`;
+    const declared = { card: { sensitive: true, transient: true } };
+    const { name, id } = await start((call) => [pay(call, v)], { declared });
+    await readers.answer(name, { echo: 500, ...ORDINARY });
+    assert.deepEqual(await paidOf(id), { echo: WITHHELD, ...ORDINARY });
+  });
 
   const each = (list, v) => ({ 'for-each': 'x', in: `=${list}`, steps: [{ set: { y: `=${v}` } }] });
   const bins = Array.from({ length: 200 }, (_, n) => String(49_297_100 + n));

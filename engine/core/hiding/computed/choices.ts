@@ -46,8 +46,8 @@ const optionsOfTrees = new WeakMap<Expression, Map<string, readonly Option[]>>()
 export function optionsChosenBy(names: readonly string[], expression: CompiledExpression): readonly Option[] {
   const known = getOrAdd(optionsOfTrees, expression.tree, () => new Map<string, readonly Option[]>());
   return getOrAdd(known, JSON.stringify(names), () => {
-    const { templateChoices, tree, text } = expression;
-    const search = new OptionSearch(nameTestOf(names, expression), text);
+    const { templateChoices, tree } = expression;
+    const search = new OptionSearch(names, expression);
     for (const each of templateChoices ?? [tree])
       search.visit(each, { role: null, keys: [], isJoined: templateChoices !== undefined, sharedKeys: [] });
     return search.options;
@@ -58,18 +58,44 @@ function unchosen({ isJoined }: Use): Use {
   return { role: null, keys: [], isJoined, sharedKeys: [] };
 }
 
+/** Returns the parts of the tree from which a name that it declares itself may get its value. */
+function valuesGivenTo(name: string, tree: Expression): readonly Expression[] {
+  const nodes = [tree];
+  // An array's iterator also visits the nodes that are added meanwhile.
+  for (const node of nodes) for (const child of childExpressions(node)) nodes.push(child);
+  const isParameter = nodes.some(
+    (node) => node.kind === 'function' && node.parameters.some((each) => each.name.name === name),
+  );
+  const keys = nodes.flatMap((node) =>
+    node.kind === 'context' ? node.entries.map(({ key }) => key.name) : [],
+  );
+  return nodes.flatMap((node): readonly Expression[] => {
+    if (node.kind === 'context')
+      return node.entries.flatMap(({ key, value }) => (key.name === name ? value : []));
+    if (node.kind === 'for')
+      return node.iterations.flatMap(({ variable, domain }) =>
+        variable.name === name && domain.kind !== 'iteration-range' ? domain : [],
+      );
+    const isOwnCall = isParameter && node.kind === 'invocation' && ['', ...keys].includes(calleeOf(node));
+    return isOwnCall ? argumentValues(node.arguments) : [];
+  });
+}
+
 class OptionSearch {
   readonly options: Option[] = [];
+  readonly #names: readonly string[];
   readonly #namesSecret: NodeTest;
-  readonly #text: string;
+  readonly #expression: CompiledExpression;
+  readonly #followed = new Set<string>();
 
-  constructor(namesSecret: NodeTest, text: string) {
-    this.#namesSecret = namesSecret;
-    this.#text = text;
+  constructor(names: readonly string[], expression: CompiledExpression) {
+    this.#names = names;
+    this.#namesSecret = nameTestOf(names, expression);
+    this.#expression = expression;
   }
 
   visit(node: Expression, use: Use): void {
-    if (use.role !== null && node.kind !== 'if' && !this.#namesSecret(node)) this.#add(node, use);
+    if (use.role !== null && node.kind !== 'if' && this.#mayBeOrdinary(node)) this.#add(node, use);
     if (node.kind === 'if') this.#visitBranches(node, use);
     else if (node.kind === 'path') this.#visitField(node, node.source, node.property.name, use);
     else if (node.kind === 'filter') this.#visitSelection(node, node.source, [node.condition], use);
@@ -83,8 +109,20 @@ class OptionSearch {
         this.visit(child, node.kind === 'for' && child === node.body ? use : unchosen(use));
   }
 
+  /** A name that the expression gives itself, as to a function's parameter, is judged by its value. */
+  #mayBeOrdinary(node: Expression): boolean {
+    return node.kind === 'name' ? !this.#names.includes(node.name) : !this.#namesSecret(node);
+  }
+
   #add(node: Expression, { role, ...use }: Use): void {
     this.options.push({ ...use, node, isTable: role === 'table' });
+    if (node.kind !== 'name' || this.#expression.names.includes(node.name)) return;
+    // Each name is followed once for its fields, because a function may call itself.
+    const id = JSON.stringify([node.name, use.keys[0]]);
+    if (this.#followed.has(id)) return;
+    this.#followed.add(id);
+    for (const value of valuesGivenTo(node.name, this.#expression.tree))
+      this.visit(value, { ...use, role: 'table' });
   }
 
   #visitBranches({ condition, consequent, alternative }: If, use: Use): void {
@@ -98,16 +136,16 @@ class OptionSearch {
   /** Maps each key of a context that has a constant or a path to that value as it is written. */
   #entriesOf(node: Expression): ReadonlyMap<string, string> {
     const entries = node.kind === 'context' ? node.entries : [];
-    const keys = entries.map(({ key }) => key.name);
-    // A path may begin with another entry, which the branches need not share.
-    const plain = entries.filter(
-      ({ value }) =>
-        value.kind === 'string' ||
-        pathOf(value)
-          ?.slice(0, 1)
-          .some((name) => !keys.includes(name)),
+    // A path may begin with an earlier entry, which the branches need not share.
+    const plain = entries.filter(({ value }, at) => {
+      const [name] = pathOf(value) ?? [];
+      return name === undefined
+        ? value.kind === 'string'
+        : entries.slice(0, at).every(({ key }) => key.name !== name);
+    });
+    return new Map(
+      plain.map(({ key, value }) => [key.name, this.#expression.text.slice(value.from, value.to)]),
     );
-    return new Map(plain.map(({ key, value }) => [key.name, this.#text.slice(value.from, value.to)]));
   }
 
   #visitEntries({ entries }: ContextLiteral, use: Use): void {

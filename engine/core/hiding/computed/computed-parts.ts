@@ -9,6 +9,7 @@ import {
   type Identifier,
 } from '../../../../definitions/feel/ast.ts';
 import { UNKNOWN_PATH } from '../../../../definitions/model/variables/template-names.ts';
+import { UNPACKING_FUNCTIONS } from '../../../../definitions/package/derivations.ts';
 import { isSelection, mentionsOf } from '../../../../definitions/package/sensitive-names.ts';
 
 const SPLITTERS = ['split', 'extract'];
@@ -65,12 +66,13 @@ export type NodeTest = (node: Expression) => boolean;
 export function nameTestOf(names: readonly string[], expression: CompiledExpression): NodeTest {
   // A template's helper may have computed such a value from anything.
   const locals = new Set(expression.templateChoices ? UNKNOWN_PATH : []);
-  // The text in `method = "card"` mentions the variable `card`, but reads it only as the key of a look-up.
+  // The text in `method = "card"` mentions the variable `card`, but only a look-up can read it by that.
+  const readsByText = mentionsAny(UNPACKING_FUNCTIONS, expression);
   const reads = (node: Expression): boolean =>
     (node.kind === 'name' && names.includes(node.name)) ||
     (node.kind === 'path' && names.includes(node.property.name)) ||
     childExpressions(node).some((child) =>
-      child.kind === 'string' ? isLookup(node) && names.includes(child.value) : reads(child),
+      child.kind === 'string' ? (readsByText || isLookup(node)) && names.includes(child.value) : reads(child),
     );
   const namesSecret = (node: Expression): boolean =>
     reads(node) || (locals.size > 0 && partOf(expression, node).names.some((name) => locals.has(name)));

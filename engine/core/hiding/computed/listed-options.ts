@@ -1,6 +1,6 @@
 /**
  * `if salary > 50000 then "high" else "low"` makes a secret of a value that other data may have too. Hiding only that value would
- * tell the choice, as in the plans "low" and [withheld]. So the snapshot lists all the options for as long as the instance exists.
+ * tell the choice, as in the plans "low" and [withheld]. So the snapshot lists all the options.
  *
  * They are looked for in answers, whose texts with an option become secrets (outside-quotations.ts). Other data shows the options
  * of a choice until one of them is a secret, and then shows none.
@@ -16,7 +16,7 @@ import { listed, MAX_SHORT_CHARACTERS } from '../short-fields.ts';
 const OPTION = 'OPTION:';
 
 /** This entry stands for options that are not listed, so any value of an answer may be one. */
-const ANY_OPTION = `${OPTION}ANY`;
+export const ANY_OPTION = `${OPTION}ANY`;
 
 /** Every turn parses and indexes the list, so more options than this are not listed. */
 export const MAX_OPTIONS = 300;
@@ -28,40 +28,38 @@ export interface ChosenOption {
   /** The text is in lower case. It is null if there are options that were not collected. */
   readonly text: string | null;
   readonly secret: string;
-  /** The element that has made the choice, or null if a sensitive variable has got the chosen value. */
-  readonly elementId: string | null;
-  readonly isConstant: boolean;
+  readonly processId: string;
+  readonly elementId: string;
+  /** All views hide the option from now on, because the hiding of the chosen value would otherwise differ by the choice. */
+  readonly isHidden: boolean;
+  readonly origin: 'constant' | 'calculation' | 'data';
 }
 
-type Entry = readonly [text: string, elementId: string | null];
+/** The options of one element are hidden together. An option without an element is always hidden. */
+type Entry = readonly [text: string, elementId: string | null, isConstant: boolean];
 
-export function entryOf({ text, elementId }: ChosenOption): string {
-  return text === null ? ANY_OPTION : OPTION + JSON.stringify([startOf(text), elementId] satisfies Entry);
+export function entryOf({ text, elementId, isHidden, origin }: ChosenOption): string {
+  if (text === null) return ANY_OPTION;
+  const entry: Entry = [startOf(text), isHidden ? null : elementId, origin === 'constant'];
+  return OPTION + JSON.stringify(entry);
+}
+
+function parsed(entry: string): Entry {
+  return JSON.parse(entry.slice(OPTION.length)) as Entry;
+}
+
+/** Returns the text of an entry, or null if it is a constant of the model or has none. */
+export function dataIn(entry: string): string | null {
+  if (entry === ANY_OPTION) return null;
+  const [text, , isConstant] = parsed(entry);
+  return isConstant ? null : text;
 }
 
 function startOf(text: string): string {
   return text.slice(0, MAX_OPTION_CHARACTERS).replace(/\p{Cs}$/u, '');
 }
 
-/**
- * Returns the entries of the earlier options, and of those that the turn has added.
- * @param mayKeep whether the snapshot may keep a text that is no constant of the model
- */
-export function optionEntries(
-  earlier: readonly NamedValue[],
-  added: ReadonlyMap<string, ChosenOption> | undefined,
-  mayKeep: (text: string) => boolean,
-): readonly NamedValue[] {
-  const entries = new Map(earlier.filter(isOption).map((each) => [each[0], each]));
-  for (const [entry, { text, secret, isConstant }] of added ?? []) {
-    if (entries.has(entry)) continue;
-    const key = entries.size < MAX_OPTIONS && (isConstant || mayKeep(text ?? '')) ? entry : ANY_OPTION;
-    if (!entries.has(key)) entries.set(key, [key, secret]);
-  }
-  return [...entries.values()];
-}
-
-function isOption([entry]: NamedValue): boolean {
+export function isOption([entry]: NamedValue): boolean {
   return entry.startsWith(OPTION);
 }
 
@@ -72,8 +70,11 @@ export function optionsIn(list: readonly NamedValue[]): Options | null {
     const entries = list.filter(isOption);
     if (entries[0] === undefined) return null;
     const known = entries.filter(([entry]) => entry !== ANY_OPTION);
-    const parsed = known.map(([entry]) => JSON.parse(entry.slice(OPTION.length)) as Entry);
-    return new Options(entries[0][1], parsed, known.length < entries.length);
+    return new Options(
+      entries[0][1],
+      known.map(([entry]) => parsed(entry)),
+      known.length < entries.length,
+    );
   });
 }
 

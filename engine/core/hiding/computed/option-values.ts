@@ -3,6 +3,7 @@ import { isFeelNumber } from '../../../../definitions/data/values/number.ts';
 import { isContext, ownProperty, Temporal, type Value } from '../../../../definitions/data/values/value.ts';
 import type { Decision } from '../../../../definitions/dmn/decisions.ts';
 import { constantOutputsOf } from '../../../../definitions/dmn/written-text.ts';
+import type { Expression } from '../../../../definitions/feel/ast.ts';
 import { constantOf } from '../../../../definitions/feel/compile/constants.ts';
 import { ALL_VARIABLES } from '../../../../definitions/model/variables/template-names.ts';
 import { writesOf, type Write } from '../../../../definitions/model/variables/variable-writes.ts';
@@ -18,7 +19,7 @@ import { MIN_CHARACTERS } from '../text-search.ts';
 import { optionsChosenBy, type Option } from './choices.ts';
 import { inputOf, quotedIn } from './computation-inputs.ts';
 import { entryOf, MAX_OPTIONS, type ChosenOption } from './listed-options.ts';
-import type { Evaluation } from './sendable-results.ts';
+import { calculates, type Evaluation } from './sendable-results.ts';
 
 /** An expression reads a secret under these names. */
 export interface Reads {
@@ -48,11 +49,18 @@ export function noteOptions(
   const isSecret = secretTestAmong(all.map(searchableText), cuts, evaluation);
   const literals = collected.filter(({ node }) => constantOf(node) !== undefined);
   const constants = new Set(literals.flatMap(({ scalars }) => scalars ?? []).map(searchableText));
-  for (const { scalars, isTable, isJoined } of collected) {
-    const texts = scalars?.map(searchableText).filter((text) => isListable(text) && !isSecret(text));
-    const place = target === 'hidden' && !isJoined ? null : elementId;
-    for (const text of texts ?? (isTable ? [] : [null]))
-      addOption(cuts, { text, secret, elementId: place, isConstant: text === null || constants.has(text) });
+  const site = { secret, elementId, processId: scope.graph.process.id };
+  // The answer to a tiny option is hidden in another way.
+  const isMixed = all.some((each) => each !== '' && !isListable(searchableText(each)));
+  for (const { node, scalars, isTable, isJoined } of collected) {
+    const isHidden = !isJoined && (target === 'hidden' || isMixed);
+    if (scalars === null && !isTable) addOption(cuts, { ...site, text: null, isHidden, origin: 'data' });
+    for (const scalar of scalars ?? []) {
+      const text = searchableText(scalar);
+      const origin = constants.has(text) ? 'constant' : isCalculated(scalar, node) ? 'calculation' : 'data';
+      if (isListable(text) && (origin === 'constant' || !isSecret(text)))
+        addOption(cuts, { ...site, text, isHidden, origin });
+    }
   }
   return all;
 }
@@ -66,8 +74,13 @@ export function noteOutputs(
 ): void {
   const texts = constantOutputsOf(decision);
   if (texts.length > MAX_TABLE_VALUES || kindOf(writesAt(scope, elementId), scope) !== 'hidden') return;
+  const site = { secret, elementId, processId: scope.graph.process.id };
   for (const text of texts.filter(isListable))
-    addOption(cuts, { text, secret, elementId: null, isConstant: true });
+    addOption(cuts, { ...site, text, isHidden: true, origin: 'constant' });
+}
+
+function isCalculated(scalar: Value, node: Expression): boolean {
+  return typeof scalar !== 'string' && ['arithmetic', 'invocation'].includes(node.kind) && calculates(node);
 }
 
 function addOption({ options }: CutSecrets, option: ChosenOption): void {
@@ -144,10 +157,10 @@ function isScalar(value: Value | undefined): value is Value {
   return value !== undefined && (value instanceof Temporal || isFeelNumber(value));
 }
 
-/** The name of an XML element, or a key before its value. */
-const FIELD_NAME = /<\/?[\w:.-]+|(?<![\p{L}\p{N}_-])\p{L}[\p{L}\p{N}_-]*["']?\s?[:=]/gu;
+/** The name of an XML element, or a key before its value. A bare word before a colon may be a value itself. */
+const FIELD_NAME = /<\/?[\w:.-]+|(?<![\p{L}\p{N}_-])\p{L}[\p{L}\p{N}_-]*(?:["']\s?:|\s?=)/gu;
 const PHRASE = /[\p{L}\p{N}]+(?:[-_./@ ][\p{L}\p{N}]+)*/gu;
-const MARKUP = /["<>{},;\n]/;
+const MARKUP = /["{},;\n]|<\/?\w|\w>/;
 
 /** A longer phrase is a sentence, whose words are in any text. */
 const MAX_SPLIT_WORDS = 3;

@@ -116,7 +116,7 @@ export function noteCopies(cuts: CutSecrets, evaluation: Evaluation): void {
   noteSendable(cuts, [...pieces, ...newWordsIn(pieces, inputs, evaluation), ...numbers], expression, name);
 }
 
-function calculates(node: Expression): boolean {
+export function calculates(node: Expression): boolean {
   return node.kind === 'arithmetic' || childExpressions(node).some(calculates);
 }
 

@@ -30,11 +30,11 @@ export function secretsWithTables(
     return kinds.size <= 1 && !keys.every(isHidden) && !keys.some((key) => mentions.has(key));
   };
   const found = new Set<string>();
-  const visit = (value: Value, secret: string | null): void => {
-    // The items of a list are mostly alike, and a loop may write a long list in each turn.
-    if (Array.isArray(value)) visit((value as readonly Value[])[0] ?? null, secret);
+  const visit = (value: Value, secret: string | null, isItem = false): void => {
+    // The items of a list are mostly records of one form, and a loop may write a long list in each turn.
+    if (Array.isArray(value)) visit((value as readonly Value[])[0] ?? null, secret, true);
     if (!isContext(value)) return;
-    if (secret !== null && isTable(value)) found.add(secret);
+    if (secret !== null && !isItem && isTable(value)) found.add(secret);
     else
       for (const [key, inner] of Object.entries(value))
         visit(inner, secret ?? (declared.includes(key) ? key : null));

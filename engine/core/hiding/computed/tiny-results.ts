@@ -65,12 +65,13 @@ export function notePieces(
   const options = scope.graph.rules.hidesUnrecognisedSecrets
     ? noteOptions(cuts, evaluation, reads, false)
     : null;
-  const values = [
-    ...tinyIn(options ?? [], reads.secret, scope),
-    ...tinyPiecesOf(evaluation, reads),
-    ...tinyInputsOf(params, scope, find),
-  ];
+  const values = [...tinyPiecesOf(evaluation, reads), ...tinyInputsOf(params, scope, find)];
   if (values.length > 0) addTinySources(cuts, [result, madeKeysOf(result, expression)], values);
+  // These count even if they were not taken.
+  const tiny = tinyIn(options ?? [], reads.secret, scope);
+  if (tiny.length === 0) return;
+  for (const text of new Set(textsOf([result, madeKeysOf(result, expression)])))
+    getOrAdd(cuts.sources, text, () => new Set()).add({ fields: [], others: new Set(), tiny });
 }
 
 /** Returns the tiny values that a step has computed from secrets, as inputs of its template or decision. */
