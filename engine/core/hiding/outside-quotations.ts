@@ -172,7 +172,8 @@ class OutsideQuotations {
         const lower = text.toLowerCase();
         const hasOption = options?.isListedIn(lower) === true && options.get(lower) === undefined;
         const secret = words.firstIn(text) ?? (hasOption ? options : undefined);
-        return secret === undefined ? [] : [[lower, secret.name]];
+        // The name must not tell whether a tiny option or a longer one was chosen.
+        return secret === undefined ? [] : [[lower, (options ?? secret).name]];
       });
     const arrived = quotationsIn([value, details]);
     if (arrived.length === 0) return arrived;

@@ -94,7 +94,7 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
   const isStrict = hidesUnrecognised(scopes);
   const ordinary = ordinaryDataIn(scopes, before);
   const { unkept, ...found } = candidatesIn(scopes, turn, result, ordinary);
-  const options = optionsOfTurn({ before, scopes, ...result }, turn.cutSecrets?.options);
+  const options = optionsOfTurn({ before, scopes, snapshot: result.snapshot }, turn.cutSecrets?.options);
   const valuesWith = (lists: readonly (readonly NamedValue[])[]): SensitiveValues => {
     const all = new SensitiveValues({ ordinary, findsShort: isStrict });
     for (const scope of scopes) all.collectVariables(scope.variables, namesIn(scope));

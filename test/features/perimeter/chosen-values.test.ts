@@ -326,6 +326,24 @@ describe('a value that a secret has chosen', () => {
     assert.deepEqual(Object.keys((await paidOf(id)).echo), ['withheld']);
   });
 
+  test('gives a sentence the same name whether a tiny or a longer option was chosen', async () => {
+    const taken = ['review', 'ok'];
+    const { paid } = await seenWithBoth(
+      (call) => [pay(call, `if ${BIG} then "review" else "ok"`)],
+      (index) => ({ echo: taken[index], note: `is ${taken[index]} now` }),
+    );
+    assert.deepEqual(paid.note, WITHHELD);
+  });
+
+  test("hides a decision's tiny output whether or not it was taken", async () => {
+    const { paid } = await seenWithBoth(
+      (call) => [{ decide: 'pick', input: { limit: '=card.limit' }, output: 'plan' }, pay(call, 'plan')],
+      () => ({ one: 'premium', other: 'no' }),
+      { files: { 'rules/plans.dmn': TABLE.replace('"basic"', '"no"') } },
+    );
+    assert.doesNotMatch(JSON.stringify(paid), /premium|"no"/);
+  });
+
   test('is hidden in the history if it is a key of an audited answer', async () => {
     const { name, id } = await start((call) => [{ ...pay(call, IF), audit: true }], { given: {} });
     await readers.answer(name, { prices: { premium: 300 } });
@@ -333,13 +351,31 @@ describe('a value that a secret has chosen', () => {
     assert.doesNotMatch(await readers.read(id), /premium/);
   });
 
-  test('is forgotten with the variable from which it came', async () => {
+  for (const [v, echo] of [
+    [`if ${BIG} then street else "none"`, 'Mill Lane 7'],
+    [`if ${BIG} then order.amount * 17 else 9900`, 4250],
+  ] as const)
+    test(`is withheld in a signal after a send of ${v}`, async () => {
+      const stepsOf = (send) => [
+        { send, body: `={v: ${v}}` },
+        { set: { street: null } },
+        { wait: { signal: send }, variable: 'paid' },
+      ];
+      const { name, id } = await start(stepsOf, { given: { street: 'Mill Lane 7' } });
+      await readers.post(`/sutra/signals/${name}`, { echo });
+      assert.deepEqual(await paidOf(id), { echo: WITHHELD });
+    });
+
+  test('is forgotten at the end if its variable was cleared', async () => {
     const stepsOf = (call) => [pay(call, `if ${BIG} then street else "none"`), { set: { street: null } }];
     const { name, id } = await start(stepsOf, { given: { street: 'Mill Lane 7' } });
-    assert.match(await stored(id), /OPTION[^,]*mill lane/);
     await readers.answer(name, {});
-    await paidOf(id);
-    assert.doesNotMatch(await stored(id), /mill lane/i);
+    const task = await eventually(
+      async () => (await readers.get(`/sutra/user-tasks?instanceId=${id}`)).userTasks[0],
+    );
+    assert.match(await stored(id), /OPTION[^,]*mill lane/);
+    await readers.post(`/sutra/user-tasks/${task.id}/complete`, {});
+    assert.doesNotMatch(await stored(id), /OPTION[^,]*mill lane/);
   });
 
   test('hides only a calculated option beside a transient secret', async () => {
@@ -354,6 +390,8 @@ describe('a value that a secret has chosen', () => {
   const bins = Array.from({ length: 200 }, (_, n) => String(49_297_100 + n));
   for (const [what, steps, body = '=payload'] of [
     ['the items of a loop', [each('[token]', `if ${BIG} then x else "none"`)]],
+    ['a stored copy', [{ set: { y: `=if ${BIG} then token else "none"` } }]],
+    ['a calculation', [{ set: { y: `=if ${BIG} then otp * 1 else 4000` } }]],
     ['a changed quotation', [each('[note]', `if ${BIG} then replace(x, " ", "") else "none"`)]],
     ['a row that matches it', [{ set: { y: '=bins[item = substring(card.number, 1, 8)][1]' } }]],
     ['all variables in a channel', [{ call: 'peer' }], `=if ${BIG} then payload else {}`],
@@ -368,11 +406,16 @@ describe('a value that a secret has chosen', () => {
       const bind = `http://127.0.0.1:${await listen(t, server)}/`;
       const transient = { transient: true };
       const { id } = await start(() => [...steps], {
-        given: { token: 'tok-sesame-77', note: `for ${CARDS[0].number}`, bins },
-        declared: { card: { sensitive: true, ...transient }, token: transient, note: transient },
+        given: { token: 'tok-sesame-77', otp: 583_920, note: `for ${CARDS[0].number}`, bins },
+        declared: {
+          card: { sensitive: true, ...transient },
+          token: transient,
+          otp: transient,
+          note: transient,
+        },
         channels: [{ name: 'peer', transport: 'http', bind, request: { body } }],
       });
-      assert.doesNotMatch(await stored(id), /OPTION[^,]*(?:sesame|9297183)/);
+      assert.doesNotMatch(await stored(id), /OPTION[^,]*(?:sesame|583920|9297183)/);
       t.after(() => server.closeAllConnections());
     });
 

@@ -54,7 +54,14 @@ import {
   piecesIn,
   type Evaluation,
 } from './sendable-results.ts';
-import { addTinySources, notePieces, noteRequestParts, secretNamesIn, tinyInputsOf } from './tiny-results.ts';
+import {
+  addTinyOptions,
+  addTinySources,
+  notePieces,
+  noteRequestParts,
+  secretNamesIn,
+  tinyInputsOf,
+} from './tiny-results.ts';
 
 type Site = Pick<LiveToken, 'scope' | 'elementId'>;
 
@@ -255,7 +262,8 @@ export function noteCutsOfDecision(
   const names = [...[...readNames].filter((name) => hidden.has(name)), ...namesGivenAt(site)];
   addSources(cuts, newTextsOf(result, allInputs), allInputs, names);
   addTinySources(cuts, result, tinyInputsOf(paramsAt(site), scope, lookup));
-  if (names[0] !== undefined && mayHaveSecrets(scope)) noteOutputs(cuts, site, decision, names[0]);
+  if (names[0] !== undefined && mayHaveSecrets(scope))
+    addTinyOptions(cuts, result, noteOutputs(cuts, site, decision, names[0]), names[0], scope);
   cuts.hasMadeKeys ||= calledIn(decision, KEY_MAKERS).length > 0;
   noteUnpackers(cuts, calledIn(decision, UNPACKING_FUNCTIONS), inputs);
   noteInherited(

@@ -65,18 +65,19 @@ export function noteOptions(
   return all;
 }
 
-/** Notes the outputs of a decision's table, if a sensitive variable gets its result. */
+/** Notes the outputs of a decision's table, if a sensitive variable gets its result, and returns them. */
 export function noteOutputs(
   cuts: CutSecrets,
   { scope, elementId }: Pick<Evaluation, 'scope' | 'elementId'>,
   decision: Decision,
   secret: string,
-): void {
+): readonly string[] {
   const texts = constantOutputsOf(decision);
-  if (texts.length > MAX_TABLE_VALUES || kindOf(writesAt(scope, elementId), scope) !== 'hidden') return;
+  if (texts.length > MAX_TABLE_VALUES || kindOf(writesAt(scope, elementId), scope) !== 'hidden') return [];
   const site = { secret, elementId, processId: scope.graph.process.id };
   for (const text of texts.filter(isListable))
     addOption(cuts, { ...site, text, isHidden: true, origin: 'constant' });
+  return texts;
 }
 
 function isCalculated(scalar: Value, node: Expression): boolean {

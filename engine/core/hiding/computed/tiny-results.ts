@@ -67,11 +67,20 @@ export function notePieces(
     : null;
   const values = [...tinyPiecesOf(evaluation, reads), ...tinyInputsOf(params, scope, find)];
   if (values.length > 0) addTinySources(cuts, [result, madeKeysOf(result, expression)], values);
-  // These count even if they were not taken.
-  const tiny = tinyIn(options ?? [], reads.secret, scope);
-  if (tiny.length === 0) return;
-  for (const text of new Set(textsOf([result, madeKeysOf(result, expression)])))
-    getOrAdd(cuts.sources, text, () => new Set()).add({ fields: [], others: new Set(), tiny });
+  addTinyOptions(cuts, [result, madeKeysOf(result, expression)], options ?? [], reads.secret, scope);
+}
+
+/** Notes the tiny options as sources of each text of the result, even if they were not taken. */
+export function addTinyOptions(
+  { sources }: CutSecrets,
+  result: Value,
+  options: readonly Value[],
+  secret: string,
+  scope: LiveScope,
+): void {
+  const tiny = options.length === 0 ? [] : tinyIn(options, secret, scope);
+  for (const text of new Set(tiny.length === 0 ? [] : textsOf(result)))
+    getOrAdd(sources, text, () => new Set()).add({ fields: [], others: new Set(), tiny });
 }
 
 /** Returns the tiny values that a step has computed from secrets, as inputs of its template or decision. */

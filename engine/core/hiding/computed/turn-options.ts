@@ -1,16 +1,9 @@
 /** Decides which options a turn lists in its snapshot (listed-options.ts). */
 import { ownProperty, type Value } from '../../../../definitions/data/values/value.ts';
-import type { Effect, WarningEffect } from '../../state/effect.ts';
+import type { WarningEffect } from '../../state/effect.ts';
 import type { LiveScope } from '../../state/live-state.ts';
 import type { NamedValue, Snapshot } from '../../state/snapshot.ts';
-import {
-  dataOfPart,
-  dataOutsideParts,
-  NO_NAMES,
-  readingOf,
-  requestsIn,
-  shownTextOf,
-} from '../quoted-values.ts';
+import { dataOfPart, dataOutsideParts, NO_NAMES, shownTextOf } from '../quoted-values.ts';
 import { hasTransientIn } from '../scope-names.ts';
 import { runsIn } from '../short-fields.ts';
 import { ANY_OPTION, dataIn, isOption, MAX_OPTIONS, type ChosenOption } from './listed-options.ts';
@@ -18,14 +11,13 @@ import { ANY_OPTION, dataIn, isOption, MAX_OPTIONS, type ChosenOption } from './
 interface Turn {
   readonly before: Snapshot;
   readonly snapshot: Snapshot;
-  readonly effects: readonly Effect[];
   readonly scopes: readonly LiveScope[];
 }
 
 export interface TurnOptions {
   /** The entries of the earlier options, and of those that the turn has added. */
   readonly known: readonly NamedValue[];
-  /** The snapshot keeps these, even if no earlier call or loop is open. */
+  /** The snapshot keeps these. */
   readonly lasting: readonly NamedValue[];
   readonly warnings: readonly WarningEffect[];
 }
@@ -47,34 +39,28 @@ export function optionsOfTurn(turn: Turn, added: ReadonlyMap<string, ChosenOptio
         detail: { processId, variable },
       });
   }
-  // An option from a variable must not outlast that data.
-  const requests = requestsIn(turn.effects);
-  let text: string | undefined;
-  const isNeeded = ([entry]: NamedValue): boolean => {
-    const data = dataIn(entry);
-    if (data === null || (requests.length > 0 && added.has(entry))) return true;
-    return (text ??= readingOf([storedIn(turn.snapshot), requests], turn.effects).readable).includes(data);
-  };
   const known = [...entries.values()];
-  return { known, lasting: known.filter(isNeeded), warnings };
+  if (known.length === 0 || turn.snapshot.tokens.length > 0) return { known, lasting: known, warnings };
+  // No answer comes to an instance that has ended, so it keeps no data that it has cleared.
+  const stored = storedTextOf(turn.snapshot);
+  return { known, lasting: known.filter(([entry]) => stored.includes(dataIn(entry) ?? '')), warnings };
 }
 
-function storedIn(snapshot: Snapshot): Value {
-  return [dataOutsideParts(snapshot), (snapshot.parts ?? []).map(dataOfPart)] as Value;
+function storedTextOf(snapshot: Snapshot): string {
+  return shownTextOf([dataOutsideParts(snapshot), (snapshot.parts ?? []).map(dataOfPart)] as Value, NO_NAMES);
 }
 
 /** Returns a test for the options that are surely not transient. A stored table may have the digits of a transient value. */
 function keepingTestOf({ snapshot, scopes }: Turn): (option: ChosenOption) => boolean {
-  const transient = scopes.map(({ graph, variables }) =>
+  const values = scopes.map(({ graph, variables }) =>
     graph.transientVariables.map((name) => ownProperty(variables, name) ?? null),
   );
-  const squeezed = shownTextOf(transient, NO_NAMES)
-    .split('\0')
-    .map((text) => runsIn(text).join(''));
+  const transient = new Set(shownTextOf(values, NO_NAMES).split('\0'));
+  const squeezed = [...transient].map((text) => runsIn(text).join('')).join('\0');
   let stored: ReadonlySet<string> | undefined;
-  return ({ text, origin }) =>
-    origin !== 'data' ||
-    text === null ||
-    ((stored ??= new Set(shownTextOf(storedIn(snapshot), NO_NAMES).split('\0'))).has(text) &&
-      !(/^\d{6,}$/.test(text) && squeezed.some((each) => each.includes(text))));
+  return ({ text, origin }) => {
+    if (origin === 'constant' || text === null) return true;
+    if (transient.has(text) || (/^\d{6,}$/.test(text) && squeezed.includes(text))) return false;
+    return origin === 'calculation' || (stored ??= new Set(storedTextOf(snapshot).split('\0'))).has(text);
+  };
 }
