@@ -9,7 +9,7 @@ import type { NamedValue, Snapshot } from '../state/snapshot.ts';
 import type { AdvanceContext, Stimulus } from '../state/stimulus.ts';
 import { listedForAnswers } from './answer-entries.ts';
 import { computedKeysOf, withSecretMarks, type NamesByProcess } from './computed-keys.ts';
-import { optionsIn } from './computed/listed-options.ts';
+import { optionsIn, withHiddenMarks } from './computed/listed-options.ts';
 import { withoutSecretKeys } from './computed/secret-keys.ts';
 import { optionsOfTurn } from './computed/turn-options.ts';
 import { showsCopy, type Copies } from './copies.ts';
@@ -99,7 +99,7 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
     const all = new SensitiveValues({ ordinary, findsShort: isStrict });
     for (const scope of scopes) all.collectVariables(scope.variables, namesIn(scope));
     for (const list of lists) all.addQuoted(list);
-    optionsIn(options.known)?.addTo(all);
+    optionsIn(options.entries)?.addTo(all);
     return all;
   };
   const { texts: listed, echoes, copies } = tinyValuesOf(turn, scopes, result.snapshot, ordinary);
@@ -116,7 +116,7 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
     result,
     turn,
     scopes,
-    { ...found, cut, options: options.lasting },
+    { ...found, cut, options: withHiddenMarks(options.entries, values) },
     { joins, unkept, values, wholeValues, ordinary },
   );
   let { failure } = result.snapshot;

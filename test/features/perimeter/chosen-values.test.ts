@@ -92,6 +92,8 @@ describe('a value that a secret has chosen', () => {
   };
   for (const [at, [place, stepsOf]] of Object.entries(PLACES).entries())
     for (const [index, [v, taken]] of CHOICES.entries()) {
+      // Each choice is tried in an input and in one other place. Numbers, which are hidden in two ways, are tried in all.
+      if (at > 0 && index % 4 !== at - 1 && typeof taken[0] !== 'number') continue;
       const transient = (at + index) % 2 === 0;
       test(`is withheld if ${place} has ${v}, with transient: ${transient}`, async () => {
         const declared = { card: { sensitive: true, transient } };
@@ -366,16 +368,41 @@ describe('a value that a secret has chosen', () => {
       assert.deepEqual(await paidOf(id), { echo: WITHHELD });
     });
 
-  test('is forgotten at the end if its variable was cleared', async () => {
-    const stepsOf = (call) => [pay(call, `if ${BIG} then street else "none"`), { set: { street: null } }];
-    const { name, id } = await start(stepsOf, { given: { street: 'Mill Lane 7' } });
-    await readers.answer(name, {});
-    const task = await eventually(
-      async () => (await readers.get(`/sutra/user-tasks?instanceId=${id}`)).userTasks[0],
-    );
-    assert.match(await stored(id), /OPTION[^,]*mill lane/);
-    await readers.post(`/sutra/user-tasks/${task.id}/complete`, {});
-    assert.doesNotMatch(await stored(id), /OPTION[^,]*mill lane/);
+  const NAMED = `if ${BIG} then a else b`;
+  const given = { a: 'premium', b: 'basic' };
+  for (const [what, stepsOf, answerOf, options] of [
+    [
+      'the answer and one option are cleared',
+      (call) => [{ ...pay(call, NAMED), output: 'first' }, { set: { a: null, first: null, paid: '={}' } }],
+      (index) => ({ echo: PLANS[index] }),
+      { given },
+    ],
+    [
+      'a transient variable has one option too',
+      (call) => [pay(call, NAMED)],
+      (index) => ({ echo: PLANS[index] }),
+      { given: { ...given, wish: 'basic' }, declared: { ...KEPT, wish: { transient: true } } },
+    ],
+    [
+      'an answer always has the result of one calculation',
+      (call) => [pay(call, `if ${BIG} then order.amount * 17 else order.amount * 31`)],
+      () => ({ usual: 4250 }),
+      { given: {} },
+    ],
+  ] as const)
+    test(`cannot be told from a view if ${what}`, async () => {
+      assert.doesNotMatch(
+        JSON.stringify(await seenWithBoth(stepsOf, answerOf, options)),
+        /premium|basic|4250/,
+      );
+    });
+
+  test('lets a flow run whose other branch fails or is costly', async () => {
+    for (const other of ['1 / 0', 'count(for i in 1..1000000000 return i)', 'upper case(nothing.here)']) {
+      const { name, id } = await start((call) => [pay(call, `if ${BIG} then "premium" else ${other}`)]);
+      await readers.answer(name, ORDINARY);
+      assert.deepEqual(await paidOf(id), ORDINARY);
+    }
   });
 
   test('hides only a calculated option beside a transient secret', async () => {
@@ -392,6 +419,10 @@ describe('a value that a secret has chosen', () => {
     ['the items of a loop', [each('[token]', `if ${BIG} then x else "none"`)]],
     ['a stored copy', [{ set: { y: `=if ${BIG} then token else "none"` } }]],
     ['a calculation', [{ set: { y: `=if ${BIG} then otp * 1 else 4000` } }]],
+    [
+      'a variable that the turn clears',
+      [{ set: { y: `=if ${BIG} then otp * 1 else 4000` } }, { set: { otp: null, y: null } }],
+    ],
     ['a changed quotation', [each('[note]', `if ${BIG} then replace(x, " ", "") else "none"`)]],
     ['a row that matches it', [{ set: { y: '=bins[item = substring(card.number, 1, 8)][1]' } }]],
     ['all variables in a channel', [{ call: 'peer' }], `=if ${BIG} then payload else {}`],

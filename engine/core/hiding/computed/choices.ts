@@ -29,6 +29,7 @@ interface Use {
 export interface Option extends Omit<Use, 'role'> {
   readonly node: Expression;
   readonly isTable: boolean;
+  readonly isBranch: boolean;
 }
 
 /** A look-up takes its table under one of these names. */
@@ -86,6 +87,7 @@ class OptionSearch {
   readonly #names: readonly string[];
   readonly #namesSecret: NodeTest;
   readonly #expression: CompiledExpression;
+  readonly #branches = new Set<Expression>();
   readonly #followed = new Set<string>();
 
   constructor(names: readonly string[], expression: CompiledExpression) {
@@ -115,7 +117,7 @@ class OptionSearch {
   }
 
   #add(node: Expression, { role, ...use }: Use): void {
-    this.options.push({ ...use, node, isTable: role === 'table' });
+    this.options.push({ ...use, node, isTable: role === 'table', isBranch: this.#branches.has(node) });
     if (node.kind !== 'name' || this.#expression.names.includes(node.name)) return;
     // Each name is followed once for its fields, because a function may call itself.
     const id = JSON.stringify([node.name, use.keys[0]]);
@@ -130,6 +132,7 @@ class OptionSearch {
     const [one, other] = [this.#entriesOf(consequent), this.#entriesOf(alternative)];
     const shared = [...one].flatMap(([key, text]) => (other.get(key) === text ? key : []));
     const own: Use = isChoice ? { ...use, role: 'option', sharedKeys: use.role === null ? shared : [] } : use;
+    this.#branches.add(consequent).add(alternative);
     for (const branch of [consequent, alternative]) this.visit(branch, own);
   }
 

@@ -1,6 +1,6 @@
 /**
  * `if salary > 50000 then "high" else "low"` makes a secret of a value that other data may have too. Hiding only that value would
- * tell the choice, as in the plans "low" and [withheld]. So the snapshot lists all the options.
+ * tell the choice, as in the plans "low" and [withheld]. So the snapshot lists all the options for as long as the instance exists.
  *
  * They are looked for in answers, whose texts with an option become secrets (outside-quotations.ts). Other data shows the options
  * of a choice until one of them is a secret, and then shows none.
@@ -36,11 +36,13 @@ export interface ChosenOption {
 }
 
 /** The options of one element are hidden together. An option without an element is always hidden. */
-type Entry = readonly [text: string, elementId: string | null, isConstant: boolean];
+type Entry = readonly [text: string, elementId: string | null];
 
-export function entryOf({ text, elementId, isHidden, origin }: ChosenOption): string {
-  if (text === null) return ANY_OPTION;
-  const entry: Entry = [startOf(text), isHidden ? null : elementId, origin === 'constant'];
+export function entryOf({ text, elementId, isHidden }: ChosenOption): string {
+  return text === null ? ANY_OPTION : written([startOf(text), isHidden ? null : elementId]);
+}
+
+function written(entry: Entry): string {
   return OPTION + JSON.stringify(entry);
 }
 
@@ -48,11 +50,16 @@ function parsed(entry: string): Entry {
   return JSON.parse(entry.slice(OPTION.length)) as Entry;
 }
 
-/** Returns the text of an entry, or null if it is a constant of the model or has none. */
-export function dataIn(entry: string): string | null {
-  if (entry === ANY_OPTION) return null;
-  const [text, , isConstant] = parsed(entry);
-  return isConstant ? null : text;
+/** Marks the options that the values hide as always hidden, since the one that has caused it may leave the instance first. */
+export function withHiddenMarks(
+  entries: readonly NamedValue[],
+  values: () => SensitiveValues,
+): readonly NamedValue[] {
+  const hidden = optionsIn(entries)?.elementIdsIn(values());
+  return entries.map(([entry, name]) => {
+    const [text, elementId] = entry === ANY_OPTION ? ['', null] : parsed(entry);
+    return [elementId !== null && hidden?.has(elementId) === true ? written([text, null]) : entry, name];
+  });
 }
 
 function startOf(text: string): string {
@@ -108,10 +115,14 @@ export class Options implements UnknownValues {
       .map(([from, to]) => [from, to - from < MAX_OPTION_CHARACTERS - 1 ? to : text.length]);
   };
 
-  /** Makes the values hide all the options of each choice of which they have one. */
+  /** Returns the elements of whose options the values have one. */
+  elementIdsIn(values: SensitiveValues): ReadonlySet<string | null> {
+    return new Set(this.#entries.flatMap(([text, id]) => (values.get(text) === undefined ? [] : [id])));
+  }
+
+  /** Makes the values hide all the options of those elements. */
   addTo(values: SensitiveValues): void {
-    const held = this.#entries.filter(([text]) => values.get(text) !== undefined);
-    const elementIds = new Set([null, ...held.map(([, elementId]) => elementId)]);
+    const elementIds = new Set([null, ...this.elementIdsIn(values)]);
     const hidden = this.#entries.filter(([, elementId]) => elementIds.has(elementId));
     if (hidden.length > 0) values.addOptions(new Options(this.name, hidden, false));
   }

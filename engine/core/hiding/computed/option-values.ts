@@ -3,6 +3,7 @@ import { isFeelNumber } from '../../../../definitions/data/values/number.ts';
 import { isContext, ownProperty, Temporal, type Value } from '../../../../definitions/data/values/value.ts';
 import type { Decision } from '../../../../definitions/dmn/decisions.ts';
 import { constantOutputsOf } from '../../../../definitions/dmn/written-text.ts';
+import { partOf, TurnBudget } from '../../../../definitions/feel.ts';
 import type { Expression } from '../../../../definitions/feel/ast.ts';
 import { constantOf } from '../../../../definitions/feel/compile/constants.ts';
 import { ALL_VARIABLES } from '../../../../definitions/model/variables/template-names.ts';
@@ -50,6 +51,7 @@ export function noteOptions(
   const literals = collected.filter(({ node }) => constantOf(node) !== undefined);
   const constants = new Set(literals.flatMap(({ scalars }) => scalars ?? []).map(searchableText));
   const site = { secret, elementId, processId: scope.graph.process.id };
+  const mayBeTransient = touchesTransient(evaluation);
   // The answer to a tiny option is hidden in another way.
   const isMixed = all.some((each) => each !== '' && !isListable(searchableText(each)));
   for (const { node, scalars, isTable, isJoined } of collected) {
@@ -57,7 +59,11 @@ export function noteOptions(
     if (scalars === null && !isTable) addOption(cuts, { ...site, text: null, isHidden, origin: 'data' });
     for (const scalar of scalars ?? []) {
       const text = searchableText(scalar);
-      const origin = constants.has(text) ? 'constant' : isCalculated(scalar, node) ? 'calculation' : 'data';
+      const origin = constants.has(text)
+        ? 'constant'
+        : !mayBeTransient && isCalculated(scalar, node)
+          ? 'calculation'
+          : 'data';
       if (isListable(text) && (origin === 'constant' || !isSecret(text)))
         addOption(cuts, { ...site, text, isHidden, origin });
     }
@@ -78,6 +84,14 @@ export function noteOutputs(
   for (const text of texts.filter(isListable))
     addOption(cuts, { ...site, text, isHidden: true, origin: 'constant' });
   return texts;
+}
+
+/** Whether the element writes a transient variable, or the expression reads one that is no secret. */
+function touchesTransient({ scope, elementId, expression }: Evaluation): boolean {
+  const written = writesAt(scope, elementId).map(({ path }) => path[0]);
+  return scope.graph.transientVariables.some(
+    (name) => written.includes(name) || (expression.names.includes(name) && !namesIn(scope).has(name)),
+  );
 }
 
 function isCalculated(scalar: Value, node: Expression): boolean {
@@ -131,10 +145,11 @@ function secretTestAmong(
 
 /** Returns null if the option has too many values. */
 function scalarsOf(
-  { node, keys, isTable, isJoined, sharedKeys }: Option,
-  { find, calls }: Evaluation,
+  { node, keys, isTable, isBranch, isJoined, sharedKeys }: Option,
+  evaluation: Evaluation,
   hidden: ReadonlySet<string>,
 ): readonly Value[] | null {
+  const { find, calls } = evaluation;
   const [scalars, limit] = [new Set<Value>(), isTable ? MAX_TABLE_VALUES : MAX_OPTIONS];
   const add = (value: Value | undefined, path: Path): void => {
     const [key, ...rest] = path;
@@ -149,8 +164,24 @@ function scalarsOf(
   if (node.kind === 'string' && isJoined) add(phrasesIn(node.value), []);
   else if (node.kind === 'name' && node.name !== ALL_VARIABLES) add(find(node.name), keys);
   else if (node.kind !== 'list') add(constantOf(node) as Value | undefined, keys);
-  if (node.kind !== 'string') add(calls.takenAt(node), keys);
+  const taken = calls.takenAt(node);
+  if (node.kind !== 'string') add(taken, keys);
+  if (isBranch && taken.length === 0) add(untakenValueOf(node, evaluation), keys);
   return scalars.size > limit ? null : [...scalars];
+}
+
+/** A branch that was not taken has a budget of its own, so that hiding never makes a turn fail. */
+const UNTAKEN_UNITS = 10_000;
+
+function untakenValueOf(node: Expression, { step, expression, find }: Evaluation): Value {
+  if (!['arithmetic', 'invocation', 'context'].includes(node.kind)) return null;
+  const budget = new TurnBudget(step.budget, { ...step.budget.limits, turnUnits: UNTAKEN_UNITS });
+  try {
+    return partOf(expression, node).evaluate(find, budget);
+  } catch {
+    // The flow has avoided this branch, perhaps because it has no value.
+    return null;
+  }
 }
 
 function isScalar(value: Value | undefined): value is Value {
