@@ -264,11 +264,13 @@ export class SensitiveValues {
     return this.#unlisted === undefined || text.length < MIN_CHARACTERS ? [] : [this.#unlisted];
   }
 
-  /** Whether the variable's value is, as a whole, a sensitive one, or has a field that a redactor hides. */
+  /** Whether the variable's value is, as a whole, a sensitive one or a text with an option, or has a field that a redactor hides. */
   has(value: Value, name: string): boolean {
     const found = this.get(searchableText(value));
     const isSecret = found !== undefined && !isShort(found) && !this.#ordinary.isEcho(found);
-    return isSecret || this.#redactions.applied(value, name) !== value;
+    return (
+      isSecret || this.hasOptionIn(searchableText(value)) || this.#redactions.applied(value, name) !== value
+    );
   }
 
   #isCrowded(): boolean {

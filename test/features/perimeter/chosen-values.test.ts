@@ -64,10 +64,11 @@ describe('a value that a secret has chosen', () => {
       if (stepsOf(name).some((step) => step.id === 'idle')) await readers.answer(name, {});
       await readers.answer(name, { ...answerOf(index), ...ORDINARY });
       await paidOf(id);
-      views.push(await variablesOf(id));
+      const { variables, hiddenVariables } = await readers.get(`/sutra/instances/${id}`);
+      views.push({ variables, hiddenVariables });
     }
     assert.deepEqual(views[0], views[1]);
-    return views[0];
+    return views[0].variables;
   }
 
   async function assertHidden(stepsOf, taken, options = {}) {
@@ -376,6 +377,18 @@ describe('a value that a secret has chosen', () => {
       (call) => [{ ...pay(call, NAMED), output: 'first' }, { set: { a: null, first: null, paid: '={}' } }],
       (index) => ({ echo: PLANS[index] }),
       { given },
+    ],
+    [
+      'each option is a variable',
+      (call) => [{ set: { plan: `=${NAMED}` } }, pay(call, 'plan')],
+      () => ({}),
+      { given },
+    ],
+    [
+      "other data has an option under the result's name",
+      (call) => [{ set: { plan: `=${NAMED}` } }, pay(call, 'plan')],
+      () => ({}),
+      { given: { ...given, wish: { plan: 'basic' } }, declared: { ...KEPT, wish: { transient: true } } },
     ],
     [
       'a transient variable has one option too',

@@ -136,10 +136,13 @@ function kindOf(writes: readonly Write[], scope: LiveScope): Target {
 function secretTestAmong(
   texts: readonly string[],
   { computed }: CutSecrets,
-  { step, scope }: Evaluation,
+  { step, scope, elementId }: Evaluation,
 ): (text: string) => boolean {
   const secrets = new SensitiveValues();
-  secrets.addQuoted(quotedIn(step, scope, [inputOf(texts, [], NO_NAMES, null)]).flat());
+  const quoted = quotedIn(step, scope, [inputOf(texts, [], NO_NAMES, null)]).flat();
+  // The name that gets the result may hold an option already.
+  const targets = writesAt(scope, elementId).map(({ path }) => path.at(-1));
+  secrets.addQuoted(quoted.filter(([text, name]) => !targets.includes(name) || !texts.includes(text)));
   return (text) => (!secrets.isEmpty && secrets.quotedIn(text).length > 0) || computed.has(text);
 }
 
