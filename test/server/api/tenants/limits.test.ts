@@ -167,8 +167,9 @@ for (const target of postgresqlOnly()) {
         [400, 400, 0],
       );
       // Each replica can take 100 at once, and then both together 100 a second.
+      // `created_at` is when a transaction began, perhaps before the one ahead of it. It gets its id when it locks its messages.
       const [{ isPaced, order }] = await query(`SELECT max(created_at) - min(created_at) > '1 s' AS "isPaced",
-        array_agg(value::integer ORDER BY created_at, value::integer) AS order
+        array_agg(value::integer ORDER BY alias.xmin::text::bigint, value::integer) AS order
         FROM instance JOIN alias ON instance_id = id WHERE instance.tenant = 'sql'`);
       assert.deepEqual([isPaced, order], [true, order.toSorted((left, right) => left - right)]);
     });
