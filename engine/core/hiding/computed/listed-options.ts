@@ -50,7 +50,7 @@ function parsed(entry: string): Entry {
   return JSON.parse(entry.slice(OPTION.length)) as Entry;
 }
 
-/** Marks the options that the values hide as always hidden, since the one that has caused it may leave the instance first. */
+/** Once one option of an element is a secret, all are marked as hidden. They must stay hidden after that secret is cleared. */
 export function withHiddenMarks(
   entries: readonly NamedValue[],
   values: () => SensitiveValues,
@@ -115,7 +115,7 @@ export class Options implements UnknownValues {
       .map(([from, to]) => [from, to - from < MAX_OPTION_CHARACTERS - 1 ? to : text.length]);
   };
 
-  /** Returns the elements of whose options the values have one. */
+  /** Returns the elements that have an option among the sensitive values. */
   elementIdsIn(values: SensitiveValues): ReadonlySet<string | null> {
     return new Set(this.#entries.flatMap(([text, id]) => (values.get(text) === undefined ? [] : [id])));
   }

@@ -61,7 +61,7 @@ export function notePieces(
   const { scope, expression, find, result } = evaluation;
   const reads = readsOf(evaluation, params);
   if (reads === null) return;
-  // Other rules only warn, and only of the choices in a request.
+  // Rules that do not hide choices only warn of those in a request, so they need no options here.
   const options = scope.graph.rules.hidesUnrecognisedSecrets
     ? noteOptions(cuts, evaluation, reads, false)
     : null;
