@@ -27,7 +27,7 @@ const TINY_HIDDEN = `${TINY_SECRET}, so texts and results that look like it are 
 const NOT_KEPT =
   'a call has sent this sensitive value, which the instance has not kept because it may be transient, so a result that quotes it is shown; use edition 6, or declare the result as sensitive too';
 const KEYS_SHOWN =
-  'this sensitive variable holds an object whose keys the model does not name, and a text that quotes such a key is shown; if the keys are data, such as the names of people, use a list that has them as values';
+  'this sensitive variable has a key that the model does not name, and a text that quotes such a key is shown; that is harmless for the name of a field, but if the keys are data, such as the names of people, use a list that has them as values';
 const JOIN_STUCK =
   'the join waits for a token that cannot come, and the instance only listens for events that do not interrupt it; move its tokens, or cancel it';
 
@@ -108,6 +108,10 @@ const CONSTANT_WARNINGS = {
   optionsUnlisted: [
     'secret.options-unlisted',
     'this element chooses by a sensitive variable among values that are too many or may be transient, so the instance now withholds every later answer and error about a request with a secret; if the choice may be seen, put it into a variable with sensitive: false',
+  ],
+  resultShown: [
+    'secret.result-shown',
+    'this element has computed with data that is withheld because it has a sensitive value in it, and views may show the result; put the result into a variable, and declare whether that is sensitive',
   ],
   secretComputed: [
     'secret.computed',

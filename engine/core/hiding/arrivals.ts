@@ -49,14 +49,17 @@ export function arrivalOf(stimulus: Stimulus): Arrival | null {
 
 export type Leaf = readonly [key: string | null, text: string];
 
-/** Lists the scalars outside the hidden names, each with its key. A key that is a sentence or a small number counts too. */
+/** A key such as `17` or `DE` is rather a very short value than the name of a field. */
+export const TINY_KEY = /^(?:\p{Nd}{1,2}|\p{Lu}{1,2})$/u;
+
+/** Lists the scalars outside the hidden names, each with its key. A key that is a sentence or a very short value counts too. */
 export function leavesOf(value: Value, hidden: ReadonlySet<string>, onlyStrings = false): readonly Leaf[] {
   const leaves: Leaf[] = [];
   const visit = (node: Value, key: string | null): void => {
     if (Array.isArray(node)) for (const item of node as readonly Value[]) visit(item, key);
     else if (isContext(node))
       for (const [name, inner] of Object.entries(node)) {
-        if (name.includes(' ') || /^\p{Nd}{1,2}$/u.test(name)) leaves.push([key, name]);
+        if (name.includes(' ') || TINY_KEY.test(name)) leaves.push([key, name]);
         if (!hidden.has(name)) visit(inner, name);
       }
     else if (typeof node === 'string') leaves.push([key, node]);

@@ -10,7 +10,7 @@ import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { openNamesOf } from '../../../definitions/package/sensitive-names.ts';
 import { mapLeaves } from '../messages/redactions.ts';
 import type { FormerName, Snapshot } from '../state/snapshot.ts';
-import { isBare, leavesOf, type Arrival, type Leaf } from './arrivals.ts';
+import { isBare, leavesOf, TINY_KEY, type Arrival, type Leaf } from './arrivals.ts';
 import type { Options } from './computed/listed-options.ts';
 import { asCopyNames, keysIn } from './former-names.ts';
 import { byShape, byValue, ShortWords, THREE_LETTERS, type TinySecret } from './lookalikes.ts';
@@ -133,7 +133,7 @@ function keysWithCopies(
 }
 
 /** Turns `exp_month` or `expMonth` into " exp month ", in which " month " is found. */
-function wordsOfKey(key: string): string {
+export function wordsOfKey(key: string): string {
   return ` ${key.replace(/(?<=\p{Ll})(?=\p{Lu})|[-_. ]+/gu, ' ').toLowerCase()} `;
 }
 
@@ -152,6 +152,7 @@ function receiversOf(
   const words = new ShortWords([...found.values()], byShape);
   const hasCopy = (name: string, value: Value): boolean =>
     found.has(name) ||
+    (found.has(null) && TINY_KEY.test(name)) ||
     leavesOf(value, hidden).some(
       ([key, text]) =>
         found.has(key) &&

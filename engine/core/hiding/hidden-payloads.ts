@@ -13,8 +13,12 @@ export function withHiddenScalars(payload: Value, values: SensitiveValues): Valu
   );
 }
 
-export function hasOptionAsKey(payload: Value, values: SensitiveValues): boolean {
-  return [...keysIn(payload)].some((key) => values.hasOptionIn(key.toLowerCase()));
+/** Whether a key has an option in it, or is a secret itself. A short field of a secret is often the name of another field. */
+export function hasSecretKey(payload: Value, values: SensitiveValues): boolean {
+  const isSecret = (key: string): boolean => values.findsShort && values.hasWhole(key);
+  return [...keysIn(payload)]
+    .map((key) => key.toLowerCase())
+    .some((key) => values.hasOptionIn(key) || isSecret(key));
 }
 
 function withoutQuotingKeys(value: Value, values: SensitiveValues): Value {

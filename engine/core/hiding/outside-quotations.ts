@@ -22,7 +22,7 @@ import type { NamedValue, Snapshot } from '../state/snapshot.ts';
 import type { Stimulus } from '../state/stimulus.ts';
 import { arrivalOf, isBare, leavesOf, type Arrival } from './arrivals.ts';
 import type { Options } from './computed/listed-options.ts';
-import { copiesOf, NO_COPIES, type Copies } from './copies.ts';
+import { copiesOf, NO_COPIES, wordsOfKey, type Copies } from './copies.ts';
 import { copyNamesIn, hidingProcessOf, keysIn, withFormerNames } from './former-names.ts';
 import { byShape, byValue, ShortWords, type TinySecret } from './lookalikes.ts';
 import { propertyOf, type OrdinaryData } from './ordinary-data.ts';
@@ -99,15 +99,21 @@ class OutsideQuotations {
     return { texts, echoes: options === null ? [] : this.#echoesOf(options, open), copies };
   }
 
-  /** Returns the options that the arrival has as a whole value or as a key, unless it has put them into an open variable. */
+  /** Returns the options that the arrival has as a whole value or as a key, and the keys with one inside. An open variable shows them. */
   #echoesOf(options: Options, open: readonly string[]): readonly NamedValue[] {
     const { value, details = null } = this.#arrival;
     const opened = this.#written().flatMap((each) => open.map((name) => ownProperty(each, name) ?? null));
     const shown = new Set(shownTextOf(opened, NO_NAMES).split('\0'));
     const texts = new Set(shownTextOf([value, details], this.#hidden).split('\0'));
-    return [...texts]
-      .flatMap((text) => (shown.has(text) ? [] : [options.get(text)]))
-      .filter((each) => each !== undefined);
+    const keys = [...keysIn(value, this.#hidden)].flatMap((key) => {
+      const lower = key.toLowerCase();
+      const hasOption =
+        options.get(lower) === undefined && options.isListedIn(`${lower}\0${wordsOfKey(key)}`);
+      return hasOption && !shown.has(lower) ? [listed(lower, options.name)] : [];
+    });
+    return [...[...texts].flatMap((text) => (shown.has(text) ? [] : [options.get(text)])), ...keys].filter(
+      (each) => each !== undefined,
+    );
   }
 
   #commonTo(namesOf: (scope: LiveScope) => readonly string[]): readonly string[] {

@@ -24,6 +24,20 @@ export interface ReadTexts {
   readonly tiny?: readonly TinySecret[];
 }
 
+/** An element has computed with these lower-case texts, which stood at one path (read-copies.ts). */
+export interface ReadOperand {
+  readonly scope: LiveScope;
+  readonly elementId: string;
+  readonly path: readonly string[];
+  /** The element has only cut or encoded them. */
+  readonly isCut: boolean;
+  /** No sensitive variable gets the result. */
+  readonly isShown: boolean;
+  readonly texts: Set<string>;
+  /** Each run of a loop may read the same large list, whose texts are added only once. */
+  readonly seen: WeakSet<ReadonlySet<string>>;
+}
+
 /** What a turn has computed from secrets (cut-secrets.ts). */
 export interface CutSecrets {
   /** The results that show a part of a secret. */
@@ -48,6 +62,8 @@ export interface CutSecrets {
   readonly unpackers: Set<string>;
   /** Maps the name of each cutting function to the texts of the inputs that it has read. */
   readonly cutters: Map<string, Set<ReadonlySet<string>>>;
+  /** The operands that name no secret, by their element and path. */
+  readonly operands: Map<string, ReadOperand>;
   /** Maps a process to the sensitive names that it has got from a flow of another package. */
   readonly foreignNames: Map<ProcessDefinition, Set<string>>;
 }
@@ -65,14 +81,16 @@ interface Turn {
   /** These texts are hidden by their value. */
   readonly listed: readonly (readonly NamedValue[])[];
   readonly ordinary: OrdinaryData;
+  /** The turn has computed with a copy under each of these names. */
+  readonly copies: readonly string[];
 }
 
 export function namesReadAsSecrets(cuts: CutSecrets | null, turn: Turn): readonly FormerName[] {
   if (cuts === null) return [];
-  const functions = [...cuts.unpackers, ...cuttersOfTinySecrets(cuts, turn)];
+  const common = [...cuts.unpackers, ...cuttersOfTinySecrets(cuts, turn), ...turn.copies];
   const deployments = new Map(turn.scopes.map(({ graph, deploymentId }) => [graph.process, deploymentId]));
   return [...deployments].flatMap(([process, deploymentId]) => {
-    const names = [...functions, ...(cuts.foreignNames.get(process) ?? [])];
+    const names = [...common, ...(cuts.foreignNames.get(process) ?? [])];
     if (names.length === 0) return [];
     const own = names.flatMap((name) => asCopyNames(name, null, [process]));
     return withNamesInCalls(own, process, turn.context.calls?.packageOf?.(deploymentId)?.processes);

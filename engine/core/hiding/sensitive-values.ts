@@ -80,6 +80,10 @@ export class SensitiveValues {
     return this.#own.byText.size === 0 && this.#held.size === 1 && this.#quoted.length === 0;
   }
 
+  get hasUnlisted(): boolean {
+    return this.#unlisted !== undefined;
+  }
+
   /** Returns the collected values that `known` lacks, or has only as a short field. */
   collected(known = new SensitiveValues()): readonly NamedValue[] {
     const isNew = ([text, , field]: NamedValue): boolean => {
@@ -93,6 +97,12 @@ export class SensitiveValues {
   /** Looks up a value by its lower-case text. */
   get(text: string): NamedValue | undefined {
     return [...this.#held, ...this.#quoted].find(({ byText }) => byText.has(text))?.byText.get(text);
+  }
+
+  /** Whether the lower-case text is a value that is recognised anywhere, and not only as a word of its own. */
+  hasWhole(text: string): boolean {
+    const found = this.get(text);
+    return found !== undefined && found[2] === undefined;
   }
 
   /** Adds values that no variable at hand holds. They do not count for `MAX_SEARCHED`. */

@@ -8,7 +8,7 @@ import { declaredSecretsOf, declaredSensitiveNames } from '../../../definitions/
 import type { WarningEffect } from '../state/effect.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { NamedValue } from '../state/snapshot.ts';
-import { secretsWithTables } from './computed/table-keys.ts';
+import { secretsWithShownKeys } from './computed/data-keys.ts';
 import { copiedFieldsOf } from './former-names.ts';
 import { sampleLike, type TinySecret } from './lookalikes.ts';
 import { searchableText } from './sensitive-values.ts';
@@ -120,7 +120,7 @@ export function unrecognisedSecretWarnings(
       warnings.set(`${event} ${process.id} ${variable}`, { kind: 'warning', event, elementId: null, detail });
     };
     for (const { name } of tinySecretsIn(given, process, declared)) warn('tinySecret', name);
-    for (const name of secretsWithTables(given, process)) warn('secretKeysShown', name);
+    for (const name of secretsWithShownKeys(given, process)) warn('secretKeysShown', name);
   }
   return [...warnings.values()];
 }

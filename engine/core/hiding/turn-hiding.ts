@@ -9,12 +9,14 @@ import type { NamedValue, Snapshot } from '../state/snapshot.ts';
 import type { AdvanceContext, Stimulus } from '../state/stimulus.ts';
 import { listedForAnswers } from './answer-entries.ts';
 import { computedKeysOf, withSecretMarks, type NamesByProcess } from './computed-keys.ts';
+import { isSecretName } from './computed/data-keys.ts';
 import { optionsIn, withHiddenMarks } from './computed/listed-options.ts';
+import { readCopiesOf, type KnownSecrets, type ReadCopies } from './computed/read-copies.ts';
 import { withoutSecretKeys } from './computed/secret-keys.ts';
 import { optionsOfTurn } from './computed/turn-options.ts';
 import { showsCopy, type Copies } from './copies.ts';
 import { formerNamesAfter, hidingProcessOf } from './former-names.ts';
-import { hasOptionAsKey, withHiddenScalars } from './hidden-payloads.ts';
+import { hasSecretKey, withHiddenScalars } from './hidden-payloads.ts';
 import { WITHHELD_TEXT } from './hidden-spans.ts';
 import { byShape, byValue, ShortWords, THREE_LETTERS } from './lookalikes.ts';
 import { OrdinaryData } from './ordinary-data.ts';
@@ -124,7 +126,10 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
     failure = { ...failure, message: values().hide(failure.message) };
   const hiding = { scopes, values, failure, hasUnseenValues, copies };
   const effects = result.effects.map((effect) => hiddenEffect(effect, hiding));
-  effects.push(...warningsOf(result, turn, scopes, { unkept, values }), ...options.warnings);
+  const lists = [cut, joins, earlier];
+  const read = readCopiesIn(turn, { scopes, values, options: optionsIn(options.entries), listed: lists });
+  effects.push(...warningsOf(result, turn, scopes, { unkept, values }));
+  effects.push(...options.warnings, ...read.warnings);
   let quoted = quotedValuesOf(result, before, candidates, isStrict || parts.length > 0);
   if (isStrict && hasTransientIn(scopes)) quoted = withoutSecretKeys(quoted, turn, values);
   const quotedValues = withIdlePatterns(quoted, earlier);
@@ -138,7 +143,7 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
   };
   const copyNames = [
     ...copies.names,
-    ...namesReadAsSecrets(turn.cutSecrets, { context, scopes, listed: [cut, joins, earlier], ordinary }),
+    ...namesReadAsSecrets(turn.cutSecrets, { context, scopes, listed: lists, ordinary, copies: read.names }),
   ];
   const suspectTexts = turn.suspectTexts ?? suspectTextsOf(turn, scopes, found.rootNames);
   return { formerValues, copyNames, suspectTexts, ...result, snapshot, effects };
@@ -203,6 +208,14 @@ function withComputed(
   };
 }
 
+function readCopiesIn({ cutSecrets, shownCuts }: HiddenTurn, known: KnownSecrets): ReadCopies {
+  const all = [cutSecrets, ...[...(shownCuts?.values() ?? [])].map(({ cuts }) => cuts)];
+  return readCopiesOf(
+    all.flatMap((cuts) => [...(cuts?.operands.values() ?? [])]),
+    known,
+  );
+}
+
 function warningsOf(
   result: Advanced,
   { before, shownCuts }: HiddenTurn,
@@ -256,14 +269,24 @@ function hiddenEffect(effect: Effect, hiding: EffectHiding): Effect {
       ...(effect.expectsAnswer ? effect : withQuotedCount(effect, scopes, values())),
     };
   if (effect.kind !== 'history') return effect;
-  const entry = hasFreeText(effect) ? withHiddenDetails(effect, values()) : effect;
+  const entry = withHiddenNames(hasFreeText(effect) ? withHiddenDetails(effect, values()) : effect, hiding);
   // Auditing has looked neither for short values, nor for those that the element does not see, as of a called process.
   if (entry.payload === undefined || !hasUnseenValues) return entry;
   // A decision reads variables, and their names hide its copies.
   const isWithheld =
-    entry.event !== 'decided' &&
-    (showsCopy(entry.payload, copies) || hasOptionAsKey(entry.payload, values()));
+    entry.event !== 'decided' && (showsCopy(entry.payload, copies) || hasSecretKey(entry.payload, values()));
   return { ...entry, payload: isWithheld ? WITHHELD_TEXT : withHiddenScalars(entry.payload, values()) };
+}
+
+/** A worker chooses the names of the variables that it sets. */
+function withHiddenNames<Given extends Entry>(entry: Given, { scopes, values }: EffectHiding): Given {
+  const { names } = entry.detail;
+  if (typeof names !== 'string') return entry;
+  const byProcess = [...namesByProcessIn(scopes)];
+  const isSecret = (name: string): boolean =>
+    byProcess.every(([process, hidden]) => isSecretName(name, process, hidden, values()));
+  const shown = names.split(', ').map((name) => (isSecret(name) ? WITHHELD_TEXT : name));
+  return { ...entry, detail: { ...entry.detail, names: shown.join(', ') } };
 }
 
 /** Finds what may quote a tiny secret, and lists the tiny secrets that the turn has dropped. */

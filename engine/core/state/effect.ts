@@ -174,6 +174,7 @@ export interface WarningEffect extends Pick<HistoryEffect, 'elementId' | 'detail
     | 'secretNotKept'
     | 'secretKeysShown'
     | 'secretComputed'
+    | 'resultShown'
     | 'optionsUnlisted'
     | 'wideLoop'
     | 'joinStuck'

@@ -5,6 +5,7 @@ import { withSentTimes } from '../../../definitions/model/time/sent-times.ts';
 import type { Form } from '../../../definitions/model/user-task.ts';
 import type { TaskPlace } from '../../../definitions/package/user-tasks/earlier-entries.ts';
 import type { FormData } from '../../../engine/codec/form-components.ts';
+import { WITHHELD_TEXT } from '../../../engine/core/hiding/hidden-spans.ts';
 import { scopesIn, sensitiveValuesOf } from '../../../engine/core/hiding/snapshot-values.ts';
 import { decodePart } from '../../../engine/core/state/snapshot-codec.ts';
 import type { Scope, Snapshot } from '../../../engine/core/state/snapshot.ts';
@@ -13,7 +14,7 @@ import { listInstanceParts, readInstance } from '../../../engine/store/queries/i
 import type { UserTaskRow } from '../../../engine/store/queries/user-tasks.ts';
 import { wholeInstance } from '../../../engine/store/queries/whole-instance.ts';
 import type { Services } from '../services.ts';
-import { snapshotView } from '../views/instance-view.ts';
+import { snapshotView, type SnapshotView } from '../views/instance-view.ts';
 import { loopVariablesOf } from '../views/loop-variables.ts';
 import { readSensitiveData } from '../views/sensitive-data.ts';
 import { findTaskForm, inlineFormOf } from './task-form.ts';
@@ -23,6 +24,8 @@ export interface TaskReading extends FormData {
   readonly businessKey: string | null;
   readonly description: string | null;
   readonly excludedUsers: readonly string[] | undefined;
+  /** The names of the variables that the task has and does not show. */
+  readonly hiddenVariables: readonly string[];
   readonly form: Form | null;
   readonly edition: Edition;
   readonly place: TaskPlace;
@@ -61,7 +64,8 @@ export async function readTask(
   if (!model || !process || node?.kind !== 'userTask')
     throw new Error(`the model of the user task ${elementId} cannot be read`);
   const processOf = await processesOf({ database, deployments }, snapshot);
-  const shownIn = variablesByScope(snapshotView(snapshot, processOf));
+  const view = snapshotView(snapshot, processOf);
+  const shownIn = variablesByScope(view);
   const scopes = new Map(all.flatMap(scopesIn).map((scope) => [scope.id, scope]));
   let shown: Context = {};
   let stored: Context = {};
@@ -88,13 +92,23 @@ export async function readTask(
       inlineFormOf(node.details, task) ?? (await findTaskForm({ database, deployments }, task))?.form ?? null,
     shown: withSentTimes(process.rules, shown),
     stored,
+    hiddenVariables: hiddenNamesOf(stored, shown, view),
     scopes: around,
     snapshot,
     loopVariables: loopVariablesOf(process, around, tokens),
   };
 }
 
-function variablesByScope(view: ReturnType<typeof snapshotView>): ReadonlyMap<number, Context | null> {
+/** The view lists a variable without its name if that is a secret itself. */
+function hiddenNamesOf(stored: Context, shown: Context, view: SnapshotView): readonly string[] {
+  const scopes = [view, ...view.scopes];
+  const named = new Set(scopes.flatMap(({ hiddenVariables }) => hiddenVariables));
+  return Object.keys(stored)
+    .filter((name) => !Object.hasOwn(shown, name))
+    .map((name) => (named.has(name) || !named.has(WITHHELD_TEXT) ? name : WITHHELD_TEXT));
+}
+
+function variablesByScope(view: SnapshotView): ReadonlyMap<number, Context | null> {
   return new Map([[0, view.variables], ...view.scopes.map(({ id, variables }) => [id, variables] as const)]);
 }
 

@@ -6,6 +6,7 @@
  * S2 Without the model the sensitive variables are unknown, so none is shown. For a called process this needs its own
  *    model and those of all its callers.
  * S3 Its value is not shown in another variable either: a copy is hidden, and a part of a larger value is replaced.
+ * S4 A variable whose name shows such a value is hidden without its name.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { heapLimits } from '../../../base/heap-limits.ts';
@@ -13,8 +14,10 @@ import { isContext, type Context, type Value } from '../../../definitions/data/v
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { ANYTHING } from '../../../definitions/package/sensitive-names.ts';
 import { repeatedInputs, repeatedSize } from '../../../engine/core/data/instance-size.ts';
+import { isSecretName } from '../../../engine/core/hiding/computed/data-keys.ts';
 import { withFormerNames } from '../../../engine/core/hiding/former-names.ts';
 import { WITHHELD_TEXT } from '../../../engine/core/hiding/hidden-spans.ts';
+import type { ScopeData } from '../../../engine/core/hiding/ordinary-data.ts';
 import type { SensitiveValues } from '../../../engine/core/hiding/sensitive-values.ts';
 import {
   scopesIn,
@@ -81,7 +84,7 @@ export function snapshotView(
   const values = copies === 'masked' ? sensitiveValuesOf(snapshot, processOf) : null;
   const secretKeys = secretKeysOf(snapshot, processOf);
   const viewOf = (partId: number | null) => (scope: Scope) =>
-    scopeView(scope, partId, sensitive.of(scope), values, omitted?.get(scope.id));
+    scopeView(scope, partId, sensitive.dataOf(scope), values, omitted?.get(scope.id));
   const root = snapshot.scopes.filter((scope) => scope.parentId === null).map(viewOf(null))[0];
   const inner = scopesIn(snapshot)
     .filter((scope) => scope.parentId !== null)
@@ -143,12 +146,14 @@ export function copyFilter(
   const values = sensitiveValuesOf(snapshot, processOf);
   const scopes = scopesOf(snapshot);
   const sensitive = new SensitiveNames(snapshot, scopes, processOf);
-  const namesByScope = new Map(scopes.map((scope) => [scope.id, sensitive.of(scope)]));
+  const dataByScope = new Map(scopes.map((scope) => [scope.id, sensitive.dataOf(scope)]));
   return (variables, scopeId) => {
-    const names = namesByScope.get(scopeId) ?? namesByScope.get(0) ?? new Set();
-    return Object.fromEntries(
-      Object.entries(variables).filter(([name, value]) => values.mask(value, names, name) === value),
+    const { process = null, names = new Set<string>() } =
+      dataByScope.get(scopeId) ?? dataByScope.get(0) ?? {};
+    const shown = Object.entries(variables).filter(
+      ([name]) => process === null || !isSecretName(name, process, names, values),
     );
+    return Object.fromEntries(shown.filter(([name, value]) => values.mask(value, names, name) === value));
   };
 }
 
@@ -204,21 +209,25 @@ export interface ScopeView {
 function scopeView(
   scope: Scope,
   partId: number | null,
-  sensitive: ReadonlySet<string> | null,
+  data: ScopeData | null,
   values: SensitiveValues | null,
   omitted: readonly string[] = [],
 ): ScopeView {
   const { id, parentId, elementId, kind = null, index = null, called = null } = scope;
   const view = { id, parentId, elementId, kind, index, called, partId };
-  if (sensitive === null) return { ...view, variables: null, hiddenVariables: [] };
+  if (data === null) return { ...view, variables: null, hiddenVariables: [] };
+  const { process, names: sensitive } = data;
+  const isSecret = (name: string): boolean =>
+    values !== null && isSecretName(name, process, sensitive, values);
   const shown: [string, Value][] = [];
   const hiddenVariables: string[] = [];
-  const repeatedVariables = omitted.filter((name) => !sensitive.has(name));
+  const repeatedVariables = omitted.filter((name) => !sensitive.has(name) && !isSecret(name));
   for (const [name, value] of Object.entries(scope.variables)) {
     if (repeatedVariables.includes(name)) continue;
     const masked = values === null || sensitive.has(name) ? value : values.mask(value, sensitive, name);
     const isCopy = masked !== value && !isContext(value) && !Array.isArray(value);
-    if (isCopy || sensitive.has(name)) hiddenVariables.push(name);
+    if (isSecret(name)) hiddenVariables.push(WITHHELD_TEXT);
+    else if (isCopy || sensitive.has(name)) hiddenVariables.push(name);
     else shown.push([name, masked]);
   }
   return {

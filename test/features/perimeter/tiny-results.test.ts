@@ -323,9 +323,10 @@ describe('a tiny result of a secret', () => {
   for (const [card, isNamed] of [
     [{ Okafor: 84_000, 'Ingrid Berg': 61_000 }, true],
     [{ number: CARD.number, owed: { okafor: { sum: 5, cur: 'EUR' } } }, true],
-    [{ number: CARD.number, holder: 'Okafor' }, false],
-    [{ pan: CARD.number, cvc: 737 }, false],
-    [{ number: CARD.number, owed: [{ who: 'Okafor' }] }, false],
+    [{ number: CARD.number, okafor: 84_000 }, true],
+    [[{ number: CARD.number }, { okafor: 84_000 }], true],
+    [{ number: CARD.number }, false],
+    [[{ number: CARD.number }, { number: 'Okafor' }], false],
     [{ '2027-01-05': 84_000 }, true],
     [{ 'DE89 3704 0044 0532 0130 00': 120 }, false],
   ] as const)

@@ -44,7 +44,9 @@ import {
   type Input,
 } from './computation-inputs.ts';
 import type { CallResults } from './computed-parts.ts';
-import { noteOutputs } from './option-values.ts';
+import { noteOperands, noteOperandsOf } from './operand-texts.ts';
+import type { Operand } from './operands.ts';
+import { noteOutputs, targetAt } from './option-values.ts';
 import { KEY_MAKERS, makesKeys } from './secret-keys.ts';
 import {
   addSources,
@@ -98,6 +100,12 @@ export function noteCutsOfExpression(
   const evaluation = { step, scope, elementId, expression, find, result, calls };
   cuts.hasMadeKeys ||= makesKeys(expression, result);
   noteCopies(cuts, evaluation);
+  noteOperandsOf(
+    cuts,
+    evaluation,
+    secretInputsAmong(call?.params ?? paramsAt(site), scope),
+    call !== undefined,
+  );
   const given = expression.templateText === undefined && typeof result !== 'string' ? [] : namesGivenAt(site);
   if (given.length > 0) noteSources(cuts, evaluation, [], given);
   // The result of an expression that names a secret is hidden by its name, unless its author has declared it open.
@@ -118,6 +126,10 @@ function namesGivenAt(site: Site): readonly string[] {
   return [...namesIn(site.scope)].filter((name) =>
     params.some(({ expression }) => mentionsOf(expression).has(name)),
   );
+}
+
+function secretInputsAmong(params: readonly ParamDefinition[], scope: LiveScope): readonly string[] {
+  return params.flatMap(({ name, expression }) => (secretNamesIn(expression, scope).length > 0 ? name : []));
 }
 
 function paramsAt({ scope, elementId }: Site): readonly ParamDefinition[] {
@@ -264,6 +276,7 @@ export function noteCutsOfDecision(
   addTinySources(cuts, result, tinyInputsOf(paramsAt(site), scope, lookup));
   if (names[0] !== undefined && mayHaveSecrets(scope))
     addTinyOptions(cuts, result, noteOutputs(cuts, site, decision, names[0]), names[0], scope);
+  noteOperandsOfDecision(cuts, site, readNames, lookup, fieldNames);
   cuts.hasMadeKeys ||= calledIn(decision, KEY_MAKERS).length > 0;
   noteUnpackers(cuts, calledIn(decision, UNPACKING_FUNCTIONS), inputs);
   noteInherited(
@@ -279,6 +292,22 @@ export function noteCutsOfDecision(
   noteComputed(cuts, result, sources, inputs, (text) => written.some((each) => hasWord(each, text)));
   const isFlattened = isCutting || spellsHiddenName(scope, result);
   noteParts(cuts, result, [...(isFlattened ? fields : []), ...quoted], inputs);
+}
+
+function noteOperandsOfDecision(
+  cuts: CutSecrets,
+  site: Site,
+  readNames: Iterable<string>,
+  find: Find,
+  fields: ReadonlySet<string>,
+): void {
+  const { scope, elementId } = site;
+  const paths = [...readNames].flatMap((name) =>
+    isContext(find(name) ?? null) ? [...fields].map((field) => [name, field]) : [[name]],
+  );
+  const [target, followed] = [targetAt(scope, elementId), secretInputsAmong(paramsAt(site), scope)];
+  const operands = paths.map((path): Operand => ({ path, use: 'computed' }));
+  noteOperands(cuts, { scope, elementId, find, target, followed, fields }, operands);
 }
 
 const inspectionsOfSteps = new WeakMap<Step, Map<object, number>>();
@@ -316,6 +345,7 @@ function noCuts(): CutSecrets {
     parts: new Map(),
     unpackers: new Set(),
     cutters: new Map(),
+    operands: new Map(),
     foreignNames: new Map(),
   };
 }

@@ -79,7 +79,7 @@ export function noteOutputs(
   secret: string,
 ): readonly string[] {
   const texts = constantOutputsOf(decision);
-  if (texts.length > MAX_TABLE_VALUES || kindOf(writesAt(scope, elementId), scope) !== 'hidden') return [];
+  if (texts.length > MAX_TABLE_VALUES || targetAt(scope, elementId) !== 'hidden') return [];
   const site = { secret, elementId, processId: scope.graph.process.id };
   for (const text of texts.filter(isListable))
     addOption(cuts, { ...site, text, isHidden: true, origin: 'constant' });
@@ -110,14 +110,18 @@ function isListable(text: string): boolean {
 }
 
 /** Says whether a value goes into a variable that is sensitive, or that has `sensitive: false`. */
-type Target = 'hidden' | 'open' | 'other';
+export type Target = 'hidden' | 'open' | 'other';
 
-function targetOf({ scope, elementId, expression }: Evaluation): Target {
+export function targetOf({ scope, elementId, expression }: Evaluation): Target {
   const writes = writesAt(scope, elementId);
   const own = writes.filter(({ origin }) => 'expression' in origin && origin.expression === expression);
   if (own.length > 0) return kindOf(own, scope);
   const results = writes.filter(({ origin }) => origin.kind === 'template' || origin.kind === 'decision');
   return kindOf(results, scope) === 'open' ? 'open' : 'other';
+}
+
+export function targetAt(scope: LiveScope, elementId: string): Target {
+  return kindOf(writesAt(scope, elementId), scope);
 }
 
 function writesAt({ graph }: LiveScope, elementId: string): readonly Write[] {

@@ -140,7 +140,7 @@ export const userTaskRoutes: readonly RestRoute[] = [
       const tasks = new UserTasks(services, call);
       const task = await tasks.find(call.params.id);
       const reading = await tasks.read(task);
-      const { description, excludedUsers, shown, stored, form, place } = reading;
+      const { description, excludedUsers, shown, hiddenVariables, form, place } = reading;
       const earlierEntries = earlierEntriesOf(place, form, shown);
       const labels = [...variableLabelsAt(place)].filter(([path]) =>
         Object.hasOwn(shown, path.split('.')[0] ?? ''),
@@ -153,7 +153,7 @@ export const userTaskRoutes: readonly RestRoute[] = [
         description,
         ...(excludedUsers && { excludedUsers }),
         variables: shown,
-        hiddenVariables: Object.keys(stored).filter((name) => !Object.hasOwn(shown, name)),
+        hiddenVariables,
         form: form && { id: form.id, source, schema: form.schema },
         ...(yesOrNoFields.length > 0 && { yesOrNoFields }),
         ...(earlierEntries.answers.length + earlierEntries.data.length > 0 && { earlierEntries }),

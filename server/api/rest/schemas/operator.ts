@@ -219,7 +219,11 @@ const instances: Readonly<Record<string, Schema>> = {
     ...instanceFields,
     version: { ...orNull(text), description: 'Of its package. Null: this replica cannot read it.' },
     variables: orNull({ type: 'object', description: 'Of the process itself; null when they are withheld.' }),
-    hiddenVariables: { ...listOf(text), description: 'Declared sensitive by the model: named, never shown.' },
+    hiddenVariables: {
+      ...listOf(text),
+      description:
+        'The sensitive variables and their copies, whose values are never shown. A name that is itself a secret is "[withheld]".',
+    },
     'isCancelling?': {
       ...flag,
       description: 'It was cancelled with compensation, and ends after its undo steps.',

@@ -1,0 +1,72 @@
+/** A key mostly names a field or a variable, but in `{"Okafor": 84000}` it is data. Only a key that the model names is surely none. */
+import { getOrAdd } from '../../../../base/get-or-add.ts';
+import { isContext, type Value } from '../../../../definitions/data/values/value.ts';
+import type { ProcessDefinition } from '../../../../definitions/model/model.ts';
+import {
+  expressionsOf,
+  namesReadIn,
+  namesWrittenBy,
+} from '../../../../definitions/model/variables/reads-and-writes.ts';
+import {
+  declaredIn,
+  declaredSecretsOf,
+  mentionsOf,
+} from '../../../../definitions/package/sensitive-names.ts';
+import { TINY_KEY } from '../arrivals.ts';
+import { withoutGuesses } from '../former-names.ts';
+import { DATA_KEY, type SensitiveValues } from '../sensitive-values.ts';
+
+interface ModelNames {
+  readonly variables: ReadonlySet<string>;
+  /** These are the variables, and every field or text that an expression mentions. */
+  readonly keys: ReadonlySet<string>;
+}
+
+const namesOfProcesses = new WeakMap<ProcessDefinition, ModelNames>();
+
+function modelNamesOf(process: ProcessDefinition): ModelNames {
+  return getOrAdd(namesOfProcesses, process, () => {
+    const written = [...process.nodes.values()]
+      .map(namesWrittenBy)
+      .flatMap(({ before, after }) => [...before, ...after]);
+    const declared = declaredIn(process).map(({ name }) => name);
+    const variables = new Set([...namesReadIn(process), ...written, ...declared]);
+    const mentions = expressionsOf(process).flatMap((each) => [...mentionsOf(each)]);
+    return { variables, keys: new Set([...variables, ...mentions]) };
+  });
+}
+
+/** Returns the declared secrets that have a key which the model does not name, and which no view hides. */
+export function secretsWithShownKeys(value: Value, process: ProcessDefinition): readonly string[] {
+  const { keys } = modelNamesOf(process);
+  const declared = declaredSecretsOf(process);
+  const isShown = (key: string): boolean =>
+    !keys.has(key) && !(process.rules.hidesUnrecognisedSecrets && DATA_KEY.test(key));
+  const visit = (node: Value, secret: string | null): readonly string[] => {
+    if (!Array.isArray(node) && !isContext(node)) return [];
+    if (secret !== null && isContext(node) && Object.keys(node).some(isShown)) return [secret];
+    const found = Object.entries(node).flatMap(([key, inner]) =>
+      visit(inner as Value, secret ?? (declared.includes(key) ? key : null)),
+    );
+    return [...new Set(found)];
+  };
+  return visit(value, null);
+}
+
+/**
+ * Whether a variable's name shows a secret, as it may after a merged result.
+ * @param hidden the names that are hidden in the variable's scope
+ */
+export function isSecretName(
+  name: string,
+  process: ProcessDefinition,
+  hidden: ReadonlySet<string>,
+  values: SensitiveValues,
+): boolean {
+  if (modelNamesOf(withoutGuesses(process)).variables.has(name)) return false;
+  if (hidden.has(name) && TINY_KEY.test(name)) return true;
+  // Under earlier rules, a program may rely on `customerId` although a secret has the value "customer". Unlisted values would match any name.
+  const isSearched =
+    (values.findsShort && !values.hasUnlisted) || DATA_KEY.test(name) || values.hasWhole(name.toLowerCase());
+  return isSearched && values.hide(name) !== name;
+}
