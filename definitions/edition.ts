@@ -143,7 +143,7 @@ export const behaviours = {
   },
   'unrecognised-secrets': {
     since: 6,
-    now: 'The title or description of a user task is withheld if it cuts or changes a sensitive value, or data that holds one. So is one that quotes a sensitive value that is a boolean or has under four characters. A value is hidden if it is cut from a text or object with a sensitive value in it, and has a part of that. A result, message or typed text that may quote a boolean or a very short secret is withheld. So is an answer that repeats a value which a secret has chosen, or a key of a sensitive object that is a long number or an e-mail address. So is what the flow computes from a copy of a secret in an answer. An instance with secrets is not migrated to an earlier edition. An instance that quotes more former sensitive values than it can remember has all its data withheld from readers.',
+    now: 'The title or description of a user task is withheld if it cuts or changes a sensitive value, or data that holds one. So is one that quotes a sensitive value that is a boolean or has under four characters. A value is hidden if it is cut from a text or object with a sensitive value in it, and has a part of that. A result, message or typed text that may quote a boolean or a very short secret is withheld. So is an answer that repeats a value which a secret has chosen, or a key of a sensitive object that is a long number or an e-mail address. An instance with secrets is not migrated to an earlier edition. An instance that quotes more former sensitive values than it can remember has all its data withheld from readers.',
     before: 'Readers see those texts and values, and the quotations beyond the limit.',
   },
   'held-buffered-requests': {

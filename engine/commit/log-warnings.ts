@@ -111,7 +111,11 @@ const CONSTANT_WARNINGS = {
   ],
   resultShown: [
     'secret.result-shown',
-    'this element has computed with data that is withheld because it has a sensitive value in it, and views may show the result; put the result into a variable, and declare whether that is sensitive',
+    'this element has computed with an operand that has a sensitive value in it, as a copy or by chance, and views may show the result; put the result into a variable, and declare whether that is sensitive',
+  ],
+  nameShown: [
+    'secret.name-shown',
+    'the name of a variable has a sensitive value in it, as a copy or by chance, and views show that name; if the keys of an answer are data, put the answer into one variable instead of merging it',
   ],
   secretComputed: [
     'secret.computed',

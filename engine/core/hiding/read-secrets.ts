@@ -24,18 +24,13 @@ export interface ReadTexts {
   readonly tiny?: readonly TinySecret[];
 }
 
-/** An element has computed with these lower-case texts, which stood at one path (read-copies.ts). */
+/** An element has computed with the data at one path, perhaps many times (read-copies.ts). */
 export interface ReadOperand {
-  readonly scope: LiveScope;
   readonly elementId: string;
-  readonly path: readonly string[];
-  /** The element has only cut or encoded them. */
-  readonly isCut: boolean;
-  /** No sensitive variable gets the result. */
-  readonly isShown: boolean;
-  readonly texts: Set<string>;
-  /** Each run of a loop may read the same large list, whose texts are added only once. */
-  readonly seen: WeakSet<ReadonlySet<string>>;
+  readonly detail: { readonly processId: string; readonly operand: string };
+  /** The lower-case texts of each value that it has read. */
+  readonly texts: Set<ReadonlySet<string>>;
+  readonly results: Set<string>;
 }
 
 /** What a turn has computed from secrets (cut-secrets.ts). */
@@ -81,16 +76,14 @@ interface Turn {
   /** These texts are hidden by their value. */
   readonly listed: readonly (readonly NamedValue[])[];
   readonly ordinary: OrdinaryData;
-  /** The turn has computed with a copy under each of these names. */
-  readonly copies: readonly string[];
 }
 
 export function namesReadAsSecrets(cuts: CutSecrets | null, turn: Turn): readonly FormerName[] {
   if (cuts === null) return [];
-  const common = [...cuts.unpackers, ...cuttersOfTinySecrets(cuts, turn), ...turn.copies];
+  const functions = [...cuts.unpackers, ...cuttersOfTinySecrets(cuts, turn)];
   const deployments = new Map(turn.scopes.map(({ graph, deploymentId }) => [graph.process, deploymentId]));
   return [...deployments].flatMap(([process, deploymentId]) => {
-    const names = [...common, ...(cuts.foreignNames.get(process) ?? [])];
+    const names = [...functions, ...(cuts.foreignNames.get(process) ?? [])];
     if (names.length === 0) return [];
     const own = names.flatMap((name) => asCopyNames(name, null, [process]));
     return withNamesInCalls(own, process, turn.context.calls?.packageOf?.(deploymentId)?.processes);

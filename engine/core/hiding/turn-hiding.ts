@@ -9,15 +9,15 @@ import type { NamedValue, Snapshot } from '../state/snapshot.ts';
 import type { AdvanceContext, Stimulus } from '../state/stimulus.ts';
 import { listedForAnswers } from './answer-entries.ts';
 import { computedKeysOf, withSecretMarks, type NamesByProcess } from './computed-keys.ts';
-import { isSecretName } from './computed/data-keys.ts';
+import { isSecretName, shownNameWarnings } from './computed/data-keys.ts';
 import { optionsIn, withHiddenMarks } from './computed/listed-options.ts';
-import { readCopiesOf, type KnownSecrets, type ReadCopies } from './computed/read-copies.ts';
+import { shownResultWarnings } from './computed/read-copies.ts';
 import { withoutSecretKeys } from './computed/secret-keys.ts';
 import { optionsOfTurn } from './computed/turn-options.ts';
 import { showsCopy, type Copies } from './copies.ts';
 import { formerNamesAfter, hidingProcessOf } from './former-names.ts';
 import { hasSecretKey, withHiddenScalars } from './hidden-payloads.ts';
-import { WITHHELD_TEXT } from './hidden-spans.ts';
+import { withoutSpans, WITHHELD_TEXT } from './hidden-spans.ts';
 import { byShape, byValue, ShortWords, THREE_LETTERS } from './lookalikes.ts';
 import { OrdinaryData } from './ordinary-data.ts';
 import { NO_QUOTATIONS, quotationsOf, type Quotations } from './outside-quotations.ts';
@@ -126,10 +126,7 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
     failure = { ...failure, message: values().hide(failure.message) };
   const hiding = { scopes, values, failure, hasUnseenValues, copies };
   const effects = result.effects.map((effect) => hiddenEffect(effect, hiding));
-  const lists = [cut, joins, earlier];
-  const read = readCopiesIn(turn, { scopes, values, options: optionsIn(options.entries), listed: lists });
-  effects.push(...warningsOf(result, turn, scopes, { unkept, values }));
-  effects.push(...options.warnings, ...read.warnings);
+  effects.push(...warningsOf(result, turn, scopes, { unkept, values }), ...options.warnings);
   let quoted = quotedValuesOf(result, before, candidates, isStrict || parts.length > 0);
   if (isStrict && hasTransientIn(scopes)) quoted = withoutSecretKeys(quoted, turn, values);
   const quotedValues = withIdlePatterns(quoted, earlier);
@@ -143,7 +140,7 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
   };
   const copyNames = [
     ...copies.names,
-    ...namesReadAsSecrets(turn.cutSecrets, { context, scopes, listed: lists, ordinary, copies: read.names }),
+    ...namesReadAsSecrets(turn.cutSecrets, { context, scopes, listed: [cut, joins, earlier], ordinary }),
   ];
   const suspectTexts = turn.suspectTexts ?? suspectTextsOf(turn, scopes, found.rootNames);
   return { formerValues, copyNames, suspectTexts, ...result, snapshot, effects };
@@ -208,23 +205,20 @@ function withComputed(
   };
 }
 
-function readCopiesIn({ cutSecrets, shownCuts }: HiddenTurn, known: KnownSecrets): ReadCopies {
-  const all = [cutSecrets, ...[...(shownCuts?.values() ?? [])].map(({ cuts }) => cuts)];
-  return readCopiesOf(
-    all.flatMap((cuts) => [...(cuts?.operands.values() ?? [])]),
-    known,
-  );
-}
-
 function warningsOf(
   result: Advanced,
-  { before, shownCuts }: HiddenTurn,
+  { before, cutSecrets, shownCuts }: HiddenTurn,
   scopes: readonly LiveScope[],
   { unkept, values }: Secrets,
 ): readonly Effect[] {
+  // The snapshot before the first turn has no token, but already has the start's variables.
+  const [earlier, isFirstTurn] = [variablesByScope(before), before.tokens.length === 0];
+  const allCuts = [cutSecrets, ...[...(shownCuts?.values() ?? [])].map(({ cuts }) => cuts)];
+  const operands = allCuts.flatMap((cuts) => [...(cuts?.operands.values() ?? [])]);
   return [
-    // The snapshot before the first turn has no token, but already has the start's variables.
-    ...unrecognisedSecretWarnings(scopes, variablesByScope(before), before.tokens.length === 0),
+    ...unrecognisedSecretWarnings(scopes, earlier, isFirstTurn),
+    ...shownNameWarnings(scopes, isFirstTurn ? new Map() : earlier, values),
+    ...shownResultWarnings(operands, values),
     ...(hidesUnrecognised(scopes) ? [] : unkeptSecretWarnings(unkept)),
     ...shownCutWarnings(shownCuts?.values() ?? [], scopes, values, () => exposedTextOf(scopes, result)),
   ];
@@ -285,7 +279,13 @@ function withHiddenNames<Given extends Entry>(entry: Given, { scopes, values }: 
   const byProcess = [...namesByProcessIn(scopes)];
   const isSecret = (name: string): boolean =>
     byProcess.every(([process, hidden]) => isSecretName(name, process, hidden, values()));
-  const shown = names.split(', ').map((name) => (isSecret(name) ? WITHHELD_TEXT : name));
+  // A name may have a comma itself.
+  const across = values()
+    .spansIn(names)
+    .filter(([from, to]) => names.slice(from, to).includes(', '));
+  const shown = withoutSpans(names, across)
+    .split(', ')
+    .map((name) => (isSecret(name) ? WITHHELD_TEXT : name));
   return { ...entry, detail: { ...entry.detail, names: shown.join(', ') } };
 }
 

@@ -175,6 +175,7 @@ export interface WarningEffect extends Pick<HistoryEffect, 'elementId' | 'detail
     | 'secretKeysShown'
     | 'secretComputed'
     | 'resultShown'
+    | 'nameShown'
     | 'optionsUnlisted'
     | 'wideLoop'
     | 'joinStuck'

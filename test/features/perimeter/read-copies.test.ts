@@ -5,9 +5,10 @@ import { decisionModel, inputData, literal } from '../../support/decisions.ts';
 import { eventually } from '../../support/eventually.ts';
 import { cardFlows } from './card-flows.ts';
 
+const COMMON = { cvc: 737, born: '1987-03-14', rate: 5249.75, country: 'Germany' };
 const CARDS = [
-  { number: '4929718355260418', limit: 84_317, cvc: 737, year: 2031, country: 'Germany' },
-  { number: '5500005555555559', limit: 12_093, cvc: 737, year: 2031, country: 'Germany' },
+  { number: '4929718355260418', limit: 84_317, ...COMMON },
+  { number: '5500005555555559', limit: 12_093, ...COMMON },
 ];
 const PLANS = ['premium', 'basic'];
 const KEPT = { card: { sensitive: true } };
@@ -16,18 +17,19 @@ const REF = 'ORD-2027-0042';
 
 const pay = (call, more = { output: 'paid' }) => ({ call, input: INPUT, ...more });
 const compute = (v) => ({ set: { out: `=${v}` }, id: 'here' });
-const echoOf = (index) => {
-  const { number, limit, cvc, year, country } = CARDS[index];
-  const lines = [{ price: limit, pan: number, qty: 300 }];
-  const texts = { pan: number, text: String(limit), plan: PLANS[index], note: `card ${number} declined` };
-  return { fee: limit, tax: 450, code: cvc, until: year, land: country, lines, ref: REF, ...texts };
+const ECHO = {
+  ...{ fee: 84_317, text: '84317', rate: 5249.75, code: 737, born: '1987-03-14', plan: 'premium' },
+  ...{ pan: CARDS[0].number, note: `card ${CARDS[0].number} declined`, tax: 450, ref: REF },
+  lines: [{ price: 84_317, qty: 300 }],
+  parts: { base: 84_317, bonus: 1000 },
+  row: ['Sales', 84_317],
 };
 
 describe('a copy of a secret in an answer', () => {
   const { readers, begin, variablesOf } = cardFlows();
-  const warningsOf = (id) =>
+  const warningsOf = (id, event = 'secret.result-shown') =>
     readers.engine.log.lines
-      .filter((line) => line.includes('secret.result-shown') && line.includes(id))
+      .filter((line) => line.includes(event) && line.includes(id))
       .map((line) => JSON.parse(line.slice(line.indexOf('{'))).elementId);
 
   /** Answers the flow's calls, and returns what a reader sees once it waits for a person. */
@@ -51,150 +53,159 @@ describe('a copy of a secret in an answer', () => {
 
   for (const [index, v] of [
     'paid.fee + 1000',
-    'floor(paid.fee / 1000)',
     'paid.fee > 50000',
     '"total " + string(paid.fee + 1000)',
     'number(paid.text, null, null) + 1000',
     'if paid.fee > 50000 then "upper" else "lower"',
     '{all: [{twice: paid.fee * 2}]}',
-    '{own: paid.fee, twice: own * 2}.twice',
+    '{own: paid.fee, twice: own * 2}',
+    '{paid: paid.lines[1], twice: paid.price * 2}',
     '(function(x) x * 2)(paid.fee)',
     'get value(paid, "fee") * 2',
-    'sum(paid.lines.price) + 1',
+    'sum(get entries(paid.parts).value)',
+    'paid.row[2] + 1000',
     'for line in paid.lines return line.price * line.qty',
+    'for x in [paid.fee, 500] return if count(partial) = 0 then x else partial[-1] + 1000',
     'count(paid.lines[price > 50000])',
+    'paid.lines[price > 90000]',
+    'count(distinct values([paid.fee, 84317]))',
     'some line in paid.lines satisfies line.price > 50000',
     'starts with(paid.pan, "4")',
     'substring(paid.pan, 1, 1)',
+    'contains(paid.note, "declined")',
+    'paid.code + 1000',
+    'date(paid.born).year',
+    'day.year',
     'paid.plan = "premium"',
     'string length(paid.plan)',
     'substring(paid.plan, 1, 4)',
-    'replace(paid.plan, "i", "")',
     'get value({premium: 700, basic: 900}, paid.plan)',
+    'if land = "Germany" then 19 else 0',
   ].entries()) {
     const isLater = index % 2 === 1;
-    test(`hides ${v}, which ${isLater ? 'a later' : 'the same'} turn computes`, async () => {
+    test(`names the element that computes ${v} in ${isLater ? 'a later' : 'the same'} turn`, async () => {
       const idle = (call) => (isLater ? [{ call, id: 'idle', input: 'none' }] : []);
-      const seen = await runBoth(
-        (call) => [pay(call), ...idle(call), compute(v), { set: { next: '=[out]' } }],
-        (at) => [echoOf(at), ...(isLater ? [{}] : [])],
+      const { warnings } = await run(
+        (call) => [pay(call), { set: { day: '=date(paid.born)' } }, ...idle(call), compute(v)],
+        [ECHO, ...(isLater ? [{}] : [])],
+        { given: { land: 'Germany' } },
       );
-      assert.deepEqual(seen.hiddenVariables, ['card', 'out', 'next']);
-      assert.deepEqual([seen.variables.paid.ref, seen.warnings], [REF, []]);
-      assert.doesNotMatch(seen.views, /85317|13093|168634/);
+      assert.deepEqual(warnings, ['here']);
     });
   }
 
-  const BIG = 'if limit > 50000 then "upper" else "lower"';
+  const decision = (id, input, text) =>
+    decisionModel(inputData(input) + literal(id, text, { inputs: [input] }), id);
   const files = {
-    'rules/pick.dmn': decisionModel(inputData('limit') + literal('pick', BIG, { inputs: ['limit'] }), 'pick'),
-    'rules/whole.dmn': decisionModel(
-      inputData('paid') + literal('whole', 'paid.fee + 1000', { inputs: ['paid'] }),
-      'whole',
-    ),
+    'rules/pick.dmn': decision('pick', 'limit', '{next: limit + 1000}'),
+    'rules/whole.dmn': decision('whole', 'paid', 'get value(paid, "fee") + 1000'),
     'templates/if.txt.hbs': '{{#if (gt paid.fee 50000)}}upper{{else}}lower{{/if}}',
-    'templates/gt.txt.hbs': 'big={{gt paid.fee 50000}}',
+    'templates/each.txt.hbs': '{{#each paid.lines}}big={{gt price 50000}}{{/each}}',
+    'templates/fixed.txt.hbs': 'Pay {{fixed paid.rate 0}}',
+    'templates/lookup.txt.hbs': '{{lookup prices paid.plan}}',
+    'templates/plain.txt.hbs': '{{#if paid.pan}}{{paid.pan}}{{/if}} {{json paid}} {{fixed paid.tax 2}}',
     'flows/inner.yaml': JSON.stringify({ steps: [compute('given + 1000')] }),
   };
+  const here = (step) => ({ ...step, id: 'here' });
   for (const step of [
-    { decide: 'pick', input: { limit: '=paid.fee' }, output: 'out' },
-    { decide: 'whole', output: 'out' },
-    { render: 'if.txt.hbs', output: 'out' },
-    { render: 'gt.txt.hbs', output: 'out' },
+    here({ decide: 'pick', input: { limit: '=paid.fee' }, output: 'out' }),
+    here({ decide: 'pick', input: { limit: '=paid.fee' }, merge: true }),
+    here({ decide: 'whole', output: 'out' }),
+    ...['if', 'each', 'fixed', 'lookup'].map((name) => here({ render: `${name}.txt.hbs`, output: 'out' })),
     { flow: 'inner', input: { given: '=paid.fee' } },
-    {
-      'for-each': 'line',
-      in: '=paid.lines',
-      steps: [compute('line.price > 50000')],
-      collect: { all: 'out' },
-    },
-    { 'user-task': 'Check', title: '="Pay " + string(paid.fee + 1000)' },
+    { 'for-each': 'line', in: '=paid.lines', steps: [compute('line.price > 50000')] },
+    here({ 'user-task': 'Check', title: '="Pay " + string(paid.fee + 1000)' }),
+    here({ 'user-task': 'Check', priority: '=floor(paid.fee / 1000)' }),
   ])
-    test(`hides what ${JSON.stringify(step)} computes from it`, async () => {
-      const seen = await runBoth(
-        (call) => [pay(call), step],
-        (at) => [echoOf(at)],
-        { files },
-      );
-      assert.doesNotMatch(seen.views, /85317|13093|upper|lower|big=/);
+    test(`names the step ${JSON.stringify(step)}`, async () => {
+      const given = { prices: { premium: 700 } };
+      const { warnings } = await run((call) => [pay(call), step], [ECHO], { files, given });
+      assert.deepEqual(warnings, ['here']);
+    });
+
+  test('names the call whose input is computed from it', async () => {
+    const again = (call) => here({ call, input: { next: '=paid.fee + 1000' } });
+    const { warnings } = await run((call) => [pay(call), again(call)], [ECHO, {}]);
+    assert.deepEqual(warnings, ['here']);
+  });
+
+  for (const v of ['substring(paid.pan, 13, 4)', 'substring(paid.plan, 1, 4)'])
+    test(`does not warn of the cut ${v}, which views withhold`, async () => {
+      const idle = (call) => ({ call, id: 'idle', input: 'none' });
+      const { variables, warnings } = await run((call) => [pay(call), idle(call), compute(v)], [ECHO, {}]);
+      assert.deepEqual([variables.out, warnings], [undefined, []]);
     });
 
   for (const transient of [true, false])
-    test(`hides what is computed from a merged variable, with transient: ${transient}`, async () => {
-      const seen = await runBoth(
+    test(`names the element that computes with a merged variable, with transient: ${transient}`, async () => {
+      const { warnings } = await run(
         (call) => [pay(call, { merge: true }), compute('fee + 1000')],
-        (at) => [{ fee: CARDS[at].limit }],
+        [{ fee: CARDS[0].limit }],
         { declared: { card: { sensitive: true, transient } } },
       );
-      assert.deepEqual(seen.hiddenVariables.slice(-2), ['fee', 'out']);
+      assert.deepEqual(warnings, ['here']);
     });
 
-  test('withholds the answer to a request that is computed from it', async () => {
-    const { variables, views } = await runBoth(
-      (call) => [pay(call), { call, id: 'again', input: { v: '=paid.fee + 1000' }, output: 'second' }],
-      (at) => [echoOf(at), { total: CARDS[at].limit + 1000, ref: REF }],
-    );
-    assert.equal(variables.second.ref, REF);
-    assert.doesNotMatch(views, /85317|13093/);
-  });
-
-  test('hides its whole variable, and not other data with its key', async () => {
-    const { variables, hiddenVariables } = await runBoth(
-      (call) => [pay(call), compute('paid.amount + 1000')],
-      (at) => [{ amount: CARDS[at].limit }],
-    );
-    assert.deepEqual([variables.order, hiddenVariables], [{ id: REF, amount: 250 }, ['card', 'paid', 'out']]);
-  });
-
-  for (const [v, result, declared = {}] of [
-    ['paid.tax + 1000', 1450],
-    ['paid.fee != null', true],
-    ['count(paid.lines)', 1],
-    ['count(append([], paid.pan))', 1],
-    ['{pan: paid.pan, twice: paid.tax * 2}.twice', 900],
-    ['for line in paid.lines return line.qty * 2', [600]],
-    ['paid.lines[qty > 100].qty', [300]],
-    ['substring(paid.note, 1, 4)', 'card'],
-    ['if usual = "basic" then 100 else 200', 100],
-    ['paid.fee + 1000', 85_317, { out: { sensitive: false } }],
-  ] as const)
-    test(`shows ${v} with ${JSON.stringify(declared)}, without a warning`, async () => {
-      const { variables, warnings } = await run((call) => [pay(call), compute(v)], [echoOf(0)], {
-        declared: { ...KEPT, ...declared },
-        given: { usual: 'basic' },
-      });
-      assert.deepEqual([variables.out, variables.paid.fee, warnings], [result, { withheld: 'card' }, []]);
+  for (const step of [
+    ...[
+      'paid.tax + 1000',
+      'paid',
+      'paid.lines[1].qty',
+      'get value(paid, "ref")',
+      'paid.fee != null and paid.tax > 100',
+      'count(append(paid.lines, paid.pan))',
+      '{pan: paid.pan, twice: paid.tax * 2}',
+      'if paid.tax > 100 then paid.pan else null',
+      '"Card " + paid.pan + ", " + string(paid.tax * 2)',
+      'card.limit + paid.fee',
+    ].map(compute),
+    { render: 'plain.txt.hbs', output: 'out' },
+    { decide: 'pick', input: { limit: '=card.limit' }, output: 'out' },
+    { decide: 'pick', input: { limit: '=paid.tax' }, output: 'out' },
+  ])
+    test(`does not warn of ${JSON.stringify(step)}`, async () => {
+      const { warnings } = await run((call) => [pay(call), step], [ECHO], { files });
+      assert.deepEqual(warnings, []);
     });
 
-  for (const [v, result, edition = 6] of [
-    ['contains(paid.note, "declined")', true],
-    ['paid.code + 1000', 1737],
-    ['paid.until + 1000', 3031],
-    ['if land = "Germany" then 19 else 0', 19],
-    ['paid.fee + 1000', 85_317, 5],
-    ['paid.fee > 50000', true, 3],
-  ] as const)
-    test(`shows ${v} in edition ${edition}, and names the element in the log until the result is declared`, async () => {
-      for (const out of [undefined, { sensitive: true }, { sensitive: false }]) {
-        const { variables, warnings } = await run((call) => [pay(call), compute(v)], [echoOf(0)], {
-          declared: { ...KEPT, out },
-          given: { land: 'Germany' },
+  for (const edition of [3, 5, 6])
+    for (const [declared, result, warned] of [
+      [{}, 85_317, ['here']],
+      [{ out: { sensitive: true } }, undefined, []],
+      [{ out: { sensitive: false } }, 85_317, []],
+    ] as const)
+      test(`lets the author settle it with ${JSON.stringify(declared)} in edition ${edition}`, async () => {
+        const { variables, warnings } = await run((call) => [pay(call), compute('paid.fee + 1000')], [ECHO], {
+          declared: { ...KEPT, ...declared },
           edition,
         });
-        assert.deepEqual(
-          [variables.out, warnings],
-          [out?.sensitive ? undefined : result, out ? [] : ['here']],
-        );
-      }
-    });
+        assert.deepEqual([variables.out, warnings], [result, warned]);
+      });
 
-  test('is not taken for a counter that passes the value of a secret', async () => {
-    const counting = [
-      { set: { n: 84_315 } },
-      { repeat: { until: '=n = 84320', 'at-most': 10 }, steps: [{ set: { n: '=n + 1' } }] },
+  test('hides the result once its key is declared sensitive', async () => {
+    const { hiddenVariables, warnings } = await run(
+      (call) => [pay(call), compute('paid.fee + 1000')],
+      [ECHO],
+      {
+        declared: { ...KEPT, fee: { sensitive: true } },
+      },
+    );
+    assert.deepEqual([hiddenVariables, warnings], [['card', 'fee', 'out'], []]);
+  });
+
+  test('leaves a form the options that stand beside it', async () => {
+    const select = { type: 'select', key: 'pick', valuesKey: 'choices', validate: { required: true } };
+    const form = JSON.stringify({ id: 'pick', type: 'default', components: [select] });
+    const steps = [
+      { set: { big: '=paid.amount > 50000', choices: '=paid.plans' } },
+      { 'user-task': 'Pick', form: 'pick' },
     ];
-    const { variables } = await run((call) => [pay(call), ...counting], [{}]);
-    assert.equal(variables.n, 84_320);
+    const { id } = await run((call) => [pay(call), ...steps], [{ amount: 84_317, plans: ['monthly'] }], {
+      files: { 'forms/pick.form': form },
+    });
+    const { userTasks } = await readers.get(`/sutra/user-tasks?instanceId=${id}`);
+    await readers.post(`/sutra/user-tasks/${userTasks[0].id}/complete`, { variables: { pick: 'monthly' } });
+    assert.equal((await variablesOf(id)).pick, 'monthly');
   });
 
   const KEYS = [
@@ -237,15 +248,44 @@ describe('a copy of a secret in an answer', () => {
     assert.equal((await variablesOf(id)).ok, 'yes');
   });
 
-  test('leaves a variable its name if the model has it, or if edition 5 finds a secret in it by chance', async () => {
+  test('is hidden in a name that has a comma', async () => {
+    const card = 'Okafor, Annabel';
+    const { id } = await run(() => [], [], { card });
+    await readers.post(`/sutra/instances/${id}/variables`, { variables: { ok: 'yes', [card]: 300 } });
+    assert.doesNotMatch(await readers.read(id), /Okafor|Annabel/);
+  });
+
+  test('leaves a variable its name if the model has it', async () => {
     const input = { plan: '=if card.limit > 50000 then "paid" else "order"' };
-    const named = await run(
+    const { id, variables } = await run(
       (call) => [{ call, input, output: 'paid' }, compute('order.amount')],
       [{ echo: 'paid' }],
     );
-    assert.deepEqual(Object.keys(named.variables), ['order', 'paid', 'out']);
-    const card = { role: 'customer' };
-    const { variables } = await run(() => [], [], { card, edition: 5, given: { customerId: 7 } });
-    assert.equal(variables.customerId, 7);
+    assert.deepEqual(Object.keys(variables), ['order', 'paid', 'out']);
+    assert.deepEqual(warningsOf(id, 'secret.name-shown'), []);
   });
+
+  for (const [edition, card, name, outcome] of [
+    [5, 'email', 'email', 'warned of'],
+    [3, { role: 'customer' }, 'customerId', 'warned of'],
+    [6, 'Mark', 'remarks', 'warned of'],
+    [6, 'Okafor', 'limitOfOkafor', 'hidden'],
+    [5, 'Okafor', 'limit', 'shown'],
+  ] as const)
+    test(`has the name ${name} ${outcome} beside ${JSON.stringify(card)} in edition ${edition}`, async () => {
+      const merged = await run(
+        (call) => [{ call, input: { card: '=card' }, merge: true }],
+        [{ [name]: 300 }],
+        {
+          card,
+          edition,
+        },
+      );
+      const given = await run(() => [], [], { card, edition, given: { [name]: 300 } });
+      for (const { id, variables } of [merged, given])
+        assert.deepEqual(
+          [variables[name], warningsOf(id, 'secret.name-shown').length],
+          [outcome === 'hidden' ? undefined : 300, outcome === 'warned of' ? 1 : 0],
+        );
+    });
 });

@@ -60,7 +60,7 @@ function unchosen({ isJoined }: Use): Use {
 }
 
 /** Returns the parts of the tree from which a name that it declares itself may get its value. */
-export function valuesGivenTo(name: string, tree: Expression): readonly Expression[] {
+function valuesGivenTo(name: string, tree: Expression): readonly Expression[] {
   const nodes = [tree];
   // An array's iterator also visits the nodes that are added meanwhile.
   for (const node of nodes) for (const child of childExpressions(node)) nodes.push(child);
@@ -73,7 +73,7 @@ export function valuesGivenTo(name: string, tree: Expression): readonly Expressi
   return nodes.flatMap((node): readonly Expression[] => {
     if (node.kind === 'context')
       return node.entries.flatMap(({ key, value }) => (key.name === name ? value : []));
-    if (node.kind === 'for' || node.kind === 'quantified')
+    if (node.kind === 'for')
       return node.iterations.flatMap(({ variable, domain }) =>
         variable.name === name && domain.kind !== 'iteration-range' ? domain : [],
       );

@@ -44,9 +44,8 @@ import {
   type Input,
 } from './computation-inputs.ts';
 import type { CallResults } from './computed-parts.ts';
-import { noteOperands, noteOperandsOf } from './operand-texts.ts';
-import type { Operand } from './operands.ts';
-import { noteOutputs, targetAt } from './option-values.ts';
+import { noteOutputs, targetAt, targetOf } from './option-values.ts';
+import { noteOperand, noteOperandsOf } from './read-copies.ts';
 import { KEY_MAKERS, makesKeys } from './secret-keys.ts';
 import {
   addSources,
@@ -100,12 +99,9 @@ export function noteCutsOfExpression(
   const evaluation = { step, scope, elementId, expression, find, result, calls };
   cuts.hasMadeKeys ||= makesKeys(expression, result);
   noteCopies(cuts, evaluation);
-  noteOperandsOf(
-    cuts,
-    evaluation,
-    secretInputsAmong(call?.params ?? paramsAt(site), scope),
-    call !== undefined,
-  );
+  const followed = secretInputsAmong(call?.params ?? paramsAt(site), scope);
+  if (call !== undefined || targetOf(evaluation) === 'other')
+    noteOperandsOf(cuts, { ...evaluation, followed });
   const given = expression.templateText === undefined && typeof result !== 'string' ? [] : namesGivenAt(site);
   if (given.length > 0) noteSources(cuts, evaluation, [], given);
   // The result of an expression that names a secret is hidden by its name, unless its author has declared it open.
@@ -255,7 +251,7 @@ export function noteCutsOfDecision(
   { readNames, lookup }: { readonly readNames: Iterable<string>; readonly lookup: Find },
   result: Value,
 ): void {
-  const { scope } = site;
+  const { scope, elementId } = site;
   if (!scope.writes.hasSecrets) return;
   const values = (): Value[] => [result, ...[...readNames].map((name) => lookup(name) ?? null)];
   if (!mayHaveSecrets(scope) && !isInspected(step, decision, values)) return;
@@ -276,7 +272,9 @@ export function noteCutsOfDecision(
   addTinySources(cuts, result, tinyInputsOf(paramsAt(site), scope, lookup));
   if (names[0] !== undefined && mayHaveSecrets(scope))
     addTinyOptions(cuts, result, noteOutputs(cuts, site, decision, names[0]), names[0], scope);
-  noteOperandsOfDecision(cuts, site, readNames, lookup, fieldNames);
+  const reading = { scope, elementId, find: lookup, followed: secretInputsAmong(paramsAt(site), scope) };
+  if (targetAt(scope, elementId) === 'other')
+    for (const name of readNames) noteOperand(cuts, reading, [name]);
   cuts.hasMadeKeys ||= calledIn(decision, KEY_MAKERS).length > 0;
   noteUnpackers(cuts, calledIn(decision, UNPACKING_FUNCTIONS), inputs);
   noteInherited(
@@ -292,22 +290,6 @@ export function noteCutsOfDecision(
   noteComputed(cuts, result, sources, inputs, (text) => written.some((each) => hasWord(each, text)));
   const isFlattened = isCutting || spellsHiddenName(scope, result);
   noteParts(cuts, result, [...(isFlattened ? fields : []), ...quoted], inputs);
-}
-
-function noteOperandsOfDecision(
-  cuts: CutSecrets,
-  site: Site,
-  readNames: Iterable<string>,
-  find: Find,
-  fields: ReadonlySet<string>,
-): void {
-  const { scope, elementId } = site;
-  const paths = [...readNames].flatMap((name) =>
-    isContext(find(name) ?? null) ? [...fields].map((field) => [name, field]) : [[name]],
-  );
-  const [target, followed] = [targetAt(scope, elementId), secretInputsAmong(paramsAt(site), scope)];
-  const operands = paths.map((path): Operand => ({ path, use: 'computed' }));
-  noteOperands(cuts, { scope, elementId, find, target, followed, fields }, operands);
 }
 
 const inspectionsOfSteps = new WeakMap<Step, Map<object, number>>();

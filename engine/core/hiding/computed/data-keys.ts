@@ -1,6 +1,6 @@
 /** A key mostly names a field or a variable, but in `{"Okafor": 84000}` it is data. Only a key that the model names is surely none. */
 import { getOrAdd } from '../../../../base/get-or-add.ts';
-import { isContext, type Value } from '../../../../definitions/data/values/value.ts';
+import { isContext, type Context, type Value } from '../../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../../definitions/model/model.ts';
 import {
   expressionsOf,
@@ -12,8 +12,11 @@ import {
   declaredSecretsOf,
   mentionsOf,
 } from '../../../../definitions/package/sensitive-names.ts';
+import type { WarningEffect } from '../../state/effect.ts';
+import type { LiveScope } from '../../state/live-state.ts';
 import { TINY_KEY } from '../arrivals.ts';
 import { withoutGuesses } from '../former-names.ts';
+import { namesIn } from '../scope-names.ts';
 import { DATA_KEY, type SensitiveValues } from '../sensitive-values.ts';
 
 interface ModelNames {
@@ -63,10 +66,36 @@ export function isSecretName(
   hidden: ReadonlySet<string>,
   values: SensitiveValues,
 ): boolean {
-  if (modelNamesOf(withoutGuesses(process)).variables.has(name)) return false;
+  if (isNamed(name, process)) return false;
   if (hidden.has(name) && TINY_KEY.test(name)) return true;
-  // Under earlier rules, a program may rely on `customerId` although a secret has the value "customer". Unlisted values would match any name.
-  const isSearched =
-    (values.findsShort && !values.hasUnlisted) || DATA_KEY.test(name) || values.hasWhole(name.toLowerCase());
-  return isSearched && values.hide(name) !== name;
+  if (DATA_KEY.test(name)) return values.hide(name) !== name;
+  // Under earlier rules, a program may rely on `customer` although a secret has that value. Unlisted values would match any name.
+  if (!values.findsShort || values.hasUnlisted) return false;
+  // `remarks` has "Mark" by chance.
+  const isInWord = (at: number): boolean => at > 0 && /^\p{L}\p{Ll}/u.test(name.slice(at - 1));
+  return values.spansIn(name).some((span) => !span.some(isInWord));
+}
+
+function isNamed(name: string, process: ProcessDefinition): boolean {
+  return modelNamesOf(withoutGuesses(process)).variables.has(name);
+}
+
+/** Warns of a new variable whose name has a secret in it, and is shown because that may be chance. */
+export function shownNameWarnings(
+  scopes: readonly LiveScope[],
+  earlier: ReadonlyMap<number, Context>,
+  values: () => SensitiveValues,
+): readonly WarningEffect[] {
+  for (const scope of scopes) {
+    const [{ process }, known] = [scope.graph, earlier.get(scope.id) ?? {}];
+    const isShown = (name: string): boolean =>
+      !Object.hasOwn(known, name) &&
+      !isNamed(name, process) &&
+      !values().hasUnlisted &&
+      values().hide(name) !== name &&
+      !isSecretName(name, process, namesIn(scope), values());
+    if (Object.keys(scope.variables).some(isShown))
+      return [{ kind: 'warning', event: 'nameShown', elementId: null, detail: { processId: process.id } }];
+  }
+  return [];
 }

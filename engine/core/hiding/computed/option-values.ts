@@ -110,7 +110,7 @@ function isListable(text: string): boolean {
 }
 
 /** Says whether a value goes into a variable that is sensitive, or that has `sensitive: false`. */
-export type Target = 'hidden' | 'open' | 'other';
+type Target = 'hidden' | 'open' | 'other';
 
 export function targetOf({ scope, elementId, expression }: Evaluation): Target {
   const writes = writesAt(scope, elementId);

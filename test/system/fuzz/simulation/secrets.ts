@@ -3,7 +3,7 @@
  * workers quote it in all that they report, and the flow clears it at its end.
  *
  * In edition 6 calls also get a value that is computed from it, and one that it chooses. The first call of a flow or a run gets a transient secret, and
- * the later calls get its answer, from which the worker takes that secret. They also get a value that its echo chooses.
+ * the later calls get its answer, from which the worker takes that secret.
  *
  * Its converse: data that no secret has touched is never hidden. Called flows and runs also get a card, and the main flow has
  * data that resembles it. Views hide such data only while a variable holds the card.
@@ -19,8 +19,7 @@ const CARD = { colour: 'plum', word: 'shush' };
 const ONCE = '7~7~7~once';
 const MUM = '0~0~mum-';
 const CHOSEN = 'quietly';
-const TESTED = 'softly';
-export const SECRETS = new RegExp(`HUSH-[\\w-]+!|shush|${ONCE}|${MUM}|${CHOSEN}|${TESTED}`, 'gi');
+export const SECRETS = new RegExp(`HUSH-[\\w-]+!|shush|${ONCE}|${MUM}|${CHOSEN}`, 'gi');
 const ORDINARY = {
   id: 'ORD-plum-0042',
   trade: 'plumbing',
@@ -61,7 +60,6 @@ export function withSecrets(plan, id: string, flow) {
       withInput(call, { once: `=if ${once} = null then null else ${once}` }),
       ...withInputs(steps.slice(at + 1), {
         heard: `=if pause = null then ${call.output}.onceNote else null`,
-        tested: `=if pause != null then null else if ${call.output}.chosenEcho = "${CHOSEN}" then "${TESTED}" else null`,
       }),
     ];
   };
@@ -121,7 +119,6 @@ export function quotesIn({ body }: Attempt): Record<string, string> {
     note: quoteOf(body?.told, body?.word),
     ...(body?.changed && { changedNote: quoteOf(body.changed) }),
     ...(body?.chosen && { chosenNote: quoteOf(body.chosen), chosenEcho: body.chosen }),
-    ...(body?.tested && { testedEcho: body.tested }),
     ...(body?.once && { onceNote: quoteOf(body.once) }),
     ...(body?.heard?.includes(ONCE) && { takenOut: ONCE }),
   };
