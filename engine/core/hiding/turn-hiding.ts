@@ -11,7 +11,6 @@ import { listedForAnswers } from './answer-entries.ts';
 import { computedKeysOf, withSecretMarks, type NamesByProcess } from './computed-keys.ts';
 import { isSecretName, shownNameWarnings } from './computed/data-keys.ts';
 import { optionsIn, withHiddenMarks } from './computed/listed-options.ts';
-import { shownResultWarnings } from './computed/read-copies.ts';
 import { withoutSecretKeys } from './computed/secret-keys.ts';
 import { optionsOfTurn } from './computed/turn-options.ts';
 import { showsCopy, type Copies } from './copies.ts';
@@ -42,7 +41,7 @@ import {
   withIdlePatterns,
 } from './sent-secrets.ts';
 import { MAX_SHORT_CHARACTERS } from './short-fields.ts';
-import { shownCutWarnings, withoutOpen, withoutShown } from './shown-values.ts';
+import { shownCutWarnings, shownResultWarnings, withoutOpen, withoutShown } from './shown-values.ts';
 import { secretsOf, variablesByScope, type ProcessOf } from './snapshot-values.ts';
 import {
   asFormer,

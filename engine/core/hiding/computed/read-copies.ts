@@ -1,18 +1,17 @@
 /**
  * `paid.fee + 1000` names no secret, but tells one if an answer has repeated it as `fee`. The two may also be equal by chance, and a
  * hidden result can take the options from a form or the business key from a called flow. So the log names the element, and the
- * author decides. Only the end of a turn knows what views withhold, so the turn collects its operands and judges them then.
+ * author decides. Only the end of a turn knows what views withhold, so the turn collects its operands for shown-values.ts.
  */
 import { getOrAdd } from '../../../../base/get-or-add.ts';
 import { partOf } from '../../../../definitions/feel.ts';
 import type { Expression } from '../../../../definitions/feel/ast.ts';
 import { readsIn } from '../../../../definitions/model/variables/accesses.ts';
 import type { Path } from '../../../../definitions/package/neighbours.ts';
-import type { WarningEffect } from '../../state/effect.ts';
 import { NO_NAMES } from '../quoted-values.ts';
 import type { CutSecrets, ReadOperand } from '../read-secrets.ts';
 import { namesIn } from '../scope-names.ts';
-import { searchableText, type SensitiveValues } from '../sensitive-values.ts';
+import { searchableText } from '../sensitive-values.ts';
 import { inputOf } from './computation-inputs.ts';
 import { operandsOf } from './operands.ts';
 import type { Evaluation } from './sendable-results.ts';
@@ -57,21 +56,4 @@ export function noteOperand(
   const operand = getOrAdd(cuts.operands, JSON.stringify([elementId, detail]), create);
   operand.texts.add(others);
   for (const text of results) operand.results.add(text);
-}
-
-/** Warns of each operand that has a secret, unless views withhold all its results too. */
-export function shownResultWarnings(
-  operands: readonly ReadOperand[],
-  values: () => SensitiveValues,
-): readonly WarningEffect[] {
-  const isWithheld = (text: string): boolean =>
-    values().hasOptionIn(text) || values().quotedIn(text).length > 0;
-  // Many elements may read one large list, which is searched only once.
-  const searched = new Map<ReadonlySet<string>, boolean>();
-  const hasSecret = (texts: ReadonlySet<string>): boolean =>
-    getOrAdd(searched, texts, () => isWithheld([...texts].join('\0')));
-  return operands
-    .filter(({ texts }) => [...texts].some(hasSecret))
-    .filter(({ results }) => [...results].some((text) => !isWithheld(text.toLowerCase())))
-    .map(({ elementId, detail }) => ({ kind: 'warning', event: 'resultShown', elementId, detail }));
 }
