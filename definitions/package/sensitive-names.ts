@@ -23,8 +23,9 @@ import {
   type ProcessDefinition,
   type VariableDeclaration,
 } from '../model/model.ts';
+import type { TimerDefinition } from '../model/timer-definition.ts';
 import type { UserTaskSetting } from '../model/user-task.ts';
-import { readsAndWrites } from '../model/variables/reads-and-writes.ts';
+import { expressionsIn, readsAndWrites } from '../model/variables/reads-and-writes.ts';
 import { SOURCE_TEXT } from '../model/variables/template-names.ts';
 import { asAdvice, newFinding } from '../new-findings.ts';
 import {
@@ -107,6 +108,16 @@ const SHOWN_SETTINGS: Readonly<Partial<Record<UserTaskSetting, string>>> = {
   priority: 'priority',
   formKey: 'form key',
 };
+
+/** Returns the node's expressions whose values are shown as they are. A timer's is shown as the time at which it is due. */
+export function shownExpressionsOf(node: FlowNode): readonly CompiledExpression[] {
+  const settings = node.kind === 'userTask' ? [...(node.details?.settings ?? [])] : [];
+  return expressionsIn([settings.filter(([setting]) => setting in SHOWN_SETTINGS), timersOf(node)]);
+}
+
+export function timersOf(node: FlowNode): readonly TimerDefinition[] {
+  return 'triggers' in node ? node.triggers.flatMap((each) => (each.kind === 'timer' ? each.timer : [])) : [];
+}
 
 /** Gives advice about each setting of a user task that is computed from a hidden value, and that is shown all the same. */
 export function* checkShownSettings(processes: Processes): Generator<Finding> {

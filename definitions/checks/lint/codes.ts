@@ -262,8 +262,8 @@ export const lintCodes = {
     'Use the channel or remove it.',
   ),
   'SUTRA.LINT.SENSITIVE_VALUE_SHOWN': mistake(
-    'A variable, a setting of a user task or the key of a record is computed from a sensitive variable, and operators are shown its value.',
-    'Declare the variable with `sensitive: true` to hide it, or with `sensitive: false` if it may be seen. With `edition: 4`, such variables are hidden by default. A setting or a key cannot be hidden, so compute it from a variable that may be seen.',
+    'A variable, a setting of a user task, a timer, a task’s priority or the key of a record is computed from a sensitive variable, and operators are shown its value.',
+    'Declare the variable with `sensitive: true` to hide it, or with `sensitive: false` if it may be seen. With `edition: 4`, such variables are hidden by default. The others cannot be hidden, so compute them from a variable that may be seen.',
   ),
   'SUTRA.LINT.VARIABLE_UNUSED': mistake(
     'A variable is declared, or written by a script or a decision, and nothing reads it.',

@@ -21,7 +21,7 @@ import { changeFindings } from './changes.ts';
 import { editionMoveFindings } from './edition-move.ts';
 import { markAdvice } from './mark-advice.ts';
 import { withElementNames } from './name-elements.ts';
-import { checkSecretStoreKeys } from './secret-store-keys.ts';
+import { checkShownSecrets } from './shown-secrets.ts';
 
 export interface LintOptions extends Omit<CompileOptions, 'folderName'> {
   /** These are the limits of the engine that the package is meant for. Without them, no limit is checked. */
@@ -115,7 +115,7 @@ function compileAndLint(
     ...(operator === undefined ? [] : ceilingFindings(model, operator, operator.enforcesCeilings === true)),
     ...checkShownValues(model.processes),
     ...checkShownSettings(model.processes),
-    ...checkSecretStoreKeys(model.processes),
+    ...checkShownSecrets(model),
     ...ofScenarios,
   ];
   return { model, findings: markAdvice(model, all) };

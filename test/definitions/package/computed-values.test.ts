@@ -133,3 +133,24 @@ test("lint warns at a record's key that is computed from a hidden value, and cou
   assert.deepEqual(lintStoreKey('=substring(order.card, 7)', 5), [[said, 6, true]]);
   for (const key of ['=token', '=order.id']) assert.deepEqual(lintStoreKey(key, 6), []);
 });
+
+test("lint warns at a timer or a task's priority that is computed from a hidden value, and counts that from edition 6", () => {
+  const lint = (name, edition) => {
+    const flow = `variables: { card: { sensitive: true }, plan: { sensitive: false } }
+steps:
+  - wait: { timer: { at: =${name}.until } }
+  - { call: pay, input: { card: =card, plan: =plan }, output: paid }`;
+    const channels = `channels:\n  - { name: pay, transport: pull, task: { priority: =payload.${name}.rank } }`;
+    const [manifest] = filesWith(`edition: ${edition}`);
+    const files = Object.entries({ 'flows/pay.yaml': flow, 'channels.yaml': channels });
+    return lintFiles([manifest, ...files.map(([path, text]) => ({ path, content: Buffer.from(text) }))])
+      .filter(({ code, severity }) => code === 'SUTRA.LINT.SENSITIVE_VALUE_SHOWN' || severity === 'error')
+      .map(({ message, place, isAdvice = false }) => [message.split(',')[0], place.line, isAdvice]);
+  };
+  for (const edition of [5, 6])
+    assert.deepEqual(lint('card', edition), [
+      ['the priority of a task on "pay" is computed from the sensitive "card"', 2, edition < 6],
+      ['the time of this timer is computed from the sensitive "card"', 3, edition < 6],
+    ]);
+  assert.deepEqual(lint('plan', 6), []);
+});

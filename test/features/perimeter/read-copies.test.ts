@@ -5,7 +5,8 @@ import { decisionModel, inputData, literal } from '../../support/decisions.ts';
 import { eventually } from '../../support/eventually.ts';
 import { cardFlows } from './card-flows.ts';
 
-const COMMON = { cvc: 737, born: '1987-03-14', rate: 5249.75, country: 'Germany' };
+const SINCE = '2020-02-03T10:00:00+01:00';
+const COMMON = { cvc: 737, born: '1987-03-14', since: SINCE, rate: 5249.75, country: 'Germany' };
 const CARDS = [
   { number: '4929718355260418', limit: 84_317, ...COMMON },
   { number: '5500005555555559', limit: 12_093, ...COMMON },
@@ -23,6 +24,7 @@ const ECHO = {
   lines: [{ price: 84_317, qty: 300 }],
   parts: { base: 84_317, bonus: 1000 },
   row: ['Sales', 84_317],
+  since: SINCE,
 };
 
 describe('a copy of a secret in an answer', () => {
@@ -116,6 +118,8 @@ describe('a copy of a secret in an answer', () => {
     { 'for-each': 'line', in: '=paid.lines', steps: [compute('line.price > 50000')] },
     here({ 'user-task': 'Check', title: '="Pay " + string(paid.fee + 1000)' }),
     here({ 'user-task': 'Check', priority: '=floor(paid.fee / 1000)' }),
+    here({ 'user-task': 'Check', priority: '=paid.fee' }),
+    here({ wait: { timer: { at: '=paid.since' } } }),
   ])
     test(`names the step ${JSON.stringify(step)}`, async () => {
       const given = { prices: { premium: 700 } };
@@ -124,7 +128,7 @@ describe('a copy of a secret in an answer', () => {
     });
 
   test('names the call whose input is computed from it', async () => {
-    const again = (call) => here({ call, input: { next: '=paid.fee + 1000' } });
+    const again = (call) => here({ call, input: { fee: '=card.limit', next: '=paid.fee + 1000' } });
     const { warnings } = await run((call) => [pay(call), again(call)], [ECHO, {}]);
     assert.deepEqual(warnings, ['here']);
   });
@@ -135,6 +139,41 @@ describe('a copy of a secret in an answer', () => {
       const { variables, warnings } = await run((call) => [pay(call), idle(call), compute(v)], [ECHO, {}]);
       assert.deepEqual([variables.out, warnings], [undefined, []]);
     });
+
+  const mapped = (value) =>
+    `<extensionElements><camunda:inputOutput><camunda:outputParameter name="more">${value}</camunda:outputParameter></camunda:inputOutput></extensionElements>`;
+  const computing = (text) =>
+    `<serviceTask id="here" camunda:expression="${text}" camunda:resultVariable="out"/>`;
+  for (const [element, warned] of [
+    [computing('${paid.fee + 1000}'), ['here']],
+    [computing("${execution.getVariable('paid').fee + 1000}"), ['here']],
+    [computing('${paid.tax * 2}'), []],
+    [computing("${paid.ref == 'ok'}"), []],
+    [
+      `<businessRuleTask id="here" camunda:decisionRef="whole" camunda:resultVariable="out">${mapped('${card.number}')}</businessRuleTask>`,
+      ['here'],
+    ],
+  ] as const)
+    test(`warns of ${warned.length} element in ${element}`, async () => {
+      const bpmn = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:camunda="http://camunda.org/schema/1.0/bpmn" id="d" targetNamespace="t">
+        <process id="drawn" isExecutable="true"><startEvent id="s"/>${element}<endEvent id="e"/>
+        <sequenceFlow id="a" sourceRef="s" targetRef="here"/><sequenceFlow id="b" sourceRef="here" targetRef="e"/></process></definitions>`;
+      const called = { flow: 'drawn', input: { paid: '=paid', card: '=card' } };
+      const { warnings } = await run((call) => [pay(call), called], [ECHO], {
+        files: { ...files, 'bpmn/drawn.bpmn': bpmn },
+      });
+      assert.deepEqual(warnings, warned);
+    });
+
+  test('names the element in edition 5 too if the answer is large, and the copy comes late in a loop', async () => {
+    const lines = Array.from({ length: 20 }, (_, at) => ({
+      price: 84_300 + at,
+      pdf: 'x'.repeat(70_000 * +(at === 17)),
+    }));
+    const loop = { 'for-each': 'line', in: '=paid.lines', steps: [compute('line.price + 1000')] };
+    const { warnings } = await run((call) => [pay(call), loop], [{ lines }], { edition: 5 });
+    assert.deepEqual(warnings, ['here']);
+  });
 
   for (const transient of [true, false])
     test(`names the element that computes with a merged variable, with transient: ${transient}`, async () => {
@@ -150,7 +189,7 @@ describe('a copy of a secret in an answer', () => {
     ...[
       'paid.tax + 1000',
       'paid',
-      'paid.lines[1].qty',
+      'paid.lines[1].qty * 2',
       'get value(paid, "ref")',
       'paid.fee != null and paid.tax > 100',
       'count(append(paid.lines, paid.pan))',
@@ -160,6 +199,7 @@ describe('a copy of a secret in an answer', () => {
       'card.limit + paid.fee',
     ].map(compute),
     { render: 'plain.txt.hbs', output: 'out' },
+    { 'user-task': 'Check', priority: '=paid.tax', title: '="Card " + paid.pan' },
     { decide: 'pick', input: { limit: '=card.limit' }, output: 'out' },
     { decide: 'pick', input: { limit: '=paid.tax' }, output: 'out' },
   ])
@@ -269,7 +309,9 @@ describe('a copy of a secret in an answer', () => {
     [5, 'email', 'email', 'warned of'],
     [3, { role: 'customer' }, 'customerId', 'warned of'],
     [6, 'Mark', 'remarks', 'warned of'],
-    [6, 'Okafor', 'limitOfOkafor', 'hidden'],
+    [6, 'mortgage', 'mortgageOffers', 'warned of'],
+    [6, 'customer', 'customer', 'warned of'],
+    [6, 'Okafor', 'Okafor', 'hidden'],
     [5, 'Okafor', 'limit', 'shown'],
   ] as const)
     test(`has the name ${name} ${outcome} beside ${JSON.stringify(card)} in edition ${edition}`, async () => {

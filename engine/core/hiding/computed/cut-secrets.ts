@@ -44,7 +44,7 @@ import {
   type Input,
 } from './computation-inputs.ts';
 import type { CallResults } from './computed-parts.ts';
-import { noteOutputs, targetAt, targetOf } from './option-values.ts';
+import { noteOutputs, targetOf, targetOfDecision } from './option-values.ts';
 import { noteOperand, noteOperandsOf } from './read-copies.ts';
 import { KEY_MAKERS, makesKeys } from './secret-keys.ts';
 import {
@@ -90,18 +90,18 @@ export function noteCutsOfExpression(
     result,
     ...readsIn(expression).map(({ path: [name = ''] }) => (mentions.has(name) ? (find(name) ?? null) : null)),
   ];
-  if (!mayHaveSecrets(scope) && !isInspected(step, expression, values)) return;
   const cuts = cutsAt(step, site);
-  const named = secretNamesIn(expression, scope);
-  noteInherited(step, scope, named);
   const call = callBeingBuilt(step);
   const { elementId } = call?.token ?? site;
   const evaluation = { step, scope, elementId, expression, find, result, calls };
-  cuts.hasMadeKeys ||= makesKeys(expression, result);
-  noteCopies(cuts, evaluation);
   const followed = secretInputsAmong(call?.params ?? paramsAt(site), scope);
   if (call !== undefined || targetOf(evaluation) === 'other')
     noteOperandsOf(cuts, { ...evaluation, followed });
+  if (!mayHaveSecrets(scope) && !isInspected(step, expression, values)) return;
+  const named = secretNamesIn(expression, scope);
+  noteInherited(step, scope, named);
+  cuts.hasMadeKeys ||= makesKeys(expression, result);
+  noteCopies(cuts, evaluation);
   const given = expression.templateText === undefined && typeof result !== 'string' ? [] : namesGivenAt(site);
   if (given.length > 0) noteSources(cuts, evaluation, [], given);
   // The result of an expression that names a secret is hidden by its name, unless its author has declared it open.
@@ -253,6 +253,9 @@ export function noteCutsOfDecision(
 ): void {
   const { scope, elementId } = site;
   if (!scope.writes.hasSecrets) return;
+  const reading = { scope, elementId, find: lookup, followed: secretInputsAmong(paramsAt(site), scope) };
+  if (targetOfDecision(scope, elementId) === 'other')
+    for (const name of readNames) noteOperand(cutsAt(step, site), reading, [name]);
   const values = (): Value[] => [result, ...[...readNames].map((name) => lookup(name) ?? null)];
   if (!mayHaveSecrets(scope) && !isInspected(step, decision, values)) return;
   const cuts = cutsAt(step, site);
@@ -272,9 +275,6 @@ export function noteCutsOfDecision(
   addTinySources(cuts, result, tinyInputsOf(paramsAt(site), scope, lookup));
   if (names[0] !== undefined && mayHaveSecrets(scope))
     addTinyOptions(cuts, result, noteOutputs(cuts, site, decision, names[0]), names[0], scope);
-  const reading = { scope, elementId, find: lookup, followed: secretInputsAmong(paramsAt(site), scope) };
-  if (targetAt(scope, elementId) === 'other')
-    for (const name of readNames) noteOperand(cuts, reading, [name]);
   cuts.hasMadeKeys ||= calledIn(decision, KEY_MAKERS).length > 0;
   noteUnpackers(cuts, calledIn(decision, UNPACKING_FUNCTIONS), inputs);
   noteInherited(

@@ -19,6 +19,8 @@ import { withoutGuesses } from '../former-names.ts';
 import { namesIn } from '../scope-names.ts';
 import { DATA_KEY, type SensitiveValues } from '../sensitive-values.ts';
 
+const PLAIN_WORD = /^\p{Ll}+$/u;
+
 interface ModelNames {
   readonly variables: ReadonlySet<string>;
   /** These are the variables, and every field or text that an expression mentions. */
@@ -69,11 +71,10 @@ export function isSecretName(
   if (isNamed(name, process)) return false;
   if (hidden.has(name) && TINY_KEY.test(name)) return true;
   if (DATA_KEY.test(name)) return values.hide(name) !== name;
-  // Under earlier rules, a program may rely on `customer` although a secret has that value. Unlisted values would match any name.
-  if (!values.findsShort || values.hasUnlisted) return false;
-  // `remarks` has "Mark" by chance.
-  const isInWord = (at: number): boolean => at > 0 && /^\p{L}\p{Ll}/u.test(name.slice(at - 1));
-  return values.spansIn(name).some((span) => !span.some(isInWord));
+  if (!values.findsShort) return false;
+  // A form or a program may rely on `customer` or `mortgageOffers`, although a secret has such a word.
+  const lower = name.toLowerCase();
+  return values.hasOptionIn(lower) || (!PLAIN_WORD.test(name) && values.get(lower) !== undefined);
 }
 
 function isNamed(name: string, process: ProcessDefinition): boolean {

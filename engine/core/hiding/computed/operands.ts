@@ -1,6 +1,6 @@
 /** Finds the parts of an expression that compute with their data. A part computes unless it is known to pass its values on whole. */
 import { getOrAdd } from '../../../../base/get-or-add.ts';
-import type { CompiledExpression } from '../../../../definitions/feel.ts';
+import { partOf, type CompiledExpression } from '../../../../definitions/feel.ts';
 import { argumentValues, childExpressions, type Expression } from '../../../../definitions/feel/ast.ts';
 import type { Path } from '../../../../definitions/package/neighbours.ts';
 import { calleeOf, isLookup } from './computed-parts.ts';
@@ -50,6 +50,24 @@ export function operandsOf({ tree }: CompiledExpression): Operands {
     };
     visit(tree);
     return { parts, owners };
+  });
+}
+
+const pathsOfParts = new WeakMap<Expression, readonly Path[]>();
+
+/** Returns the paths of the data that a part can see, beginning with a variable's name. */
+export function pathsReadBy(expression: CompiledExpression, part: Expression): readonly Path[] {
+  const placesIn = (node: Expression): readonly Path[] => {
+    const path = placeOf(node);
+    return path === null ? childExpressions(node).flatMap(placesIn) : [path];
+  };
+  return getOrAdd(pathsOfParts, part, () => {
+    const places = placesIn(part);
+    return partOf(expression, part).names.flatMap((name) => {
+      const own = places.filter(([variable]) => variable === name);
+      // A script may name a variable in a text.
+      return own.length > 0 ? own : [[name]];
+    });
   });
 }
 

@@ -79,7 +79,7 @@ export function noteOutputs(
   secret: string,
 ): readonly string[] {
   const texts = constantOutputsOf(decision);
-  if (texts.length > MAX_TABLE_VALUES || targetAt(scope, elementId) !== 'hidden') return [];
+  if (texts.length > MAX_TABLE_VALUES || kindOf(writesAt(scope, elementId), scope) !== 'hidden') return [];
   const site = { secret, elementId, processId: scope.graph.process.id };
   for (const text of texts.filter(isListable))
     addOption(cuts, { ...site, text, isHidden: true, origin: 'constant' });
@@ -120,8 +120,9 @@ export function targetOf({ scope, elementId, expression }: Evaluation): Target {
   return kindOf(results, scope) === 'open' ? 'open' : 'other';
 }
 
-export function targetAt(scope: LiveScope, elementId: string): Target {
-  return kindOf(writesAt(scope, elementId), scope);
+export function targetOfDecision(scope: LiveScope, elementId: string): Target {
+  const results = writesAt(scope, elementId).filter(({ origin }) => origin.kind === 'decision');
+  return kindOf(results, scope);
 }
 
 function writesAt({ graph }: LiveScope, elementId: string): readonly Write[] {
