@@ -113,6 +113,10 @@ const CONSTANT_WARNINGS = {
     'secret.result-shown',
     'this element has computed with an operand that has a sensitive value in it, as a copy or by chance, and views may show the result; put the result into a variable, and declare whether that is sensitive',
   ],
+  answerComputed: [
+    'secret.result-shown',
+    "this call has sent a sensitive value, and its channel computes with the response, which may repeat it; views show that result, so let the channel only pick the fields and compute in the flow, or declare whether the call's output is sensitive",
+  ],
   nameShown: [
     'secret.name-shown',
     'the name of a variable has a sensitive value in it, as a copy or by chance, and views show that name; if the keys of an answer are data, put the answer into one variable instead of merging it',

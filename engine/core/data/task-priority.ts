@@ -10,6 +10,7 @@ import {
   MIN_TASK_PRIORITY,
   priorityProblem,
 } from '../../../definitions/model/task-priority.ts';
+import { noteUnmasked } from '../hiding/computed/read-copies.ts';
 import { ElementFailure } from '../state/element-failure.ts';
 import type { LiveToken } from '../state/live-state.ts';
 import type { Step } from '../state/step.ts';
@@ -26,7 +27,9 @@ export function taskPriority(
   const expression = channels?.taskPriorityOf?.(channel) ?? null;
   if (expression === null) return 0;
   const names: Context = { payload: body, header: headers };
-  const value = evaluateOver(step, token, expression, (name) => ownProperty(names, name));
+  const find = (name: string): Value | undefined => ownProperty(names, name);
+  const value = evaluateOver(step, token, expression, find);
+  noteUnmasked(step, token, expression, find);
   const problem = priorityProblem(value);
   if (typeof value === 'number' && problem === null) return value;
   throw new ElementFailure(

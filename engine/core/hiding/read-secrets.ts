@@ -24,15 +24,6 @@ export interface ReadTexts {
   readonly tiny?: readonly TinySecret[];
 }
 
-/** An element has computed with the data at one path, perhaps many times (read-copies.ts). */
-export interface ReadOperand {
-  readonly elementId: string;
-  readonly detail: { readonly processId: string; readonly operand: string };
-  /** The lower-case texts of each value that it has read. */
-  readonly texts: Set<ReadonlySet<string>>;
-  readonly results: Set<string>;
-}
-
 /** What a turn has computed from secrets (cut-secrets.ts). */
 export interface CutSecrets {
   /** The results that show a part of a secret. */
@@ -57,8 +48,6 @@ export interface CutSecrets {
   readonly unpackers: Set<string>;
   /** Maps the name of each cutting function to the texts of the inputs that it has read. */
   readonly cutters: Map<string, Set<ReadonlySet<string>>>;
-  /** The operands that name no secret, by their element and path. */
-  readonly operands: Map<string, ReadOperand>;
   /** Maps a process to the sensitive names that it has got from a flow of another package. */
   readonly foreignNames: Map<ProcessDefinition, Set<string>>;
 }

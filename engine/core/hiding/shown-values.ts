@@ -7,7 +7,7 @@ import type { WarningEffect } from '../state/effect.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { NamedValue } from '../state/snapshot.ts';
 import { NO_NAMES, quotedAmong, shownTextOf } from './quoted-values.ts';
-import type { ReadOperand, ShownCuts } from './read-secrets.ts';
+import type { ShownCuts } from './read-secrets.ts';
 import { SensitiveValues, UNLISTED } from './sensitive-values.ts';
 import { asWordIfShort } from './sent-secrets.ts';
 import { TextSearch } from './text-search.ts';
@@ -83,21 +83,4 @@ export function shownCutWarnings(
     if (variable === undefined) return [];
     return { kind: 'warning', event: 'secretComputed', elementId, detail: { processId, variable } };
   });
-}
-
-/** Warns of each operand that has a secret, unless views withhold all its results too. */
-export function shownResultWarnings(
-  operands: readonly ReadOperand[],
-  values: () => SensitiveValues,
-): readonly WarningEffect[] {
-  const isWithheld = (text: string): boolean =>
-    values().hasOptionIn(text) || values().quotedIn(text).length > 0;
-  // Many elements may read one large list, which is searched only once.
-  const searched = new Map<ReadonlySet<string>, boolean>();
-  const hasSecret = (texts: ReadonlySet<string>): boolean =>
-    getOrAdd(searched, texts, () => isWithheld([...texts].join('\0')));
-  return operands
-    .filter(({ texts }) => [...texts].some(hasSecret))
-    .filter(({ results }) => [...results].some((text) => !isWithheld(text.toLowerCase())))
-    .map(({ elementId, detail }) => ({ kind: 'warning', event: 'resultShown', elementId, detail }));
 }

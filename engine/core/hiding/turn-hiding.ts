@@ -12,6 +12,7 @@ import { computedKeysOf, withSecretMarks, type NamesByProcess } from './computed
 import { isSecretName, shownNameWarnings } from './computed/data-keys.ts';
 import { optionsIn, withHiddenMarks } from './computed/listed-options.ts';
 import { withoutSecretKeys } from './computed/secret-keys.ts';
+import { shownResultWarnings, type ReadOperand } from './computed/shown-results.ts';
 import { optionsOfTurn } from './computed/turn-options.ts';
 import { showsCopy, type Copies } from './copies.ts';
 import { formerNamesAfter, hidingProcessOf } from './former-names.ts';
@@ -41,7 +42,7 @@ import {
   withIdlePatterns,
 } from './sent-secrets.ts';
 import { MAX_SHORT_CHARACTERS } from './short-fields.ts';
-import { shownCutWarnings, shownResultWarnings, withoutOpen, withoutShown } from './shown-values.ts';
+import { shownCutWarnings, withoutOpen, withoutShown } from './shown-values.ts';
 import { secretsOf, variablesByScope, type ProcessOf } from './snapshot-values.ts';
 import {
   asFormer,
@@ -85,6 +86,7 @@ export interface HiddenTurn {
   readonly stimulus: Stimulus | null;
   readonly cutSecrets: CutSecrets | null;
   readonly shownCuts: ReadonlyMap<string, ShownCuts> | null;
+  readonly operands: ReadonlyMap<string, ReadOperand> | null;
   readonly suspectTexts: readonly NamedValue[] | null;
 }
 
@@ -206,18 +208,16 @@ function withComputed(
 
 function warningsOf(
   result: Advanced,
-  { before, cutSecrets, shownCuts }: HiddenTurn,
+  { before, operands, shownCuts }: HiddenTurn,
   scopes: readonly LiveScope[],
   { unkept, values }: Secrets,
 ): readonly Effect[] {
   // The snapshot before the first turn has no token, but already has the start's variables.
   const [earlier, isFirstTurn] = [variablesByScope(before), before.tokens.length === 0];
-  const allCuts = [cutSecrets, ...[...(shownCuts?.values() ?? [])].map(({ cuts }) => cuts)];
-  const operands = allCuts.flatMap((cuts) => [...(cuts?.operands.values() ?? [])]);
   return [
     ...unrecognisedSecretWarnings(scopes, earlier, isFirstTurn),
     ...shownNameWarnings(scopes, isFirstTurn ? new Map() : earlier, values),
-    ...shownResultWarnings(operands, values),
+    ...shownResultWarnings(operands?.values() ?? [], values),
     ...(hidesUnrecognised(scopes) ? [] : unkeptSecretWarnings(unkept)),
     ...shownCutWarnings(shownCuts?.values() ?? [], scopes, values, () => exposedTextOf(scopes, result)),
   ];

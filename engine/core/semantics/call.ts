@@ -25,6 +25,7 @@ import { jobRetries, jobType } from '../data/task-settings.ts';
 import { loopCounts } from '../data/task-variables.ts';
 import { holdForInlineWork } from '../depth-first/inline-work.ts';
 import { buildingRequest } from '../hiding/computed/built-request.ts';
+import { noteComputedAnswer } from '../hiding/computed/read-copies.ts';
 import { withoutSensitiveValues } from '../hiding/failure-message.ts';
 import { shownText } from '../hiding/hidden-spans.ts';
 import type { SendEffect } from '../state/effect.ts';
@@ -153,6 +154,7 @@ function requestOf(
   const retries = job?.retries ? jobRetries(step, token, channels, job.retries) : null;
   const fairnessKey = taskFairnessKey(step, token, channels, { channel, body, headers });
   const outgoing = channels?.outgoingOf?.(channel);
+  if (outgoing?.connector) noteComputedAnswer(step, token, outgoing.connector, body);
   const given = node.hasOriginalRequest
     ? {
         headers,

@@ -175,6 +175,7 @@ export interface WarningEffect extends Pick<HistoryEffect, 'elementId' | 'detail
     | 'secretKeysShown'
     | 'secretComputed'
     | 'resultShown'
+    | 'answerComputed'
     | 'nameShown'
     | 'optionsUnlisted'
     | 'wideLoop'

@@ -15,6 +15,7 @@ import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { CallsInDoubt } from '../calls/calls-in-doubt.ts';
 import { partsBytesAfter } from '../data/instance-size.ts';
 import { storedContents } from '../data/stored-contents.ts';
+import type { ReadOperand } from '../hiding/computed/shown-results.ts';
 import type { CutSecrets, ShownCuts } from '../hiding/read-secrets.ts';
 import { hasSensitiveScope, withHiddenValues } from '../hiding/turn-hiding.ts';
 import { hasStableKeys, joinPaths, placeScope } from '../keys/places.ts';
@@ -54,7 +55,7 @@ import type {
   WaitOf,
 } from './snapshot.ts';
 import type { AdvanceContext, Stimulus } from './stimulus.ts';
-import { TokenQueue } from './token-queue.ts';
+import { takeReady, TokenQueue } from './token-queue.ts';
 
 /**
  * The budget units charged for creating or moving a token, and for creating a scope or a wait, including their storage. 50,000
@@ -139,6 +140,7 @@ export class Step {
   endedScopes: LiveScope[] | null = null;
   cutSecrets: CutSecrets | null = null;
   shownCuts: Map<string, ShownCuts> | null = null;
+  operands: Map<string, ReadOperand> | null = null;
   /** Set if the stimulus is known to have texts that may quote a transient secret (hiding/sent-secrets.ts). */
   suspectTexts: readonly NamedValue[] | null = null;
   /** Whether the instance's own deployment has subject keys. It is null until a scope ends. */
@@ -590,11 +592,4 @@ export class Step {
     }
     return effects;
   }
-}
-
-function takeReady(queue: LiveToken[]): LiveToken | undefined {
-  let token = queue.shift();
-  while (token !== undefined && token.state !== 'ready') token = queue.shift();
-  if (token !== undefined) token.state = 'running';
-  return token;
 }

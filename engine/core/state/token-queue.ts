@@ -43,3 +43,10 @@ export class TokenQueue {
     return undefined;
   }
 }
+
+export function takeReady(queue: LiveToken[]): LiveToken | undefined {
+  let token = queue.shift();
+  while (token !== undefined && token.state !== 'ready') token = queue.shift();
+  if (token !== undefined) token.state = 'running';
+  return token;
+}

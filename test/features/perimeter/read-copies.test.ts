@@ -1,5 +1,7 @@
 /** An answer repeats a secret, as a value or as a key, and the flow goes on with that copy. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { createServer } from 'node:http';
 import { describe, test } from 'node:test';
 import { decisionModel, inputData, literal } from '../../support/decisions.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -173,6 +175,76 @@ describe('a copy of a secret in an answer', () => {
     const loop = { 'for-each': 'line', in: '=paid.lines', steps: [compute('line.price + 1000')] };
     const { warnings } = await run((call) => [pay(call), loop], [{ lines }], { edition: 5 });
     assert.deepEqual(warnings, ['here']);
+  });
+
+  for (const [input, warned] of [
+    [{ rank: '=card.limit' }, ['here']],
+    [{ rank: '=if card.limit > 50000 then 9 else 0' }, ['here']],
+    [{ rank: '=paid.fee' }, ['here']],
+    [{ rank: '=paid.tax', card: '=card' }, []],
+  ] as const)
+    test(`warns of ${warned.length} call whose task takes its priority from ${JSON.stringify(input)}`, async () => {
+      const channels = [{ name: 'ranked', transport: 'pull', task: { priority: '=payload.rank' } }];
+      const { name, id } = await begin((call) => [pay(call), here({ call: 'ranked', input })], {
+        card: CARDS[0],
+        declared: KEPT,
+        channels,
+      });
+      await readers.answer(name, ECHO);
+      await readers.answer('ranked', {});
+      assert.deepEqual(warningsOf(id), warned);
+    });
+
+  for (const step of [
+    { 'user-task': 'Check', priority: '=paid.days' },
+    { decide: 'pick', input: { limit: '=paid.days' }, merge: true },
+  ])
+    test(`names the step ${JSON.stringify(step)}, which shows a very short copy`, async () => {
+      const { warnings } = await run((call) => [{ call, output: 'paid' }, here(step)], [{ days: 17 }], {
+        card: 17,
+        files,
+      });
+      assert.deepEqual(warnings, ['here']);
+    });
+
+  test('does not warn of a timer whose variable is declared open', async () => {
+    const steps = [{ set: { due: '=paid.since' } }, { wait: { timer: { at: '=due' } } }];
+    const { warnings } = await run((call) => [pay(call), ...steps], [ECHO], {
+      declared: { ...KEPT, due: { sensitive: false } },
+    });
+    assert.deepEqual(warnings, []);
+  });
+
+  for (const [result, fee, declared, warned] of [
+    ['{total: body.fee + 1000}', 'card.limit', {}, ['here']],
+    ['{total: body.fee + 1000}', 'card.limit', { card: { sensitive: true, transient: true } }, ['here']],
+    ['{total: body.fee + 1000}', 'card.limit', { paid: { sensitive: true } }, []],
+    ['{total: body.fee + 1000}', 'order.amount', {}, []],
+    ['{total: body.fee, isNew: status = 201}', 'card.limit', {}, []],
+  ] as const)
+    test(`warns of ${warned.length} call that sends ${fee} to a channel with the result ${result}, with ${JSON.stringify(declared)}`, async (t) => {
+      const echo = createServer((request, response) =>
+        request.pipe(response.writeHead(200, { 'content-type': 'application/json' })),
+      );
+      t.after(() => echo.close().closeAllConnections());
+      await once(echo.listen(0, '127.0.0.1'), 'listening');
+      const bind = `http://127.0.0.1:${echo.address().port}/`;
+      const { warnings } = await run(
+        () => [here({ call: 'api', input: { fee: `=${fee}` }, output: 'paid' })],
+        [],
+        {
+          declared: { ...KEPT, ...declared },
+          channels: [{ name: 'api', transport: 'http', bind, response: { result: `=${result}` } }],
+        },
+      );
+      assert.deepEqual(warnings, warned);
+    });
+
+  test('keeps no copy of a long text that each run of a loop reads, which would fill the heap', async () => {
+    const given = { doc: 'Row;450\n'.repeat(90_000), items: Array.from({ length: 9000 }, (_, at) => at) };
+    const loop = { 'for-each': 'item', in: '=items', 'one-by-one': true, steps: [compute('doc != ""')] };
+    const { warnings } = await run(() => [loop], [], { given, edition: 5 });
+    assert.deepEqual(warnings, []);
   });
 
   for (const transient of [true, false])

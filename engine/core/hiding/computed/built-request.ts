@@ -3,6 +3,8 @@ import type { ParamDefinition } from '../../../../definitions/model/messaging.ts
 import type { LiveToken } from '../../state/live-state.ts';
 import type { Step } from '../../state/step.ts';
 
+export type Site = Pick<LiveToken, 'scope' | 'elementId'>;
+
 interface Call {
   readonly token: LiveToken;
   readonly params: readonly ParamDefinition[];
@@ -22,4 +24,9 @@ export function buildingRequest<Request>(step: Step, call: Call, build: () => Re
 
 export function callBeingBuilt(step: Step): Call | undefined {
   return callsOfSteps.get(step);
+}
+
+export function paramsAt({ scope, elementId }: Site): readonly ParamDefinition[] {
+  const node = scope.graph.process.nodes.get(elementId);
+  return (node && 'params' in node && node.params) || [];
 }

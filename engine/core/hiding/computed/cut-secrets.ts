@@ -10,7 +10,6 @@ import type { Decision } from '../../../../definitions/dmn/decisions.ts';
 import { calledIn, fieldsNamedIn, writtenTextsOf } from '../../../../definitions/dmn/written-text.ts';
 import type { CompiledExpression } from '../../../../definitions/feel.ts';
 import { childExpressions, type Expression } from '../../../../definitions/feel/ast.ts';
-import type { ParamDefinition } from '../../../../definitions/model/messaging.ts';
 import type { CallActivity } from '../../../../definitions/model/model.ts';
 import { readsIn } from '../../../../definitions/model/variables/accesses.ts';
 import { UNNAMED_FIELD } from '../../../../definitions/model/variables/template-names.ts';
@@ -21,7 +20,7 @@ import {
   UNPACKING_FUNCTIONS,
 } from '../../../../definitions/package/derivations.ts';
 import { declaredSensitiveNames, isSelection } from '../../../../definitions/package/sensitive-names.ts';
-import type { LiveScope, LiveToken } from '../../state/live-state.ts';
+import type { LiveScope } from '../../state/live-state.ts';
 import type { NamedValue } from '../../state/snapshot.ts';
 import type { Step } from '../../state/step.ts';
 import { isBare } from '../arrivals.ts';
@@ -32,7 +31,7 @@ import { namesIn } from '../scope-names.ts';
 import { SensitiveValues } from '../sensitive-values.ts';
 import { listed, QuotingText } from '../short-fields.ts';
 import { MIN_CHARACTERS } from '../text-search.ts';
-import { callBeingBuilt } from './built-request.ts';
+import { callBeingBuilt, paramsAt, type Site } from './built-request.ts';
 import {
   inputOf,
   inputsOf,
@@ -44,8 +43,8 @@ import {
   type Input,
 } from './computation-inputs.ts';
 import type { CallResults } from './computed-parts.ts';
-import { noteOutputs, targetOf, targetOfDecision } from './option-values.ts';
-import { noteOperand, noteOperandsOf } from './read-copies.ts';
+import { noteOutputs } from './option-values.ts';
+import { noteOperandsOfDecision, noteOperandsOfExpression } from './read-copies.ts';
 import { KEY_MAKERS, makesKeys } from './secret-keys.ts';
 import {
   addSources,
@@ -63,8 +62,6 @@ import {
   secretNamesIn,
   tinyInputsOf,
 } from './tiny-results.ts';
-
-type Site = Pick<LiveToken, 'scope' | 'elementId'>;
 
 /** Holds each two characters in a row of a short secret, and each four of a longer one, with the name of its variable. */
 type Parts = ReadonlyMap<string, string>;
@@ -85,21 +82,19 @@ export function noteCutsOfExpression(
 ): void {
   const { scope } = site;
   if (calls === null) return;
+  noteOperandsOfExpression(step, site, expression, find, result, calls);
   const mentions = mentionsOf(expression);
   const values = (): Value[] => [
     result,
     ...readsIn(expression).map(({ path: [name = ''] }) => (mentions.has(name) ? (find(name) ?? null) : null)),
   ];
+  if (!mayHaveSecrets(scope) && !isInspected(step, expression, values)) return;
   const cuts = cutsAt(step, site);
+  const named = secretNamesIn(expression, scope);
+  noteInherited(step, scope, named);
   const call = callBeingBuilt(step);
   const { elementId } = call?.token ?? site;
   const evaluation = { step, scope, elementId, expression, find, result, calls };
-  const followed = secretInputsAmong(call?.params ?? paramsAt(site), scope);
-  if (call !== undefined || targetOf(evaluation) === 'other')
-    noteOperandsOf(cuts, { ...evaluation, followed });
-  if (!mayHaveSecrets(scope) && !isInspected(step, expression, values)) return;
-  const named = secretNamesIn(expression, scope);
-  noteInherited(step, scope, named);
   cuts.hasMadeKeys ||= makesKeys(expression, result);
   noteCopies(cuts, evaluation);
   const given = expression.templateText === undefined && typeof result !== 'string' ? [] : namesGivenAt(site);
@@ -122,15 +117,6 @@ function namesGivenAt(site: Site): readonly string[] {
   return [...namesIn(site.scope)].filter((name) =>
     params.some(({ expression }) => mentionsOf(expression).has(name)),
   );
-}
-
-function secretInputsAmong(params: readonly ParamDefinition[], scope: LiveScope): readonly string[] {
-  return params.flatMap(({ name, expression }) => (secretNamesIn(expression, scope).length > 0 ? name : []));
-}
-
-function paramsAt({ scope, elementId }: Site): readonly ParamDefinition[] {
-  const node = scope.graph.process.nodes.get(elementId);
-  return (node && 'params' in node && node.params) || [];
 }
 
 function noteUnnamed(cuts: CutSecrets, { step, scope, expression, find, result, calls }: Evaluation): void {
@@ -251,11 +237,9 @@ export function noteCutsOfDecision(
   { readNames, lookup }: { readonly readNames: Iterable<string>; readonly lookup: Find },
   result: Value,
 ): void {
-  const { scope, elementId } = site;
+  const { scope } = site;
   if (!scope.writes.hasSecrets) return;
-  const reading = { scope, elementId, find: lookup, followed: secretInputsAmong(paramsAt(site), scope) };
-  if (targetOfDecision(scope, elementId) === 'other')
-    for (const name of readNames) noteOperand(cutsAt(step, site), reading, [name]);
+  noteOperandsOfDecision(step, site, readNames, lookup);
   const values = (): Value[] => [result, ...[...readNames].map((name) => lookup(name) ?? null)];
   if (!mayHaveSecrets(scope) && !isInspected(step, decision, values)) return;
   const cuts = cutsAt(step, site);
@@ -327,7 +311,6 @@ function noCuts(): CutSecrets {
     parts: new Map(),
     unpackers: new Set(),
     cutters: new Map(),
-    operands: new Map(),
     foreignNames: new Map(),
   };
 }
