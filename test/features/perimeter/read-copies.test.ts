@@ -26,6 +26,7 @@ const ECHO = {
   lines: [{ price: 84_317, qty: 300 }],
   parts: { base: 84_317, bonus: 1000 },
   row: ['Sales', 84_317],
+  byCard: { [CARDS[0].number]: 300 },
   since: SINCE,
 };
 
@@ -68,6 +69,7 @@ describe('a copy of a secret in an answer', () => {
     'get value(paid, "fee") * 2',
     'sum(get entries(paid.parts).value)',
     'paid.row[2] + 1000',
+    'for each in get entries(paid.byCard) return substring(each.key, 5)',
     'for line in paid.lines return line.price * line.qty',
     'for x in [paid.fee, 500] return if count(partial) = 0 then x else partial[-1] + 1000',
     'count(paid.lines[price > 50000])',
@@ -82,7 +84,6 @@ describe('a copy of a secret in an answer', () => {
     'day.year',
     'paid.plan = "premium"',
     'string length(paid.plan)',
-    'substring(paid.plan, 1, 4)',
     'get value({premium: 700, basic: 900}, paid.plan)',
     'if land = "Germany" then 19 else 0',
   ].entries()) {
@@ -115,7 +116,8 @@ describe('a copy of a secret in an answer', () => {
     here({ decide: 'pick', input: { limit: '=paid.fee' }, output: 'out' }),
     here({ decide: 'pick', input: { limit: '=paid.fee' }, merge: true }),
     here({ decide: 'whole', output: 'out' }),
-    ...['if', 'each', 'fixed', 'lookup'].map((name) => here({ render: `${name}.txt.hbs`, output: 'out' })),
+    ...['if', 'each', 'fixed'].map((name) => here({ render: `${name}.txt.hbs`, output: 'out' })),
+    compute('substring(paid.plan, 1, 4)'),
     { flow: 'inner', input: { given: '=paid.fee' } },
     { 'for-each': 'line', in: '=paid.lines', steps: [compute('line.price > 50000')] },
     here({ 'user-task': 'Check', title: '="Pay " + string(paid.fee + 1000)' }),
@@ -293,6 +295,25 @@ describe('a copy of a secret in an answer', () => {
         });
         assert.deepEqual([variables.out, warnings], [result, warned]);
       });
+
+  for (const [step, sensitive] of [
+    [{ render: 'if.txt.hbs', output: 'out' }, true],
+    [{ render: 'if.txt.hbs', output: 'out' }, false],
+    [{ set: { 'out.next': '=paid.fee + 1000' } }, false],
+  ] as const)
+    test(`lets the author settle ${JSON.stringify(step)} with sensitive: ${sensitive}`, async () => {
+      const declared = { ...KEPT, out: { sensitive } };
+      const { id, warnings } = await run((call) => [pay(call), step], [ECHO], { declared, files });
+      assert.deepEqual([warnings, /upper|85317/.test(await readers.read(id))], [[], !sensitive]);
+    });
+
+  for (const edition of [3, 6])
+    test(`needs no warning for a template's look-up, whose text edition ${edition} hides`, async () => {
+      const steps = (call) => [pay(call), { render: 'lookup.txt.hbs', output: 'out' }];
+      const given = { prices: { premium: 700 } };
+      const { hiddenVariables, warnings } = await run(steps, [ECHO], { files, given, edition });
+      assert.deepEqual([hiddenVariables, warnings], [['card', 'responseBody', 'out'], []]);
+    });
 
   test('hides the result once its key is declared sensitive', async () => {
     const { hiddenVariables, warnings } = await run(

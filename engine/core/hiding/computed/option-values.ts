@@ -3,7 +3,7 @@ import { isFeelNumber } from '../../../../definitions/data/values/number.ts';
 import { isContext, ownProperty, Temporal, type Value } from '../../../../definitions/data/values/value.ts';
 import type { Decision } from '../../../../definitions/dmn/decisions.ts';
 import { constantOutputsOf } from '../../../../definitions/dmn/written-text.ts';
-import { partOf, TurnBudget, type CompiledExpression } from '../../../../definitions/feel.ts';
+import { partOf, TurnBudget } from '../../../../definitions/feel.ts';
 import type { Expression } from '../../../../definitions/feel/ast.ts';
 import { constantOf } from '../../../../definitions/feel/compile/constants.ts';
 import { ALL_VARIABLES } from '../../../../definitions/model/variables/template-names.ts';
@@ -17,7 +17,6 @@ import { namesIn } from '../scope-names.ts';
 import { searchableText, SensitiveValues } from '../sensitive-values.ts';
 import { runsIn } from '../short-fields.ts';
 import { MIN_CHARACTERS } from '../text-search.ts';
-import type { Site } from './built-request.ts';
 import { optionsChosenBy, type Option } from './choices.ts';
 import { inputOf, quotedIn } from './computation-inputs.ts';
 import { entryOf, MAX_OPTIONS, type ChosenOption } from './listed-options.ts';
@@ -43,7 +42,7 @@ export function noteOptions(
   const { scope, elementId, expression } = evaluation;
   const options = optionsChosenBy(names, expression);
   if (options.length === 0) return null;
-  const target = isSent ? 'other' : targetOf(evaluation, evaluation.expression);
+  const target = isSent ? 'other' : targetOf(evaluation);
   if (target === 'open') return null;
   const hidden = new Set([...namesIn(scope), ...names]);
   const collected = options.map((option) => ({ ...option, scalars: scalarsOf(option, evaluation, hidden) }));
@@ -113,17 +112,12 @@ function isListable(text: string): boolean {
 /** Says whether a value goes into a variable that is sensitive, or that has `sensitive: false`. */
 type Target = 'hidden' | 'open' | 'other';
 
-export function targetOf({ scope, elementId }: Site, expression: CompiledExpression): Target {
+function targetOf({ scope, elementId, expression }: Evaluation): Target {
   const writes = writesAt(scope, elementId);
   const own = writes.filter(({ origin }) => 'expression' in origin && origin.expression === expression);
   if (own.length > 0) return kindOf(own, scope);
   const results = writes.filter(({ origin }) => origin.kind === 'template' || origin.kind === 'decision');
   return kindOf(results, scope) === 'open' ? 'open' : 'other';
-}
-
-export function targetOfResult({ scope, elementId }: Site, kind: 'decision' | 'answer'): Target {
-  const results = writesAt(scope, elementId).filter(({ origin }) => origin.kind === kind);
-  return kindOf(results, scope);
 }
 
 export function writesAt({ graph }: LiveScope, elementId: string): readonly Write[] {

@@ -9,6 +9,7 @@ import type { CompiledExpression } from '../../../../definitions/feel.ts';
 import type { Expression } from '../../../../definitions/feel/ast.ts';
 import type { Connector } from '../../../../definitions/model/connector.ts';
 import type { ProcessDefinition } from '../../../../definitions/model/model.ts';
+import type { Origin } from '../../../../definitions/model/variables/variable-writes.ts';
 import type { Path } from '../../../../definitions/package/neighbours.ts';
 import { openNamesOf, shownExpressionsOf } from '../../../../definitions/package/sensitive-names.ts';
 import { usesOf } from '../../../../definitions/package/store-uses.ts';
@@ -19,7 +20,7 @@ import { callBeingBuilt, paramsAt, type Site } from './built-request.ts';
 import type { Find } from './computation-inputs.ts';
 import type { CallResults } from './computed-parts.ts';
 import { operandsOf, pathsReadBy } from './operands.ts';
-import { targetOf, targetOfResult, writesAt } from './option-values.ts';
+import { writesAt } from './option-values.ts';
 import { ReadOperand, type Reach } from './shown-results.ts';
 import { secretNamesIn } from './tiny-results.ts';
 
@@ -43,6 +44,15 @@ function readingAt(step: Step, site: Site, find: Find, isUnmasked: boolean): Rea
   return { step, scope, elementId, find, followed: inputs.map(({ name }) => name), isUnmasked };
 }
 
+/** Whether the element writes the result into a variable that is sensitive, or that has `sensitive: false`. */
+function isSettled({ scope, elementId }: Site, isResult: (origin: Origin) => boolean): boolean {
+  const open = openNamesOf(scope.graph.process);
+  return writesAt(scope, elementId).some(
+    ({ origin, path }) =>
+      isResult(origin) && path.some((name) => namesIn(scope).has(name) || open.includes(name)),
+  );
+}
+
 export function noteOperandsOfExpression(
   step: Step,
   site: Site,
@@ -53,15 +63,18 @@ export function noteOperandsOfExpression(
 ): void {
   if (shownExpressionsIn(site.scope.graph.process).has(expression))
     return noteUnmasked(step, site, expression, find);
-  if (callBeingBuilt(step) === undefined && targetOf(site, expression) !== 'other') return;
+  const isOwn = (origin: Origin): boolean =>
+    origin.kind === 'template'
+      ? expression.templateText !== undefined
+      : 'expression' in origin && origin.expression === expression;
+  if (callBeingBuilt(step) === undefined && isSettled(site, isOwn)) return;
   const reading = readingAt(step, site, find, false);
   const textsByCall = new Map(calls.byCall(expression, () => true).map(([{ tree }, texts]) => [tree, texts]));
-  // A template computes only with its helpers and look-ups.
-  const lookups = expression.templateChoices?.filter(({ kind }) => kind === 'filter') ?? [];
+  // A template computes only with its helpers.
   const { parts, owners } =
     expression.templateText === undefined
       ? operandsOf(expression)
-      : { parts: [...textsByCall.keys(), ...lookups], owners: [] };
+      : { parts: [...textsByCall.keys()], owners: [] };
   const resultsOf = (part: Expression): Iterable<Value> =>
     textsByCall.get(part) ?? [part === expression.tree ? result : null];
   for (const part of parts)
@@ -76,7 +89,7 @@ export function noteUnmasked(step: Step, site: Site, expression: CompiledExpress
 }
 
 export function noteOperandsOfDecision(step: Step, site: Site, names: Iterable<string>, find: Find): void {
-  if (targetOfResult(site, 'decision') !== 'other') return;
+  if (isSettled(site, ({ kind }) => kind === 'decision')) return;
   const isMerged = writesAt(site.scope, site.elementId).some(({ path }) => path.length === 0);
   const reading = readingAt(step, site, find, isMerged);
   for (const name of names) noteOperand(reading, [name]);
@@ -86,7 +99,7 @@ export function noteOperandsOfDecision(step: Step, site: Site, names: Iterable<s
 export function noteComputedAnswer(step: Step, site: Site, connector: Connector, input: Value): void {
   if (!site.scope.writes.hasSecrets) return;
   const expressions = [
-    targetOfResult(site, 'answer') === 'other' ? connector.result : null,
+    isSettled(site, ({ kind }) => kind === 'answer') ? null : connector.result,
     ...[...connector.statuses.values()].map((rule) => (rule.kind === 'error' ? rule.variables : null)),
   ];
   const computes = (expression: CompiledExpression): boolean =>

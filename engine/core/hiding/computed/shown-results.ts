@@ -1,9 +1,10 @@
 /** Judges at the end of a turn whether the data that it has computed with had a secret in it (read-copies.ts). */
-import { getOrAdd } from '../../../../base/get-or-add.ts';
 import { isContext, ownProperty, type Value } from '../../../../definitions/data/values/value.ts';
 import type { Path } from '../../../../definitions/package/neighbours.ts';
 import type { WarningEffect } from '../../state/effect.ts';
 import { searchableText, type SensitiveValues } from '../sensitive-values.ts';
+
+const MAX_JOINED_LENGTH = 1_000;
 
 /** Of an object, either nothing counts, or the fields without a sensitive name, or those with one too. */
 export type Reach = 'scalars' | 'unnamed' | 'named';
@@ -36,6 +37,8 @@ export class ReadOperand {
     else if (key !== undefined) this.add(ownProperty(value, key) ?? null, rest, hidden);
     else if (this.#reach !== 'scalars' && this.#isNew(value))
       for (const [name, inner] of Object.entries(value)) {
+        // An answer may repeat a secret as a key.
+        this.scalars.add(name);
         if (!hidden.has(name)) this.add(inner, [], hidden);
         else this.isNamed ||= this.#reach === 'named' && inner !== null;
       }
@@ -57,14 +60,18 @@ export function shownResultWarnings(
   operands: Iterable<ReadOperand>,
   values: () => SensitiveValues,
 ): readonly WarningEffect[] {
-  const searched = new Map<Value, boolean>();
-  const isWithheld = (scalar: Value): boolean =>
-    getOrAdd(searched, scalar, () => {
-      const text = searchableText(scalar);
-      return text !== '' && (values().hasOptionIn(text) || values().quotedIn(text).length > 0);
-    });
+  const isWithheld = (scalar: Value): boolean => {
+    const text = searchableText(scalar);
+    return text !== '' && (values().hasOptionIn(text) || values().quotedIn(text).length > 0);
+  };
+  // One search of many short texts is much faster than a search of each. Long ones would fill the heap if they were joined.
+  const isLong = (scalar: Value): boolean => typeof scalar === 'string' && scalar.length > MAX_JOINED_LENGTH;
+  const hasSecret = (scalars: readonly Value[]): boolean => {
+    const short = scalars.filter((each) => !isLong(each)).map(searchableText);
+    return [short.join('\0'), ...scalars.filter(isLong)].some(isWithheld);
+  };
   return [...operands]
-    .filter(({ isNamed, scalars }) => isNamed || [...scalars].some(isWithheld))
+    .filter(({ isNamed, scalars }) => isNamed || hasSecret([...scalars]))
     .filter(({ results }) => ![...results].every(isWithheld))
     .map(({ event, elementId, detail }) => ({ kind: 'warning', event, elementId, detail }));
 }
