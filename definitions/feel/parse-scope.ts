@@ -26,6 +26,12 @@ function plainState(tokens: readonly string[]): object {
   return { tokens, contextCache: () => nothing };
 }
 
+// The library does not publish the form of its states. With another form, its tokenizer takes each number for a name.
+if (!('contextCache' in Reflect.get(trackVariables(), 'start')))
+  throw new TypeError(
+    'this version of lezer-feel would misread expressions; install the one that sutra-engine names',
+  );
+
 const betweenNames = plainState([]);
 const insideName = plainState(['-']);
 
