@@ -10,12 +10,7 @@ const DATABASE_MODULES: readonly string[] = [
   'engine/store/driver/pg-database.ts',
   'engine/store/embedded/host.ts',
 ];
-const SLOW_MODULES: readonly string[] = [
-  'node:child_process',
-  'playwright-core',
-  'test/worker/scene.ts',
-  'test/system/release/comparison/build-run.ts',
-];
+const SLOW_MODULES: readonly string[] = ['node:child_process', 'playwright-core', 'test/worker/scene.ts'];
 
 /** @returns a function from the path of a test file, relative to `rootDir`, to its tier */
 export function tierFinder(rootDir: string): (file: string) => Tier {

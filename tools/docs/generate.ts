@@ -1,6 +1,5 @@
 /**
  * Writes the generated pages from the tables that the program itself uses. With `--check` it writes nothing and fails when a page differs.
- * It also adds to the record of routes, codes and metrics: see public-record.ts.
  */
 import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -22,7 +21,6 @@ import { llmsText } from './llms-text.ts';
 import { GENERATED, line } from './markdown.ts';
 import { modelsPage } from './models-page.ts';
 import { operationsPage } from './operations-page.ts';
-import { addToRecord, compareWithRecord, currentEntries, RECORD_DIR } from './public-record.ts';
 import { qElementsPage } from './q-elements-page.ts';
 import { recommendedSettingsFiles } from './recommended-settings.ts';
 import { responseTypes } from './response-types.ts';
@@ -92,17 +90,13 @@ async function run(): Promise<void> {
     for (const path of stale) {
       console.error(`${path} differs from the tables it is generated from: run \`npm run docs\``);
     }
-    const differences = compareWithRecord(RECORD_DIR, await currentEntries());
     for (const difference of differences) console.error(difference);
-    process.exitCode = stale.length + differences.length === 0 ? 0 : 1;
+    process.exitCode = stale.length === 0 ? 0 : 1;
     return;
   }
   for (const [path, text] of await generatePages()) {
     writeFileSync(join(ROOT_DIR, path), text);
   }
-  const entries = await currentEntries();
-  addToRecord(RECORD_DIR, entries);
-  for (const difference of compareWithRecord(RECORD_DIR, entries)) console.error(difference);
 }
 
 if (import.meta.url === pathToFileURL(process.argv[1] ?? '').href) {

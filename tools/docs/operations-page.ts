@@ -3,8 +3,8 @@ import { getOrAdd } from '../../base/get-or-add.ts';
 import { fieldsOf } from '../../server/api/camunda/shared/camunda-route.ts';
 import { grantRows } from '../../server/api/http/grants.ts';
 import type { Route } from '../../server/api/http/route.ts';
+import { allRoutes } from './all-routes.ts';
 import { GENERATED, line } from './markdown.ts';
-import { allRoutes } from './public-record.ts';
 
 const INTRODUCTION = `These operations of the [Camunda 7 API](camunda7.md) and the [Camunda 8 API](camunda8.md) are served. Any other gets 404 with
 its path. A parameter or field that is not listed gets 400 with its name, so no filter is ignored. It is accepted if it says nothing: null,

@@ -5,8 +5,8 @@ import { grantRows } from '../../server/api/http/grants.ts';
 import { jsonSchemaOf } from '../../server/api/rest/openapi.ts';
 import type { ServedRoute } from '../../server/api/rest/rest-route.ts';
 import { restRoutes } from '../../server/api/route-table.ts';
+import { placeholderServices } from './all-routes.ts';
 import { GENERATED, line } from './markdown.ts';
-import { placeholderServices } from './public-record.ts';
 
 const INTRODUCTION = `These are the routes of Sutra's own API. \`GET /openapi.json\` adds the type, bounds and meaning of each parameter and field, the responses and the error codes.
 [The operator's API](operate.md) has the rules that they share. The [roles](security.md#roles) apply with authentication; \`admin\` has them all.`;

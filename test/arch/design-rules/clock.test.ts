@@ -1,15 +1,12 @@
 /** A replica whose clock is an hour off. The database shares the clock of this test. */
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { setTimeout } from 'node:timers/promises';
-import { pathToFileURL } from 'node:url';
 import { timeOfId } from '../../../base/new-id.ts';
 import * as sdk from '../../../worker/index.ts';
 import { postgresqlOnly } from '../../support/database.ts';
 import { EngineProcess, freePort, sutraCommand } from '../../support/engine-process.ts';
 import { simpleOrder } from '../../support/packages.ts';
-import { hasReleases, releases } from '../../system/release/release-build.ts';
 
 const HOUR_MS = 3_600_000;
 const WRONG_CLOCK = new URL('../../support/wrong-clock.js', import.meta.url).href;
@@ -35,13 +32,18 @@ for (const target of postgresqlOnly()) {
         });
 
         /** The job's timeout is shorter than its channel's lock, so the worker must work out both from the answer. */
-        async function assertKnowsItsTimes({ Worker }, options) {
+        async function assertKnowsItsTimes(options) {
           const report = async (_task, context) => {
             const lockEndMs = context.lockExpiresAt.getTime();
             await setTimeout(20, null, { signal: context.signal });
             return lockEndMs;
           };
-          const worker = new Worker({ baseUrl: engine.url, log: () => {}, channels: { report }, ...options });
+          const worker = new sdk.Worker({
+            baseUrl: engine.url,
+            log: () => {},
+            channels: { report },
+            ...options,
+          });
           await worker.start();
           try {
             const job = await client.enqueue('report', {}, { timeout: 'PT29S', retry: { attempts: 1 } });
@@ -53,17 +55,11 @@ for (const target of postgresqlOnly()) {
 
         for (const transport of ['poll', 'stream']) {
           it(`a worker knows its lock and deadline by ${transport}`, () =>
-            assertKnowsItsTimes(sdk, { transport }));
-          for (const { version, dir } of hasReleases ? releases.slice(-1) : []) {
-            it(`a worker of ${version} knows them by ${transport}`, async () =>
-              assertKnowsItsTimes(await import(pathToFileURL(join(dir, 'dist/worker/index.js')).href), {
-                transport,
-              }));
-          }
+            assertKnowsItsTimes({ transport }));
         }
 
         it('a worker knows them behind a proxy that writes its own wrong Date', () =>
-          assertKnowsItsTimes(sdk, {
+          assertKnowsItsTimes({
             fetch: async (...request) => {
               const answer = await fetch(...request);
               const date = new Date(Date.now() + errorMs).toUTCString();

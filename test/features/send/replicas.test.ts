@@ -5,8 +5,6 @@ import { EngineProcess, freePort } from '../../support/engine-process.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
 import { sql } from '../../support/own-servers.ts';
-import { MixedReplicas } from '../../system/release/mixed-replicas.ts';
-import { hasRelease, releases } from '../../system/release/release-build.ts';
 import { count, grant, taken, turnstile } from './shop.ts';
 
 /** Without keys, so that only the queue itself keeps one from being taken twice. */
@@ -44,30 +42,6 @@ for (const target of postgresqlOnly()) {
         (from) => count(url, from),
       );
       assert.deepEqual(await Promise.all(counts), [2_010, 300, 300, 2_310, 0]);
-    });
-
-    const release = releases.find(({ version }) => version === '0.2.0');
-    if (!hasRelease('0.2.0')) return;
-
-    it('works beside a replica of 0.2.0, which serves the tasks and shows the dead letters', async (t) => {
-      const replicas = await new MixedReplicas(release).create(target);
-      t.after(() => replicas.stop());
-      const { url } = replicas.store;
-      const old = await replicas.startOld();
-      await old.deploy(turnstile());
-      await replicas.startNew();
-      await grantBoth(url);
-      await sendOrders(url, 1);
-      await sendJobs(url, 1);
-      await sql(url, `SELECT sutra_enqueue('{"channel": "mail", "input": 1, "priority": "high"}')`);
-      await taken(url);
-      for (const channel of ['ship', 'mail'])
-        assert.equal((await old.complete(await old.fetchTask(channel), {})).status, 200);
-      assert.deepEqual(
-        (await old.get('/admin/dead-letters')).body.deadLetters.map(({ kind }) => kind),
-        ['job'],
-      );
-      assert.equal(await replicas.format(), 2);
     });
   });
 }

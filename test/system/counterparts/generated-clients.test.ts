@@ -14,7 +14,15 @@ import { anyDatabase } from '../../support/database.ts';
 import { recordEvidence } from '../../support/evidence.ts';
 import { isFullRun } from '../../support/full-run.ts';
 import { ADMIN_KEY, anonymous, principalWith, startSecured } from '../../support/principals.ts';
-import { WORK_PACKAGE } from '../public/release-programs.ts';
+
+const WORK_PACKAGE = {
+  'package.yaml': "labels: { tenant: acme, module: work, version: '1' }",
+  'channels.yaml': `channels:
+  - { name: double, transport: pull, task: { retry-timeout: PT0S } }
+  - { name: shell, transport: pull }`,
+  'flows/shell.yaml': 'steps:\n  - call: shell\n    input: { n: =n }\n    output: result',
+  'flows/double.yaml': 'steps:\n  - call: double\n    input: { n: =n }\n    output: result',
+};
 
 const QUICK_JAVA = ['-XX:TieredStopAtLevel=1', '-XX:+UseSerialGC'];
 

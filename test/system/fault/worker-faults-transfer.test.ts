@@ -2,17 +2,12 @@
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
 import { createServer } from 'node:http';
-import { join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
-import { hasPython } from '../../python/python.ts';
-import { PythonWorker } from '../../python/remote-worker.ts';
 import { postgresqlOnly } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
 import { isFullRun } from '../../support/full-run.ts';
 import { listen, passOn, slowLine } from '../../support/lines.ts';
-import { importFrom } from '../public/release-faces.ts';
-import { hasRelease, releases } from '../release/release-build.ts';
 import { WORKER_KINDS } from './worker-kinds.ts';
 
 const LARGE = { account: 'a', text: 'x'.repeat(500_000) };
@@ -20,22 +15,6 @@ const CUTTING = { onDownload: (bytes) => bytes > 150_000 && 'cut' };
 const PATIENCE_MS = 60_000;
 /** On a stream the engine itself sees the break, so one SDK is enough there. */
 const SDKS = WORKER_KINDS.filter(({ name, isSdk }) => isSdk && (isFullRun || name !== 'Python by stream'));
-
-/** These SDKs unlock after a broken poll without saying why. */
-async function silentSdks() {
-  if (!hasRelease('0.6.0')) return [];
-  const release = releases.find(({ version }) => version === '0.6.0');
-  const { Worker } = await importFrom(release, 'worker/index.js');
-  const env = { PYTHONPATH: join(release.dir, 'python') };
-  const typeScript = { name: 'TypeScript of 0.6.0', create: (_t, options) => new Worker(options) };
-  const python = { name: 'Python of 0.6.0', create: (_t, options) => new PythonWorker({ ...options, env }) };
-  return (hasPython && isFullRun ? [typeScript, python] : [typeScript]).map((kind) => ({
-    ...kind,
-    transport: 'poll',
-  }));
-}
-
-const kinds = [...SDKS, ...(await silentSdks())];
 
 for (const target of postgresqlOnly()) {
   describe(`a task whose transfer breaks, on ${target.name}`, () => {
@@ -116,7 +95,7 @@ for (const target of postgresqlOnly()) {
       return handled;
     }
 
-    for (const kind of kinds) {
+    for (const kind of SDKS) {
       it(`lets another job pass, and then reaches a person, with ${kind.name}`, async (t) =>
         assert.deepEqual(await workOff(t, kind, await jobs(LARGE, { account: 'b' })), [['b', false]]));
     }

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { fieldsOf } from '../../../../server/api/camunda/shared/camunda-route.ts';
 import { parseQuery } from '../../../../server/api/http/run-route.ts';
-import { allRoutes } from '../../../../tools/docs/public-record.ts';
+import { allRoutes } from '../../../../tools/docs/all-routes.ts';
 import { Client } from '../../../../worker/index.ts';
 import { camundaDmn, labelled, literalDmn } from '../../../support/camunda-decisions.ts';
 import { anyDatabase } from '../../../support/database.ts';

@@ -1,17 +1,13 @@
 /** An option of a step has to be known in many places. These tests go over all options, so that none of the places can be forgotten. */
 import assert from 'node:assert/strict';
-import { join } from 'node:path';
 import { test } from 'node:test';
-import { pathToFileURL } from 'node:url';
 import { getOrAdd } from '../../../../../base/get-or-add.ts';
 import { allAccessesOf } from '../../../../../definitions/model/variables/accesses.ts';
 import { namesReadIn } from '../../../../../definitions/model/variables/reads-and-writes.ts';
-import { qElements } from '../../../../../definitions/notations/bpmn/q-elements.ts';
 import { bpmnToFlows, flowToBpmn } from '../../../../../definitions/package/compile/convert.ts';
 import { compilePackage } from '../../../../../definitions/package/package.ts';
 import { lintFiles } from '../../../../../definitions/package/report/lint.ts';
 import { saidBy } from '../../../../support/same-process.ts';
-import { hasRelease, hasReleases, releases } from '../../../../system/release/release-build.ts';
 import { file } from '../program-steps.ts';
 import { allOptions, packageWith } from './samples.ts';
 
@@ -40,7 +36,6 @@ function modelOf(option, text) {
 
 const processOf = (option, text) => modelOf(option, text).processes.get('p');
 const asBpmn = (flow) => getOrAdd(converted, flow, () => flowToBpmn(file(flow), 5).text);
-const importOf = (release, path) => import(pathToFileURL(join(release.dir, 'dist/definitions', path)).href);
 
 /** Names all options that fail, and not only the first. */
 function checkEach(chosen, check) {
@@ -156,47 +151,3 @@ test('lint checks the fields and the type of each expression', () => {
     },
   );
 });
-
-/** The last release shows only that a new option lacks its format. It takes the earlier ones to show that an old option has lost it. */
-const releasesFrom = (first) =>
-  releases.filter(({ format, version }) => format >= first && hasRelease(version));
-
-for (const release of releasesFrom(5)) {
-  test(`an option needs a format after ${release.format} exactly if ${release.version} refuses it`, async () => {
-    const released = await importOf(release, 'package/package.js');
-    checkEach(options, (option, flow) => {
-      for (const text of [flow, asBpmn(flow)]) {
-        const [{ format }] = modelOf(option, text).newKeys;
-        const isRefused = released.compilePackage(packageWith(option, text)).model === null;
-        assert.equal(format > release.format, isRefused, `it needs format ${format}`);
-      }
-    });
-  });
-}
-
-for (const release of releasesFrom(4)) {
-  test(`a q row has a format after ${release.format} exactly if ${release.version} lacks it`, async () => {
-    const known = (await importOf(release, 'notations/bpmn/q-elements.js')).qElements;
-    for (const [element, row] of Object.entries(qElements)) {
-      assert.equal(row.format > release.format, !(element in known), element);
-      for (const [name, { format = row.format }] of Object.entries(row.attributes ?? {}))
-        assert.equal(
-          format > release.format,
-          known[element]?.attributes?.[name] === undefined,
-          `${element} ${name}`,
-        );
-    }
-  });
-}
-
-if (hasReleases)
-  test('a wrong type that the last release let pass gets only advice', async () => {
-    const released = await importOf(releases.at(-1), 'package/package.js');
-    const counted = ({ findings }) =>
-      findings.filter(({ isAdvice }) => isAdvice !== true).map(({ code }) => code);
-    checkEach(expressions, (option) => {
-      const flow = option.flow('={ a: 1 }');
-      const before = released.compilePackage(packageWith(option, flow));
-      if (before.model !== null) assert.deepEqual(counted(compile(option, flow)), counted(before));
-    });
-  });

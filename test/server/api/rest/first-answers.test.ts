@@ -6,10 +6,8 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { isDeepStrictEqual } from 'node:util';
 import { Ajv2020 } from 'ajv/dist/2020.js';
-import { anyDatabase } from '../../support/database.ts';
-import { TestEngine } from '../../support/engine.ts';
-import { hasRelease, releases } from '../release/release-build.ts';
-import { describedBy, openApiAt } from './release-faces.ts';
+import { anyDatabase } from '../../../support/database.ts';
+import { TestEngine } from '../../../support/engine.ts';
 
 const PACKAGE = {
   'package.yaml': "edition: 5\nlabels: { tenant: acme, module: shop, version: '1' }",
@@ -68,7 +66,7 @@ describe('a generated Java client', () => {
     const env = { SUTRA_SECRETS_ALLOW: 'env:SLACK', SLACK: 'the signing secret' };
     engine = await TestEngine.start({ database: await anyDatabase()[0].open(), env });
     const id = await engine.deploy(PACKAGE);
-    document = await openApiAt(engine.url);
+    document = (await engine.get('/openapi.json')).body;
     channels = (await engine.get(`/sutra/deployments/${id}/openapi?format=json`)).body;
   });
   after(() => engine.stop());
@@ -96,11 +94,4 @@ describe('a generated Java client', () => {
     for (const name of ['Receipt', 'Problem'])
       assert.equal(channels.components.schemas[name].additionalProperties, true, name);
   });
-
-  if (hasRelease('0.7.0'))
-    it('reads the answer to a bulk cancellation if it was generated from 0.7.0, whose type has no id', async () => {
-      const old = await describedBy(releases.find(({ version }) => version === '0.7.0'));
-      assert.ok(misfits(old).includes('startOperation 202: the type cannot read id'));
-      assertReadable(old, '/sutra/operations', await cancel());
-    });
 });

@@ -5,9 +5,10 @@ import fc from 'fast-check';
 import { flowPackage } from '../../features/perimeter/packages.ts';
 import { postgresqlOnly } from '../../support/database.ts';
 import { keysEnv } from '../../support/encryption.ts';
+import { EngineProcess, freePort } from '../../support/engine-process.ts';
+import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
-import { MixedReplicas } from './mixed-replicas.ts';
-import { hasRelease, releases } from './release-build.ts';
+import { sql } from '../../support/own-servers.ts';
 
 const SEED = 1;
 const FLOW = `variables: { customer: { subject-key: true } }
@@ -32,14 +33,25 @@ async function ok(answering) {
 }
 
 class Story {
-  readonly replicas: MixedReplicas;
+  readonly store;
   readonly engines = [];
   limit = 0;
   deploymentId = '';
   #number = 0;
 
-  constructor(replicas: MixedReplicas) {
-    this.replicas = replicas;
+  constructor(store) {
+    this.store = store;
+  }
+
+  async addReplica(env): Promise<void> {
+    const replica = new EngineProcess(await freePort(), { ...this.store.env, ...env });
+    this.engines.push(Object.assign(new TestEngine(replica, null), { process: replica }));
+    await replica.start();
+  }
+
+  async stop(): Promise<void> {
+    await Promise.all(this.engines.map((engine) => engine.process.kill()));
+    await this.store.drop();
   }
 
   next(): string {
@@ -62,7 +74,7 @@ class Story {
   }
 
   async live(): Promise<string[]> {
-    return (await this.replicas.sql(`SELECT id ${COUNTED} ORDER BY id`)).map(({ id }) => id);
+    return (await sql(this.store.url, `SELECT id ${COUNTED} ORDER BY id`)).map(({ id }) => id);
   }
 
   /** Returns the status of each message, or null if it got no answer. */
@@ -121,7 +133,7 @@ const STEPS: Record<string, (story: Story, engine, size: number) => Promise<unkn
     return ok(engine.post('/admin/processes/order/start', instance));
   },
   'a restore': async (story, engine, size) => {
-    await story.replicas.sql(RESTORE);
+    await sql(story.store.url, RESTORE);
     await story.cancel(engine, size);
   },
   'a removal of the tenant': async (story, engine) => {
@@ -136,52 +148,41 @@ const order = fc.shuffledSubarray(names, { minLength: names.length });
 const choices = fc.array(fc.tuple(fc.nat(1), fc.integer({ min: 1, max: 8 })), { minLength: names.length });
 const rounds = fc.sample(fc.tuple(order, choices), { seed: SEED, numRuns: 2 });
 
-const last = releases.at(-1);
-
 for (const target of postgresqlOnly()) {
-  for (const isOld of hasRelease(last.version) ? [false, true] : [false]) {
-    const other = isOld ? `a replica of ${last.version}` : 'a second replica';
-
-    /** The first replica sets the database up, and has live instances when the second one starts. */
-    async function begin(t, limit: number): Promise<Story> {
-      const replicas = await new MixedReplicas(last).create(target);
-      t.after(() => replicas.stop());
-      const story = new Story(replicas);
-      const env = { SUTRA_INTAKE_MAX_WAIT: 'PT30S', ...keysEnv('k1') };
-      story.engines.push(await (isOld ? replicas.startOld(env) : replicas.startProcess(env)));
-      await story.deploy(limit);
-      await Promise.all(story.send(3));
-      story.engines.push(await replicas.startProcess({ ...env, SUTRA_INSTANCE_RETENTION: 'PT0S' }));
-      return story;
-    }
-
-    it(
-      `a channel's limit is exact in generated stories, beside ${other}`,
-      { timeout: 300_000 },
-      async (t) => {
-        const story = await begin(t, 8);
-        await story.fill('the start');
-        for (const [steps, chosen] of rounds) {
-          for (const [index, name] of steps.entries()) {
-            const [replica, size] = chosen[index];
-            await STEPS[name](story, story.engines[replica], size);
-            await story.fill(name);
-          }
-        }
-      },
-    );
-
-    it(
-      `starts that race from far below a limit stop at it, beside ${other}`,
-      { timeout: 300_000 },
-      async (t) => {
-        const story = await begin(t, 1_300);
-        const sendUntilFull = async (engine) => {
-          while ((await engine.post('/in', { customer: 'c' })).status === 202);
-        };
-        await Promise.all(Array.from({ length: 100 }, (_, index) => sendUntilFull(story.engines[index % 2])));
-        assert.equal((await story.live()).length, 1_300);
-      },
-    );
+  /** The first replica has live instances when the second one starts. */
+  async function begin(t, limit: number): Promise<Story> {
+    const story = new Story(await target.create());
+    t.after(() => story.stop());
+    const env = { SUTRA_INTAKE_MAX_WAIT: 'PT30S', ...keysEnv('k1') };
+    await story.addReplica(env);
+    await story.deploy(limit);
+    await Promise.all(story.send(3));
+    await story.addReplica({ ...env, SUTRA_INSTANCE_RETENTION: 'PT0S' });
+    return story;
   }
+
+  it("a channel's limit is exact in generated stories, on two replicas", { timeout: 300_000 }, async (t) => {
+    const story = await begin(t, 8);
+    await story.fill('the start');
+    for (const [steps, chosen] of rounds) {
+      for (const [index, name] of steps.entries()) {
+        const [replica, size] = chosen[index];
+        await STEPS[name](story, story.engines[replica], size);
+        await story.fill(name);
+      }
+    }
+  });
+
+  it(
+    'starts that race from far below a limit stop at it, on two replicas',
+    { timeout: 300_000 },
+    async (t) => {
+      const story = await begin(t, 1_300);
+      const sendUntilFull = async (engine) => {
+        while ((await engine.post('/in', { customer: 'c' })).status === 202);
+      };
+      await Promise.all(Array.from({ length: 100 }, (_, index) => sendUntilFull(story.engines[index % 2])));
+      assert.equal((await story.live()).length, 1_300);
+    },
+  );
 }

@@ -2,8 +2,8 @@
  * Runs `sutra lint` for each list of arguments, as if some codes were new, and prints the results as JSON.
  * So the rule for new findings is tested whichever findings the release has added.
  */
-import { lintCommand } from '../../../cli/lint-command.ts';
-import { findingCodes } from '../../../definitions/package/report/finding-codes.ts';
+import { lintCommand } from '../../cli/lint-command.ts';
+import { findingCodes } from '../../definitions/package/report/finding-codes.ts';
 
 const { codes, runs } = JSON.parse(process.argv[2]);
 for (const code of codes) findingCodes[code].countsFrom = 6;

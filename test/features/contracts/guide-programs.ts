@@ -1,13 +1,13 @@
 /**
- * Programs that follow the advice of a release's guide, and count their effects. An operator stands by, who answers each
+ * Programs that follow the advice of the guide, and count their effects. An operator stands by, who answers each
  * incident by looking into the bank's books. So a program passes only if its effects are right, or a person was told.
  */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { Saga } from '../../features/contracts/saga.ts';
+import { Worker } from '../../../worker/index.ts';
 import { eventually } from '../../support/eventually.ts';
+import { Saga } from './saga.ts';
 
-/** Every release reads this spelling of a step with undo steps. */
 const CHARGE = { id: 'charge', try: [{ call: '$pay' }], compensate: [{ call: '$undo' }] };
 const MAIL = { call: '$beside' };
 const UNDO_ALL = { steps: [{ compensate: 'all' }] };
@@ -46,13 +46,11 @@ const finishesItsRequest = async ({ interrupted }) => {
 };
 
 /**
- * `guides` lists the releases that give the advice. `pay` is the rest of the handler, after it has charged the card. With
- * `needsNoOperator`, an incident is a failure too.
+ * `pay` is the rest of the handler, after it has charged the card. With `needsNoOperator`, an incident is a failure too.
  */
 export const GUIDE_PROGRAMS = [
   {
     advice: 'pass the idempotency key to whatever must not happen twice',
-    guides: ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0', '0.6.0', '0.7.0'],
     steps: [CHARGE, MAIL],
     task: { 'retry-timeout': 'PT0S' },
     pay: ({ task }) => (task.attempts === 1 ? Promise.reject(new Error('the answer was lost')) : {}),
@@ -60,41 +58,18 @@ export const GUIDE_PROGRAMS = [
     needsNoOperator: true,
   },
   {
-    advice: 'stop, and undo what you can',
-    guides: ['0.1.0', '0.2.0', '0.3.0'],
-    ...cancelledOrder,
-    pay: undoesItself,
-  },
-  {
-    advice: 'stop, and undo what you can, on a channel that declares its effect',
-    guides: ['0.2.0', '0.3.0'],
-    ...cancelledOrder,
-    task: { effect: 'idempotent' },
-    pay: undoesItself,
-  },
-  {
-    advice: 'undo at the event lock-lost, also when the handler had returned already',
-    guides: ['0.3.0'],
-    ...lostRace,
-    pay: finishesItsRequest,
-    onLockLost: (books, { why }) => (books.refunds += why === 'cancelled' ? 1 : 0),
-  },
-  {
     advice: 'stop, undo what you can, and throw',
-    guides: ['0.4.0', '0.5.0', '0.6.0', '0.7.0'],
     ...cancelledOrder,
     pay: (scene, context) => undoesItself(scene, context).then(() => Promise.reject(new Error('refunded'))),
     needsNoOperator: true,
   },
   {
     advice: 'finish the request, and let the saga undo it',
-    guides: ['0.4.0', '0.5.0', '0.6.0', '0.7.0'],
     ...cancelledOrder,
     pay: finishesItsRequest,
   },
   {
     advice: 'finish the request after the stop, and let the saga of edition 4 undo it',
-    guides: ['0.4.0', '0.5.0', '0.6.0', '0.7.0'],
     ...cancelledOrder,
     edition: 4,
     pay: async ({ interrupted }, context) => {
@@ -106,7 +81,6 @@ export const GUIDE_PROGRAMS = [
   },
   {
     advice: 'finish the request, as the loser of a race',
-    guides: ['0.4.0', '0.5.0', '0.6.0', '0.7.0'],
     ...lostRace,
     edition: 4,
     pay: finishesItsRequest,
@@ -114,7 +88,7 @@ export const GUIDE_PROGRAMS = [
 ];
 
 /** Runs one order, and gives its effects. `options` are more options of the worker. */
-export async function effectsOf(program, { Worker }, engine, options = {}) {
+export async function effectsOf(program, engine, options) {
   const run = await Saga.begin(engine, program.steps, {
     edition: program.edition ?? null,
     task: program.task,
@@ -134,7 +108,6 @@ export async function effectsOf(program, { Worker }, engine, options = {}) {
       books.mails += 1;
     },
   };
-  // The SDKs before 0.4.0 report nothing after a stop, so compensation waits for the end of their lock.
   const worker = new Worker({
     baseUrl: engine.url,
     channels,
@@ -143,10 +116,8 @@ export async function effectsOf(program, { Worker }, engine, options = {}) {
     ...options,
   });
   for (const event of ['completed', 'failed', 'lock-lost']) {
-    worker.on(event, ({ task, reason }) => {
-      if (task.channel !== run.channel('pay')) return;
-      if (event === 'lock-lost') program.onLockLost?.(books, reason);
-      isPayOver = true;
+    worker.on(event, ({ task }) => {
+      if (task.channel === run.channel('pay')) isPayOver = true;
     });
   }
   await worker.start();
