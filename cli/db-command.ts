@@ -1,6 +1,5 @@
 import { Command, InvalidArgumentError } from 'commander';
 import { parseDuration } from '../base/iso8601.ts';
-import { formatRaisedNotice } from '../base/operate/format-notice.ts';
 import { loadSettings } from '../config/load.ts';
 import type { Settings } from '../config/settings.ts';
 import type { DatabaseReport, Migration, RekeyProgress, RekeyReport } from '../server/database-admin.ts';
@@ -11,7 +10,6 @@ export interface DbOptions {
   readonly maxWait?: number;
   readonly decrypt?: boolean;
   readonly dryRun?: boolean;
-  readonly raiseFormat?: boolean;
 }
 
 export function dbCommand(): Command {
@@ -26,9 +24,7 @@ export function dbCommand(): Command {
       duration,
     )
     .option('--raise-format', 'also switch to the newest format; refused while an older replica runs')
-    .action((options: DbOptions) =>
-      run(options, { lockWaitMs: options.maxWait ?? Infinity, raisesFormat: options.raiseFormat === true }),
-    );
+    .action((options: DbOptions) => run(options, { lockWaitMs: options.maxWait ?? Infinity }));
   const rekey = subcommand('rekey')
     .description(
       'Encrypt all stored payloads with the first key of sutra.encryption.keys. Replicas may keep running.',
@@ -133,11 +129,10 @@ function formatVersions({ versions }: DatabaseReport): string[] {
   return [`packages  ${activeCount} active and ${drainingCount} draining versions, which need ${heap}`];
 }
 
-function formatReplicas({ format: number, hasRaisedFormat, replicas, backfills }: DatabaseReport): string[] {
+function formatReplicas({ format: number, replicas, backfills }: DatabaseReport): string[] {
   if (number === null) return [];
   return [
     `format    ${number}`,
-    ...(hasRaisedFormat ? [`raised    ${formatRaisedNotice(number)}`] : []),
     ...replicas.map(({ description, format: known }) => {
       const warning = known < number ? ' (shut out: stop it)' : '';
       return `replica   ${description}, reads formats up to ${known}${warning}`;

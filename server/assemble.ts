@@ -39,7 +39,6 @@ import { createLostLockLoop } from '../engine/scheduler/lost-lock-loop.ts';
 import { createNoticeLoop, type NoticeLoop } from '../engine/scheduler/notice-loop.ts';
 import { OperationLoop } from '../engine/scheduler/operation-loop.ts';
 import { createOutageGraceLoop } from '../engine/scheduler/outage-grace-loop.ts';
-import { RandomStartWatch } from '../engine/scheduler/random-starts.ts';
 import { Retention } from '../engine/scheduler/retention.ts';
 import { createScheduleLoop } from '../engine/scheduler/schedule-loop.ts';
 import { SendLoop } from '../engine/scheduler/send-loop.ts';
@@ -51,7 +50,7 @@ import { createVacuumLoop } from '../engine/scheduler/vacuum-loop.ts';
 import { AUDIT_BACKFILL, linkOldEntries } from '../engine/store/audit/chain.ts';
 import { isDeploymentKnown } from '../engine/store/deployments.ts';
 import type { Database } from '../engine/store/driver/database.ts';
-import { migrations } from '../engine/store/migrate.ts';
+import { migrations } from '../engine/store/migration-list.ts';
 import { createMetrics } from '../engine/telemetry/metrics.ts';
 import type { Log, Meter } from '../engine/telemetry/observe.ts';
 import type { Tracer } from '../engine/telemetry/tracer.ts';
@@ -186,7 +185,6 @@ export function assembleParts(deps: EngineDeps): Parts {
     log,
     isReady,
     heldSince: deps.heldSince,
-    randomStarts: new RandomStartWatch({ database, registry, isHeld: deps.heldSince !== undefined, log }),
   };
   const operations = new OperationLoop({ ...services, takeStep: (row) => takeStep(services, row) });
   const registeredWorker = createRegisteredWorker(
@@ -255,7 +253,6 @@ function backgroundServices(
       service: createStalledSessionLoop(database, log),
       runsWhenHeld: true,
     },
-    { name: 'random-starts', phase: 'housekeeping', service: services.randomStarts, runsWhenHeld: true },
     { name: 'folder-watch', phase: 'producer', service: folderWatch(services, deployer) },
     { name: 'registered-worker', phase: 'worker', service: registeredWorker },
     { name: 'retention', phase: 'housekeeping', service: new Retention({ database, settings, log }) },

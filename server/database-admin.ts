@@ -6,17 +6,14 @@ import { processSecrets } from '../config/load.ts';
 import type { Settings } from '../config/settings.ts';
 import type { PackageModel } from '../definitions/model/package-model.ts';
 import { measureLiveVersions, type LiveVersions } from '../engine/deployments/version-heap.ts';
-import { givesRandomIds, replicaWarnings, restoreWarnings } from '../engine/scheduler/random-starts.ts';
 import { listLiveDeployments } from '../engine/store/deployments.ts';
 import { causeOf, codeOf, withServerReason } from '../engine/store/driver/connection-errors.ts';
 import type { Database } from '../engine/store/driver/database.ts';
-import { NEWEST_FORMAT } from '../engine/store/driver/session-settings.ts';
 import { readKeyState } from '../engine/store/encryption/key-state.ts';
 import { rekey, type RekeyOptions, type RekeyReport } from '../engine/store/encryption/rekey.ts';
 import { setAside, type SetAsideOptions } from '../engine/store/encryption/set-aside.ts';
 import { listBackfills, type PendingBackfill } from '../engine/store/format/backfills.ts';
-import { refreshFormat, requireFormat, watchFormat } from '../engine/store/format/format.ts';
-import { listOldReplicas } from '../engine/store/format/old-releases.ts';
+import { refreshFormat } from '../engine/store/format/format.ts';
 import { describeReplica, listReplicas, type Replica } from '../engine/store/format/replicas.ts';
 import { listMissingGrants, type MissingGrant } from '../engine/store/installation.ts';
 import { FORGET_CHANNEL_COUNTS } from '../engine/store/instances/channel-places.ts';
@@ -53,8 +50,6 @@ export interface DatabaseReport {
   readonly pending: readonly string[];
   /** The migrations that a later release has applied. */
   readonly later: readonly string[];
-  /** This call has raised the format. */
-  readonly hasRaisedFormat: boolean;
   /** The ids of the encryption keys that every replica needs. Null: migrations are pending. */
   readonly encryptionKeys: readonly string[] | null;
   /** Replicas may still write, or may have written, payloads that are not encrypted. */
@@ -74,7 +69,7 @@ export interface DatabaseReport {
   readonly restoredGuards?: readonly string[];
   /** The split that is under way, or else the last one. */
   readonly split?: SplitView;
-  /** They name the starts that a restore repeats under other keys, and the tenants whose old texts may show secrets. */
+  /** They name the tenants whose old texts may show secrets. */
   readonly warnings?: readonly string[];
 }
 
@@ -83,8 +78,6 @@ const MAX_SEQUENCE_ROWS = 5_000_000;
 
 export interface Migration {
   readonly lockWaitMs: number;
-  /** Raises the database's format number. Some optimisations need the newest format, but do not raise it themselves. */
-  readonly raisesFormat?: boolean;
 }
 
 /**
@@ -98,25 +91,14 @@ export async function administerDatabase(
   const log = withLevel(createLog(), logging.level);
   const database = await openDatabase({ dataDir, log, secrets: processSecrets(), ...datasource });
   try {
-    const {
-      applied = [],
-      hasRaisedFormat = false,
-      restored = [],
-    } = migration === null ? {} : await upgrade(database, migration, log);
+    const { applied = [], restored = [] } = migration === null ? {} : await upgrade(database, migration, log);
     const status = await readMigrationStatus(database);
     const isMigrated = status.pending.length === 0;
     const keys = isMigrated ? await readKeyState(database) : null;
-    const replicas = isMigrated
-      ? [...(await listOldReplicas(database)), ...(await listReplicas(database))]
-      : [];
+    const replicas = isMigrated ? await listReplicas(database) : [];
     const format = isMigrated ? await refreshFormat(database) : null;
-    const older = format !== null && givesRandomIds({ format }) ? replicas.filter(givesRandomIds) : [];
     const { warnings: unchecked = [], ...guards } = isMigrated ? await guardsAndSplit(database) : {};
-    const warnings = [
-      ...unchecked,
-      ...(isMigrated ? await oldTextsNotices(database) : []),
-      ...(hasRaisedFormat || older.length > 0 ? await keyWarnings(database, older, log) : []),
-    ];
+    const warnings = [...unchecked, ...(isMigrated ? await oldTextsNotices(database) : [])];
     return {
       kind: database.kind,
       database: database.kind === 'embedded' ? dataDir : status.database,
@@ -129,7 +111,6 @@ export async function administerDatabase(
       applied: applied.map(({ name }) => name),
       pending: status.pending.map(({ name }) => name),
       later: status.later,
-      hasRaisedFormat,
       encryptionKeys: keys?.needed.map(keyIdOf) ?? null,
       hasPlainPayloads: keys?.hasPlain ?? null,
       format,
@@ -168,28 +149,6 @@ async function guardsAndSplit(
   }
 }
 
-/**
- * Warns of the `older` replicas. Without any, the format has just risen, and a later hold no longer knows that one may have run.
- * A failure is only a warning too, because the rest of the report needs no right to read the packages.
- */
-async function keyWarnings(
-  database: Database,
-  older: readonly Replica[],
-  log: Log,
-): Promise<readonly string[]> {
-  try {
-    const models = await readActiveModels(database, log);
-    return await (older.length > 0
-      ? replicaWarnings(database, models, older)
-      : restoreWarnings(database, models));
-  } catch (error) {
-    const { message } = asError(withServerReason(error));
-    return [
-      `It is not known whether a restore would repeat starts of 0.7.0 under other idempotency keys: ${message}`,
-    ];
-  }
-}
-
 export async function readActiveModels(database: Database, log: Log): Promise<readonly PackageModel[]> {
   // The import is lazy, because most calls need no compiler.
   const { DeploymentRegistry } = await import('../engine/deployments/registry.ts');
@@ -198,18 +157,10 @@ export async function readActiveModels(database: Database, log: Log): Promise<re
   return (await Promise.all(active.map(({ id }) => registry.model(id)))).filter((model) => model !== null);
 }
 
-async function upgrade(database: Database, { lockWaitMs, raisesFormat }: Migration, log: Log) {
+async function upgrade(database: Database, { lockWaitMs }: Migration, log: Log) {
   const applied = await migrate(database, { log, lockWaitMs });
   await finishMigrations(database, { log, lockWaitMs });
-  const restored = await repairGuards(database, lockWaitMs);
-  // This is the command for which `by-command` waits.
-  watchFormat(database, 'on-use', log);
-  const hasRaisedFormat =
-    raisesFormat === true &&
-    (await database.transaction((transaction) =>
-      requireFormat(transaction, NEWEST_FORMAT, '--raise-format'),
-    ));
-  return { applied, hasRaisedFormat, restored };
+  return { applied, restored: await repairGuards(database, lockWaitMs) };
 }
 
 /** Adds the missing guards and returns them, and drops those of a split that has ended. */
@@ -270,7 +221,6 @@ async function withKeys<Result>(
         'SUTRA.STORE.MIGRATION_UNKNOWN',
         `a newer release has applied ${later.join(', ')}, so only that release knows every column with a payload`,
       );
-    watchFormat(database, datasource.raiseFormat, log);
     await migrate(database, { log });
     return await work(database, { keys: encryption.keys, log });
   } catch (error) {

@@ -16,14 +16,13 @@ import type { Database } from '../engine/store/driver/database.ts';
 import type { DatabasePassword } from '../engine/store/driver/pg-login.ts';
 import { EMBEDDED_NOTICE } from '../engine/store/embedded/database.ts';
 import { Keyring } from '../engine/store/encryption/keyring.ts';
-import { watchFormat, refreshFormat, requireFormat } from '../engine/store/format/format.ts';
+import { refreshFormat } from '../engine/store/format/format.ts';
 import { migrate } from '../engine/store/migrate.ts';
 import { openDatabase } from '../engine/store/open-database.ts';
 import { createLog, withLevel } from '../engine/telemetry/log.ts';
 import type { Log } from '../engine/telemetry/observe.ts';
 import { openTracer } from '../engine/telemetry/open-tracer.ts';
 import type { Tracer } from '../engine/telemetry/tracer.ts';
-import { servesAllClients } from './api/camunda/v8/answers.ts';
 import type { EditorHost } from './api/editor/editor-host.ts';
 import type { RequestHandler } from './api/http/mount.ts';
 import { assemble, type BackgroundService, type Components } from './assemble.ts';
@@ -94,19 +93,8 @@ export async function startEngine(given: GivenOptions): Promise<MountableEngine>
     options.database ?? (await openDatabase({ dataDir, log, secrets, databasePassword, ...datasource }));
   if (database.kind === 'embedded') log.warn('embedded-database', { notice: EMBEDDED_NOTICE });
   try {
-    watchFormat(database, datasource.raiseFormat, log);
     await migrate(database, { log });
     await refreshFormat(database);
-    // An older replica would not know the short keys that this one gives out.
-    if (options.settings.compat.camunda8 && servesAllClients(options.settings))
-      await database.transaction((transaction) =>
-        requireFormat(transaction, 5, `sutra.compat.edition: ${String(options.settings.compat.edition)}`),
-      );
-    // An older replica would hand out the tasks that this one keeps for their workers.
-    if (options.settings.externalTask.outageGraceMs > 0)
-      await database.transaction((transaction) =>
-        requireFormat(transaction, 7, 'sutra.external-task.outage-grace'),
-      );
     await new Keyring(database, options.settings.encryption.keys, log).load();
   } catch (error) {
     await database.close();

@@ -2,24 +2,21 @@
  * `sutra serve --hold` lets an operator inspect and repair a restored database before the engine acts on it.
  *
  * H1 A held replica starts no broker, and only the background services with `runsWhenHeld`. It refuses senders and workers.
- * H2 Held replicas and others do not run together. Whichever comes second does not start. An older release or a replica that was
- *    frozen does not ask, so the held one then stops, rather than promise a standstill that is over.
+ * H2 Held replicas and others do not run together. Whichever comes second does not start. A replica that was frozen does not
+ *    ask, so the held one then stops, rather than promise a standstill that is over.
  * H3 A backup has the heartbeats of its time. So a replica counts as live only once it is seen to record another.
- * H4 The hold needs no format, so the way back to an earlier release stays open.
  */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { EngineError } from '../base/engine-error.ts';
 import { WakeLoop } from '../base/wake-loop.ts';
 import type { Service } from '../engine/ports/service.ts';
 import { errorLabel, isOutage } from '../engine/scheduler/refusal.ts';
 import type { Database } from '../engine/store/driver/database.ts';
-import { findOldReplicas } from '../engine/store/format/old-releases.ts';
 import {
   ALIVE_MS,
   describeReplica,
   HEARTBEAT_MS,
   listReplicasByHold,
-  type ListedReplica,
+  waitForHeartbeat,
   type Replica,
 } from '../engine/store/format/replicas.ts';
 import { readTurnTime } from '../engine/store/instances/inbox.ts';
@@ -28,7 +25,6 @@ import type { Log } from '../engine/telemetry/observe.ts';
 import { CHANNEL_ROUTE_PATH } from './api/http/channel-route.ts';
 import type { Call, Route } from './api/http/route.ts';
 
-const PROBE_INTERVAL_MS = 250;
 const HELD_NOTICE =
   'The engine is held: it serves only operators, and does nothing by itself. To end the hold, start it without --hold';
 const REPEATS_NOTICE =
@@ -46,24 +42,17 @@ export async function beginHold(database: Database, log: Log): Promise<Date> {
 /** @throws EngineError SUTRA.STORE.HOLD_CONFLICT if a replica of the other kind is live (H2, H3) */
 export async function requireSameHold(database: Database, isHeld: boolean, log: Log): Promise<void> {
   if (database.kind === 'embedded') return;
-  const withoutHeartbeats = isHeld ? await findOldReplicas(database, () => true) : [];
-  if (withoutHeartbeats.length > 0) throw conflict(isHeld, withoutHeartbeats);
-  let others = await listReplicasByHold(database, !isHeld);
-  if (others.length > 0)
-    log.warn('hold.waiting', { replicas: others.map(describeReplica), notice: WAITING_NOTICE });
-  // A heartbeat from another server's clock may lie in the future, so the wait has a limit of its own.
-  const endsAt = performance.now() + ALIVE_MS;
-  while (others.length > 0 && performance.now() < endsAt) {
-    await sleep(PROBE_INTERVAL_MS);
-    const before = others;
-    others = await listReplicasByHold(database, !isHeld);
-    if (hasNewHeartbeat(before, others)) throw conflict(isHeld, others);
-  }
+  const listOthers = (): Promise<readonly Replica[]> => listReplicasByHold(database, !isHeld);
+  const seen = await listOthers();
+  if (seen.length > 0)
+    log.warn('hold.waiting', { replicas: seen.map(describeReplica), notice: WAITING_NOTICE });
+  const live = await waitForHeartbeat(seen, listOthers);
+  if (live.length > 0) throw conflict(isHeld, live);
 }
 
 /** @param onBroken called when a replica that is not held turns out to be live */
 export function createHoldWatch(database: Database, onBroken: () => void, log: Log): Service {
-  let others: readonly ListedReplica[] = [];
+  let others: readonly Replica[] = [];
   return new WakeLoop({
     firstDelayMs: 0,
     pass: async () => {
@@ -91,7 +80,7 @@ export function refuseWhileHeld(route: Route, call: Call): void {
   );
 }
 
-function hasNewHeartbeat(before: readonly ListedReplica[], after: readonly ListedReplica[]): boolean {
+function hasNewHeartbeat(before: readonly Replica[], after: readonly Replica[]): boolean {
   return after.some(({ id, seenAt }) => before.some((each) => each.id === id && each.seenAt < seenAt));
 }
 

@@ -6,7 +6,6 @@ import { DEPLOYMENTS_CHANGED } from '../engine/deployments/deployer.ts';
 import { withServerReason } from '../engine/store/driver/connection-errors.ts';
 import type { Database } from '../engine/store/driver/database.ts';
 import { currentUrl } from '../engine/store/driver/pg-login.ts';
-import { watchFormat } from '../engine/store/format/format.ts';
 import { openDatabase, type OpenDatabaseOptions } from '../engine/store/open-database.ts';
 import { abortSplit } from '../engine/store/split/abort.ts';
 import { beginSplit } from '../engine/store/split/begin.ts';
@@ -94,7 +93,6 @@ async function withDatabase<Result>(
   const log = withLevel(createLog(), logging.level);
   const database = await openSide({ ...datasource, dataDir, log, url }, flag);
   try {
-    watchFormat(database, datasource.raiseFormat, log);
     return await work(database, log);
   } catch (error) {
     throw withServerReason(error);

@@ -7,7 +7,6 @@ import { taskState } from './columns.ts';
 import {
   count,
   note,
-  noteWarnings,
   operateCommand,
   print,
   printJson,
@@ -238,7 +237,6 @@ export function holdCommand(): Command {
         }
         print(formatHold(hold, client.nowMs, terminalWidth()));
         for (const line of holdAdvice(hold)) note(line);
-        noteWarnings(hold);
       }),
     );
 }

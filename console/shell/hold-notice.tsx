@@ -23,7 +23,7 @@ const KINDS = [
 export function HoldNotice() {
   const { data } = useApi<Hold>(useCan('read') ? '/sutra/hold' : null);
   if (data?.isHeld === false) return null;
-  const { overdue, timers = [], repeats, warnings = [] } = data ?? {};
+  const { overdue, timers = [], repeats } = data ?? {};
   return (
     <Notice tone="warn">
       <strong>The engine is held</strong>
@@ -37,9 +37,6 @@ export function HoldNotice() {
           not counted.
         </p>
       )}
-      {warnings.map((warning) => (
-        <p key={warning}>{warning}.</p>
-      ))}
       {overdue && timers.length > 0 && (
         // The key closes the list when a link has opened its instance.
         <details key={location.pathname}>

@@ -5,8 +5,6 @@
  */
 export const advisoryLocks = {
   migrations: '1937077345, 1',
-  /** Every LISTEN connection holds it shared, except those of old releases (`format/old-releases.ts`). */
-  listeners: '1937077345, 2',
   tenant: (tenant: string): string => `1937077346, hashtext(${tenant})`,
   module: (tenant: string, module: string): string =>
     `1937077346, hashtext(${tenant} || chr(31) || ${module})`,

@@ -32,7 +32,6 @@ import type { Replays } from '../../engine/runs/replay.ts';
 import type { RunChannels } from '../../engine/runs/run-channels.ts';
 import type { Runs } from '../../engine/runs/runs.ts';
 import type { Schedules } from '../../engine/runs/schedules.ts';
-import type { RandomStartWatch } from '../../engine/scheduler/random-starts.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
 import type { Metrics } from '../../engine/telemetry/metrics.ts';
 import type { Log } from '../../engine/telemetry/observe.ts';
@@ -100,5 +99,4 @@ export interface Services {
   readonly isReady: () => boolean;
   /** Under `sutra serve --hold`, this is the database's time at the start. */
   readonly heldSince?: Date | undefined;
-  readonly randomStarts: RandomStartWatch;
 }

@@ -3,10 +3,9 @@ import { it } from 'node:test';
 import { advisoryLocks } from '../../engine/store/advisory-locks.ts';
 import { findStatements } from '../engine/store/store-statements.ts';
 
-/** Replicas of 0.5.0 take these locks. */
+/** The next release takes these locks beside this one, and so do functions of released migrations. */
 const RELEASED = {
   migrations: '1937077345, 1',
-  listeners: '1937077345, 2',
   tenant: '1937077346, hashtext(a)',
   module: '1937077346, hashtext(a || chr(31) || b)',
   channelPlaces: '1937077351, hashtext(a)',

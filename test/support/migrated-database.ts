@@ -11,7 +11,8 @@ import { fileURLToPath } from 'node:url';
 import { openEmbeddedDatabase } from '../../engine/store/embedded/database.ts';
 import { lockDirectory } from '../../engine/store/embedded/directory-lock.ts';
 import { dumpMigratedDatabase } from '../../engine/store/embedded/scratch-database.ts';
-import { checksumOf, migrations } from '../../engine/store/migrate.ts';
+import { checksumOf } from '../../engine/store/migrate.ts';
+import { migrations } from '../../engine/store/migration-list.ts';
 
 const cacheDirectory = fileURLToPath(new URL('../../.cache/test-database/', import.meta.url));
 /** Another test process may be making it on a slow machine. */

@@ -380,9 +380,7 @@ export const tables = {
   encryption: { notSearched: ENGINE_STATE, tenancy: 'shared' },
   encryption_guard: { notSearched: ENGINE_STATE, tenancy: 'shared', isUnfenced: true },
   key_watch: { notSearched: ENGINE_STATE, tenancy: { stage: 'rest' } },
-  old_release: { notSearched: ENGINE_STATE, tenancy: 'shared' },
-  // A heartbeat writes it when it forgets a replica of an earlier release.
-  old_text: { notSearched: ENGINE_STATE, tenancy: { stage: 'rest' }, isUnfenced: true },
+  old_text: { notSearched: ENGINE_STATE, tenancy: { stage: 'rest' } },
   outage_grace: { notSearched: ENGINE_STATE, tenancy: 'shared' },
   principal_revision: { notSearched: ENGINE_STATE, tenancy: 'shared' },
   purge_progress: { notSearched: ENGINE_STATE, tenancy: 'shared' },

@@ -84,8 +84,7 @@ export class PgListener {
   async #listenOn(client: pg.Client, channel: string): Promise<void> {
     if (this.#listened.has(channel)) return;
     this.#listened.add(channel);
-    // Without the SQL comment, a replica of release 0.2.0 would mistake this replica for one of 0.1.0.
-    await this.#send(client, `LISTEN ${quoteIdentifier(channel)} /* sutra */`);
+    await this.#send(client, `LISTEN ${quoteIdentifier(channel)}`);
   }
 
   async #send(client: pg.Client, text: string): Promise<void> {

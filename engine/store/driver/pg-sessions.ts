@@ -11,7 +11,6 @@ import pg from 'pg';
 import type { DatabaseHost } from '../../../base/database-url.ts';
 import { within } from '../../../base/within.ts';
 import type { Log } from '../../telemetry/observe.ts';
-import { advisoryLocks } from '../advisory-locks.ts';
 import { codeOf } from './connection-errors.ts';
 import { PgConnector, type Connected, type ServerFacts } from './pg-connector.ts';
 import { findInstallation, findSchema } from './pg-schema.ts';
@@ -103,7 +102,6 @@ export class PgSessions {
     let isKept = false;
     try {
       const isListening = await this.#isKept(connected);
-      if (isListening) await client.query(`SELECT pg_advisory_lock_shared(${advisoryLocks.listeners})`);
       if (isListening && facts.version >= 140_000) await client.query('SET idle_session_timeout = 0');
       if (isListening && !connected.hasPooler)
         await client.query(SET_SETTINGS.text, [

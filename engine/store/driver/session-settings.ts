@@ -2,7 +2,7 @@
 import type { Statement } from './database.ts';
 
 /** The newest format of the database that this build reads and writes (`../format/format.ts`). */
-export const NEWEST_FORMAT = 8;
+export const NEWEST_FORMAT = 9;
 
 /** The meaning of statements and the form of results depend on these, so nothing overrides them. Names are in lower case. */
 export const requiredSettings: Readonly<Record<string, string>> = {
@@ -51,6 +51,9 @@ export const IDLE_SETTING = 'idle_in_transaction_session_timeout';
 
 /** The session's encryption keys, which the guard of the payload tables checks. */
 export const KEYS_SETTING = 'sutra.encryption_keys';
+
+/** A transaction in which this is `on` passes the fence of a split. */
+export const SPLITTING_SETTING = 'sutra.splitting';
 
 /** Changes session settings. The parameters are their names, their values, and whether they end with the transaction. */
 export const SET_SETTINGS: Statement = {

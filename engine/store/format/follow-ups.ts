@@ -1,16 +1,14 @@
 /**
- * The work that follows a migration's commit, because inside its transaction it would hold up the running replicas: building
- * indexes on large tables, and guarding many tables against the writes of older replicas.
+ * Builds a migration's indexes on large tables after its commit, because inside its transaction they would keep the replicas waiting.
  *
  * U1 The migration leaves a row with its name in the table `backfill`. Any replica or `sutra db migrate` finishes the work.
  * U2 What remains is read from the server's catalogue, so a kill at any moment loses nothing.
- * U3 No step holds more than one table, and an index is built while the table takes writes.
+ * U3 An index is built while its table takes writes.
  */
 import pg from 'pg';
 import type { Log } from '../../telemetry/observe.ts';
 import { causeOf, codeOf } from '../driver/connection-errors.ts';
 import type { Connection, Database, Statement } from '../driver/database.ts';
-import { SET_SETTINGS } from '../driver/session-settings.ts';
 
 export interface FollowUp {
   readonly name: string;
@@ -18,15 +16,10 @@ export interface FollowUp {
   readonly indexes?: Readonly<Record<string, string>>;
   /** These indexes are dropped once all of `indexes` are built. */
   readonly replacedIndexes?: readonly string[];
-  /** These tables refuse the writes of replicas that do not know the format, once the database has it (migration 25). */
-  readonly guards?: { readonly format: number; readonly tables: readonly string[] };
 }
 
 /** `busy`: another session holds a table or builds an index. `denied`: the role does not own the tables. */
 export type FollowUpOutcome = 'done' | 'busy' | 'denied';
-
-/** Requests queue behind a waiting guard, so it soon gives up and comes back later. */
-const GUARD_LOCK_MS = 200;
 
 /** The SQLSTATEs lock_not_available, deadlock_detected, and the two with which the later of two equal indexes is refused. */
 const BUSY = new Set(['55P03', '40P01', '42P07', '23505']);
@@ -44,24 +37,6 @@ export const END_FOLLOW_UP: Statement = {
   text: `
 DELETE FROM backfill
 WHERE name = $1::text`,
-};
-
-/** A table that a later release has guarded already is left alone. */
-export const LIST_UNGUARDED_TABLES: Statement = {
-  name: 'list_unguarded_tables',
-  text: `
-SELECT t.name
-FROM unnest($2::text[]) AS t (name)
-WHERE NOT EXISTS (
-  SELECT FROM pg_trigger
-  WHERE tgrelid = to_regclass(t.name)
-    AND tgname = 'check_format'
-    AND substring(pg_get_triggerdef(oid) FROM 'DISTINCT FROM ''([0-9]+)''')::integer >= $1::integer)`,
-};
-
-export const GUARD_WRITES: Statement = {
-  name: 'guard_writes',
-  text: 'SELECT guard_writes($1::integer, $2::text[])::text',
 };
 
 /** An index that is not valid is either being built, or was left by a build that failed. Other roles' builds show no table. */
@@ -87,24 +62,18 @@ interface IndexState {
 /** Does the work inside the migration's own transaction. That suits a database which no other replica uses. */
 export async function followUpAtOnce(
   transaction: Connection,
-  { indexes = {}, replacedIndexes = [], guards }: FollowUp,
-  isNewDatabase: boolean,
+  { indexes = {}, replacedIndexes = [] }: FollowUp,
 ): Promise<void> {
   const statements = [
     ...Object.entries(indexes).map(([name, definition]) => `CREATE INDEX ${name} ON ${definition}`),
     ...replacedIndexes.map((name) => `DROP INDEX ${name}`),
   ].map((text): Statement => ({ name: '', text, isLong: true }));
   for (const statement of statements) await transaction.run(statement, []);
-  if (guards !== undefined && !isNewDatabase)
-    await transaction.run(GUARD_WRITES, [guards.format, guards.tables]);
 }
 
 /** Leaves the work for `finishFollowUp`. Call it in the migration's transaction. */
-export async function followUpLater(
-  transaction: Connection,
-  { name, indexes, guards }: FollowUp,
-): Promise<void> {
-  if (indexes !== undefined || guards !== undefined) await transaction.run(ADD_FOLLOW_UP, [name]);
+export async function followUpLater(transaction: Connection, { name, indexes }: FollowUp): Promise<void> {
+  if (indexes !== undefined) await transaction.run(ADD_FOLLOW_UP, [name]);
 }
 
 /** Does as much of the work as is possible now. */
@@ -115,7 +84,6 @@ export async function finishFollowUp(
   signal: AbortSignal,
 ): Promise<FollowUpOutcome> {
   try {
-    if (followUp.guards !== undefined) await guardTables(database, followUp.guards);
     const drops = (followUp.replacedIndexes ?? []).map((name) => [name, null] as const);
     for (const change of [...Object.entries(followUp.indexes ?? {}), ...drops]) {
       const outcome = await changeIndex(database, change, log, signal);
@@ -129,18 +97,6 @@ export async function finishFollowUp(
   }
   await database.run(END_FOLLOW_UP, [followUp.name]);
   return 'done';
-}
-
-async function guardTables(
-  database: Database,
-  { format, tables }: NonNullable<FollowUp['guards']>,
-): Promise<void> {
-  for (const { name } of await database.run<{ name: string }>(LIST_UNGUARDED_TABLES, [format, tables])) {
-    await database.transaction(async (transaction) => {
-      await transaction.run(SET_SETTINGS, [['lock_timeout'], [String(GUARD_LOCK_MS)], true]);
-      await transaction.run(GUARD_WRITES, [format, [name]]);
-    });
-  }
 }
 
 /** Builds an index, or drops it if there is no definition. */

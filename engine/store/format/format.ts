@@ -17,7 +17,6 @@ import * as format6 from '../migrations/0054-format-6.ts';
 import * as format7 from '../migrations/0060-format-7.ts';
 import * as format8 from '../migrations/0070-format-8.ts';
 import { listBackfills } from './backfills.ts';
-import { findOldReplicas } from './old-releases.ts';
 import { describeReplica, listReplicas, type Replica } from './replicas.ts';
 
 /**
@@ -31,7 +30,7 @@ import { describeReplica, listReplicas, type Replica } from './replicas.ts';
  * 7. Release 0.7.0: a key, an option or a setting of that release.
  * 8. Release 0.8.0: packages of edition 6, and a key or an option of that release.
  */
-export type Format = 1 | 2 | 3 | 4 | 5 | 6 | 7 | typeof NEWEST_FORMAT;
+export type Format = 1 | 2 | 3 | 4 | 5 | 6 | 7 | 8 | typeof NEWEST_FORMAT;
 
 /** These migrations guard their tables only after their commit (F3). */
 const GUARDING_MIGRATIONS = [format5, format6, format7, format8];
@@ -56,6 +55,11 @@ UPDATE database_format
 SET number = $1::integer
 WHERE number < $1::integer
 RETURNING number`,
+};
+
+export const GUARD_WRITES: Statement = {
+  name: 'guard_writes',
+  text: 'SELECT guard_writes($1::integer, $2::text[])::text',
 };
 
 export async function readFormat(connection: Connection): Promise<number> {
@@ -115,6 +119,16 @@ export async function requireFormat(
   return (await mustRaiseFormat(transaction, format, feature)) && raiseFormat(transaction, format, feature);
 }
 
+/**
+ * Call this in the transaction that stores something which the previous release would mishandle. It raises the database's format
+ * to this release's, which ends the way back.
+ * @param feature the name for operators, such as `a new package`
+ * @throws EngineError SUTRA.STORE.OLD_REPLICA_RUNNING while a replica of the previous release is alive
+ */
+export async function requireCurrent(transaction: Connection, feature: string): Promise<void> {
+  await requireFormat(transaction, NEWEST_FORMAT, feature);
+}
+
 /** Use this for a frequent write of one statement. It costs a transaction only until the database has the format. */
 export function withFormat<Result>(
   database: Database,
@@ -156,10 +170,7 @@ export async function mustRaiseFormat(
       { attributes: { feature, format } },
     );
   const isTooOld = (replica: Replica): boolean => replica.format >= current && replica.format < format;
-  const replicas = [
-    ...(await listReplicas(connection)).filter(isTooOld),
-    ...(await findOldReplicas(connection, isTooOld)),
-  ].map(describeReplica);
+  const replicas = (await listReplicas(connection)).filter(isTooOld).map(describeReplica);
   if (replicas.length === 0) return true;
   throw new EngineError(
     'SUTRA.STORE.OLD_REPLICA_RUNNING',

@@ -1,4 +1,5 @@
 /** Tracks the replicas that use the database by their heartbeats. */
+import { setTimeout as sleep } from 'node:timers/promises';
 import { noteDatabaseTime } from '../../../base/database-time.ts';
 import type { Connection, Statement } from '../driver/database.ts';
 import { returningNothing, returningRows } from '../driver/returning.ts';
@@ -9,21 +10,20 @@ const MISSED_BEATS = 4;
 export const ALIVE_MS = HEARTBEAT_MS * MISSED_BEATS;
 const IS_ALIVE = `seen_at > clock_timestamp() - interval '${ALIVE_MS} milliseconds'`;
 
+const PROBE_INTERVAL_MS = 250;
+
 export interface Replica {
+  readonly id: string;
   readonly release: string;
   /** The newest database format that the replica can read. */
   readonly format: number;
-  /** The host is null if it is unknown or a Unix socket. */
-  readonly host: string | null;
-  /** This is the replica's process on that host, or null if its release does not report it. */
-  readonly pid: number | null;
-  /** A release without heartbeats is known by its session in `pg_stat_activity`, if it keeps one. */
-  readonly sessionPid: number | null;
+  readonly host: string;
+  /** This is the replica's process on that host. */
+  readonly pid: number;
   readonly seenAt: Date;
 }
 
-export interface Heartbeat extends Pick<Replica, 'release' | 'format' | 'host' | 'pid'> {
-  readonly id: string;
+export interface Heartbeat extends Omit<Replica, 'seenAt'> {
   /** The replica was started with `--hold`. */
   readonly isHeld?: boolean;
 }
@@ -62,7 +62,7 @@ export const forgetReplica = returningNothing<[id: string]>(FORGET_REPLICA);
 export const LIST_REPLICAS: Statement = {
   name: 'list_replicas',
   text: `
-SELECT release, format, host, pid, NULL::integer AS "sessionPid", seen_at AS "seenAt"
+SELECT id, release, format, host, pid, seen_at AS "seenAt"
 FROM replica
 WHERE ${IS_ALIVE}
 ORDER BY host, pid`,
@@ -74,19 +74,41 @@ export const listReplicas = returningRows<Replica>(LIST_REPLICAS);
 export const LIST_REPLICAS_BY_HOLD: Statement = {
   name: 'list_replicas_by_hold',
   text: `
-SELECT id, release, format, host, pid, NULL::integer AS "sessionPid", seen_at AS "seenAt"
+SELECT id, release, format, host, pid, seen_at AS "seenAt"
 FROM replica
 WHERE ${IS_ALIVE} AND is_held = $1::boolean
 ORDER BY host, pid`,
 };
 
-export type ListedReplica = Replica & Pick<Heartbeat, 'id'>;
+export const listReplicasByHold = returningRows<Replica, [isHeld: boolean]>(LIST_REPLICAS_BY_HOLD);
 
-export const listReplicasByHold = returningRows<ListedReplica, [isHeld: boolean]>(LIST_REPLICAS_BY_HOLD);
+/** Tells whether the replica has recorded a heartbeat since `before` was listed. */
+export function isNewHeartbeat({ id, seenAt }: Replica, before: readonly Replica[]): boolean {
+  return !before.some((each) => each.id === id && each.seenAt >= seenAt);
+}
 
-/** Returns a string such as `0.3.0 on web-1 (pid 7)`. */
-export function describeReplica({ release, host, pid, sessionPid }: Replica): string {
-  const where = host === null ? release : `${release} on ${host}`;
-  if (pid !== null) return `${where} (pid ${pid})`;
-  return `${where} (${sessionPid === null ? 'it has just written' : `pid ${sessionPid} in pg_stat_activity`})`;
+/**
+ * Waits until one of the replicas records another heartbeat, or all count as dead. A single heartbeat proves nothing, because a
+ * backup has those of its time, and a replica that was killed leaves its last.
+ * @param seen the result of `list` just now
+ * @returns the listed replicas if one is alive, and otherwise none
+ */
+export async function waitForHeartbeat(
+  seen: readonly Replica[],
+  list: () => Promise<readonly Replica[]>,
+): Promise<readonly Replica[]> {
+  // A heartbeat from another server's clock may lie in the future, so the wait has a limit of its own.
+  const endsAt = performance.now() + ALIVE_MS;
+  let listed = seen;
+  while (listed.length > 0 && performance.now() < endsAt) {
+    await sleep(PROBE_INTERVAL_MS);
+    listed = await list();
+    if (listed.some((replica) => isNewHeartbeat(replica, seen))) return listed;
+  }
+  return [];
+}
+
+/** Returns a string such as `0.9.0 on web-1 (pid 7)`. */
+export function describeReplica({ release, host, pid }: Replica): string {
+  return `${release} on ${host} (pid ${pid})`;
 }

@@ -6,9 +6,9 @@ import { PAYLOAD_TABLES } from '../catalogue/selections.ts';
 import type { Connection, Database, Statement } from '../driver/database.ts';
 import { returningOne, returningRows } from '../driver/returning.ts';
 import { GUARD_TABLE } from '../encryption/key-state.ts';
-import { GUARD_WRITES } from '../format/follow-ups.ts';
-import * as newestFormat from '../migrations/0070-format-8.ts';
+import { GUARD_WRITES } from '../format/format.ts';
 import { triggers as countTriggers } from '../migrations/0091-channel-counts.ts';
+import * as newestFormat from '../migrations/0094-format-9.ts';
 import { GUARDS } from '../removal/plan.ts';
 import { withShortWaits, type Patience } from '../short-waits.ts';
 import { FENCE_TRIGGERS } from '../split/fence.ts';
@@ -87,7 +87,7 @@ export const FENCE_GUARDS: readonly Guard[] = FENCE_TRIGGERS.map(({ table, trigg
 interface Needs {
   readonly hasRemovals: boolean;
   readonly encryptedTables: readonly string[];
-  /** An earlier release has used the database, and the migration's follow-up has guarded its tables. */
+  /** An earlier release has used the database. */
   readonly hasFormatGuards: boolean;
   readonly isSplitting: boolean;
 }
@@ -99,7 +99,7 @@ export const READ_GUARD_NEEDS: Statement = {
 SELECT EXISTS (SELECT FROM tenant_guard) OR EXISTS (SELECT FROM removed_tenant) AS "hasRemovals",
   ARRAY(SELECT table_name FROM encryption_guard) AS "encryptedTables",
   (SELECT min(applied_at) <> max(applied_at) FROM schema_migration WHERE version IN (1, ${newestFormat.version}))
-    AND NOT EXISTS (SELECT FROM backfill WHERE name = '${newestFormat.name}') AS "hasFormatGuards",
+    AS "hasFormatGuards",
   EXISTS (SELECT FROM split WHERE ended_at IS NULL) AS "isSplitting"`,
 };
 

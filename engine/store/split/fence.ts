@@ -1,7 +1,7 @@
 /** The triggers with which a database refuses work during a split, and the transactions that pass them. */
 import { tableNamesWith } from '../catalogue/selections.ts';
 import type { Database, Statement } from '../driver/database.ts';
-import { KEYS_SETTING, SET_SETTINGS } from '../driver/session-settings.ts';
+import { KEYS_SETTING, SET_SETTINGS, SPLITTING_SETTING } from '../driver/session-settings.ts';
 import { withShortWaits, type Patience } from '../short-waits.ts';
 
 function fenceTrigger(table: string, trigger: string, events: string, argument: string) {
@@ -20,7 +20,7 @@ export const FENCE_TRIGGERS = [
  * A split's transactions need no encryption keys, because they write no payload. Their commits are durable whatever the server's
  * setting, because each side acts on the other's.
  */
-const PASSING = { 'sutra.splitting': 'on', [KEYS_SETTING]: 'any', synchronous_commit: 'on' };
+const PASSING = { [SPLITTING_SETTING]: 'on', [KEYS_SETTING]: 'any', synchronous_commit: 'on' };
 
 /** Returns a view of the database whose transactions pass the fence. */
 export function pastFence(database: Database): Pick<Database, 'transaction'> {

@@ -14,16 +14,16 @@ import { READ_CHUNK_BYTES } from '../instances/values.ts';
 export interface OldTexts {
   readonly tenant: string;
   readonly writtenBefore: Date;
-  /** No older replica runs, and the backfill has seen all that the last one has left in open tasks and deliveries. */
+  /** The backfill has seen all that the earlier release has left in open tasks and deliveries. */
   readonly isFinal: boolean;
 }
 
-/** Scans the tables, which have at most a row for each tenant, replica and backfill. A pass has begun a minute after its `since`. */
+/** Scans the tables, which have at most a row for each tenant and backfill. A pass has begun a minute after its `since`. */
 export const LIST_OLD_TEXTS: Statement = {
   name: 'list_old_texts',
   text: `
-SELECT tenant, written_before AS "writtenBefore", NOT EXISTS (SELECT FROM replica WHERE format < 8)
-  AND NOT EXISTS (SELECT FROM backfill WHERE name = 'request-secrets' AND since + interval '1 minute' < written_before) AS "isFinal"
+SELECT tenant, written_before AS "writtenBefore",
+  NOT EXISTS (SELECT FROM backfill WHERE name = 'request-secrets' AND since + interval '1 minute' < written_before) AS "isFinal"
 FROM old_text
 ORDER BY tenant`,
 };

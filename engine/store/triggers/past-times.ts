@@ -26,7 +26,7 @@ export const READ_PAST_TIME = {
   name: 'read_past_time',
   text: `
 SELECT asked.at > now() AS "isFuture",
-  f.number < 8 OR (asked.at <= f.format_8_at) IS TRUE AS "isBeforeRecords",
+  (asked.at <= f.format_8_at) IS TRUE AS "isBeforeRecords",
   (asked.at <= f.held_at) IS TRUE AS "isBeforeHold",
   EXISTS (
     SELECT FROM forgotten_time AS t

@@ -49,17 +49,17 @@ export const timerStartRoutes: readonly RestRoute[] = [
     query: { ...q.filters(lists.timerStarts), ...q.paging() },
     answers: { 200: jsonDoc('A page of timer starts.', 'TimerStartPage') },
     handle: async ({ scope, query: { limit, cursor, skipping, ...filter } }, services) => {
-      const { database, starts, randomStarts } = services;
+      const { database, starts } = services;
       const [after = ''] = cursor === null ? [] : decodeCursor(LIST, cursor, [/./]);
       const later = starts.timerStarts(filter, scope).filter((start) => sortKey(start) > after);
       const remaining = (await withBlockers(database, later))
         .filter(({ skippedCount }) => skipping === null || skipping === skippedCount > 0)
         .toSorted((one, other) => (sortKey(one) < sortKey(other) ? -1 : 1));
       const last = remaining.length > limit ? remaining[limit - 1] : undefined;
-      const warnings = [
-        ...(await randomStarts.holdWarnings(scope)),
-        ...(await checkStepName(services, scope, filter, { kind: 'work', hasMatches: later.length > 0 })),
-      ];
+      const warnings = await checkStepName(services, scope, filter, {
+        kind: 'work',
+        hasMatches: later.length > 0,
+      });
       return jsonAnswer(200, {
         timerStarts: await withNextTimes(database, remaining.slice(0, limit)),
         nextCursor: last === undefined ? null : encodeCursor(LIST, [sortKey(last)]),

@@ -1,11 +1,11 @@
-/** A migration's indexes and guards follow its commit, beside running replicas. */
+/** A migration's indexes follow its commit, beside running replicas. */
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import pg from 'pg';
 import { createFollowUpLoop } from '../../../engine/scheduler/backfill-loop.ts';
 import { listBackfills } from '../../../engine/store/format/backfills.ts';
-import { requireFormat } from '../../../engine/store/format/format.ts';
-import { finishMigrations, migrate, migrations } from '../../../engine/store/migrate.ts';
+import { finishMigrations, migrate } from '../../../engine/store/migrate.ts';
+import { migrations } from '../../../engine/store/migration-list.ts';
 import { silentLog } from '../../../engine/telemetry/observe.ts';
 import { postgresqlOnly } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
@@ -51,10 +51,6 @@ for (const target of postgresqlOnly())
     };
     /** A concurrent build waits for every transaction that may write to its table. */
     const holdUpBuilds = () => other.query('BEGIN; LOCK TABLE instance IN ROW EXCLUSIVE MODE');
-    const goBackToRelease4 = async () => {
-      await database.knex.raw('DROP SCHEMA public CASCADE; CREATE SCHEMA public');
-      await migrate(database, { migrations: migrations.slice(0, 44) });
-    };
 
     it('builds an index while the table takes orders, once for two replicas', async (t) => {
       await holdUpBuilds();
@@ -90,59 +86,5 @@ for (const target of postgresqlOnly())
         [await validity(), await validity('instance_replaced'), await listBackfills(database)],
         [true, undefined, []],
       );
-    });
-
-    it('upgrades from 0.4.0 while another session reads the tables that no migration changes', async () => {
-      await other.query('DROP INDEX instance_replaced');
-      const schema = await describeSchema(database);
-      await goBackToRelease4();
-      await other.query(
-        'BEGIN; LOCK TABLE history, signal_wait, timer, data_record, principal_key IN ACCESS SHARE MODE',
-      );
-      await migrate(database, { lockWaitMs: 1_000 });
-      await other.query('COMMIT');
-      await finishMigrations(database);
-      const withoutGuards = (await describeSchema(database)).replaceAll(/^trigger .*check_format.*\n/gm, '');
-      assert.equal(withoutGuards, schema);
-    });
-
-    const raise = (format = 5) =>
-      database.transaction((transaction) => requireFormat(transaction, format, 'a feature'));
-
-    it('lets the format rise right after the migration', async () => {
-      await goBackToRelease4();
-      await migrate(database);
-      assert.equal(await raise(), true);
-    });
-
-    it('keeps format 6 waiting for its own guards, but not format 5', async () => {
-      await goBackToRelease4();
-      await migrate(database, { migrations: migrations.slice(0, 53) });
-      await other.query('BEGIN; LOCK TABLE waiting_message IN ROW EXCLUSIVE MODE');
-      await migrate(database);
-      await assert.rejects(raise(6), { code: 'SUTRA.STORE.FORMAT_TOO_LOW', message: /0054-format-6/ });
-      assert.equal(await raise(5), true);
-      await other.query('ROLLBACK');
-      await finishMigrations(database);
-      await other.query('SET sutra.format = 5; DELETE FROM waiting_message');
-      assert.equal(await raise(6), true);
-      await assert.rejects(other.query('DELETE FROM waiting_message'), /it knows format 5/);
-    });
-
-    it('has a new replica guard the tables before format 5, so that one of 0.4.0 cannot write under it', async (t) => {
-      await goBackToRelease4();
-      await other.query('BEGIN; LOCK TABLE waiting_message IN ROW EXCLUSIVE MODE');
-      await migrate(database);
-      await assert.rejects(raise(), { code: 'SUTRA.STORE.FORMAT_TOO_LOW', message: /0045-format-5/ });
-      await other.query('ROLLBACK');
-      const engine = await TestEngine.start({ database: await store.open() });
-      t.after(() => engine.stop());
-      await eventually(async () => (await listBackfills(database)).length === 0);
-      await other.query('SET sutra.format = 4; DELETE FROM timer');
-      assert.equal(await raise(), true);
-      for (const table of ['instance', 'external_task', 'waiting_message'])
-        await assert.rejects(other.query(`DELETE FROM ${table}`), /may no longer write: it knows format 4/);
-      await runOrder(engine);
-      await engine.stop();
     });
   });

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import { openPgDatabase } from '../../../engine/store/driver/pg-database.ts';
-import { migrate, migrations, type MigrateOptions } from '../../../engine/store/migrate.ts';
+import { migrate, type MigrateOptions } from '../../../engine/store/migrate.ts';
+import { migrations } from '../../../engine/store/migration-list.ts';
 import { openDatabase } from '../../../engine/store/open-database.ts';
 import { postgresqlOnly, type TestDatabase } from '../../support/database.ts';
 import { collectingLog } from '../../support/engine.ts';
@@ -141,21 +142,6 @@ for (const target of postgresqlOnly()) {
       const database = await openPgDatabase({ url: at, poolMax: 1 });
       return migrate(database, options).finally(() => database.close());
     }
-
-    it('keeps release 0.1.0 shut out if 0.2.0 did so, and removes the guards against reading', async () => {
-      const upTo = (version: number) => migrateAt(url, { migrations: migrations.slice(0, version) });
-      const report = () => sql(`${url}?application_name=sutra`, 'SELECT id FROM instance');
-      await sql(url, ...EMPTY);
-      await upTo(10);
-      await upTo(24);
-      await sql(url, 'DELETE FROM old_release');
-      await assert.rejects(report(), { message: /release 0\.1\.0 may no longer read/ });
-      await migrateAt(url, {});
-      assert.deepEqual(await report(), []);
-      assert.deepEqual(await sql(url, 'SELECT stxname FROM pg_statistic_ext'), []);
-      assert.deepEqual(await sql(url, 'SELECT number FROM database_format'), [{ number: 2 }]);
-      await withEngine(url, runOrder);
-    });
 
     it('may take longer than any statement, and the others wait for it', async () => {
       const slow = { migrations: andThen('SELECT pg_sleep(3.5)') };

@@ -5,7 +5,8 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { openPgDatabase } from '../../../engine/store/driver/pg-database.ts';
-import { migrate, migrations } from '../../../engine/store/migrate.ts';
+import { migrate } from '../../../engine/store/migrate.ts';
+import { migrations } from '../../../engine/store/migration-list.ts';
 import { postgresqlOnly } from '../../support/database.ts';
 import { hasServerPrograms, OwnPostgres, sql } from '../../support/own-servers.ts';
 import { Client } from '../../system/release/story.ts';

@@ -1,7 +1,7 @@
 /** Migrates the database of the first argument, with the migrations of the second (JSON), if any. */
 import { openPgDatabase } from '../../../engine/store/driver/pg-database.ts';
-import type { Migration } from '../../../engine/store/migrate.ts';
 import { migrate } from '../../../engine/store/migrate.ts';
+import type { Migration } from '../../../engine/store/migration-list.ts';
 
 const [url = '', json] = process.argv.slice(2);
 const database = await openPgDatabase({ url, poolMax: 1 });

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
-import { migrations } from '../../../engine/store/migrate.ts';
+import { migrations } from '../../../engine/store/migration-list.ts';
 import { sutra } from '../../support/command.ts';
 import { postgresqlOnly } from '../../support/database.ts';
 import { keysEnv, rekey } from '../../support/encryption.ts';

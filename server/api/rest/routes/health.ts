@@ -49,17 +49,15 @@ const holdRoute = defineRoute({
   summary:
     'Whether the engine was started with `--hold`, and what it will do at once when it starts without.',
   answers: { 200: jsonDoc('The hold.', 'Hold') },
-  handle: async (call, { database, heldSince: since, randomStarts }) => {
+  handle: async (call, { database, heldSince: since }) => {
     if (since === undefined) return jsonAnswer(200, { isHeld: false });
     const overdue = await readOverdue(database, accessOf(call), since);
     const { count, items } = await readRepeats(database, call.scope);
-    const warnings = await randomStarts.holdWarnings(call.scope);
     return jsonAnswer(200, {
       isHeld: true,
       since,
       ...overdue,
       repeats: { count, items: items.map(withPublicKey) },
-      ...(warnings.length > 0 && { warnings }),
     });
   },
 });

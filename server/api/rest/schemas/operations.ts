@@ -108,10 +108,6 @@ export const operationSchemas: Readonly<Record<string, Schema>> = {
         },
         'Waiting work that may have been done after the backup, and would be done again: with `effect: once`, or from `keyExpiresAt` on. `items` has the 100 most urgent.',
       ),
-      'warnings?': {
-        ...listOf(text),
-        description: 'They name starts that may already have run under other keys.',
-      },
     },
     'Only a held engine gives the optional fields. The counts of `overdue` end at 10,000, and `timers` has the 100 that have been due longest.',
   ),
