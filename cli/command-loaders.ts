@@ -28,11 +28,6 @@ export async function listedCommands(): Promise<readonly Command[]> {
   return [...(await Promise.all([...loaders.values()].map((load) => load()))), ...groupedCommands()];
 }
 
-/** Returns the commands under every spelling that works, including the former names. */
-export async function everyCommand(): Promise<readonly Command[]> {
-  return [...(await listedCommands()), ...(await import('./operate/commands.ts')).formerCommands()];
-}
-
 export interface CommandLine {
   /** Only the commands that are needed to parse the words are loaded. */
   readonly commands: readonly Command[];
@@ -54,8 +49,8 @@ export async function readCommandLine(words: readonly string[]): Promise<Command
   }
   const load = loaders.get(name);
   if (load !== undefined) return { commands: [await load()], words };
-  const found = (await import('./operate/spelling.ts')).findSpelling(name, rest);
+  const { groupedCommands } = await import('./operate/commands.ts');
+  const found = groupedCommands().find((command) => command.name() === name);
   // An unknown word needs all commands, so that the nearest can be suggested.
-  if (found === null) return { commands: await listedCommands(), words };
-  return { commands: [found.command], words: [name, ...found.words] };
+  return { commands: found === undefined ? await listedCommands() : [found], words };
 }

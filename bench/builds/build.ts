@@ -85,7 +85,7 @@ export async function startBuild(
   else await deployCopies(engine, channels);
   if (gated !== undefined) {
     const rules = ['--max-concurrent', String(gated), '--circuit', '5,PT1M'];
-    await runCommand(engine, 'service-policy', isProject ? PULL_CHANNEL : SMALL_ORDER.pull, ...rules);
+    await runCommand(engine, 'service', 'policy', isProject ? PULL_CHANNEL : SMALL_ORDER.pull, ...rules);
   }
   return auth === 1 ? { ...engine, url: await signIn(engine.url) } : engine;
 }

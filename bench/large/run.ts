@@ -52,7 +52,7 @@ async function measureLimit(report: Report, server: Server): Promise<void> {
 async function measureGate(report: Report, server: Server): Promise<void> {
   const { database, engines, runOrders } = await install(server, { checkout, workMs: 300 });
   for (const limit of ['500', '100']) {
-    await runCommand(engines[0], 'service-policy', PULL_CHANNEL, '--max-concurrent', limit);
+    await runCommand(engines[0], 'service', 'policy', PULL_CHANNEL, '--max-concurrent', limit);
     await runOrders(orders);
     for (let round = 0; round < rounds; round += 1) {
       await database.settle();

@@ -56,8 +56,8 @@ const retryTask: ChangeCommand = {
     columns: taskColumns,
   },
 };
-const requeueDelivery: ChangeCommand = {
-  name: 'delivery requeue',
+const retryDelivery: ChangeCommand = {
+  name: 'delivery retry',
   description:
     'Retry deliveries that are out of attempts. Given its id, or with --failing, one that waits for its next attempt is tried now; under effect: once, only with --failing. One whose key has expired is retried only by its id.',
   noun: 'delivery',
@@ -89,8 +89,8 @@ const foundDeadLetters: ChangeCommand['found'] = {
   filters: filtersOf(lists.deadLetters),
   columns: deadLetterColumns,
 };
-const replay: ChangeCommand = {
-  name: 'dead-letter replay',
+const retryDeadLetter: ChangeCommand = {
+  name: 'dead-letter retry',
   description: 'Retry dead letters as if they had just arrived. Remove the cause first.',
   noun: 'dead letter',
   idField: 'deadLetterId',
@@ -174,7 +174,7 @@ export function changeCommands(): readonly Command[] {
         '--include-once',
         'let a filter find tasks with effect: once too; it leaves them out otherwise',
       ),
-    changeCommand(requeueDelivery)
+    changeCommand(retryDelivery)
       .option(
         '--new-input',
         'replace the request of each call by one from the current variables and model, with a new idempotency key',
@@ -183,7 +183,7 @@ export function changeCommands(): readonly Command[] {
         '--include-once',
         'let a filter find deliveries with effect: once too; it leaves them out otherwise',
       ),
-    changeCommand(replay),
+    changeCommand(retryDeadLetter),
     changeCommand(cancel)
       .option('--compensate', 'first run the undo steps of finished work, then end; needs format 7')
       .option('--reason <text>', 'the reason, which the history records'),

@@ -1,4 +1,4 @@
-/** Arranges the commands for a running engine as `nouns.ts` says: under their nouns, or under their former names. */
+/** Arranges the commands for a running engine under their nouns, as `nouns.ts` says. */
 import type { Command } from 'commander';
 import { InvariantError } from '../../base/invariant-error.ts';
 import { ceilingsCommand } from './ceilings-command.ts';
@@ -33,7 +33,7 @@ import { timingsCommand } from './timings-command.ts';
 import { userTaskCommands } from './user-task-commands.ts';
 
 /** Creates all commands for a running engine anew. Each has its full spelling as its name, such as `task show`. */
-export function operateCommands(): readonly Command[] {
+function operateCommands(): readonly Command[] {
   return [
     ...listCommands(),
     instanceCommand(),
@@ -70,26 +70,12 @@ export function operateCommands(): readonly Command[] {
 /** Returns a command for each noun, with its verbs as sub-commands, and the few commands that are a single word. */
 export function groupedCommands(): readonly Command[] {
   const commands = operateCommands();
-  // A command has one name and one parent, so a synonym needs a copy.
-  const copies = operateCommands();
-  const groups = Object.entries(nouns).map(([noun, { description, verbs, synonyms = {} }]) => {
+  const groups = Object.entries(nouns).map(([noun, { description, verbs }]) => {
     const group = bareCommand(noun).description(description).helpCommand(false);
-    for (const verb of Object.keys(verbs)) group.addCommand(renamed(commands, `${noun} ${verb}`, verb));
-    for (const [verb, spelling] of Object.entries(synonyms))
-      group.addCommand(renamed(copies, spelling, verb));
+    for (const verb of verbs) group.addCommand(renamed(commands, `${noun} ${verb}`, verb));
     return group;
   });
   return [...groups, ...commands.filter((command) => command.parent === null)];
-}
-
-/** Returns the commands under their former names. Some of those names are nouns too, such as `instance`. */
-export function formerCommands(): readonly Command[] {
-  const commands = operateCommands();
-  return Object.entries(nouns).flatMap(([noun, { verbs }]) =>
-    Object.entries(verbs).flatMap(([verb, former]) =>
-      former === null ? [] : [renamed(commands, `${noun} ${verb}`, former)],
-    ),
-  );
 }
 
 function renamed(commands: readonly Command[], spelling: string, name: string): Command {

@@ -45,7 +45,7 @@ export function eraseCommands(): readonly Command[] {
         );
       return erase(options, ...request);
     });
-  const ofRun = operateCommand('run erase')
+  const ofRun = operateCommand('job erase')
     .description('Delete a run with its jobs, their inputs and their results.')
     .argument('<id>', 'the run, ended or not', uuid)
     .option(...DRY_RUN)

@@ -161,7 +161,7 @@ const commands: readonly ListCommand[] = [
     columns: messageColumns,
   },
   {
-    name: 'run list',
+    name: 'job list',
     description: 'List jobs by their runs, newest first. A job that was enqueued alone has a run of its own.',
     route: { path: '/sutra/runs', field: 'runs', isLarge: true },
     filters: filtersOf(lists.runs),
@@ -271,11 +271,6 @@ function runSummary({ name, route, filters, summary }: ListCommand, options: Lis
       `${String(numberOf(answer, 'incidentCount'))} ${plural(route)}${answer['isCut'] === true ? ', also in groups that are not shown' : ''}`,
     );
   });
-}
-
-/** Prints what `sutra principal list` prints without flags. */
-export function listPrincipals(client: EngineClient, options: OperateOptions): Promise<void> {
-  return printList(client, principals, { ...options, limit: DEFAULT_LIMIT });
 }
 
 async function printList(client: EngineClient, list: ListCommand, options: ListOptions): Promise<void> {

@@ -1,145 +1,79 @@
-/**
- * The commands for a running engine, by noun and verb. Beside each verb stands the single word that named the command up to
- * release 0.2.0, or null. Scripts use those words, so they work for ever, but no help lists them.
- */
+/** The commands for a running engine, by noun and verb, in the order of the help. */
 
 interface Noun {
   readonly description: string;
-  readonly verbs: Readonly<Record<string, string | null>>;
-  /** These verbs are further spellings of other commands, each of which is named by its noun and verb. */
-  readonly synonyms?: Readonly<Record<string, string>>;
+  readonly verbs: readonly string[];
 }
 
 export const nouns: Readonly<Record<string, Noun>> = {
-  incident: { description: 'Failures that wait for a person.', verbs: { list: 'incidents' } },
+  incident: { description: 'Failures that wait for a person.', verbs: ['list'] },
   instance: {
     description: 'Find, repair and end the instances of processes.',
-    verbs: {
-      list: 'instances',
-      show: 'instance',
-      attempts: 'attempts',
-      timings: null,
-      explain: null,
-      set: null,
-      retry: 'retry',
-      'fire-timer': null,
-      resolve: null,
-      move: 'move',
-      migrate: 'migrate',
-      rerun: null,
-      cancel: 'cancel',
-      block: 'block',
-      erase: null,
-    },
+    verbs: ['list', 'show', 'attempts', 'timings', 'explain', 'set', 'retry', 'fire-timer', 'resolve', 'move', 'migrate', 'rerun', 'cancel', 'block', 'erase'],
   },
   operation: {
     description: 'Follow and steer changes to many instances at once, and erasures.',
-    verbs: { list: null, show: null, pause: null, resume: null, cancel: null },
-    synonyms: { close: 'operation cancel' },
+    verbs: ['list', 'show', 'pause', 'resume', 'cancel'],
   },
   task: {
     description: 'Find and repair the tasks that workers fetch.',
-    verbs: {
-      list: 'tasks',
-      show: 'task',
-      retry: 'retry-task',
-      resolve: 'resolve-task',
-      replay: 'replay-task',
-      discard: 'discard-task',
-    },
+    verbs: ['list', 'show', 'retry', 'resolve', 'replay', 'discard'],
   },
   'user-task': {
     description: 'Find and do the tasks that wait for people.',
-    verbs: {
-      list: 'user-tasks',
-      show: 'user-task',
-      claim: 'claim',
-      unclaim: 'unclaim',
-      assign: 'assign',
-      complete: 'complete',
-    },
+    verbs: ['list', 'show', 'claim', 'unclaim', 'assign', 'complete'],
   },
   job: {
     description: 'Enqueue and follow jobs, which need no process. A job is named by the id of its run.',
-    verbs: {},
-    synonyms: {
-      list: 'run list',
-      show: 'run show',
-      enqueue: 'run enqueue',
-      retry: 'run retry',
-      cancel: 'run cancel',
-      erase: 'run erase',
-    },
-  },
-  run: {
-    description: 'Groups of jobs, which can wait for each other.',
-    verbs: {
-      list: 'runs',
-      show: 'run',
-      enqueue: 'enqueue',
-      finish: 'finish-run',
-      retry: null,
-      cancel: 'cancel-run',
-      erase: null,
-    },
+    verbs: ['list', 'show', 'enqueue', 'finish', 'retry', 'cancel', 'erase'],
   },
   schedule: {
     description: 'Jobs that are added at the times of a cron expression.',
-    verbs: { list: null, set: null, pause: null, resume: null, run: null, delete: null },
+    verbs: ['list', 'set', 'pause', 'resume', 'run', 'delete'],
   },
   'timer-start': {
     description: 'The timers that start processes.',
-    verbs: { list: null, run: null, skip: null, pause: null, resume: null },
+    verbs: ['list', 'run', 'skip', 'pause', 'resume'],
   },
   message: {
     description: 'Messages that came early, and wait for their instance.',
-    verbs: { list: 'messages', discard: 'discard-message' },
+    verbs: ['list', 'discard'],
   },
   delivery: {
     description: 'Outgoing messages that have not been delivered.',
-    verbs: { list: 'deliveries', requeue: 'requeue-delivery', resolve: null, discard: 'discard-delivery' },
-    synonyms: { retry: 'delivery requeue' },
+    verbs: ['list', 'retry', 'resolve', 'discard'],
   },
   'dead-letter': {
     description: 'Inputs that the engine could not process.',
-    verbs: { list: 'dead-letters', show: 'dead-letter', replay: 'replay', discard: 'discard-dead-letter' },
-    synonyms: { retry: 'dead-letter replay' },
+    verbs: ['list', 'show', 'retry', 'discard'],
   },
-  deployment: { description: 'The stored versions of packages.', verbs: { list: null } },
+  deployment: { description: 'The stored versions of packages.', verbs: ['list'] },
   hold: {
     description: 'The work that an engine with --hold would do at once, or twice.',
-    verbs: { show: null },
+    verbs: ['show'],
   },
   service: {
     description: 'Limit and pause the work that goes to another system.',
-    verbs: { list: 'services', policy: 'service-policy', pause: 'pause', resume: 'resume' },
+    verbs: ['list', 'policy', 'pause', 'resume'],
   },
   contract: {
     description: 'The schemas and task options of channels.',
-    verbs: { list: 'contracts', publish: 'publish-contract', test: 'test-contract' },
+    verbs: ['list', 'publish', 'test'],
   },
   worker: {
     description: 'The programs that fetch tasks.',
-    verbs: { list: 'workers', revoke: 'revoke-worker', ceilings: null },
+    verbs: ['list', 'revoke', 'ceilings'],
   },
   release: {
     description: 'The builds of workers that may register.',
-    verbs: { list: 'releases', admit: 'admit-release', withdraw: 'withdraw-release' },
+    verbs: ['list', 'admit', 'withdraw'],
   },
   tenant: {
     description: 'The customers or teams that share the database.',
-    verbs: { list: null, remove: null, admit: null, 'withhold-old-texts': null },
+    verbs: ['list', 'remove', 'admit', 'withhold-old-texts'],
   },
   principal: {
     description: 'People and programs, with their roles and keys.',
-    verbs: {
-      list: 'principals',
-      show: 'principal',
-      create: 'create-principal',
-      update: 'update-principal',
-      delete: 'delete-principal',
-      'create-key': 'create-key',
-      'revoke-key': 'revoke-key',
-    },
+    verbs: ['list', 'show', 'create', 'update', 'delete', 'create-key', 'revoke-key'],
   },
 };

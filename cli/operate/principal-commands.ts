@@ -9,15 +9,11 @@ import { grantsOf, groupsOf } from './columns.ts';
 import {
   note,
   operateCommand,
-  print,
-  printJson,
-  runAgainstEngine,
   runAndShow,
   terminalWidth,
   uuid,
   type OperateOptions,
 } from './command.ts';
-import { listPrincipals } from './list-commands.ts';
 import { principalList } from './pages.ts';
 import { formatSheet, onOneLine, type Fact } from './table.ts';
 
@@ -60,21 +56,17 @@ export function principalCommands(): readonly Command[] {
 }
 
 function showCommand(): Command {
-  const command = operateCommand('principal show')
+  return operateCommand('principal show')
     .description('Show a principal with its grants and keys.')
-    .argument(...WHO);
-  return command.action((who: string, options: OperateOptions) =>
-    runAgainstEngine(options, async (client) => {
-      // `sutra principal list` is also the former spelling of showing a principal named "list", and that comes first.
-      const mayBeVerb = command.name() === 'principal' && who === 'list';
-      if (mayBeVerb && (await findByName(client, who)) === undefined) return listPrincipals(client, options);
-      const path = `${principalList.path}/${await idOf(client, who)}`;
-      const principal = { ...(await client.get(path)), ...(await client.get(`${path}/keys`)) };
-      if (options.json === true) printJson(principal);
-      else print(sheetOf(principal));
-      if (mayBeVerb) note('\nThis is the principal named "list". To list all: sutra principal list --all');
-    }),
-  );
+    .argument(...WHO)
+    .action((who: string, options: OperateOptions) =>
+      runOn(
+        who,
+        options,
+        async (client, path) => ({ ...(await client.get(path)), ...(await client.get(`${path}/keys`)) }),
+        sheetOf,
+      ),
+    );
 }
 
 function withFields(command: Command): Command {
@@ -173,13 +165,9 @@ function runOn(
 
 async function idOf(client: EngineClient, who: string): Promise<string> {
   if (isUuid(who)) return who;
-  const found = await findByName(client, who);
+  const [found] = rowsOf(await client.get(principalList.path, { name: who }), principalList.field);
   if (found !== undefined) return shown(found, 'id');
   throw new Refusal(404, 'SUTRA.PRINCIPAL.NOT_FOUND', `there is no principal ${JSON.stringify(who)}`);
-}
-
-async function findByName(client: EngineClient, name: string): Promise<Row | undefined> {
-  return rowsOf(await client.get(principalList.path, { name }), principalList.field)[0];
 }
 
 function fieldsOf({ name, grant, group, groups, subject, disable, enable, actsForUsers }: FieldOptions): Row {

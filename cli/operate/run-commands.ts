@@ -66,7 +66,7 @@ interface ReplayOptions extends OperateOptions {
 }
 
 export function runCommands(): readonly Command[] {
-  const show = operateCommand('run show')
+  const show = operateCommand('job show')
     .description('Show a run with its jobs, or one job with its attempts and its result.')
     .argument('<id>', 'the run', uuid)
     .argument('[step]', 'one of its jobs', uuid)
@@ -79,7 +79,7 @@ export function runCommands(): readonly Command[] {
             formatJob,
           ),
     );
-  const finish = operateCommand('run finish')
+  const finish = operateCommand('job finish')
     .description('Say that a run gets no further job.')
     .argument('<id>', 'the run', uuid)
     .action((id: string, options: OperateOptions) =>
@@ -89,7 +89,7 @@ export function runCommands(): readonly Command[] {
         (run) => `finished ${id}: ${shown(run, 'status')}`,
       ),
     );
-  const cancel = operateCommand('run cancel')
+  const cancel = operateCommand('job cancel')
     .description('Cancel all open jobs of a run, or one. `sutra task replay` revives a cancelled job.')
     .argument('<id>', 'the run', uuid)
     .argument('[step]', 'one of its jobs', uuid)
@@ -114,7 +114,7 @@ export function runCommands(): readonly Command[] {
 }
 
 function enqueueCommand(): Command {
-  return withInput(operateCommand('run enqueue'))
+  return withInput(operateCommand('job enqueue'))
     .description('Add a job. Without --run, it gets a run of its own.')
     .addOption(new Option('--run <id>', 'the run').argParser(uuid).conflicts(['tenant', 'module']))
     .option('--idempotency-key <text>', 'repeating the command with this key adds nothing')
@@ -206,7 +206,7 @@ function noteWarnings(answer: Row): Row {
 }
 
 function retryCommand(): Command {
-  return operateCommand('run retry')
+  return operateCommand('job retry')
     .description('Give new attempts to the jobs of a run that are out of attempts, or to one job.')
     .argument('<id>', 'the run', uuid)
     .argument('[step]', 'one of its jobs; a job with effect: once must be named', uuid)

@@ -1,5 +1,5 @@
 /** The verbs of `sutra service`. */
-import { InvalidArgumentError, Option, type Command } from 'commander';
+import { InvalidArgumentError, type Command } from 'commander';
 import { formatDuration } from '../../base/iso8601.ts';
 import { PRESET_NAMES } from '../../definitions/model/backoff.ts';
 import { completed } from '../../definitions/model/retry.ts';
@@ -35,7 +35,6 @@ interface PolicyOptions extends ServiceOptions {
   readonly perSecond?: number | typeof NONE;
   readonly circuit?: Row | typeof NONE;
   readonly retry?: Row;
-  readonly backoff?: Row;
   readonly defaultTimeout?: string;
 }
 
@@ -140,8 +139,7 @@ function policyCommand(): Command {
       'stop after this many failures in a row, such as 5,PT1M',
       circuitOf,
     )
-    .addOption(retryOption(retryOf).conflicts('backoff'))
-    .addOption(new Option('--backoff <preset>', 'the former form of --retry').argParser(backoffOf).hideHelp())
+    .addOption(retryOption(retryOf))
     .option('--default-timeout <duration>', 'the longest that an attempt may take, such as PT30S')
     .action((name: string, options: PolicyOptions) =>
       runAndShow(options, (client) => changePolicy(client, name, options), policySheet),
@@ -163,15 +161,9 @@ function circuitOf(text: string): Row | typeof NONE {
   throw new InvalidArgumentError('It must be a number and a duration, such as 5,PT1M, or none.');
 }
 
-/** Returns the request's fields for a preset's name or for `none`, and null for any other string. */
-function presetOf(text: string): Row | null {
-  if (text === NONE) return { preset: null };
-  return PRESET_NAMES.some((name) => name === text) ? { preset: text.toUpperCase() } : null;
-}
-
 function retryOf(text: string): Row {
-  const preset = presetOf(text);
-  if (preset !== null) return preset;
+  if (text === NONE) return { preset: null };
+  if (PRESET_NAMES.some((name) => name === text)) return { preset: text.toUpperCase() };
   const { initialMs, maxMs, ...numbers } = completed(retrySettingsOf(text));
   return {
     preset: 'CUSTOM',
@@ -181,30 +173,12 @@ function retryOf(text: string): Row {
   };
 }
 
-function backoffOf(text: string): Row {
-  const preset = presetOf(text);
-  if (preset !== null) return preset;
-  const [, attempts, initialDelay, multiplier, maxDelay, jitter] =
-    /^(\d+),([^,]+),([\d.]+),([^,]+),([\d.]+)$/.exec(text) ?? [];
-  const numbers = {
-    maxAttempts: Number(attempts),
-    multiplier: Number(multiplier),
-    jitterPercent: Number(jitter),
-  };
-  if (Object.values(numbers).every(Number.isFinite))
-    return { preset: 'CUSTOM', initialDelay, maxDelay, ...numbers };
-  throw new InvalidArgumentError(
-    'It must be standard, aggressive, relaxed, none, or five values such as 6,PT10S,2,PT10M,20.',
-  );
-}
-
 function changesOf({
   maxConcurrent,
   perMinute,
   perSecond,
   circuit,
   defaultTimeout,
-  backoff,
   retry,
 }: PolicyOptions): Row {
   const given = Object.entries({
@@ -217,14 +191,14 @@ function changesOf({
   const rules = given
     .filter(([, value]) => value !== undefined)
     .map(([name, value]) => [name, value === NONE ? null : value] as const);
-  return { ...Object.fromEntries(rules), ...backoff, ...retry };
+  return { ...Object.fromEntries(rules), ...retry };
 }
 
 /** Builds a request that keeps the policy as it was read, apart from retry settings that the options replace. */
-function requestOf(read: Row, { backoff, retry }: PolicyOptions): Row {
+function requestOf(read: Row, { retry }: PolicyOptions): Row {
   const { policyVersion, policyPreset, defaultTimeout, maxConcurrent, rateLimitPerMinute, circuit } = read;
   const kept =
-    (retry ?? backoff) === undefined ? { preset: policyPreset, ...rowOf(read, 'retryPolicy') } : {};
+    retry === undefined ? { preset: policyPreset, ...rowOf(read, 'retryPolicy') } : {};
   return {
     expectedVersion: policyVersion,
     defaultTimeout,

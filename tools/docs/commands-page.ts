@@ -1,11 +1,9 @@
 /** The page `docs/reference/commands.md`, from the tree of commands that `sutra help` shows. */
 import { Help, type Command } from 'commander';
 import { listedCommands } from '../../cli/command-loaders.ts';
-import { nouns } from '../../cli/operate/nouns.ts';
 import { GENERATED, line, prose } from './markdown.ts';
 
-const INTRODUCTION = `\`sutra help <command> [verb]\` prints the same. [The command line](cli.md) explains filters, output and exit codes.
-A _former name_ is a command's older spelling. It keeps working, with the same options.`;
+const INTRODUCTION = `\`sutra help <command> [verb]\` prints the same. [The command line](cli.md) explains filters, output and exit codes.`;
 
 const help = new Help();
 const table = (rows: readonly string[]): string[] =>
@@ -30,8 +28,6 @@ export async function commandsPage(): Promise<string> {
   const sections = commands.flatMap((command) => {
     const noun = command.parent?.name() ?? '';
     const name = `${noun} ${command.name()}`.trim();
-    const original = nouns[noun]?.synonyms?.[command.name()];
-    const former = nouns[noun]?.verbs[command.name()] ?? null;
     const rows = rowsOf(command);
     const own = rows.filter((row) => !shared.includes(row));
     const sharedCount = rows.length - own.length;
@@ -41,11 +37,7 @@ export async function commandsPage(): Promise<string> {
       .map((row) => `, except ${row.split(' | ')[0]?.slice(2) ?? ''}`);
     return [
       `## ${name}`,
-      [
-        `\`${`sutra ${name} ${command.usage()}`.trim()}\``,
-        former === null ? '' : ` (former name: \`${former}\`)`,
-        original === undefined ? '' : ` (the same as \`${original}\`)`,
-      ].join(''),
+      `\`${`sutra ${name} ${command.usage()}`.trim()}\``,
       prose(command.description()) +
         (isConnecting ? ` It takes the [shared options](#shared-options)${lacked.join('')}.` : ''),
       ...table(isConnecting ? own : rows),

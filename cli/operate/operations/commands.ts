@@ -104,6 +104,6 @@ function erasureText(operation: Row): string | null {
   return [
     ...warningLines(operation),
     ...(kept.length > 0 ? kept : [`nothing is kept${operation['isSelecting'] === true ? ' so far' : ''}`]),
-    `to close the erasure and delete this list: sutra operation close ${shown(operation, 'id')}`,
+    `to close the erasure and delete this list: sutra operation cancel ${shown(operation, 'id')}`,
   ].join('\n');
 }

@@ -42,7 +42,7 @@ export function timerStartNotes(starts: readonly Row[]): readonly string[] {
 export function scheduleNotes(schedules: readonly Row[]): readonly string[] {
   const skips = skipNotes(schedules, 'name', (schedule) =>
     schedule['lastOutcome'] === 'SKIPPED'
-      ? `its last job is still open: sutra run show ${shown(schedule, 'lastRunId')}`
+      ? `its last job is still open: sutra job show ${shown(schedule, 'lastRunId')}`
       : `its job is refused with ${shown(schedule, 'lastOutcome')}`,
   );
   return [...pauseNotes(schedules, 'name'), ...skips];

@@ -1,4 +1,4 @@
-/** Commands by noun and verb beside their former names, and their completion in a real bash. */
+/** Commands by noun and verb, and their completion in a real bash. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { after, before, describe, it } from 'node:test';
@@ -21,29 +21,26 @@ describe('a command by noun and verb', () => {
     return JSON.parse(stdout);
   };
 
-  it('does what its former name does', async () => {
-    const { taskId, instanceId } = await terminalTask(engine, 'G-1');
-    assert.deepEqual(
-      await json(`instance show ${instanceId} --limit 2`),
-      await json(`instance --limit 2 ${instanceId}`),
-    );
+  it('has no second name', async () => {
+    const { taskId } = await terminalTask(engine, 'G-1');
+    for (const line of [`retry-task ${taskId}`, `task ${taskId}`, 'run list', 'delivery requeue --all']) {
+      const { code, stderr } = await run(line);
+      assert.notEqual(code, 0);
+      assert.match(stderr, /^error: unknown command/);
+    }
     assert.equal((await json(`task retry ${taskId} --retries 2`)).doneCount, 1);
-    assert.equal((await json(`task ${taskId}`)).retries, 2);
+    assert.equal((await json(`task show ${taskId}`)).retries, 2);
   });
 
-  it('leaves a principal that is named like a verb its former spelling', async () => {
-    await json('principal create update --grant viewer');
-    assert.equal((await json('principal update')).name, 'update');
-    const names = async (line) => (await json(line)).principals.map(({ name }) => name);
-    assert.deepEqual(await names('principal list'), ['update']);
+  it('takes a principal that is named like a verb', async () => {
     await json('principal create list');
-    assert.equal((await json('principal list')).name, 'list');
-    assert.deepEqual(await names('principal list --all'), ['list', 'update']);
+    assert.equal((await json('principal show list')).name, 'list');
+    assert.equal((await json('principal list')).principals.length, 1);
   });
 
   it('is suggested for a misspelt verb, with exit code 2', async () => {
     for (const [line, hint] of [
-      ['task lsit', /did you mean sutra task list/],
+      ['task lsit', /Did you mean list/],
       ['service lsit', /Did you mean list/],
     ]) {
       const { code, stderr } = await run(line);

@@ -35,7 +35,7 @@ describe('sutra instance migrate', () => {
   after(() => engine.stop());
 
   const run = (...args: readonly string[]): Promise<CommandResult> =>
-    sutra(['migrate', ...args], { ENGINE_URL: engine.url });
+    sutra(['instance', 'migrate', ...args], { ENGINE_URL: engine.url });
   const begin = async (variables: unknown = {}): Promise<string> => {
     const { body } = await engine.post('/sutra/processes/order/start', { variables });
     return body.instanceId;
@@ -94,7 +94,7 @@ describe('sutra instance migrate', () => {
     }
     for (const id of ids) assert.equal((await engine.instance(id)).status, 'completed');
     await becomes(() => stateOf(from), 'retired');
-    const shown = await sutra(['instance', held.instanceId], { ENGINE_URL: engine.url });
+    const shown = await sutra(['instance', 'show', held.instanceId], { ENGINE_URL: engine.url });
     assert.match(shown.stdout, new RegExp(`^\\S+Z +2 +migrated from deployment ${from} to ${to}$`, 'm'));
     assert.match(shown.stdout, /^\S+Z +2 +pick +is collect from then on$/m);
   });
@@ -127,7 +127,7 @@ describe('sutra instance migrate', () => {
       const { status, deploymentId } = await engine.instance(id);
       assert.deepEqual([status, deploymentId], ['failed', to]);
     }
-    const retried = await sutra(['retry', ...filter, '--deployment', to], { ENGINE_URL: engine.url });
+    const retried = await sutra(['instance', 'retry', ...filter, '--deployment', to], { ENGINE_URL: engine.url });
     assert.deepEqual(retried, { code: 0, stdout: '3 instances: 3 done\n', stderr: '' });
     for (const id of failed) {
       assert.deepEqual(

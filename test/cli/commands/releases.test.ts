@@ -32,7 +32,7 @@ for (const target of anyDatabase()) {
       );
       const releaseId = (
         await output(
-          `admit-release ${digest} ${CHANNEL} --tenant test --module billing --credentials ${CHANNEL}`,
+          `release admit ${digest} ${CHANNEL} --tenant test --module billing --credentials ${CHANNEL}`,
         )
       ).trim();
       const { key } = await principalWith(admin, [{ role: 'worker', tenant: 'test' }]);
@@ -51,13 +51,13 @@ for (const target of anyDatabase()) {
       assert.deepEqual(seen, ['sk_test_1']);
 
       assert.match(
-        await output('workers'),
+        await output('worker list'),
         new RegExp(`^${worker.workerId} +registered +\\d+ s +4 .* ${CHANNEL} +${digest}$`, 'm'),
       );
-      assert.match(await output(`revoke-worker --release ${digest}`), /1 worker: 1 done/);
-      assert.equal(await output(`withdraw-release ${releaseId}`), `${releaseId}  done\n`);
+      assert.match(await output(`worker revoke --release ${digest}`), /1 worker: 1 done/);
+      assert.equal(await output(`release withdraw ${releaseId}`), `${releaseId}  done\n`);
       assert.match(
-        await output('releases'),
+        await output('release list'),
         new RegExp(`^${releaseId} +withdrawn .* test +billing +${CHANNEL}$`, 'm'),
       );
     });

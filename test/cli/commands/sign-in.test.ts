@@ -38,10 +38,10 @@ for (const target of anyDatabase()) {
 
     it('take a principal from its creation to its deletion', async () => {
       await output(
-        'create-principal ann --grant viewer:acme --grant worker:*/orders/a+b --group sales --subject a1',
+        'principal create ann --grant viewer:acme --grant worker:*/orders/a+b --group sales --subject a1',
       );
       const env = {
-        ENGINE_API_KEY: (await output('create-key ann --expires P90D')).trim(),
+        ENGINE_API_KEY: (await output('principal create-key ann --expires P90D')).trim(),
         ADMIN_API_KEY: ADMIN_KEY,
       };
       assert.match(
@@ -49,15 +49,15 @@ for (const target of anyDatabase()) {
         /^name +ann\n.*\ngrants +viewer:acme\n +worker:\*\/orders\/a\+b\ngroups +sales\n$/,
       );
       const changed = JSON.parse(
-        await output('update-principal ann --no-subject --no-groups --grant user --json'),
+        await output('principal update ann --no-subject --no-groups --grant user --json'),
       );
       assert.deepEqual([changed.subject, changed.groups, changed.grants], [null, [], [{ role: 'user' }]]);
-      const [, keyId] = /^keys +(\S+), expires /m.exec(await output('principal ann'));
-      await output(`revoke-key ${changed.id} ${keyId}`);
-      const refused = await run('instances', env);
+      const [, keyId] = /^keys +(\S+), expires /m.exec(await output('principal show ann'));
+      await output(`principal revoke-key ${changed.id} ${keyId}`);
+      const refused = await run('instance list', env);
       assert.deepEqual([refused.code, /unknown or was revoked/.test(refused.stderr)], [1, true]);
-      assert.match(await output('principals'), /ann +enabled +user\n.*robot +enabled +worker +robot\n/);
-      assert.equal(await output('delete-principal ann'), 'deleted ann\n');
+      assert.match(await output('principal list'), /ann +enabled +user\n.*robot +enabled +worker +robot\n/);
+      assert.equal(await output('principal delete ann'), 'deleted ann\n');
       const lines = (await output(`audit --target ${changed.id}`)).trim().split('\n').slice(1);
       assert.deepEqual(
         lines.map((line) => line.split(/ +/).slice(1, 4).join(' ')),

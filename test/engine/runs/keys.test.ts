@@ -27,7 +27,7 @@ for (const target of testDatabases()) {
 
     const enqueue = (channel, idempotencyKey) => client.enqueue(channel, {}, { idempotencyKey });
     const byCommand = async (channel, key) => {
-      const args = ['enqueue', channel, '--idempotency-key', key, '--url', engine.url, '--json'];
+      const args = ['job', 'enqueue', channel, '--idempotency-key', key, '--url', engine.url, '--json'];
       return JSON.parse((await sutraOrThrow([...args])).stdout);
     };
     const byPython = async (expression) => {

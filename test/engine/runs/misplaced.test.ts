@@ -90,8 +90,8 @@ for (const target of postgresqlOnly()) {
 
     it('gets a warning from the command, which reads the tenant and module from the environment', async () => {
       const env = { ENGINE_URL: engine.url, ENGINE_API_KEY: ADMIN_KEY };
-      assert.match((await sutra(['run', 'enqueue', 'charge'], env)).stderr, NAMED);
-      const placed = await sutra(['run', 'enqueue', 'charge'], {
+      assert.match((await sutra(['job', 'enqueue', 'charge'], env)).stderr, NAMED);
+      const placed = await sutra(['job', 'enqueue', 'charge'], {
         ENGINE_TENANT: 'main',
         ENGINE_MODULE: 'shop',
         ...env,

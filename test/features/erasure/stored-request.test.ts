@@ -197,7 +197,7 @@ for (const target of anyDatabase()) {
     const again = await run('instance erase --subject customerId=c-1 --tenant acme --keep-shared');
     assert.match(again, new RegExp(`kept instance ${parcel}[^]*sutra operation show ${operationId}`));
     assert.match(await run(`operation show ${operationId}`), new RegExp(`sutra instance erase ${parcel}`));
-    assert.match(await run(`operation close ${operationId}`), /the erasure is closed/);
+    assert.match(await run(`operation cancel ${operationId}`), /the erasure is closed/);
     assert.deepEqual(await rows(engine, 'erasure'), []);
   });
 }

@@ -107,7 +107,7 @@ describe('TLS', () => {
     }))
       writeFileSync((env[name] = join(folder, name)), pem);
     assert.match(
-      (await sutra(['incidents'], env)).stderr,
+      (await sutra(['incident', 'list'], env)).stderr,
       /SUTRA\.INTERNAL/,
       'the answer of a server without a database',
     );

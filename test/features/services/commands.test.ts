@@ -24,10 +24,10 @@ for (const target of anyDatabase()) {
     };
     await it.park(2);
     await it.poll();
-    assert.match(await run('services'), /^pay +test\/shop +at-capacity +1\/1 +1\/9 /m);
-    assert.match(await run('pause pay --module shop --reason outage'), /^pay .* paused .* outage$/m);
-    await run('service-policy pay --backoff 6,PT10S,1.5,PT10M,20 --circuit 5,PT1M --per-minute none');
-    const sheet = await run('service-policy pay --max-concurrent 2');
+    assert.match(await run('service list'), /^pay +test\/shop +at-capacity +1\/1 +1\/9 /m);
+    assert.match(await run('service pause pay --module shop --reason outage'), /^pay .* paused .* outage$/m);
+    await run('service policy pay --retry attempts=6,delay=PT10S,multiplier=1.5,max-delay=PT10M,jitter=20 --circuit 5,PT1M --per-minute none');
+    const sheet = await run('service policy pay --max-concurrent 2');
     assert.match(
       sheet,
       /max-concurrent +2\nper-minute +none\ncircuit +5,PT1M\nbackoff +6,PT10S,1.5,PT10M,20\n/,
@@ -38,8 +38,8 @@ for (const target of anyDatabase()) {
     assert.match(await run('service policy pay --max-concurrent 3'), /^per-second +3$/m);
     assert.match(await run('service list'), /PER SECOND[^]*^pay .*\/5 +3 /m);
     assert.doesNotMatch(await run('service policy pay --per-second none'), /per-second/);
-    assert.equal(JSON.parse(await run('resume pay --json')).status, 'open');
-    const { code, stderr } = await sutra(['pause', 'mail', '--url', engine.url]);
+    assert.equal(JSON.parse(await run('service resume pay --json')).status, 'open');
+    const { code, stderr } = await sutra(['service', 'pause', 'mail', '--url', engine.url]);
     assert.deepEqual([code, stderr.includes('SUTRA.SERVICE.NOT_FOUND')], [1, true]);
   });
 }

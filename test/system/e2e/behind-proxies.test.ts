@@ -96,7 +96,7 @@ for (const target of anyDatabase()) {
     });
 
     it('an operator command takes the same way', async () => {
-      const { code, stdout, stderr } = await run(['dead-letters', '--json']);
+      const { code, stdout, stderr } = await run(['dead-letter', 'list', '--json']);
       assert.equal(code, 0, stderr);
       assert.deepEqual(JSON.parse(stdout).deadLetters, []);
     });
@@ -108,15 +108,15 @@ for (const target of anyDatabase()) {
         ENGINE_CLIENT_ID: 'other',
       };
       for (const path of ['/engine-rest', '/v2/', '/sutra/health']) {
-        const { code, stderr } = await sutra(['dead-letters'], { ...foreign, ENGINE_URL: engine.url + path });
+        const { code, stderr } = await sutra(['dead-letter', 'list'], { ...foreign, ENGINE_URL: engine.url + path });
         assert.equal(code, 0, stderr);
       }
     });
 
     it('the certificate is checked inside the tunnel, and a refusal of the proxy is named', async () => {
-      const untrusted = await run(['incidents'], { NODE_EXTRA_CA_CERTS: '' });
+      const untrusted = await run(['incident', 'list'], { NODE_EXTRA_CA_CERTS: '' });
       assert.match(untrusted.stderr, /DEPTH_ZERO_SELF_SIGNED_CERT/);
-      const refused = await run(['incidents'], { HTTPS_PROXY: `127.0.0.1:${portOf(forward)}` });
+      const refused = await run(['incident', 'list'], { HTTPS_PROXY: `127.0.0.1:${portOf(forward)}` });
       assert.match(refused.stderr, /PROXY_ANSWERED_407/);
       assert.deepEqual([untrusted.code, refused.code], [3, 3]);
     });

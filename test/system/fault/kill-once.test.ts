@@ -116,13 +116,13 @@ for (const target of anyDatabase()) {
       const terminal = await tasks('state=failed');
       const paid = terminal.filter(({ idempotencyKey }) => targets.charges.has(idempotencyKey));
       assert.ok(paid.length >= 2, `${paid.length} charges had an unknown outcome`);
-      await cli('retry-task', '--all');
+      await cli('task', 'retry', '--all');
       assert.equal((await tasks('state=failed')).length, terminal.length);
       const [first] = paid;
-      assert.match(await cli('instance', first.instanceId), new RegExp(`task resolve ${first.id}`));
-      assert.match(await cli('attempts', first.instanceId), /charge@1\.0\.0 +1 +(lost|failed)/);
+      assert.match(await cli('instance', 'show', first.instanceId), new RegExp(`task resolve ${first.id}`));
+      assert.match(await cli('instance', 'attempts', first.instanceId), /charge@1\.0\.0 +1 +(lost|failed)/);
       await cli(
-        'resolve-task',
+        'task', 'resolve',
         first.id,
         '--result',
         JSON.stringify({ id: first.idempotencyKey }),
@@ -131,7 +131,7 @@ for (const target of anyDatabase()) {
       );
       for (const { id, idempotencyKey } of paid.slice(1))
         await api.post(`/admin/external-tasks/${id}/resolve`, { result: { id: idempotencyKey } });
-      await cli('retry-task', '--all', '--include-once');
+      await cli('task', 'retry', '--all', '--include-once');
       // Nobody resolves a charge whose lock is lost from here on.
       startWorker('PT5M');
 
@@ -148,7 +148,7 @@ for (const target of anyDatabase()) {
         [...targets.reservations.values()].some((attempts) => attempts.length > 1),
         'a reservation was repeated under its key',
       );
-      assert.match(await cli('block', first.instanceId, '--reason', 'audit'), /blocked since .*: audit/);
+      assert.match(await cli('instance', 'block', first.instanceId, '--reason', 'audit'), /blocked since .*: audit/);
     },
   );
 }

@@ -131,10 +131,10 @@ for (const target of testDatabases()) {
         assert.equal(code, 0, stderr);
         return stdout;
       };
-      assert.match(await output('user-tasks', '--mine'), new RegExp(`${id} .*Ask`));
-      assert.equal(await output('claim', id), 'assigned to cy\n');
-      assert.match(await output('user-task', id), /^assignee +cy\ngroups +audit-2$/m);
-      assert.match(await output('complete', id, '--variables', '{"n":1}'), /is completed\n$/);
+      assert.match(await output('user-task', 'list', '--mine'), new RegExp(`${id} .*Ask`));
+      assert.equal(await output('user-task', 'claim', id), 'assigned to cy\n');
+      assert.match(await output('user-task', 'show', id), /^assignee +cy\ngroups +audit-2$/m);
+      assert.match(await output('user-task', 'complete', id, '--variables', '{"n":1}'), /is completed\n$/);
       assert.equal((await admin.instance(instanceId)).variables.n, 1);
     });
   });
