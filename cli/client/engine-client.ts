@@ -5,11 +5,11 @@
  * C2 A call returns a JSON object, throws a `Refusal` with the engine's code and detail, or throws because no engine answered.
  * C3 A request is repeated only if the engine has certainly not carried it out, as when it had no capacity or refused the key.
  * C4 No redirect is followed, because it would carry the command and the key to an address that the user did not name.
+ * C5 If the engine does not know something that the command itself has sent, the error says to upgrade the engine. No other way is tried.
  */
 import { setTimeout as pause } from 'node:timers/promises';
 import { EngineError } from '../../base/engine-error.ts';
 import { parseRetryAfter } from '../../base/http/retry-after.ts';
-import { FORMAT_RAISED_HEADER, formatRaisedNotice } from '../../base/operate/format-notice.ts';
 import { isObject } from '../../base/plain-data.ts';
 import { parseExactJson, parseExactJsonText } from '../../definitions/data/values/exact-json.ts';
 import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
@@ -18,7 +18,7 @@ import { followEvents, type EventOrigin } from '../../worker/client/follow.ts';
 import { Authorizer, type ClientCredentials } from '../../worker/http/auth.ts';
 import { proxyHint } from '../../worker/http/proxy-hint.ts';
 import type { CliCode } from '../codes.ts';
-import { rowOf, rowsOf, stringField, type Row } from './row.ts';
+import { rowOf, stringField, type Row } from './row.ts';
 
 export type Query = Readonly<Record<string, string | undefined>>;
 
@@ -40,6 +40,8 @@ interface Request {
   readonly method: string;
   readonly path: string;
   readonly body?: Row | undefined;
+  /** The user wrote the names of the body's fields. */
+  readonly isBodyFromUser?: true;
   readonly timeoutMs?: number | undefined;
   readonly headers?: Readonly<Record<string, string>>;
   /** A request with a signal has no timeout. */
@@ -74,6 +76,7 @@ const MAX_SENDS = 6;
 const MAX_WAIT_MS = 10_000;
 /** An answer wraps values, which may be 200 levels deep themselves. */
 const ANSWER_LIMITS = { maxDepth: 400, numbers: 'all' } as const;
+const UPGRADE_ADVICE = 'If the address is right, the engine is older than this command: upgrade the engine';
 
 export class EngineClient {
   readonly #url: URL;
@@ -110,6 +113,11 @@ export class EngineClient {
 
   post(path: string, body?: Row, timeoutMs?: number): Promise<Row> {
     return this.#request({ method: 'POST', path, body, timeoutMs });
+  }
+
+  /** Posts a body from a user's file. An unknown field is then a mistake in that file, and no sign of an older engine. */
+  postFromUser(path: string, body: Row): Promise<Row> {
+    return this.#request({ method: 'POST', path, body, isBodyFromUser: true });
   }
 
   put(path: string, body: Row): Promise<Row> {
@@ -149,13 +157,10 @@ export class EngineClient {
         return this.#request(request);
       }
       const answer = await this.#read(response);
-      const raisedTo = response.headers.get(FORMAT_RAISED_HEADER);
-      // A deployment lists the same among its warnings.
-      const isListed = rowsOf(answer, 'warnings').some(({ code }) => code === 'SUTRA.STORE.FORMAT_RAISED');
-      if (raisedTo !== null && !isListed) process.stderr.write(`warning: ${formatRaisedNotice(raisedTo)}\n`);
       if (response.ok) return answer;
       if (this.#switchToAdminKey(answer['code'])) return this.#request(request);
-      if (response.status !== 429 || sends === MAX_SENDS) throw this.#refusal(response.status, answer);
+      if (response.status !== 429 || sends === MAX_SENDS)
+        throw this.#refusal(response.status, answer, request.isBodyFromUser);
       await this.#sleep(
         Math.min(parseRetryAfter(response.headers.get('retry-after'), this.#nowMs) ?? 1000, MAX_WAIT_MS),
       );
@@ -171,7 +176,7 @@ export class EngineClient {
       .catch(() => '');
     // This matches only the engine's own 404 messages. A proxy's 404 must not send the command elsewhere.
     const path = /(?:there is no (?:route \\")?|is not served below )(\/[^\s"]*)/i.exec(text)?.[1];
-    // An older engine that lacks the route names the request's own path, which may begin like the prefix.
+    // If the engine names the request's own path, which may begin like the prefix, then the prefix is right and the route is unknown (C5).
     return (
       path !== undefined &&
       path.replace(/\\$/, '') !== request.path &&
@@ -235,7 +240,7 @@ export class EngineClient {
     throw this.#noEngine(response.status, 'without a JSON object');
   }
 
-  #refusal(status: number, answer: Row): EngineError {
+  #refusal(status: number, answer: Row, isBodyFromUser = false): EngineError {
     const code = stringField(answer, 'code');
     if (code === null) return this.#noEngine(status, 'without a code');
     const hasNone = this.#key === undefined && Object.keys(this.#headers).length === 0;
@@ -246,8 +251,9 @@ export class EngineClient {
         'the engine requires a credential: set ENGINE_API_KEY, or use --token-url',
       );
     const detail = stringField(answer, 'detail') ?? `status ${String(status)}`;
-    const cause = isUnknownToEngine(code, detail) ? ' (the engine may be older than this command)' : '';
-    return new Refusal(status, code, detail + cause, rowOf(answer, 'attributes') ?? {});
+    const isOlder = isUnknownToEngine(code, detail, isBodyFromUser);
+    const message = isOlder ? `${detail.replace(/\.$/, '')}. ${UPGRADE_ADVICE}` : detail;
+    return new Refusal(status, code, message, rowOf(answer, 'attributes') ?? {});
   }
 
   #noEngine(status: number, what: string): EngineError {
@@ -262,12 +268,21 @@ export class EngineClient {
   }
 }
 
-/** Tells whether the engine lacks a route, a field or a parameter that the command has used. */
-function isUnknownToEngine(code: string, detail: string): boolean {
-  if (code === 'SUTRA.HTTP.QUERY_INVALID') return detail.includes(' is unknown');
-  return ['SUTRA.HTTP.ROUTE_UNKNOWN', 'SUTRA.HTTP.METHOD_NOT_ALLOWED', 'SUTRA.HTTP.FIELD_UNKNOWN'].includes(
-    code,
-  );
+/** Tells whether the engine lacks a route, a method, a field or a query parameter that the command itself has sent. */
+function isUnknownToEngine(code: string, detail: string, isBodyFromUser: boolean): boolean {
+  switch (code) {
+    case 'SUTRA.HTTP.ROUTE_UNKNOWN':
+    case 'SUTRA.HTTP.METHOD_NOT_ALLOWED':
+      return true;
+    case 'SUTRA.HTTP.FIELD_UNKNOWN':
+      return !isBodyFromUser;
+    // These two codes also refuse values, so only the detail tells that a name is unknown.
+    case 'SUTRA.HTTP.QUERY_INVALID':
+    case 'SUTRA.EXTERNAL_TASK.REQUEST_INVALID':
+      return /^(?:query parameter|field) "[^"]*" is unknown/.test(detail);
+    default:
+      return false;
+  }
 }
 
 function reasonOf(cause: unknown): string {

@@ -1,6 +1,6 @@
 /**
- * A row is a JSON object from the engine. Its readers return null or an empty value for a missing or mistyped field, so that
- * commands also work with an older or newer engine.
+ * A row is a JSON object from the engine. Its readers return null or an empty value for a missing or mistyped field, because
+ * the answer comes from another program and many of its fields are optional.
  */
 import { isObject } from '../../base/plain-data.ts';
 import { isFeelNumber } from '../../definitions/data/values/number.ts';

@@ -77,7 +77,7 @@ class ImportRun {
     }
     const { path, body, importId } = request;
     try {
-      const answer = await this.#client.post(path, this.#isDry ? { ...body, dryRun: true } : body);
+      const answer = await this.#client.postFromUser(path, this.#isDry ? { ...body, dryRun: true } : body);
       const outcome = answer['duplicate'] === true ? 'duplicate' : 'imported';
       return { line, outcome, importId, instanceId: stringField(answer, 'instanceId') };
     } catch (error) {

@@ -144,9 +144,5 @@ export function resultsJson(results: readonly ChangeResult[], idField: string): 
 
 /** Sends a retry that repeats no request in doubt. */
 export function postKeepingDoubt(client: EngineClient, path: string, body?: Row): Promise<Row> {
-  return client.post(`${path}?keepDoubt=true`, body).catch((error: unknown) => {
-    // Engines before 0.8.0 know neither doubt nor this parameter.
-    if (error instanceof Refusal && error.code === 'SUTRA.HTTP.QUERY_INVALID') return client.post(path, body);
-    throw error;
-  });
+  return client.post(`${path}?keepDoubt=true`, body);
 }

@@ -4,7 +4,7 @@ import { exactNameOf } from '../../base/operate/step-names.ts';
 import { formatGrant, ROLES } from '../../config/roles.ts';
 import { numberOf, rowOf, rowsOf, shown, stringField, type Row } from '../client/row.ts';
 import type { Column } from './table.ts';
-import { ageOf, isAhead } from './time.ts';
+import { ageOf } from './time.ts';
 
 export type Columns = (nowMs: number) => readonly Column<Row>[];
 
@@ -59,7 +59,7 @@ function failureField(row: Row, name: string): string {
 
 export const taskColumns: Columns = (nowMs) => [
   id,
-  { title: 'STATE', value: (row) => taskState(row, nowMs), isWhole: true },
+  { title: 'STATE', value: taskState, isWhole: true },
   age('AGE', 'createdAt', nowMs),
   field('CHANNEL', 'channel'),
   field('ELEMENT', 'elementId'),
@@ -74,12 +74,7 @@ function whole(title: string, name: string): Column<Row> {
 
 export const runColumns: Columns = (nowMs) => [
   id,
-  // Engines before 0.5.0 do not send `detailedStatus`.
-  {
-    title: 'STATUS',
-    value: (row) => stringField(row, 'detailedStatus') ?? shown(row, 'status'),
-    isWhole: true,
-  },
+  whole('STATUS', 'detailedStatus'),
   age('AGE', 'createdAt', nowMs),
   whole('STEPS', 'stepCount'),
   field('NAME', 'name'),
@@ -167,13 +162,12 @@ export const contractColumns: Columns = () => [
 ];
 
 /** Returns one word that says whether a worker can fetch the task, and if not, why. */
-export function taskState(task: Row, nowMs: number): string {
+export function taskState(task: Row): string {
   if (stringField(task, 'state') === 'failed') return 'terminal';
   if (stringField(task, 'state') === 'blocked') return 'blocked';
   if (stringField(task, 'lockOwner') !== null) return 'locked';
   if (task['isHeld'] === true) return 'held';
-  // Engines before 0.3.0 do not send `isDelayed`.
-  return (task['isDelayed'] ?? isAhead(stringField(task, 'visibleAt'), nowMs)) === true ? 'waiting' : 'open';
+  return task['isDelayed'] === true ? 'waiting' : 'open';
 }
 
 export function effectOf(task: Row): string | null {

@@ -114,8 +114,7 @@ function formatErasure(answer: Row): string {
     ...stringListField(answer, 'runId').map((id) => `run ${id}`),
     ...('kind' in answer ? [answer] : rowsOf(answer, 'messages')).map(nameOf),
   ];
-  // Release 0.3.0 lists what it keeps only as `mentions`.
-  const kept = rowsOf(answer, 'kept' in answer ? 'kept' : 'mentions');
+  const kept = rowsOf(answer, 'kept');
   const isCertain = kept.length + stringListField(answer, 'warnings').length === 0;
   const leftCount = Number(answer['matched'] ?? 0) - instances.length;
   const operationId = isCertain ? null : stringField(answer, 'operationId');
@@ -144,13 +143,11 @@ function nameOf(row: Row): string {
 export function keptLines(row: Row): readonly string[] {
   const columns = stringListField(row, 'columns');
   const command = stringField(row, 'command');
-  const whyNoCommand =
-    'command' in row ? 'no command removes it now' : 'this engine is too old to say how to remove it';
   return [
-    `kept ${nameOf(row)}: it ${KEPT_BECAUSE[(stringField(row, 'reason') ?? 'same-text') as KeptReason]}`,
+    `kept ${nameOf(row)}: it ${KEPT_BECAUSE[shown(row, 'reason') as KeptReason]}`,
     ...(columns.length > 0 ? [`  found in ${columns.join(', ')}`] : []),
     command === null
-      ? `  ${whyNoCommand}; see "What stays" in docs/reference/erasure.md`
+      ? '  no command removes it now; see "What stays" in docs/reference/erasure.md'
       : `  to remove it: ${command}`,
   ];
 }

@@ -1,7 +1,6 @@
 /** Reads the engine's lists a page at a time. */
 import { getOrAdd } from '../../base/get-or-add.ts';
-import { isStepPath } from '../../base/operate/step-names.ts';
-import { Refusal, type EngineClient, type Query } from '../client/engine-client.ts';
+import type { EngineClient, Query } from '../client/engine-client.ts';
 import { numberOf, rowOf, rowsOf, stringField, type Row } from '../client/row.ts';
 import { note } from './command.ts';
 import { onOneLine } from './table.ts';
@@ -47,9 +46,9 @@ export async function readPage(
   wanted = MAX_PAGE_ROWS,
 ): Promise<ListPage> {
   const limit = String(Math.min(wanted, MAX_PAGE_ROWS));
-  const page = await getPage(client, route, { ...query, limit });
+  const page = await client.get(route.path, { ...query, limit, ...(route.isLarge && { partial: 'true' }) });
   // A large list warns only of its filters. The warnings of the timer starts are a part of their output.
-  const answer = route.isLarge === true ? noteFilterWarnings(client, query, page) : page;
+  const answer = route.isLarge === true ? noteFilterWarnings(client, page) : page;
   const search = rowOf(answer, 'search');
   const { warnings } = answer;
   return {
@@ -60,37 +59,16 @@ export async function readPage(
   };
 }
 
-const PATH_UNKNOWN =
-  'the engine is older than this command and does not know the paths of steps, so the filter selects nothing';
-
 const notedWarnings = new WeakMap<EngineClient, Set<string>>();
 
 /** Writes each warning to standard error, once for a command. It returns the rest of the answer, so `--json` prints none. */
-export function noteFilterWarnings(client: EngineClient, filter: Row, { warnings, ...answer }: Row): Row {
+export function noteFilterWarnings(client: EngineClient, { warnings, ...answer }: Row): Row {
   const noted = getOrAdd(notedWarnings, client, () => new Set<string>());
-  // Since release 0.8.0, the answer to a path has `warnings` even if there are none.
-  const hasPath = ['elementId', 'failureElement'].some((name) => isStepPath(stringField(filter, name)));
-  const ofOlderEngine = hasPath ? [PATH_UNKNOWN] : [];
-  for (const warning of Array.isArray(warnings) ? warnings.map(String) : ofOlderEngine) {
+  for (const warning of Array.isArray(warnings) ? warnings.map(String) : []) {
     if (!noted.has(warning)) note(`warning: ${onOneLine(warning)}`);
     noted.add(warning);
   }
   return answer;
-}
-
-/** Engines before 0.5.0 refuse `partial`, and are asked again without it. */
-async function getPage(client: EngineClient, { path, isLarge }: ListRoute, query: Query): Promise<Row> {
-  if (isLarge !== true) return client.get(path, query);
-  try {
-    return await client.get(path, { ...query, partial: 'true' });
-  } catch (error) {
-    const isUnknown =
-      error instanceof Refusal &&
-      error.code === 'SUTRA.HTTP.QUERY_INVALID' &&
-      error.message.includes('partial');
-    if (isUnknown) return client.get(path, query);
-    throw error;
-  }
 }
 
 /** Yields every page of a list. The next page is requested only when the caller has handled the previous one. */

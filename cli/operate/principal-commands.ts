@@ -6,14 +6,7 @@ import { parseGrant } from '../../config/roles.ts';
 import { Refusal, type EngineClient } from '../client/engine-client.ts';
 import { rowsOf, shown, type Row } from '../client/row.ts';
 import { grantsOf, groupsOf } from './columns.ts';
-import {
-  note,
-  operateCommand,
-  runAndShow,
-  terminalWidth,
-  uuid,
-  type OperateOptions,
-} from './command.ts';
+import { note, operateCommand, runAndShow, terminalWidth, uuid, type OperateOptions } from './command.ts';
 import { principalList } from './pages.ts';
 import { formatSheet, onOneLine, type Fact } from './table.ts';
 

@@ -1,7 +1,6 @@
 /** The commands of runs, schedules, published contracts and replays. Their lists are in `list-commands.ts`. */
 import { readFileSync } from 'node:fs';
 import { InvalidArgumentError, Option, type Command } from 'commander';
-import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
 import { isObject } from '../../base/plain-data.ts';
 import { processEnvironment } from '../../config/load.ts';
@@ -163,12 +162,13 @@ async function enqueue(client: EngineClient, channel: string, options: EnqueueOp
   };
   const job = noteWarnings(
     options.run === undefined
-      ? await enqueueAlone(
-          client,
-          { tenant, module },
-          { ...fields, idempotencyKey: idempotencyKey ?? newId() },
-        )
-      : await addToRun(client, options.run, fields),
+      ? await client.post('/sutra/jobs', {
+          tenant,
+          module,
+          ...fields,
+          idempotencyKey: idempotencyKey ?? newId(),
+        })
+      : { runId: options.run, ...(await client.post(`/sutra/runs/${options.run}/steps`, fields)) },
   );
   return {
     runId: job['runId'],
@@ -176,26 +176,6 @@ async function enqueue(client: EngineClient, channel: string, options: EnqueueOp
     duplicate: job['duplicate'],
     ...('warnings' in job && { warnings: job['warnings'] }),
   };
-}
-
-/** An engine before release 0.5.0 takes three requests, and so does one whose proxy hides the route. Both ways store the same keys. */
-async function enqueueAlone(client: EngineClient, place: Row, job: Row): Promise<Row> {
-  try {
-    return await client.post('/sutra/jobs', { ...place, ...job });
-  } catch (error) {
-    const codes = ['SUTRA.HTTP.ROUTE_UNKNOWN', 'SUTRA.CLI.ANSWER_UNEXPECTED'];
-    if (!(error instanceof EngineError) || !codes.includes(error.code)) throw error;
-  }
-  const name = shown(job, 'channel');
-  const idempotencyKey = `${name} ${shown(job, 'idempotencyKey')}`;
-  const runId = shown(await client.post('/sutra/runs', { name, idempotencyKey, ...place }), 'id');
-  const added = await addToRun(client, runId, job);
-  await client.post(`/sutra/runs/${runId}/finish`);
-  return added;
-}
-
-async function addToRun(client: EngineClient, runId: string, job: Row): Promise<Row> {
-  return { runId, ...(await client.post(`/sutra/runs/${runId}/steps`, job)) };
 }
 
 /** Prints the warnings of an answer on standard error, and returns the answer. */
@@ -344,7 +324,7 @@ function contractCommands(): readonly Command[] {
     .action((contract: Row, { tenant, module, ...options }: ModuleOptions) =>
       runAndShow(
         options,
-        (client) => client.post('/admin/contracts', { tenant, module, ...contract }),
+        (client) => client.postFromUser('/admin/contracts', { tenant, module, ...contract }),
         (row) => `published ${onOneLine(shown(row, 'channel'))}`,
       ),
     );

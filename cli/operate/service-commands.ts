@@ -197,8 +197,7 @@ function changesOf({
 /** Builds a request that keeps the policy as it was read, apart from retry settings that the options replace. */
 function requestOf(read: Row, { retry }: PolicyOptions): Row {
   const { policyVersion, policyPreset, defaultTimeout, maxConcurrent, rateLimitPerMinute, circuit } = read;
-  const kept =
-    retry === undefined ? { preset: policyPreset, ...rowOf(read, 'retryPolicy') } : {};
+  const kept = retry === undefined ? { preset: policyPreset, ...rowOf(read, 'retryPolicy') } : {};
   return {
     expectedVersion: policyVersion,
     defaultTimeout,

@@ -126,15 +126,9 @@ function show(
 }
 
 async function noteMissingWorkers(client: EngineClient, instance: Row): Promise<void> {
-  const ready = rowsOf(instance, 'openTasks').filter((task) => taskState(task, client.nowMs) === 'open');
+  const ready = rowsOf(instance, 'openTasks').filter((task) => taskState(task) === 'open');
   if (ready.length === 0) return;
-  const backlog = await client
-    .get('/sutra/backlog', { tenant: shown(instance, 'tenant') })
-    .catch((error: unknown) => {
-      // An engine of an early release lacks the route, and its instance has been shown all the same.
-      if (error instanceof Refusal) return {};
-      throw error;
-    });
+  const backlog = await client.get('/sutra/backlog', { tenant: shown(instance, 'tenant') });
   for (const queue of rowsOf(backlog, 'queues').filter(({ unserved }) => unserved !== null)) {
     const task = ready.find(
       ({ module, channel }) => module === queue['module'] && channel === queue['channel'],

@@ -10,7 +10,7 @@ const UNITS = [
 ] as const;
 
 /** Returns true for an instant at least a second ahead. The engine's time comes from the Date header, which has whole seconds. */
-export function isAhead(instant: string | null, nowMs: number): boolean {
+function isAhead(instant: string | null, nowMs: number): boolean {
   return Date.parse(instant ?? '') - nowMs >= 1000;
 }
 

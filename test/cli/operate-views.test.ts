@@ -39,27 +39,22 @@ describe('the age of', () => {
 });
 
 describe('the state of a task', () => {
-  const open = { state: 'open', lockOwner: null, isHeld: false, visibleAt: '2026-03-01T11:00:00Z' };
+  const open = { state: 'open', lockOwner: null, isHeld: false, isDelayed: false };
   const rows: readonly (readonly [state: string, task: Row])[] = [
     ['open', open],
-    ['waiting', { ...open, visibleAt: '2026-03-01T12:00:01Z' }],
+    ['waiting', { ...open, isDelayed: true }],
     ['locked', { ...open, lockOwner: 'w', visibleAt: '2026-03-01T12:00:01Z' }],
     ['held', { ...open, isHeld: true }],
     ['terminal', { ...open, state: 'failed' }],
   ];
   for (const [state, task] of rows) {
     it(`is ${state}`, () => {
-      assert.equal(taskState(task, nowMs), state);
+      assert.equal(taskState(task), state);
     });
   }
 
   it('is what the engine says, whatever the clocks', () => {
-    assert.equal(taskState({ ...open, visibleAt: '2026-03-01T12:00:05Z', isDelayed: false }, nowMs), 'open');
-    assert.equal(taskState({ ...open, isDelayed: true }, nowMs), 'waiting');
-  });
-
-  it('is open if an older engine parked it within the second of its answer', () => {
-    assert.equal(taskState({ ...open, visibleAt: '2026-03-01T12:00:00.999Z' }, nowMs), 'open');
+    assert.equal(taskState({ ...open, visibleAt: '2999-03-01T12:00:05Z' }), 'open');
   });
 });
 

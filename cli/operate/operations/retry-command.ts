@@ -2,7 +2,7 @@
 import { Option, type Command } from 'commander';
 import { isStepPath } from '../../../base/operate/step-names.ts';
 import { shellWord } from '../../../base/quote-text.ts';
-import { Refusal, type EngineClient } from '../../client/engine-client.ts';
+import type { EngineClient } from '../../client/engine-client.ts';
 import { rowOf, type Row } from '../../client/row.ts';
 import { changeCommand } from '../change-commands.ts';
 import { inWords, postKeepingDoubt } from '../changes.ts';
@@ -78,13 +78,7 @@ function hasMatchingIncident(instance: Row, options: ChangeOptions): boolean {
 async function noteStuck(command: Command, client: EngineClient, options: ChangeOptions): Promise<void> {
   if (options['stuck'] === true) return;
   const query = { ...queryOf(failedInstanceFilters, options), ...STUCK };
-  const { rows, nextCursor } = await readRows(client, instanceList, query, MAX_COUNTED).catch(
-    (error: unknown) => {
-      // An engine of an early release lacks the filter, and the retry has been made all the same.
-      if (error instanceof Refusal) return { rows: [], nextCursor: null };
-      throw error;
-    },
-  );
+  const { rows, nextCursor } = await readRows(client, instanceList, query, MAX_COUNTED);
   const count = rows.filter((row) => hasMatchingIncident(row, options)).length;
   if (count === 0 && nextCursor === null) return;
   const left =

@@ -59,7 +59,7 @@ function stateFacts(instance: Row, nowMs: number): readonly Fact[] {
     ['parts', partsLines(rowOf(instance, 'parts'))],
     ['waits for', rowsOf(instance, 'waits').map((wait) => waitLine(wait, nowMs))],
     ...interruptedFacts(rowsOf(instance, 'interruptedCalls')),
-    ['tasks', rowsOf(instance, 'openTasks').flatMap((task) => taskLines(task, nowMs))],
+    ['tasks', rowsOf(instance, 'openTasks').flatMap((task) => taskLines(task))],
     ['deliveries', rowsOf(instance, 'deliveries').flatMap(deliveryLines)],
   ];
 }
@@ -153,8 +153,8 @@ function aliasWords(wait: Row): string {
   return aliases.length === 0 ? '' : `, by ${aliases.join(' and ')}`;
 }
 
-function taskLines(task: Row, nowMs: number): readonly string[] {
-  const state = taskState(task, nowMs);
+function taskLines(task: Row): readonly string[] {
+  const state = taskState(task);
   const owner = stringField(task, 'lockOwner');
   const by = owner === null ? '' : ` by ${owner} until ${shown(task, 'lockExpiresAt')}`;
   const until = state === 'waiting' ? ` until ${shown(task, 'visibleAt')}` : '';

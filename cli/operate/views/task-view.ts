@@ -17,7 +17,7 @@ export function formatTask(task: Row, nowMs: number, width: number | null): stri
   const headers = Object.entries(rowOf(task, 'headers') ?? {});
   const facts: readonly Fact[] = [
     ['task', [shown(task, 'id')]],
-    ['state', [taskState(task, nowMs)]],
+    ['state', [taskState(task)]],
     ['channel', [shown(task, 'channel')]],
     ['instance', [shown(task, 'instanceId')]],
     ['element', [`${shown(task, 'elementId')} of process ${shown(task, 'processId')}`]],
@@ -31,7 +31,7 @@ export function formatTask(task: Row, nowMs: number, width: number | null): stri
     ['priority', [shown(task, 'priority')]],
     ['worker', owner === null ? [] : [`${owner}, since ${shown(task, 'lockedAt')}`]],
     ['lock expires', instant('lockExpiresAt')],
-    ['fetchable', taskState(task, nowMs) === 'waiting' ? instant('visibleAt') : []],
+    ['fetchable', taskState(task) === 'waiting' ? instant('visibleAt') : []],
     ['deadline', instant('deadline')],
     ['terminal', instant('failedAt')],
     ['headers', headers.map(([name, value]) => `${name}: ${String(value)}`)],

@@ -127,7 +127,9 @@ describe('sutra instance migrate', () => {
       const { status, deploymentId } = await engine.instance(id);
       assert.deepEqual([status, deploymentId], ['failed', to]);
     }
-    const retried = await sutra(['instance', 'retry', ...filter, '--deployment', to], { ENGINE_URL: engine.url });
+    const retried = await sutra(['instance', 'retry', ...filter, '--deployment', to], {
+      ENGINE_URL: engine.url,
+    });
     assert.deepEqual(retried, { code: 0, stdout: '3 instances: 3 done\n', stderr: '' });
     for (const id of failed) {
       assert.deepEqual(

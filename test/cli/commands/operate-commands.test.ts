@@ -75,7 +75,15 @@ describe("the operators' commands", () => {
     assert.deepEqual(await json(['task', 'list', '--unlocked']), await answered('/sutra/external-tasks'));
     assert.deepEqual(await json(['incident', 'list']), await answered('/sutra/incidents'));
     assert.deepEqual(
-      await json(['incident', 'list', '--summary', '--element', 'pick', '--created-after', '2026-01-01T00:00:00Z']),
+      await json([
+        'incident',
+        'list',
+        '--summary',
+        '--element',
+        'pick',
+        '--created-after',
+        '2026-01-01T00:00:00Z',
+      ]),
       await answered('/sutra/incidents/summary?elementId=pick'),
     );
     const contradiction = await run(['incident', 'list', '--summary', '--limit', '3']);
@@ -147,7 +155,10 @@ describe("the operators' commands", () => {
     assert.match(stuck.stdout, /^failure +SUTRA\.CORE\.NO_FLOW_TAKEN at choose: /m);
     const written = [...args, '--variables', '{"payload":{"id":"M-1","sum":0.10000000000000000000000001}}'];
     assert.deepEqual(await run(written), { code: 0, stdout: `${id}  running\n`, stderr: '' });
-    assert.match((await run(['instance', 'show', id, '--json'])).stdout, /"sum": ?0\.10000000000000000000000001\b/);
+    assert.match(
+      (await run(['instance', 'show', id, '--json'])).stdout,
+      /"sum": ?0\.10000000000000000000000001\b/,
+    );
     const shown = await run(['instance', 'show', id]);
     assert.match(shown.stdout, /^\S+Z +2 +choose +moved to pick by an operator$/m);
     assert.deepEqual(await json(['instance', 'move', id, '--from', 'pick', '--to', 'pick']), {
@@ -244,7 +255,11 @@ describe("the operators' commands", () => {
       assert.equal(body.code, 'SUTRA.INBOUND.NOT_CORRELATED', JSON.stringify(body));
       return String(body.attributes['deadLetterId']);
     };
-    assert.deepEqual(await run(['dead-letter', 'list']), { code: 0, stdout: '', stderr: 'no dead letters\n' });
+    assert.deepEqual(await run(['dead-letter', 'list']), {
+      code: 0,
+      stdout: '',
+      stderr: 'no dead letters\n',
+    });
     const [one, two, three] = [await refused('R-1', 'broken'), await refused('R-2'), await refused('R-3')];
     const filter = ['--channel', 'returns', '--code', 'SUTRA.INBOUND.NOT_CORRELATED'];
     assert.deepEqual(firstColumn(await run(['dead-letter', 'list', ...filter])), [one, two, three]);
@@ -324,12 +339,24 @@ describe("the operators' commands", () => {
     code: number,
     said: RegExp,
   ])[] = [
-    ['nothing is named', ['instance', 'retry'], {}, 2, /^error: nothing is named: give ids, or a filter, or --all$/m],
+    [
+      'nothing is named',
+      ['instance', 'retry'],
+      {},
+      2,
+      /^error: nothing is named: give ids, or a filter, or --all$/m,
+    ],
     ['ids and a filter', ['instance', 'retry', UNKNOWN, '--all'], {}, 2, /^error: give ids, or filters/m],
     ['no id', ['task', 'discard'], {}, 2, /^error: missing required argument 'id'/m],
     ['nothing to cancel', ['instance', 'cancel'], {}, 2, /^error: nothing is named/m],
     ['an unknown option', ['instance', 'list', '--stauts', 'failed'], {}, 2, /unknown option '--stauts'/],
-    ['more at once than is good', ['instance', 'retry', '--all', '--concurrency', '65'], {}, 2, /It must be at most 64/],
+    [
+      'more at once than is good',
+      ['instance', 'retry', '--all', '--concurrency', '65'],
+      {},
+      2,
+      /It must be at most 64/,
+    ],
     [
       'a value that the engine cannot read',
       ['task', 'list', '--state', 'odd'],
@@ -398,6 +425,9 @@ describe("the operators' commands", () => {
     const refused = await run(['instance', 'show', 'fire-timer', instanceId, 'other']);
     assert.equal(refused.code, 2);
     assert.match(refused.stderr, /name one of the instance's timers: \d+ at /);
-    assert.deepEqual(await json(['instance', 'show', 'fire-timer', instanceId]), { instanceId, status: 'completed' });
+    assert.deepEqual(await json(['instance', 'show', 'fire-timer', instanceId]), {
+      instanceId,
+      status: 'completed',
+    });
   });
 });

@@ -90,7 +90,6 @@ for (const target of anyDatabase())
       assert.deepEqual(stored.rows, [], 'the store never widens a filter');
       const cancelled = await run('instance', 'cancel', '--at', 'second/check');
       assert.match(cancelled.stdout, /1 done/);
-      assert.doesNotMatch(cancelled.stderr, /older/);
       assert.deepEqual(await at('review/check'), [first]);
     });
 
@@ -250,15 +249,6 @@ for (const target of anyDatabase())
       assert.deepEqual([found.timerStarts.length, found.warnings], [1, undefined]);
       const missed = await list('timer-starts', { elementId: 'other/yearly' });
       assert.deepEqual([missed.timerStarts.length, missed.warnings.length], [0, 1]);
-    });
-
-    it('says that an operation has raised the format, also beside a warning', async (t) => {
-      const older = await target.open();
-      await older.run({ name: 'lower_format', text: 'UPDATE database_format SET number = 7' }, []);
-      const upgraded = await TestEngine.start({ database: older });
-      t.after(() => upgraded.stop());
-      const { stderr } = await sutra(['instance', 'cancel', '--at', 'no/step', '--url', upgraded.url]);
-      assert.match(stderr, /now has format 8.*in no deployed process/s);
     });
 
     it('tells nobody about the steps of a deployment that they may not read', async (t) => {

@@ -124,12 +124,18 @@ for (const target of anyDatabase()) {
       writeFileSync(join(folder, 'c.json'), '{"channel": "print@2", "inputSchema": {"required": ["n"]}}');
       assert.equal(await run('contract', 'publish', join(folder, 'c.json')), 'published print@2\n');
 
-      const { runId, stepId } = JSON.parse(await run('job', 'enqueue', 'print@1', '--input', '{"n": 1}', '--json'));
+      const { runId, stepId } = JSON.parse(
+        await run('job', 'enqueue', 'print@1', '--input', '{"n": 1}', '--json'),
+      );
       await exhaust(admin, 'print@1', 'paper jam');
-      assert.match(await run('job', 'show', runId), /status +FAILED[^]*EXHAUSTED +print@1 +1 of 5 +paper jam/);
+      assert.match(
+        await run('job', 'show', runId),
+        /status +FAILED[^]*EXHAUSTED +print@1 +1 of 5 +paper jam/,
+      );
       assert.match(await run('task', 'replay', stepId), /replayable +true[^]*paper jam[^]*^2 +true/m);
       await run(
-        'task', 'replay',
+        'task',
+        'replay',
         stepId,
         '--acknowledge-duplicate-risk',
         '--to',
@@ -137,7 +143,10 @@ for (const target of anyDatabase()) {
         '--acknowledge-version-change',
       );
       await succeed(admin, 'print@2', { pages: 3 });
-      assert.match(await run('job', 'show', runId, stepId), /SUCCEEDED[^]*"pages": 3[^]*paper jam[^]*completed/);
+      assert.match(
+        await run('job', 'show', runId, stepId),
+        /SUCCEEDED[^]*"pages": 3[^]*paper jam[^]*completed/,
+      );
 
       const tested = JSON.parse(await run('contract', 'test', 'print@2', '--input', '{"n": 2}', '--json'));
       await run('job', 'cancel', tested.runId);

@@ -102,7 +102,16 @@ for (const target of testDatabases()) {
         await shown(await client.enqueue('idle', {}, { runAt: new Date(LATER), retry })),
         wanted,
       );
-      const args = ['job', 'enqueue', 'idle', '--run-at', LATER, '--retry', 'attempts=12,max-delay=PT1H', '--json'];
+      const args = [
+        'job',
+        'enqueue',
+        'idle',
+        '--run-at',
+        LATER,
+        '--retry',
+        'attempts=12,max-delay=PT1H',
+        '--json',
+      ];
       const { stdout } = await sutraOrThrow([...args, '--url', engine.url]);
       const { runId, stepId } = JSON.parse(stdout);
       assert.deepEqual(await shown({ runId, id: stepId }), wanted);

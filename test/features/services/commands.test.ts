@@ -26,7 +26,9 @@ for (const target of anyDatabase()) {
     await it.poll();
     assert.match(await run('service list'), /^pay +test\/shop +at-capacity +1\/1 +1\/9 /m);
     assert.match(await run('service pause pay --module shop --reason outage'), /^pay .* paused .* outage$/m);
-    await run('service policy pay --retry attempts=6,delay=PT10S,multiplier=1.5,max-delay=PT10M,jitter=20 --circuit 5,PT1M --per-minute none');
+    await run(
+      'service policy pay --retry attempts=6,delay=PT10S,multiplier=1.5,max-delay=PT10M,jitter=20 --circuit 5,PT1M --per-minute none',
+    );
     const sheet = await run('service policy pay --max-concurrent 2');
     assert.match(
       sheet,

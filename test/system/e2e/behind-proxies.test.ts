@@ -108,7 +108,10 @@ for (const target of anyDatabase()) {
         ENGINE_CLIENT_ID: 'other',
       };
       for (const path of ['/engine-rest', '/v2/', '/sutra/health']) {
-        const { code, stderr } = await sutra(['dead-letter', 'list'], { ...foreign, ENGINE_URL: engine.url + path });
+        const { code, stderr } = await sutra(['dead-letter', 'list'], {
+          ...foreign,
+          ENGINE_URL: engine.url + path,
+        });
         assert.equal(code, 0, stderr);
       }
     });

@@ -122,7 +122,8 @@ for (const target of anyDatabase()) {
       assert.match(await cli('instance', 'show', first.instanceId), new RegExp(`task resolve ${first.id}`));
       assert.match(await cli('instance', 'attempts', first.instanceId), /charge@1\.0\.0 +1 +(lost|failed)/);
       await cli(
-        'task', 'resolve',
+        'task',
+        'resolve',
         first.id,
         '--result',
         JSON.stringify({ id: first.idempotencyKey }),
@@ -148,7 +149,10 @@ for (const target of anyDatabase()) {
         [...targets.reservations.values()].some((attempts) => attempts.length > 1),
         'a reservation was repeated under its key',
       );
-      assert.match(await cli('instance', 'block', first.instanceId, '--reason', 'audit'), /blocked since .*: audit/);
+      assert.match(
+        await cli('instance', 'block', first.instanceId, '--reason', 'audit'),
+        /blocked since .*: audit/,
+      );
     },
   );
 }
