@@ -17,7 +17,7 @@ export function configCommand(): Command {
     .option('--json', 'print JSON')
     .action((options: { config?: string; check?: boolean; json?: boolean }) => {
       const loaded = loadSettings(options.config === undefined ? {} : { configFile: options.config });
-      for (const warning of loaded.warnings ?? []) process.stderr.write(`warning: ${warning}\n`);
+      for (const warning of loaded.warnings) process.stderr.write(`warning: ${warning}\n`);
       if (options.check === true) check(loaded, options.json === true);
       else process.stdout.write(options.json === true ? formatSettingsJson(loaded) : formatSettings(loaded));
     });

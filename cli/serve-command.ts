@@ -53,7 +53,7 @@ async function serve({ config, processes, hold: isHeld = false, supervised }: Se
     );
   const load = (): LoadedSettings => loadSettings(config === undefined ? {} : { configFile: config });
   const loaded = load();
-  for (const warning of loaded.warnings ?? []) process.stderr.write(`warning: ${warning}\n`);
+  for (const warning of loaded.warnings) process.stderr.write(`warning: ${warning}\n`);
   const live = new LiveSettings(loaded);
   (await import('../server/processes/reload-on-hangup.ts')).reloadOnHangup(live, load);
   const url =

@@ -3,14 +3,18 @@
  *
  * - A reload applies all ceilings of the file or none. Other settings keep their values until the next start.
  * - A component reads a ceiling from its settings each time it uses it, and keeps no copy.
- *
- * `EngineOptions.host` leads to these types, so they use the settings in their released shape.
  */
 import { databaseNowMs } from '../base/database-time.ts';
 import { formatDuration } from '../base/iso8601.ts';
-import { ConfigError, describeFinding, rememberEntries, type SettingEntry } from './load.ts';
-import type { LoadedSettings, Settings } from './public-settings.ts';
+import {
+  ConfigError,
+  describeFinding,
+  rememberEntries,
+  type LoadedSettings,
+  type SettingEntry,
+} from './load.ts';
 import { settingRows, type SettingKey } from './schema.ts';
+import type { Settings } from './settings.ts';
 
 type Group = 'externalTask' | 'intake' | 'buffer' | 'http';
 

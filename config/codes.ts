@@ -39,6 +39,19 @@ export const configCodes = {
     meaning: 'A value is of the wrong form or outside the bounds of its key.',
     remedy: 'Write a value within the bounds that the error names, or remove it to take the default.',
   },
+  'SUTRA.CONFIG.FIELD_UNKNOWN': {
+    httpStatus: 500,
+    retry: 'after-change',
+    meaning: 'The settings that a program gave to `startEngine` have a field that no setting has.',
+    remedy: 'Correct the field, or set the value through `loadSettings`, as in `loadSettings({ env })`.',
+  },
+  'SUTRA.CONFIG.FIELD_MISSING': {
+    httpStatus: 500,
+    retry: 'after-change',
+    meaning: 'The settings that a program gave to `startEngine` lack a field, or a group of fields.',
+    remedy:
+      'Start from the result of `loadSettings`, which has every field. To change one, copy the rest of its group.',
+  },
   'SUTRA.CONFIG.CONTRADICTION': {
     httpStatus: 500,
     retry: 'after-change',

@@ -48,7 +48,7 @@ export interface LoadedSettings {
   /** Resolves the references of channels by the same rules as those of the configuration. */
   readonly secrets: SecretSource;
   /** Likely mistakes that do not stop the start. */
-  readonly warnings?: readonly string[];
+  readonly warnings: readonly string[];
 }
 
 export interface LoadOptions {

@@ -4,7 +4,7 @@
  *
  * P1 No setting gives a package one of the engine's own secrets. They are recognised by reference and by value, so a
  *    second variable, a link or another spelling of the name does not help. A deployed channel may still compare a sender's
- *    credential with one while authentication is off, as in release 0.1.0: that shows the secret to nobody.
+ *    credential with one while authentication is off: that shows the secret to nobody.
  * P2 Without a list, everything else is allowed when authentication is off, and nothing when it is required.
  * P3 No message has a secret, or the path or query of a URL.
  */

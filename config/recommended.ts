@@ -29,8 +29,7 @@ export const recommendations: readonly Recommendation[] = [
   {
     key: 'sutra.external-task.outage-grace',
     value: 'PT30S',
-    purpose:
-      'Workers keep their tasks through a failover of the database. Every replica must be 0.7.0 or later.',
+    purpose: 'Workers keep their tasks through a failover of the database.',
     risk: 'Locks can expire in a failover of the database, so finished work is done again.',
   },
   {

@@ -3,10 +3,10 @@
  * HTTP. Stop order is the reverse, so that nothing is taken in that could not be finished.
  */
 import { useStrictLimits } from '../base/heap-limits.ts';
+import { checkFields } from '../config/check-fields.ts';
 import { processEnvironment } from '../config/load.ts';
-import type { GivenSettings, Settings as PublicSettings } from '../config/public-settings.ts';
 import type { SecretSource } from '../config/secrets.ts';
-import { completeSettings, type Settings } from '../config/settings.ts';
+import type { Settings } from '../config/settings.ts';
 import { DEPLOYMENTS_CHANGED } from '../engine/deployments/deployer.ts';
 import type { Service } from '../engine/ports/service.ts';
 import type { Transport } from '../engine/ports/transport.ts';
@@ -30,15 +30,11 @@ import { beginHold, createHoldWatch, requireSameHold } from './hold.ts';
 import { Lifecycle, type ShutdownReport, type ShutdownStep } from './lifecycle.ts';
 import type { EngineHost } from './processes/engine-host.ts';
 import type { RegisteredFunction } from './registered-function.ts';
-import {
-  warnOfLaggingSequences,
-  warnOfMissingGuards,
-  warnOfOpenAdmin,
-  warnOfUnknownSettings,
-} from './start-warnings.ts';
+import { warnOfLaggingSequences, warnOfMissingGuards, warnOfOpenAdmin } from './start-warnings.ts';
 
 export interface EngineOptions {
-  readonly settings: PublicSettings;
+  /** The settings from `loadSettings`. A copy with other values must have exactly the same fields. */
+  readonly settings: Settings;
   /** Resolves the `env:` and `secret:` references of channels and of the database. */
   readonly secrets: SecretSource;
   /** In-process workers for `implementation="registered:<name>"`. */
@@ -65,9 +61,6 @@ export interface RunningEngine {
   readonly lifecycle: Lifecycle;
   /** Stops in order and resolves when nothing is left running. */
   stop(reason?: string): Promise<ShutdownReport>;
-}
-
-export interface MountableEngine extends RunningEngine {
   /** The engine's whole HTTP API and its console, for a server of your own. @param prefix such as `/workflow` */
   handler(prefix?: string): RequestHandler;
 }
@@ -76,17 +69,13 @@ const MOUNTED_NOTICE =
   'sutra.auth.mode is off, so anybody who reaches the mounted handler can read and change the work of every tenant. ' +
   'Set sutra.auth.mode to required (docs/reference/security.md)';
 
-type GivenOptions = Omit<EngineOptions, 'settings'> & { readonly settings: GivenSettings };
-type CompleteOptions = Omit<EngineOptions, 'settings'> & { readonly settings: Settings };
-
 /**
  * Opens the database, migrates it, deploys the watched folder and serves.
  * @throws EngineError when any part cannot start; what was started is stopped again.
  */
-export async function startEngine(given: GivenOptions): Promise<MountableEngine> {
-  const options = { ...given, settings: completeSettings(given.settings) };
+export async function startEngine(options: EngineOptions): Promise<RunningEngine> {
+  checkFields(options.settings);
   const log = withLevel(options.log ?? createLog(), options.settings.log.level);
-  warnOfUnknownSettings(given.settings, log);
   const { datasource, dataDir } = options.settings;
   const { secrets, databasePassword } = options;
   const database =
@@ -107,7 +96,7 @@ export async function startEngine(given: GivenOptions): Promise<MountableEngine>
   return startParts(options, database, log);
 }
 
-async function startParts(options: CompleteOptions, database: Database, log: Log): Promise<MountableEngine> {
+async function startParts(options: EngineOptions, database: Database, log: Log): Promise<RunningEngine> {
   const { settings, secrets, registered: functions = {}, host, editor } = options;
   if (settings.limits.isStrict) useStrictLimits();
   const isHeld = host?.isHeld === true;

@@ -7,13 +7,10 @@ export interface RegisteredTask {
   readonly idempotencyKey: string;
   readonly attempts: number;
   readonly headers: Readonly<Record<string, string>>;
-  /**
-   * Aborted when the task is gone. `signal.reason.why` is `cancelled`, `lost`, `exhausted` or `done`.
-   * The engine always sets it; a test that calls the function itself need not.
-   */
-  readonly signal?: AbortSignal;
-  /** Adds a JSON value to the events of the instance, as `publish` of a worker's handler does. The engine always sets it too. */
-  readonly publish?: (value: unknown) => Promise<void>;
+  /** Aborted when the task is gone. `signal.reason.why` is `cancelled`, `lost`, `exhausted` or `done`. */
+  readonly signal: AbortSignal;
+  /** Adds a JSON value to the events of the instance, as `publish` of a worker's handler does. */
+  readonly publish: (value: unknown) => Promise<void>;
 }
 
 /** A registered function gets the call's parameters, and returns its result, which must fit JSON. It may throw a `BpmnError`. */

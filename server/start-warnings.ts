@@ -1,5 +1,5 @@
 /** Warns at the start of states in which the engine runs, but which an operator should change. */
-import { unknownFieldsOf, type Settings } from '../config/settings.ts';
+import type { Settings } from '../config/settings.ts';
 import { errorLabel } from '../engine/scheduler/refusal.ts';
 import type { Database } from '../engine/store/driver/database.ts';
 import { describeGuard, findMissingGuards } from '../engine/store/maintenance/guards.ts';
@@ -14,15 +14,6 @@ export function warnOfOpenAdmin({ admin }: Settings, log: Log): void {
     'sutra.admin.open is true, so every program on this machine can deploy and repair without a key. Behind a proxy on this ' +
     'machine, such as nginx, so can anybody who reaches the proxy. Set sutra.admin.api-key instead (docs/reference/operate.md)';
   if (admin.isOpen) log.warn('admin.open', { notice });
-}
-
-/** This is no refusal, because programs of earlier releases may pass such fields. */
-export function warnOfUnknownSettings(given: object, log: Log): void {
-  const fields = unknownFieldsOf(given);
-  const notice =
-    'startEngine ignores these fields of its settings, and uses the defaults of those that are missing. Build the settings with ' +
-    'loadSettings, which checks them (docs/embedding.md)';
-  if (fields.length > 0) log.warn('settings.unknown', { fields: fields.join(', '), notice });
 }
 
 /** It never rejects, because the check must not prevent a start. */

@@ -58,7 +58,7 @@ async function dev(folder: string, options: DevOptions): Promise<void> {
     ...(options.port !== undefined && { SUTRA_HTTP_PORT: options.port }),
   };
   const loaded = loadSettings({ env, ...(options.config !== undefined && { configFile: options.config }) });
-  for (const warning of loaded.warnings ?? []) print(`warning: ${warning}`);
+  for (const warning of loaded.warnings) print(`warning: ${warning}`);
   const settings = forDevelopment(loaded);
   const editor = new WatchedFolders(folder);
   const engine = await (await loadEngine()).startEngine({ settings, secrets: loaded.secrets, log, editor });

@@ -121,7 +121,6 @@ export const authRows = {
   },
   'sutra.audit.retention': {
     field: 'audit.retentionMs',
-    whenOmitted: SPAN_MAX_MS,
     kind: 'duration',
     default: 'P400D',
     minMs: 1,

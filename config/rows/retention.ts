@@ -21,7 +21,6 @@ export const retentionRows = {
   },
   'sutra.instance.max-retention': {
     field: 'instance.maxRetentionMs',
-    whenOmitted: Infinity,
     kind: 'duration',
     default: 'P365D',
     minMs: 0,
@@ -46,7 +45,6 @@ export const retentionRows = {
   },
   'sutra.run.retention': {
     field: 'run.retentionMs',
-    whenOmitted: SPAN_MAX_MS,
     kind: 'duration',
     default: 'P7D',
     minMs: 1,
@@ -56,7 +54,6 @@ export const retentionRows = {
   },
   'sutra.run.idle-retention': {
     field: 'run.idleRetentionMs',
-    whenOmitted: SPAN_MAX_MS,
     kind: 'duration',
     default: 'P30D',
     minMs: 1,

@@ -8,11 +8,6 @@ interface RowBase {
   readonly defaultFrom?: string;
   /** The field's whole group, such as `http.tls`, is null while this key is unset. */
   readonly enablesGroup?: true;
-  /**
-   * A program may build its settings by hand, and leave out a field that its release did not have. The field then gets this
-   * value instead of the default, where the default would delete or refuse what that program has always kept.
-   */
-  readonly whenOmitted?: number;
   /** The default is written as an operator would write it. If it is null, the setting is unset unless configured. */
   readonly default: string | null;
   /** One sentence for the reference page. */

@@ -18,7 +18,7 @@ export const taskRows = {
     minMs: 0,
     maxMs: 3_600_000,
     meaning:
-      'After an outage of the database, the locks that workers held before it last at least this much longer, so that finished work is not repeated. Zero turns this off. Needs format 7.',
+      'After an outage of the database, the locks that workers held before it last at least this much longer, so that finished work is not repeated. Zero turns this off.',
   },
   'sutra.external-task.max-lock-duration': {
     field: 'externalTask.maxLockDurationMs',

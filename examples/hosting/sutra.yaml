@@ -2,7 +2,7 @@
 sutra:
   # Every request over a ceiling is refused.
   ceilings.enforce: true
-  # Workers keep their tasks through a failover of the database. Every replica must be 0.7.0 or later.
+  # Workers keep their tasks through a failover of the database.
   external-task.outage-grace: PT30S
   # A job that names the wrong tenant or module is refused.
   run.refuse-misplaced-jobs: true

@@ -7,7 +7,6 @@ import { Ajv2020, type ValidateFunction } from 'ajv/dist/2020.js';
 import { EngineError } from '../../base/engine-error.ts';
 import type { HttpIntake } from '../../channels/http/intake.ts';
 import { taskLimits } from '../../channels/pull/task-limits.ts';
-import { completeSettings } from '../../config/settings.ts';
 import { defaultCostLimits } from '../../definitions/feel.ts';
 import { RemovedTenants } from '../../engine/deployments/removed-tenants.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
@@ -20,9 +19,10 @@ import { restRoutes } from '../../server/api/route-table.ts';
 import { ServiceCommands } from '../../server/api/service-commands.ts';
 import type { Services } from '../../server/api/services.ts';
 import { createHttpServer } from '../../server/create-http-server.ts';
+import { settingsWith } from '../support/settings.ts';
 import { closedDocument } from './closed-document.ts';
 
-export const testSettings = completeSettings({
+export const testSettings = settingsWith({
   http: { port: 0, host: '127.0.0.1', maxHoldMs: 1_000 },
   datasource: { url: null, poolMax: 10 },
   dataDir: 'memory:',

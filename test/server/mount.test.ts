@@ -100,16 +100,12 @@ for (const target of anyDatabase()) {
         assert.throws(() => engine.handler(prefix), TypeError);
     });
 
-    it('names the fields of its settings that it ignores, without their values', async () => {
-      const log = collectingLog();
+    it('refuses settings with an unknown field', async () => {
       const { settings, secrets } = loadSettings({ env: {}, cwd: import.meta.dirname });
-      const own = { ...settings, port: 9, 'auth.mode': 'required', admin: { ...settings.admin, key: 'k3y' } };
-      const database = await target.open();
-      await (await startEngine({ settings: own, secrets, log, database, listen: false })).stop();
-      const line = log.lines.find((each) => each.includes('settings.unknown'));
-      assert.match(line, /admin\.key, port, auth\.mode"/);
-      assert.doesNotMatch(line, /k3y/);
-      assert.doesNotMatch(engine.log.lines.join('\n'), /settings\.unknown/);
+      await assert.rejects(startEngine({ settings: { ...settings, port: 9 }, secrets, listen: false }), {
+        code: 'SUTRA.CONFIG.INVALID',
+        message: /no field "port" \[SUTRA\.CONFIG\.FIELD_UNKNOWN\]/,
+      });
     });
 
     for (const [name, framework] of Object.entries(frameworks)) {

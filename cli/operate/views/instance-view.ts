@@ -59,7 +59,7 @@ function stateFacts(instance: Row, nowMs: number): readonly Fact[] {
     ['parts', partsLines(rowOf(instance, 'parts'))],
     ['waits for', rowsOf(instance, 'waits').map((wait) => waitLine(wait, nowMs))],
     ...interruptedFacts(rowsOf(instance, 'interruptedCalls')),
-    ['tasks', rowsOf(instance, 'openTasks').flatMap((task) => taskLines(task))],
+    ['tasks', rowsOf(instance, 'openTasks').flatMap(taskLines)],
     ['deliveries', rowsOf(instance, 'deliveries').flatMap(deliveryLines)],
   ];
 }

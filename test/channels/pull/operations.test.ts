@@ -6,11 +6,11 @@ import { pullCodes } from '../../../channels/pull/codes.ts';
 import { hashToken } from '../../../channels/pull/dispatch/claim-plan.ts';
 import { createPullTransport } from '../../../channels/pull/pull-transport.ts';
 import type { PullTransport } from '../../../channels/pull/pull-transport.ts';
-import { completeSettings } from '../../../config/settings.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { silentLog, silentMeter } from '../../../engine/telemetry/observe.ts';
 import { testDatabases } from '../../support/database.ts';
 import { nativeCalls } from '../../support/native-calls.ts';
+import { settingsWith } from '../../support/settings.ts';
 import { taskCalls } from '../../support/task-calls.ts';
 import { clearTasks, query, seedOutbox, seedTasks } from './parked-tasks.ts';
 
@@ -59,7 +59,7 @@ for (const target of testDatabases()) {
       database = await target.open();
       pull = createPullTransport({
         database,
-        settings: completeSettings({ externalTask: limits }),
+        settings: settingsWith({ externalTask: limits }),
         calls: taskCalls(database, submit),
         meter: silentMeter,
         log: silentLog,

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import fc from 'fast-check';
-import { completeSettings } from '../../../config/settings.ts';
 import { encodeValue } from '../../../definitions/data/values/value-codec.ts';
 import { isContext } from '../../../definitions/data/values/value.ts';
 import { encodeBody } from '../../../engine/codec/codec.ts';
@@ -20,6 +19,7 @@ import { testDatabases } from '../../support/database.ts';
 import { keyList, keysEnv } from '../../support/encryption.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { assertEnoughRuns } from '../../support/enough-runs.ts';
+import { settingsWith } from '../../support/settings.ts';
 import { CANARY, columnsWithCanary } from '../store/encryption/canary.ts';
 
 const files = (version = '1') => ({
@@ -133,7 +133,7 @@ for (const target of testDatabases()) {
       assert.equal((await engine.post(`/sutra/instances/${id}/cancel`, {})).status, 200);
     const sweep = () => {
       const none = { retentionMs: 0 };
-      const settings = completeSettings({ inbox: none, instance: none, history: none, deadLetter: none });
+      const settings = settingsWith({ inbox: none, instance: none, history: none, deadLetter: none });
       return new Retention({ database: engine.engine.database, settings, log: silentLog }).sweep();
     };
     before(async () => {

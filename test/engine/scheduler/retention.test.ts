@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, describe, it } from 'node:test';
-import { completeSettings } from '../../../config/settings.ts';
 import { Retention } from '../../../engine/scheduler/retention.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
 import { openPgDatabase } from '../../../engine/store/driver/pg-database.ts';
@@ -9,6 +8,7 @@ import type { Log } from '../../../engine/telemetry/observe.ts';
 import { testDatabases } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { simpleOrder } from '../../support/packages.ts';
+import { settingsWith } from '../../support/settings.ts';
 import {
   clearAll,
   countRows,
@@ -21,7 +21,7 @@ import {
 const HOUR_MS = 3_600_000;
 
 const settings = (intervalMs: number) =>
-  completeSettings({
+  settingsWith({
     inbox: { retentionMs: HOUR_MS },
     instance: { retentionMs: HOUR_MS, retentionSweepIntervalMs: intervalMs },
     history: { retentionMs: HOUR_MS, maxPayloadBytes: 0 },

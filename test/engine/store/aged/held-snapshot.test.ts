@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import pg from 'pg';
 import { QueueScans } from '../../../../channels/pull/dispatch/queue-scans.ts';
-import { completeSettings } from '../../../../config/settings.ts';
 import { OutboxScans } from '../../../../engine/relay/outbox-scans.ts';
 import { DueScans } from '../../../../engine/scheduler/due-scans.ts';
 import { HealthWatch } from '../../../../engine/scheduler/health-watch.ts';
@@ -17,6 +16,7 @@ import { postgresqlOnly, type TestDatabase } from '../../../support/database.ts'
 import { TestEngine } from '../../../support/engine.ts';
 import { eventually } from '../../../support/eventually.ts';
 import { simpleOrder } from '../../../support/packages.ts';
+import { settingsWith } from '../../../support/settings.ts';
 import { Meter } from './meter.ts';
 
 const DEAD_ROWS = 100_000;
@@ -234,16 +234,13 @@ for (const target of postgresqlOnly()) {
       const warnings = [];
       const watch = new HealthWatch({
         database: meter.database,
-        settings: completeSettings({}),
+        settings: settingsWith({}),
         meter: { ...silentMeter, gauge: (name, read) => gauges.set(name, read) },
         log: { ...silentLog, warn: (event, fields) => warnings.push({ event, ...fields }) },
       });
       // A transaction of another test on this server may be older for a while.
       const isNamed = async () => {
-        const { health } = await administerDatabase(
-          completeSettings({ datasource: { url: created.url } }),
-          null,
-        );
+        const { health } = await administerDatabase(settingsWith({ datasource: { url: created.url } }), null);
         return health.oldestSnapshot?.name === 'nightly-dump' && health.oldestSnapshot.ageSeconds > 5;
       };
       await eventually(isNamed);

@@ -2,15 +2,15 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import pg from 'pg';
-import { completeSettings } from '../../../../config/settings.ts';
 import { HealthWatch } from '../../../../engine/scheduler/health-watch.ts';
 import { Retention } from '../../../../engine/scheduler/retention.ts';
 import { readPurgeLags } from '../../../../engine/store/maintenance/purge-progress.ts';
 import { silentLog, silentMeter } from '../../../../engine/telemetry/observe.ts';
 import { postgresqlOnly, type TestDatabase } from '../../../support/database.ts';
+import { settingsWith } from '../../../support/settings.ts';
 import { Meter } from './meter.ts';
 
-const settings = completeSettings({});
+const settings = settingsWith({});
 
 /** One attempt in ten is of a job that is still kept, and many rows have the same time. */
 const attempts = (count: number): string[] => [
