@@ -422,10 +422,10 @@ describe("the operators' commands", () => {
       201,
     );
     const { instanceId } = (await engine.post('/sutra/processes/nap/start', {})).body;
-    const refused = await run(['instance', 'show', 'fire-timer', instanceId, 'other']);
+    const refused = await run(['instance', 'fire-timer', instanceId, 'other']);
     assert.equal(refused.code, 2);
     assert.match(refused.stderr, /name one of the instance's timers: \d+ at /);
-    assert.deepEqual(await json(['instance', 'show', 'fire-timer', instanceId]), {
+    assert.deepEqual(await json(['instance', 'fire-timer', instanceId]), {
       instanceId,
       status: 'completed',
     });

@@ -50,10 +50,10 @@ for (const target of anyDatabase()) {
       await engine.deploy(shop('fine'));
       const [id] = await begin(engine, 'fine', 3, { way: 'pick' });
       await begin(engine, 'fine', 1);
-      assert.equal((await run(`instance show move ${id} --process fine --from pick --to pack`)).code, 2);
-      const moved = await run('instance show move --process fine --from pick --to pack');
+      assert.equal((await run(`instance move ${id} --process fine --from pick --to pack`)).code, 2);
+      const moved = await run('instance move --process fine --from pick --to pack');
       assert.deepEqual(moved, { code: 0, stdout: '3 instances: 3 done\n', stderr: '' });
-      const { stdout } = await run('instance show cancel --process fine --reason recall --detach');
+      const { stdout } = await run('instance cancel --process fine --reason recall --detach');
       const { succeeded, reason } = await reached(engine, stdout.trim());
       assert.deepEqual([succeeded, reason], [4, 'recall']);
     });
