@@ -5,9 +5,8 @@
  * files meant when they were deployed, so a deployment keeps its edition. That of a new one depends only on its files.
  *
  * A change that refuses a file, or gives it another meaning, is a row of `behaviours` under the newest edition. Its code
- * asks for the row by name, and no other file compares editions. A new key needs no row (`new-keys.ts`).
+ * asks for the row by name, and no other file compares editions. A new key needs no row.
  */
-import type { KeyFormat } from './new-keys.ts';
 import { releasedBehaviours } from './released-behaviours.ts';
 
 /** The release that brought each edition. */
@@ -32,12 +31,6 @@ export const CURRENT_EDITION: Edition = 3.5;
 /** A package can name these editions. The others are only those of stored deployments. */
 export const NAMED_EDITIONS: readonly Edition[] = [1, 2, 3, 3.5, 4, 5, 6];
 
-/**
- * The format that a package needs because it names an edition.
- * Release 0.4.0 refuses a package that names 3.5, and one that names 1 or 2 and has a key of release 0.3.0.
- */
-export const EDITION_FORMATS: Partial<Record<Edition, KeyFormat>> = { 1: 5, 2: 5, 3.5: 5, 5: 5, 6: 8 };
-
 /** The highest edition that a package can name. */
 export const NEWEST_EDITION: Edition = 6;
 
@@ -47,7 +40,7 @@ export const VENDOR_EDITION: Edition = 5;
 /** `sutra lint --to-edition` takes these editions. */
 export const TARGET_EDITIONS: readonly Edition[] = [5, 6];
 
-/** The edition of the packages that the engine generates for runs. They need nothing later, so release 0.2.0 serves them too. */
+/** The edition of the packages that the engine generates for runs. It never changes, because stored jobs depend on it. */
 export const GENERATED_EDITION: Edition = 2;
 
 export interface BehaviourRow {

@@ -1,5 +1,4 @@
 /** Builds an engine's HTTP server from its services. */
-import { raisedFormat } from '../engine/store/format/format.ts';
 import type { EditorHost } from './api/editor/editor-host.ts';
 import { HeldRefusals } from './api/http/held-refusals.ts';
 import { HttpServer, type HttpTimeouts } from './api/http/http-server.ts';
@@ -41,7 +40,6 @@ export function createHttpServer(
     denied: (denial, error) => identity.audit.denied(denial, error),
     refused: ({ scope, caller }, workerId, error) =>
       services.ceilingUse.refused({ scope, principalId: caller.principal?.id ?? null, workerId }, error),
-    raisedFormat: () => raisedFormat(services.database),
     maxPayloadBytes: settings.codec.maxPayloadBytes,
   });
   const { host, port } = settings.http;

@@ -2,11 +2,8 @@
 import { EngineError } from '../../base/engine-error.ts';
 import type { Settings } from '../../config/settings.ts';
 import type { LockProof } from '../../engine/ports/task-completion.ts';
-import { knownFormat, withFormat } from '../../engine/store/format/format.ts';
 import type { HeldLock } from '../../engine/store/tasks/lock.ts';
 import { publishValues, type PublishedValues } from '../../engine/store/tasks/publish.ts';
-import { readHeldTask } from '../../engine/store/workers/held-task.ts';
-import { underLock } from '../../engine/tasks/known-tasks.ts';
 import { claimantOf } from '../../engine/tasks/refusals.ts';
 import { invalidField } from './task-limits.ts';
 import { storeNote, type NoteDeps } from './worker-notes.ts';
@@ -32,13 +29,8 @@ export class Publishing {
     checkSize(values.json);
     this.#countCall(lock);
     const claimant = claimantOf(lock);
-    // A caller without the lock must not raise the format.
-    if (knownFormat(database) < 5)
-      await underLock(database, claimant, () => readHeldTask(database, claimant, false));
     const held = await storeNote(this.#deps, claimant, { json: values.json, form: 'list' }, (stored) =>
-      withFormat(database, 5, 'publishing values', (connection) =>
-        publishValues(connection, claimant, values, limit, stored),
-      ),
+      publishValues(database, claimant, values, limit, stored),
     );
     if (!held.isOverLimit) return held;
     const message = `an attempt may publish ${limit} bytes in all, which is sutra.external-task.max-published-bytes`;

@@ -7,11 +7,9 @@
 import type { Finding } from '../../base/engine-error.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { Expression, UnaryTests } from '../feel/ast.ts';
-import { convertsToZone } from '../feel/builtins/zone-conversion.ts';
 import { checkExpression, checkUnaryTests, type FeelFinding } from '../feel/check/check-expression.ts';
 import type { CheckScope, KnownTypes } from '../feel/check/scope.ts';
 import { anyType, staticTypeOf } from '../feel/check/static-type.ts';
-import { newKey, ZONE_CONVERSION } from '../new-keys.ts';
 import type { DmnCode } from './codes.ts';
 import type { ReadText } from './compile/scope.ts';
 import type { ItemType } from './types/item-types.ts';
@@ -31,19 +29,6 @@ export function* checkTexts(texts: readonly ReadText[]): Steps<readonly Finding[
     if (findings.size >= MAX_FINDINGS) return cutOff([...findings.values()]);
   }
   return [...findings.values()];
-}
-
-/** Marks the package as one that needs format 7 if an expression in standard FEEL converts to a time zone. */
-export function newKeysOfTexts(texts: readonly ReadText[]): readonly Finding[] {
-  const converts = texts.some(
-    ({ tree, dialect }) => dialect === 'standard' && nodesOf(tree).some(convertsToZone),
-  );
-  return converts ? [newKey(ZONE_CONVERSION.name, ZONE_CONVERSION.format)] : [];
-}
-
-function nodesOf(tree: Expression | UnaryTests): readonly Expression[] {
-  if (!isTests(tree)) return [tree];
-  return tree.kind === 'any' ? [] : tree.tests;
 }
 
 function cutOff(findings: readonly Finding[]): readonly Finding[] {

@@ -20,8 +20,7 @@ import { deserialised } from '../feel/camunda/object-values.ts';
 import type { FeelType } from '../feel/compile/conformance.ts';
 import type { Failures } from '../feel/failures.ts';
 import type { FeelValue } from '../feel/runtime.ts';
-import { withoutNewKeys } from '../new-keys.ts';
-import { checkTexts, newKeysOfTexts } from './check-texts.ts';
+import { checkTexts } from './check-texts.ts';
 import type { Callable } from './compile/elements.ts';
 import { compileModels, type CompiledModels } from './compile/models.ts';
 import { reportMismatch } from './compile/typed.ts';
@@ -95,7 +94,7 @@ export function compileDecisions(
   edition: Edition = CURRENT_EDITION,
 ): CompiledDecisions {
   const { models, findings } = runAtOnce(decisionSteps(files, edition, Infinity));
-  return { models, findings: withoutNewKeys(findings) };
+  return { models, findings };
 }
 
 /** Compiles decision models in steps that can be paused. `maxExpressionLength` limits the total length of a file's expressions. */
@@ -186,11 +185,7 @@ function* compileFiles(
     if (reading.model !== null) sources.push(reading.model);
   }
   const compiled = yield* compileModels(sources);
-  findings.push(
-    ...compiled.findings,
-    ...(yield* checkTexts(compiled.texts)),
-    ...newKeysOfTexts(compiled.texts),
-  );
+  findings.push(...compiled.findings, ...(yield* checkTexts(compiled.texts)));
   return { models: sources.map((model) => decisionModelOf(model, compiled, sources)), findings, sources };
 }
 

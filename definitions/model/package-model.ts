@@ -11,7 +11,6 @@ import type { XsdCodec } from '../data/xsd/xsd-codec.ts';
 import type { DecisionDirectory } from '../dmn/decision-directory.ts';
 import type { Edition } from '../edition.ts';
 import type { CompiledExpression } from '../feel.ts';
-import type { NewKey } from '../new-keys.ts';
 import type { Computed, Connector } from './connector.ts';
 import type { DeclaredStore } from './data-store.ts';
 import type { ProcessDefinition } from './model.ts';
@@ -173,8 +172,6 @@ export interface PackageModel {
   /** `dep-` and the first 24 hex digits of the SHA-256 over the sorted (path, SHA-256) list. */
   readonly deploymentId: string;
   readonly edition: Edition;
-  /** The keys of this package that earlier releases refuse, the newest first. The list is complete only for a new package. */
-  readonly newKeys: readonly NewKey[];
   /** `package.yaml` has `engine: {minContract: 1}`. */
   readonly isOriginalFormat?: boolean;
   readonly channels: ReadonlyMap<string, ChannelDefinition>;

@@ -30,7 +30,6 @@ import {
 import type { ChannelDefinition, PackageModel } from '../model/package-model.ts';
 import { isQualifiedType } from '../model/qualified-type.ts';
 import { newFinding } from '../new-findings.ts';
-import { newKey } from '../new-keys.ts';
 import { http, transportKindOf } from '../notations/channels/transports.ts';
 import { checkRequests } from '../notations/forms/check-requests.ts';
 
@@ -298,8 +297,11 @@ function checkTaskRetry(
 ): void {
   if (taskRetry === undefined) return;
   const channel = implementation.kind === 'channel' ? channels.get(implementation.channel) : undefined;
-  if (channel?.transport === http.name) findings.push(newKey('retry of a call over HTTP', 7));
-  else if (channel !== undefined && transportKindOf(channel)?.hasWorkers !== true) {
+  if (
+    channel !== undefined &&
+    channel.transport !== http.name &&
+    transportKindOf(channel)?.hasWorkers !== true
+  ) {
     const message = `The q:retry of ${quoteText(id)} is for the failures of a worker or of an HTTP request, but channel ${quoteText(channel.name)} has no workers and is not http. The engine retries its deliveries by itself; to repeat the whole call after a refusal or a timeout, write maxAttempts`;
     report(findings, 'SUTRA.PACKAGE.RETRY_UNUSED', message, place);
   }

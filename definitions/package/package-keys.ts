@@ -1,7 +1,6 @@
 /** The keys of `package.yaml` other than the labels. */
 import { isValuePath, PATH_RULE } from '../data/values/value-path.ts';
-import { asNamedEdition, EDITION_FORMATS, hasBehaviour, NAMED_EDITIONS, type Edition } from '../edition.ts';
-import { newKey } from '../new-keys.ts';
+import { asNamedEdition, hasBehaviour, NAMED_EDITIONS, type Edition } from '../edition.ts';
 import { channelNameProblem } from '../notations/bpmn/q-values.ts';
 import { form, optional, required, type Filled, type PartialValues } from '../notations/yaml/forms.ts';
 import { mapOf, placed, type Kind } from '../notations/yaml/kinds.ts';
@@ -23,13 +22,7 @@ const audit: Kind<boolean> = {
 const edition: Kind<Edition> = {
   what: `one of the numbers ${NAMED_EDITIONS.join(', ')}`,
   schema: { enum: NAMED_EDITIONS },
-  read: (value) => {
-    const named = asNamedEdition(value.scalar);
-    if (named === undefined) return value.invalid(`edition must be ${edition.what}`);
-    const format = EDITION_FORMATS[named];
-    if (format !== undefined) value.file.findings.push(newKey(`edition: ${named}`, format));
-    return named;
-  },
+  read: (value) => asNamedEdition(value.scalar) ?? value.invalid(`edition must be ${edition.what}`),
 };
 
 /** A package may not read the variables that begin with `SUTRA_`, which are the engine's settings. */
@@ -68,28 +61,23 @@ const WITH_CODE = { since: 'code-as-work' } as const;
 
 export const packageFields = {
   edition: optional(edition, 'The rules by which the package is read and run. Default: 3.5.'),
-  dialect: optional(choice(DIALECTS), 'The engine whose rules the BPMN files follow.', { format: 5 }),
+  dialect: optional(choice(DIALECTS), 'The engine whose rules the BPMN files follow.'),
   'strict-conditions': optional(
     flag,
     'Whether a condition that gives null raises an incident, instead of counting as false. Default: true from edition 6 on.',
-    { format: 6 },
   ),
   'stable-keys': optional(
     flag,
     'Whether an idempotency key follows from the place of its step, so that a restore gives it to no other step. Default: true from edition 6 on.',
-    { format: 7 },
   ),
   audit: optional(
     audit,
     'Whether the history records the inputs and results of the steps of all processes, unless a process or a step turns that off.',
-    { format: 7 },
   ),
   environment: optional(environment, 'The environment variables that `channels.yaml` may read.'),
   searchable: optional(searchable, 'The paths into variables whose values the engine indexes.'),
   retention: optional(mapOf(placed(text)), 'How long ended instances are kept, by process id.'),
-  'on-incident': optional(placed(text), 'The channel that gets a notice of each new incident.', {
-    format: 8,
-  }),
+  'on-incident': optional(placed(text), 'The channel that gets a notice of each new incident.'),
   'history-time-to-live': optional(flag, "Whether a model's `historyTimeToLive` sets its retention."),
   'unbound-tasks': optional(unboundTasks, "Whether other engines' code is refused, or goes to workers."),
   listeners: optional(listeners, 'Whether listeners that cannot run are refused or left out.'),
@@ -97,9 +85,7 @@ export const packageFields = {
   connectors: optional(runner, "Who runs Camunda's HTTP connectors.", WITH_CODE),
   'code-channel': optional(text, 'The one channel for all code that goes to workers.', WITH_CODE),
   'deployed-with': optional(mapOf(text), 'The Camunda APIs record here where each file was first deployed.'),
-  versions: optional(mapOf(version), 'The Camunda 8 API records here the version of each definition.', {
-    format: 5,
-  }),
+  versions: optional(mapOf(version), 'The Camunda 8 API records here the version of each definition.'),
   engine: optional(
     form({ minContract: required(integer(1, 1), 'The level of the original format.') }),
     'Marks a package in the original format.',

@@ -17,7 +17,6 @@ import type { ModelExpression } from '../model/expression-use.ts';
 import type { ProcessDefinition } from '../model/model.ts';
 import type { PackageFile, PackageIdentity, PackageModel } from '../model/package-model.ts';
 import type { ChannelRequest } from '../model/vendor-model.ts';
-import { newKey, newKeysIn, withoutNewKeys } from '../new-keys.ts';
 import { addImplicitChannels, functionRequestsOf } from '../notations/channels/implicit-channels.ts';
 import {
   readChannels,
@@ -119,7 +118,7 @@ export function* packageSteps(
   const labels = readIdentity(files, options.folderName, options.edition);
   const edition = options.trialEdition ?? labels.namedEdition ?? options.edition ?? CURRENT_EDITION;
   const { model, findings } = yield* compileUnder(edition, files, labels, options);
-  const marked = markAdvice({ edition }, withoutNewKeys(findings));
+  const marked = markAdvice({ edition }, findings);
   const keepsIds = options.keepsIds ?? options.parts?.isStored;
   return { model, findings: keepsIds ? marked : yield* withElementNames(marked, files, edition) };
 }
@@ -145,8 +144,8 @@ function* compileUnder(
   const found: FoundInModels = { findings, channelRequests: [], expressions: [], flows: [], drafts: [] };
   const templates = new TemplateDirectory(layout.templates, isOriginalFormat, edition);
   const bpmn = { decisions, templates, ...terms, ...labels.allowed };
-  if (layout.models.length + decisions.models.length === 0 && !isGenerated && !isForJobs(reading.channels))
-    findings.push(findingWithoutModel(identity, layout));
+  const mayLackModel = isGenerated || isForJobs(reading.channels) || isForSharedForms(identity, layout);
+  if (layout.models.length + decisions.models.length === 0 && !mayLackModel) findings.push(noModel);
   const { forms, problems } = yield* formsOf(layout.forms, edition, parts);
   const processes = yield* compileModels(layout, bpmn, found, parts);
   if (isOriginalFormat) applyOriginalMeaning(processes, reading.channels, found);
@@ -169,7 +168,6 @@ function* compileUnder(
     identity,
     deploymentId: deploymentIdOf(allFiles),
     edition,
-    newKeys: newKeysIn(findings),
     channels,
     channelRequests: distinctRequests(found.channelRequests),
     ...sharedOptionsOf(reading),
@@ -324,10 +322,9 @@ function isForJobs(channels: PackageModel['channels']): boolean {
   return channels.size > 0 && [...channels.values()].every(({ task }) => task !== null);
 }
 
-/** Only the module of shared forms may consist of forms, and release 0.5.0 cannot read such a package. */
-function findingWithoutModel(identity: PackageIdentity | null, { forms }: PackageLayout): Finding {
-  const isShared = identity?.module === SHARED_FORMS_MODULE && forms.length > 0;
-  return isShared ? newKey('a form without a model', 6) : noModel;
+/** Only the module of shared forms may consist of forms. */
+function isForSharedForms(identity: PackageIdentity | null, { forms }: PackageLayout): boolean {
+  return identity?.module === SHARED_FORMS_MODULE && forms.length > 0;
 }
 
 /** Without the labels every written address would seem wrong. */

@@ -9,7 +9,6 @@ import { SchemaBundles } from '../data/formats/schema-bundles.ts';
 import { defaultJsonLimits, parseExactJsonFile } from '../data/values/exact-json.ts';
 import { hasBehaviour, type Edition } from '../edition.ts';
 import type { PackageFile, PackageModel } from '../model/package-model.ts';
-import { newKey } from '../new-keys.ts';
 import type { PackageLayout } from './layout.ts';
 
 export interface SchemasReading {
@@ -64,7 +63,6 @@ export function* readSchemas(
           file.path,
         ),
       );
-    if (feature !== undefined) findings.push(newKey(`${feature} in a JSON Schema`, 5));
   }
   // A broken file that is no schema of a folder matters only if a reference has failed.
   const hasFailed = findings.some(({ severity }) => severity === 'error');

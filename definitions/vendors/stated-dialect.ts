@@ -61,7 +61,6 @@ function statedIn(root: XmlElement, report: DialectContext['report']): Dialect |
     return attributeOf(root, 'targetNamespace')?.startsWith(FLOW_NAMESPACE_PREFIX) === true
       ? 'sutra'
       : undefined;
-  report.markNewKey('q:dialect', 5);
   const stated = DIALECTS.find((dialect) => dialect === attribute.value);
   if (stated === undefined)
     report.attributeError(

@@ -10,7 +10,6 @@ import { asError } from '../../base/as-error.ts';
 import { databaseNowMs } from '../../base/database-time.ts';
 import { EngineError, type Finding } from '../../base/engine-error.ts';
 import { stopsStrictDeployment } from '../../base/operate/change-report.ts';
-import { formatRaisedNotice } from '../../base/operate/format-notice.ts';
 import { runInSlices } from '../../base/steps.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';
@@ -43,7 +42,8 @@ import {
   type Succession,
 } from '../store/deployments.ts';
 import { afterCommit } from '../store/driver/connection-errors.ts';
-import { mustRaiseFormat, requireFormat, type Format } from '../store/format/format.ts';
+import { NEWEST_FORMAT } from '../store/driver/session-settings.ts';
+import { requireCurrent } from '../store/format/format.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { checkAccess, missingSecrets } from './check-access.ts';
 import { checkContracts, recordContracts } from './contract-versions.ts';
@@ -113,12 +113,11 @@ export class Deployer {
     if (isDryRun) return this.#dryRun(model, warnings);
     const storeTables = await prepareStores(database, this.#options.access, model);
     const triggersAt = startTriggersOf(model);
-    const { format, feature } = formatOf(model);
     const stored = {
       ...model.identity,
       id: model.deploymentId,
       files: model.files,
-      edition: format,
+      edition: NEWEST_FORMAT,
       searchable: model.searchable,
       storeTables,
       retention: model.retention,
@@ -130,14 +129,13 @@ export class Deployer {
       warnings.push(...(await seedServices(connection, model)));
     };
     const isNew = await insertDeployment(database, stored, triggersAt, succession, async (connection) => {
-      // An older replica would read the package by its own rules, or not at all.
-      if (await requireFormat(connection, format, feature))
-        warnings.push(formatRaised(formatRaisedNotice(format)));
+      // A replica of the previous release might read the package by other rules, or not at all.
+      await requireCurrent(connection, 'a new package');
       await alongside(connection);
     });
     if (isNew) warnings.push(...unnamedEditionAdvice(model));
     else await activateDeployment(database, model.deploymentId, triggersAt, succession, alongside);
-    // The registry builds its own model from these parts, by the stored row, which an older replica may have written just now.
+    // The registry builds its own model from these parts, by the stored row, which another replica may have written just now.
     if (registry.loadedModel(model.deploymentId) === undefined) registry.heap.add(model.deploymentId, parts);
     this.#options.activated();
     await this.published();
@@ -194,13 +192,6 @@ export class Deployer {
     if (!this.#isActive(model)) startTriggersOf(model)(databaseNowMs());
     await checkContracts(database, model);
     const isNew = !(await isDeploymentKnown(database, model.deploymentId));
-    const { format, feature } = formatOf(model);
-    if (isNew && (await mustRaiseFormat(database, format, feature)))
-      warnings.push(
-        formatRaised(
-          `the database would get format ${format}, so releases that do not know it could no longer start on it`,
-        ),
-      );
     if (isNew) warnings.push(...unnamedEditionAdvice(model));
     return { deploymentId: model.deploymentId, ...model.identity, isNew, warnings };
   }
@@ -401,16 +392,4 @@ function refuseRisks(warnings: readonly Finding[]): void {
     `The deployment is strict, and has ${count} about the running system.`,
     { attributes: { findings } },
   );
-}
-
-function formatOf({ newKeys: [newKey] }: PackageModel): {
-  readonly format: Format;
-  readonly feature: string;
-} {
-  if (newKey === undefined) return { format: 4, feature: 'a new package' };
-  return { format: newKey.format, feature: `a new package with ${newKey.name}` };
-}
-
-function formatRaised(message: string): Finding {
-  return { code: 'SUTRA.STORE.FORMAT_RAISED', severity: 'warning', message, place: {}, isAdvice: true };
 }

@@ -7,8 +7,8 @@
  * F3 An invalid or unreadable package is reported once for each state of its files. The other packages are still deployed.
  * F4 A failure that the package did not cause ends the poll, so that no newer version overtakes it. Later polls retry it as long
  * as the database is unavailable, and otherwise `MAX_TRIES` times. Then it is reported as in F3.
- * F5 While older replicas forbid a new package, the poll ends without an error, because a rolling upgrade needs this replica to
- * start.
+ * F5 While a replica of the previous release forbids a new package, the poll ends without an error, because a rolling upgrade
+ * needs this replica to start.
  * F6 A package of a removed tenant is skipped until its files change, or until the next start.
  */
 import { readdir } from 'node:fs/promises';
@@ -23,7 +23,6 @@ import { packageIdOf } from '../../definitions/package/package.ts';
 import { standardFileName, withStandardPaths } from '../../definitions/package/standard-names.ts';
 import type { Service } from '../ports/service.ts';
 import { isTenantRemoved } from '../store/driver/connection-errors.ts';
-import { FORMAT_REFUSALS } from '../store/format/format.ts';
 import type { Log } from '../telemetry/observe.ts';
 import type { Deployer } from './deployer.ts';
 import { compareVersions } from './version-order.ts';
@@ -122,7 +121,7 @@ export class FolderWatch implements Service {
     } catch (error) {
       const refusal = error instanceof EngineError ? error : null;
       if (refusal?.code === 'SUTRA.PERSISTENCE_UNAVAILABLE') throw error;
-      if (refusal !== null && FORMAT_REFUSALS.includes(refusal.code)) {
+      if (refusal?.code === 'SUTRA.STORE.OLD_REPLICA_RUNNING') {
         if (this.#postponed !== name)
           this.#options.log.warn('deployment-postponed', { package: name, message: refusal.message });
         this.#postponed = name;

@@ -20,7 +20,6 @@ export interface StoredSummary extends Pick<PackageModel, 'channelRequests' | 's
 /** The type makes the compiler ask for each member that a model comes to have. */
 const COMPILED_MEMBERS: Record<Exclude<keyof PackageModel, keyof PackageHead | keyof StoredSummary>, true> = {
   defaultsThatJobsLack: true,
-  newKeys: true,
   isOriginalFormat: true,
   services: true,
   searchable: true,

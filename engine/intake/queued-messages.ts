@@ -30,7 +30,6 @@ import {
   type WaitingCount,
   type WaitingWrite,
 } from '../store/buffer/waiting.ts';
-import { withFormat } from '../store/format/format.ts';
 import type { InboxKey } from '../store/instances/inbox.ts';
 import { probeDatabase } from '../store/queries/deployments.ts';
 import { hasOrderKeys, orderKeysOf } from '../turns/order-keys.ts';
@@ -86,9 +85,7 @@ export class QueuedMessages implements QueuePort {
     const { database, meter } = options;
     this.#options = options;
     this.#writes = new Batcher({
-      // Waiting messages need format 3, because an earlier release would never deliver them.
-      write: (rows) =>
-        withFormat(database, 3, 'Storing a waiting message', (runner) => insertWaiting(runner, rows)),
+      write: (rows) => insertWaiting(database, rows),
       maxItems: 32,
       isCommonFailure: isOutage,
     });

@@ -10,7 +10,6 @@
 import { EngineError } from '../../base/engine-error.ts';
 import { newId } from '../../base/new-id.ts';
 import type { Database, Transaction } from '../store/driver/database.ts';
-import { knownFormat, requireFormat } from '../store/format/format.ts';
 import { insertInboxRows, readInboxReply, type InboxKey } from '../store/instances/inbox.ts';
 import { dropJob, lockDebounceKeys, readKeyHolder, type KeyOutcome } from '../store/runs/debounce.ts';
 import { delayJobs, type DelayedJob, type JobTime } from '../store/runs/jobs.ts';
@@ -70,7 +69,6 @@ export async function changeJob(
   const inboxKey = inboxKeyOf(change, time === null ? 'cancel' : 'move');
   const delayed: DelayedJob[] = [];
   const changed = await database.transaction(async (transaction) => {
-    if (knownFormat(database) < 8) await requireFormat(transaction, 8, 'changing a job by its key');
     const [locked] = await lockDebounceKeys(transaction, [key]);
     const first = await readAnswer(transaction, inboxKey);
     if (first !== null) return repeat(first, change);

@@ -10,7 +10,6 @@ import { allAnswered } from '../commit/write/write.ts';
 import type { Parking, TransactionalSink } from '../ports/transport.ts';
 import { Batcher } from '../relay/batcher.ts';
 import type { Transaction } from '../store/driver/database.ts';
-import { knownFormat, requireFormat } from '../store/format/format.ts';
 import { lockDebounceKeys, replaceJob, type Debounce } from '../store/runs/debounce.ts';
 import {
   delayJobs,
@@ -145,21 +144,11 @@ export class JobWriter {
     let isCommitted = false;
     try {
       await database.transaction(async (transaction) => {
-        // Release 0.3.0 would let a job wait for one that is replaced, and would not show what replaced it.
-        if (debounceKeys.length > 0 && knownFormat(database) < 4)
-          await requireFormat(transaction, 4, 'a job with `debounce`');
-        if (
-          knownFormat(database) < 8 &&
-          additions.some(({ replacement }) => replacement?.isDebounced === false)
-        )
-          await requireFormat(transaction, 8, 'a job with `replace`');
-        if (knownFormat(database) < 2) await requireFormat(transaction, 2, 'a run');
         const placed = await storeNewRuns(transaction, additions);
         const earlier = debounceKeys.length === 0 ? [] : await lockDebounceKeys(transaction, debounceKeys);
         const earlierRunIds = earlier.map(({ runId }) => runId);
         const ledger = await readLedger(transaction, placed, earlierRunIds);
-        const hasFormat5 = knownFormat(database) >= 5;
-        const added = placed.flatMap((addition) => admit(addition, ledger, hasFormat5) ?? []);
+        const added = placed.flatMap((addition) => admit(addition, ledger) ?? []);
         if (added.length === 0) return;
         if (debounceKeys.length > 0)
           await allAnswered(placed.map((each) => checkReplacement(transaction, each, ledger)));
@@ -263,7 +252,7 @@ async function readLedger(
 }
 
 /** Sets the addition's answer, and returns null if no job is to be written for it. */
-function admit(addition: Addition, { runs, keys, before }: Ledger, hasFormat5: boolean): AdmittedJob | null {
+function admit(addition: Addition, { runs, keys, before }: Ledger): AdmittedJob | null {
   const { task, key, after, debounce, newRun } = addition;
   const { id, instanceId: runId } = task;
   const run = newRun === null ? runs.get(runId) : { id: runId, stepCount: 0, isFinished: false };
@@ -301,7 +290,7 @@ function admit(addition: Addition, { runs, keys, before }: Ledger, hasFormat5: b
     const start = after === null ? 'now' : startAfter(previous?.outcome ?? null, after.status);
     const { keyChannel, inputHash, askedTime } = key;
     const job = {
-      ...jobOf(task, { position, after, start }, hasFormat5),
+      ...jobOf(task, { position, after, start }),
       idempotencyKey: storedKey,
       keyChannel,
       inputHash,
@@ -317,18 +306,14 @@ function admit(addition: Addition, { runs, keys, before }: Ledger, hasFormat5: b
   return null;
 }
 
-export function jobOf(
-  task: JobTask,
-  place: Pick<NewJob, 'position' | 'after' | 'start'>,
-  hasFormat5: boolean,
-): NewJob {
+export function jobOf(task: JobTask, place: Pick<NewJob, 'position' | 'after' | 'start'>): NewJob {
   const { id, instanceId: runId, idempotencyKey, channel, policy, retries: maxAttempts } = task;
   return {
     id,
     runId,
     idempotencyKey,
     channel,
-    terms: storedTerms(policy.contract, hasFormat5),
+    terms: storedTerms(policy.contract),
     maxAttempts,
     keyChannel: null,
     inputHash: null,

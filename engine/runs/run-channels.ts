@@ -25,7 +25,7 @@ import type { CeilingGuard } from '../ports/ceiling-guard.ts';
 import { isInScope, type Scope } from '../ports/scope.ts';
 import { findContracts } from '../store/contracts.ts';
 import type { Database } from '../store/driver/database.ts';
-import { requireFormat } from '../store/format/format.ts';
+import { requireCurrent } from '../store/format/format.ts';
 import { filesOf, insertRunChannel, lockRunChannels } from '../store/runs/channels.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { channelPackage, type ChannelAddress, type ContractDraft } from './channel-package.ts';
@@ -178,9 +178,6 @@ export class RunChannels {
     }
     const row = { id: model.deploymentId, isContract: draft !== null, files, ...address };
     const isNew = await database.transaction(async (transaction) => {
-      const [newKey] = model.newKeys;
-      if (newKey === undefined) await requireFormat(transaction, 2, 'a published contract');
-      else await requireFormat(transaction, newKey.format, `a published contract with ${newKey.name}`);
       const stored = await lockRunChannels(transaction, address);
       const same = stored.find(
         (other) => other.channel === row.channel && other.isContract === row.isContract,
@@ -190,6 +187,7 @@ export class RunChannels {
       if (stored.length >= MAX_RUN_CHANNELS) throw tooMany(address);
       for (const excess of packageExcesses(model, ceilings))
         ceilingGuard.admit(address, excess, 'retryPolicy');
+      if (row.isContract) await requireCurrent(transaction, 'a new contract');
       await insertRunChannel(transaction, row);
       if (row.isContract) await recordContracts(transaction, model);
       else this.#warnOfMany(address, stored.filter(({ isContract }) => !isContract).length + 1);

@@ -9,7 +9,6 @@ import { inputViolation } from '../codec/contract-checks.ts';
 import type { Scope } from '../ports/scope.ts';
 import { afterCommit } from '../store/driver/connection-errors.ts';
 import type { Transaction } from '../store/driver/database.ts';
-import { withFormat } from '../store/format/format.ts';
 import { isMarkedBy, markedBy } from '../store/instances/submissions.ts';
 import { readRun, type RunRow } from '../store/queries/runs.ts';
 import { findCancellableJobs } from '../store/runs/cancel.ts';
@@ -108,8 +107,7 @@ export class Runs {
     // The loop repeats only if another run has the key, or the retention deletes the earlier run at this very moment.
     for (let storedKey = key; ; storedKey = keys?.apart ?? null) {
       const row = { head, keys, storedKey, isOfSingleJob: false };
-      // Release 0.1.0 would complete a job's task without telling its run.
-      const [inserted] = await withFormat(database, 2, 'a run', (runner) => insertRuns(runner, [row]));
+      const [inserted] = await insertRuns(database, [row]);
       if (inserted !== undefined) {
         const { createdAt } = inserted;
         this.#remember(head);
@@ -228,9 +226,6 @@ export class Runs {
     const key = jobKeyOf(run, request, request.headerKey ?? ownKey);
     const task = jobTask(this.#options, served, run, settingsOf(request, order, key.given));
     const { warnings: overCeiling, refusal } = checkDelays(this.#options, task, request);
-    // Release 0.2.0 would forget the time when it releases the job.
-    if (after !== null && task.time !== null)
-      await withFormat(this.#options.database, 3, 'a step with `after` and a time', () => Promise.resolve());
     const keyed = debounce && { ...debounce, key: storedKeyOf(address, debounce.key) };
     const isStrict = hasBehaviour(served.model, 'one-content-for-a-key');
     const replacement = replacementOf(address, request, isStrict);

@@ -27,7 +27,6 @@ import {
 import type { Scope } from '../ports/scope.ts';
 import type { Parking } from '../ports/transport.ts';
 import type { Transaction } from '../store/driver/database.ts';
-import { knownFormat, requireFormat, withFormat } from '../store/format/format.ts';
 import { findInboxRows, insertInboxRows, type InboxKey } from '../store/instances/inbox.ts';
 import { insertJobs } from '../store/runs/jobs.ts';
 import { insertRuns, type RunHead } from '../store/runs/runs.ts';
@@ -97,22 +96,20 @@ export class Schedules {
     const id = newId();
     const job = { input, idempotencyKey: name, maxAttempts: null, ...request.terms, ...order };
     const overCeiling = admitDelays(this.#options, jobTask(this.#options, served, { id, name }, job), job);
-    // A schedule needs format 3, because release 0.2.0 would neither fire it nor re-encrypt its input.
-    const stored = await withFormat(database, 3, 'a schedule', async (runner) => {
-      const { count, nowMs } = await countOtherSchedules(runner, request);
-      if (count >= MAX_SCHEDULES) {
-        const message = `the module ${tenant}/${module} has ${MAX_SCHEDULES} schedules, which is the limit`;
-        throw new EngineError('SUTRA.SCHEDULE.TOO_MANY', message, { attributes: { limit: MAX_SCHEDULES } });
-      }
-      const dueAtMs = nextCronTime(cron, nowMs);
-      if (dueAtMs === null) throw invalid(`${quoteText(request.cron)} matches no time in the future`);
-      const terms = { reach: scope, ...request.terms };
-      const row = { id, dueAtMs, ...request, terms, timeZone: cron.zone, input: toPlainJson(input) };
-      const put = await putSchedule(runner, row, scope);
-      if (put !== null) return put;
+    const { count, nowMs } = await countOtherSchedules(database, request);
+    if (count >= MAX_SCHEDULES) {
+      const message = `the module ${tenant}/${module} has ${MAX_SCHEDULES} schedules, which is the limit`;
+      throw new EngineError('SUTRA.SCHEDULE.TOO_MANY', message, { attributes: { limit: MAX_SCHEDULES } });
+    }
+    const dueAtMs = nextCronTime(cron, nowMs);
+    if (dueAtMs === null) throw invalid(`${quoteText(request.cron)} matches no time in the future`);
+    const terms = { reach: scope, ...request.terms };
+    const row = { id, dueAtMs, ...request, terms, timeZone: cron.zone, input: toPlainJson(input) };
+    const stored = await putSchedule(database, row, scope);
+    if (stored === null) {
       const message = `the schedule ${quoteText(name)} exists, on a channel that the caller's grants do not cover`;
       throw new EngineError('SUTRA.SCHEDULE.NAME_TAKEN', message, { attributes: { name } });
-    });
+    }
     if (stored.nextAt !== null) due(stored.nextAt.getTime());
     return { isNew: stored.id === id, warnings: [...warnings, ...overCeiling], ...stored };
   }
@@ -159,12 +156,8 @@ export class Schedules {
   }
 
   /** @throws EngineError SUTRA.SCHEDULE.NOT_FOUND */
-  pause(name: ScheduleName, scope: Scope): Promise<{ readonly pausedAt: Date }> {
-    return this.#options.database.transaction(async (transaction) => {
-      // An older replica would end the pause when the schedule is set again.
-      await requireFormat(transaction, 8, 'a pause of a schedule');
-      return found(name, await pauseSchedule(transaction, name, scope));
-    });
+  async pause(name: ScheduleName, scope: Scope): Promise<{ readonly pausedAt: Date }> {
+    return found(name, await pauseSchedule(this.#options.database, name, scope));
   }
 
   /** Goes on with the next time. A repeated call reports the same missed times. @throws EngineError SUTRA.SCHEDULE.NOT_FOUND */
@@ -244,11 +237,7 @@ export class Schedules {
     key: InboxKey,
     parkings: Parking[],
   ): Promise<unknown>[] {
-    const job = jobOf(
-      task,
-      { position: 1, after: null, start: 'now' },
-      knownFormat(this.#options.database) >= 5,
-    );
+    const job = jobOf(task, { position: 1, after: null, start: 'now' });
     const row = { head: run, keys: null, storedKey: null, isOfSingleJob: true };
     const writes = [
       insertRuns(transaction, [row]),

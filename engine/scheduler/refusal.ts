@@ -1,7 +1,6 @@
 /** Classifies the engine's own errors by their effect on a delivery: outage, overload, retry or permanent refusal. */
 import { EngineError } from '../../base/engine-error.ts';
 import { storeCodes } from '../store/driver/codes.ts';
-import { FORMAT_REFUSALS } from '../store/format/format.ts';
 import { intakeCodes } from '../turns/codes.ts';
 
 /**
@@ -60,7 +59,6 @@ export const MAX_MESSAGE_ATTEMPTS = 5;
 /** These refusals say nothing against the message itself. They pass when other work ends or with an upgrade, or the message is for another database. */
 const HOLDING_CODES: ReadonlySet<string> = new Set([
   ...ROOM_CODES,
-  ...FORMAT_REFUSALS,
   'SUTRA.DEPLOYMENT.EDITION_UNKNOWN',
   'SUTRA.TENANT.REMOVED',
   'SUTRA.TENANT.MOVED',

@@ -9,6 +9,7 @@ import type { StatementRunner } from '../ports/statement-runner.ts';
 import { advisoryLocks } from './advisory-locks.ts';
 import type { Connection, Database, Statement } from './driver/database.ts';
 import { returningFirst, returningIds, returningRows } from './driver/returning.ts';
+import { NEWEST_FORMAT } from './driver/session-settings.ts';
 import { followActivation, HAS_NOTICE } from './notices.ts';
 import type { StoreTable } from './tables/table-records.ts';
 import {
@@ -30,7 +31,7 @@ export interface NewDeployment {
   readonly module: string;
   readonly version: string;
   readonly files: readonly DeploymentFile[];
-  /** The format that the package needs. Releases before 0.4.0 stored their edition here. */
+  /** The format of the release that stores the package. Releases before 0.4.0 stored their edition here. */
   readonly edition: number;
   /** The variable paths by which the deployment's instances are indexed for search. */
   readonly searchable?: readonly string[] | undefined;
@@ -341,7 +342,7 @@ export const READ_DEPLOYMENT_EDITION: Statement = {
 SELECT CASE
   WHEN edition = 1 AND (SELECT count(DISTINCT applied_at) FROM schema_migration WHERE version IN (24, 25)) = 2 THEN 1.5
   WHEN edition = 2 AND writer_format IS NOT NULL THEN 2.5
-  WHEN edition IN (4, 5, 6, 7, 8) THEN 3.5
+  WHEN edition BETWEEN 4 AND ${NEWEST_FORMAT} THEN 3.5
   ELSE edition
 END::double precision AS edition
 FROM deployment

@@ -17,7 +17,6 @@ import { serviceKey } from '../../engine/deployments/service-catalog.ts';
 import { isInScope, type Scope } from '../../engine/ports/scope.ts';
 import { afterCommit } from '../../engine/store/driver/connection-errors.ts';
 import type { Database } from '../../engine/store/driver/database.ts';
-import { requireFormat } from '../../engine/store/format/format.ts';
 import type { DeliveryState } from '../../engine/store/queries/deliveries.ts';
 import { readGates, readListedGates } from '../../engine/store/services/gates.ts';
 import {
@@ -96,9 +95,7 @@ export class ServiceCommands {
     filter: ServiceFilter,
     { policy, expectedVersion, omitsPerSecond }: PolicyChange,
   ): Promise<ServiceReading & { readonly warnings: readonly string[] }> {
-    const { database, log } = this.#options;
-    if (policy.perSecond !== undefined)
-      await database.transaction((transaction) => requireFormat(transaction, 7, "a service's per-second"));
+    const { log } = this.#options;
     let replaced = NO_POLICY;
     const decide = ({ policyVersion, policy: stored }: ServiceSettings): ServiceChange => {
       replaced = stored;
@@ -246,10 +243,7 @@ async function change(
 ): Promise<ServiceReading> {
   const { database, registry, log } = options;
   const service = await findOne(options, name, filter);
-  const spreadMs = await database.transaction(async (transaction) => {
-    await requireFormat(transaction, 2, "a service's policy or pause");
-    return changeService(transaction, service, decide);
-  });
+  const spreadMs = await database.transaction((transaction) => changeService(transaction, service, decide));
   const place = { tenant: service.tenant, module: service.module, service: name };
   log.info(event, place);
   onCommit?.(place);

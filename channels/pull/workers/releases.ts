@@ -3,7 +3,6 @@ import { isDeepStrictEqual } from 'node:util';
 import { newId } from '../../../base/new-id.ts';
 import { covers, type Scope, type ScopeEntry } from '../../../engine/ports/scope.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
-import { withFormat } from '../../../engine/store/format/format.ts';
 import {
   findReleases,
   insertRelease,
@@ -30,9 +29,7 @@ export async function admitRelease(
     throw workerError('SUTRA.WORKER.FORBIDDEN', `You may not admit a release for ${describeArea(request)}.`);
   }
   const capabilities = request.capabilities.toSorted((one, other) => (one.channel < other.channel ? -1 : 1));
-  const admitted = await withFormat(database, 2, 'a release', (connection) =>
-    insertRelease(connection, newId(), { ...request, capabilities }),
-  );
+  const admitted = await insertRelease(database, newId(), { ...request, capabilities });
   if (admitted !== null) return { release: admitted, isNew: true };
   const earlier = (await findReleases(database, digest)).find(
     (release) => release.tenant === tenant && release.module === module,

@@ -22,7 +22,7 @@ import { draftOf, draftProblem, isUnicodePattern } from './compile-schema.ts';
 
 export interface Bundle {
   readonly schema: unknown;
-  /** Names what made a bundle necessary. Release 0.4.0 refuses such a schema. */
+  /** Names what made a bundle necessary. */
   readonly feature: string | undefined;
   /** Says why no bundle can be made. */
   readonly problem: string | undefined;

@@ -1,7 +1,6 @@
 /** Collects the findings of one XML file, each with its place. */
 import type { Finding, Place } from '../../../base/engine-error.ts';
 import { nearestName } from '../../../base/nearest-name.ts';
-import { newKey, type KeyFormat } from '../../new-keys.ts';
 import { attributeOf, type XmlAttribute, type XmlDocument, type XmlElement } from './document.ts';
 
 /** A person corrects tens of errors, not thousands, and a hostile file could have an error in every element. */
@@ -18,7 +17,6 @@ export interface ReportKind<Code extends string> {
 
 export class FileReport<Code extends string> {
   readonly #document: XmlDocument;
-  readonly #newKeys = new Set<string>();
   readonly #findings: Finding[] = [];
   readonly #kind: ReportKind<Code>;
   readonly #ownerIds: ReadonlyMap<XmlElement, string>;
@@ -88,12 +86,6 @@ export class FileReport<Code extends string> {
 
   warningAt(code: Code, place: Place, message: string): void {
     this.#add({ code, severity: 'warning', message, place });
-  }
-
-  /** Marks the package as one that earlier releases cannot read. The mark is kept however many findings there are. */
-  markNewKey(name: string, format: KeyFormat): void {
-    if (!this.#newKeys.has(name)) this.#findings.push(newKey(name, format));
-    this.#newKeys.add(name);
   }
 
   placeOf(element: XmlElement): Place {

@@ -4,7 +4,7 @@
  * Source: Camunda 8 manual, FEEL, conversion functions. The standard has no such function.
  */
 import { Temporal } from '../../data/values/value.ts';
-import { childExpressions, type Expression, type StringLiteral } from '../ast.ts';
+import type { Expression, StringLiteral } from '../ast.ts';
 import type { FeelValue, Run } from '../runtime.ts';
 import { dateTimeAtInstant, dateTimeAtLocal, pointOf } from '../temporal/date-time.ts';
 import { fieldsOf, temporalOf } from '../temporal/fields.ts';
@@ -39,11 +39,6 @@ export function inZone(given: FeelValue | undefined, zoneName: string, run: Run)
 export function writtenZoneOf(node: Expression): StringLiteral | null {
   const zone = zoneArgumentOf(node);
   return zone?.kind === 'string' ? zone : null;
-}
-
-/** Whether the expression surely converts to a zone. A second argument that is computed may also be the standard's time. */
-export function convertsToZone(node: Expression): boolean {
-  return zoneArgumentOf(node) !== null || childExpressions(node).some(convertsToZone);
 }
 
 function zoneArgumentOf(node: Expression): Expression | null {

@@ -4,11 +4,9 @@ import type { XmlAttribute, XmlDocument, XmlElement } from '../../data/xml/docum
 import { attributeOf, findAttribute } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { compileExpression, type CompiledExpression, type FeelDialect, FeelSyntaxError } from '../../feel.ts';
-import { convertsToZone } from '../../feel/builtins/zone-conversion.ts';
 import { shortLimitError } from '../../feel/check-text.ts';
 import { ExpressionCount } from '../../feel/expression-count.ts';
 import type { ExpressionRole, ModelExpression } from '../../model/expression-use.ts';
-import { ZONE_CONVERSION } from '../../new-keys.ts';
 import { qElementRow } from './q-elements.ts';
 import type { Report } from './report.ts';
 import { RequiredVariables } from './required-variables.ts';
@@ -183,8 +181,6 @@ export class Expressions {
       const tooLong = this.#allowsLong ? null : shortLimitError(text);
       if (tooLong !== null) throw new FeelSyntaxError(tooLong, 1, 1);
       const compiled = sharedExpression(text, this.#dialect);
-      if (this.#dialect === 'standard' && convertsToZone(compiled.tree))
-        this.#report.markNewKey(ZONE_CONVERSION.name, ZONE_CONVERSION.format);
       this.#compiled.set(text, compiled);
       return compiled;
     } catch (error) {

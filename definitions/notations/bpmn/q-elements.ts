@@ -3,11 +3,9 @@
  *
  * Q1 What is not in this table does not exist, and a file that uses it is refused.
  * Q2 What is in it and is not executed is refused with its own code, never ignored.
- * Q3 A row has the format of the release that brought it, from format 5 on (definitions/new-keys.ts).
  */
 import type { ExpressionRole } from '../../model/expression-use.ts';
 import type { UserTaskSetting } from '../../model/user-task.ts';
-import type { KeyFormat } from '../../new-keys.ts';
 
 export type QAttributeKind =
   /** Any text that is not blank. */
@@ -50,7 +48,6 @@ export interface QAttributeRow {
   readonly owners: readonly string[] | null;
   /** Lint checks the type of an expression by its role. */
   readonly role?: ExpressionRole;
-  readonly format?: KeyFormat;
 }
 
 export interface QElementRow {
@@ -65,7 +62,6 @@ export interface QElementRow {
   readonly attributes: Readonly<Record<string, QAttributeRow>> | null;
   /** Pairs of attributes that must not be used together. */
   readonly exclusive: readonly (readonly [string, string])[];
-  readonly format?: KeyFormat;
 }
 
 /** An expression cannot be declared without its role. */
@@ -132,7 +128,7 @@ const userTaskSettings: Readonly<Record<UserTaskSetting, QAttributeRow>> = {
   assignee: optional(setting('taskText')),
   candidateUsers: optional(setting('taskNames')),
   candidateGroups: optional(setting('taskNames')),
-  excludedUsers: optional(setting('taskNames'), { format: 6 }),
+  excludedUsers: optional(setting('taskNames')),
   due: optional(setting('taskTime')),
   followUp: optional(setting('taskTime')),
   priority: optional(setting('taskPriority')),
@@ -191,7 +187,7 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
       body: optional(feel('value')),
       continue: optional('boolean'),
       mode: optional('reply-mode'),
-      schema: optional('schema', { format: 8 }),
+      schema: optional('schema'),
     },
   },
   header: {
@@ -214,7 +210,7 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
     attributes: {
       variable: required('variable'),
       expression: optional(feel('calledResult'), { owners: ['callActivity'] }),
-      result: optional('boolean', { owners: ['callActivity'], format: 6 }),
+      result: optional('boolean', { owners: ['callActivity'] }),
     },
     exclusive: [['expression', 'result']],
   },
@@ -227,34 +223,30 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
       item: optional('variable'),
       output: optional('variable'),
       outputItem: optional('variable'),
-      atOnce: optional('positive-integer', { format: 5 }),
-      scope: optional('loop-scope', { format: 5 }),
+      atOnce: optional('positive-integer'),
+      scope: optional('loop-scope'),
     },
   },
   collect: {
     ...ROW,
-    format: 5,
     parents: ['loop'],
     repeatableOn: 'all',
     attributes: { output: required('variable'), outputItem: required('variable') },
   },
   onMaximum: {
     ...ROW,
-    format: 5,
     owners: ['standardLoopCharacteristics'],
     attributes: { errorCode: required('text') },
   },
   terminate: {
     ...ROW,
-    format: 5,
     owners: ['terminateEventDefinition'],
     attributes: { scope: required('exit-scope'), status: optional('exit-status') },
   },
-  noInput: { ...ROW, format: 6, owners: ['serviceTask'] },
-  schedule: { ...ROW, format: 6, owners: ['startEvent'], attributes: { overlap: required('overlap') } },
+  noInput: { ...ROW, owners: ['serviceTask'] },
+  schedule: { ...ROW, owners: ['startEvent'], attributes: { overlap: required('overlap') } },
   request: {
     ...ROW,
-    format: 8,
     owners: ['startEvent'],
     attributes: {
       form: optional('text'),
@@ -262,7 +254,7 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
       startedBy: optional('variable'),
     },
   },
-  noOutput: { ...ROW, format: 5, owners: [...CALLS, 'callActivity'] },
+  noOutput: { ...ROW, owners: [...CALLS, 'callActivity'] },
   call: {
     ...ROW,
     owners: ['callActivity', 'businessRuleTask'],
@@ -281,7 +273,7 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
     attributes: {
       ...userTaskSettings,
       form: optional('text'),
-      completedBy: optional('variable', { format: 5 }),
+      completedBy: optional('variable'),
     },
     exclusive: [['form', 'formKey']],
   },
@@ -306,23 +298,21 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
     attributes: {
       inside: optional('text'),
       keep: optional('text'),
-      snapshot: optional('boolean', { format: 5 }),
+      snapshot: optional('boolean'),
     },
   },
   timeout: { ...ROW, owners: CALLS, attributes: { duration: required('duration') } },
-  rethrow: { ...ROW, format: 6, owners: ['errorEventDefinition'], attributes: { from: required('text') } },
-  inputs: { ...ROW, format: 6, owners: ['process'] },
+  rethrow: { ...ROW, owners: ['errorEventDefinition'], attributes: { from: required('text') } },
+  inputs: { ...ROW, owners: ['process'] },
   input: {
     ...ROW,
-    format: 6,
     parents: ['inputs'],
     repeatableOn: 'all',
     attributes: { name: required('variable'), type: required('text'), optional: optional('boolean') },
   },
-  result: { ...ROW, format: 6, owners: ['process'] },
+  result: { ...ROW, owners: ['process'] },
   field: {
     ...ROW,
-    format: 6,
     parents: ['result'],
     repeatableOn: 'all',
     attributes: { name: required('text'), expression: required(feel('value')) },
@@ -338,8 +328,8 @@ export const qElements: Readonly<Record<string, QElementRow>> = {
       transient: optional('boolean'),
       sensitive: optional('boolean'),
       subjectKey: optional('boolean'),
-      shared: optional('boolean', { format: 5 }),
-      perRun: optional('boolean', { format: 5 }),
+      shared: optional('boolean'),
+      perRun: optional('boolean'),
     },
     exclusive: [
       ['transient', 'perRun'],

@@ -1,6 +1,5 @@
 /** Reads a channel's `auth` and `tls`. Secrets are given as references, and no error message quotes a value under these keys. */
 import type { ChannelAuth } from '../../model/package-model.ts';
-import { newKey } from '../../new-keys.ts';
 import { unsupportedIn } from '../original-words.ts';
 import { filledForm, form, optional, required, withoutNulls, type Filled } from '../yaml/forms.ts';
 import { checked, either, mapped, supported, withSchema, type Kind } from '../yaml/kinds.ts';
@@ -102,15 +101,6 @@ const oauth = mapped(
   }),
 );
 
-/** Release 0.7.0 refuses these kinds. */
-function newKind(name: 'hmac' | 'body-secret') {
-  const kind = mapped(choice([name]), (read, { file }) => {
-    file.findings.push(newKey(`auth of the kind ${name}`, 8));
-    return read;
-  });
-  return required(kind, secretFields.kind.about);
-}
-
 const signatureHeader = checked(address, (name) =>
   HEADER_NAME.test(name) ? null : 'name of auth must be a header name',
 );
@@ -123,7 +113,7 @@ const encoding = choice(['hex', 'base64'], { isSecret: true });
 const hmac = mapped(
   form(
     {
-      kind: newKind('hmac'),
+      kind: required(choice(['hmac']), secretFields.kind.about),
       reference: secretFields.reference,
       name: required(signatureHeader, secretFields.name.about),
       prefix: optional(prefix, 'With `hmac`, the text before the signature, such as `sha256=`.'),
@@ -146,7 +136,7 @@ const fieldPath = matching(
 
 const bodySecret = mapped(
   form({
-    kind: newKind('body-secret'),
+    kind: required(choice(['body-secret']), secretFields.kind.about),
     reference: secretFields.reference,
     field: required(
       fieldPath,

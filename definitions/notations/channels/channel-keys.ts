@@ -147,7 +147,7 @@ const receiver = { transports: ['http', 'local', ...BROKERS, 'file'], role: 'rec
 const remote = { transports: ['http', ...BROKERS, 'file'] };
 const networked = { transports: ['http', ...BROKERS] };
 const httpClient = { transports: ['http'], role: 'sending' } as const;
-const httpServer = { transports: ['http'], role: 'receiving', format: 8 } as const;
+const httpServer = { transports: ['http'], role: 'receiving' } as const;
 const broker = { transports: [...BROKERS, 'file'] };
 const rabbitMq = { transports: ['rabbitmq'] };
 const rabbitMqLogin = { ...rabbitMq, ...NEWER };
@@ -181,7 +181,7 @@ export const channelFields = {
   'dead-letters': only({ ...remote, role: 'receiving' }, flag, 'whether refused messages are kept.'),
   cloudevents: only({ ...remote, role: 'sending' }, cloudEvents, 'sends each message as a CloudEvent.'),
   'max-concurrent-requests': only(
-    { ...remote, role: 'sending', format: 6 },
+    { ...remote, role: 'sending' },
     integer(1, MAX_CONCURRENT_REQUESTS),
     'how many messages a replica sends at once. Default: 16.',
   ),
@@ -195,17 +195,17 @@ export const channelFields = {
   response: only(httpClient, response, "how the response becomes the step's result."),
   timeout: only(httpClient, httpTimeout, 'how long the engine waits for a response.'),
   service: only(
-    { ...httpClient, format: 7 },
+    httpClient,
     serviceName('service'),
     'the service whose options and limits the channel shares.',
   ),
   effect: only(
-    { ...httpClient, format: 8 },
+    httpClient,
     choice(['once']),
     'with `once`, only a person repeats a request that may have had its effect.',
   ),
   'key-lifetime': only(
-    { ...httpClient, format: 8 },
+    httpClient,
     duration({ owner: '' }),
     'how long the service remembers an idempotency key. Default: `PT24H` for a call.',
   ),

@@ -96,7 +96,6 @@ const defaultsForm = form({
       task: optional(defaultTask, 'The task options of every pull channel that does not set them itself.'),
     }),
     'The options that all channels of the package share.',
-    { format: 7 },
   ),
 });
 

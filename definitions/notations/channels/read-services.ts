@@ -38,9 +38,7 @@ const serviceForm = filledForm(
     retry: optional(retry, "The default `retry` of the service's channels."),
     'max-concurrent': optional(integer(1, MAX_CONCURRENT), 'How many attempts may be under way at once.'),
     'per-minute': optional(integer(1, MAX_PER_MINUTE), 'How many attempts may begin in a minute.'),
-    'per-second': optional(integer(1, MAX_PER_SECOND), 'How many may begin in a second, evenly spread.', {
-      format: 7,
-    }),
+    'per-second': optional(integer(1, MAX_PER_SECOND), 'How many may begin in a second, evenly spread.'),
     circuit: optional(circuit, 'Holds back the work of a service that keeps failing.'),
     backoff: optional(backoff, 'An older form of `retry`.'),
     timeout: optional(duration({ owner: ' of the service' }), 'The default `timeout` of its channels.'),

@@ -142,7 +142,7 @@ const taskFields = {
   'max-concurrent-per-key': optional(integer(1, MAX_CONCURRENT), 'How many tasks may be locked at once.'),
   'per-minute-per-key': optional(integer(1, MAX_PER_MINUTE), 'How many tasks may begin in a minute.'),
   sticky: optional(sticky, "How long a task waits for its instance's last worker."),
-  errors: optional(errorCodes, "The codes of the workers' BPMN errors. Default: any code.", { format: 5 }),
+  errors: optional(errorCodes, "The codes of the workers' BPMN errors. Default: any code."),
   ...contractFields,
   retries: optional(retries, 'An older key for the number of attempts.'),
   'retry-timeout': optional(retryTimeout, 'An older key for a fixed delay between attempts.'),

@@ -7,7 +7,6 @@
  * R3 An invalid value reads as absent. It is never defaulted silently, because a file with an error is refused.
  */
 import { behaviours, hasBehaviour, type Behaviour } from '../../edition.ts';
-import { newKey, type KeyFormat } from '../../new-keys.ts';
 import type { Unsupported } from '../original-words.ts';
 import { placesUnder, type KeyPlace } from './key-places.ts';
 import { mapped, type Kind } from './kinds.ts';
@@ -17,8 +16,6 @@ import type { YamlMapping, YamlValue } from './value.ts';
 export interface FieldHistory {
   /** Editions without this behaviour refuse the key. */
   readonly since?: Behaviour;
-  /** Earlier releases refuse the key, so a package that has it needs this format of the database (`new-keys.ts`). */
-  readonly format?: KeyFormat;
 }
 
 export interface Field<Value, IsRequired extends boolean = boolean, Context = never> extends FieldHistory {
@@ -101,10 +98,9 @@ export function fillForm<Context, const Of extends Fields<Context>>(
   const { file } = mapping;
   const meant = refuseUnknownKeys(mapping, form, readElsewhere);
   let isWhole = keepsRules(mapping, form.rules, meant);
-  const read = Object.entries(form.fields).map(([key, { kind, isRequired, format }]) => {
+  const read = Object.entries(form.fields).map(([key, { kind, isRequired }]) => {
     const value = mapping.get(key);
     if (isRequired && !meant.has(key)) mapping.need(key, kind.what);
-    if (format !== undefined && value !== null) file.findings.push(newKey(key, format));
     const found =
       value &&
       file.within(

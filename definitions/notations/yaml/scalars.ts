@@ -2,8 +2,6 @@
 import type { Place } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { compileExpression, FeelSyntaxError, type CompiledExpression } from '../../feel.ts';
-import { convertsToZone } from '../../feel/builtins/zone-conversion.ts';
-import { newKey, ZONE_CONVERSION } from '../../new-keys.ts';
 import { checked, mapped, withSchema, type Kind } from './kinds.ts';
 import type { Schema } from './schema.ts';
 import type { YamlValue } from './value.ts';
@@ -91,10 +89,7 @@ const expressionSource = scalar(
 /** A FEEL expression. A plain number, as in `priority: 5`, also counts as one. */
 export const expression: Kind<CompiledExpression> = mapped(expressionSource, (source, value) => {
   try {
-    const compiled = compileExpression(String(source));
-    if (convertsToZone(compiled.tree))
-      value.file.findings.push(newKey(ZONE_CONVERSION.name, ZONE_CONVERSION.format));
-    return compiled;
+    return compileExpression(String(source));
   } catch (error) {
     if (!(error instanceof FeelSyntaxError)) throw error;
     const place = value.placeInside(indexOf(String(source), error));

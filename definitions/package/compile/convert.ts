@@ -14,7 +14,6 @@ import type { ProcessDefinition } from '../../model/model.ts';
 import { rulesOf } from '../../model/rules.ts';
 import { PRIORITY_OF_HEADER } from '../../model/task-priority.ts';
 import { asAdvice } from '../../new-findings.ts';
-import { withoutNewKeys } from '../../new-keys.ts';
 import { SEMANTICS_NAMESPACE } from '../../notations/bpmn/namespaces.ts';
 import { readBpmnXml } from '../../notations/bpmn/read/bpmn-xml.ts';
 import { buildDocument } from '../../notations/flows/build/document.ts';
@@ -47,10 +46,8 @@ export interface BpmnConversion {
 /** Converts a flow to the text of a BPMN file, without a diagram. */
 export function flowToBpmn(file: PackageFile, edition: Edition = CURRENT_EDITION): BpmnConversion {
   const { flow, findings: read } = readFlow(file);
-  if (flow === null) return { text: null, findings: withoutNewKeys(read) };
-  const findings = withoutNewKeys(
-    compileFlowTree(flow, read, { decisions: ANY_DECISIONS, edition }).findings,
-  );
+  if (flow === null) return { text: null, findings: read };
+  const { findings } = compileFlowTree(flow, read, { decisions: ANY_DECISIONS, edition });
   if (hasError(findings)) return { text: null, findings };
   const { root } = buildDocument(flow, [], edition);
   const unwritable = unwritableIn(root);
@@ -114,7 +111,7 @@ export function bpmnToFlows(
   } = translateDialects(withoutAddedNames(xml.document), allowed);
   const timerDialect = timerDialectOf(xml.document.root, isOwn);
   const compiled = compileDocument(document, found, ANY_DECISIONS, undefined, undefined, timerDialect);
-  if (hasError(compiled.findings)) return { flows: [], findings: withoutNewKeys(compiled.findings) };
+  if (hasError(compiled.findings)) return { flows: [], findings: compiled.findings };
   const rule = given === undefined ? findProgramRule(document.root) : null;
   const edition = given ?? (rule === null ? CURRENT_EDITION : behaviours['flows-as-programs'].since);
   const isStrict = rulesOf(edition, [], allowed).stopsAtNullConditions;
@@ -131,7 +128,7 @@ export function bpmnToFlows(
   const texts = flows.map((flow) => ({ flow, id: flow.id.text, text: writeYaml(flow) }));
   const flowErrors = texts.flatMap(({ flow, text }) => errorsOfFlow(flow, text, edition));
   const findings = [
-    ...withoutNewKeys(compiled.findings),
+    ...compiled.findings,
     ...noted,
     ...needed,
     ...(rule === null ? [] : [needsEdition(document.placeOf(rule))]),

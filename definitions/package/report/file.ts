@@ -14,7 +14,6 @@ import { AnyDecision } from '../../dmn/decision-directory.ts';
 import { compileDecisions } from '../../dmn/decisions.ts';
 import { CURRENT_EDITION, hasBehaviour, type Edition } from '../../edition.ts';
 import type { PackageFile, PackageIdentity } from '../../model/package-model.ts';
-import { withoutNewKeys } from '../../new-keys.ts';
 import { readChannels } from '../../notations/channels/read-channels.ts';
 import { compileBpmn, type BpmnResult } from '../compile/compile-bpmn.ts';
 import { compileFlow } from '../compile/compile-flow.ts';
@@ -48,7 +47,7 @@ export function lintFile(
   if (kind === undefined) return null;
   // Under editions 4 and 5, a single file has never counted the findings that they brought.
   const counted = { edition: hasBehaviour({ edition }, 'newest-findings-count') ? edition : CURRENT_EDITION };
-  const findings = markAdvice(counted, withoutNewKeys(kind.lint(file, beside, edition)));
+  const findings = markAdvice(counted, kind.lint(file, beside, edition));
   return sortFindings(runAtOnce(withElementNames(findings, [file], edition)));
 }
 

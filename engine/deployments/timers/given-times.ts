@@ -7,7 +7,6 @@
  */
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Database } from '../../store/driver/database.ts';
-import { withFormat } from '../../store/format/format.ts';
 import { findInboxRows, type InboxKey } from '../../store/instances/inbox.ts';
 import { readPastTime, type PastTime, type TimeOwner } from '../../store/triggers/past-times.ts';
 import type { Pause } from '../../store/triggers/start-pauses.ts';
@@ -72,13 +71,12 @@ export async function admitTime(
       'SUTRA.SCHEDULE.TIME_IN_DOUBT',
       `the engine cannot know whether ${subject} has run for ${at}: ${reason}${otherRisk === null ? '' : `. Besides, ${otherRisk}`}`,
     );
-  // An older replica would fire an overdue time without looking for its key.
-  await withFormat(database, 8, 'a run for a given time', () => Promise.resolve());
   return { isInDoubt: doubt !== null };
 }
 
 function doubtOf({ isBeforeRecords, isForgotten }: PastTime): string | null {
-  if (isBeforeRecords) return 'it knows only the times since the database has had format 8';
+  if (isBeforeRecords)
+    return 'it knows only the times since an upgrade, before which no release recorded them';
   return isForgotten
     ? 'its records up to that time have expired (sutra.inbox.retention), were erased, or were lost in a restore'
     : null;

@@ -6,7 +6,6 @@ import type { TimerDefinition } from '../../../definitions/model/timer-definitio
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import { LOCK_MODULE } from '../../store/deployments.ts';
 import type { Database } from '../../store/driver/database.ts';
-import { requireFormat } from '../../store/format/format.ts';
 import { findTimerLetters, wholeMs, type PastTime } from '../../store/triggers/past-times.ts';
 import {
   endStartPause,
@@ -42,8 +41,6 @@ export interface ResumedStarts {
 
 export function pauseProcess(database: Database, process: ProcessAddress): Promise<Pause | null> {
   return database.transaction(async (transaction) => {
-    // A deployment by an older replica would arm the timers again.
-    await requireFormat(transaction, 8, 'a pause of a timer start');
     await transaction.run(LOCK_MODULE, [process.deploymentId]);
     await pauseStarts(transaction, process);
     return lastPauseOf(transaction, process);

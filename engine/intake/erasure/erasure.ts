@@ -23,7 +23,6 @@ import {
 import { deleteSearchedRow } from '../../store/erasure/searched-rows.ts';
 import { listSearchedTables } from '../../store/erasure/searched-tables.ts';
 import { findSubjectInstances } from '../../store/erasure/subjects.ts';
-import { FORMAT_REFUSALS, mustRaiseFormat, requireFormat } from '../../store/format/format.ts';
 import { findRelatives } from '../../store/instances/reruns.ts';
 import { valueIdOf } from '../../store/instances/values.ts';
 import type { OperationOwner } from '../../store/operations/operations.ts';
@@ -44,8 +43,6 @@ import { chooseInstances, type JudgedInstance, type Person } from './ownership.t
 import { inputJudge, isWithin, type Sought } from './row-judge.ts';
 import { SearchState, type Kept } from './search-state.ts';
 import { beginSearch, readPage, withLongTimeout, type ErasedRow } from './search.ts';
-
-const STORED_SEARCH = 'an erasure that searches on in the background';
 
 export interface ErasureOptions extends AddresseeOptions {
   readonly log: Log;
@@ -76,7 +73,7 @@ type RowCounts = Readonly<Record<string, number>>;
 /** Describes what was erased or, in a dry run, what would be. */
 export interface Erased {
   readonly tenant: string | null;
-  /** This is null if no erasure is stored: in a first dry run, and beside replicas of an earlier release. */
+  /** This is null in a first dry run, which stores no erasure. */
   readonly operationId: string | null;
   readonly instances: readonly JudgedInstance[];
   /** These instances have had the person's value, and are kept because of a doubt. */
@@ -208,11 +205,8 @@ export class Erasure {
   }
 
   async #erase(target: Target, request: ErasureRequest): Promise<Erased> {
-    const { scope, isDryRun } = request;
+    const { scope, isDryRun, maxRows } = request;
     const { tenant } = target.place;
-    // A search that cannot be stored must reach its end before the keys are deleted.
-    const obstacle = isDryRun ? null : await this.#obstacleToStoring();
-    const maxRows = obstacle === null ? request.maxRows : Infinity;
     const { state, toErase } = await this.#search(target, scope, maxRows);
     const cutTables = [...state.positions.keys()];
     const instanceIds = target.chosen.map(({ id }) => id);
@@ -220,11 +214,10 @@ export class Erasure {
     const operationId = isDryRun
       ? await joinOpenErasure(this.#options.database, target, state)
       : await this.#commit(erasedIds, { instanceIds, messageCount: toErase.length }, async (transaction) => {
-          if (obstacle === null) await requireFormat(transaction, 5, STORED_SEARCH);
           await lockErasureRequest(transaction, target.requestHash);
           if (instanceIds.length > 0) await eraseFound(transaction, instanceIds, target.foundIds);
           for (const row of toErase) await deleteSearchedRow(transaction, row);
-          return obstacle === null ? storeErasure(transaction, target, state, request.owner) : null;
+          return storeErasure(transaction, target, state, request.owner);
         });
     const kept = state.kept(scope).filter(({ id }) => !instanceIds.includes(id));
     const cutWarning = (table: string): string => {
@@ -232,11 +225,7 @@ export class Erasure {
       const verb = state.positions.has(table) ? 'searches' : 'has searched';
       return `Only the first ${maxRows} rows of the table ${table} were searched now. ${searcher} ${verb} the rest.`;
     };
-    const warnings = [
-      ...cutTables.map(cutWarning),
-      ...warningsOf(state, tenant, scope),
-      ...(obstacle !== null && kept.length > 0 ? [`Save the list of what is kept, because ${obstacle}`] : []),
-    ];
+    const warnings = [...cutTables.map(cutWarning), ...warningsOf(state, tenant, scope)];
     const messages = toErase
       .map(({ kind, id }) => ({ kind, id }))
       .sort((one, other) => (one.id < other.id ? -1 : 1));
@@ -275,19 +264,6 @@ export class Erasure {
     return { state, toErase };
   }
 
-  /** Says why the database cannot have the format that a stored erasure needs, or returns null if it can. */
-  async #obstacleToStoring(): Promise<string | null> {
-    try {
-      await this.#options.database.transaction((transaction) =>
-        mustRaiseFormat(transaction, 5, STORED_SEARCH),
-      );
-      return null;
-    } catch (error) {
-      if (error instanceof EngineError && FORMAT_REFUSALS.includes(error.code)) return error.message;
-      throw error;
-    }
-  }
-
   #count(ids: readonly string[]): Promise<RowCounts> {
     return withLongTimeout(this.#options.database, (transaction) => countInstanceRows(transaction, ids));
   }
@@ -298,8 +274,6 @@ export class Erasure {
     erase: (transaction: Connection) => Promise<Result>,
   ): Promise<Result> {
     const result = await withLongTimeout(this.#options.database, async (transaction) => {
-      // An older replica would take the repetition of an erased message for a new one.
-      await requireFormat(transaction, 3, 'erasure');
       const erased = await erase(transaction);
       await unlistErased(transaction, new Set(erasedIds));
       return erased;

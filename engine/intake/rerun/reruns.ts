@@ -8,7 +8,6 @@
 import { EngineError } from '../../../base/engine-error.ts';
 import { effectText, RERUN_NOTES, type RerunEffect } from '../../../base/operate/rerun-words.ts';
 import { isInScope, type Scope } from '../../ports/scope.ts';
-import { withFormat } from '../../store/format/format.ts';
 import { markFirstRerun, readRerunFacts } from '../../store/instances/reruns.ts';
 import { readInstance, type InstanceRow } from '../../store/queries/instances.ts';
 import { busyError } from '../../turns/turn-answers.ts';
@@ -62,8 +61,6 @@ export class Reruns {
     return this.#unlessCopied(id, request, async (row) => {
       const { plan, preview } = await this.#try(row, request);
       const { target, start } = plan;
-      // A replica of release 0.7.0 would erase only one of the two instances.
-      await withFormat(this.#options.database, 8, 'a rerun', () => Promise.resolve());
       await this.#mark(row, target.deploymentId, request);
       const { reason, from: rerunFrom = null } = request;
       const command = { command: 'rerun', reason, rerunOf: id, rerunFrom, startId: start?.nodeId ?? null };

@@ -3,7 +3,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { PAYLOAD_TABLES } from '../catalogue/selections.ts';
 import { causeOf, codeOf } from '../driver/connection-errors.ts';
 import type { Connection, Database, Statement } from '../driver/database.ts';
-import { requireFormat } from '../format/format.ts';
 
 export interface KeyState {
   readonly marker: string;
@@ -78,7 +77,6 @@ export async function guardTables(database: Database, { guardedTables }: KeyStat
     for (let tries = 1; !guardedTables.includes(name); tries += 1) {
       try {
         await database.transaction(async (transaction) => {
-          await requireFormat(transaction, 2, 'sutra.encryption.keys');
           await Promise.all([transaction.run(LIMIT_LOCK_WAIT, []), transaction.run(GUARD_TABLE, [name])]);
         });
         break;

@@ -2,7 +2,6 @@
 import type { StatementRunner } from '../../ports/statement-runner.ts';
 import type { Statement } from '../driver/database.ts';
 import { returningFirst } from '../driver/returning.ts';
-import { raiseFormat } from '../format/format.ts';
 
 export interface NewBlock {
   readonly instanceId: string;
@@ -25,10 +24,9 @@ SET state = 'blocked', held = true, lock_owner = NULL, lock_token_hash = NULL, l
 WHERE instance_id = $1::uuid`,
 };
 
-/** Blocks an instance, and keeps any existing block's reason. Call it in a transaction, after `mustRaiseFormat`. */
+/** Blocks an instance, and keeps any existing block's reason. */
 export function blockInstance(runner: StatementRunner, block: NewBlock): Promise<unknown> {
-  const values = [block.instanceId, block.reason, block.actor];
-  return Promise.all([runner.run(BLOCK_INSTANCE, values), raiseFormat(runner, 2, 'a policy block')]);
+  return runner.run(BLOCK_INSTANCE, [block.instanceId, block.reason, block.actor]);
 }
 
 export interface Block extends NewBlock {

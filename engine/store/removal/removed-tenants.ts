@@ -11,13 +11,10 @@ import { advisoryLocks } from '../advisory-locks.ts';
 import { isOnlyTenant } from '../catalogue/tenancy.ts';
 import type { Connection, Database, Statement } from '../driver/database.ts';
 import { returningFirst, returningRows } from '../driver/returning.ts';
-import { mustRaiseFormat, requireFormat } from '../format/format.ts';
 import { addGuards, missingAmong, TENANT_GUARDS } from '../maintenance/guards.ts';
 import { insertOperation, type OperationOwner } from '../operations/operations.ts';
 import { withShortWaits } from '../short-waits.ts';
 import { FIRST_POSITION } from './plan.ts';
-
-const FEATURE = 'the removal of a tenant';
 
 /** The value is a guess. */
 const PATIENCE_MS = 10_000;
@@ -84,7 +81,7 @@ VALUES ($1::text, $2::uuid, $3::text[], $4::boolean)`,
 
 /**
  * Stops the tenant, and returns the id of the operation that deletes its rows. For a removed tenant it is the earlier one.
- * @throws EngineError SUTRA.TENANT.BUSY, and the refusals of `requireFormat`
+ * @throws EngineError SUTRA.TENANT.BUSY
  */
 export async function stopTenant(
   database: Database,
@@ -92,11 +89,9 @@ export async function stopTenant(
   paths: readonly string[],
   owner: OperationOwner,
 ): Promise<string> {
-  await mustRaiseFormat(database, 7, FEATURE);
   const patience = { until: performance.now() + PATIENCE_MS, refusal: tenantBusy };
   await addGuards(database, await missingAmong(database, TENANT_GUARDS), patience);
   return withShortWaits(database, patience, async (transaction) => {
-    await requireFormat(transaction, 7, FEATURE);
     await transaction.run(LOCK_TENANT_WRITERS, [tenant]);
     return markRemoved(transaction, { tenant, paths, hasMoved: false }, owner);
   });

@@ -1,4 +1,4 @@
-/** With format 5, a job's row leaves out the terms that most jobs have. They would be more than half of the row. */
+/** A job's row leaves out the terms that most jobs have. They would be more than half of the row. */
 import { isDeepStrictEqual } from 'node:util';
 import type { TaskTerms } from '../../../definitions/model/task-contract.ts';
 
@@ -16,8 +16,7 @@ const USUAL_TERMS: Readonly<Record<string, unknown>> = {
 /** SQL: all terms of the job `s`, whichever form they are stored in. */
 export const JOB_TERMS = `'${JSON.stringify(USUAL_TERMS)}'::jsonb || s.terms`;
 
-export function storedTerms(terms: TaskTerms, hasFormat5: boolean): Partial<TaskTerms> {
-  if (!hasFormat5) return terms;
+export function storedTerms(terms: TaskTerms): Partial<TaskTerms> {
   return Object.fromEntries(
     Object.entries(terms).filter(([key, value]) => !isDeepStrictEqual(value, USUAL_TERMS[key])),
   );

@@ -13,7 +13,6 @@ import { newId } from '../../../base/new-id.ts';
 import { advisoryLocks } from '../advisory-locks.ts';
 import type { Connection, Database, Statement } from '../driver/database.ts';
 import { MIN_GAP } from '../driver/outage-check.ts';
-import { mustRaiseFormat, requireFormat } from '../format/format.ts';
 import { addGuards, FENCE_GUARDS, missingAmong } from '../maintenance/guards.ts';
 import { withShortWaits, type Patience } from '../short-waits.ts';
 import { readOutageGrace } from '../tasks/outage-grace.ts';
@@ -42,7 +41,6 @@ import {
 } from './splits.ts';
 import { listServedTenants } from './tenants.ts';
 
-const FEATURE = 'a split';
 const POLL_MS = 50;
 
 export interface BeginOptions {
@@ -69,7 +67,7 @@ UPDATE outage_grace
 SET seen_at = LEAST(seen_at, now() - ${MIN_GAP})`,
 };
 
-/** @throws EngineError with a code of `SUTRA.SPLIT`, SUTRA.TENANT.NOT_FOUND, and the refusals of `requireFormat` */
+/** @throws EngineError with a code of `SUTRA.SPLIT`, SUTRA.TENANT.NOT_FOUND */
 export async function beginSplit(sides: Sides, options: BeginOptions): Promise<SplitOutcome> {
   const { old, copy } = sides;
   const latest = await readOldSide(old);
@@ -131,7 +129,6 @@ async function open({ old, copy }: Sides, isStandby: boolean, options: BeginOpti
       'SUTRA.SPLIT.NOT_READY',
       "workers' locks would not outlast the pause: run the replicas with sutra.external-task.outage-grace, such as PT30S, first",
     );
-  await mustRaiseFormat(old, 8, FEATURE);
   const paths = JSON.stringify(await options.readPaths());
   try {
     await addGuards(old, await missingAmong(old, FENCE_GUARDS), patienceOf(options.maxWaitMs));
@@ -140,7 +137,6 @@ async function open({ old, copy }: Sides, isStandby: boolean, options: BeginOpti
     throw error;
   }
   return old.transaction(async (transaction) => {
-    await requireFormat(transaction, 8, FEATURE);
     await insertSplit(transaction, newId(), sorted(options.moving), paths);
     // The insert keeps `dropFence` away from here on, but it may have run since the triggers were added.
     const split = await readLatestSplit(transaction);

@@ -1,6 +1,5 @@
 /** The pipeline that every route of every API runs: authenticate, authorise, parse, handle, format the error. */
 import { EngineError } from '../../../base/engine-error.ts';
-import { FORMAT_RAISED_HEADER } from '../../../base/operate/format-notice.ts';
 import type { Unpack } from '../../../channels/http/content-encoding.ts';
 import type { Scope } from '../../../engine/ports/scope.ts';
 import type { Authenticate, Principal, Session } from './access.ts';
@@ -40,8 +39,6 @@ export interface Pipeline {
   /** Refusals at a tenant's limit are held even if the thread has time to spare, because that time belongs to other tenants. */
   readonly tenantRefusals: HeldRefusals;
   readonly maxPayloadBytes: number;
-  /** The format to which this replica last raised the database, or 0. */
-  readonly raisedFormat: () => number;
 }
 
 /** Runs a request through the pipeline. It never rejects, because any error becomes the response. */
@@ -52,7 +49,6 @@ export async function runRoute(
   exchange: Exchange,
 ): Promise<void> {
   const { authenticate, handle, refused, denied, heldRefusals, tenantRefusals, maxPayloadBytes } = pipeline;
-  const raisedBefore = pipeline.raisedFormat();
   exchange.route = route.path;
   const isWorkerCall =
     route.isHot === true && route.method === 'POST' && exchange.request.headers.origin === undefined;
@@ -73,10 +69,8 @@ export async function runRoute(
     const answer = await handle(route, call, exchange);
     if (call.caller.hasEnded && answer.undelivered !== undefined)
       await call.authenticateAgain(answer.undelivered);
-    reportRise(pipeline.raisedFormat(), raisedBefore, route, exchange);
     await exchange.answer(answer);
   } catch (error) {
-    reportRise(pipeline.raisedFormat(), raisedBefore, route, exchange);
     if (call !== undefined) refused(call, call.workerId, error);
     const principal = session?.principal ?? null;
     await denied(
@@ -94,12 +88,6 @@ export async function runRoute(
   } finally {
     exchange.releaseBody();
   }
-}
-
-/** Requests share commits, so each change that was under way while the format rose reports that. A worker is not told. */
-function reportRise(format: number, before: number, route: Route, exchange: Exchange): void {
-  if (format === before || route.method === 'GET' || route.grant === 'tasks:work') return;
-  exchange.commonHeaders = [...exchange.commonHeaders, [FORMAT_RAISED_HEADER, String(format)]];
 }
 
 export function denialOf({ request, path }: Exchange, route: string): Denial {

@@ -3,7 +3,6 @@ import { isLoopback } from '../../../base/http/loopback.ts';
 import type { Settings } from '../../../config/settings.ts';
 import type { Service } from '../../../engine/ports/service.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
-import { requireFormat } from '../../../engine/store/format/format.ts';
 import type { Log } from '../../../engine/telemetry/observe.ts';
 import { AuditLog } from '../audit/audit-log.ts';
 import { ADMIN_KEY_PRINCIPAL, Authenticator } from './authenticator.ts';
@@ -52,9 +51,8 @@ export class Identity implements Service {
     return isEngineKey(value, this.#options.settings.admin.apiKey);
   }
 
-  /** @throws EngineError SUTRA.STORE.OLD_REPLICA_RUNNING */
   async start(): Promise<void> {
-    const { settings, database, log } = this.#options;
+    const { settings, log } = this.#options;
     const { isRequired, directory } = this.authenticator;
     await this.audit.start();
     this.#provider?.start();
@@ -63,7 +61,6 @@ export class Identity implements Service {
         log.warn('auth.off', { host: settings.http.host, notice: OPEN_NOTICE });
       return;
     }
-    await database.transaction((transaction) => requireFormat(transaction, 2, 'sutra.auth.mode: required'));
     await directory.refresh();
     if (settings.admin.apiKey === null && this.#provider === null && !directory.hasKeys)
       log.warn('auth.locked-out', {

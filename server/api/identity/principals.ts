@@ -14,7 +14,6 @@ import { formatGrant, type GroupGrant, type RoleGrant } from '../../../config/ro
 import { covers, type Scope } from '../../../engine/ports/scope.ts';
 import type { StatementRunner } from '../../../engine/ports/statement-runner.ts';
 import type { Connection, Database } from '../../../engine/store/driver/database.ts';
-import { requireFormat } from '../../../engine/store/format/format.ts';
 import * as store from '../../../engine/store/identity/principals.ts';
 import {
   decodeCursor,
@@ -178,7 +177,6 @@ async function write(
   }
   if (others.count >= MAX_PRINCIPALS)
     throw limitReached(`there are ${MAX_PRINCIPALS} principals`, MAX_PRINCIPALS);
-  if (fields.actsForUsers) await requireFormat(transaction, 7, 'a principal with `actsForUsers`');
   return store.writePrincipal(transaction, id, fields);
 }
 

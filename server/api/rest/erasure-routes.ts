@@ -8,7 +8,6 @@ import type { ErasureRequest } from '../../../engine/intake/erasure/erasure.ts';
 import { DEFAULT_MAX_ROWS } from '../../../engine/intake/erasure/search.ts';
 import { covers } from '../../../engine/ports/scope.ts';
 import { runNotFound } from '../../../engine/runs/refusals.ts';
-import { FORMAT_REFUSALS } from '../../../engine/store/format/format.ts';
 import { isRowInScope } from '../../../engine/store/queries/scope.ts';
 import { jsonAnswer } from '../http/answer.ts';
 import type { Call } from '../http/route.ts';
@@ -70,7 +69,7 @@ export const erasureRoutes: readonly RestRoute[] = [
     params: instanceParams,
     body: jsonBody('EraseInstanceRequest', object({ dryRun, maxRows }), OPTIONAL),
     answers: { 200: jsonDoc('Erased.', 'InstanceErasure') },
-    codes: ['SUTRA.INSTANCE.NOT_FOUND', ...FORMAT_REFUSALS],
+    codes: ['SUTRA.INSTANCE.NOT_FOUND'],
     auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : { event: 'INSTANCE_ERASED' }),
     handle: async (call, { erasure, operations }) => {
       const found = await erasure.ofInstance(call.params.id, requestOf(call));
@@ -90,7 +89,7 @@ export const erasureRoutes: readonly RestRoute[] = [
     answers: {
       200: jsonDoc('Erased. If `matched` is over `erasedCount`, repeat the request.', 'SubjectErasure'),
     },
-    codes: ['SUTRA.ERASURE.KEY_REQUIRED', 'SUTRA.DEPLOYMENT.NOT_FOUND', ...FORMAT_REFUSALS],
+    codes: ['SUTRA.ERASURE.KEY_REQUIRED', 'SUTRA.DEPLOYMENT.NOT_FOUND'],
     auditDetail: ({ body: { subjectName, dryRun } }) => ({
       subjectName,
       ...(dryRun ? { isDryRun: true } : { event: 'SUBJECT_ERASED' }),
@@ -139,7 +138,7 @@ export const erasureRoutes: readonly RestRoute[] = [
     params: { id: uuidOf('a run id') },
     body: jsonBody('EraseRunRequest', object({ dryRun }), OPTIONAL),
     answers: { 200: jsonDoc('Erased.', 'RunErasure') },
-    codes: ['SUTRA.RUN.NOT_FOUND', ...FORMAT_REFUSALS],
+    codes: ['SUTRA.RUN.NOT_FOUND'],
     auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : { event: 'RUN_ERASED' }),
     handle: async ({ params: { id }, body, scope }, { erasure, database }) => {
       if (!(await isRowInScope(database, 'run', id, scope))) throw runNotFound(id);
@@ -157,7 +156,7 @@ export const erasureRoutes: readonly RestRoute[] = [
     summary: 'Deletes a message, record or other row that an erasure has listed under `kept`.',
     body: jsonBody('EraseMentionRequest', mentionRequest),
     answers: { 200: jsonDoc('Erased.', 'MentionErasure') },
-    codes: ['SUTRA.ERASURE.MENTION_NOT_FOUND', ...FORMAT_REFUSALS],
+    codes: ['SUTRA.ERASURE.MENTION_NOT_FOUND'],
     // The id of a record contains its key, which may name a person.
     auditDetail: ({ body: { kind, id, dryRun } }) => ({
       kind,

@@ -1,7 +1,6 @@
 /** The query parameters by which a schedule or a timer start is run for a given time. */
 import { EngineError } from '../../../base/engine-error.ts';
 import type { GivenTime } from '../../../engine/deployments/timers/given-times.ts';
-import { FORMAT_REFUSALS } from '../../../engine/store/format/format.ts';
 import type { Services } from '../services.ts';
 import * as q from './query-parameters.ts';
 
@@ -10,11 +9,7 @@ export const GIVEN_TIME = {
   acknowledgeDuplicateRisk: q.flag('Runs for `at` even if the engine cannot know whether that time has run.'),
 };
 
-export const GIVEN_TIME_CODES = [
-  'SUTRA.SCHEDULE.TIME_INVALID',
-  'SUTRA.SCHEDULE.TIME_IN_DOUBT',
-  ...FORMAT_REFUSALS,
-];
+export const GIVEN_TIME_CODES = ['SUTRA.SCHEDULE.TIME_INVALID', 'SUTRA.SCHEDULE.TIME_IN_DOUBT'];
 
 /** @throws EngineError SUTRA.HTTP.QUERY_INVALID */
 export function givenTimeOf(

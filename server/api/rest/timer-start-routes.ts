@@ -8,7 +8,6 @@ import {
   type TimerStart,
 } from '../../../engine/deployments/timer-starts.ts';
 import type { Database } from '../../../engine/store/driver/database.ts';
-import { FORMAT_REFUSALS } from '../../../engine/store/format/format.ts';
 import { decodeCursor, encodeCursor } from '../../../engine/store/queries/list.ts';
 import { readStartPauses } from '../../../engine/store/triggers/start-pauses.ts';
 import { readStartTimers, type ShownStartTimer } from '../../../engine/store/triggers/start-timers.ts';
@@ -138,7 +137,7 @@ export const timerStartRoutes: readonly RestRoute[] = [
     query: WHICH_PROCESS,
     refusedInBody: Object.keys(WHICH_PROCESS),
     answers: { 200: jsonDoc('Paused.', 'PausedTimes') },
-    codes: ['SUTRA.TIMER_START.NOT_FOUND', 'SUTRA.TIMER_START.AMBIGUOUS', ...FORMAT_REFUSALS],
+    codes: ['SUTRA.TIMER_START.NOT_FOUND', 'SUTRA.TIMER_START.AMBIGUOUS'],
     handle: async ({ params, query, scope }, { starts }) =>
       jsonAnswer(200, await starts.pauseTimerStarts({ ...params, ...query, elementId: null }, scope)),
   }),

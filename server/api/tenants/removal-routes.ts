@@ -3,7 +3,6 @@ import { EngineError } from '../../../base/engine-error.ts';
 import { LABEL, LABEL_RULE } from '../../../definitions/package/identity.ts';
 import type { Scope } from '../../../engine/ports/scope.ts';
 import { afterCommit } from '../../../engine/store/driver/connection-errors.ts';
-import { FORMAT_REFUSALS, mustRaiseFormat } from '../../../engine/store/format/format.ts';
 import { WHAT_STAYS } from '../../../engine/store/removal/plan.ts';
 import { countTenant, hasTenant, listGrantees } from '../../../engine/store/removal/preview.ts';
 import { admitTenant, readRemovedTenant, stopTenant } from '../../../engine/store/removal/removed-tenants.ts';
@@ -50,7 +49,7 @@ export const removalRoutes: readonly RestRoute[] = [
       200: jsonDoc('A dry run: what would be removed.', 'TenantRemoval'),
       202: jsonDoc('Its work is stopped, and the operation deletes the rest.', 'TenantRemoval'),
     },
-    codes: ['SUTRA.TENANT.NOT_FOUND', 'SUTRA.TENANT.BUSY', ...FORMAT_REFUSALS],
+    codes: ['SUTRA.TENANT.NOT_FOUND', 'SUTRA.TENANT.BUSY'],
     auditDetail: ({ body }) => (body.dryRun ? { isDryRun: true } : { event: 'TENANT_REMOVED' }),
     handle: async ({ caller, scope, params: { tenant }, body }, services) => {
       const { database } = services;
@@ -64,7 +63,6 @@ export const removalRoutes: readonly RestRoute[] = [
         });
       const answer = { tenant, isDryRun: body.dryRun, server, stays: WHAT_STAYS };
       if (body.dryRun) {
-        await mustRaiseFormat(database, 7, 'the removal of a tenant');
         const operationId = (await readRemovedTenant(database, tenant))?.operationId ?? null;
         return jsonAnswer(200, { ...answer, operationId, counts: await countTenant(database, tenant) });
       }

@@ -9,7 +9,6 @@ import { isContext, type Context, type Value } from '../../../definitions/data/v
 import { variableLabelsAt } from '../../../definitions/package/user-tasks/variable-labels.ts';
 import { searchableText, SensitiveValues } from '../../../engine/core/hiding/sensitive-values.ts';
 import { secretSourcesOf } from '../../../engine/deployments/secret-sources.ts';
-import { knownFormat } from '../../../engine/store/format/format.ts';
 import { readKeptSummary } from '../../../engine/store/instances/user-tasks.ts';
 import { readInstance } from '../../../engine/store/queries/instances.ts';
 import type { UserTaskRow } from '../../../engine/store/queries/user-tasks.ts';
@@ -105,14 +104,12 @@ export async function summaryOf(
   };
 }
 
-/** Returns null while the database's format has no place for a summary. */
 export async function summaryToKeep(
   services: Reader,
   task: UserTaskRow,
   reading: TaskReading,
   submitted: Context,
-): Promise<Context | null> {
-  if (knownFormat(services.database) < 8) return null;
+): Promise<Context> {
   const { node, process } = reading.place;
   const declarations = [process, ...process.nodes.values()].flatMap((scope) =>
     'variables' in scope ? [...scope.variables.values()] : [],

@@ -118,12 +118,6 @@ function checkElement(
     return;
   }
   checkAttributes(context, owner, element, row, row.attributes);
-  const { localName, attributes } = element;
-  if (row.format !== undefined) report.markNewKey(`q:${localName}`, row.format);
-  for (const { name } of attributes) {
-    const format = row.attributes[name]?.format;
-    if (format !== undefined) report.markNewKey(`q:${localName} ${name}`, format);
-  }
   if (element.text.trim() !== '') {
     const message = `q:${element.localName} has text, which nothing reads; use its attributes`;
     report.error('SUTRA.BPMN.TEXT_UNEXPECTED', element, message);

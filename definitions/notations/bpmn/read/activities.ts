@@ -72,7 +72,6 @@ export function readServiceTask(
   if (implementation?.kind === 'registered') {
     const reason = 'a registered function has no channel';
     rejectQ(context, element, ['source', 'alias', 'header'], reason);
-    if (readTimeoutMs(element) !== null) context.report.markNewKey('timeout of a registered call', 7);
   } else if (implementation?.kind === 'data') {
     const reason = 'a task without an implementation calls nothing';
     rejectQ(

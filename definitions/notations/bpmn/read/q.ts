@@ -3,7 +3,6 @@ import { parseDuration } from '../../../../base/iso8601.ts';
 import type { XmlElement } from '../../../data/xml/document.ts';
 import { attributeOf, findAttribute } from '../../../data/xml/document.ts';
 import { shown } from '../../../data/xml/shown.ts';
-import { hasBehaviour } from '../../../edition.ts';
 import { schemaNameOf } from '../../../model/messaging.ts';
 import type {
   AliasDefinition,
@@ -95,8 +94,6 @@ export function requireSend(context: ReadContext, element: XmlElement): SendDefi
     const message = 'q:send needs the attribute channel or destination';
     context.report.error('SUTRA.Q.ATTRIBUTE_MISSING', send, message);
   }
-  if (findAttribute(send, 'mode') !== null && !hasBehaviour(context, 'original-messages'))
-    context.report.markNewKey('mode of q:send', 5);
   return {
     ...readTarget(context, send),
     contentType: attributeOf(send, 'contentType'),

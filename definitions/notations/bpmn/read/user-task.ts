@@ -62,7 +62,6 @@ function literalsOf({ report }: ReadContext, element: XmlElement): readonly Lite
 function readOutput(context: ReadContext, task: XmlElement, settings: XmlElement | null): string | null {
   const output = readOutputVariable(task);
   if (output === null) return null;
-  context.report.markNewKey('output of a user task', 6);
   if (qChild(task, 'source') !== null)
     rejectQ(context, task, ['output'], 'the message of its q:source would complete it without that output');
   const user = settings && findAttribute(settings, 'completedBy');

@@ -1,7 +1,6 @@
 /** Builds the steps that become a single BPMN activity. */
 import type { XmlElement } from '../../../data/xml/document.ts';
 import { joined, type Written } from '../../../data/xml/source-text.ts';
-import { newKey } from '../../../new-keys.ts';
 import type { CallStep, DecideStep, FlowStep } from '../flow.ts';
 import { flag, generated } from './context.ts';
 import { nodeOf, through, type Site, type StepBuilder } from './site.ts';
@@ -107,7 +106,6 @@ function noOutputOf(
   step: CallStep | DecideStep | FlowStep,
   hasOutput: boolean,
 ): readonly XmlElement[] {
-  if (step.isMerged) context.findings.push(newKey('merge', 5));
   return context.isProgram && !hasOutput && !step.isMerged
     ? [context.make.q('noOutput', generated(step.place), {})]
     : [];

@@ -5,7 +5,6 @@ import type { Written } from '../../../data/xml/source-text.ts';
 import type { PlaceSource } from '../../../data/xml/translated-document.ts';
 import { hasBehaviour } from '../../../edition.ts';
 import type { Exit } from '../../../model/model.ts';
-import { newKey } from '../../../new-keys.ts';
 import type { BreakStep, EndStep, FlowMessage, FlowReply, NextStep, Trigger } from '../flow.ts';
 import { generated, warnOfEdition, type BuildContext } from './context.ts';
 import type { Path } from './scope.ts';
@@ -55,7 +54,6 @@ export const buildCompensate: StepBuilder<'compensate'> = (site, step, from) => 
   if (keepsToBpmn)
     warnOfEdition(site.context, step, 'this step undoes nothing inside a try that was interrupted');
   const namesCaller = target !== null && compensation.callerIds.has(target.text);
-  if (namesCaller) site.context.findings.push(newKey('compensate with the id of a flow step', 6));
   const reachesFlow = namesCaller || (site.context.isProgram && compensation.hasHandlerBesideFlow);
   const extensions =
     reachesFlow || ((compensation.isNested || compensation.hasTimedCall) && !keepsToBpmn)

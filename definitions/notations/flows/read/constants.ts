@@ -1,6 +1,5 @@
 /** Reads a value that YAML has already parsed, such as `[]` or `{ days: 30 }`, as the FEEL that means the same. */
 import { stringLiteral, type Written } from '../../../data/xml/source-text.ts';
-import { newKey } from '../../../new-keys.ts';
 import { NamedSchema } from '../../yaml/schema.ts';
 import type { YamlValue } from '../../yaml/value.ts';
 import { checkExpression, expression, type Kind } from './kinds.ts';
@@ -20,7 +19,6 @@ export const expressionOrConstant: Kind<Written> = {
   read: (value, reader) => {
     const text = value.scalarKind === null ? constantText(value) : null;
     if (text === null) return expression.read(value, reader);
-    value.file.findings.push(newKey('a list, a mapping or null without quotes', 6));
     const written = { text: `=${text}`, place: value.place, inside: value.place };
     return checkExpression(value, written) ? written : null;
   },

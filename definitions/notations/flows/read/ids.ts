@@ -2,7 +2,6 @@
 import { MAX_ID_LENGTH } from '../../../data/xml/schema-values.ts';
 import { shown } from '../../../data/xml/shown.ts';
 import type { Written } from '../../../data/xml/source-text.ts';
-import { newKey } from '../../../new-keys.ts';
 import type { YamlFile } from '../../yaml/reader.ts';
 import type { Flow, Handler, SetStep, Step, Steps, TryStep } from '../flow.ts';
 import {
@@ -108,7 +107,6 @@ class AssignedIds {
       const derived = derivedUpdateId(step);
       this.assign(id, this.#owners.has(derived) ? this.#proposed(derived) : derived);
     }
-    if (further.length > 0) this.#file.findings.push(newKey('a second set of a variable without an id', 6));
   }
 
   /** Numbers the bare `end` steps with the unused ids. @param hasFinalEnd whether the flow's own final end takes the id `end` */

@@ -104,12 +104,10 @@ export const flowForm = {
     inputs: optional(
       inputs,
       'The variables that the flow takes, each with its type, as in `amount: number`. It gets no others. A caller can undo the steps of a flow only if it has this key.',
-      { format: 6 },
     ),
     result: optional(
       pairs('a mapping of names to FEEL expressions', name),
       'The value that the flow returns, as in `{ paymentId: =payment.id }`. It needs `inputs`.',
-      { format: 6 },
     ),
     variables: optional(variables, 'Declared variables, by name. They start as null.'),
     steps: required(topSteps, 'The steps, which run from top to bottom.'),

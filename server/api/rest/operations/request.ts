@@ -1,7 +1,6 @@
 /** Parses the body of an operation's request. The body is stored, and parsed again for each step. */
 import { z } from 'zod';
 import { normalizeInstant } from '../../../../base/iso8601.ts';
-import { isStepPath } from '../../../../base/operate/step-names.ts';
 import { parseExactJsonText } from '../../../../definitions/data/values/exact-json.ts';
 import { isFeelNumber } from '../../../../definitions/data/values/number.ts';
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
@@ -181,14 +180,6 @@ export function isApplicable(
   }
   if (action === 'retry') return instance.status === 'failed';
   return instance.endedAt === null && instance.deploymentId !== deploymentId;
-}
-
-/** A replica of release 0.7.0 would take a path such as `review/check` for an id, and find nothing there. */
-export function hasStepPath({ filter, moves = [], elements = {} }: OperationRequest): boolean {
-  const moved = moves.flatMap(({ from, to }) => [from, to]);
-  return [filter.elementId, filter.failureElement, ...moved, ...Object.entries(elements).flat()].some(
-    isStepPath,
-  );
 }
 
 /** The filters that hold users' data. */

@@ -6,7 +6,6 @@ import { requireTenant } from '../../../../engine/deployments/scope-checks.ts';
 import { readKeptList } from '../../../../engine/intake/erasure/open-erasure.ts';
 import type { Scope, ScopeEntry } from '../../../../engine/ports/scope.ts';
 import { closeErasure } from '../../../../engine/store/erasure/erasures.ts';
-import { FORMAT_REFUSALS, requireFormat } from '../../../../engine/store/format/format.ts';
 import {
   countItemFailures,
   ITEM_OUTCOMES,
@@ -36,12 +35,10 @@ import * as q from '../query-parameters.ts';
 import { rerunChoicesOf } from '../repair/rerun.ts';
 import { object } from '../request-fields.ts';
 import { defineRoute, jsonBody, jsonDoc, OPTIONAL, type RestRoute } from '../rest-route.ts';
-import { requireCompensation } from '../routes/instances.ts';
 import { checkInstanceSteps } from '../steps/instances-at.ts';
 import { checkInstances } from './check.ts';
 import {
   grantOf,
-  hasStepPath,
   MAX_CHECKED,
   operationBody,
   ownerOf,
@@ -89,7 +86,6 @@ export const operationRoutes: readonly RestRoute[] = [
       'SUTRA.TENANT.NOT_FOUND',
       'SUTRA.RERUN.MAY_BE_LINKED',
       'SUTRA.RERUN.SEVERAL_PROCESSES',
-      ...FORMAT_REFUSALS,
       ...ADMIN_CODES,
     ],
     auditDetail: ({ body }) => {
@@ -210,28 +206,8 @@ async function start(
   if (body.dryRun) return dryRun(services, granted, body, signal);
   const first = await selectInstances(services, scope, body, FROM_START);
   const checked = await checkInstanceSteps(services, granted, body.filter, first.ids.length > 0);
-  // Any replica may go on with the operation, and one of an earlier release cannot read these filters.
-  if (body.filter.ids !== null || body.filter.idSuffix !== null)
-    await services.database.transaction((transaction) =>
-      requireFormat(transaction, 4, 'an operation that selects instances by their ids'),
-    );
-  if (hasStepPath(body))
-    await services.database.transaction((transaction) =>
-      requireFormat(transaction, 8, 'an operation that names a step by its path'),
-    );
-  if (body.useCurrent !== undefined)
-    await services.database.transaction((transaction) =>
-      requireFormat(transaction, 6, 'an operation with useCurrent'),
-    );
-  if (body.strict !== undefined)
-    await services.database.transaction((transaction) =>
-      requireFormat(transaction, 7, 'an operation with strict'),
-    );
-  if (action === 'rerun')
-    await services.database.transaction((transaction) => requireFormat(transaction, 8, 'a rerun'));
   if (action === 'rerun' && body.filter.ids === null && first.ids.length > 0)
     await services.reruns.markTenants(scope);
-  if (body.compensate !== undefined) await requireCompensation(services);
   const id = newId();
   const operation = { id, action, request, scope, stopWhenFailing: body.stopWhenFailing, ...ownerOf(caller) };
   await insertOperation(services.database, operation, first);

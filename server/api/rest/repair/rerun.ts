@@ -2,7 +2,6 @@
 import { z } from 'zod';
 import { MAX_NAME_LENGTH } from '../../../../channels/pull/task-limits.ts';
 import type { RerunRequest } from '../../../../engine/intake/rerun/plan.ts';
-import { FORMAT_REFUSALS } from '../../../../engine/store/format/format.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import * as about from '../concerns.ts';
 import { instanceParams } from '../path-parameters.ts';
@@ -72,7 +71,6 @@ export const rerunRoute = defineRoute({
     'SUTRA.RERUN.OUTCOME_UNKNOWN',
     'SUTRA.RERUN.SENSITIVE_UNDECLARED',
     'SUTRA.RERUN.WORK_UNDONE',
-    ...FORMAT_REFUSALS,
     ...TURN_CODES,
   ],
   auditDetail: ({ body }) => ({ ...rerunChoicesOf(body), isDryRun: body.dryRun }),

@@ -5,7 +5,6 @@ import { invalidField, storageViolation } from '../../../../channels/pull/task-l
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
 import { isInScope } from '../../../../engine/ports/scope.ts';
 import type { Outcome } from '../../../../engine/ports/task-completion.ts';
-import { FORMAT_REFUSALS, mustRaiseFormat } from '../../../../engine/store/format/format.ts';
 import { blockInstance, readBlock } from '../../../../engine/store/instances/blocks.ts';
 import { workerIdOf } from '../../../../engine/store/tasks/lock-owner.ts';
 import { listInstanceAttempts, type Attempt } from '../../../../engine/store/tasks/receipts.ts';
@@ -100,19 +99,16 @@ export const contractRoutes: readonly RestRoute[] = [
     params: instanceParams,
     body: jsonBody('BlockRequest', object({ reason: text(500).check(rule(storageViolation)) })),
     answers: { 200: jsonDoc('Blocked, now or before. The first entry stands.', 'Block') },
-    codes: [...COMMAND_CODES, ...FORMAT_REFUSALS],
+    codes: COMMAND_CODES,
     handle: async ({ params: { id: instanceId }, body, caller }, { database, instances }) => {
       const actor = caller.principal?.name ?? null;
-      await mustRaiseFormat(database, 2, 'a policy block');
       try {
         await instances.run(instanceId, { kind: 'block', reason: body.reason, actor }, body.reason);
       } catch (error) {
         const code = error instanceof EngineError ? error.code : null;
         if (code !== 'SUTRA.CORE.INSTANCE_ENDED' && code !== 'SUTRA.CORE.BLOCKED') throw error;
         // An ended instance takes no turns, but its receipts and sent tasks remain, so it is blocked directly.
-        await database.transaction((transaction) =>
-          blockInstance(transaction, { instanceId, reason: body.reason, actor }),
-        );
+        await blockInstance(database, { instanceId, reason: body.reason, actor });
       }
       return jsonAnswer(200, await readBlock(database, instanceId));
     },

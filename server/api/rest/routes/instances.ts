@@ -6,7 +6,6 @@ import { decodePart } from '../../../../engine/core/state/snapshot-codec.ts';
 import type { Snapshot } from '../../../../engine/core/state/snapshot.ts';
 import type { CommandStimulus } from '../../../../engine/intake/instance-commands.ts';
 import { processesOf } from '../../../../engine/intake/instance-secrets.ts';
-import { knownFormat, requireFormat } from '../../../../engine/store/format/format.ts';
 import { readCallIncidents } from '../../../../engine/store/instances/call-incidents.ts';
 import { MAX_PART_ID } from '../../../../engine/store/instances/parts.ts';
 import { readFirstIncidents } from '../../../../engine/store/queries/incidents.ts';
@@ -57,14 +56,7 @@ export const DEFAULT_REASON = 'cancelled by an operator';
 export const compensate = z
   .boolean()
   .optional()
-  .describe('The instance runs the undo steps that it owes, and ends after them. It needs format 7.');
-
-/** A replica of release 0.6.0 would let the instance go on after an error in an undo step, and cannot read such an operation. */
-export async function requireCompensation({ database }: Pick<Services, 'database'>): Promise<void> {
-  await database.transaction((transaction) =>
-    requireFormat(transaction, 7, 'a cancellation with compensate'),
-  );
-}
+  .describe('The instance runs the undo steps that it owes, and ends after them.');
 
 interface PartsShown {
   readonly open: number;
@@ -198,14 +190,9 @@ export const instanceRoutes: readonly RestRoute[] = [
     handle: (call, services) => {
       const why = call.body.reason ?? DEFAULT_REASON;
       const command = { kind: 'cancel', reason: why, compensates: call.body.compensate } as const;
-      return commandOnce('cancel', call, services, async (instances) => {
-        if (command.compensates === true && !call.body.dryRun && knownFormat(services.database) < 7) {
-          // A request that the instance refuses must not close the way back to the last release.
-          await services.instances.preview(call.params.id, command);
-          await requireCompensation(services);
-        }
-        return answerCommand(instances, call, command, { ...call.body, reason: why });
-      });
+      return commandOnce('cancel', call, services, (instances) =>
+        answerCommand(instances, call, command, { ...call.body, reason: why }),
+      );
     },
   }),
   defineRoute({

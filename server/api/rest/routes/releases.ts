@@ -4,7 +4,6 @@ import { isUuid } from '../../../../base/new-id.ts';
 import * as lists from '../../../../base/operate/list-filters.ts';
 import { readRelease } from '../../../../channels/pull/workers/releases.ts';
 import { DIGEST_FORM, isReleaseDigest } from '../../../../definitions/model/release-digest.ts';
-import { FORMAT_REFUSALS } from '../../../../engine/store/format/format.ts';
 import { listReleases } from '../../../../engine/store/queries/workers.ts';
 import { EFFECTS } from '../../../../engine/store/workers/releases.ts';
 import { jsonAnswer } from '../../http/answer.ts';
@@ -66,7 +65,7 @@ export const releaseRoutes: readonly RestRoute[] = [
     summary: 'Admits a build of a worker, with the channels that it can serve. A release never changes.',
     body: jsonBody('AdmitReleaseRequest', admission),
     answers: { 200: jsonDoc('Admitted before.', 'Release'), 201: jsonDoc('Admitted.', 'Release') },
-    codes: ['SUTRA.RELEASE.CONFLICT', 'SUTRA.WORKER.FORBIDDEN', ...FORMAT_REFUSALS],
+    codes: ['SUTRA.RELEASE.CONFLICT', 'SUTRA.WORKER.FORBIDDEN'],
     auditDetail: ({ body: { digest } }) => ({ digest }),
     handle: async ({ body, scope }, { workers }) => {
       const { release, isNew } = await workers.admit(body, scope);

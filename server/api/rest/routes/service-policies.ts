@@ -16,7 +16,6 @@ import {
 } from '../../../../definitions/model/service-policy.ts';
 import type { Backoff } from '../../../../definitions/model/task-contract.ts';
 import { delayExcess } from '../../../../definitions/package/over-ceilings.ts';
-import { FORMAT_REFUSALS } from '../../../../engine/store/format/format.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { PolicyChange, Services } from '../../services.ts';
 import { policyView, serviceView, type ServiceReading } from '../../views/service-view.ts';
@@ -121,7 +120,6 @@ function policyRequest(ceilings: { readonly maxRetries: number }): z.ZodType<Pol
 }
 
 const CODES = ['SUTRA.SERVICE.NOT_FOUND', 'SUTRA.SERVICE.AMBIGUOUS'];
-const CHANGE_CODES = [...CODES, ...FORMAT_REFUSALS];
 
 const ofOne = {
   grant: 'operate',
@@ -149,7 +147,7 @@ const listRoute = defineRoute({
     jsonAnswer(200, { services: (await services.policies.list({ scope, ...query })).map(serviceView) }),
 });
 
-const common = { ...ofOne, method: 'POST', codes: CHANGE_CODES } as const;
+const common = { ...ofOne, method: 'POST', codes: CODES } as const;
 
 const pauseRoutes: readonly RestRoute[] = [
   defineRoute({
@@ -216,7 +214,7 @@ function policyRoutes({ policies, settings }: Deps): readonly RestRoute[] {
         "Replaces a service's policy; a rule that is left out is removed. Existing tasks keep their backoff and timeout.",
       body: jsonBody('ServicePolicyRequest', policyRequest(settings.externalTask)),
       answers: { 200: jsonDoc('In force on every replica.', 'ServicePolicyAnswer') },
-      codes: [...CHANGE_CODES, 'SUTRA.SERVICE.VERSION_CONFLICT'],
+      codes: [...CODES, 'SUTRA.SERVICE.VERSION_CONFLICT'],
       auditDetail: ({ query, body: { expectedVersion, policy } }) => ({ ...query, expectedVersion, policy }),
       handle: async ({ params, query, body, scope }, { ceilingUse }) => {
         const filter = { scope, ...query };

@@ -3,7 +3,6 @@ import type { z } from 'zod';
 import { nameViolation } from '../../../../channels/pull/task-limits.ts';
 import { requirePlace } from '../../../../engine/deployments/scope-checks.ts';
 import { requireKey, type JobChange } from '../../../../engine/runs/job-change.ts';
-import { FORMAT_REFUSALS } from '../../../../engine/store/format/format.ts';
 import { submissionIdOf } from '../../../../engine/turns/delivery-checks.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import { warningsView } from '../../views/run-view.ts';
@@ -74,7 +73,6 @@ function changeRoute(
       'SUTRA.INBOUND.DEDUP_KEY_INVALID',
       'SUTRA.RUN.BUSY',
       ...codes,
-      ...FORMAT_REFUSALS,
     ],
     handle: async ({ body: given, headers, scope }, { runs, runChannels, rate }) => {
       const address = { channel: given.channel, ...moduleOf(given, scope) };

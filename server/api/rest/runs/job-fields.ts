@@ -8,7 +8,6 @@ import { countViolation, type TaskLimits, type Violation } from '../../../../cha
 import { PRESET_NAMES } from '../../../../definitions/model/backoff.ts';
 import { parseRetry, type RetrySettings } from '../../../../definitions/model/retry.ts';
 import type { JobRequest } from '../../../../engine/runs/runs.ts';
-import { FORMAT_REFUSALS } from '../../../../engine/store/format/format.ts';
 import { AFTER_STATUSES } from '../../../../engine/store/runs/jobs.ts';
 import { isJsonObject } from '../../http/parse-request.ts';
 import type { Call } from '../../http/route.ts';
@@ -36,7 +35,6 @@ export const JOB_REFUSALS = [
   'SUTRA.RUN.TOO_MANY_CHANNELS',
   'SUTRA.INTAKE.CAPACITY',
   'SUTRA.TENANT.RATE_EXCEEDED',
-  ...FORMAT_REFUSALS,
 ];
 
 const wait = duration({ min: 0, max: MAX_DELAY_MS, maxKey: null });

@@ -12,7 +12,6 @@ import { requirePlace } from '../../../../engine/deployments/scope-checks.ts';
 import { isInScope } from '../../../../engine/ports/scope.ts';
 import { splitVersion } from '../../../../engine/runs/replay.ts';
 import type { ServedChannel } from '../../../../engine/runs/run-channels.ts';
-import { FORMAT_REFUSALS } from '../../../../engine/store/format/format.ts';
 import { decodeCursor, encodeCursor } from '../../../../engine/store/queries/list.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
@@ -85,7 +84,7 @@ function publishRoute({ runChannels, tasks }: Deps): RestRoute {
       'SUTRA.DEPLOYMENT.CONTRACT_CHANGED',
       'SUTRA.RUN.TOO_MANY_CHANNELS',
       'SUTRA.TENANT.AMBIGUOUS',
-      ...FORMAT_REFUSALS,
+      'SUTRA.STORE.OLD_REPLICA_RUNNING',
     ],
     handle: async ({ body, scope }) => {
       const address = { channel: body.channel, ...moduleOf(body, scope) };

@@ -10,7 +10,6 @@ import type { ChannelAddress } from '../../../../engine/runs/channel-package.ts'
 import { runNotFound, jobNotFound } from '../../../../engine/runs/refusals.ts';
 import { keyOfSingleJob } from '../../../../engine/runs/runs.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
-import { FORMAT_REFUSALS } from '../../../../engine/store/format/format.ts';
 import {
   listExecutions,
   listRuns,
@@ -89,12 +88,7 @@ const createRoute = defineRoute({
     200: jsonDoc('The module has a run with this idempotency key; nothing was created.', 'CreatedRun'),
     201: jsonDoc('Created.', 'CreatedRun'),
   },
-  codes: [
-    'SUTRA.TENANT.AMBIGUOUS',
-    'SUTRA.TENANT.RATE_EXCEEDED',
-    'SUTRA.INBOUND.DEDUP_KEY_INVALID',
-    ...FORMAT_REFUSALS,
-  ],
+  codes: ['SUTRA.TENANT.AMBIGUOUS', 'SUTRA.TENANT.RATE_EXCEEDED', 'SUTRA.INBOUND.DEDUP_KEY_INVALID'],
   handle: async ({ body, headers, scope }, { runs, rate }) => {
     const place = moduleOf(body, scope);
     requirePlace(withoutChannels(scope), place);

@@ -2,7 +2,6 @@
 import { z } from 'zod';
 import * as lists from '../../../../base/operate/list-filters.ts';
 import { requirePlace } from '../../../../engine/deployments/scope-checks.ts';
-import { FORMAT_REFUSALS } from '../../../../engine/store/format/format.ts';
 import { deleteSchedule, listSchedules, OVERLAPS } from '../../../../engine/store/runs/schedules.ts';
 import { jsonAnswer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
@@ -61,7 +60,6 @@ export function scheduleRoutes({ tasks }: Pick<Services, 'tasks'>): readonly Res
       'SUTRA.RUN.CHANNEL_ELSEWHERE',
       'SUTRA.RUN.TOO_MANY_CHANNELS',
       'SUTRA.TENANT.AMBIGUOUS',
-      ...FORMAT_REFUSALS,
     ],
     auditDetail: ({ body: { channel, cron } }) => ({ channel, cron: cron.slice(0, 500) }),
     handle: async ({ params: { name }, body, scope }, { schedules }) => {
@@ -135,7 +133,7 @@ const pauseRoute = defineRoute({
   summary: 'Pauses a schedule. Setting it again does not end the pause.',
   query: WHICH_MODULE,
   answers: { 200: jsonDoc('Paused.', 'PausedTimes') },
-  codes: [...COMMAND_CODES, ...FORMAT_REFUSALS],
+  codes: COMMAND_CODES,
   handle: async ({ params, query, scope }, { schedules }) =>
     jsonAnswer(200, await schedules.pause({ ...params, ...moduleOf(query, scope) }, scope)),
 });

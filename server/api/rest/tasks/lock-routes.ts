@@ -2,7 +2,6 @@
 import { z } from 'zod';
 import { invalidField } from '../../../../channels/pull/task-limits.ts';
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
-import { FORMAT_REFUSALS } from '../../../../engine/store/format/format.ts';
 import type { HeldLock } from '../../../../engine/store/tasks/lock.ts';
 import { tasksFor, type TaskDeps } from '../../caller-tasks.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
@@ -162,7 +161,6 @@ export function publishRoute(deps: TaskDeps): RestRoute {
       ...LOCK_CODES,
       'SUTRA.EXTERNAL_TASK.PUBLISHED_TOO_MUCH',
       'SUTRA.EXTERNAL_TASK.PUBLISHED_TOO_OFTEN',
-      ...FORMAT_REFUSALS,
     ],
     handle: async ({ params: { id }, body: { values, sequence, ...proof }, caller, scope }) => {
       const published = { json: toPlainJson(values), sequence };
