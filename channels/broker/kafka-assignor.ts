@@ -8,7 +8,7 @@ import { explained, typeOf } from './kafka-client.ts';
 
 /**
  * A broker admits a member only if it names a protocol that all the others name. The first two are those of Java's client
- * and of librdkafka, and the last is that of KafkaJS, which replicas of release 0.3.0 use. Their messages have one format.
+ * and of librdkafka, and the last is that of KafkaJS. Their messages have one format.
  */
 const PROTOCOL_NAMES = ['range', 'roundrobin', 'RoundRobinAssigner'];
 const VERSION = 0;

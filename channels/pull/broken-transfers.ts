@@ -10,9 +10,6 @@ import { suspectTransfer } from '../../engine/store/tasks/tasks.ts';
 import type { LockedTask } from './dispatch/claim-plan.ts';
 import type { TaskDispatcher } from './dispatch/dispatcher.ts';
 
-/** Forgetting a transfer costs only one more download. */
-const MAX_REMEMBERED_TRANSFERS = 10_000;
-
 interface BrokenTransfersOptions {
   readonly database: Database;
   readonly dispatcher: TaskDispatcher;
@@ -21,8 +18,6 @@ interface BrokenTransfersOptions {
 
 export class BrokenTransfers {
   readonly #options: BrokenTransfersOptions;
-  /** Each entry is a task's id followed by the id of a worker to which it was sent. */
-  readonly #sent = new Set<string>();
 
   constructor(options: BrokenTransfersOptions) {
     this.#options = options;
@@ -45,28 +40,8 @@ export class BrokenTransfers {
   /** Notes tasks that a broken stream has written, but whose arrival was not confirmed. They are about to lose their locks. */
   async noteUnconfirmed(tasks: readonly LockedTask[]): Promise<void> {
     const largest = largestOf(tasks);
-    if (largest !== undefined) await this.#suspect(largest, 'lockLost');
-  }
-
-  /**
-   * Notes a large answer for an SDK of 0.6.0, which sends the same unlock after a broken transfer and when it stops. After a
-   * break it asks for one task at a time, and after a start for as many as it has slots. So its unlock counts only if it has asked
-   * for one task, and has got the same one again.
-   */
-  async noteLargeAnswer(
-    { workerId, maxTasks }: { readonly workerId: string; readonly maxTasks: number },
-    tasks: readonly LockedTask[],
-  ): Promise<void> {
-    const largest = largestOf(tasks);
     if (largest === undefined) return;
-    const transfer = largest.id + workerId;
-    if (maxTasks === 1 && this.#sent.has(transfer)) return this.#suspect(largest, 'unlocked');
-    if (this.#sent.size >= MAX_REMEMBERED_TRANSFERS) this.#sent.clear();
-    this.#sent.add(transfer);
-  }
-
-  async #suspect({ id, tokenHash }: LockedTask, ending: 'unlocked' | 'lockLost'): Promise<void> {
-    await suspectTransfer(this.#options.database, id, tokenHash, ending).catch(() => undefined);
+    await suspectTransfer(this.#options.database, largest.id, largest.tokenHash).catch(() => undefined);
   }
 }
 

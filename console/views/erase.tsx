@@ -1,5 +1,5 @@
 /** The dialogs that erase an instance, a person or a run. Each first shows the result of a dry run. */
-import { useRef, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 import { KEPT_BECAUSE } from '../../base/operate/kept-reasons.ts';
 import { path, post } from '../api/client.ts';
 import type { SubjectErasure } from '../api/responses.ts';
@@ -90,31 +90,16 @@ function PersonForm({ onClose }: { onClose: () => void }) {
 
 function Confirmation({ url, body, next, onClose }: EraseProps & { body: object; onClose: () => void }) {
   const preview = useLoad(url, () => post<Erasure>(url, { ...body, dryRun: true }), 'never');
-  // Beside older replicas no operation keeps the list, so the dialog must stay open with it.
-  const unstored = useRef<Erasure>(null);
-  const [isListShown, setListShown] = useState(false);
   const erase = async (): Promise<string> => {
     const erased = await post<Erasure>(url, body);
-    const { operationId, kept = [], warnings = [] } = erased;
-    if (operationId === undefined || kept.length + warnings.length === 0) navigate(next);
-    else if (operationId === null) unstored.current = erased;
+    const { operationId = null, kept = [], warnings = [] } = erased;
+    if (operationId === null || kept.length + warnings.length === 0) navigate(next);
     else navigate(path`/console/operations/${operationId}`);
     return 'Erased.';
   };
-  const close = (): void => (unstored.current === null || isListShown ? onClose() : setListShown(true));
   return (
-    <CommandForm
-      submit="Erase permanently"
-      isDanger
-      isDisabled={!preview.data || isListShown}
-      run={erase}
-      onClose={close}
-    >
-      {isListShown ? (
-        <KeptList {...unstored.current} />
-      ) : (
-        <Loaded of={preview}>{(erasure) => <Preview {...erasure} />}</Loaded>
-      )}
+    <CommandForm submit="Erase permanently" isDanger isDisabled={!preview.data} run={erase} onClose={onClose}>
+      <Loaded of={preview}>{(erasure) => <Preview {...erasure} />}</Loaded>
     </CommandForm>
   );
 }

@@ -52,7 +52,7 @@ export function markedDialects(root: XmlElement, edition: Edition): readonly Dia
   return marked;
 }
 
-/** `sutra convert` states our dialect by its target namespace, which modelers keep and earlier releases accept. */
+/** `sutra convert` states our dialect by its target namespace, which modelers keep. */
 function statedIn(root: XmlElement, report: DialectContext['report']): Dialect | undefined {
   const attribute = root.attributes.find(
     ({ namespace, localName }) => namespace === Q_NAMESPACE && localName === 'dialect',

@@ -3,7 +3,7 @@
  *
  * A key in the body names one job of the run. The header `Idempotency-Key` names one job on each channel, because programs
  * send the same header with all requests of one operation. The first job that has a key is stored under that very text, as
- * release 0.3.0 stores and finds it. Another job with the same text is stored under a hash.
+ * are all jobs of release 0.3.0. Another job with the same text is stored under a hash.
  */
 import { createHmac, hash } from 'node:crypto';
 import { sha256 } from '../../base/sha256.ts';
@@ -44,7 +44,7 @@ export function jobKeyOf(run: RunHead, request: KeyedRequest, headerKey: string 
     legacy: keyChannel === null ? null : derivedKey(run, request),
     keyChannel,
     inputHash: keyedHash(run, [channel, input]),
-    // Earlier releases compare the input's hash too, so the key of `replace` or `debounce` goes with the time.
+    // Stored hashes of the input cover nothing else, so the key of `replace` or `debounce` goes with the time.
     askedTime: askedTimeOf(request) + (debounce ? ` for ${keyedHash(run, debounce.key)}` : ''),
   };
 }

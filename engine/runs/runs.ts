@@ -157,8 +157,8 @@ export class Runs {
   }
 
   /**
-   * Adds a job with a finished run of its own, in one commit. The run has the name and the key that older clients give it in a
-   * request of its own, so each way finds the other's job.
+   * Adds a job with a finished run of its own, in one commit. The run has the name and the key that clients once gave it in a
+   * request of its own, so a repeat finds the jobs that are stored that way.
    * @throws EngineError SUTRA.RUN.*
    */
   async enqueueSingle(
@@ -186,7 +186,7 @@ export class Runs {
         };
       const { earlier } = stored;
       if (earlier === null) continue;
-      // An older client may have stopped after any of its three requests.
+      // A run that was created by a request of its own may lack its job, or be unfinished.
       const job = await this.enqueue(earlier, request, reach);
       if (!earlier.isFinished) await this.finish(earlier.id);
       return { runId: earlier.id, ...job };

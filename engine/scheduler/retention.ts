@@ -115,7 +115,7 @@ export class Retention implements Service {
     await sweep.retryFailed(Math.max(MIN_RETRY_MS, settings.instance.retentionSweepIntervalMs / 10));
     await sweep.recordProgress();
     const { subjects: _subjects, blocks: _blocks, ...swept } = sweep.counts;
-    // Unsealed audit links are left by this sweep, by killed replicas, and by replicas of release 0.2.0.
+    // Unsealed audit links are left by this sweep, by killed replicas, and from release 0.2.0.
     while (!this.#stopping.signal.aborted && (await sealLinks(database)));
     for (const deploymentId of await reopenDeployments(database)) {
       this.#options.log.warn('deployment.reopened', { deploymentId });

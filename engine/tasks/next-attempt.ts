@@ -114,12 +114,11 @@ export function afterBadResult(task: TaskRecord, why: string): TaskChange {
 export function afterUnlock(task: TaskRecord, unlock: Unlocked, defaults: RetryDefaults): TaskChange {
   const { delayMs = null, isTransferBroken } = unlock;
   if (delayMs !== null) return { ...reopened(task), delayMs, ...withoutBrokenTransfers(task) };
-  const isBroken = isTransferBroken === true || isTransferSuspect(task, 'unlocked');
-  return isBroken ? afterBrokenTransfer(reopened(task), defaults) : reopened(task);
+  return isTransferBroken === true ? afterBrokenTransfer(reopened(task), defaults) : reopened(task);
 }
 
-function isTransferSuspect({ policy, generation }: TaskRecord, ending: 'unlocked' | 'lockLost'): boolean {
-  return policy.suspectTransfer?.generation === generation && policy.suspectTransfer.ending === ending;
+function isTransferSuspect({ policy, generation }: TaskRecord): boolean {
+  return policy.suspectTransfer?.generation === generation && policy.suspectTransfer.ending === 'lockLost';
 }
 
 /** A broken transfer uses no attempt. From the second one on the task waits, so that others pass it, and in the end it is terminal. */
@@ -139,7 +138,7 @@ function withoutBrokenTransfers({ policy }: TaskRecord): Pick<TaskChange, 'marks
 
 export function afterLostLock(task: TaskRecord, defaults: RetryDefaults): TaskChange {
   const lost = withoutOutcome(task, defaults, 'its lock ran out without an outcome');
-  if (!lost.isFailure && isTransferSuspect(task, 'lockLost')) return afterBrokenTransfer(lost, defaults);
+  if (!lost.isFailure && isTransferSuspect(task)) return afterBrokenTransfer(lost, defaults);
   const timeoutMs = task.terms?.timeoutMs ?? null;
   if (timeoutMs === null || task.endsAtTimeout !== true) return lost;
   const message = `the attempt reached its timeout of ${formatDuration(timeoutMs)} without an outcome`;

@@ -46,8 +46,6 @@ export interface ServiceFilter {
 export interface PolicyChange {
   readonly policy: ServicePolicy;
   readonly expectedVersion: number;
-  /** A program of 0.7.0 removes the limit in this way, and an older one does not know of it. The engine cannot tell them apart. */
-  readonly omitsPerSecond: boolean;
 }
 
 interface LiveService extends ServiceName {
@@ -93,9 +91,8 @@ export class ServiceCommands {
   async setPolicy(
     name: string,
     filter: ServiceFilter,
-    { policy, expectedVersion, omitsPerSecond }: PolicyChange,
+    { policy, expectedVersion }: PolicyChange,
   ): Promise<ServiceReading & { readonly warnings: readonly string[] }> {
-    const { log } = this.#options;
     let replaced = NO_POLICY;
     const decide = ({ policyVersion, policy: stored }: ServiceSettings): ServiceChange => {
       replaced = stored;
@@ -106,19 +103,10 @@ export class ServiceCommands {
         { attributes: { policyVersion, expectedVersion } },
       );
     };
-    const warnings: string[] = [];
-    const reading = await change(this.#options, name, filter, 'service.policy-set', decide, (place) => {
-      const { perSecond } = replaced;
-      if (!omitsPerSecond || perSecond === undefined) return;
-      const notice =
-        `The per-second limit of ${perSecond} was removed, because the request has no rateLimitPerSecond. ` +
-        'Programs before release 0.7.0 never send it. Set the limit again if you need it; null removes it without a warning.';
-      warnings.push(notice);
-      log.warn('service.limit-removed', { ...place, perSecond, notice });
-    });
-    if (policy.circuit !== null && replaced.circuit === null && spendsProbes(this.#options.registry, reading))
-      warnings.push(spendingProbesAdvice(name).message);
-    return { ...reading, warnings };
+    const reading = await change(this.#options, name, filter, 'service.policy-set', decide);
+    const hasNewCircuit = policy.circuit !== null && replaced.circuit === null;
+    const isAdvised = hasNewCircuit && spendsProbes(this.#options.registry, reading);
+    return { ...reading, warnings: isAdvised ? [spendingProbesAdvice(name).message] : [] };
   }
 
   pause(name: string, filter: ServiceFilter, reason: string | null): Promise<ServiceReading> {
@@ -239,14 +227,11 @@ async function change(
   filter: ServiceFilter,
   event: string,
   decide: Parameters<typeof changeService>[2],
-  onCommit?: (place: Readonly<Record<string, string>>) => void,
 ): Promise<ServiceReading> {
   const { database, registry, log } = options;
   const service = await findOne(options, name, filter);
   const spreadMs = await database.transaction((transaction) => changeService(transaction, service, decide));
-  const place = { tenant: service.tenant, module: service.module, service: name };
-  log.info(event, place);
-  onCommit?.(place);
+  log.info(event, { tenant: service.tenant, module: service.module, service: name });
   // The notification is only a hint, because the other replicas poll too.
   await database.notify(DEPLOYMENTS_CHANGED, '').catch(() => undefined);
   await afterCommit(registry.services.refresh());

@@ -8,7 +8,7 @@
  * B2 A notification is never sent inside a transaction of the engine, and no transaction waits for one.
  * B3 A replica ignores its own notifications. It also ignores malformed ones, because any session can notify.
  * B4 Nothing is sent on the embedded database, which has no other replicas.
- * B5 An entry is `[channel, count]` or `[channel, count, partition]`. Release 0.1.0 sends the first and ignores the partition.
+ * B5 An entry is `[channel, count]` or `[channel, count, partition]`.
  */
 import { clearTimeout, setTimeout } from 'node:timers';
 import { asError } from '../../../base/as-error.ts';

@@ -14,14 +14,8 @@ import { START_REQUEST } from '../../core/state/open-requests.ts';
 import type { InstanceOutcome } from '../../ports/transport.ts';
 import type { Database } from '../../store/driver/database.ts';
 import { onlyRow } from '../../store/driver/returning.ts';
-import { recordReplies, type StoredReply } from '../../store/instances/inbox.ts';
-import {
-  openReply,
-  readOutcomes,
-  UNKNOWN_REQUESTS,
-  type Awaited,
-  type StoredOutcome,
-} from '../../store/instances/outcomes.ts';
+import type { StoredReply } from '../../store/instances/inbox.ts';
+import { openReply, readOutcomes, type Awaited, type StoredOutcome } from '../../store/instances/outcomes.ts';
 import type { Log } from '../../telemetry/observe.ts';
 import type { InstanceAfterTurn, TurnRequest } from '../../turns/turn.ts';
 import { Followers } from './followers.ts';
@@ -85,15 +79,8 @@ export class InstanceWatch {
     holdMs: number,
     signal: AbortSignal,
   ): Promise<InstanceOutcome> {
-    const { key, kind } = awaited;
     const first = stateFor(awaited, instance);
-    const state = isAnswer(first) ? first : await this.#hold(awaited, holdMs, signal);
-    // Replicas of release 0.7.0 neither write nor read kept replies, and find a reply only beside its key.
-    if (kind === 'resume' && key !== null && state.reply !== null)
-      await recordReplies(this.#database, [{ reply: state.reply, ...key }]).catch((error: unknown) =>
-        this.#warn(error),
-      );
-    return outcomeOf(state);
+    return outcomeOf(isAnswer(first) ? first : await this.#hold(awaited, holdMs, signal));
   }
 
   /** Waits for an instance of which the caller knows nothing yet. */
@@ -228,9 +215,8 @@ export function awaitedBy(
     : { instanceId, turn, key, kind: 'resume', requestId };
 }
 
-function stateFor({ kind, requestId }: Awaited, { status, failure, replies }: InstanceAfterTurn): State {
-  const own = requestId === null ? undefined : replies?.get(requestId);
-  const reply = own ?? (kind === 'resume' ? replies?.get(UNKNOWN_REQUESTS) : undefined);
+function stateFor({ requestId }: Awaited, { status, failure, replies }: InstanceAfterTurn): State {
+  const reply = requestId === null ? undefined : replies?.get(requestId);
   return { status, failure, reply: reply ?? null };
 }
 

@@ -2,7 +2,7 @@
  * Keeps the starts of all replicas within a channel's `max-concurrent-instances`. Each live instance of such a channel holds an
  * alias that says so, and triggers keep the number of these aliases in `channel_count`.
  *
- * - Near the limit, a commit holds the channel's lock alone. Releases before 0.8.0 always do, and count the aliases themselves.
+ * - Near the limit, a commit holds the channel's lock alone.
  * - While a reserve of places is free, commits share the lock. Each also locks enough blocks of the reserve for its starts, so
  *   together they cannot take more than the reserve.
  * - A full channel refuses without a lock, and the end of an instance takes none.

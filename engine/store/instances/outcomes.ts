@@ -4,7 +4,7 @@
  * The instance's row cannot tell it: it holds only the first reply, and retention may delete it in the commit that ends it. So
  * commits leave *notes* of replies, and of the ends of deleted instances. A note is a row of the inbox whose tenant and module are
  * empty, which no label can be. Its channel says what happened. A table of its own was rejected, because it would cost the commit
- * a statement, and replicas of earlier releases would neither erase nor re-encrypt its rows.
+ * a statement.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { StatementRunner } from '../../ports/statement-runner.ts';
@@ -22,12 +22,6 @@ export const IS_REPLY_NOTE = `${IS_NOTE} AND r.channel = 'replied'`;
 function replyKey(instanceId: string, turn: number): string {
   return `${instanceId}/${String(turn).padStart(10, '0')}`;
 }
-
-/**
- * A replica of release 0.4.0 or earlier does not tell the instance which requests wait. So a reply of an instance that knows of
- * none but its start has this id too, and goes to whoever waits.
- */
-export const UNKNOWN_REQUESTS = '*';
 
 /** A key has at most this many ids, so that it fits into the index. */
 const IDS_PER_NOTE = 100;
@@ -109,7 +103,7 @@ SELECT i.turn, i.failure_code AS "failureCode", i.failure_message AS "failureMes
     FROM inbox AS r
     WHERE ${IS_REPLY_NOTE} AND r.dedup_key > w.after_key AND r.dedup_key <= w.id || '/9999999999' AND r.instance_id = w.id
       AND CASE WHEN strpos(r.dedup_key, ' ') = 0 THEN w.kind IN ('start', 'resume') OR r.received_at >= own.received_at
-        ELSE string_to_array(r.dedup_key, ' ') && ARRAY[w.request_id, CASE WHEN w.kind = 'resume' THEN '${UNKNOWN_REQUESTS}' END]
+        ELSE w.request_id = ANY (string_to_array(r.dedup_key, ' '))
       END
     ORDER BY r.dedup_key
     LIMIT 1
@@ -142,7 +136,7 @@ export const readOutcomes = returningRows<StoredOutcome, [requests: readonly Awa
   ],
 });
 
-/** Decrypts a request's reply. It also reads the instance's row and the dedup key's, the only places that older replicas write. */
+/** Decrypts a request's reply. A start's reply is in the instance's row and beside the dedup key, and any other in a note. */
 export function openReply(
   { cipher }: StatementRunner,
   { instanceId, kind, key }: Awaited,

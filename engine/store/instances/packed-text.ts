@@ -1,6 +1,6 @@
 /**
  * Packs the JSON of a short snapshot or history row for storage: each common phrase, and the instance's id, becomes one
- * character. Only replicas that know format 5 can read the result.
+ * character.
  *
  * - The codes are the control characters that JSON never contains, so nothing is escaped and readers get the exact text.
  * - The first character, the mark, names the dictionary. Text that begins otherwise is not packed, so both forms are read side by side.

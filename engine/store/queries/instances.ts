@@ -35,7 +35,7 @@ export type InstanceFilter = Scoped &
     readonly ends?: readonly EndRef[] | null;
     /** Only those that have not ended. */
     readonly isLive?: true;
-    /** The list goes by the ids, as in release 0.7.0, and not by the starts. */
+    /** The list goes by the ids, and not by the starts. */
     readonly isInIdOrder?: boolean;
   };
 

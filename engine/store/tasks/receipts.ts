@@ -1,7 +1,7 @@
 /**
  * Stores the answers that workers got. `receipt` has one row for each task that has gone, and `task_attempt` one for each attempt whose worker
- * gets a receipt. Running replicas of earlier releases read both, so a completion can have a row in each. With format 5, a completed
- * attempt also serves as its task's receipt, and the completion id that the SDKs derive from the attempt is stored as an empty string.
+ * gets a receipt. A completed attempt also serves as its task's receipt, unless an earlier release stored a row in each table.
+ * The completion id that the SDKs derive from the attempt is stored as an empty string.
  */
 import type { FailureKind, ReceiptStatus } from '../../ports/task-completion.ts';
 import type { UndoableCall } from '../../ports/transport.ts';
@@ -60,7 +60,7 @@ export interface FoundReceipt
   readonly undoableCall?: UndoableCall | null;
 }
 
-/** Returns the rows that a database with format 5 stores for the receipts, given the attempts that the same commit stores. */
+/** Returns the rows to store for the receipts, given the attempts that the same commit stores. */
 export function shortReceipts(
   receipts: readonly Receipt[],
   ends: readonly { readonly attempt: Attempt | null }[],

@@ -309,15 +309,14 @@ export const SUSPECT_TRANSFER: Statement = {
   name: 'suspect_transfer',
   text: `
 UPDATE external_task
-SET policy = policy || jsonb_build_object('suspectTransfer', jsonb_build_object('generation', generation, 'ending', $3::text))
+SET policy = policy || jsonb_build_object('suspectTransfer', jsonb_build_object('generation', generation, 'ending', 'lockLost'))
 WHERE id = $1::uuid
   AND lock_token_hash = $2::bytea
 RETURNING id`,
 };
 
-/** Records that this ending of the lock would mean a broken transfer. Any replica may see the lock end. */
-export const suspectTransfer =
-  returningCount<[taskId: string, tokenHash: Uint8Array, ending: 'unlocked' | 'lockLost']>(SUSPECT_TRANSFER);
+/** Records that the loss of this lock would mean a broken transfer. Any replica may see the lock end. */
+export const suspectTransfer = returningCount<[taskId: string, tokenHash: Uint8Array]>(SUSPECT_TRANSFER);
 
 export interface TaskPlace {
   readonly channel: string;

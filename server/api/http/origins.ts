@@ -26,10 +26,8 @@ export class Origins {
   readonly #origins: readonly string[];
   readonly #hosts: readonly string[] | null;
   readonly #isRebindingUseless: boolean;
-  readonly #isAdminOpen: boolean;
 
-  constructor({ http, auth, admin }: Pick<Settings, 'http' | 'auth' | 'admin'>) {
-    this.#isAdminOpen = admin.isOpen;
+  constructor({ http, auth }: Pick<Settings, 'http' | 'auth'>) {
     this.#origins = http.corsOrigins ?? [];
     this.#hosts = http.allowedHosts;
     this.#isRebindingUseless = auth.mode === 'required' || http.tls !== null;
@@ -58,10 +56,8 @@ export class Origins {
     }
     if (!isChecked || !this.#isFromOtherOrigin(method, headers)) return null;
     const page = headers.origin === undefined ? 'another origin' : quoteText(headers.origin);
-    // Open admin routes have a code of their own for this, which clients of release 0.1.0 know.
-    const isOpenAdmin = this.#isAdminOpen && url?.startsWith('/admin/') === true;
     return new EngineError(
-      isOpenAdmin ? 'SUTRA.ADMIN.ORIGIN_REFUSED' : 'SUTRA.HTTP.ORIGIN_REFUSED',
+      'SUTRA.HTTP.ORIGIN_REFUSED',
       `a web page of ${page} made this request, and sutra.http.cors.origins does not list it`,
     );
   }

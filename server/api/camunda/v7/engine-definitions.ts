@@ -281,7 +281,7 @@ function spanWithListeners(
 /** Matches the id of a task that stands for an execution listener (definitions/vendors/listener-tasks.ts), in any edition. */
 const LISTENER_TASK_ID = /\.(?:before|after|take)\.\d+$/;
 
-/** Logs that `skipCustomListeners` was not honoured, if the process has listeners. Release 0.3.0 accepted the flag, so it is not refused. */
+/** Logs that `skipCustomListeners` was not honoured, if the process has listeners. The flag is not refused, so that Camunda's programs keep working. */
 export function warnOfListeners({ log }: Services, process: ProcessDefinition, instanceId: string): void {
   const hasListeners = [...process.nodes.values()].some(
     (node) => LISTENER_TASK_ID.test(node.id) || (node.kind === 'userTask' && node.listeners !== undefined),

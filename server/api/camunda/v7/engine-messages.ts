@@ -12,7 +12,6 @@
 import { EngineError } from '../../../../base/engine-error.ts';
 import { heapLimits } from '../../../../base/heap-limits.ts';
 import { traceOf } from '../../../../base/http/trace-context.ts';
-import { isUuid } from '../../../../base/new-id.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import { warningHeader } from '../../../../channels/http/headers.ts';
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
@@ -31,6 +30,7 @@ import { afterCommit } from '../../../../engine/store/driver/connection-errors.t
 import { SUBMISSION_HEADER } from '../../../../engine/store/instances/submissions.ts';
 import { tenantsOf } from '../../../../engine/store/queries/scope.ts';
 import { confirmTenants } from '../../../../engine/store/removal/refusals.ts';
+import { submissionIdOf } from '../../../../engine/turns/delivery-checks.ts';
 import { jsonAnswer, noContent, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { tooWide, type CamundaCall } from '../shared/camunda-route.ts';
@@ -109,7 +109,6 @@ function readCorrelation(
   headers: CamundaCall['headers'],
 ): Omit<Correlation, 'scope' | 'trace'> {
   const idempotencyKey = idempotencyHeaderOf(headers);
-  const submissionId = headers[SUBMISSION_HEADER];
   const messageName = fields.text('messageName');
   if (messageName === null) throw requestInvalid('messageName', 'is required');
   for (const name of ['localCorrelationKeys', 'processVariablesLocal', 'processVariablesToTriggeredScope']) {
@@ -133,8 +132,7 @@ function readCorrelation(
     isForAll: fields.flag('all') === true,
     areVariablesWanted: fields.flag('variablesInResultEnabled') === true,
     idempotencyKey,
-    // Release 0.7.0 takes any value of this header here, so a malformed one cannot be refused.
-    submissionId: typeof submissionId === 'string' && isUuid(submissionId) ? submissionId : null,
+    submissionId: submissionIdOf(headers) ?? null,
   };
 }
 

@@ -62,7 +62,7 @@ async function activateJobs(services: Services, call: CamundaCall<RequestBody>):
     withLease: body.optionalBoolean('withLease') ?? false,
   };
   if (!wording.withLease && services.settings.externalTask.requiresLockToken) {
-    throw tokenRequired('activate jobs withLease, and report with their leaseToken');
+    throw tokenRequired('activate jobs withLease, and report with their jobLeaseToken');
   }
   const tenants = tenantsOf(body);
   refuseRemovedNames(services.deployments.removed, scope, tenants ?? []);

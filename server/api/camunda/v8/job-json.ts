@@ -51,7 +51,6 @@ export function jobView(task: LockedTask, definition: Definition, { worker, with
     businessId: undefined,
     userTask: undefined,
     ...(withLease && { jobLeaseToken: task.lockToken }),
-    leaseToken: withLease ? task.lockToken : undefined,
     ...listenerFields(task.headers),
   };
 }

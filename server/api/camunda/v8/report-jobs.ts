@@ -34,15 +34,14 @@ const COMPLETION_ID = 'camunda8';
 /** The default for `errorMessage`, which is optional in Camunda 8. An incident without a message would explain nothing. */
 const NO_MESSAGE = 'The worker gave no errorMessage.';
 
-/** Camunda's published clients send the first name. Programs written for our earlier releases send the second. */
-const LEASE_FIELDS = ['jobLeaseToken', 'leaseToken'];
+const LEASE_FIELD = 'jobLeaseToken';
 
 const PATH = 'jobs/{jobKey}';
 const access = { grant: 'tasks:work', isHot: true, checksScope: true } as const;
-const completion = optionalBody(['variables', 'result', ...LEASE_FIELDS]);
-const failure = optionalBody(['retries', 'errorMessage', 'retryBackOff', 'variables', ...LEASE_FIELDS], true);
-const error = requiredBody(['errorCode', 'errorMessage', 'variables', ...LEASE_FIELDS]);
-const update = requiredBody(['changeset', 'operationReference', ...LEASE_FIELDS]);
+const completion = optionalBody(['variables', 'result', LEASE_FIELD]);
+const failure = optionalBody(['retries', 'errorMessage', 'retryBackOff', 'variables', LEASE_FIELD], true);
+const error = requiredBody(['errorCode', 'errorMessage', 'variables', LEASE_FIELD]);
+const update = requiredBody(['changeset', 'operationReference', LEASE_FIELD]);
 
 export const reportJobsRoutes = [
   command('POST', `${PATH}/completion`, { ...access, body: completion }, completeJob),
@@ -115,8 +114,8 @@ async function updateJob(services: Services, call: CamundaCall<RequestBody>): Pr
     if (value !== null && value < 1) throw changeset.refusal(name, `is ${value}, but must be greater than 0`);
   }
   const id = await taskIdOf(services, params);
-  if (body.has(leaseField(body)) && (retries !== null || priority !== null)) {
-    throw body.refusal(leaseField(body), 'is taken with a timeout alone: retries and priority are the job’s');
+  if (body.has(LEASE_FIELD) && (retries !== null || priority !== null)) {
+    throw body.refusal(LEASE_FIELD, 'is taken with a timeout alone: retries and priority are the job’s');
   }
   await requireTask(database, call.scope, id);
   if (retries !== null || caller.principal !== null) {
@@ -131,7 +130,7 @@ async function updateJob(services: Services, call: CamundaCall<RequestBody>): Pr
   if (retries !== null) checkField('retries', countViolation(retries, tasks.limits.retries));
   if (priority !== null) checkField('priority', countViolation(priority, tasks.limits.priority));
   if (timeoutMs !== null) checkField('timeout', durationViolation(timeoutMs, tasks.limits.lockDuration));
-  if (timeoutMs !== null && (body.has(leaseField(body)) || services.settings.externalTask.requiresLockToken))
+  if (timeoutMs !== null && (body.has(LEASE_FIELD) || services.settings.externalTask.requiresLockToken))
     return tasksFor(services, call).extend(await lockOf(services, id, body), timeoutMs);
   return tasks.adjust(id, { retries, priority, lockDurationMs: timeoutMs });
 }
@@ -146,19 +145,11 @@ async function heldTask(
   taskId: string,
   body: RequestBody,
 ): Promise<{ readonly lock: LockProof; readonly holder: TaskHolder }> {
-  const field = leaseField(body);
-  const lockToken = body.optionalText(field);
-  if (lockToken !== null) checkField(field, nameViolation(lockToken));
+  const lockToken = body.optionalText(LEASE_FIELD);
+  if (lockToken !== null) checkField(LEASE_FIELD, nameViolation(lockToken));
   const holder = await readTaskHolder(database, taskId);
   const workerId = holder.workerId ?? NAMELESS_WORKER;
   return { lock: { taskId, workerId, lockToken, isTokenless: true }, holder };
-}
-
-function leaseField(body: RequestBody): string {
-  if (!body.has('jobLeaseToken')) return 'leaseToken';
-  if (body.has('leaseToken') && body.raw('leaseToken') !== body.raw('jobLeaseToken'))
-    throw body.refusal('leaseToken', 'differs from jobLeaseToken; send one of them');
-  return 'jobLeaseToken';
 }
 
 async function taskIdOf({ database }: Services, { jobKey = '' }: PathParams): Promise<string> {

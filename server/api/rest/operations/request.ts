@@ -1,6 +1,5 @@
 /** Parses the body of an operation's request. The body is stored, and parsed again for each step. */
 import { z } from 'zod';
-import { normalizeInstant } from '../../../../base/iso8601.ts';
 import { parseExactJsonText } from '../../../../definitions/data/values/exact-json.ts';
 import { isFeelNumber } from '../../../../definitions/data/values/number.ts';
 import { toPlainJson } from '../../../../definitions/data/values/plain-json.ts';
@@ -140,21 +139,8 @@ const MAX_REQUEST_BYTES = 256 * 1024;
 export const operationBody = {
   ...body,
   read: (exchange: Exchange, maxBytes: number) => body.read(exchange, Math.min(maxBytes, MAX_REQUEST_BYTES)),
-  parse: (decoded: unknown): OperationRequest => {
-    const request = body.parse(decoded);
-    return { ...request, json: toPlainJson(withIsoInstants(decoded, request.filter)) };
-  },
+  parse: (decoded: unknown): OperationRequest => ({ ...body.parse(decoded), json: toPlainJson(decoded) }),
 };
-
-/** A replica of an earlier release may go on with the operation, and it reads the filter's instants only in ISO 8601. */
-function withIsoInstants(decoded: unknown, parsedFilter: Readonly<Record<string, unknown>>): unknown {
-  if (!isJsonObject(decoded) || !isJsonObject(decoded['filter'])) return decoded;
-  const filter = Object.entries(decoded['filter']).map(([key, value]): [string, unknown] => {
-    const isInstant = typeof value === 'string' && parsedFilter[key] instanceof Date;
-    return [key, isInstant ? (normalizeInstant(value) ?? value) : value];
-  });
-  return { ...decoded, filter: Object.fromEntries(filter) };
-}
 
 export function storedRequest(json: string): OperationRequest {
   return { ...body.parse(requireJson(parseExactJsonText(json))), json };

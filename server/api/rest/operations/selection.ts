@@ -34,7 +34,7 @@ export async function selectInstances(
   const wanted = (request.limit ?? Infinity) - from.matched;
   const until = performance.now() + MAX_MS;
   const ids = new Set<string>();
-  // A replica of release 0.7.0 may have stored the cursor, or go on from it. Only a limit and a dry run's sample need the newest first.
+  // A cursor that release 0.7.0 stored goes by the ids. Only a limit and a dry run's sample need the newest first.
   const filter = { ...request.filter, isInIdOrder: request.limit === undefined && !request.dryRun };
   let cursor = from.nextCursor;
   do {

@@ -62,6 +62,7 @@ const deployRoute = defineRoute({
     'SUTRA.DEPLOYMENT.UNSAFE',
     'SUTRA.DEPLOYMENT.TRANSPORT_UNKNOWN',
     'SUTRA.DEPLOYMENT.REGISTERED_UNKNOWN',
+    'SUTRA.STORE.OLD_REPLICA_RUNNING',
   ],
   auditDetail: ({ query }) => (query.dryRun === true ? { isDryRun: true } : {}),
   handle: async (call, { deployments }) => {

@@ -44,7 +44,6 @@ const customFields = {
   jitterPercent: nullish(between(0, 100)),
 };
 
-/** A field that is added here must keep its stored value when it is absent, because older programs cannot send it. */
 const policyFields = object({
   expectedVersion: count(upTo(2 ** 31 - 2, 0)).describe(
     'The `policyVersion` that was read; 0 for the first policy.',
@@ -115,7 +114,7 @@ function policyRequest(ceilings: { readonly maxRetries: number }): z.ZodType<Pol
       ...(typeof perSecond === 'number' && { perSecond }),
       circuit: circuit && { failures: circuit.failures, openMs: circuit.openFor },
     };
-    return { expectedVersion, policy, omitsPerSecond: perSecond === undefined };
+    return { expectedVersion, policy };
   });
 }
 

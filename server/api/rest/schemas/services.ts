@@ -34,8 +34,7 @@ export const serviceSchemas: Readonly<Record<string, Schema>> = {
     ...policy,
     'warnings?': {
       ...listOf(text),
-      description:
-        'They name a limit that the request may have removed by accident, or a new circuit whose probes use attempts.',
+      description: 'They name a new circuit whose probes use attempts.',
     },
   }),
   Service: object({

@@ -34,12 +34,8 @@ type Models = ReadonlyMap<string, PackageModel>;
 /** Limits the work of one request, because a draining version may have to be compiled first. The number is a guess. */
 const MAX_DRAINING_VERSIONS = 20;
 
-/** The answer to a path always has `warnings`. That tells it from the answer of release 0.7.0, which takes a path for an id. */
-export function warningsField(
-  warnings: readonly string[],
-  ...names: readonly (string | null)[]
-): { readonly warnings?: readonly string[] } {
-  return warnings.length > 0 || names.some(isStepPath) ? { warnings } : {};
+export function warningsField(warnings: readonly string[]): { readonly warnings?: readonly string[] } {
+  return warnings.length > 0 ? { warnings } : {};
 }
 
 /**

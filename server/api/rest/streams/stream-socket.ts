@@ -21,7 +21,7 @@ import { admitBody, UNCOUNTED_BODY_BYTES } from '../../http/body-gate.ts';
 import { nothing } from '../../http/concerns.ts';
 import { mendText } from '../../http/json-body.ts';
 import type { Call } from '../../http/route.ts';
-import { dateOfFetchAnswer, encodeFetchAnswer } from '../tasks/task-json.ts';
+import { encodeFetchAnswer } from '../tasks/task-json.ts';
 import * as frames from './frames.ts';
 import { SentValues } from './sent-values.ts';
 import { StreamCalls, type StreamDeps, type WorkerRoutes } from './stream-calls.ts';
@@ -161,8 +161,7 @@ export class StreamSocket implements Movable {
     switch (head.type) {
       case 'fetch': {
         const { id, standing } = head;
-        const push = (tasks: readonly LockedTask[]): void =>
-          this.#sendTasks({ type: 'tasks', id, date: dateOfFetchAnswer(tasks) }, tasks);
+        const push = (tasks: readonly LockedTask[]): void => this.#sendTasks({ type: 'tasks', id }, tasks);
         const fetch = (): Promise<readonly LockedTask[]> =>
           calls.fetch(body, standing === true ? push : null, this.#values !== null);
         this.#fetching = this.#reply(id, body, fetch, true);
@@ -255,7 +254,7 @@ export class StreamSocket implements Movable {
       if (!isFetch && body.length > UNCOUNTED_BODY_BYTES) releaseBody = await admitBody(body.length);
       const answer = await run();
       if (typeof answer === 'string') this.#send({ type: 'reply', id, status: 200 }, answer);
-      else this.#sendTasks({ type: 'reply', id, status: 200, date: dateOfFetchAnswer(answer) }, answer);
+      else this.#sendTasks({ type: 'reply', id, status: 200 }, answer);
     } catch (error) {
       const { problem, headers } = problemOf(error, this.#deps.log);
       this.#send(

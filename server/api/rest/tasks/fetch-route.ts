@@ -11,7 +11,7 @@ import * as about from '../concerns.ts';
 import { list, nullish, object } from '../request-fields.ts';
 import { defineRoute, jsonDoc, type RestRoute } from '../rest-route.ts';
 import { REGISTRATION_CODES } from './lock-routes.ts';
-import { dateOfFetchAnswer, encodeFetchAnswer, LOCKS_FIRST_BYTES } from './task-json.ts';
+import { encodeFetchAnswer } from './task-json.ts';
 import { count, duration, name, taskBody, workerId } from './task-requests.ts';
 
 export const MAX_CHANNELS = 100;
@@ -69,15 +69,9 @@ export function fetchRoute(deps: TaskDeps): RestRoute {
       call.releaseBody();
       const fetched = await tasksFor(deps, call).fetch(demand, call.signal);
       const { outageGraceMs } = deps.tasks;
-      const headers = {
-        date: dateOfFetchAnswer(fetched.tasks),
-        ...(outageGraceMs > 0 && { 'sutra-outage-grace': formatDuration(outageGraceMs) }),
-      };
+      const headers = outageGraceMs > 0 ? { 'sutra-outage-grace': formatDuration(outageGraceMs) } : {};
       const wantsLocksFirst = call.headers['prefer'] === 'locks-first';
       const body = encodeFetchAnswer(fetched.tasks, wantsLocksFirst);
-      const reportsBreaks = call.headers['sutra-reports'] === 'broken-transfers';
-      if (wantsLocksFirst && !reportsBreaks && body.length > LOCKS_FIRST_BYTES)
-        await deps.tasks.brokenTransfers.noteLargeAnswer(demand, fetched.tasks);
       return { undelivered: fetched.release, ...bytesAnswer(200, 'application/json', body, headers) };
     },
   });

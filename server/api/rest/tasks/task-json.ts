@@ -3,7 +3,6 @@
  *
  * J1 The response is always valid JSON. A body that does not match its JSON or text type is sent as `bodyBase64`.
  */
-import { databaseNowMs } from '../../../../base/database-time.ts';
 import { instantText } from '../../../../base/instant-text.ts';
 import { formatDuration } from '../../../../base/iso8601.ts';
 import {
@@ -39,15 +38,6 @@ export function encodeFetchAnswer(tasks: readonly LockedTask[], wantsLocksFirst 
     parts[0] = Buffer.from(`{"locks":${JSON.stringify(locks)}\n,"tasks":[`);
   }
   return Buffer.concat(parts);
-}
-
-/**
- * Returns the date of a fetch's answer, which SDKs up to 0.5.0 subtract from the end of a lock. It is taken from a lock, so it
- * is right even if this machine's clock has jumped since the last heartbeat.
- */
-export function dateOfFetchAnswer(tasks: readonly LockedTask[]): string {
-  const last = tasks.at(-1);
-  return new Date(last === undefined ? databaseNowMs() : lockedAtMsOf(last)).toUTCString();
 }
 
 export function encodeTask(task: LockedTask): string {
