@@ -35,8 +35,7 @@ function headersOf(
     if (own?.[name] === undefined) headers.push(name, value);
   }
   // Clients compare this header with the database's times. Without it, Node writes this machine's time.
-  if (isOwnClockWrong() && own?.['date'] === undefined)
-    headers.push('date', new Date(databaseNowMs()).toUTCString());
+  if (isOwnClockWrong()) headers.push('date', new Date(databaseNowMs()).toUTCString());
   return headers;
 }
 

@@ -142,12 +142,12 @@ for (const target of testDatabases()) {
 
     if (target.name !== 'postgresql') return;
 
-    test('B5: the notification of a replica of release 0.1.0 wakes a fetch with a scope', async () => {
+    test('B5: a notification without a partition wakes a fetch with a scope', async () => {
       await dispatcher.start();
       const [, waiting] = [fetch(scopeOf('a')), fetch(scopeOf('b'))];
       await view.next('next_visible_at');
       await seedTasks(real, { deploymentId: 'b' });
-      await real.notify('sutra_tasks_parked', '{"replica":"old","counts":[["score",1]]}');
+      await real.notify('sutra_tasks_parked', '{"replica":"other","counts":[["score",1]]}');
       assert.deepEqual(ownersOf(await waiting), ['b']);
     });
 

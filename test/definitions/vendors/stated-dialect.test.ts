@@ -67,22 +67,12 @@ test('a dialect that is unknown, or not that of the marks, is refused', () => {
   assert.deepEqual(findingsOf(model(Q), { dialect: 'camunda' }), [['SUTRA.PACKAGE.VALUE_INVALID', 'error']]);
 });
 
-test('stating a dialect keeps the package from replicas of 0.4.0', () => {
-  assert.deepEqual(compile(model(`${Q} q:dialect="sutra"`), {}).model.newKeys, [
-    { name: 'q:dialect', format: 5 },
-  ]);
-  assert.deepEqual(compile(model(Q), { dialect: 'sutra' }).model.newKeys, [{ name: 'dialect', format: 5 }]);
-});
-
 test('a converted flow keeps our dialect when a modeler adds its marks', () => {
   const { text } = flowToBpmn({ path: 'p.yaml', content: Buffer.from('steps: [{ set: { a: 1 } }]') });
   const { model: compiled, findings } = compile(text.replace('xmlns:q=', `${MARKS.camunda7} xmlns:q=`), {
     edition: 5,
   });
-  assert.deepEqual(
-    [findings, compiled.processes.get('p').rules.runsDepthFirst, compiled.newKeys],
-    [[], false, [{ name: 'edition: 5', format: 5 }]],
-  );
+  assert.deepEqual([findings, compiled.processes.get('p').rules.runsDepthFirst], [[], false]);
 });
 
 test("an upload takes its API's dialect under edition 5", async () => {

@@ -88,11 +88,10 @@ for (const [what, schemas] of Object.entries({
     'order/default': to({ $id: 'urn:shop:a', $ref: '#/$defs/a', $defs: { a: CITY } }),
   },
 }))
-  test(`a schema validates with ${what}, and needs the new format`, () => {
-    const { model, findings, accepts } = compile(schemas);
+  test(`a schema validates with ${what}`, () => {
+    const { findings, accepts } = compile(schemas);
     assert.deepEqual(findings, []);
     assert.deepEqual([{ to: { city: 'Lund' } }, { to: {} }].map(accepts), [true, false]);
-    assert.notDeepEqual(model.newKeys, []);
   });
 
 test('a schema that an earlier release took stays as it is written', () => {
@@ -101,7 +100,7 @@ test('a schema that an earlier release took stays as it is written', () => {
     { $defs: { a: { ...CITY, properties: { id: {} } }, unused: { $ref: 'none.json' } } },
   );
   const { model } = compile({ 'order/default': schema });
-  assert.deepEqual([model.schemas.get('order').get('default'), model.newKeys], [schema, []]);
+  assert.deepEqual(model.schemas.get('order').get('default'), schema);
 });
 
 test('each file keeps the meaning of its own draft, and its digits', () => {

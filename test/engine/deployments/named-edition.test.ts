@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { lintFiles } from '../../../definitions/package/report/lint.ts';
-import { readFormat } from '../../../engine/store/format/format.ts';
 import { CamundaRest, camundaModel, externalTask, inARow } from '../../server/api/camunda/v7/engine-rest.ts';
 import { testDatabases } from '../../support/database.ts';
 import { decisionModel, inputData, literal } from '../../support/decisions.ts';
@@ -90,34 +89,26 @@ for (const target of testDatabases())
       assert.deepEqual(await warningsOf(4), []);
     });
 
-    test('is the same in a database of any format, which rises only as far as the package needs', async () => {
-      for (const [edition, format, expected] of [
-        [undefined, 2, [3.5, 4]],
-        [undefined, 3, [3.5, 4]],
-        [undefined, 4, [3.5, 4]],
-        [3, 3, [3, 4]],
-        [4, 4, [4, 4]],
-        // Release 0.4.0 refuses this number, and under edition 2 some keys that are accepted now.
-        [3.5, 4, [3.5, 5]],
-        [2, 4, [2, 5]],
-        [5, 4, [5, 5]],
-        [6, 7, [6, 8]],
-      ]) {
-        await table('database_format').update({ number: format });
-        const id = await engine.deploy(packageOf(`e${edition}-in-${format}`, edition));
-        assert.deepEqual([await editionOf(id), await readFormat(engine.engine.database)], expected);
+    test('is read back as the package names it, or as 3.5, whichever release has stored it', async () => {
+      const expected = new Map();
+      for (const edition of [undefined, 2, 3, 3.5, 4, 5, 6])
+        expected.set(await engine.deploy(packageOf(`e${edition}`, edition)), edition ?? 3.5);
+      for (const format of [4, 8]) {
+        const id = await engine.deploy(packageOf(`in-${format}`));
+        await table('deployment').where({ id }).update({ edition: format });
+        expected.set(id, 3.5);
       }
+      await restart();
+      for (const [id, edition] of expected) assert.equal(await editionOf(id), edition);
     });
 
-    test('stays what an earlier release stored when the files are deployed again, which needs no format', async () => {
+    test('stays what an earlier release stored when the files are deployed again', async () => {
       const files = packageOf('stored');
       await table('deployment')
         .where({ id: await engine.deploy(files) })
         .update({ edition: 3 });
-      await table('database_format').update({ number: 3 });
       await restart();
       assert.equal(await editionOf(await engine.deploy(files)), 3);
-      assert.equal(await readFormat(engine.engine.database), 3);
     });
 
     test('is named once as the cause of other rules to a new Camunda 7 upload without one', async () => {

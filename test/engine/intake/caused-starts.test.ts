@@ -318,7 +318,7 @@ for (const target of postgresqlOnly()) {
       const newest = await operate(engine, { action: 'retry', filter: {}, limit: 1 });
       const { items } = (await engine.get(`/sutra/operations/${newest}/items`)).body;
       assert.deepEqual([items[0].instanceId], await idsOf('informed'));
-      // A replica of 0.7.0 goes by the ids, so its first batch may end before both instances with an older cause.
+      // Release 0.7.0 went by the ids, so its first batch may have ended before both instances with an older cause.
       const listed = encodeCursor(INSTANCE_LIST, (await idsOf('plain')).slice(-1));
       for (const { filter, cursor } of [
         { filter: {}, cursor: listed },

@@ -338,14 +338,14 @@ for (const target of testDatabases()) {
       assert.deepEqual(await kind.ids(database, 'several'), []);
     });
 
-    it('moves timers past a time that has run, after a deployment and below format 8', async (t) => {
+    it('moves timers past a time that has run, after a deployment and before an upgrade', async (t) => {
       const kind = KINDS['timer-start'];
       const starts = `{ start: [{ timer: "${YEARLY}" }, { timer: "${YEARLY} UTC" }] }`;
       const timers = () => database.knex('start_timer').where({ process_id: 'twice' });
-      t.after(() => database.knex('database_format').update({ number: 8, format_8_at: null }));
-      for (const number of [8, 7]) {
+      t.after(() => database.knex('database_format').update({ format_8_at: null }));
+      for (const upgradedAt of [null, new Date()]) {
         await deploy(admin, 'twice', starts);
-        await database.knex('database_format').update({ number });
+        await database.knex('database_format').update({ format_8_at: upgradedAt });
         await database
           .knex('deployment')
           .where({ module: 'twice' })
@@ -373,16 +373,13 @@ for (const target of testDatabases()) {
       assert.deepEqual((await runAt(admin, kind, 'refused', at)).body, { instanceId, duplicate: true });
     });
 
-    it('knows no time from before format 8, and raises the format only for a command that it takes', async () => {
-      const format = async () => (await database.knex('database_format'))[0].number;
+    it('knows no time from before the upgrade of a release that recorded none', async (t) => {
       await KINDS.schedule.set(admin, 'upgraded', YEARLY);
-      await database.knex('database_format').update({ number: 7 });
-      assert.match((await runAt(admin, KINDS.schedule, 'upgraded', newYear(2024))).body.detail, /format 8/);
+      t.after(() => database.knex('database_format').update({ format_8_at: null }));
+      await database.knex('database_format').update({ format_8_at: new Date() });
+      const { body } = await runAt(admin, KINDS.schedule, 'upgraded', newYear(2024));
+      assert.match(body.detail, /only the times since an upgrade/);
       assert.equal(outcomeOf(await admin.post('/sutra/schedules/missing/pause')), 'NOT_FOUND');
-      assert.equal(await format(), 7);
-      await admin.post('/sutra/schedules/upgraded/pause');
-      assert.equal(await format(), 8);
-      assert.match((await runAt(admin, KINDS.schedule, 'upgraded', newYear(2024))).body.detail, /format 8/);
     });
   });
 }

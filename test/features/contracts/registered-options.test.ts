@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { after, before, describe, it } from 'node:test';
-import { lint, modelOf, PACKAGE } from '../../definitions/notations/flows/flow-package.ts';
+import { lint, PACKAGE } from '../../definitions/notations/flows/flow-package.ts';
 import { anyDatabase } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -70,9 +70,8 @@ describe('a registered function', () => {
     assert.equal((await migrate('lost-lock: spends')).status, 200);
   });
 
-  it('needs format 7 for a timeout, and gets a warning if that cuts its retries short', () => {
+  it('gets a warning if a timeout cuts its retries short', () => {
     const files = { 'flows/p.yaml': 'steps: [{ call: "registered:f", timeout: PT1S, retry: 9 }]' };
-    assert.equal(modelOf(files).newKeys[0].format, 7);
     assert.deepEqual(
       lint(files).map(({ code }) => code),
       ['SUTRA.LINT.TIMEOUT_TOO_SHORT'],

@@ -1,4 +1,4 @@
-/** What a request that was given up remembers, when a replica of 0.7.0 retries it or its answer comes after all. */
+/** What a request that was given up remembers, when release 0.7.0 has retried it or its answer comes after all. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { eventually } from '../../support/eventually.ts';

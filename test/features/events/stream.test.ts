@@ -6,7 +6,6 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Ajv2020 } from 'ajv/dist/2020.js';
 import { loadSettings } from '../../../config/load.ts';
 import { Retention } from '../../../engine/scheduler/retention.ts';
-import { readFormat } from '../../../engine/store/format/format.ts';
 import { silentLog } from '../../../engine/telemetry/observe.ts';
 import { eventSchemas } from '../../../server/api/rest/schemas/events.ts';
 import { testDatabases } from '../../support/database.ts';
@@ -269,18 +268,15 @@ for (const target of testDatabases()) {
     });
   });
 
-  it(`on ${target.name}, following needs no new format, and only the holder of a lock raises it by publishing`, async (t) => {
+  it(`on ${target.name}, a follower gets only the values of the lock's holder`, async (t) => {
     const database = await target.open();
-    await database.run({ name: '', text: 'UPDATE database_format SET number = 4' }, []);
     const engine = await TestEngine.start({ database });
     t.after(() => engine.stop());
     const job = await enqueue(engine, 'report');
     const stream = await connect(engine, job.id);
     const task = await engine.fetchTask('report');
     await callAbout(engine, task, 'publish', { values: [1], workerId: 'another' });
-    assert.equal(await readFormat(database), 4);
     await publish(engine, task, 2);
-    assert.equal(await readFormat(database), 5);
     await engine.complete(task, {});
     assert.deepEqual(valuesIn(await stream.until()), [2]);
   });

@@ -38,8 +38,8 @@ describe('the channel of on-incident', () => {
       assert.match(errors[0].message, reason);
     });
 
-  it('needs format 8 in any edition', () => {
-    assert.deepEqual(compile(`name: a-chat, ${HTTP}`).model.newKeys[0], { name: 'on-incident', format: 8 });
+  it('is accepted in any edition', () => {
+    assert.deepEqual(compile(`name: a-chat, ${HTTP}`).findings, []);
   });
 });
 

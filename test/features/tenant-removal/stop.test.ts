@@ -163,8 +163,8 @@ for (const target of anyDatabase()) {
   describe(`the request for a removal on ${target.name}`, () => {
     const { open, stop } = replicas(target);
 
-    it('needs an administrator of all tenants, a tenant that exists, its name again, and format 7', async () => {
-      const admin = await open({ env: { SUTRA_DATASOURCE_RAISE_FORMAT: 'by-command' } }, startSecured);
+    it('needs an administrator of all tenants, a tenant that exists, and its name again', async () => {
+      const admin = await open({}, startSecured);
       await deployBoth(admin);
       const path = '/admin/tenants/acme/remove';
       for (const grant of [
@@ -190,9 +190,6 @@ for (const target of anyDatabase()) {
           'SUTRA.TENANT.NOT_FOUND',
         );
       assertRefused(await admin.post('/admin/tenants/acme/admit'), 404, 'SUTRA.TENANT.NOT_REMOVED');
-      await sql(admin, 'UPDATE database_format SET number = 6');
-      for (const body of [{ confirm: 'acme' }, { dryRun: true }])
-        assert.equal((await admin.post(path, body)).body.code, 'SUTRA.STORE.FORMAT_TOO_LOW');
       assert.deepEqual(await sql(admin, `SELECT FROM pg_trigger WHERE tgname LIKE '%removed_tenant'`), []);
       await ok(admin, 'POST', '/acme/extras', { key: 1 });
     });

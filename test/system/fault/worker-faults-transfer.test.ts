@@ -144,17 +144,6 @@ for (const target of postgresqlOnly()) {
       assert.equal((await engine.complete(await engine.fetchTask(channel), {})).status, 200);
     });
 
-    it('is not one that an SDK of 0.6.0 gives back each time that it stops', async () => {
-      const { channel, ids } = await jobs(LARGE);
-      const path = '/sutra/external-tasks/fetch-and-lock';
-      const demand = { workerId: 'worker-1', channels: [channel], maxTasks: 8, asyncResponseTimeout: 'PT0S' };
-      for (let count = 0; count < 10; count += 1) {
-        const answer = await engine.post(path, demand, { prefer: 'locks-first' });
-        assert.equal(answer.body.tasks[0]?.id, ids[0]);
-        await unlock(answer.body.tasks[0]);
-      }
-    });
-
     it('is not one that is unlocked, or whose worker stops while it arrives', async (t) => {
       const { channel, ids } = await jobs(LARGE, {});
       for (const { create, transport } of SDKS) {

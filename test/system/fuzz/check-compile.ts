@@ -4,7 +4,6 @@
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
-import { withoutNewKeys } from '../../../definitions/new-keys.ts';
 import { compileBpmn, type BpmnOptions } from '../../../definitions/package/compile/compile-bpmn.ts';
 import { codeRegistry } from '../../../server/api/errors/code-registry.ts';
 import type { CallWatch } from './call-watch.ts';
@@ -37,9 +36,7 @@ export function checkCompile(
   const expect = (holds: boolean, check: string, message: string): void => {
     if (!holds) report(new FuzzFailure(check, message));
   };
-  const { processes } = compiled;
-  // The marks of new keys are for the package's compiler, which shows them to nobody.
-  const findings = withoutNewKeys(compiled.findings);
+  const { processes, findings } = compiled;
   const isRefused = findings.some(({ severity }) => severity === 'error');
   expect(before.equals(bytes), 'input changed', 'the compiler changed its input');
   expect(!isRefused || processes.length === 0, 'half refused', 'a file with an error gave a process');

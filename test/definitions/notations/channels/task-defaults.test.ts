@@ -77,7 +77,6 @@ test('functions and topics get the defaults undeclared, also from storage, and o
   });
   const expected = { a: 'spends', in: undefined, topic: 'spends', 'registered:f': 'spends' };
   assert.deepEqual([model, readPackageHead(model)].map(lostLocksOf), [expected, expected]);
-  assert.deepEqual(model.newKeys[0], { name: 'defaults', format: 7 });
 });
 
 test('the defaults do not hide an unused channel', () => {

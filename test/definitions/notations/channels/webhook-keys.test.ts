@@ -1,7 +1,6 @@
-/** The keys that describe a webhook need format 8, and each mistake in them is named. */
+/** The keys that describe a webhook are accepted, and each mistake in them is named. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { newKeysIn } from '../../../../definitions/new-keys.ts';
 import { readChannels } from '../../../../definitions/notations/channels/read-channels.ts';
 import { lint } from '../flows/flow-package.ts';
 
@@ -16,18 +15,14 @@ function findingsOf(keys: string) {
     .findings;
 }
 
-test('each key of a webhook needs format 8', () => {
+test('each key of a webhook is accepted', () => {
   for (const keys of [
     `auth: { ${HMAC}, encoding: hex }`,
     IN_BODY,
     'handshake: { method: GET, echo: a }',
     'query: [a]',
   ])
-    assert.deepEqual(
-      newKeysIn(findingsOf(keys)).map(({ format }) => format),
-      [8],
-      keys,
-    );
+    assert.deepEqual(findingsOf(keys), [], keys);
 });
 
 test('a mistake in a key of a webhook is refused with its cause', () => {

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { describe, test } from 'node:test';
-import { withoutNewKeys } from '../../../../definitions/new-keys.ts';
 import { flowsCodes } from '../../../../definitions/notations/flows/codes.ts';
 import { derivedId } from '../../../../definitions/notations/flows/step-ids.ts';
 import { compileFlow } from '../../../../definitions/package/compile/compile-flow.ts';
@@ -44,7 +43,7 @@ describe('the flows in docs/reference/flows.md', () => {
         { path: 'flows/test.yaml', content: encode(text) },
         { decisions: testDecisions, edition: 5 },
       );
-      assert.deepEqual(withoutNewKeys(findings), []);
+      assert.deepEqual(findings, []);
       assert.equal(processes.length, 1);
     });
   }

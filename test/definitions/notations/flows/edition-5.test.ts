@@ -1,7 +1,6 @@
 /** Under edition 5 a flow does what the same lines do in a program, also as BPMN and after the way back. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { withoutNewKeys } from '../../../../definitions/new-keys.ts';
 import { compileBpmn } from '../../../../definitions/package/compile/compile-bpmn.ts';
 import { compileFlow } from '../../../../definitions/package/compile/compile-flow.ts';
 import { bpmnToFlows, flowToBpmn } from '../../../../definitions/package/compile/convert.ts';
@@ -12,7 +11,7 @@ import { call, each, file, flowFile, log, oneByOne, set, undone, when } from './
 const edition = 5;
 
 function compiled(result) {
-  assert.deepEqual(withoutNewKeys(result.findings), []);
+  assert.deepEqual(result.findings, []);
   return result.processes[0];
 }
 

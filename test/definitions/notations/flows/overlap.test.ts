@@ -1,7 +1,6 @@
 /** `overlap` of a timer start, in both notations. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { newKeysIn } from '../../../../definitions/new-keys.ts';
 import { compileBpmn } from '../../../../definitions/package/compile/compile-bpmn.ts';
 import { compileFlow } from '../../../../definitions/package/compile/compile-flow.ts';
 import { bpmnToFlows, flowToBpmn } from '../../../../definitions/package/compile/convert.ts';
@@ -10,13 +9,12 @@ const fileOf = (path, text) => ({ path, content: Buffer.from(text) });
 const flowOf = (step) => fileOf('p.yaml', `steps:\n  - ${step}\n  - call: work\n`);
 const SKIPPING = flowOf('start: { timer: R/PT1H, overlap: skip }');
 
-test('overlap survives a conversion in both directions, and needs format 6', () => {
+test('overlap survives a conversion in both directions', () => {
   const { text } = flowToBpmn(SKIPPING);
   assert.match(text, /<q:schedule overlap="skip"/);
   const drawn = fileOf('p.bpmn', text);
   assert.match(bpmnToFlows(drawn).flows[0].text, /overlap: skip/);
-  for (const { findings } of [compileFlow(SKIPPING), compileBpmn(drawn)])
-    assert.deepEqual(newKeysIn(findings), [{ name: 'q:schedule', format: 6 }]);
+  for (const { findings } of [compileFlow(SKIPPING), compileBpmn(drawn)]) assert.deepEqual(findings, []);
 });
 
 test('overlap is refused wherever it would do nothing', () => {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { bpmnToFlows, flowToBpmn } from '../../../../definitions/package/compile/convert.ts';
-import { instanceOf, lint, modelOf, STRICT } from './flow-package.ts';
+import { instanceOf, lint, modelOf } from './flow-package.ts';
 import { file } from './program-steps.ts';
 
 const FLOW = `steps:
@@ -24,11 +24,6 @@ test('these forms run, and mean the same after a conversion to BPMN and back', (
     });
     assert.deepEqual(sends[0].body, {});
   }
-});
-
-test('each form that release 0.5.0 refuses needs format 6, as strict-conditions does', () => {
-  const { newKeys } = modelOf({ 'flows/p.yaml': FLOW, ...STRICT });
-  assert.equal(newKeys.filter(({ format }) => format === 6).length, 4);
 });
 
 test('the first set keeps its id, and further ones are named after their values', () => {

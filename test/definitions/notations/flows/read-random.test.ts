@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { stringify } from 'yaml';
-import { withoutNewKeys } from '../../../../definitions/new-keys.ts';
 import { readFlow, type FlowReading } from '../../../../definitions/notations/flows/read/read-flow.ts';
 import { verbRows } from '../../../../definitions/notations/flows/read/vocabulary.ts';
 import { assertEnoughRuns } from '../../../support/enough-runs.ts';
@@ -13,7 +12,7 @@ function check(content: Uint8Array): FlowReading {
   const reading = readFlow({ path: 'flows/test.yaml', content });
   const errors = reading.findings.filter(({ severity }) => severity === 'error');
   assert.equal(reading.flow === null, errors.length > 0);
-  for (const { code, message, place } of withoutNewKeys(reading.findings)) {
+  for (const { code, message, place } of reading.findings) {
     assert.match(code, /^SUTRA\.(?:FLOWS\.[A-Z_]+|FEEL\.SYNTAX_INVALID)$/);
     assert.match(message, /^[^\n]+\.$/);
     assert.equal(place.file, 'flows/test.yaml');

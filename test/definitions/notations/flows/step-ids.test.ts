@@ -3,7 +3,6 @@ import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
 import { stringify } from 'yaml';
-import { withoutNewKeys } from '../../../../definitions/new-keys.ts';
 import { partsOf } from '../../../../definitions/notations/flows/flow-parts.ts';
 import type { Flow, Step, Steps } from '../../../../definitions/notations/flows/flow.ts';
 import { slug } from '../../../../definitions/notations/flows/step-ids.ts';
@@ -165,10 +164,7 @@ test('D1: a step that is inserted somewhere changes no id, or is refused', () =>
       chosen.splice(index % room, 0, structuredClone(extra));
       const { flow, findings } = read(stringify({ steps: changed }));
       if (flow === null) {
-        assert.deepEqual(
-          [...new Set(withoutNewKeys(findings).map(({ code }) => code))],
-          ['SUTRA.FLOWS.ID_NEEDED'],
-        );
+        assert.deepEqual([...new Set(findings.map(({ code }) => code))], ['SUTRA.FLOWS.ID_NEEDED']);
         refused += 1;
         return;
       }

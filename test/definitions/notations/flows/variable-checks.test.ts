@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { runAtOnce } from '../../../../base/steps.ts';
-import { newKeysIn, withoutNewKeys } from '../../../../definitions/new-keys.ts';
 import { checkFlows } from '../../../../definitions/package/compile/check-flows.ts';
 import { compileFlow } from '../../../../definitions/package/compile/compile-flow.ts';
 import { lintFiles } from '../../../../definitions/package/report/lint.ts';
@@ -23,7 +22,7 @@ function findingsOf(steps, edition, variables) {
     forms,
     processes: new Map(processes.map((each) => [each.id, each])),
   };
-  return withoutNewKeys([...findings, ...runAtOnce(checkFlows(flow ? [flow] : [], parts))]);
+  return [...findings, ...runAtOnce(checkFlows(flow ? [flow] : [], parts))];
 }
 
 /** @param refusal the end of the code under edition 5, or null @param advice matches the advice under edition 4, or is null */
@@ -452,15 +451,14 @@ test('lint names a variable that a called flow overwrites, below edition 5', () 
   assert.deepEqual(adviceOf(5, { amount: '2' }), []);
 });
 
-test('the new keys work under every edition, and need the new format', () => {
+test('next, at-once, collect and merge work under an earlier edition', () => {
   for (const steps of [
     [inTurn(['next'])],
     [lines([log('1')], { 'at-once': 2 })],
     [lines([log('1')], { collect: { a: 'line', b: 'line' } })],
     [{ ...call(), merge: true }],
   ]) {
-    const { processes, findings } = compileFlow(flowFile([start, ...steps]), { edition: 4 });
+    const { processes } = compileFlow(flowFile([start, ...steps]), { edition: 4 });
     assert.equal(processes.length, 1);
-    assert.equal(newKeysIn(findings).length, 1);
   }
 });

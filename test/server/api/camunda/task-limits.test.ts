@@ -45,7 +45,7 @@ describe('a Camunda request outside the limits of tasks', () => {
     ['PATCH', JOB, { changeset: {} }, /^changeset must have at least one/],
     ['PATCH', JOB, { changeset: { timeout: 7_200_000 } }, /^timeout PT2H .*PT1H/],
     ['PATCH', JOB, { changeset: { priority: 2 ** 31 } }, /^priority 2147483648 exceeds 2147483647/],
-    ['POST', `${JOB}/completion`, { leaseToken: ' ' }, /^leaseToken must not be blank/],
+    ['POST', `${JOB}/completion`, { jobLeaseToken: ' ' }, /^jobLeaseToken must not be blank/],
   ] as const) {
     it(`is refused with ${message.source}`, async () => {
       const headers = { 'content-type': 'application/json' };

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { findingCodes } from '../../../../definitions/package/report/finding-codes.ts';
-import { readFormat } from '../../../../engine/store/format/format.ts';
 import { Client } from '../../../../worker/index.ts';
 import {
   booking,
@@ -56,11 +55,9 @@ for (const target of testDatabases()) {
     };
     const stored = async () => (await engine.get('/sutra/deployments')).body.deployments.map(({ id }) => id);
 
-    it('stores nothing and raises no format in a dry run', async () => {
-      await database.run({ name: 'lower_format', text: 'UPDATE database_format SET number = 5' }, []);
-      const { body } = await send({ flow: { inputs: {} } }, '?dryRun=true');
-      assert.match(JSON.stringify(body.warnings), /would get format 6/);
-      assert.deepEqual([await readFormat(database), await stored()], [5, []]);
+    it('stores nothing in a dry run', async () => {
+      const { status } = await send({ flow: { inputs: {} } }, '?dryRun=true');
+      assert.deepEqual([status, await stored()], [200, []]);
     });
 
     it('is the same in a dry run, a refusal, the answer and the findings, until the last old instance has ended', async () => {

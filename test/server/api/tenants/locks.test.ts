@@ -146,9 +146,9 @@ for (const target of anyDatabase()) {
       assertRefused(await admin.call(method, path, body), 400, 'SUTRA.EXTERNAL_TASK.REQUEST_INVALID');
     }
     assert.equal((await admin.complete(task, {})).body.outcome, 'ACCEPTED');
-    const [{ jobKey, leaseToken }] = (
+    const [{ jobKey, jobLeaseToken }] = (
       await admin.post('/v2/jobs/activation', { ...activation, withLease: true })
     ).body.jobs;
-    assert.equal((await admin.post(`/v2/jobs/${jobKey}/completion`, { leaseToken })).status, 204);
+    assert.equal((await admin.post(`/v2/jobs/${jobKey}/completion`, { jobLeaseToken })).status, 204);
   });
 }

@@ -134,16 +134,6 @@ test('the generated types have the start and the result', () => {
   assert.match(text, /"result"\?: \{ "total": number \| null; "year": number \| null \};/);
 });
 
-test('each new key needs format 6, and a call without them does not', () => {
-  const formatOf = (main) => compilePackage(filesOf({ main })).model.newKeys[0].format;
-  const other = { flow: 'other', id: 'other' };
-  assert.equal(formatOf({ inputs: {}, steps: [other] }), 6);
-  assert.equal(formatOf({ steps: [{ ...other, output: 'x' }] }), 6);
-  assert.equal(formatOf({ steps: [other, { compensate: 'other' }] }), 6);
-  assert.equal(formatOf({ steps: [{ try: [other], 'on-error': { steps: ['rethrow'] } }] }), 6);
-  assert.equal(formatOf({ steps: [{ ...other, compensate: [call('a')] }, { compensate: 'other' }] }), 5);
-});
-
 test('a start may give a business key, which is checked only if it is an input', () => {
   const flow = (inputs) => new Run({ main: { inputs, steps: [call('a')] } });
   const variables = { businessKey: 'K-1' };

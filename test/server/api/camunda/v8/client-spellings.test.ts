@@ -39,9 +39,11 @@ for (const target of anyDatabase())
       assert.match((await search({ errorType: { $neq: 'UNKNOWN' } })).body.detail, /errorType.\$neq/);
     });
 
-    it('refuses a report with two different tokens', async () => {
-      const tokens = { jobLeaseToken: 'one', leaseToken: 'other' };
-      const { body } = await client.send('POST', `/v2/jobs/${jobKey}/completion`, tokens);
-      assert.match(body.detail, /leaseToken differs from jobLeaseToken/);
+    it('refuses a token under a name that no client sends', async () => {
+      const { status, body } = await client.send('POST', `/v2/jobs/${jobKey}/completion`, {
+        leaseToken: 'one',
+      });
+      assert.equal(status, 400);
+      assert.match(body.detail, /leaseToken/);
     });
   });

@@ -23,7 +23,7 @@ interface Problem {
 interface WireJob {
   readonly jobKey: string;
   readonly retries: number;
-  readonly leaseToken?: string;
+  readonly jobLeaseToken?: string;
   readonly deadline: number;
   readonly variables: Readonly<Record<string, unknown>>;
 }
@@ -163,48 +163,46 @@ for (const target of testDatabases()) {
     });
 
     describe('leases', () => {
-      for (const field of ['jobLeaseToken', 'leaseToken'])
-        test(`the ${field} of the current attempt is taken, for a completion and for a longer time`, async () => {
-          await start();
-          const job = await activate(',"withLease":true');
-          assert.equal(typeof job[field], 'string');
-          const leased = `"${field}":${JSON.stringify(job[field])}`;
-          const longer = `{"changeset":{"timeout":60000},${leased}}`;
-          const changed = await send('PATCH', `/v2/jobs/${job.jobKey}`, longer);
-          assert.equal(changed.status, 204, changed.text);
-          await complete(job, `{${leased}}`);
-        });
+      test('the token of the current attempt is taken, for a completion and for a longer time', async () => {
+        await start();
+        const job = await activate(',"withLease":true');
+        assert.equal(typeof job.jobLeaseToken, 'string');
+        const leased = `"jobLeaseToken":${JSON.stringify(job.jobLeaseToken)}`;
+        const longer = `{"changeset":{"timeout":60000},${leased}}`;
+        const changed = await send('PATCH', `/v2/jobs/${job.jobKey}`, longer);
+        assert.equal(changed.status, 204, changed.text);
+        await complete(job, `{${leased}}`);
+      });
 
       test('no lease is shown that was not asked for', async () => {
         await start();
         const job = await activate();
-        assert.equal(job.leaseToken, undefined);
+        assert.equal(job.jobLeaseToken, undefined);
         await complete(job);
       });
 
-      for (const field of ['jobLeaseToken', 'leaseToken'])
-        test(`the ${field} of an attempt whose time is over can do nothing to the next one`, async () => {
-          await start();
-          const old = await activate(',"withLease":true');
-          const leased = `"${field}":${JSON.stringify(old[field])}`;
-          assert.equal(
-            (await send('PATCH', `/v2/jobs/${old.jobKey}`, `{"changeset":{"timeout":1},${leased}}`)).status,
-            204,
-          );
-          const current = await activate();
-          assert.equal(current.jobKey, old.jobKey);
-          for (const [method, path, body] of [
-            ['POST', '/completion', `{${leased}}`],
-            ['POST', '/failure', `{${leased}}`],
-            ['POST', '/error', `{"errorCode":"E",${leased}}`],
-            ['PATCH', '', `{"changeset":{"timeout":60000},${leased}}`],
-          ] as const) {
-            const answer = await send(method, `/v2/jobs/${old.jobKey}${path}`, body);
-            assert.equal(answer.status, 409, `${method} ${path}`);
-            assert.ok(!answer.text.includes(old.leaseToken ?? ''), 'the answer does not repeat the lease');
-          }
-          await complete(current);
-        });
+      test('the token of an attempt whose time is over can do nothing to the next one', async () => {
+        await start();
+        const old = await activate(',"withLease":true');
+        const leased = `"jobLeaseToken":${JSON.stringify(old.jobLeaseToken)}`;
+        assert.equal(
+          (await send('PATCH', `/v2/jobs/${old.jobKey}`, `{"changeset":{"timeout":1},${leased}}`)).status,
+          204,
+        );
+        const current = await activate();
+        assert.equal(current.jobKey, old.jobKey);
+        for (const [method, path, body] of [
+          ['POST', '/completion', `{${leased}}`],
+          ['POST', '/failure', `{${leased}}`],
+          ['POST', '/error', `{"errorCode":"E",${leased}}`],
+          ['PATCH', '', `{"changeset":{"timeout":60000},${leased}}`],
+        ] as const) {
+          const answer = await send(method, `/v2/jobs/${old.jobKey}${path}`, body);
+          assert.equal(answer.status, 409, `${method} ${path}`);
+          assert.ok(!answer.text.includes(old.jobLeaseToken ?? ''), 'the answer does not repeat the lease');
+        }
+        await complete(current);
+      });
     });
 
     describe('refusals', () => {
@@ -353,10 +351,10 @@ for (const target of testDatabases()) {
         [
           'PATCH',
           job,
-          '{"changeset":{"retries":1},"leaseToken":"x"}',
+          '{"changeset":{"retries":1},"jobLeaseToken":"x"}',
           400,
           'INVALID_ARGUMENT',
-          /^leaseToken /,
+          /^jobLeaseToken /,
         ],
         ['PATCH', job, '{"changeset":{"retries":1}}', 404, 'NOT_FOUND', /./],
         ['POST', '/v2/process-instances', '{}', 400, 'INVALID_ARGUMENT', /^processDefinitionId /],

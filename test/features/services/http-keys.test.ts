@@ -1,4 +1,4 @@
-/** The keys that limit and retry calls over HTTP: where they are taken, and which format they need. */
+/** The keys that limit and retry calls over HTTP, and where they are taken. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { bpmnToFlows, flowToBpmn } from '../../../definitions/package/compile/convert.ts';
@@ -16,20 +16,12 @@ function compile(channel, model = flow(''), services = '{}') {
 const errorsOf = ({ findings }) =>
   findings.flatMap(({ severity, message }) => (severity === 'error' ? message : [])).join('\n');
 
-test('each new key needs format 7, in a flow and in BPMN, and the older forms need none', () => {
-  const keysOf = (...given) =>
-    compile(...given)
-      .model.newKeys.filter(({ format }) => format === 7)
-      .map(({ name }) => name);
-  assert.deepEqual(keysOf(`${PAY}, service: bank`, flow(''), '{ bank: { per-second: 10 } }').sort(), [
-    'per-second',
-    'service',
-  ]);
+test('a service, its rate and a retry are accepted, in a flow and in BPMN', () => {
+  assert.equal(errorsOf(compile(`${PAY}, service: bank`, flow(''), '{ bank: { per-second: 10 } }')), '');
   const bpmn = file('bpmn/p.bpmn', flowToBpmn(flow(', retry: 5')).text);
-  for (const model of [flow(', retry: 5'), bpmn])
-    assert.deepEqual(keysOf(PAY, model), ['retry of a call over HTTP']);
+  for (const model of [flow(', retry: 5'), bpmn, flow(', retry: { max-attempts: 5 }')])
+    assert.equal(errorsOf(compile(PAY, model)), '');
   assert.match(bpmnToFlows(bpmn).flows[0].text, /retry: 5/);
-  assert.deepEqual(keysOf(PAY, flow(', retry: { max-attempts: 5 }')), []);
 });
 
 test('a misplaced service or a wrong rate is refused with its cause', () => {
