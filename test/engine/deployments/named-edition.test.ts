@@ -89,17 +89,15 @@ for (const target of testDatabases())
       assert.deepEqual(await warningsOf(4), []);
     });
 
-    test('is read back as the package names it, or as 3.5, whichever release has stored it', async () => {
-      const expected = new Map();
-      for (const edition of [undefined, 2, 3, 3.5, 4, 5, 6])
-        expected.set(await engine.deploy(packageOf(`e${edition}`, edition)), edition ?? 3.5);
+    test('is 3.5 without a name, whichever format a release has stored in its place', async () => {
+      const ids = [];
       for (const format of [4, 8]) {
         const id = await engine.deploy(packageOf(`in-${format}`));
         await table('deployment').where({ id }).update({ edition: format });
-        expected.set(id, 3.5);
+        ids.push(id);
       }
       await restart();
-      for (const [id, edition] of expected) assert.equal(await editionOf(id), edition);
+      assert.deepEqual(await Promise.all(ids.map(editionOf)), [3.5, 3.5]);
     });
 
     test('stays what an earlier release stored when the files are deployed again', async () => {

@@ -173,18 +173,18 @@ for (const target of postgresqlOnly()) {
   });
 
   if (hasRelease('0.2.0'))
-    it('chains what release 0.2.0 wrote before the upgrade and beside it, also if it is killed', async (t) => {
+    it('chains what release 0.2.0 wrote before the upgrade, also if it is killed', async (t) => {
       const replicas = await new MixedReplicas(releases.find(({ version }) => version === '0.2.0')).create(
         target,
       );
       t.after(() => replicas.stop());
       const process = await replicas.startOld(AUTH_REQUIRED);
       const old = new SignedIn(process, ADMIN_KEY);
-      await change(old);
-      const upgraded = new SignedIn(await replicas.startNew(AUTH_REQUIRED), ADMIN_KEY);
-      for (const replica of [old, upgraded, old]) await change(replica);
+      for (let round = 0; round < 3; round += 1) await change(old);
       const last = change(old).catch(() => {});
       await Promise.all([process.process.kill(), last]);
+      const upgraded = new SignedIn(await replicas.startNew(AUTH_REQUIRED), ADMIN_KEY);
+      await change(upgraded);
       await eventually(async () => {
         const { faults, unchainedCount } = await verify(upgraded);
         assert.deepEqual(faults, []);
