@@ -75,10 +75,7 @@ function setting(role: ExpressionRole): ValueForm {
   return { kind: 'setting', role };
 }
 
-function optional(
-  value: ValueForm,
-  more: Partial<Pick<QAttributeRow, 'owners' | 'format'>> = {},
-): QAttributeRow {
+function optional(value: ValueForm, more: Partial<Pick<QAttributeRow, 'owners'>> = {}): QAttributeRow {
   return {
     ...(typeof value === 'string' ? { kind: value } : value),
     isRequired: false,

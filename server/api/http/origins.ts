@@ -44,7 +44,7 @@ export class Origins {
   }
 
   /** Returns null if the request may go on. */
-  refusalOf({ method, url, headers }: IncomingMessage): EngineError | null {
+  refusalOf({ method, headers }: IncomingMessage): EngineError | null {
     const isListed = this.corsHeaders(headers) !== null;
     const isChecked = !isListed && isBrowser(method, headers);
     const isHostChecked = this.#hosts !== null || (isChecked && !this.#isRebindingUseless);
