@@ -7,8 +7,6 @@ export interface StatementRunner {
   readonly cipher: PayloadCipher;
   /** The database's encoding, as PostgreSQL names it. Without one, UTF8 is assumed. */
   readonly encoding?: string | undefined;
-  /** Only the command may raise the database's format (`sutra.datasource.raise-format`). */
-  readonly isFormatHeld?: boolean | undefined;
   run<Row>(
     statement: { readonly name: string; readonly text: string },
     values: readonly unknown[],

@@ -30,7 +30,6 @@ export type WorkEvent =
       readonly outcome: 'completed' | 'terminated' | 'cancelled';
       readonly seconds: number;
     }
-  | { readonly kind: 'formatRaised'; readonly format: number; readonly feature: string }
   | { readonly kind: 'jobAdded'; readonly channel: string }
   | {
       readonly kind: 'jobEnded';

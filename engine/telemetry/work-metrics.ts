@@ -63,9 +63,6 @@ export class WorkMetrics {
         meter.record('sutra_instance_duration_seconds', event.seconds, process.labels);
         return;
       }
-      // The store logs it, because the commands raise the format without an engine.
-      case 'formatRaised':
-        return;
       case 'jobAdded':
         meter.add('sutra_jobs_started_total', 1, this.#channel(event.channel).labels);
         return;

@@ -51,7 +51,6 @@ export interface Database extends StatementRunner {
   readonly address?: string;
   /** The database's character encoding, which is known once `migrate` has run. */
   encoding?: string | undefined;
-  isFormatHeld?: boolean | undefined;
   /** The grace that locks get after an outage. Above zero, work begins with a check for one (`outage-check.ts`). */
   outageGraceMs?: number;
   /** This many transactions can be under way at once. The embedded database allows one. */

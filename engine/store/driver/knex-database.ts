@@ -89,7 +89,6 @@ export class KnexDatabase implements Database {
   readonly listen: Listen;
   cipher = noCipher;
   encoding: string | undefined;
-  isFormatHeld: boolean | undefined;
   outageGraceMs = 0;
   readonly #parts: KnexDatabaseParts;
   readonly #pool: KnexClient;
@@ -188,7 +187,6 @@ export class KnexDatabase implements Database {
       client,
       cipher,
       encoding: this.encoding,
-      isFormatHeld: this.isFormatHeld,
       count: () => (this.#statementCount += 1),
       dispose: (why) => dispose(client, why),
     });

@@ -53,7 +53,6 @@ export interface TransactionHost {
   readonly client: PooledClient;
   readonly cipher: PayloadCipher;
   readonly encoding: string | undefined;
-  readonly isFormatHeld: boolean | undefined;
   /** Called for each statement that is sent. */
   readonly count: () => void;
   /** Marks the connection so that the pool does not reuse it. */
@@ -65,7 +64,6 @@ export class OpenTransaction implements Transaction {
   readonly events: WorkEvent[] = [];
   readonly cipher: PayloadCipher;
   readonly encoding: string | undefined;
-  readonly isFormatHeld: boolean | undefined;
   readonly #host: TransactionHost;
   /** Collects the statements for the next round trip. */
   #trip: Pipeline | null = null;
@@ -81,7 +79,6 @@ export class OpenTransaction implements Transaction {
     this.#host = host;
     this.cipher = host.cipher;
     this.encoding = host.encoding;
-    this.isFormatHeld = host.isFormatHeld;
     this.#idleLimitMs = (host.client.idleLimitMs ?? Infinity) * (host.hasLongPauses ? LONG_PAUSE_FACTOR : 1);
   }
 

@@ -5,11 +5,8 @@
  * F2 It does not rise while a replica that it would shut out is alive, so trying a feature takes no replica down.
  * F3 The database refuses the writes of an older replica (migration 25). That covers one that F2 did not see,
  *    so the number does not rise before all tables have their guards.
- * F4 A rise ends the way back to the older release. So it is logged and reported, and an operator can reserve it for a command.
  */
 import { EngineError } from '../../../base/engine-error.ts';
-import { formatRaisedNotice } from '../../../base/operate/format-notice.ts';
-import type { Log } from '../../telemetry/observe.ts';
 import type { Connection, Database, Statement } from '../driver/database.ts';
 import { NEWEST_FORMAT } from '../driver/session-settings.ts';
 import * as format5 from '../migrations/0045-format-5.ts';
@@ -75,24 +72,6 @@ export function knownFormat(database: Database): number {
   return known.get(database) ?? 1;
 }
 
-const raised = new WeakMap<Database, number>();
-
-/** Returns the format to which this replica last raised the database, or 0. */
-export function raisedFormat(database: Database): number {
-  return raised.get(database) ?? 0;
-}
-
-/** Makes the database's transactions follow the setting `sutra.datasource.raise-format`, and log each rise. */
-export function watchFormat(database: Database, raising: 'on-use' | 'by-command', log: Log): void {
-  database.isFormatHeld = raising === 'by-command';
-  database.observeWork?.((event) => {
-    if (event.kind !== 'formatRaised') return;
-    const { format, feature } = event;
-    raised.set(database, format);
-    log.warn('database.format-raised', { format, feature, notice: formatRaisedNotice(format) });
-  });
-}
-
 /**
  * Reads the database's format number, and caches it for `knownFormat`.
  * @throws EngineError SUTRA.STORE.FORMAT_UNKNOWN
@@ -116,7 +95,7 @@ export async function requireFormat(
   format: Format,
   feature: string,
 ): Promise<boolean> {
-  return (await mustRaiseFormat(transaction, format, feature)) && raiseFormat(transaction, format, feature);
+  return (await mustRaiseFormat(transaction, format, feature)) && raiseFormat(transaction, format);
 }
 
 /**
@@ -151,13 +130,6 @@ export async function mustRaiseFormat(
 ): Promise<boolean> {
   const current = await readFormat(connection);
   if (current >= format) return false;
-  if (connection.isFormatHeld === true)
-    throw new EngineError(
-      'SUTRA.STORE.FORMAT_TOO_LOW',
-      `${feature} cannot be used yet: it needs format ${format}, the database has format ${current}, and ` +
-        "sutra.datasource.raise-format is by-command. Run 'sutra db migrate --raise-format' first",
-      { attributes: { feature, format } },
-    );
   const pending = new Set((await listBackfills(connection)).map(({ name }) => name));
   const unfinished = GUARDING_MIGRATIONS.find(
     ({ name, guards }) => guards.format <= format && pending.has(name),
@@ -181,12 +153,6 @@ export async function mustRaiseFormat(
 }
 
 /** Raises the database's format without checking for older replicas. Call `mustRaiseFormat` first. */
-export async function raiseFormat(
-  transaction: Connection,
-  format: Format,
-  feature: string,
-): Promise<boolean> {
-  const hasRisen = (await transaction.run(RAISE_FORMAT, [format])).length > 0;
-  if (hasRisen) transaction.report?.({ kind: 'formatRaised', format, feature });
-  return hasRisen;
+export async function raiseFormat(transaction: Connection, format: Format): Promise<boolean> {
+  return (await transaction.run(RAISE_FORMAT, [format])).length > 0;
 }
