@@ -6,6 +6,7 @@ import { follow } from '../test/system/hosting/split-steps.ts';
 import { Client, Worker } from '../worker/index.ts';
 import { flag, listOf, option, readArguments, wholeNumber } from './harness/arguments.ts';
 import { onCleanup, withCleanup } from './harness/cleanup.ts';
+import { copyInstances } from './harness/copied-instances.ts';
 import { builtCommand, startEngine, type EngineProcess } from './harness/engine-process.ts';
 import { HttpClient } from './harness/http-client.ts';
 import { runBenchmark, type Report } from './harness/report.ts';
@@ -61,24 +62,6 @@ async function until(server: OwnPostgres, condition: string): Promise<void> {
   while ((await sql(server.url(), `SELECT WHERE ${condition}`)).length === 0) await sleep(250);
 }
 
-/** Copies the rows of each tenant's ended order, with new ids and keys. The copies cannot be decrypted, and nothing reads them. */
-function copyOrders(count: number): string[] {
-  const copy = (table: string, owner: string, fields = ''): string => `
-INSERT INTO ${table}
-SELECT copied.*
-FROM copy_id JOIN ${table} AS t ON t.${owner} = copy_id.original,
-  jsonb_populate_record(t, jsonb_build_object('${owner}', copy_id.id${fields})) AS copied`;
-  return [
-    `CREATE TEMPORARY TABLE copy_id AS
-     SELECT id AS original, (left(id::text, 14) || '7000-8000-' || left(md5(id::text || n), 12))::uuid AS id
-     FROM generate_series(2, ${Math.ceil(count / TENANTS.length)}) AS n, instance`,
-    copy('instance', 'id'),
-    copy('history', 'instance_id'),
-    copy('inbox', 'instance_id', `, 'dedup_key', copy_id.id`),
-    copy('receipt', 'instance_id', `, 'task_id', copy_id.id`),
-  ];
-}
-
 /** Returns a server with the installation, of which each round splits a copy. */
 async function install(endedCount: number): Promise<OwnPostgres> {
   const server = cleanedUp(await OwnPostgres.start());
@@ -91,7 +74,7 @@ async function install(endedCount: number): Promise<OwnPostgres> {
   await worker.start();
   await until(server, 'NOT EXISTS (SELECT FROM instance WHERE ended_at IS NULL)');
   await worker.stop();
-  await sql(server.url(), ...copyOrders(endedCount));
+  await sql(server.url(), ...copyInstances(endedCount / TENANTS.length));
   for (const tenant of TENANTS)
     await Promise.all(Array.from({ length: options.live }, () => order(engine, tenant)));
   await engine.stop();

@@ -23,8 +23,9 @@ export function dbCommand(): Command {
       'give up if others hold locks for this long, as PT5M (default: wait)',
       duration,
     )
+    .option('--dry-run', 'change nothing; say what will change, what you must do, and how long it will take')
     .option('--raise-format', 'also switch to the newest format; refused while an older replica runs')
-    .action((options: DbOptions) => run(options, { lockWaitMs: options.maxWait ?? Infinity }));
+    .action((options: DbOptions) => run(options, { lockWaitMs: options.maxWait ?? Infinity, isDryRun: options.dryRun === true }));
   const rekey = subcommand('rekey')
     .description(
       'Encrypt all stored payloads with the first key of sutra.encryption.keys. Replicas may keep running.',
@@ -61,7 +62,7 @@ async function run(options: DbOptions, migration: Migration | null): Promise<voi
   const { administerDatabase } = await import('../server/database-admin.ts');
   const report = await administerDatabase(settings, migration);
   process.stdout.write(`${options.json === true ? JSON.stringify(report, null, 2) : format(report)}\n`);
-  if (report.pending.length > 0) process.exitCode = 1;
+  if (migration === null && report.pending.length > 0) process.exitCode = 1;
 }
 
 async function runRekey(options: DbOptions): Promise<void> {
@@ -172,6 +173,20 @@ function formatGuards({ split, missingGuards = [], restoredGuards = [] }: Databa
   ];
 }
 
+function formatPlan({ plan, pending, kind }: DatabaseReport): string[] {
+  if (plan === undefined) return [];
+  if (pending.length === 0) return ['No migration is pending.'];
+  const seconds = (ms: number): string => `${Math.ceil(ms / 1000)} s`;
+  const isStartEarlier = kind === 'postgresql' && plan.indexMs >= 1000;
+  const indexes = `, of which ${seconds(plan.indexMs)} build indexes. Replicas can start once it logs migration.done`;
+  return [
+    ...plan.changes.map((change) => `change    ${change}`),
+    ...plan.steps.map((step) => `to do     ${step}`),
+    `pause     The migration takes about ${seconds(plan.estimatedMs)}${isStartEarlier ? indexes : ''}.`,
+    'Nothing was changed.',
+  ];
+}
+
 function format(report: DatabaseReport): string {
   const { kind, serverVersion, encoding, isReadOnly, applied, pending } = report;
   const server = `${kind === 'embedded' ? 'embedded ' : ''}PostgreSQL ${serverVersion}`;
@@ -196,6 +211,7 @@ function format(report: DatabaseReport): string {
         `warning   ${role} cannot use every table, so its replicas may fail requests and cannot start. As the owner, run: ${remedy}`,
     ),
     ...(report.warnings ?? []).map((warning) => `warning   ${warning}`),
+    ...formatPlan(report),
   ].join('\n');
 }
 

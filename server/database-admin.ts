@@ -30,6 +30,7 @@ import { openDatabase } from '../engine/store/open-database.ts';
 import { dropFence } from '../engine/store/split/fence.ts';
 import { readLatestSplit, splitView, type SplitView } from '../engine/store/split/splits.ts';
 import { oldTextsNotices } from '../engine/store/tasks/old-texts.ts';
+import { planUpgrade, type UpgradePlan } from '../engine/store/upgrade-plan.ts';
 import { createLog, withLevel } from '../engine/telemetry/log.ts';
 import type { Log } from '../engine/telemetry/observe.ts';
 
@@ -71,6 +72,8 @@ export interface DatabaseReport {
   readonly split?: SplitView;
   /** They name the tenants whose old texts may show secrets. */
   readonly warnings?: readonly string[];
+  /** Only a dry run has it. */
+  readonly plan?: UpgradePlan;
 }
 
 /** So many rows of a table are read well within the time limit of a statement. The number is a guess. */
@@ -78,6 +81,8 @@ const MAX_SEQUENCE_ROWS = 5_000_000;
 
 export interface Migration {
   readonly lockWaitMs: number;
+  /** Nothing is changed, and the report has the plan. */
+  readonly isDryRun: boolean;
 }
 
 /**
@@ -91,7 +96,7 @@ export async function administerDatabase(
   const log = withLevel(createLog(), logging.level);
   const database = await openDatabase({ dataDir, log, secrets: processSecrets(), ...datasource });
   try {
-    const { applied = [], restored = [] } = migration === null ? {} : await upgrade(database, migration, log);
+    const { applied = [], restored = [] } = migration === null || migration.isDryRun ? {} : await upgrade(database, migration, log);
     const status = await readMigrationStatus(database);
     const isMigrated = status.pending.length === 0;
     const keys = isMigrated ? await readKeyState(database) : null;
@@ -123,6 +128,7 @@ export async function administerDatabase(
       ...guards,
       ...(restored.length > 0 && { restoredGuards: restored.map(describeGuard) }),
       ...(warnings.length > 0 && { warnings }),
+      ...(migration?.isDryRun === true && { plan: await planUpgrade(database, status) }),
     };
   } catch (error) {
     throw withServerReason(error);

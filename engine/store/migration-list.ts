@@ -105,6 +105,12 @@ export interface Migration extends FollowUp {
   readonly guards?: { readonly format: number; readonly tables: readonly string[] };
   /** Replicas below this format must have stopped, because the text raises the database's format to it. */
   readonly oldestFormat?: number;
+  /** The text reads these tables whole, although they grow with the work. A new migration leaves that to a backfill. */
+  readonly scans?: readonly string[];
+  /** A dry run shows this sentence about what will change. */
+  readonly change?: string;
+  /** A dry run shows this sentence about what a person must do. */
+  readonly step?: string;
 }
 
 export const migrations: readonly Migration[] = [
@@ -121,10 +127,10 @@ export const migrations: readonly Migration[] = [
   messageBuffer,
   identity,
   encryption,
-  releasesAndWorkers,
-  contracts,
-  instanceSearch,
-  services,
+  { ...releasesAndWorkers, scans: ['external_task'] },
+  { ...contracts, scans: ['external_task'] },
+  { ...instanceSearch, scans: ['instance'] },
+  { ...services, scans: ['external_task'] },
   userTasks,
   pollers,
   runs,
@@ -134,7 +140,7 @@ export const migrations: readonly Migration[] = [
   oldReads,
   format,
   oldReleases,
-  send,
+  { ...send, scans: ['dead_letter'] },
   searchable,
   taskValues,
   taskKeys,
@@ -149,8 +155,8 @@ export const migrations: readonly Migration[] = [
   dataStores,
   brokerWaiting,
   format4,
-  jobKeys,
-  orderedSends,
+  { ...jobKeys, scans: ['run_step'] },
+  { ...orderedSends, scans: ['outbox'] },
   unknownOutcomes,
   format5,
   purges,
@@ -184,7 +190,10 @@ export const migrations: readonly Migration[] = [
   deliveryGrace,
   removedPackages,
   shownCodes,
-  oldTexts,
+  {
+    ...oldTexts,
+    step: 'If packages have sensitive variables, old errors may show short secrets. The migration names those tenants, and the command that withholds the texts.',
+  },
   itemNotes,
   reruns,
   firstRerun,

@@ -59,6 +59,11 @@ interface IndexState {
   readonly isBusy: boolean;
 }
 
+/** Returns `timer` for the definition `timer (due_at)`. */
+export function tableOfIndex(definition: string): string {
+  return definition.replace(/ .*/s, '');
+}
+
 /** Does the work inside the migration's own transaction. That suits a database which no other replica uses. */
 export async function followUpAtOnce(
   transaction: Connection,
@@ -106,7 +111,7 @@ async function changeIndex(
   log: Log,
   signal: AbortSignal,
 ): Promise<FollowUpOutcome> {
-  const [state] = await database.run<IndexState>(READ_INDEX, [name, definition?.split(' ', 1)[0] ?? name]);
+  const [state] = await database.run<IndexState>(READ_INDEX, [name, tableOfIndex(definition ?? name)]);
   if (state === undefined || database.runAlone === undefined)
     throw new TypeError('only a PostgreSQL server builds an index concurrently');
   if (state.isValid === (definition === null ? null : true)) return 'done';
