@@ -67,7 +67,9 @@ async function upgrade(report: Report, version: string, installed: OwnPostgres):
     await work();
     report.record(`from ${version}, ${part} in s`, (performance.now() - startedAt) / 1000);
   };
-  const { plan } = JSON.parse((await migrate('--dry-run', '--json')).stdout) as { plan: { estimatedMs: number } };
+  const { plan } = JSON.parse((await migrate('--dry-run', '--json')).stdout) as {
+    plan: { estimatedMs: number };
+  };
   report.record(`from ${version}, the estimate in s`, plan.estimatedMs / 1000);
   await timed('sutra db migrate', migrate);
   await timed('starting until a task is completed', async () => completeOneTask(await startEngine(env)));

@@ -25,7 +25,9 @@ export function dbCommand(): Command {
     )
     .option('--dry-run', 'change nothing; say what will change, what you must do, and how long it will take')
     .option('--raise-format', 'also switch to the newest format; refused while an older replica runs')
-    .action((options: DbOptions) => run(options, { lockWaitMs: options.maxWait ?? Infinity, isDryRun: options.dryRun === true }));
+    .action((options: DbOptions) =>
+      run(options, { lockWaitMs: options.maxWait ?? Infinity, isDryRun: options.dryRun === true }),
+    );
   const rekey = subcommand('rekey')
     .description(
       'Encrypt all stored payloads with the first key of sutra.encryption.keys. Replicas may keep running.',

@@ -96,7 +96,8 @@ export async function administerDatabase(
   const log = withLevel(createLog(), logging.level);
   const database = await openDatabase({ dataDir, log, secrets: processSecrets(), ...datasource });
   try {
-    const { applied = [], restored = [] } = migration === null || migration.isDryRun ? {} : await upgrade(database, migration, log);
+    const { applied = [], restored = [] } =
+      migration === null || migration.isDryRun ? {} : await upgrade(database, migration, log);
     const status = await readMigrationStatus(database);
     const isMigrated = status.pending.length === 0;
     const keys = isMigrated ? await readKeyState(database) : null;

@@ -11,7 +11,8 @@
 export const version = 94;
 export const name = '0094-format-9';
 export const oldestFormat = 9;
-export const change = 'The database gets format 9. No release before 0.9.0 can then write to it or start on it.';
+export const change =
+  'The database gets format 9. No release before 0.9.0 can then write to it or start on it.';
 export const step =
   'Take a backup once the engine has stopped, because nothing else takes you back. Take another right after the upgrade: a restore of an older one can repeat steps under other idempotency keys.';
 
