@@ -26,7 +26,6 @@ import { hasIdledTooLong, isRepeatable, isTenantRemoved } from '../store/driver/
 import type { Database, Transaction } from '../store/driver/database.ts';
 import { valueRefusal } from '../store/driver/refused-value.ts';
 import { isDamage } from '../store/encryption/open-rows.ts';
-import { knownFormat } from '../store/format/format.ts';
 import { confirmCalls, confirmNewKeys, type KnownCall } from '../store/instances/confirm.ts';
 import type { InboxKey } from '../store/instances/inbox.ts';
 import { isWriteConflict } from '../store/instances/writes.ts';
@@ -358,12 +357,10 @@ async function carry(
     parkings,
     dropsEnded: options.dropsEnded,
     keepsHistory: options.keepsHistory,
-    isPacked: options.isPacked && state.hasFormat5,
+    isPacked: options.isPacked,
     maxAuditBytes: options.maxAuditBytes,
     largeValues: options.largeValues,
     valueIds: state.valueIds,
-    mayReferToValues: knownFormat(options.database) >= 3,
-    hasFormat5: state.hasFormat5,
     maxDeadLetters: options.maxDeadLetters,
     buffering: bufferingOf(options.liveDeployments()),
   });

@@ -28,6 +28,8 @@ const NOT_KEPT =
   'a call has sent this sensitive value, which the instance has not kept because it may be transient, so a result that quotes it is shown; use edition 6, or declare the result as sensitive too';
 const KEYS_SHOWN =
   'this sensitive variable has a key that the model does not name, and a text that quotes such a key is shown; that is harmless for the name of a field, but if the keys are data, such as the names of people, use a list that has them as values';
+const LOOP_TOO_WIDE =
+  'each turn of this instance reads all open runs of the loop, which is slow; limit them, in a flow with at-once: 100';
 const JOIN_STUCK =
   'the join waits for a token that cannot come, and the instance only listens for events that do not interrupt it; move its tokens, or cancel it';
 
@@ -55,9 +57,7 @@ export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void 
       const warning = 'the migrated instance lacks a variable that this element will read';
       log.warn('migration.variable-missing', { ...where, warning, ...detail });
     } else if (event === 'wideLoop') {
-      const { fitsWithNewerFormat, ...facts } = detail;
-      const warning = wideLoopWarning(fitsWithNewerFormat === true);
-      if (isNew(event)) log.warn('loop.too-wide', { ...where, warning, ...facts });
+      if (isNew(event)) log.warn('loop.too-wide', { ...where, warning: LOOP_TOO_WIDE, ...detail });
     } else if (event === 'joinStuck') {
       if (isNew(origin.id)) log.warn('join.stuck', { ...where, warning: JOIN_STUCK, ...detail });
     } else if (event === 'ceilingApplied') {
@@ -148,13 +148,6 @@ function zoneWarning(hasDate: boolean): readonly [name: string, warning: string]
     'time.zone-sent',
     `a time leaves with the name of its zone, which other programs cannot read; ${remedy}`,
   ];
-}
-
-function wideLoopWarning(fitsWithNewerFormat: boolean): string {
-  const remedy = fitsWithNewerFormat
-    ? ', or run sutra db migrate --raise-format for later loops, after which earlier releases cannot start'
-    : '';
-  return `each turn of this instance reads all open runs of the loop, which is slow; limit them, in a flow with at-once: 100${remedy}`;
 }
 
 function preventionOf(doubt: unknown): string {

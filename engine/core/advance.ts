@@ -78,7 +78,7 @@ export function advance(
     const attempt = (pacedIds: Step['pacedIds'], stopsWith: Step['sizeError'] = null): AdvanceResult =>
       apply(process, snapshot, stimulus, context, { pacedIds, sizeError: stopsWith });
     const whole = attempt(null);
-    const longIds = context.hasFormat5 === true ? longLoopsIn(snapshot, whole) : null;
+    const longIds = longLoopsIn(snapshot, whole);
     const paced = longIds === null ? null : attempt(longIds);
     const isPaced = paced !== null && !hasReachedLimit(snapshot, paced);
     const result = withNumberWarning(stimulus, isPaced ? paced : whole);

@@ -33,7 +33,7 @@ export function keepCallFailure(
   // Only the row knows whether an attempt may have had its effect, so compensation must learn that now.
   if (handledCode === null) keepFailedAttempt(step, token, doubt);
   else keepTerminalRequest(step, token);
-  // The repair may replace a sensitive value that the message quotes, or run on a replica that does not redact a kept error.
+  // The repair may replace a sensitive value that the message quotes.
   const redacted = handledCode === null ? null : redactedMessages(step, message, shownMessage);
   const error = {
     code: handledCode ?? code,

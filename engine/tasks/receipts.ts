@@ -95,7 +95,7 @@ function unavailable({ receipt, ...task }: TaskFacts): TurnAnswer {
   return { kind: 'replayed', task: { ...task, ...hidden } };
 }
 
-/** Returns a report's SHA-256. Every release must compute the same hash, so strings are hashed before their redaction. */
+/** Returns a report's SHA-256. It must equal the hash in a stored receipt, so strings are hashed before their redaction. */
 export function reportHash(report: Report): Buffer {
   switch (report.kind) {
     case 'completed': {

@@ -25,15 +25,22 @@ export const TINY_SIZES = {
   pageHeadLength: 32,
 };
 
+/** With these sizes, no loop that may have undo steps is wide enough for parts. */
+export const NO_UNDO_PARTS = { undoPartsFromRuns: Infinity };
+
 /** `work` must be synchronous, because other tests share the process. */
-export function withTinySizes(work) {
+export function withSizes(sizes, work) {
   const usual = { ...storageSizes };
-  Object.assign(storageSizes, TINY_SIZES);
+  Object.assign(storageSizes, sizes);
   try {
     return work();
   } finally {
     Object.assign(storageSizes, usual);
   }
+}
+
+export function withTinySizes(work, others = {}) {
+  return withSizes({ ...TINY_SIZES, ...others }, work);
 }
 
 /** Reads a snapshot without any cache, and checks that it refers to exactly these rows. */
@@ -55,7 +62,7 @@ export class ValueRows {
 
   /** Writes a snapshot as a commit does, and returns it as the next turn would read it. */
   store({ parts, ...main }) {
-    const written = withTinySizes(() => this.#writer.write(main, this.#ids, true));
+    const written = withTinySizes(() => this.#writer.write(main, this.#ids));
     for (const { id, data } of written.inserts) {
       assert.ok(!this.#rows.has(id), 'a value is stored twice');
       this.#rows.set(id, data);

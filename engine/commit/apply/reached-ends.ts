@@ -1,7 +1,7 @@
 /**
  * Collects the ends that an instance reaches (`definitions/package/ends.ts`) in its snapshot, from the history of each turn.
  *
- * E1 The list is complete or absent. Only a start begins it, and an earlier release drops it when it writes the snapshot.
+ * E1 The list is complete or absent. Only a start begins it, so a snapshot that is stored without it never gets one.
  * E2 Outcomes come first, and each group is sorted. So the order in which branches finish makes no other combination to index.
  * E3 A migration renames the ends that its mapping names.
  */

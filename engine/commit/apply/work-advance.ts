@@ -29,9 +29,6 @@ export interface AdvanceState extends MigrationState {
   readonly time: TurnTime;
   readonly costLimits: CostLimits;
   readonly keepsOldDecisionValues?: boolean | undefined;
-  readonly hasFormat5: boolean;
-  readonly hasFormat6: boolean;
-  readonly hasFormat7: boolean;
   readonly calls: CallTargets;
   /** This is null until a turn asks. It holds the requests by instance or part, and then by idempotency key. */
   readonly requests: ReadonlyMap<string, ReadonlyMap<string, RequestState>> | null;
@@ -70,9 +67,6 @@ class TurnContext implements AdvanceContext {
   readonly lastTurnAtMs: number | undefined;
   readonly costLimits: CostLimits;
   readonly keepsOldDecisionValues: boolean | undefined;
-  readonly hasFormat5: boolean;
-  readonly hasFormat6: boolean;
-  readonly hasFormat7: boolean;
   readonly maxInstanceBytes = heapLimits.instanceBytes;
   readonly channels: AdvanceContext['channels'];
   readonly calls: CallTargets;
@@ -87,9 +81,6 @@ class TurnContext implements AdvanceContext {
     this.deploymentId = origin.deploymentId;
     this.lastTurnAtMs = origin.lastTurnAtMs;
     this.costLimits = state.costLimits;
-    this.hasFormat5 = state.hasFormat5;
-    this.hasFormat6 = state.hasFormat6;
-    this.hasFormat7 = state.hasFormat7;
     this.keepsOldDecisionValues = state.keepsOldDecisionValues;
     this.channels = state.calls.channelsOf(origin.deploymentId);
     this.calls = state.calls;

@@ -180,15 +180,9 @@ export class LargeValues {
     if (lost !== undefined) throw new InvariantError(`the large value ${lost.id} is not stored`);
   }
 
-  /** @param hasFormat5 whether every replica can read pages, and lists that are stored as values */
-  write(
-    snapshot: Snapshot,
-    ids = NO_IDS,
-    hasFormat5 = false,
-    inserted = new InsertedValues(),
-  ): WrittenSnapshot {
-    const whole = this.#writeValues(snapshot, ids.values, hasFormat5, inserted);
-    if (!(hasFormat5 && needsPages(whole.text)) && ids.pages.size === 0) return whole;
+  write(snapshot: Snapshot, ids = NO_IDS, inserted = new InsertedValues()): WrittenSnapshot {
+    const whole = this.#writeValues(snapshot, ids.values, inserted);
+    if (!needsPages(whole.text) && ids.pages.size === 0) return whole;
     const { instanceId } = snapshot;
     const { root: text, pages } = splitIntoPages(whole.text, ids.pages, valueIdOf);
     const added = [...pages]
@@ -204,12 +198,7 @@ export class LargeValues {
     return { ...whole, text, inserts: [...whole.inserts, ...added], pageDeletes };
   }
 
-  #writeValues(
-    snapshot: Snapshot,
-    known: StoredIds['values'],
-    hasFormat5: boolean,
-    inserted: InsertedValues,
-  ): WrittenSnapshot {
+  #writeValues(snapshot: Snapshot, known: StoredIds['values'], inserted: InsertedValues): WrittenSnapshot {
     const { instanceId } = snapshot;
     const named: { readonly id: string; readonly value: Value }[] = [];
     const keeper: ValueKeeper = {
@@ -232,7 +221,7 @@ export class LargeValues {
         return id;
       },
     };
-    const text = encodeSnapshot(snapshot, keeper, hasFormat5);
+    const text = encodeSnapshot(snapshot, keeper);
     if (named.length === 0 && known.size === 0)
       return { text, inserts: [], deletes: [], pageDeletes: [], values: null };
     const kept = new Map(named.map(({ id, value }) => [id, value]));

@@ -19,7 +19,6 @@ import { lockBufferedMessages, type SharedKey } from '../../store/buffer/message
 import { lockWaiting, waitingExist } from '../../store/buffer/waiting.ts';
 import { deadLettersExist, lockDeadLetters, type LetterKey } from '../../store/dead-letters.ts';
 import type { Database } from '../../store/driver/database.ts';
-import { knownFormat } from '../../store/format/format.ts';
 import { findInstancesByAlias, findUniqueConflicts, type AliasKey } from '../../store/instances/aliases.ts';
 import { readCalls } from '../../store/instances/calls.ts';
 import {
@@ -236,9 +235,6 @@ export class BatchState implements LockedState {
   readonly calls: CallTargets;
   readonly costLimits: CostLimits;
   readonly keepsOldDecisionValues: boolean | undefined;
-  readonly hasFormat5: boolean;
-  readonly hasFormat6: boolean;
-  readonly hasFormat7: boolean;
   readonly tableRefusals: readonly TableRefusal[];
   buffer: BufferState | null = null;
   takenPlaces: Map<string, number> | null = null;
@@ -262,9 +258,6 @@ export class BatchState implements LockedState {
     this.#loadModel = loadModel;
     this.tableRefusals = options.tableRefusals ?? [];
     this.costLimits = costLimits;
-    this.hasFormat5 = knownFormat(options.database) >= 5;
-    this.hasFormat6 = knownFormat(options.database) >= 6;
-    this.hasFormat7 = knownFormat(options.database) >= 7;
     this.keepsOldDecisionValues = options.keepsOldDecisionValues;
     this.calls = new CallTargets(
       this.models,

@@ -56,7 +56,7 @@ export function outboxRows(
       channel && followsService(send, transport) ? services.ofChannel(model, channel) : undefined;
     const stated = termsOf(send, task, service?.policy, isTask ? editionTermsOf(model) : undefined);
     const terms = isTask ? withChainTerm(stated, model) : stated;
-    // An undefined delay is not stored. Every release reads a missing key like a null.
+    // An undefined delay is not stored. A missing key is read like a null.
     const delays = {
       lockDurationMs: atMost(task?.lockDurationMs, externalTask.maxLockDurationMs),
       retryTimeoutMs: atMost(task?.retryTimeoutMs, externalTask.maxRetryTimeoutMs),

@@ -36,7 +36,6 @@ interface UserTaskChanges {
 export function userTaskChanges(
   works: readonly InstanceWork[],
   models: ReadonlyMap<string, PackageModel>,
-  hasFormat5: boolean,
 ): UserTaskChanges | null {
   if (!works.some(mayHaveTasks)) return null;
   const upserts: UserTaskWrite[] = [];
@@ -70,7 +69,7 @@ export function userTaskChanges(
     upserts,
     deletions,
     keepingIds,
-    completed: works.flatMap((work) => completedTasks(work, hasFormat5)),
+    completed: works.flatMap(completedTasks),
   };
 }
 
@@ -78,16 +77,12 @@ function keepsEndedTasks({ processes }: PackageModel): boolean {
   return [...processes.values()].some(({ rules }) => rules.keepsEndedUserTasks);
 }
 
-/** A replica of an earlier release would not erase a title here, so it is left out below format 5. */
-function completedTasks(
-  { origin, completedUserTasks }: InstanceWork,
-  hasFormat5: boolean,
-): readonly UserTaskCompletion[] {
+function completedTasks({ origin, completedUserTasks }: InstanceWork): readonly UserTaskCompletion[] {
   return (completedUserTasks ?? []).map(({ tokenId, user, title, summary }) => ({
     instanceId: origin.id,
     tokenId,
     user,
-    title: hasFormat5 ? title : null,
+    title,
     summary: summary === undefined ? null : toPlainJson(summary),
   }));
 }

@@ -101,17 +101,13 @@ export interface WriteOptions {
   readonly dropsEnded: boolean;
   /** The history of a deleted instance is kept: `sutra.history.retention` is not zero. */
   readonly keepsHistory: boolean;
-  /** Snapshots and history rows are packed: `sutra.instance.packed` is set, and every replica can read them. */
+  /** Snapshots and history rows are packed: `sutra.instance.packed` is set. */
   readonly isPacked: boolean;
   /** The largest payload in the history. */
   readonly maxAuditBytes: number;
   readonly largeValues: LargeValues;
   /** This maps each instance to the large values that its snapshot referred to when it was read. */
   readonly valueIds: ReadonlyMap<string, StoredIds>;
-  /** A task's body may refer to stored values, because no replica that is too old to resolve them can run. */
-  readonly mayReferToValues: boolean;
-  /** Every replica can read the stored forms of format 5, such as a snapshot that is split into pages. */
-  readonly hasFormat5: boolean;
   /** `sutra.dead-letter.max-count`. */
   readonly maxDeadLetters: number;
   readonly buffering: Buffering;
@@ -148,7 +144,7 @@ export function writeBatch(
   options: WriteOptions,
 ): Promise<Written> {
   const changed = [...applied.works.values()].filter((work) => work.hasChanged);
-  const userTasks = userTaskChanges(changed, options.models, options.hasFormat5);
+  const userTasks = userTaskChanges(changed, options.models);
   const instances = instanceRowsOf(changed, options);
   const sent = sentRows(changed, options, instances.values);
   const timers = timersOf(changed, settled);
@@ -262,7 +258,7 @@ function writeMain(
       .map((row) => inboxWriteOf(row, takeReply(replies, row)))
       .concat(notesOf(works, gone)),
     taskIds: settled.taskIds,
-    receipts: options.hasFormat5 ? shortReceipts(settled.receipts, settled.ends) : settled.receipts,
+    receipts: shortReceipts(settled.receipts, settled.ends),
     history: historyOf(works, options),
   };
   const writes = options.time.confirm(runner);
@@ -326,7 +322,7 @@ interface InstanceRows {
 
 function instanceRowsOf(
   works: readonly InstanceWork[],
-  { largeValues, valueIds, models, dropsEnded, mayReferToValues, hasFormat5, isPacked }: WriteOptions,
+  { largeValues, valueIds, models, dropsEnded, isPacked }: WriteOptions,
 ): InstanceRows {
   const rows: InstanceRows = {
     inserts: [],
@@ -341,19 +337,13 @@ function instanceRowsOf(
   for (const work of works) {
     if (dropsEnded && isDropped(work, models)) continue;
     const { id, deploymentId, tenant, module, createdAtMs, sortId } = work.origin;
-    const written = largeValues.write(
-      snapshotOf(work),
-      work.isNew ? undefined : valueIds.get(id),
-      hasFormat5,
-      inserted,
-    );
+    const written = largeValues.write(snapshotOf(work), work.isNew ? undefined : valueIds.get(id), inserted);
     const stored = isPacked ? snapshotDictionary.pack(written.text, id) : written.text;
     (work.isNew ? rows.inserts : rows.updates).push(instanceWriteOf(work, stored, models));
     for (const row of written.inserts) rows.newValues.push(row);
     for (const key of written.deletes) rows.oldValues.push(key);
     for (const key of written.pageDeletes) rows.oldPages.push(key);
-    if (mayReferToValues && written.values !== null)
-      (rows.values ??= new Map()).set(id, new StoredValues(written.values));
+    if (written.values !== null) (rows.values ??= new Map()).set(id, new StoredValues(written.values));
     const callKeys = callKeysOf(snapshotOf(work));
     if (callKeys.length === 0) continue;
     const { turn } = work;

@@ -139,7 +139,7 @@ function otherLoopIds(
   if (!overview.hasAllParts) {
     step.requireParts();
     // The runs of a loop send in many turns, and each of those reads the other loop.
-    if (isInLoop(scope)) for (const token of others) warnIfWide(step, token, false);
+    if (isInLoop(scope)) for (const token of others) warnIfWide(step, token);
   }
   overview.hasAllParts = true;
   // Until the next event, later turns need not load a loop whose overtaken calls have all ended.

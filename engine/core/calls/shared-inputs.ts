@@ -1,6 +1,6 @@
 /**
- * The runs of a loop may give the same large value to the processes that they call, such as the order of each line. With
- * format 7 the loop holds that value once, and its stored parts refer to it. A part in memory has the value itself.
+ * The runs of a loop may give the same large value to the processes that they call, such as the order of each line.
+ * The loop holds that value once, and its stored parts refer to it. A part in memory has the value itself.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { LargeValueMemo } from '../../../definitions/data/values/large-value-memo.ts';

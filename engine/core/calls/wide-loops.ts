@@ -12,10 +12,9 @@ export function widthOf(owner: LiveToken): number {
   return loop?.kind === 'multiInstance' ? Math.min(owner.loop?.total ?? 0, activeLimitOf(loop)) : 1;
 }
 
-/** @param fitsWithNewerFormat whether the runs would be parts if the database had the newest format */
-export function warnIfWide(step: Step, owner: LiveToken, fitsWithNewerFormat: boolean): void {
+export function warnIfWide(step: Step, owner: LiveToken): void {
   const openRuns = widthOf(owner);
   if (openRuns < SLOW_FROM_RUNS) return;
-  const detail = { processId: owner.scope.graph.process.id, openRuns, fitsWithNewerFormat };
+  const detail = { processId: owner.scope.graph.process.id, openRuns };
   step.effects.push({ kind: 'warning', event: 'wideLoop', elementId: owner.elementId, detail });
 }

@@ -9,7 +9,7 @@
  *    handlers of activities that completed before the call began, because the call may depend on their work.
  * H5 A process with `undoesLateResults` ends only after it has undone the interrupted calls that no throw event has covered.
  *    The instance does the same for the interrupted flows without `inputs`, all at once.
- * H6 With format 5, the earlier runs of a long loop stay one record until their turn comes. So their scopes are not yet reopened,
+ * H6 The earlier runs of a long loop stay one record until their turn comes. So their scopes are not yet reopened,
  *    and the turns of the other handlers do not grow with them.
  */
 import { InvariantError } from '../../../base/invariant-error.ts';
@@ -180,7 +180,7 @@ function groupsInTurn(
   { elementId, records = [] }: CompensationRecord,
   scopeId: number,
 ): readonly CompensationGroup[] {
-  const mayDefer = step.context.hasFormat5 === true && !runner.scope.graph.rules.compensatesAllAtOnce;
+  const mayDefer = !runner.scope.graph.rules.compensatesAllAtOnce;
   if (!mayDefer || records.length <= storageSizes.chunkLength)
     return records.toReversed().flatMap((run) => groupsOf(step, runner, run, scopeId));
   const middle = Math.floor(records.length / 2);

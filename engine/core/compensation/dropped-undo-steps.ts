@@ -22,7 +22,7 @@ interface Owed {
 
 function owedBy(step: Step): Owed {
   return {
-    records: new Set(step.compensations.stored(false)),
+    records: new Set(step.compensations.all()),
     due: recordedHandlers(step).due,
     stopped: [...step.root.tokens].flatMap((token) => owedHandlersIn(step, token)),
     running: tokensWithin(step.root)

@@ -103,7 +103,7 @@ export function raiseUndoIncidents(step: Step): void {
   if (stopped.length === 0) return;
   const due = [...step.tokens.values()].flatMap((token) => unstartedHandlers(step, token));
   const takenIds = new Set([...startedIds, ...due.map(({ record }) => record.id)]);
-  const held = step.endedAs === null ? step.compensations.stored(false).flatMap(withInnerRecords) : [];
+  const held = step.endedAs === null ? step.compensations.all().flatMap(withInnerRecords) : [];
   const heldIds = new Set(held.map(({ id }) => id));
   // An interrupted call has an incident of its own if its late result is not undone.
   const isLeft = ({ id, interruptedCallId }: CompensationRecord): boolean =>

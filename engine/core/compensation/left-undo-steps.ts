@@ -49,7 +49,7 @@ export function owedUndoSteps(step: Step): LeftUndoSteps {
     .flatMap((token) => owedHandlersIn(step, token))
     .map(({ token, handlerId }) => ({ graph: token.scope.graph, handlerId }));
   const due = [
-    ...step.compensations.stored(false).flatMap((record) => handlersIn(step, record)),
+    ...step.compensations.all().flatMap((record) => handlersIn(step, record)),
     ...[...step.tokens.values()].flatMap((token) => unstartedHandlers(step, token)),
   ].filter(({ record }) => step.interruptedCalls?.of(record)?.state !== 'failed');
   const recorded = recordedHandlers(step).due;

@@ -30,7 +30,7 @@ export function correctUndoSteps(
     ({ kind, owner }) => kind === 'handler' && owner !== null && isWithin(owner.scope, scope),
   );
   const pending = [
-    ...step.compensations.stored(false).flatMap((record) => handlersIn(step, record)),
+    ...step.compensations.all().flatMap((record) => handlersIn(step, record)),
     ...[...step.tokens.values()].flatMap((token) => unstartedHandlers(step, token)),
   ];
   for (const [name, value] of Object.entries(variables)) {

@@ -1,6 +1,7 @@
 /**
- * The compensation records of a loop may all keep the same large value, such as the lines of an order. With format 7 the
- * snapshot holds that value once. In a record the variable is then null, and `shared` has the index of its value.
+ * The compensation records of a loop may all keep the same large value, such as the lines of an order. The snapshot
+ * holds that value once. In a record the variable is then null, and `shared` has the index of its value.
+ * A stored record without `shared` has its own copies.
  *
  * A turn cannot tell which values are still needed without opening all chunks and parts, so they stay until nothing is left to undo.
  */
@@ -16,18 +17,15 @@ const MAX_VALUES_OF_NAME = 16;
 
 export class UndoValues {
   #entries: NonNullable<Snapshot['undoValues']>;
-  readonly #mayShare: boolean;
 
-  constructor({ undoValues = [] }: Snapshot, hasFormat7: boolean) {
+  constructor({ undoValues = [] }: Snapshot) {
     this.#entries = undoValues;
-    this.#mayShare = hasFormat7;
   }
 
   /** Returns the record with references in place of its large variables. */
   share(record: CompensationRecord): CompensationRecord {
     const { variables } = record;
-    if (!this.#mayShare || variables === undefined || memorySize(variables) < storageSizes.sharedFromBytes)
-      return record;
+    if (variables === undefined || memorySize(variables) < storageSizes.sharedFromBytes) return record;
     const indexes = Object.entries(variables)
       .map(([name, value]) => [name, this.#indexOf(name, value)] as const)
       .filter(([, index]) => index >= 0);

@@ -46,7 +46,7 @@ export function recordedHandlers(
   const unstarted = [...step.tokens.values()].flatMap(
     ({ compensating }) => compensating?.groups.flat() ?? [],
   );
-  const stored = step.compensations.stored(false).map((record) => ({ record, scopeId: record.scopeId }));
+  const stored = step.compensations.all().map((record) => ({ record, scopeId: record.scopeId }));
   for (const { record, scopeId } of [...stored, ...unstarted])
     if (isWanted(record)) visit(record, (step.scopes.get(scopeId) ?? step.root).graph);
   return { due, awaited };

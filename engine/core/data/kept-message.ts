@@ -1,6 +1,6 @@
 /**
  * A token that fails keeps what its node reads of its message and no variable holds, so that a retry judges the same answer.
- * No view shows it, and it goes with the token. A replica of release 0.6.0 drops it, and then sees only the variables.
+ * No view shows it, and it goes with the token. The retry of a token that is stored without it sees only the variables.
  */
 import { quoteText } from '../../../base/quote-text.ts';
 import { isContext, ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';

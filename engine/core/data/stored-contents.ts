@@ -17,10 +17,10 @@ interface FinishedState extends LiveState {
   scopeOf(wait: Wait): LiveScope;
 }
 
-export function storedContents(
-  state: FinishedState,
-  hasFormat5: boolean,
-): { readonly main: Contents; readonly parts: readonly Part[] } {
+export function storedContents(state: FinishedState): {
+  readonly main: Contents;
+  readonly parts: readonly Part[];
+} {
   const main: Contents = { scopes: [], tokens: [], waits: [] };
   const byPart = state.parts.size === 0 ? null : new Map<number, Contents>();
   for (const id of state.parts.keys()) byPart?.set(id, { scopes: [], tokens: [], waits: [] });
@@ -31,11 +31,10 @@ export function storedContents(
   };
   for (const scope of state.scopes.values())
     contentsOf(scope.partId).scopes.push(withPlaces(storedScope(scope), scope));
-  for (const token of state.tokens.values())
-    contentsOf(token.scope.partId).tokens.push(storedToken(token, hasFormat5));
+  for (const token of state.tokens.values()) contentsOf(token.scope.partId).tokens.push(storedToken(token));
   for (const wait of state.waits.values()) contentsOf(state.scopeOf(wait).partId).waits.push(wait);
   if (!state.compensations.isEmpty)
-    for (const record of state.compensations.stored(hasFormat5))
+    for (const record of state.compensations.stored())
       (contentsOf(state.scopes.get(record.scopeId)?.partId ?? null).compensations ??= []).push(record);
   if (byPart === null) return { main, parts: [] };
   const parts = [...state.parts.values()].map(({ id, owner, index, output }) => ({

@@ -39,7 +39,7 @@ export function hiddenSpansOf(text: string, spans: readonly Span[]): HiddenSpans
   };
 }
 
-/** A text of another length is withheld whole. An older release has replaced it, or the database's encoding has changed it. */
+/** A text of another length is withheld whole. It was stored anew without its spans, or the database's encoding has changed it. */
 export function shownText(text: string | null, hidden: HiddenSpans | null = null): string | null {
   if (text === null || hidden === null) return text;
   return text.length === hidden.textLength ? withoutSpans(text, hidden.spans) : WITHHELD_TEXT;

@@ -436,7 +436,7 @@ function candidatesIn(
     unkept: sentAmong(withShortWords(ordinary.secretsAmong(unstorable.collected(shared)), ordinary), effects),
     suspects: before.quotedValues?.some(isPattern) === true ? (suspectTexts ?? []) : null,
     inParts: ordinary.secretsAmong(inParts.collected(shared)),
-    // Former names do not count, so their values stay listed for a replica that does not know them.
+    // Former names do not count, so their values stay listed (migration/secrets.ts).
     rootNames: scopes[0] === undefined ? NO_NAMES : namesOf(scopes[0].graph.process),
   };
 }

@@ -9,9 +9,9 @@
  * K3 Tokens that can pass the same elements of one scope side by side are on different paths. A path begins at a non-interrupting
  *    boundary event, at a split whose branches merge without a join, and at a branch that a cycle leaves behind.
  * K4 A scope that began without `stable-keys` gets its place on first use: after a migration, or when it calls a package with the key.
- * K5 Release 0.7.0 does not count throws. A scope that it has stored therefore begins a new series for the throws that can repeat,
- *    so that after a restore no round takes the place of another. The series is named by the time of that release's last
- *    turn. Nothing in the snapshot would do, because that release can reach the same state in another round after a restore.
+ * K5 A scope that release 0.7.0 stored has no counts of its throws. It therefore begins a new series for the throws that can repeat,
+ *    so that after a restore no round takes the place of another. The series is named by the time of the last stored turn.
+ *    Nothing in the snapshot would do, because a backup from another round can hold the same state.
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { sha256 } from '../../../base/sha256.ts';
@@ -24,7 +24,7 @@ import { PLACE_LENGTH } from './public-key.ts';
 /** The purposes are hashed, so renaming one would change the keys of running instances. */
 type Purpose = 'call' | 'send' | 'canceling' | 'scope' | 'loop' | 'path' | 'undo';
 
-/** A scope keeps its series as a count on this path. No token has the path, so 0.7.0 drops the count (K5). */
+/** A scope keeps its series as a count on this path. No token has the path (K5). */
 const SERIES_PATH = 'series';
 /** A part may be loaded many turns later, so the scope of its loop keeps a series for it. */
 type SeriesUse = 'own' | 'parts';
@@ -49,7 +49,7 @@ export function undoPlace(token: LiveToken): { readonly place: string } | null {
 
 /**
  * Returns the property that gives a thrown signal its place, or null without `stable-keys`. Throws are counted apart from the
- * element's visits, so that its other keys are the same on a replica that does not count throws.
+ * element's visits, so that its other keys do not depend on whether a stored scope has counted its throws (K5).
  */
 export function signalPlace({ scope, path, elementId }: LiveToken): { readonly place: string } | null {
   if (!hasStableKeys(scope)) return null;
@@ -60,7 +60,7 @@ export function signalPlace({ scope, path, elementId }: LiveToken): { readonly p
 
 /**
  * Gives each scope that was just loaded a series, if it has none (K5). A scope that begins in this turn has the series 0.
- * @param lastTurnAtMs is undefined only if this release made that turn
+ * @param lastTurnAtMs is undefined only if this replica made that turn
  */
 export function beginSeries({ scopes, parts }: LiveState, lastTurnAtMs: number | undefined): void {
   // A scope comes after those around it.

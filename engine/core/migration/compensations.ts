@@ -34,7 +34,7 @@ export function checkCompensations(step: Step, pairs: ProcessPairs, reasons: Mig
       );
     else if (pair !== null && lacksOutcome(call)) checkNode(pair, elementId, null, [], reasons);
   }
-  for (const record of step.compensations.stored(false))
+  for (const record of step.compensations.all())
     checkRecord(pairs, pairOf(step, pairs, record.scopeId), record, reasons);
   for (const token of step.tokens.values()) checkLoop(pairs.of(token.scope), token, reasons);
   for (const { compensating } of step.tokens.values()) {

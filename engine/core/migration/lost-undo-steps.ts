@@ -76,7 +76,7 @@ function closedFlows(step: Step, next: Step): readonly Warning[] {
     return closes || isClosed(scope.parent);
   };
   return step.compensations
-    .stored(false)
+    .all()
     .filter(({ scopeId }) => isClosed(step.scopes.get(scopeId) ?? null))
     .flatMap((record) => handlersIn(step, record))
     .map(({ record: { elementId, handlerId }, graph }) => {

@@ -66,7 +66,7 @@ export function withFormerSecrets(
   return { ...snapshot, aliases, formerNames: { variables, requests }, quotedValues };
 }
 
-/** A replica of release 0.6.0 knows no former names, but it hides the listed values. Every turn parses those, so they are few. */
+/** Lists the values that stand under the former names. Every turn parses the list, so they are few. */
 function valuesUnder(variables: readonly FormerName[], step: Step): readonly NamedValue[] {
   const scopes = [...step.scopes.values()];
   const values = new SensitiveValues();

@@ -54,7 +54,7 @@ class FieldCheck {
       for (const { record, scopeId } of token.compensating?.groups.flat() ?? [])
         this.#recordIn(scopeId, record);
     }
-    for (const record of compensations.stored(false)) this.#recordIn(record.scopeId, record);
+    for (const record of compensations.all()) this.#recordIn(record.scopeId, record);
     return this.#found;
   }
 

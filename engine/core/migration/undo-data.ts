@@ -199,7 +199,7 @@ export class UndoData {
     );
   }
 
-  /** Release 0.5.0 kept no notes of overwrites, so the history decides where the notes prove nothing. */
+  /** A saga may have been stored without notes of overwrites, so the history decides where the notes prove nothing. */
   #changeOf({ pair: { from }, handlerId, recordId, kept }: Undo, name: string, holder: Surrounding): Change {
     if (!isPartOf(ownProperty(kept, name), ownProperty(holder.variables, name))) return 'changed';
     const { overwrites } = this.#step.root.writes;

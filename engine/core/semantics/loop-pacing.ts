@@ -20,7 +20,7 @@ const PACED_UNITS = 1_000_000;
 const LONG_SHARE = 1 / 4;
 
 export function isPaced(step: Step, { elementId, scope }: LiveToken): boolean {
-  if (step.pacedIds?.has(elementId) !== true || step.context.hasFormat5 !== true) return false;
+  if (step.pacedIds?.has(elementId) !== true) return false;
   // A transaction and a transient variable end with their turn.
   return step.records?.transaction === undefined && !seesTransient(scope);
 }

@@ -5,7 +5,7 @@
  * model. Runs that turn out not to fit are merged into the snapshot. Their keys, timers and user tasks still name the part. That
  * is harmless, because every turn loads the snapshot.
  *
- * With format 6, the runs of a wide loop are parts even if they can be compensated. Release 0.5.0 would lose their records.
+ * The runs of a wide loop are parts even if they can be compensated. A loop that is stored without parts stays so until it ends.
  */
 import { memorySize } from '../../../definitions/data/values/memory-size.ts';
 import type { CallActivity } from '../../../definitions/model/model.ts';
@@ -33,13 +33,13 @@ export function chooseLayout(step: Step, owner: LiveToken, loop: LiveLoop): void
   loop.isParted = partId === null && admitToParts(step, owner, deploymentId, body);
   if (loop.isParted) return;
   if (collectsOutput(owner)) loop.outputs = new Map();
-  warnIfWide(step, owner, partId === null && body.fitsInUndoParts);
+  warnIfWide(step, owner);
 }
 
 /** Returns whether the content can run in the parts of the loop, and marks the loop if they may then hold compensation records. */
 function admitToParts(step: Step, owner: LiveToken, deploymentId: string, content: RunContent): boolean {
   if (callsFit(step, deploymentId, content.callsInParts)) return true;
-  if (owner.loop === null || !content.fitsInUndoParts || step.context.hasFormat6 !== true) return false;
+  if (owner.loop === null || !content.fitsInUndoParts) return false;
   if (widthOf(owner) < storageSizes.undoPartsFromRuns) return false;
   owner.loop.hasUndoInParts = true;
   // Later turns cannot tell whether a part that they lack has a record, so all of them note what they overwrite.
@@ -56,19 +56,15 @@ export function mergeUnfitCall(step: Step, called: LiveScope): void {
   const part = partId === null ? undefined : step.parts.get(partId);
   if (part === undefined) return;
   const variables = ownContext(called);
-  const isSmall =
-    memorySize(variables) <= storageSizes.maxGivenBytes || shareWithLoop(step, part.owner, called);
+  const isSmall = memorySize(variables) <= storageSizes.maxGivenBytes || shareWithLoop(part.owner, called);
   if (isSmall && admitToParts(step, part.owner, deploymentId, graph)) return;
   mergeParts(step, part.owner);
-  const couldShare =
-    step.context.hasFormat7 !== true && shareInputs([], variables).ownBytes <= storageSizes.maxGivenBytes;
-  const couldFit = graph.fitsInUndoParts || callsFit(step, deploymentId, graph.callsInParts);
-  warnIfWide(step, part.owner, (isSmall || couldShare) && couldFit);
+  warnIfWide(step, part.owner);
 }
 
 /** Lets the loop hold the large variables of a called process. Returns false if the rest would still be too much for a part. */
-function shareWithLoop(step: Step, { loop }: LiveToken, called: LiveScope): boolean {
-  if (loop === null || step.context.hasFormat7 !== true) return false;
+function shareWithLoop({ loop }: LiveToken, called: LiveScope): boolean {
+  if (loop === null) return false;
   const { shared, variables, ownBytes } = shareInputs(loop.sharedInputs, called.variables);
   if (ownBytes > storageSizes.maxGivenBytes) return false;
   loop.sharedInputs = shared;
@@ -83,7 +79,7 @@ function shareWithLoop(step: Step, { loop }: LiveToken, called: LiveScope): bool
  */
 export function mergeAroundLongLoop(step: Step, { scope }: LiveToken, runCount: number): void {
   const owner = scope.partId === null ? undefined : step.parts.get(scope.partId)?.owner;
-  if (owner === undefined || step.context.hasFormat5 !== true) return;
+  if (owner === undefined) return;
   if (runCount > Math.max(MAX_RUNS_IN_PART, owner.loop?.total ?? 0)) mergeParts(step, owner);
 }
 
@@ -123,8 +119,8 @@ export function mergeUnfitParts(step: Step): void {
 }
 
 /**
- * Whether all these calls can run in a part. Each must name a process of its own deployment that also fits. This must be known in
- * advance, because a call may start on a replica of release 0.1.0, which cannot merge parts.
+ * Whether the models alone prove that all these calls can run in a part. Each must name a process of its own deployment that
+ * also fits.
  */
 function callsFit(step: Step, deploymentId: string, calls: readonly CallActivity[] | null): boolean {
   if (calls === null) return false;

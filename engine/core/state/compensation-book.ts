@@ -40,9 +40,9 @@ export class CompensationBook {
   /** The records whose activity has not completed yet, by the id of that activity's token. It is created on first use. */
   #pending: Map<number, CompensationRecord[]> | null = null;
 
-  constructor(snapshot: Snapshot, hasFormat7: boolean) {
+  constructor(snapshot: Snapshot) {
     const { compensations = [], parts = [] } = snapshot;
-    this.values = new UndoValues(snapshot, hasFormat7);
+    this.values = new UndoValues(snapshot);
     for (const record of compensations) this.#put(record);
     for (const part of parts) for (const record of part.compensations ?? []) this.#put(record);
   }
@@ -101,10 +101,18 @@ export class CompensationBook {
     this.#ready?.delete(scopeId);
   }
 
-  /** Lists all compensation records for the snapshot, in order of completion. */
-  stored(mayChunk: boolean): readonly CompensationRecord[] {
-    const lists = [...(this.#ready?.values() ?? []), ...(this.#pending?.values() ?? [])];
-    return lists.flatMap(mayChunk ? chunked : opened).sort(byId);
+  /** Lists all compensation records, in order of completion. */
+  all(): readonly CompensationRecord[] {
+    return this.#lists().flatMap(opened).sort(byId);
+  }
+
+  /** Lists the records as the snapshot stores them, with the older ones of a long list in chunks. */
+  stored(): readonly CompensationRecord[] {
+    return this.#lists().flatMap(chunked).sort(byId);
+  }
+
+  #lists(): readonly Records[] {
+    return [...(this.#ready?.values() ?? []), ...(this.#pending?.values() ?? [])];
   }
 }
 

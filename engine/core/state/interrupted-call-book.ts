@@ -85,7 +85,7 @@ export class InterruptedCallBook {
     const isOpen = isKept && hasIncident(call);
     // A result that came after its lock had ended has raised an incident of which the snapshot knows nothing.
     const isDecided = first.state === 'unknown' && !lacksOutcome(call);
-    // The end of the wait closes or replaces the incident of an overdue report, also if an older replica has ended the wait.
+    // The end of the wait closes or replaces the incident of an overdue report, also if the call was stored with its wait ended.
     const wasOverdue = call.overdue === 'reported' && state !== 'awaited';
     if (isDecided || wasOverdue || isOpen !== this.#incidentIds.has(id))
       yield { kind: 'callIncident', call, isOpen };

@@ -51,12 +51,12 @@ export interface InterruptedCall {
   readonly timer: { readonly id: number; readonly dueAtMs: number } | null;
   /**
    * A result has come that does not prove the effect, so the call has an incident at once and under all rules. Its state stays
-   * `unknown`, because a replica of release 0.4.0 would close the incident when it skips a call in the state `incident`.
+   * `unknown`.
    */
   readonly hasDoubtfulResult?: true;
   /**
    * The worker has extended the lock that it had at the interruption. That is `reported` by an incident once compensation waits
-   * for the call. The state stays `awaited`, so that a replica of release 0.5.0 goes on waiting too.
+   * for the call. The state stays `awaited`.
    */
   readonly overdue?: 'noted' | 'reported';
 }

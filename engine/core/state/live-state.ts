@@ -478,8 +478,7 @@ function found<Item>(item: Item | undefined, what: string, id: number): Item {
 
 // --- to the snapshot -----------------------------------------------------------------------------
 
-/** @param keepsWholeList whether a loop may keep its whole list and chunks of outputs, which releases before 0.5.0 would misread */
-export function storedToken(token: LiveToken, keepsWholeList: boolean): Token {
+export function storedToken(token: LiveToken): Token {
   const { id, elementId, state, arrivedByFlowId, loop, compensating, chosenFlowIds, ending } = token;
   if (state === 'ready' || state === 'running' || state === 'gone') {
     throw new InvariantError(`token ${id} at ${elementId} is still ${state}`);
@@ -503,7 +502,7 @@ export function storedToken(token: LiveToken, keepsWholeList: boolean): Token {
     ...(chosenFlowIds === null ? {} : { chosenFlowIds }),
     ...(ending === null ? {} : { ending }),
     ...(state === 'failed' ? storedFailure(token) : {}),
-    ...(loop === null ? {} : { loop: storedLoop(loop, keepsWholeList && token.scope.partId === null) }),
+    ...(loop === null ? {} : { loop: storedLoop(loop, token.scope.partId !== null) }),
     ...(compensating === null
       ? {}
       : {
@@ -520,15 +519,16 @@ function storedFailure({ phase, message, callKey }: LiveToken): Partial<Token> {
   return { failedIn: phase, ...(message !== null && { message }), ...(callKey !== null && { callKey }) };
 }
 
-function storedLoop(loop: LiveLoop, keepsWholeList: boolean): LoopState {
+/** A part is written whole, so a loop inside one keeps only its remaining items, and no chunks. */
+function storedLoop(loop: LiveLoop, isInPart: boolean): LoopState {
   const { total, started, active, completed, items, nextItem, isParted } = loop;
   return {
     total,
     started,
     active,
     completed,
-    ...(items !== null && (keepsWholeList ? { items, nextItem } : { items: items.slice(nextItem) })),
-    ...storedOutputs(loop, keepsWholeList),
+    ...(items !== null && (isInPart ? { items: items.slice(nextItem) } : { items, nextItem })),
+    ...storedOutputs(loop, isInPart),
     ...(isParted ? { isParted: true } : {}),
     ...(loop.hasUndoInParts ? { hasUndoInParts: true } : {}),
     ...(loop.sharedInputs.length > 0 && { sharedInputs: loop.sharedInputs }),
@@ -537,9 +537,9 @@ function storedLoop(loop: LiveLoop, keepsWholeList: boolean): LoopState {
   };
 }
 
-function storedOutputs({ outputs, earlierOutputs }: LiveLoop, mayChunk: boolean): Partial<LoopState> {
+function storedOutputs({ outputs, earlierOutputs }: LiveLoop, isInPart: boolean): Partial<LoopState> {
   if (outputs === null) return {};
-  if (!mayChunk) return { outputs: Object.fromEntries([...earlierOutputs.flat(), ...outputs]) };
+  if (isInPart) return { outputs: Object.fromEntries([...earlierOutputs.flat(), ...outputs]) };
   if (outputs.size < storageSizes.chunkLength)
     return { outputs: Object.fromEntries(outputs), earlierOutputs };
   return { outputs: {}, earlierOutputs: withChunk(earlierOutputs, [...outputs]) };

@@ -1,5 +1,5 @@
 /**
- * The lists of a snapshot that grow with a loop: its items, its outputs and its compensation records. With format 5 they are
+ * The lists of a snapshot that grow with a loop: its items, its outputs and its compensation records. They are
  * stored like large values, so a turn that leaves one unchanged does not parse, measure or serialise it.
  *
  * A list that still grows is kept in chunks, which never change. Only its newest entries are outside a chunk.

@@ -2,7 +2,7 @@
  * Notes when each variable of a saga was last overwritten. A compensation record keeps only what its undo steps read, so a
  * migration must know whether a variable still has the rest (migration/undo-data.ts).
  *
- * The notes go by name, whatever the scope. Release 0.5.0 drops them, and every variable is then assumed to be overwritten.
+ * The notes go by name, whatever the scope. If a saga is stored without notes, every variable is assumed to be overwritten.
  */
 import { heldRecords, withInnerRecords } from './long-lists.ts';
 import type { Snapshot } from './snapshot.ts';

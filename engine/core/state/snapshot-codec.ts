@@ -45,18 +45,14 @@ interface StoredScope extends Scope {
 }
 
 /**
- * Serialises a snapshot without its parts, which are stored separately. Without a `keeper`, large variables are written inline.
- * @param hasFormat5 whether the keeper takes long lists too
+ * Serialises a snapshot without its parts, which are stored separately.
+ * Without a `keeper`, large variables and long lists are written inline.
  */
-export function encodeSnapshot(
-  snapshot: Snapshot,
-  keeper: ValueKeeper | null = null,
-  hasFormat5 = false,
-): string {
+export function encodeSnapshot(snapshot: Snapshot, keeper: ValueKeeper | null = null): string {
   const { scopes } = snapshot;
   if (keeper === null) return serialize(snapshot, scopes.map(inOrder));
   return serialize(
-    hasFormat5 ? replaceLongLists(snapshot, (list) => idIfLarge(list as Value, keeper) ?? list) : snapshot,
+    replaceLongLists(snapshot, (list) => idIfLarge(list as Value, keeper) ?? list),
     scopes.map((scope) => withoutLarge(scope, keeper)),
   );
 }

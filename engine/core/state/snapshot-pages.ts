@@ -13,7 +13,7 @@ import { storageSizes } from './storage-sizes.ts';
 /** So many stored pages with the same head are compared at one place. It bounds the work if all of them have changed. */
 const MAX_COMPARED = 8;
 
-/** Earlier releases refuse a snapshot of this version. */
+/** The root of a paged snapshot has this version, so that it is never taken for a whole snapshot. */
 const ROOT_OPENING = '{"formatVersion":2,"depth":';
 /** No JSON begins with this character, so it tells a page from a large value. */
 const PAGE_MARK = '#';

@@ -40,14 +40,14 @@ export interface Snapshot {
   readonly partsBytes?: number;
   /** These activities can be compensated. They are in order of completion. */
   readonly compensations?: readonly CompensationRecord[];
-  /** The compensation records refer to these large values (compensation/undo-values.ts). This needs format 7. */
+  /** The compensation records refer to these large values (compensation/undo-values.ts). */
   readonly undoValues?: readonly (readonly [name: string, value: Value])[];
   /** Each of these variables may have changed since the compensation records up to this id were made (overwrites.ts). */
   readonly overwrites?: readonly (readonly [name: string, recordId: number])[];
   readonly interruptedCalls?: readonly InterruptedCall[];
-  /** No request may repeat these calls (calls/calls-in-doubt.ts). Only a package of format 8 has any. */
+  /** No request may repeat these calls (calls/calls-in-doubt.ts). */
   readonly callsInDoubt?: readonly CallInDoubt[];
-  /** An event has come since the calls below this wait id began (calls/overtaken-calls.ts). This needs format 8 too. */
+  /** An event has come since the calls below this wait id began (calls/overtaken-calls.ts). */
   readonly overtakenBelow?: number;
   /** A timer has fired since the calls below this wait id began. */
   readonly timerBelow?: number;
@@ -65,7 +65,7 @@ export interface Snapshot {
   readonly tracksRequests?: true;
   /** The first sender got its reply before tokens carried `requests`. Only held replies need this (semantics/held-replies.ts). */
   readonly hasAnsweredStart?: true;
-  /** The instance was cancelled with compensation, and only runs its undo steps. The flag outlasts its end. It needs format 7. */
+  /** The instance was cancelled with compensation, and only runs its undo steps. The flag outlasts its end. */
   readonly isCancelling?: true;
   /** Set while `failed`: the first unrepaired failure. */
   readonly failure: Failure | null;
@@ -227,15 +227,15 @@ export interface LoopState {
   readonly nextItem?: number;
   /** The collected output of each finished run, by run index, unless the runs are stored as separate parts. */
   readonly outputs?: Readonly<Record<string, Value>>;
-  /** With format 5, `outputs` has only the newest ones, and the others are here (long-lists.ts). */
+  /** The outputs that are not in `outputs`, in chunks (long-lists.ts). If this is absent, `outputs` has them all. */
   readonly earlierOutputs?: readonly (readonly (readonly [index: number, output: Value])[])[];
   /** Set if each run of the loop is stored as a separate part, outside the snapshot. */
   readonly isParted?: true;
-  /** The parts may hold compensation records and running handlers. This needs format 6. */
+  /** The parts may hold compensation records and running handlers. */
   readonly hasUndoInParts?: true;
-  /** The called processes in the parts refer to these large values (calls/shared-inputs.ts). This needs format 7. */
+  /** The called processes in the parts refer to these large values (calls/shared-inputs.ts). */
   readonly sharedInputs?: readonly Value[];
-  /** Sums up the calls in the parts that heed doubt, for the turns that lack them (calls/overtaken-calls.ts). This needs format 8. */
+  /** Sums up the calls in the parts that heed doubt, for the turns that lack them (calls/overtaken-calls.ts). */
   readonly heedingCalls?: HeedingCalls;
   /** With stable keys, the places of the runs follow from this one. */
   readonly place?: string;

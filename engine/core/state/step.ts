@@ -157,7 +157,7 @@ export class Step {
     this.tracksRequests = snapshot.tracksRequests === true;
     this.hasAnsweredStart = snapshot.hasAnsweredStart === true;
     if (snapshot.agenda !== undefined) this.agenda = new Agenda(snapshot.agenda);
-    this.compensations = new CompensationBook(snapshot, context.hasFormat7 === true);
+    this.compensations = new CompensationBook(snapshot);
     this.interruptedCalls =
       snapshot.interruptedCalls === undefined ? null : new InterruptedCallBook(snapshot);
     this.undoDeploymentIds = snapshot.undoDeploymentIds;
@@ -514,7 +514,7 @@ export class Step {
   finish(): Extract<AdvanceResult, { readonly kind: 'advanced' }> {
     const failure = this.endedAs === null ? this.#openFailure() : null;
     const status = this.endedAs ?? (failure === null ? 'running' : 'failed');
-    const { main, parts } = storedContents(this, this.context.hasFormat5 === true);
+    const { main, parts } = storedContents(this);
     let snapshot: Snapshot = {
       formatVersion: 1,
       instanceId: this.context.instanceId,

@@ -272,12 +272,6 @@ export interface AdvanceContext {
   readonly costLimits?: CostLimits;
   /** Whether deployments from before 0.3.0 record decision values in the history too (`sutra.history.old-decision-values`). */
   readonly keepsOldDecisionValues?: boolean | undefined;
-  /** Whether the database has format 5, so that every replica knows how long loops are stored and continued. */
-  readonly hasFormat5?: boolean;
-  /** Whether the database has format 6, so that every replica finds compensation records in parts. */
-  readonly hasFormat6?: boolean;
-  /** Whether the database has format 7, so that every replica finds the inputs that parts share. */
-  readonly hasFormat7?: boolean;
   /** The most data that the instance may hold (size-limit.ts). If it is absent, there is no limit. */
   readonly maxInstanceBytes?: number;
   /** Whether the deployment declares subject keys. The turn then reports the variables of each scope that it ends. */

@@ -12,7 +12,7 @@ export const storageSizes = {
    * the snapshot again for each turn.
    */
   largeValueLength: 2_048,
-  /** With format 7, the runs of a loop and the compensation records share a value from this `memorySize`. It is a guess. */
+  /** The runs of a loop and the compensation records share a value from this `memorySize`. It is a guess. */
   sharedFromBytes: 8_192,
   /**
    * The `memorySize` of the variables that a called process may begin with in a part. Each part holds a copy, whereas the

@@ -18,6 +18,7 @@ import { jsonLengthOf } from '../../support/json-length.ts';
 import { call, looped, start, task, undoable } from '../../support/model-builder.ts';
 import { each, standardLoop } from '../../support/model-parts.ts';
 import { processModel } from '../../support/process-model.ts';
+import { NO_UNDO_PARTS, withSizes } from '../../support/tiny-storage.ts';
 import { directory, inbound } from '../core/instance.ts';
 
 const [SHORT, LONG] = [100, 500];
@@ -124,15 +125,11 @@ const pagesInOrder = (root, pages) =>
   new Map(joinPages(root, (id) => pages.get(id)).ids.map((id) => [id, pages.get(id)]));
 
 /** Answers the oldest call in each turn. For each span of turns, it gives the means of the bytes written and of the JSON handled. */
-async function costsOf(process, length, spans, format) {
-  const hasFormat5 = format >= 5;
+async function costsOf(process, length, spans, layout) {
   const context = {
     instanceId: '01900000-0000-7000-8000-000000000000',
     deploymentId: 'd',
     nowMs: 0,
-    hasFormat5,
-    hasFormat6: format >= 6,
-    hasFormat7: format >= 7,
     calls: directories.get(process),
   };
   const lines = Array.from({ length }, (_, n) => ({ reference: valueIdOf(String(n)), amount: n + 0.5 }));
@@ -163,7 +160,7 @@ async function costsOf(process, length, spans, format) {
     const [read] = (await values.read(null, rows, new BatchSize(1))).values();
     snapshot = read.snapshot;
     const changedParts = answer();
-    const { inserts, deletes, pageDeletes, ...row } = values.write(snapshot, read.ids, hasFormat5);
+    const { inserts, deletes, pageDeletes, ...row } = values.write(snapshot, read.ids);
     text = row.text;
     const written = [
       text,
@@ -173,13 +170,15 @@ async function costsOf(process, length, spans, format) {
     return [...written, ...changedParts.map((part) => encodePart(part, snapshot))].join('').length;
   };
   const startEventId = process.children.find((id) => process.nodes.get(id).kind === 'startEvent');
-  turn({ kind: 'start', startEventId, message: null, variables: { lines }, replyTo: null }, null);
+  const starting = { kind: 'start', startEventId, message: null, variables: { lines }, replyTo: null };
+  // A loop keeps the layout that it gets in its first turn.
+  withSizes(layout, () => turn(starting, null));
   let turnCount = 0;
   const costs = [];
   for (const [from, to] of spans) {
     for (; turnCount < from * length; turnCount += 1) answer();
     values = new LargeValues();
-    ({ text } = values.write(snapshot, undefined, hasFormat5));
+    ({ text } = values.write(snapshot));
     const first = turnCount;
     let bytes = 0;
     const json = await jsonLengthOf(async () => {
@@ -193,9 +192,9 @@ async function costsOf(process, length, spans, format) {
   return costs;
 }
 
-async function assertFlat(t, processOf, spans, measures, format = 6) {
-  const short = await costsOf(processOf(), SHORT, spans, format);
-  const long = await costsOf(processOf(), LONG, spans, format);
+async function assertFlat(t, processOf, spans, measures, layout = {}) {
+  const short = await costsOf(processOf(), SHORT, spans, layout);
+  const long = await costsOf(processOf(), LONG, spans, layout);
   const figures = JSON.stringify({ short, long });
   t.diagnostic(figures);
   for (const [index, cost] of long.entries())
@@ -206,23 +205,19 @@ for (const [what, [processOf, spans]] of Object.entries(loops))
   test(`a turn of a long loop costs about what one of a short loop does: ${what}`, (t) =>
     assertFlat(t, processOf, spans, ['bytes', 'json']));
 
-test('with format 7 a turn does not grow with the runs that give one large value to a flow', (t) => {
+test('a turn does not grow with the runs that give one large value to a flow', (t) => {
   const order = { set: { order: '=for i in 1..600 return { sku: "article", n: i }' } };
   const loop = forEach({ flow: 'line', input: { line: '=line', order: '=order' } });
-  return assertFlat(t, () => flow(order, loop, undoAll), [EARLY], ['bytes', 'json'], 7);
+  return assertFlat(t, () => flow(order, loop, undoAll), [EARLY], ['bytes', 'json']);
 });
 
-test('with format 5 a turn writes only its own pages of the runs that are open at once and have undo steps', (t) =>
-  assertFlat(
-    t,
-    () => flow(forEach(withUndo, collect), undoAll),
-    [
-      [0.5, 0.55],
-      [1.1, 1.15],
-    ],
-    ['bytes'],
-    5,
-  ));
+test('a turn writes only its own pages of open runs that stay in the snapshot', (t) => {
+  const spans = [
+    [0.5, 0.55],
+    [1.1, 1.15],
+  ];
+  return assertFlat(t, () => flow(forEach(withUndo, collect), undoAll), spans, ['bytes'], NO_UNDO_PARTS);
+});
 
 test('a list has few chunks, of which a turn writes at most 1,024 entries, and each entry at most seven times', () => {
   let [chunks, writtenCount] = [[], 0];
@@ -249,17 +244,6 @@ test('the pages of a list that grows at one end and shrinks at the other stay la
       `${addedCount} of ${pages.size} pages are new`,
     );
     if (isPaged(root)) stored = pagesInOrder(root, pages);
-  }
-});
-
-test('below format 5 a loop keeps the form of release 0.4.0, which grows', async () => {
-  for (const [loop, span] of [
-    [forEach(book, inTurn), EARLY],
-    [forEach(withUndo, { ...inTurn, ...collect }), [0.9, 0.95]],
-  ]) {
-    const [short] = await costsOf(flow(loop), SHORT, [span], 4);
-    const [long] = await costsOf(flow(loop), LONG, [span], 4);
-    assert.ok(long.bytes > 4 * short.bytes, `${short.bytes} and ${long.bytes} bytes`);
   }
 });
 

@@ -2,7 +2,6 @@
 import assert from 'node:assert/strict';
 import { afterEach, describe, it } from 'node:test';
 import { rekey } from '../../../engine/store/encryption/rekey.ts';
-import { readFormat } from '../../../engine/store/format/format.ts';
 import { silentLog } from '../../../engine/telemetry/observe.ts';
 import { ok, rows, start, sweeper } from '../../features/erasure/people.ts';
 import { testDatabases } from '../../support/database.ts';
@@ -70,16 +69,12 @@ for (const target of testDatabases()) {
       created = undefined;
     });
 
-    it('are written only with the setting and format 5, and run on in either form', async () => {
+    it('are written only with the setting, and run on in either form', async () => {
       await restart();
       await engine.deploy(SHOP);
-      await sql('UPDATE database_format SET number = 4');
-      await restart(PACKED);
       const id = await start(engine, 'order', { note: 'hello' });
       assert.deepEqual(await formsOf(engine, id), ['json', 'json']);
-      assert.equal(await readFormat(engine.engine.database), 4);
 
-      await sql('UPDATE database_format SET number = 5');
       await restart(PACKED);
       await work(engine, { one: 1 });
       assert.deepEqual(await formsOf(engine, id), ['packed', 'json', 'packed']);

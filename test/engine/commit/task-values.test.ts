@@ -252,19 +252,6 @@ for (const target of testDatabases()) {
       });
     }
 
-    it('writes whole bodies while replicas of 0.2.0 may run', async () => {
-      await sql('UPDATE database_format SET number = 2');
-      await restart();
-      const order = newOrder();
-      const id = await start('twice', order);
-      assert.equal(
-        String((await sql('SELECT body FROM external_task'))[0].body),
-        JSON.stringify(firstBody(order)),
-      );
-      await cancel(id);
-      await sql('UPDATE database_format SET number = 3');
-    });
-
     it('keeps bodies, and shows no trace of them, while encryption is turned on and its key rotated', async () => {
       const rekeyWith =
         (...ids) =>

@@ -64,7 +64,7 @@ test('a call that is under way is awaited and undone', () => {
 
 test('the runs that are stored apart are undone', () => {
   withTinySizes(() => {
-    const run = started([{ 'for-each': 'n', in: '=[1, 2, 3]', steps: [a, ship] }], {}, { hasFormat6: true });
+    const run = started([{ 'for-each': 'n', in: '=[1, 2, 3]', steps: [a, ship] }]);
     for (const id of [1, 2, 3]) run.answer('a', { id });
     assert.equal(run.snapshot.parts.length, 3);
     assert.deepEqual(rest(run.mustAdvance(COMPENSATE)), ['una 3', 'una 2', 'una 1']);
@@ -259,7 +259,7 @@ for (const [name, [steps, flow]] of Object.entries(UNDOING))
 
 test('the queued undo steps of runs that are stored apart go on', () => {
   withTinySizes(() => {
-    const run = started([each(saga(undoable('a', '=n'), ship))], {}, { hasFormat6: true, ...QUEUED });
+    const run = started([each(saga(undoable('a', '=n'), ship))], {}, QUEUED);
     run.finishCalls('a', 'a', 'a').fail('ship', 'NO').fail('ship', 'NO');
     assert.equal(run.snapshot.parts.length, 3);
     assert.deepEqual(rest(run.mustAdvance(COMPENSATE)), ['una 1', 'una 2', 'una 3']);

@@ -71,14 +71,18 @@ test('a loop without a wait ends around a write into a context that is copied fo
   assert.equal(instance.failureCode, 'SUTRA.CORE.COST_LIMIT');
 });
 
+/** A transient variable that is set keeps a loop from being spread over several turns. */
+const TRANSIENT_KEY = { variables: ['~key'] };
+
 test('what was to run when the turn had spent all is kept, and goes on when it is retried', () => {
   const costly = data('x', ['total = sum(for i in first..60000 return i)']);
   const process = processModel(
     'p',
     [start('s'), looped(costly, times('40')), userTask('next')],
     ['s -> x -> next'],
+    TRANSIENT_KEY,
   );
-  const instance = new Instance(process).start({ variables: { first: 1, total: 0 } });
+  const instance = new Instance(process).start({ variables: { first: 1, total: 0, key: 'k' } });
   assert.equal(instance.failureCode, 'SUTRA.CORE.COST_LIMIT');
   assert.match(instance.snapshot.failure?.message ?? '', /does more work than one turn may/);
   const failed = instance.allTokens.filter(({ state }) => state === 'failed').length;
@@ -97,9 +101,14 @@ test('a condition that costs too much fails the instance, and is looked at again
   assert.equal(instance.failureCode, 'SUTRA.CORE.EXPRESSION_FAILED');
 });
 
-test('more parallel instances than a turn can begin fail the activity before one has begun', () => {
-  const process = processModel('p', [start('s'), looped(userTask('a'), times('n'))], ['s -> a']);
-  const instance = new Instance(process).start({ variables: { n: 100_000 } });
+test('more parallel instances than a turn can begin fail an activity that cannot be spread, before one has begun', () => {
+  const process = processModel(
+    'p',
+    [start('s'), looped(userTask('a'), times('n'))],
+    ['s -> a'],
+    TRANSIENT_KEY,
+  );
+  const instance = new Instance(process).start({ variables: { n: 100_000, key: 'k' } });
   assert.equal(instance.failureCode, 'SUTRA.CORE.COST_LIMIT');
   assert.equal(instance.allTokens.length, 1);
 });

@@ -73,9 +73,6 @@ export interface InstanceOptions {
   readonly takenAliases?: ReadonlySet<string>;
   readonly channels?: ChannelDirectory;
   readonly maxInstanceBytes?: number;
-  readonly hasFormat5?: boolean;
-  readonly hasFormat6?: boolean;
-  readonly hasFormat7?: boolean;
   readonly requestOf?: AdvanceContext['requestOf'];
   readonly history?: AdvanceContext['history'];
   readonly costLimits?: AdvanceContext['costLimits'];
@@ -213,9 +210,6 @@ export class Instance {
       instanceId: INSTANCE_ID,
       deploymentId,
       nowMs: this.nowMs,
-      hasFormat5: this.#options.hasFormat5 ?? false,
-      hasFormat6: this.#options.hasFormat6 ?? false,
-      hasFormat7: this.#options.hasFormat7 ?? false,
       costLimits: this.#options.costLimits,
       requestOf: this.#options.requestOf,
       history:

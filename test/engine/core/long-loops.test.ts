@@ -50,13 +50,10 @@ describe('a parallel loop with a limit on its open runs', () => {
     assert.deepEqual(instance.variables['results'], ['a', 'b', 'c', 'd', 'e']);
   });
 
-  test('collects in the order of the list when earlier outputs are in chunks, also on a replica that has yet to learn of format 5', () => {
+  test('collects in the order of the list when earlier outputs are in chunks', () => {
     const process = loopOf(userTask('t'), { maxActiveRuns: 2, output: 'x -> results' });
-    let instance = new Instance(process, { hasFormat5: true }).start({ variables: { items: numbers(60) } });
-    for (const x of numbers(60).slice(1)) {
-      if (x === 55) instance = Instance.at(process, instance.snapshot);
-      instance.complete('t', { x }, 1);
-    }
+    const instance = new Instance(process).start({ variables: { items: numbers(60) } });
+    for (const x of numbers(60).slice(1)) instance.complete('t', { x }, 1);
     assert.deepEqual(instance.complete('t', { x: 1 }).variables['results'], numbers(60));
   });
 
@@ -96,8 +93,7 @@ describe('a parallel loop with a limit on its open runs', () => {
 describe('a loop that one turn cannot hold', () => {
   // A fiftieth of the usual budget makes a few hundred runs too many.
   const costLimits = { ...defaultCostLimits, turnUnits: 240_000 };
-  const begin = (process, variables, hasFormat5 = true) =>
-    new Instance(process, { hasFormat5, costLimits }).start({ variables });
+  const begin = (process, variables) => new Instance(process, { costLimits }).start({ variables });
   const work = call('t', 'jobs', { params: { item: 'item' } });
   const sentItems = (instance: Instance) => instance.sends.map(({ body }) => body.item);
   const pauses = (instance: Instance) => instance.allWaits.filter(({ purpose }) => purpose === 'loop');
@@ -117,7 +113,6 @@ describe('a loop that one turn cannot hold', () => {
   ] as const) {
     test(`begins each run once and in order, if the turn cannot ${what} them all`, () => {
       const variables = { items: numbers(length) };
-      assert.equal(begin(loopOf(work, {}), variables, false).failureCode, 'SUTRA.CORE.COST_LIMIT');
       const instance = begin(loopOf(work, {}), variables);
       assert.ok(finishOpening(instance) > 2);
       assert.deepEqual(sentItems(instance), numbers(length));

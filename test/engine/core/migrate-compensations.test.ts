@@ -212,7 +212,7 @@ test('the records of a long loop are checked and renamed in their chunks, and be
       ),
     );
   for (const turnCount of [35, 41]) {
-    const instance = between(loop('x'), loop('y'), {}, { hasFormat5: true }).start();
+    const instance = between(loop('x'), loop('y')).start();
     const completeNext = () => instance.complete(instance.active[0] ?? '');
     for (let turn = 0; turn < turnCount; turn += 1) completeNext();
     assert.ok(

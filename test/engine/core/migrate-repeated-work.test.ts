@@ -38,11 +38,7 @@ function atReview(versions, edition = 6) {
   const models = versions.map((flows) => model(flows, edition));
   const ids = [DEPLOYMENT_ID, NEXT_ID, 'dep-3'];
   const calls = new CallTargets(new Map(models.map((version, index) => [ids[index], version])), [], 100);
-  const instance = new Instance(models[0].processes.get('order'), {
-    calls,
-    hasFormat5: true,
-    hasFormat6: true,
-  });
+  const instance = new Instance(models[0].processes.get('order'), { calls });
   instance.start();
   if (instance.history('sent').includes('charge')) instance.answer('charge', {});
   return instance;

@@ -98,10 +98,10 @@ test('a failed undo step is retried with what its new version reads', () => {
   assert.deepEqual(migrated(instance).retry().sends.at(-1).body, { id: 'P-1', amount: 120 });
 });
 
-function chargedLines(next, options = {}) {
+function chargedLines(next, options = {}, termsLength = 20_000) {
   const list = Array.from({ length: 40 }, (_, index) => index);
-  const instance = between(lines(ID), lines(next), {}, { hasFormat5: true, ...options });
-  instance.start({ variables: { list, terms: 'x'.repeat(20_000) } });
+  const instance = between(lines(ID), lines(next), {}, options);
+  instance.start({ variables: { list, terms: 'x'.repeat(termsLength) } });
   for (const amount of list) instance.answer('charge', { id: `P-${amount}`, amount });
   return instance;
 }
@@ -119,6 +119,11 @@ test('a variable that finished runs have dropped is named once', () => {
 });
 
 test('copies that would not fit are named, and the instance stays as it is', () => {
-  const instance = chargedLines({ terms: '=terms' }, { maxInstanceBytes: 300_000 });
+  const instance = chargedLines({ terms: '=terms' }, { maxInstanceBytes: 100_000 }, 4_000);
   assert.match(textsAgainst(instance)[0], /read terms, and a copy for each finished step/);
+});
+
+test('a large value that the new undo steps read is held once, and so fits', () => {
+  const instance = migrated(chargedLines({ terms: '=terms' }, { maxInstanceBytes: 300_000 }));
+  assert.equal(instance.fail('ship', 'LOST').sends.at(-1).body.terms.length, 20_000);
 });

@@ -22,7 +22,7 @@ export function betweenPackages(old, next, processId = 'order') {
     [],
     100,
   );
-  return new Instance(old.processes.get(processId), { calls, hasFormat5: true, hasFormat6: true });
+  return new Instance(old.processes.get(processId), { calls });
 }
 
 /** Migrates the instance, and returns the warnings about its data. */

@@ -15,7 +15,7 @@ function started(steps, flags, variables) {
     edition: 5,
   }).processes;
   const process = withSensitiveNames(new Map([['p', plain]])).get('p');
-  const instance = new Instance(process, { hasFormat5: true }).start({ variables });
+  const instance = new Instance(process).start({ variables });
   return { instance, shown: () => JSON.stringify(snapshotView(instance.snapshot, () => process)) };
 }
 

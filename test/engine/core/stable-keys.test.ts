@@ -7,7 +7,7 @@ import { publicKeyOf } from '../../../engine/core/keys/public-key.ts';
 import { modelOf, PACKAGE } from '../../definitions/notations/flows/flow-package.ts';
 import { isFullRun } from '../../support/full-run.ts';
 import { call, flows, packageFiles } from '../../support/packages.ts';
-import { withTinySizes } from '../../support/tiny-storage.ts';
+import { NO_UNDO_PARTS, withTinySizes } from '../../support/tiny-storage.ts';
 import { Random } from '../../system/fuzz/random.ts';
 import { blockModel } from './block-models.ts';
 import { DEPLOYMENT_ID, directory, inbound, Instance } from './instance.ts';
@@ -52,7 +52,8 @@ function assertDistinct(sends, story) {
 function play(processes, order, { next = [], disturb = () => {} } = {}) {
   const random = new Random(`order ${order}`);
   const calls = directory({ [DEPLOYMENT_ID]: processes, [NEXT_ID]: next });
-  const instance = new Instance(processes[0], { calls, hasFormat5: true, hasFormat6: order % 2 === 1 });
+  const instance = new Instance(processes[0], { calls });
+  const sizes = order % 2 === 1 ? {} : NO_UNDO_PARTS;
   return withTinySizes(() => {
     instance.start();
     while (instance.status === 'running' && callsOf(instance).length > 0) {
@@ -61,7 +62,7 @@ function play(processes, order, { next = [], disturb = () => {} } = {}) {
       if (callsOf(instance).length > 0) disturb(instance, random);
     }
     return instance;
-  });
+  }, sizes);
 }
 
 test('each effect of a generated flow has a key of its own, which is the same in every order of answers', () => {

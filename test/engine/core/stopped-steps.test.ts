@@ -79,7 +79,7 @@ test('an answer that makes the instance too large is undone, before the earlier 
 test('a run that is stored apart is undone with its own answer', () => {
   withTinySizes(() => {
     const loop = { 'for-each': 'item', in: '=[1, 2, 3]', steps: [charge] };
-    const run = started([saga(loop)], {}, { hasFormat6: true, requestOf: undefined });
+    const run = started([saga(loop)], {}, { requestOf: undefined });
     failed(run.answer('a', { id: 1, risk: 0 }).answer('a', { id: 2 }));
     assert.equal(run.snapshot.parts.length, 2);
     assert.deepEqual(run.fire('late').undone(), ['una 2', 'una 1']);

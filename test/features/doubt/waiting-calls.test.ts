@@ -44,7 +44,7 @@ function started(steps, request = FAILED, versions = [[6]], more = {}) {
     readCount += 1;
     return request;
   };
-  const options = { calls, channels: calls.channelsOf(DEPLOYMENT_ID), hasFormat5: true, requestOf, ...more };
+  const options = { calls, channels: calls.channelsOf(DEPLOYMENT_ID), requestOf, ...more };
   const instance = new Instance(models[0].processes.get('p'), options).start();
   return Object.assign(instance, { options, readCount: () => readCount });
 }

@@ -383,7 +383,7 @@ const pacedRuns: GoldenCase = {
     ],
     ['s -> ask -> next'],
   ),
-  options: { hasFormat5: true, costLimits: { ...defaultCostLimits, turnUnits: 12_000 } },
+  options: { costLimits: { ...defaultCostLimits, turnUnits: 12_000 } },
   steps: [
     ['answer', 'ask', 'first'],
     ['fire', 'ask'],

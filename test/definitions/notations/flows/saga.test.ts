@@ -32,10 +32,10 @@ const saga = (steps: Steps, handler: Steps = [all], more = {}) => ({
 const pause = (id: string) => ({ wait: { timer: 'PT1H' }, id });
 
 /** Runs until nothing waits, firing the earliest timer first. */
-function run({ processes: [process], findings }: BpmnResult, hasFormat5 = false) {
+function run({ processes: [process], findings }: BpmnResult) {
   assert.deepEqual(findings, []);
   assert.ok(process);
-  const instance = new Instance(process, { hasFormat5 }).start();
+  const instance = new Instance(process).start();
   while (instance.status === 'running') {
     const [next] = instance.allWaits
       .filter((wait) => wait.kind === 'timer')
@@ -186,7 +186,7 @@ describe('the runs of a long loop, whose records are in chunks, are undone once 
       ],
     ],
   ] as const)
-    test(name, () => assert.deepEqual(run(compileFlow(flowOf(steps)), true), [...done, ...undone]));
+    test(name, () => assert.deepEqual(run(compileFlow(flowOf(steps))), [...done, ...undone]));
 
   /** Lets the time run out during the last call. */
   function interrupted(busyUntilMs: number | null) {
@@ -194,7 +194,7 @@ describe('the runs of a long loop, whose records are in chunks, are undone once 
     const steps = [{ try: [long([charge])], 'on-timeout': { after: 'PT1M', steps: [all] } }];
     const [process] = compileFlow(flowOf(steps), { edition: 5 }).processes;
     const requestOf = () => ({ busyUntilMs, isInDoubt: true });
-    const instance = new Instance(process, { hasFormat5: true, requestOf }).start();
+    const instance = new Instance(process, { requestOf }).start();
     for (const n of numbers.slice(0, -1)) instance.answer('call-charge', n);
     const last = instance.wait('call', 'call-charge');
     const timeout = instance.allWaits.find(({ kind, purpose }) => kind === 'timer' && purpose === 'event');

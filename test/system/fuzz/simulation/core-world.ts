@@ -18,7 +18,7 @@ import { ValueRows, withTinySizes } from '../../../support/tiny-storage.ts';
 import { FuzzFailure } from '../fuzz-failure.ts';
 import { checkSnapshot, reloaded } from '../play-model.ts';
 import { CoreTasks } from './core-tasks.ts';
-import { isOfEdition6, newestPlan, type Plan } from './plan.ts';
+import { newestPlan, type Plan } from './plan.ts';
 import type { Stage } from './simulate.ts';
 import { elementsFor } from './versions.ts';
 import type { Attempt, Message, Report, Request, View, World } from './world.ts';
@@ -291,9 +291,6 @@ class CoreWorld implements World {
     const calls = new CallTargets(this.#models, [], settings.externalTask.maxRetries);
     const process = this.#models.get(deploymentId).processes.get('main');
     const context = {
-      hasFormat5: true,
-      hasFormat6: true,
-      hasFormat7: this.#plan.hasFormat7 || isOfEdition6(this.#plan),
       instanceId: INSTANCE_ID,
       deploymentId,
       nowMs: this.nowMs,

@@ -22,7 +22,7 @@ export interface Ending {
 const complete = { kind: 'complete' };
 const failed = { kind: 'failure', outcome: 'failed' };
 const isWide = (_step, plan: Plan) => plan.isWide;
-const isNewest = (_step, plan: Plan) => plan.hasFormat7;
+const isNewest = (_step, plan: Plan) => plan.hasStableKeys;
 const hasSchema = (step) => step?.hasSchema;
 
 export const ENDINGS = {

@@ -93,12 +93,12 @@ export interface Plan {
   readonly edition: number | null;
   readonly steps: readonly PlanStep[];
   readonly jobs: readonly PlanJob[];
-  /** A wide plan may use the keys of format 6. Its model changes in a migration, its undo steps throw errors, and it gets every repair. */
+  /** A wide plan may use more keys. Its model changes in a migration, its undo steps throw errors, and it gets every repair. */
   readonly isWide?: boolean;
   /** The package has strict conditions, by their key or by its edition. */
   readonly isStrict?: boolean;
   /** The package has `stable-keys`, and an operator may block its instance, or cancel it with compensation. */
-  readonly hasFormat7?: boolean;
+  readonly hasStableKeys?: boolean;
   /** Only the second version has the plan's edition. The first has edition 5, with keys for its conditions and lost locks. */
   readonly movesFrom5?: boolean;
   /** In the plan's stories, no worker fails (cancelled-sagas.ts). */
@@ -175,7 +175,7 @@ export function newestPlan(random: Random): Plan {
       ...(isPlainCall && hasReplies(plan) && random.chance(0.4) && { isRemote: true }),
     };
   };
-  return { ...plan, steps: plan.steps.map((step) => widen(step, false)), hasFormat7: true };
+  return { ...plan, steps: plan.steps.map((step) => widen(step, false)), hasStableKeys: true };
 }
 
 /** Most plans of edition 5 get edition 6, from the start or by their migration. The files of other engines stay on 5. */
@@ -418,7 +418,7 @@ export function planLines({
   notation,
   edition,
   isStrict,
-  hasFormat7,
+  hasStableKeys,
   movesFrom5,
   twin,
   isPortable,
@@ -428,7 +428,7 @@ export function planLines({
 }: Plan): string[] {
   const jobLines = jobs.map(({ id, ...settings }) => `  ${id} ${JSON.stringify(settings)}`);
   return [
-    `${notation}, edition ${movesFrom5 ? '5, then ' : ''}${edition ?? 'not named'}${isStrict ? ', strict' : ''}${hasFormat7 ? ', format 7' : ''}${isPortable ? ', portable' : ''}${twin ? `, twin by ${twin}` : ''}:`,
+    `${notation}, edition ${movesFrom5 ? '5, then ' : ''}${edition ?? 'not named'}${isStrict ? ', strict' : ''}${hasStableKeys ? ', stable keys' : ''}${isPortable ? ', portable' : ''}${twin ? `, twin by ${twin}` : ''}:`,
     ...(request ? [`  request ${JSON.stringify(request)}`] : []),
     ...stepLines(steps, '  '),
     ...jobLines,

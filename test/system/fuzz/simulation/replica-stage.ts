@@ -20,7 +20,7 @@ const LATENCY_MS = 40;
 const KILL_SIGNAL = process.env['NODE_V8_COVERAGE'] ? 'SIGTERM' : 'SIGKILL';
 /** A replica needs seconds to start, so a kill waits until this many calls have been made since the last one. */
 const CALLS_BETWEEN_KILLS = 1_000;
-/** An instance of this package makes its replica look for due timers at once. Its edition turns on format 5. */
+/** An instance of this package makes its replica look for due timers at once. */
 const ALARM = {
   'package.yaml': 'labels: { tenant: alarm, module: alarm, version: "1" }\nedition: 5',
   'flows/alarm.yaml': 'steps: [{ wait: { timer: PT0.001S } }]',

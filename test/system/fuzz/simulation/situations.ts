@@ -29,7 +29,7 @@ function planWith(settings: Partial<PlanStep>): Plan {
   const branches = [[step('call1', [], { ...payment, ...settings })], [step('call2'), step('broken3')]];
   const saga = step('guard5', [[step('parallel4', branches)], []], { event: 'error', undoes: true });
   const steps = [step('guard6', [[saga], []], { event: 'timer', undoes: true })];
-  return { notation: 'flow', edition: 6, isWide: true, isStrict: true, hasFormat7: true, steps, jobs: [] };
+  return { notation: 'flow', edition: 6, isWide: true, isStrict: true, hasStableKeys: true, steps, jobs: [] };
 }
 
 /** Every other plan has edition 5, where a lost lock is free unless its options say otherwise. */

@@ -63,7 +63,7 @@ export function packageOf(
   const settings = {
     labels: { tenant, module, version },
     ...(plan.edition !== null && { edition: isBeforeMove ? 5 : plan.edition }),
-    ...(needsKeys && plan.hasFormat7 && { 'stable-keys': true }),
+    ...(needsKeys && plan.hasStableKeys && { 'stable-keys': true }),
     ...(needsKeys && plan.isStrict && { 'strict-conditions': true }),
     ...(hasNotices && { 'on-incident': 'notices' }),
     ...(plan.notation === 'camunda7' && { 'unbound-tasks': 'external-task' }),

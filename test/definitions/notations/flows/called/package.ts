@@ -52,9 +52,9 @@ export class Run extends Instance {
     });
     const calls = directory(Object.fromEntries(packages));
     const requestOf = () => ({ busyUntilMs: START_MS + 30_000, isInDoubt: false });
-    super(calls.get(DEPLOYMENT_ID, 'main'), { calls, requestOf, hasFormat5: true, ...options });
+    super(calls.get(DEPLOYMENT_ID, 'main'), { calls, requestOf, ...options });
     this.calls = calls;
-    this.another = () => new Instance(this.process, { calls, requestOf, hasFormat5: true, ...options });
+    this.another = () => new Instance(this.process, { calls, requestOf, ...options });
   }
 
   /** Gives each call the result `{ id }`, with its own id in capitals. The call may have been interrupted. */

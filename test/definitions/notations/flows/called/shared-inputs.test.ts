@@ -28,7 +28,7 @@ function looping(order, { runCount = 20, textLength = 70_000, atOnce, ...options
     }),
   );
   const calls = directory({ d: [...model.processes.values()] });
-  const context = { instanceId: 'i', deploymentId: 'd', nowMs: 0, calls, hasFormat5: true, ...options };
+  const context = { instanceId: 'i', deploymentId: 'd', nowMs: 0, calls, ...options };
   const turn = (snapshot, stimulus) => advance(calls.get('d', 'main'), snapshot, stimulus, context);
   const variables = { order: { id: 0, text: 'x'.repeat(textLength) } };
   return {
@@ -57,21 +57,16 @@ function sentIds({ turn, first }, check = () => {}) {
 
 const OWN_ORDER = '={ id: n, text: order.text }';
 
-test('with format 7 the parts stay small, also those that later turns begin', () => {
-  const run = looping('=order', { hasFormat7: true, atOnce: 5, maxInstanceBytes: 200_000 });
+test('the parts stay small, also those that later turns begin', () => {
+  const run = looping('=order', { atOnce: 5, maxInstanceBytes: 200_000 });
   const isSmall = (texts) => assert.ok(texts.length > 0 && texts.every(({ length }) => length < 2_000));
   assert.deepEqual(sentIds(run, isSmall), Array(20).fill(0));
 });
 
 test('runs with different large inputs keep their own, and each counts', () => {
-  const run = looping(OWN_ORDER, { hasFormat7: true, runCount: 10, atOnce: 3 });
+  const run = looping(OWN_ORDER, { runCount: 10, atOnce: 3 });
   assert.deepEqual(sentIds(run), [1, 2, 3, 4, 5, 6, 7, 8, 9, 10]);
   assert.equal(looping(OWN_ORDER, { maxInstanceBytes: 200_000 }).first.code, 'SUTRA.CORE.INSTANCE_TOO_LARGE');
-});
-
-test('below format 7 the runs stay in the snapshot, where the input counts once', () => {
-  const { snapshot } = looping('=order', { maxInstanceBytes: 200_000 }).first;
-  assert.deepEqual([snapshot.status, snapshot.waits.length, snapshot.parts], ['running', 20, undefined]);
 });
 
 const LINES = Array.from({ length: 40 }, (_, n) => ({ n, text: 'x'.repeat(500) }));
@@ -94,7 +89,6 @@ for (const [name, flowsOf] of Object.entries(UNDOING)) {
   const picked = (options) => {
     const next = { [NEXT_ID]: flowsOf('=count(order.lines) + order.lines[1].n + line.n + 100') };
     const run = new Run(flowsOf('=count(order.lines) + line.n'), next, {
-      hasFormat6: true,
       requestOf: undefined,
       ...options,
     });
@@ -109,8 +103,8 @@ for (const [name, flowsOf] of Object.entries(UNDOING)) {
       .sort((a, b) => a - b);
   const from = (first) => LINES.map(({ n }) => first + n);
 
-  test(`the undo records of ${name} for each line hold the lines once with format 7, and copies below it`, () => {
-    const limited = { hasFormat7: true, maxInstanceBytes: name === 'a flow' ? 1_500_000 : 300_000 };
+  test(`the undo records of ${name} for each line hold the lines once`, () => {
+    const limited = { maxInstanceBytes: name === 'a flow' ? 1_500_000 : 300_000 };
     const open = picked(limited);
     assert.deepEqual([open.status, open.snapshot.undoValues.length], ['running', 1]);
     assert.deepEqual(undone(open.fire('late')), from(40));
@@ -118,29 +112,25 @@ for (const [name, flowsOf] of Object.entries(UNDOING)) {
     const finished = picked(limited).finishCalls(...LINES.map(() => 'b'));
     assert.ok(encodeSnapshot(finished.snapshot).length < 100_000);
     assert.deepEqual(undone(finished.mustAdvance(migration()).fail('ship', 'NO')), from(140));
-
-    assert.equal(picked({ ...limited, hasFormat7: false }).failureCode, 'SUTRA.CORE.INSTANCE_TOO_LARGE');
-    const older = picked({});
-    assert.doesNotMatch(encodeSnapshot(older.snapshot), /undoValues|"shared"/);
-    assert.deepEqual(undone(older.fire('late')), from(40));
   });
 }
 
 test('undo records that each keep another large value get their own', () => {
   const loop = { 'for-each': 'n', in: '=for i in 1..20 return i', steps: [undoable('a', '=a.text')] };
-  const run = new Run({ main: { steps: [saga(loop, call('ship'))] } }, {}, { hasFormat7: true }).start();
+  const run = new Run({ main: { steps: [saga(loop, call('ship'))] } }).start();
   const texts = Array.from({ length: 20 }, (_, n) => String(n).padEnd(9_000, '.'));
   for (const text of texts) run.answer('a', { text });
   assert.equal(run.snapshot.undoValues.length, 16);
   assert.deepEqual(run.fail('ship', 'NO').undone(), texts.map((text) => `una ${text}`).reverse());
 });
 
-test('a view names a repeated input only if its copies exceed the limit of an instance, as 0.6.0 never allowed', () => {
+test('a view names a repeated input only if its copies exceed the limit of an instance', () => {
   const { calls, first } = looping('=order', { runCount: 1, textLength: 1_000_000 });
   const lastOf = (count) => {
-    const { scopes } = first.snapshot;
+    const [part] = first.snapshot.parts;
+    const { scopes } = part;
     const more = Array.from({ length: count }, (_, n) => ({ ...scopes.at(-1), id: 100 + n }));
-    const snapshot = { ...first.snapshot, scopes: [...scopes, ...more] };
+    const snapshot = { ...first.snapshot, parts: [{ ...part, scopes: [...scopes, ...more] }] };
     const last = snapshotView(
       snapshot,
       (...ids) => calls.get(...ids),

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { inbound, START_MS } from '../../../../engine/core/instance.ts';
 import { migration, NEXT_ID } from '../../../../engine/core/migration.ts';
-import { withTinySizes } from '../../../../support/tiny-storage.ts';
+import { NO_UNDO_PARTS, withTinySizes } from '../../../../support/tiny-storage.ts';
 import { call, Run, saga, undoable } from './package.ts';
 
 const loop = (...steps) => ({ 'for-each': 'item', id: 'items', in: '=list', steps });
@@ -76,9 +76,9 @@ function stimuliOf({ allWaits, snapshot }) {
   ];
 }
 
-function told(run, choice) {
+function told(run, choice, sizes = {}) {
   const stimuli = stimuliOf(run);
-  const outcome = withTinySizes(() => run.apply(stimuli[choice % stimuli.length]));
+  const outcome = withTinySizes(() => run.apply(stimuli[choice % stimuli.length]), sizes);
   if (outcome.kind === 'refused') return outcome.code;
   const textOf = (effect) => JSON.stringify(effect, (key, value) => (key === 'partId' ? undefined : value));
   return outcome.effects.map(textOf).map(withoutPart).sort();
@@ -88,18 +88,16 @@ for (const [name, flowsOf] of Object.entries(SAGAS))
   test(`parts change no effect of ${name}`, () => {
     let isBusy = true;
     const requestOf = () => ({ busyUntilMs: isBusy ? START_MS + 30_000 : null, isInDoubt: true });
-    const packages = [false, true].map(
-      (hasFormat6) => new Run(flowsOf('=a.id'), { [NEXT_ID]: flowsOf('=a.more') }, { hasFormat6, requestOf }),
-    );
+    const run = new Run(flowsOf('=a.id'), { [NEXT_ID]: flowsOf('=a.more') }, { requestOf });
     fc.assert(
       fc.property(fc.array(fc.noBias(fc.nat()), { minLength: 20, maxLength: 20 }), (choices) => {
-        const [whole, parted] = packages.map((each) =>
-          withTinySizes(() => each.another().start({ variables: { list: [1, 2, 3] } })),
+        const [whole, parted] = [NO_UNDO_PARTS, {}].map((sizes) =>
+          withTinySizes(() => run.another().start({ variables: { list: [1, 2, 3] } }), sizes),
         );
         assert.deepEqual([whole.snapshot.parts, parted.snapshot.parts.length], [undefined, 3]);
         for (const choice of choices) {
           isBusy = choice % 97 < 60;
-          assert.deepEqual(told(parted, choice), told(whole, choice));
+          assert.deepEqual(told(parted, choice), told(whole, choice, NO_UNDO_PARTS));
         }
       }),
       { numRuns: 15, endOnFailure: true },

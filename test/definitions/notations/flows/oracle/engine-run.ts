@@ -181,8 +181,6 @@ export class EngineRun {
 
   #attempt(stimulus, stored = this.#stored, others = {}) {
     const context = {
-      hasFormat5: true,
-      hasFormat6: true,
       instanceId: INSTANCE_ID,
       deploymentId: this.#deploymentId,
       nowMs: START_MS,
