@@ -123,9 +123,7 @@ export async function readOutlines(
       const diagram = (await get(
         `${path}/processes/${encodeURIComponent(place[1])}/diagram`,
       )) as Diagram | null;
-      // An engine before release 0.7.0 has no words for its elements.
-      if (diagram?.elements.every((element) => 'label' in element) === true)
-        outlines.set(outlineKey(place), new Outline(diagram));
+      if (diagram !== null) outlines.set(outlineKey(place), new Outline(diagram));
     };
     await Promise.all(
       places.filter(([id, processId]) => id === deploymentId && deployedIds.has(processId)).map(read),

@@ -171,10 +171,7 @@ function endWithResult(held: Case, completed: Extract<Outcome, { kind: 'complete
   // The worker's clock may run ahead, and the call's timer may be late. Half-done work would then complete the call.
   if (completed.hasTimedOut === true && task.policy.isInterrupted !== true)
     return { kind: 'refused', error: taskRefusal('TIMEOUT_PENDING', task.id) };
-  return endWithOutcome(
-    held,
-    provesStopUnseen(held, completed) ? { ...completed, hasSeenStop: false } : completed,
-  );
+  return endWithOutcome(held, completed);
 }
 
 function endWithFailure(held: Case, failure: Failed): Decision {
@@ -211,18 +208,6 @@ function variablesOf({ task, rules }: Case, failure: Failed, json: Uint8Array): 
 function isReport(action: Ending | Repair): action is Report {
   const { kind } = action;
   return kind === 'completed' || kind === 'failed' || kind === 'bpmnError' || kind === 'callFailed';
-}
-
-/**
- * The SDKs before 0.5.0 do not say whether a handler has seen the stop, and are known by the form of their completion ids. If it
- * has, 0.4.0 reports a missing result as a failure, and earlier ones report nothing for a task without a contract.
- */
-function provesStopUnseen(
-  { task, call }: Case,
-  { result, hasSeenStop }: Extract<Outcome, { kind: 'completed' }>,
-): boolean {
-  if (task.policy.wasToldToStop !== true || hasSeenStop === true) return false;
-  return result === null && task.terms === null && call.completionId === `${task.id}-${task.generation}`;
 }
 
 function endWithOutcome(held: Case, outcome: Outcome): Decision {

@@ -153,7 +153,7 @@ export function taskRefusal(refusal: TaskRefusal, taskId: string, reason?: GoneR
   return new EngineError(code, sentence(taskId), { attributes });
 }
 
-/** The code is not `SUTRA.TENANT.REMOVED`, because Camunda's clients and older SDKs would not stop the work at its status. */
+/** The code is not `SUTRA.TENANT.REMOVED`, because Camunda's clients would not stop the work at its status. */
 export function taskOfRemovedTenant(taskId: string, tenant: string): EngineError {
   return new EngineError(
     REFUSALS.WITHDRAWN.code,
