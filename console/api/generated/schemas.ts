@@ -337,7 +337,6 @@ export type Hold = {
       keyExpiresAt: string | null;
     }>;
   };
-  warnings?: ReadonlyArray<string>;
 };
 
 export type Incident = {
