@@ -70,7 +70,12 @@ async function install(endedCount: number): Promise<OwnPostgres> {
     await deployShop(engine, tenant);
     await order(engine, tenant);
   }
-  const worker = new Worker({ baseUrl: engine.url, auth: ADMIN_KEY, channels: { check: () => ({}) } });
+  const worker = new Worker({
+    baseUrl: engine.url,
+    auth: ADMIN_KEY,
+    transport: 'poll',
+    channels: { check: () => ({}) },
+  });
   await worker.start();
   await until(server, 'NOT EXISTS (SELECT FROM instance WHERE ended_at IS NULL)');
   await worker.stop();

@@ -133,7 +133,7 @@ interface GoneOptions extends ErrorOptions {
 /** The lock ran out, was released, or somebody else has it. */
 export class LockLostError extends Error {
   override readonly name = 'LockLostError';
-  readonly why?: WhyGone;
+  readonly why: WhyGone;
 
   constructor(message?: string, options?: GoneOptions) {
     super(message, options);
@@ -144,7 +144,7 @@ export class LockLostError extends Error {
 /** Nobody waits for the task any more: its instance ended, timed out, was cancelled or moved on. Undo what you can, and then throw. */
 export class WithdrawnError extends Error {
   override readonly name = 'WithdrawnError';
-  readonly why?: WhyGone;
+  readonly why: WhyGone;
 
   constructor(message?: string, options?: GoneOptions) {
     super(message, options);

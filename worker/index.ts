@@ -1,19 +1,9 @@
 /** `sutra-engine/worker`: a worker for Sutra's tasks, and a client that makes them. They run on Node, Deno and Bun, and depend on nothing. */
-export { createClient, createWorker, type CreateClientOptions, type CreateWorkerOptions } from './create.ts';
+export { createClient, createWorker } from './create.ts';
 export { Worker, type WorkerEvents } from './worker.ts';
-export {
-  Client,
-  type ClientConstructor,
-  type ClientFor,
-  type FollowingClient,
-  type InputCheckingClient,
-  // The declarations of a program that exports its client must name this type.
-  type LaterMethods,
-  type PackageClient,
-  type ReplyMethods,
-  type TypedClient,
-} from './client/typed-client.ts';
-export type { CheckedHandlers, Handlers, PackageTypes, TypedHandler } from './package-types.ts';
+export { Client } from './client/client.ts';
+export type { ClientFor } from './client/typed-client.ts';
+export type { CheckedHandlers, PackageTypes } from './package-types.ts';
 export type {
   CallOptions,
   CancelOptions,
@@ -71,14 +61,15 @@ export {
   type ScheduleRunOptions,
 } from './client/schedule-commands.ts';
 export type { FollowOptions, StreamEvent } from './client/event-types.ts';
-export type { ChannelOptions, ClientOptions, WorkerOptions } from './options.ts';
+export type { ClientOptions } from './options/client-options.ts';
+export type { ChannelOptions, WorkerOptions } from './options/worker-options.ts';
 export type { AccessToken, Auth, ClientCredentials, TokenFunction } from './http/auth.ts';
 export type { Query, QueryHandler } from './queries.ts';
 export type { SlotReadiness, WorkerReadiness } from './stream/stream.ts';
 export type { OpenWebSocket, StreamSocket } from './stream/web-socket.ts';
 export type { Receipt } from './attempt/run-end.ts';
 export type { WorkerHealth, WorkerState } from './health.ts';
-export type { ChannelHandler, Handler, HandlerContext, Task, TaskContext, WorkerHandler } from './task.ts';
+export type { HandlerContext, Task, WorkerHandler } from './task.ts';
 export { replaceUnstorable } from './storable.ts';
 export { TaskResult } from './http/body.ts';
 export {
@@ -106,5 +97,5 @@ export type { TlsOptions } from './http/any-port.ts';
 export type { HeaderSource } from './http/http-call.ts';
 export type { StandardSchemaV1 } from './standard-schema.ts';
 export { stopOnSignals, type SignalSource, type StopOptions, type Stoppable } from './node.ts';
-export type { AnyTransaction, SqlTransaction } from './client/sql-libraries.ts';
+export type { AnyTransaction } from './client/sql-libraries.ts';
 export type { TransactionClient, TransactionOptions } from './client/transaction-client.ts';

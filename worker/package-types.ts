@@ -1,8 +1,8 @@
 /** Checks a program against the types that `sutra types` writes. Nothing here exists at run time. */
 import type { BpmnError } from './errors.ts';
 import type { TaskResult } from './http/body.ts';
-import type { ChannelOptions, WorkerOptions } from './options.ts';
-import type { HandlerContext, Task, TaskContext } from './task.ts';
+import type { ChannelOptions, WorkerOptions } from './options/worker-options.ts';
+import type { HandlerContext, Task } from './task.ts';
 
 /** The shape of a generated `Types`. An intersection adds another package, or the channels of jobs. */
 export interface PackageTypes {
@@ -17,23 +17,15 @@ export interface PackageTypes {
   /** The variables of the processes that can be started by their id. */
   readonly starts: object;
   /** For the id of each user task, this has the variables that complete it. */
-  readonly userTasks?: object;
+  readonly userTasks: object;
   /** Its keys are the names of the signals that the package catches. */
-  readonly signals?: object;
+  readonly signals: object;
 }
 
 export type InputOf<Channel> = Channel extends { readonly input: infer Input } ? Input : never;
 export type ResultOf<Channel> = Channel extends { readonly result: infer Result } ? Result : never;
 
-/** @deprecated Use `CheckedHandlers<Types>['name']`, or `WorkerHandler` without generated types. */
-export type TypedHandler<Input, Result> = (
-  task: Task<Input>,
-  context: TaskContext,
-) => Result | TaskResult | Promise<Result | TaskResult>;
-
-export interface TypedChannelOptions<Input, Result> extends Omit<ChannelOptions<Input>, 'handler'> {
-  readonly handler: TypedHandler<Input, Result>;
-}
+type Returned<Channel> = ResultOf<Channel> | TaskResult;
 
 /** The handler gets a `BpmnError` that takes only the `errors` of its channel, or any code if that declares none. */
 type CheckedHandler<Channel> = (
@@ -45,21 +37,14 @@ type CheckedHandler<Channel> = (
       message?: string,
     ) => BpmnError;
   },
-) => ReturnType<TypedHandler<InputOf<Channel>, ResultOf<Channel>>>;
+) => Returned<Channel> | Promise<Returned<Channel>>;
 
 type HandlerOf<Channel> =
   | CheckedHandler<Channel>
   | (Omit<ChannelOptions<InputOf<Channel>>, 'handler'> & { readonly handler: CheckedHandler<Channel> });
 
-/** @deprecated Use `CheckedHandlers`. This type stays because programs call its handlers with a plain `TaskContext`. */
-export type Handlers<Types extends PackageTypes> = {
-  readonly [Name in keyof Types['tasks']]?:
-    | TypedHandler<InputOf<Types['tasks'][Name]>, ResultOf<Types['tasks'][Name]>>
-    | TypedChannelOptions<InputOf<Types['tasks'][Name]>, ResultOf<Types['tasks'][Name]>>;
-};
-
 /**
- * Handlers for some or all of the channels. Each one's context has `publish` and the `BpmnError` of its channel. Use
+ * Handlers for some or all of the channels. Each one's context has the `BpmnError` of its channel. Use
  * `Required<CheckedHandlers<Types>>` to demand all.
  */
 export type CheckedHandlers<Types extends PackageTypes> = {

@@ -1,7 +1,7 @@
 /** Registers a worker under a release before its first fetch, and ends the registration after its last task. */
 import { callErrorOf } from './attempt/refusals.ts';
 import type { EngineClient } from './http/engine-client.ts';
-import type { Settings } from './options.ts';
+import type { Settings } from './options/worker-options.ts';
 import type { PollOutcome } from './polling/poll-loop.ts';
 
 export class Registration {

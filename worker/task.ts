@@ -36,7 +36,8 @@ export interface Task<Body = unknown> {
   readonly undoable?: true;
 }
 
-export interface TaskContext {
+/** The context that a worker gives to its handlers. */
+export interface HandlerContext {
   /**
    * Aborted when the work is of no use any more; its `reason` is a `LockLostError`, `WithdrawnError`, `DeadlineError` or
    * `DrainError`. Pass it on to what the handler waits for.
@@ -61,12 +62,6 @@ export interface TaskContext {
    * @throws CallError when the engine denies it, or does not answer before the lock ends.
    */
   credential(slot: string): Promise<string>;
-  /** A worker always sets this; a test that calls the handler itself need not. See `HandlerContext`. */
-  readonly publish?: (value: unknown) => Promise<void>;
-}
-
-/** The context that a worker gives to its handlers. */
-export interface HandlerContext extends TaskContext {
   /**
    * Adds a JSON value of at most 64 KiB to the events of the instance or job. Values are sent in order, several in one call, and all
    * before the attempt's outcome. The promise resolves when there is room for more, and need not be awaited. It rejects for a value
@@ -81,29 +76,14 @@ export interface HandlerContext extends TaskContext {
  */
 export type WorkerHandler<Body = unknown> = (task: Task<Body>, context: HandlerContext) => unknown;
 
-/** @deprecated Use `WorkerHandler`, whose context always has `publish`. */
-export type Handler<Body = unknown> = (task: Task<Body>, context: TaskContext) => unknown;
-
-/**
- * The handler in a worker's options. It is written as a `WorkerHandler`, and can be wrapped or called as a `Handler`.
- *
- * Programs of 0.4.0 call it with a context that lacks `publish`, and those of 0.5.0 use `publish` without a check. So never give `IsInside`:
- * the handler's body sees its constraint, and a caller gets its default, with which either context fits.
- */
-// oxlint-disable-next-line typescript/no-explicit-any -- only `any` takes both branches
-export type ChannelHandler<Body = unknown> = <IsInside extends true = any>(
-  task: Task<Body>,
-  context: IsInside extends true ? HandlerContext : TaskContext,
-) => unknown;
-
 /** A task with the proof of its lock, which no handler sees. */
 export interface LockedTask {
   readonly task: Task;
   readonly lockToken: string;
   /** The time is in milliseconds since the epoch, by the database's clock. */
   readonly lockExpiresAtMs: number;
-  /** The lock's beginning by the same clock. It is null with an engine before 0.6.0. */
-  readonly lockedAtMs: number | null;
+  /** The lock's beginning by the same clock. */
+  readonly lockedAtMs: number;
 }
 
 /** These fields are enough to unlock a task that the worker cannot otherwise read. */
@@ -115,14 +95,19 @@ export interface LockReference {
 /** Returns null if the value lacks a field that handlers rely on. */
 export function readTask(value: unknown): LockedTask | null {
   if (!isObject(value)) return null;
-  const { id, channel, lockToken, lockExpiresAt, headers = {}, attempts, retries, deadline } = value;
+  const { id, channel, lockToken, lockedAt, lockExpiresAt, headers, attempts, retries, priority, deadline } =
+    value;
+  const lockedAtMs = Date.parse(stringOrEmpty(lockedAt));
   const lockExpiresAtMs = Date.parse(stringOrEmpty(lockExpiresAt));
   const isWhole =
     stringOrEmpty(id) !== '' &&
     stringOrEmpty(channel) !== '' &&
     stringOrEmpty(lockToken) !== '' &&
-    isObject(headers);
-  if (!isWhole || typeof attempts !== 'number' || !Number.isFinite(lockExpiresAtMs)) return null;
+    isObject(headers) &&
+    typeof attempts === 'number' &&
+    typeof retries === 'number' &&
+    typeof priority === 'number';
+  if (!isWhole || !Number.isFinite(lockedAtMs) || !Number.isFinite(lockExpiresAtMs)) return null;
   const body = readBody(value);
   if (body === null) return null;
   const task: Task = {
@@ -140,13 +125,12 @@ export function readTask(value: unknown): LockedTask | null {
     contentType: stringOrEmpty(value['contentType']),
     body: body.value,
     attempts,
-    retries: typeof retries === 'number' ? retries : 0,
-    priority: typeof value['priority'] === 'number' ? value['priority'] : 0,
+    retries,
+    priority,
     createdAt: stringOrEmpty(value['createdAt']),
     deadline: typeof deadline === 'string' ? deadline : null,
     ...contractOf(value),
   };
-  const lockedAtMs = Date.parse(stringOrEmpty(value['lockedAt'])) || null;
   return { task, lockToken: stringOrEmpty(lockToken), lockExpiresAtMs, lockedAtMs };
 }
 

@@ -11,3 +11,9 @@ export function warnOnce(log: (line: string) => void, line: string): void {
   written.add(line);
   log(line);
 }
+
+export function logToConsole(line: string): void {
+  // Logging is on by default, because a worker that fails silently would look healthy.
+  // oxlint-disable-next-line no-console
+  console.error(`sutra worker: ${line}`);
+}

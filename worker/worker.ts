@@ -9,7 +9,7 @@
  * - `stop` always resolves, within the drain time, the graces and one call's time; then no timer and no call is left.
  */
 import { failureLine } from './attempt/failure-line.ts';
-import { callAnyEngine, callErrorOf, lossOf } from './attempt/refusals.ts';
+import { callErrorOf, lossOf } from './attempt/refusals.ts';
 import type { Receipt, RunEnd } from './attempt/run-end.ts';
 import { TaskRun } from './attempt/task-run.ts';
 import { Emitter, type Listener } from './emitter.ts';
@@ -18,9 +18,10 @@ import { HealthRecord, type WorkerHealth, type WorkerState } from './health.ts';
 import { Authorizer } from './http/auth.ts';
 import { EngineClient, REVOKED } from './http/engine-client.ts';
 import { HttpCaller } from './http/http-call.ts';
+import { hasUpgradeAdvice } from './http/older-engine.ts';
 import { ignoredOptions } from './ignored-options.ts';
 import { stopOnSignals } from './node.ts';
-import { readOptions, type Settings, type WorkerOptions } from './options.ts';
+import { readOptions, type Settings, type WorkerOptions } from './options/worker-options.ts';
 import type { TypedWorkerOptions } from './package-types.ts';
 import { TaskFetcher } from './polling/fetch-tasks.ts';
 import type { FetchedTask } from './polling/fetched-task.ts';
@@ -109,6 +110,8 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
   readonly #queries = new Set<Promise<void>>();
   /** Only `stop` waits for these calls. */
   readonly #givingBack = new Set<Promise<unknown>>();
+  /** Advice is logged once, although its cause comes back with every task or fetch. */
+  readonly #advised = new Set<string>();
   #loop: PollLoop | null = null;
   #loopEnd: Promise<void> = Promise.resolve();
   #state: 'new' | 'running' | 'draining' | 'stopped' = 'new';
@@ -135,6 +138,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
       workerId,
       parseJson,
       onRevoked: (reply) => this.#onRevoked(callErrorOf(reply)),
+      onOlderEngine: (message) => this.#advise(message),
     });
     this.#registration = new Registration(settings, this.#client);
     this.#events = new Emitter((line) => this.#log(line));
@@ -315,7 +319,9 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
       backoff: { maxMs: maxBackoffMs, now: monotonicNow, random: Math.random },
       onPolled: () => this.#health.polled(),
       onFailed: (failure) => {
-        if (failure.failures === 1) this.#log(`a fetch failed and is tried again: ${failure.error.message}`);
+        const line = `a fetch failed and is tried again: ${failure.error.message}`;
+        if (hasUpgradeAdvice(line)) this.#advise(line);
+        else if (failure.failures === 1) this.#log(line);
         this.#health.failed(failure.error);
         this.#events.emit('poll-failed', failure);
       },
@@ -434,6 +440,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
       ...fetched,
     });
     this.#slots.take(run);
+    this.#adviseToPoll(task);
     this.#events.emit('task', { task });
     void run
       .run()
@@ -462,7 +469,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
     const fields = isTransferBroken ? { transferBroken: true } : {};
     const bounds = { timeoutMs: this.#settings.callTimeoutMs };
     for (const { id: taskId, lockToken } of locks)
-      this.#await(callAnyEngine(this.#client, { call: 'unlock', taskId, lockToken, fields }, bounds));
+      this.#await(this.#client.about({ call: 'unlock', taskId, lockToken, fields })(bounds));
   }
 
   #await(call: Promise<unknown>): void {
@@ -531,6 +538,21 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
     } finally {
       ending.abort();
     }
+  }
+
+  /** Only a task tells the worker about its channel's `effect`, so the advice cannot come before the first one. */
+  #adviseToPoll({ channel, effect }: Task): void {
+    if (effect !== 'once' || this.#stream === null || this.#settings.isTransportAsked) return;
+    this.#advise(
+      `the tasks of ${channel} have effect: once, so each one that runs while a stream breaks raises an incident; ` +
+        "give their worker transport: 'poll', or name another transport to accept that",
+    );
+  }
+
+  #advise(line: string): void {
+    if (this.#advised.has(line)) return;
+    this.#advised.add(line);
+    this.#log(line);
   }
 
   #warnOnce(warning: string): void {

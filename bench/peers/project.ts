@@ -2,7 +2,6 @@
 import { cp, readFile, writeFile } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import { parse, stringify } from 'yaml';
-import { withClientDefaults, withWorkerDefaults } from '../../worker/create.ts';
 import { temporaryFolder } from '../harness/cleanup.ts';
 import { deploy, root, type EngineProcess, type Environment } from '../harness/engine-process.ts';
 import { CALL_COUNT } from './unit.ts';
@@ -56,7 +55,7 @@ export async function deployProject(engine: EngineProcess, checkout?: string): P
 }
 
 /**
- * Returns the options that reach the constructor of the template's client or worker, except its address, place and handlers.
+ * Returns the options that the template gives its client or worker, except its address, place and handlers.
  * @throws Error unless the template's own options are literals
  */
 export async function projectOptions(file: 'client' | 'worker', checkout = root): Promise<object> {
@@ -67,10 +66,5 @@ export async function projectOptions(file: 'client' | 'worker', checkout = root)
     .filter((line) => line !== '' && !/^ *(?:baseUrl:|channels:|\.\.\.place,|\/\/)/.test(line));
   const unknown = lines.find((line) => !/^ *\w+: (?:'[^']*'|true|false|\d+),$/.test(line));
   if (unknown !== undefined) throw new Error(`cannot read the option "${unknown}" of the ${file}'s template`);
-  const own = parse(`{${lines.join('')}}`) as object;
-  // Up to release 0.6.0, the templates call the constructors themselves.
-  if (/new \w+<Types>/.test(text)) return own;
-  const withDefaults = file === 'client' ? withClientDefaults : withWorkerDefaults;
-  const { baseUrl: _, ...complete } = withDefaults(own, () => undefined);
-  return complete;
+  return parse(`{${lines.join('')}}`) as object;
 }

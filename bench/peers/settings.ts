@@ -59,12 +59,11 @@ const table: Readonly<Record<string, (workers: number) => Settings>> = {
   }),
 
   /**
-   * One `Client` and one `Worker`, with the options of a new project unless `hasOptions` is off. The worker has as many slots as
+   * One `Client` and one `Worker`, with the options of a new project. The worker has as many slots as
    * Restate has calls under way; a `concurrency` of 0 keeps the template's.
    */
   'sutra-sdk': (workers) => ({
     checkout: root,
-    hasOptions: true,
     workerCount: 1,
     processes: 1,
     senders: SENDERS,
@@ -77,7 +76,6 @@ const table: Readonly<Record<string, (workers: number) => Settings>> = {
   /** The same client and worker, for jobs without a process. They are added by `enqueue`, or with `batchSends` by `enqueueMany`. */
   'sutra-jobs': (workers) => ({
     checkout: root,
-    hasOptions: true,
     workerCount: 1,
     processes: 1,
     senders: SENDERS,

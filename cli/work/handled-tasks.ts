@@ -8,7 +8,7 @@ import {
   RetryableError,
   TaskResult,
   type Task,
-  type TaskContext,
+  type HandlerContext,
 } from '../../worker/index.ts';
 import type { Outcome } from './outcome.ts';
 import type { RunTask } from './run-task.ts';
@@ -32,7 +32,7 @@ export class HandledTasks {
     return this.#unfinishedCount;
   }
 
-  readonly handler = (task: Task, context: TaskContext): Promise<TaskResult | undefined> => {
+  readonly handler = (task: Task, context: HandlerContext): Promise<TaskResult | undefined> => {
     const handled = this.#handle(task, context);
     const ended: Promise<unknown> = handled.then(
       () => this.#running.delete(ended),
@@ -47,7 +47,7 @@ export class HandledTasks {
     while (this.#running.size > 0) await Promise.all(this.#running);
   }
 
-  async #handle(task: Task, context: TaskContext): Promise<TaskResult | undefined> {
+  async #handle(task: Task, context: HandlerContext): Promise<TaskResult | undefined> {
     const { signal } = context;
     const progress = (value: unknown): Promise<unknown> => context.progress(value);
     const outcome = await this.#runTask(inputOf(task), { signal, progress });

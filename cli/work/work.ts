@@ -96,11 +96,18 @@ function workerOf(options: WorkOptions, { handler }: HandledTasks): Worker {
     // The SDK must not unlock a task while the task's program may still be running.
     abortGrace: formatDuration(options.stopMs + STOP_MARGIN_MS),
     headers: options.headers,
+    // The command has chosen its credential, and names no tenant or module. The SDK would take them from the environment.
+    auth,
+    tenant: null,
+    module: null,
+    // Only this `fetch` has the command's certificate and proxy, and a stream would bypass it.
     fetch: engineFetch(),
+    transport: 'poll',
     parseJson: parseWithBodyBytes,
     log: options.note,
+    // The listeners above report each failure, with its secrets redacted.
+    logFailures: false,
     channels: Object.fromEntries(channels.map((channel) => [channel, handler])),
-    ...(auth === null ? {} : { auth }),
     ...(workerId === null ? {} : { workerId }),
     ...(release === null ? {} : { release }),
     ...(lockDuration === null ? {} : { lockDuration }),

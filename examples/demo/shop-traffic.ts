@@ -25,6 +25,8 @@ function shopWorker(baseUrl: string, booked: string[]): Worker {
   const orderIdOf = (body: unknown): string => (body as { orderId: string }).orderId;
   return createWorker({
     baseUrl,
+    // A key in the environment belongs to another engine than the demo's.
+    auth: null,
     workerId: 'shop-worker-1',
     concurrency: 10,
     // The failures are intended, and the console shows them.

@@ -9,16 +9,7 @@ import { findingCodes } from '../../definitions/package/report/finding-codes.ts'
 import { formatFindings } from '../../definitions/package/report/format.ts';
 import { DEFAULT_START } from '../../definitions/package/scenarios/read-scenario.ts';
 import { openScratchDatabase } from '../../engine/store/embedded/scratch-database.ts';
-import type {
-  CheckedHandlers,
-  Client,
-  ClientFor,
-  FollowingClient,
-  Handlers,
-  InputCheckingClient,
-  PackageTypes,
-  WorkerOptions,
-} from '../../worker/index.ts';
+import type { CheckedHandlers, Client, ClientFor, PackageTypes, WorkerOptions } from '../../worker/index.ts';
 import { explore } from './explore.ts';
 import { RunningTestEngine } from './running-test-engine.ts';
 import type { TaskOrder } from './task-order.ts';
@@ -47,10 +38,6 @@ const FIXED_ENV = {
   SUTRA_ADMIN_OPEN: 'true',
 };
 
-/** This cannot be a constraint of one overload, because `typeof createTestEngine<Types>` must meet the constraints of all. */
-type WithMember<Types, Name extends string> =
-  Types extends Readonly<Record<Name, infer Member>> ? (object extends Member ? never : unknown) : never;
-
 /**
  * Starts an engine on an empty database in memory, and deploys the packages. Call `stop` when the test is over.
  * @throws TypeError for a wrong option; EngineError when a package is refused, with its files and lines
@@ -59,23 +46,10 @@ export function createTestEngine<Bodies extends object = Readonly<Record<string,
   options: TestEngineOptions<WorkerOptions<Bodies>['channels']> &
     (Bodies extends PackageTypes ? never : unknown),
 ): Promise<TestEngine<Client> & RaceControls<Client>>;
-/** This form serves the types of a package whose replies have schemas. It does not match without a type argument. */
-export function createTestEngine<Types extends PackageTypes>(
-  options: TestEngineOptions<CheckedHandlers<Types>> & WithMember<Types, 'replies'>,
-): Promise<TestEngine<ClientFor<Types>> & RaceControls<ClientFor<Types>>>;
-/** This form serves the types of a package in which a process has a required input. It does not match without a type argument. */
-export function createTestEngine<Types extends PackageTypes>(
-  options: TestEngineOptions<CheckedHandlers<Types>> & WithMember<Types, 'requiredInputs'>,
-): Promise<TestEngine<InputCheckingClient<Types>> & RaceControls<InputCheckingClient<Types>>>;
 /** Starts a test engine whose handlers and client are checked against the types that `sutra types` writes. */
 export function createTestEngine<Types extends PackageTypes>(
   options: TestEngineOptions<CheckedHandlers<Types>>,
-): Promise<TestEngine<FollowingClient<Types>> & RaceControls<FollowingClient<Types>>>;
-/** This form serves code that is generic in `Types`. */
-export function createTestEngine<Types extends PackageTypes>(
-  // oxlint-disable-next-line typescript/unified-signatures -- a union would leave the parameters of handlers without types
-  options: TestEngineOptions<Handlers<Types>>,
-): Promise<TestEngine<FollowingClient<Types>> & RaceControls<FollowingClient<Types>>>;
+): Promise<TestEngine<ClientFor<Types>> & RaceControls<ClientFor<Types>>>;
 export function createTestEngine(options: TestEngineOptions<object>): Promise<TestEngine<unknown>> {
   return startEngine(options, null);
 }

@@ -6,13 +6,8 @@ import { TaskRun } from '../../worker/attempt/task-run.ts';
 import { CallError, DrainError } from '../../worker/errors.ts';
 import { EngineClient } from '../../worker/http/engine-client.ts';
 import { HttpCaller } from '../../worker/http/http-call.ts';
-import type { ChannelSettings, Settings } from '../../worker/options.ts';
-import {
-  readTask,
-  type Handler,
-  type LockedTask as WorkerTask,
-  type WorkerHandler,
-} from '../../worker/task.ts';
+import type { ChannelSettings, Settings } from '../../worker/options/worker-options.ts';
+import { readTask, type LockedTask as WorkerTask, type WorkerHandler } from '../../worker/task.ts';
 import { monotonicNow } from '../../worker/timing.ts';
 import { encodeTask } from '../api/rest/tasks/task-json.ts';
 import { WORKER_ID } from '../simulator/virtual-clock.ts';
@@ -59,7 +54,7 @@ export class HandlerRunner {
   }
 
   /** Resolves when the engine has the outcome, or at `stop`. `instead` takes the place of the channel's handler. */
-  run(task: LockedTask, onGone: OnGone, instead?: Handler): Promise<void> {
+  run(task: LockedTask, onGone: OnGone, instead?: WorkerHandler): Promise<void> {
     const settings = this.#settings;
     const locked = this.read(task);
     const channel = instead ? { handler: instead, schema: null } : settings.channels.get(task.channel);

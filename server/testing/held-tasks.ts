@@ -1,12 +1,12 @@
 /** Keeps tasks locked without running them, so that a test can end them in an order of its own. */
 import type { LockedTask } from '../../channels/pull/dispatch/claim-plan.ts';
-import type { Handler, Task } from '../../worker/task.ts';
+import type { Task, WorkerHandler } from '../../worker/task.ts';
 import type { HeldTask } from './test-engine.ts';
 
 /** These end an attempt, and leave the work that follows from it to the caller. */
 export interface AttemptEnds {
   /** Reports the outcome of the task's own handler, or that of `instead`. */
-  run(task: LockedTask, instead?: Handler): Promise<void>;
+  run(task: LockedTask, instead?: WorkerHandler): Promise<void>;
   /** Lets the lock run out. With `isAfterWork` the handler runs too, and its outcome reaches nobody. */
   loseLock(task: LockedTask, isAfterWork: boolean): Promise<void>;
   /** Returns the task as a handler gets it. */

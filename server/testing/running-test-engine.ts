@@ -16,8 +16,8 @@ import { ClientCaller, type ClientCall } from '../../worker/client/client-caller
 import { fetchAnyPort } from '../../worker/http/any-port.ts';
 import { isJsonType } from '../../worker/http/body.ts';
 import { Client, WaitTimeoutError, type FollowOptions, type WaitOptions } from '../../worker/index.ts';
-import { readOptions } from '../../worker/options.ts';
-import type { Handler } from '../../worker/task.ts';
+import { readOptions } from '../../worker/options/worker-options.ts';
+import type { WorkerHandler } from '../../worker/task.ts';
 import type { HttpServer } from '../api/http/http-server.ts';
 import { createHttpServer } from '../create-http-server.ts';
 import { abortIfGone } from '../registered-worker.ts';
@@ -114,14 +114,29 @@ export class RunningTestEngine implements TestEngine<Client>, RaceControls<Clien
     const { handlers = {}, credentials = {}, classify, parseJson, stringify } = this.#options;
     await this.#engine.start(atMs);
     const url = `http://127.0.0.1:${String(await this.#server.start())}`;
-    const connection = { baseUrl: url, ...(parseJson && { parseJson }), ...(stringify && { stringify }) };
-    // Calls are not retried, because the engine is in this process and would fail in the same way again.
-    const ofClient = { ...connection, retryFor: 'PT0S', callTimeout: 'PT1H', fetch: this.#signingFetch() };
-    const { tenant, module } = this.#options;
-    const place = { ...(tenant !== undefined && { tenant }), ...(module !== undefined && { module }) };
+    // A test must not depend on the environment, from which the SDK would take each option that is null here.
+    const connection = {
+      baseUrl: url,
+      auth: null,
+      proxy: null,
+      tenant: null,
+      module: null,
+      ...(parseJson && { parseJson }),
+      ...(stringify && { stringify }),
+    };
+    const ofClient = {
+      ...connection,
+      // Calls are not retried, because the engine is in this process and would fail in the same way again.
+      retryFor: 'PT0S',
+      callTimeout: 'PT1H',
+      // A message is signed for its channel, which needs a request of its own.
+      batchSends: false,
+      fetch: this.#signingFetch(),
+    };
+    const { tenant = null, module = null } = this.#options;
     this.#connected = {
       url,
-      client: this.#resting(new Client({ ...ofClient, ...place })),
+      client: this.#resting(new Client({ ...ofClient, tenant, module })),
       caller: new ClientCaller(ofClient),
     };
     // A worker must have a channel, but a test without handlers still reports the tasks that it holds.
@@ -200,7 +215,12 @@ export class RunningTestEngine implements TestEngine<Client>, RaceControls<Clien
       if (!path.startsWith('/'))
         throw new TypeError('request takes a method, and a path such as "/sutra/incidents"');
       const { caller } = this.#connection();
-      const { text } = await caller.call({ method: method as ClientCall['method'], path, body });
+      const { text } = await caller.call({
+        method: method as ClientCall['method'],
+        path,
+        body,
+        isPathGiven: true,
+      });
       return caller.parse(text) as Answer;
     });
 
@@ -222,7 +242,7 @@ export class RunningTestEngine implements TestEngine<Client>, RaceControls<Clien
     return true;
   }
 
-  async #run(task: LockedTask, instead?: Handler): Promise<void> {
+  async #run(task: LockedTask, instead?: WorkerHandler): Promise<void> {
     if (instead !== undefined || !task.channel.startsWith(REGISTERED))
       return this.#running.during(task, (onGone) => this.#runner().run(task, onGone, instead));
     try {

@@ -1,13 +1,8 @@
 /** The types of the test engine. They are public, so this file imports nothing of the engine. */
-import type { ChannelOptions, Handler, Task, WorkerOptions } from '../../worker/index.ts';
+import type { Task, WorkerOptions } from '../../worker/index.ts';
 import type { RegisteredFunction } from '../registered-function.ts';
 
-/** Existing programs call the handlers of a plain `TestEngineOptions` with a `TaskContext`, which may lack `publish`. */
-type PlainHandlers = {
-  readonly [channel: string]: Handler | (Omit<ChannelOptions, 'handler'> & { readonly handler: Handler });
-};
-
-export interface TestEngineOptions<Handlers = PlainHandlers> extends Pick<
+export interface TestEngineOptions<Handlers = WorkerOptions['channels']> extends Pick<
   WorkerOptions,
   'classify' | 'parseJson' | 'stringify'
 > {

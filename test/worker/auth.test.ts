@@ -199,7 +199,7 @@ describe('a worker whose engine listens on a port that browsers block', () => {
       10_080,
       (_request, response) => response.end('{"tasks":[]}'),
       async (baseUrl) => {
-        const worker = new Worker({ baseUrl, channels: { work: done }, log: () => {} });
+        const worker = new Worker({ transport: 'poll', baseUrl, channels: { work: done }, log: () => {} });
         const failed = new Promise((resolve) =>
           worker.on('poll-failed', ({ error }) => resolve(error.message)),
         );

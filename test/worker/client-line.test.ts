@@ -66,12 +66,11 @@ for (const target of anyDatabase()) {
     const started = async () => (await direct.start('review')).instanceId;
     const taskOf = async (instanceId) => (await direct.listUserTasks({ instanceId })).userTasks[0].id;
 
-    /** Loses the first answer, once `meanwhile` has resolved. Without keys, the engine acts as one before 0.6.0. */
-    async function lossy(t, { meanwhile = async () => {}, hasKeys = true } = {}) {
+    /** Loses the first answer, once `meanwhile` has resolved. */
+    async function lossy(t, { meanwhile = async () => {} } = {}) {
       let count = 0;
       const isLost = async () => (count += 1) === 1 && meanwhile().then(() => true);
       const server = createServer((request, response) => {
-        if (!hasKeys) delete request.headers['idempotency-key'];
         passOn(request, response, new URL(engine.url).port, request.url, isLost);
       });
       return { baseUrl: `http://127.0.0.1:${await listen(t, server)}` };
@@ -134,23 +133,10 @@ for (const target of anyDatabase()) {
         assert.equal((await call(await lossy(t), 'sendSignal', 'go')).duplicate, false);
       });
 
-      it(`${name} finds its cancellation on an engine that ignores the key, and names its doubt about a user task`, async (t) => {
-        const instanceId = await started();
-        const older = () => lossy(t, { hasKeys: false });
-        await assert.rejects(call(await older(), 'completeUserTask', await taskOf(instanceId)), {
-          code: 'SUTRA.USER_TASK.NOT_FOUND',
-          attributes: { mayHaveBeenAccepted: true },
-        });
-        assert.deepEqual(await call(await older(), 'cancelInstance', instanceId), {
-          instanceId,
-          status: 'terminated',
-        });
-      });
-
       it(`${name} calls, follows and gets its token through the proxy of the environment`, async (t) => {
         const [proxy, baseUrl, id] = [await forwardProxy(t), await outside(t), await started()];
         const env = { http_proxy: proxy.url, NO_PROXY: `gine.test, 192.0.2.0/24,${OUTSIDE_HOST}:1` };
-        const options = { baseUrl, proxy: 'env', env, ...(name === 'TypeScript' && { transport: 'auto' }) };
+        const options = { baseUrl, env };
         const auth = { tokenUrl: `${baseUrl}/token`, clientId: 'id', clientSecret: 'secret' };
         await call({ ...options, auth }, 'cancelInstance', id);
         assert.equal((await call(options, 'follow', id)).at(-1).type, 'ended');
@@ -169,7 +155,7 @@ for (const target of anyDatabase()) {
         const wrong = url.replace(/ada:.*@/, 'ada:hunter2@');
         for (const [options, expected] of [
           [
-            { env: { HTTPS_PROXY: wrong } },
+            { proxy: null, env: { HTTPS_PROXY: wrong } },
             /HTTPS_PROXY is set, and the option proxy.{2,3}env. would use it/,
           ],
           [

@@ -64,7 +64,7 @@ await worker.stop();`;
         )
       ).key;
       client = new Client({ baseUrl: admin.url, auth });
-      worker = new Worker({ baseUrl: admin.url, auth, channels: handlers });
+      worker = new Worker({ baseUrl: admin.url, auth, channels: handlers, logFailures: false });
       await worker.start();
     });
     after(async () => {
@@ -182,8 +182,9 @@ await worker.stop();`;
 
     it('does nothing twice when answers are lost', async () => {
       const lossy = losingAnswers();
-      assert.equal((await lossy.send('/orders', {})).duplicate, true);
-      assert.equal((await lossy.start('job', { n: 1 })).duplicate, true);
+      assert.equal((await lossy.send('/orders', {})).duplicate, false);
+      assert.equal((await lossy.start('job', { n: 1 }, { businessKey: 'lossy' })).duplicate, false);
+      assert.equal((await admin.get('/sutra/instances?key=lossy')).body.instances.length, 1);
       const job = await lossy.enqueue('nobody@1', {});
       assert.equal((await lossy.getRun(job.runId)).stepCount, 1);
       assert.equal((await admin.get('/sutra/runs?name=nobody@1')).body.runs.length, 1);

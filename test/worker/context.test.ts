@@ -15,7 +15,7 @@ for (const target of anyDatabase()) {
       context = given;
       return finished;
     };
-    const worker = new Worker({ baseUrl: engine.url, channels: { work } });
+    const worker = new Worker({ transport: 'poll', baseUrl: engine.url, channels: { work } });
     t.after(async () => {
       finish({});
       await worker.stop();

@@ -3,8 +3,10 @@ import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { after, before, describe, it } from 'node:test';
-import { withClientDefaults, withWorkerDefaults } from '../../worker/create.ts';
+import { createTestEngine } from '../../server/testing/create-test-engine.ts';
 import { Client, createClient, createWorker, Worker } from '../../worker/index.ts';
+import { readClientOptions } from '../../worker/options/client-options.ts';
+import { readOptions } from '../../worker/options/worker-options.ts';
 import { hasPython, PYTHON_ENV, pythonFile } from '../python/python.ts';
 import { anyDatabase } from '../support/database.ts';
 import { eventually } from '../support/eventually.ts';
@@ -16,59 +18,72 @@ const PROGRAMS = {
   ...(hasPython && { Python: ['python3', pythonFile('created_program.py')] }),
 };
 
-describe('the defaults of createWorker and createClient', () => {
+describe('the defaults of a worker and a client', () => {
   const baseUrl = 'http://engine.invalid';
   const channels = { work: () => null };
   const variables = { ENGINE_URL: baseUrl, ENGINE_API_KEY: 'key\n', ENGINE_TENANT: 't', ENGINE_MODULE: 'm' };
   const read = (name) => variables[name];
+  const ofWorker = (given) => readOptions({ channels, ...given }, read);
 
-  it('are these in every release', () => {
-    const shared = { baseUrl, auth: 'key', proxy: 'env', transport: 'auto' };
-    assert.deepEqual(withWorkerDefaults({}, read), { ...shared, lazyValues: true, logFailures: true });
-    assert.deepEqual(withClientDefaults({ auth: undefined }, read), {
-      ...shared,
-      batchSends: true,
-      exactDuplicates: true,
-      tenant: 't',
-      module: 'm',
-    });
+  it('come from the environment, and choose streams, batches and a log of failures', () => {
+    const { transport, hasLazyValues, logsFailures, release, ...worker } = ofWorker({});
+    assert.deepEqual([worker.baseUrl, worker.auth], [baseUrl, 'key']);
+    assert.deepEqual([transport, hasLazyValues, logsFailures, release], ['auto', true, true, null]);
+    const client = readClientOptions({ auth: undefined, unknown: undefined }, read);
+    assert.deepEqual([client.baseUrl, client.auth], [baseUrl, 'key']);
+    assert.deepEqual([client.place, client.batchesSends], [{ tenant: 't', module: 'm' }, true]);
+    assert.equal(readClientOptions({}, () => undefined).baseUrl, 'http://127.0.0.1:8080');
+  });
+
+  it('are those of the constructors too, and never reach a test engine', async (t) => {
+    const unusable = { ENGINE_API_KEY: 'a\nb', ENGINE_TENANT: ' t', ENGINE_MODULE: ' m' };
+    const earlier = process.env;
+    t.after(() => (process.env = earlier));
+    process.env = { ...earlier, ...unusable };
+    assert.throws(
+      () => new Client({ baseUrl }),
+      /ENGINE_TENANT must.*ENGINE_MODULE must.*ENGINE_API_KEY must/,
+    );
+    assert.throws(() => new Worker({ baseUrl, channels }), { message: /^ENGINE_API_KEY must[^;]*$/ });
+    const engine = await createTestEngine({ handlers: { work: () => 'done' } });
+    t.after(engine.stop);
+    assert.equal(await engine.client.waitForResult(await engine.client.enqueue('work', {})), 'done');
   });
 
   it('yield to each option that excludes one of them', () => {
     const webSocket = () => {};
     for (const [given, expected] of [
-      [{ transport: 'poll' }, { lazyValues: undefined }],
       [{ queries: { ask: () => 1 } }, { transport: 'stream' }],
       [{ stopOnRejection: true }, { transport: 'stream' }],
       [{ stopOnRejection: false }, { transport: 'auto' }],
-      [{ lazyValues: false }, { transport: 'auto', lazyValues: false }],
+      [{ lazyValues: false }, { transport: 'auto', hasLazyValues: false }],
       [{ transport: 'poll', lazyValues: false }, { transport: 'poll' }],
       [{ fetch, lazyValues: false }, { transport: 'poll' }],
-      [{ fetch }, { transport: 'poll', proxy: undefined }],
+      [{ fetch }, { transport: 'poll' }],
       [{ fetch, webSocket }, { transport: 'auto' }],
-      [{ webSocket }, { proxy: undefined }],
-      [{ proxy: null }, { proxy: undefined }],
       [
-        { release: 'r', module: null },
-        { tenant: 't', module: undefined },
+        { auth: null, proxy: null, tenant: null },
+        { auth: null, proxy: null },
       ],
+      [{ release: 'r', module: null }, { release: { release: 'r', tenant: 't' } }],
     ]) {
-      const complete = withWorkerDefaults(given, read);
-      for (const [key, value] of Object.entries(expected)) assert.equal(complete[key], value, key);
+      const settings = ofWorker(given);
+      for (const [key, value] of Object.entries(expected)) assert.deepEqual(settings[key], value, key);
       assert.ok(createWorker({ baseUrl, channels, ...given }) instanceof Worker);
     }
-    for (const given of [{ fetch }, { headers: () => ({}) }])
-      assert.ok(createClient({ baseUrl, ...given }) instanceof Client);
+    assert.equal(readClientOptions({ headers: () => ({}) }, read).batchesSends, false);
+    assert.equal(readClientOptions({ fetch }, read).send, null);
+    assert.ok(createClient({ baseUrl, fetch }) instanceof Client);
   });
 
   it('yield to a credential in a Headers or a Map, and keep its other entries', async () => {
     const sentWith = async (headers, readVariable = read) => {
-      let sent;
-      const record = async (_, request) => {
-        sent = new Headers(request.headers);
-        return Response.json({ schedules: [] });
-      };
-      await new Client(withClientDefaults({ baseUrl, headers, fetch: record }, readVariable)).listSchedules();
+      const settings = readClientOptions({ baseUrl, headers }, readVariable);
+      const own = typeof settings.headers === 'function' ? await settings.headers() : settings.headers;
+      const sent = new Headers({
+        ...own,
+        ...(settings.auth && { authorization: `Bearer ${settings.auth}` }),
+      });
       return [sent.get('authorization'), sent.get('x-trace')];
     };
     for (const Kind of [Headers, Map]) {

@@ -83,6 +83,7 @@ for (const target of anyDatabase()) {
       const worker = new Worker({
         baseUrl: engine.url,
         transport: 'stream',
+        logFailures: false,
         channels: { work: ({ body }) => fail(body) },
         ...options,
       });

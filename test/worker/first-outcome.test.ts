@@ -133,7 +133,7 @@ for (const target of anyDatabase()) {
       const server = createServer((request, response) =>
         passOn(request, response, new URL(engine.url).port, request.url, isLost),
       );
-      return { baseUrl: `http://127.0.0.1:${await listen(t, server)}`, exactDuplicates: true };
+      return { baseUrl: `http://127.0.0.1:${await listen(t, server)}` };
     }
 
     for (const [name, clientOf] of [
@@ -173,12 +173,6 @@ for (const target of anyDatabase()) {
           const results = await call(method, [place, three(() => ({ ...item, idempotencyKey }))]);
           assert.equal(results.filter(({ duplicate }) => !duplicate).length, 1, method);
         }
-      });
-
-      it(`${name} names the option if it reports a doubtful duplicate`, async (t) => {
-        const { call, warnings } = clientOf(t, { baseUrl: (await lossy(t)).baseUrl });
-        assert.equal((await call('send', ['/plain', {}])).duplicate, true);
-        await eventually(() => /the option exact_?duplicates/i.test(warnings.join('\n')), 'the warning');
       });
     }
 

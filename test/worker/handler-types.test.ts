@@ -60,10 +60,9 @@ it('a start without variables compiles only if no input is required', (t) => {
   const flowOf = (optional) => ({ inputs: { amount: { type: 'number', optional } }, steps: [call('a')] });
   const { model } = compilePackage(filesOf({ book: flowOf(false), look: flowOf(true) }));
   const program = `${packageTypes(model)}
-import { Client } from 'sutra-engine/worker';
-export const client = new Client<Types>({ baseUrl, tenant: 't', module: 'm' });
+import { createClient } from 'sutra-engine/worker';
+export const client = createClient<Types>({ baseUrl, tenant: 't', module: 'm' });
 export const engine = await createTestEngine<Types>({ handlers: {} });
-class Own extends Client<Types> {}
 await client.start('look');
 await client.start('book', { amount: 1 }, {});
 // @ts-expect-error
@@ -96,10 +95,9 @@ it('a reply with a schema has its type on the paths whose senders can get it', (
     }),
   );
   const program = `${packageTypes(model)}
-import { Client, createClient } from 'sutra-engine/worker';
+import { createClient } from 'sutra-engine/worker';
 export const client = createClient<Types>({ baseUrl, tenant: 't', module: 'm' });
 export const engine = await createTestEngine<Types>({ handlers: {} });
-class Own extends Client<Types> {}
 const numbers: (number | undefined)[] = [
   (await client.send('/open', {})).reply?.id,
   (await client.send('/note', {})).reply?.total,

@@ -49,7 +49,13 @@ for (const target of anyDatabase()) {
       const stage = await Stage.deploy(engine, { a: null });
       const lines = [];
       const channels = { [stage.channel('a')]: handler };
-      const worker = new Worker({ baseUrl: engine.url, channels, classify, log: (line) => lines.push(line) });
+      const worker = new Worker({
+        logFailures: false,
+        baseUrl: engine.url,
+        channels,
+        classify,
+        log: (line) => lines.push(line),
+      });
       t.after(() => worker.stop());
       await worker.start();
       await engine.ended(await stage.start());

@@ -212,7 +212,7 @@ describe('the options', () => {
   const good = { baseUrl: 'http://127.0.0.1:8080/', channels: { a: handler } };
   const wrong: readonly (readonly [string, Record<string, unknown>])[] = [
     ['baseUrl', { baseUrl: 'nowhere' }],
-    ['baseUrl', { baseUrl: undefined }],
+    ['baseUrl', { baseUrl: null }],
     ['baseUrl', { baseUrl: 'ftp://x' }],
     ['channels', { channels: {} }],
     ['channels', { channels: null }],

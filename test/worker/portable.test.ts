@@ -63,7 +63,7 @@ function examplePrograms() {
   assert.equal(programs.length, sources.match(/@example\s/g).length);
   const granted = `import type * as Sdk from './index.ts';
     declare global {
-      const client: Sdk.Client, worker: Sdk.Worker, transaction: Sdk.SqlTransaction, instanceId: string;
+      const client: Sdk.Client, worker: Sdk.Worker, transaction: Sdk.AnyTransaction, instanceId: string;
       type Types = Sdk.PackageTypes;
     }`;
   return { ...Object.fromEntries(programs), [join(folder, 'example-names.ts')]: granted };

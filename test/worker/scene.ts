@@ -24,6 +24,7 @@ export async function scene(
   const lines: string[] = [];
   const worker = new Worker({
     baseUrl: peer.url,
+    transport: 'poll',
     channels: { work: handler },
     lockDuration: 'PT30S',
     callTimeout: 'PT1S',

@@ -121,6 +121,7 @@ export function task(id: string, more: Readonly<Record<string, unknown>> = {}): 
     retries: 3,
     priority: 0,
     lockToken: `token-${id}`,
+    lockedAt: new Date().toISOString(),
     lockExpiresAt: new Date(Date.now() + 30_000).toISOString(),
     createdAt: new Date().toISOString(),
     ...more,

@@ -66,7 +66,6 @@ for (const target of anyDatabase()) {
       const client = new Client({
         baseUrl: admin.url,
         auth: producer.key,
-        batchSends: true,
         retryFor: 'PT0S',
         fetch: watched,
         ...options,
@@ -206,10 +205,18 @@ for (const target of anyDatabase()) {
       const { client } = await clientOf('/acme', { retryFor: 'PT1M' }, (line) => {
         if (line.startsWith(BATCH) && lostCount++ === 0) throw new Error('the connection was reset');
       });
+      const earlier = await client.send('/acme', {});
+      const sent = await sendMany(client, '/acme', 2);
       assert.deepEqual(
-        (await sendMany(client, '/acme', 2)).map(({ duplicate }) => duplicate),
-        [true, true],
+        sent.map(({ duplicate }) => duplicate),
+        [false, false],
       );
+      const { instances } = (await admin.get(`/sutra/instances?tenant=acme&limit=3`)).body;
+      assert.deepEqual(
+        new Set(instances.map(({ id }) => id)),
+        new Set([earlier, ...sent].map(({ instanceId }) => instanceId)),
+      );
+      assert.ok(lostCount > 0);
     });
 
     it("counts each message against its tenant's rate, and refuses a batch of which none fits as a whole", async () => {
@@ -356,11 +363,9 @@ for (const target of anyDatabase()) {
       assert.deepEqual(await outcomesOf(cutOff.sendMany('/acme', messagesOf(101))), ended('CallError'));
     });
 
-    it('adds jobs through a proxy that knows only the paths of runs', async () => {
+    it('adds jobs one by one through a proxy that refuses batches', async () => {
       const throughProxy = (url, init) =>
-        url.includes('/sutra/runs')
-          ? fetch(url, init)
-          : Promise.resolve(new Response('<html>', { status: 403 }));
+        url.endsWith('/batch') ? Promise.resolve(new Response('<html>', { status: 403 })) : fetch(url, init);
       const client = new Client({ baseUrl: admin.url, auth: producer.key, fetch: throughProxy });
       await client.enqueueMany('proxied', jobsOf([1, 2]));
       assert.equal((await tasksOn('proxied')).length, 2);
@@ -429,7 +434,7 @@ for (const target of postgresqlOnly())
   - { wait: paid, alias: { n: =payload.n } }`,
     });
     const { key } = await principalWith(admin, [{ role: 'producer' }]);
-    const client = new Client({ baseUrl: admin.url, auth: key, batchSends: true, retryFor: 'PT0S' });
+    const client = new Client({ baseUrl: admin.url, auth: key, retryFor: 'PT0S' });
     const [, locked] = await sendMany(client, '/orders', 3);
     await client.send('/paid', { n: 0 });
     const lock = await database.knex.transaction();

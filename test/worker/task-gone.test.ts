@@ -22,7 +22,7 @@ def handler(task, context):
     print(f"({context.reason.why})", file=sys.stderr)
 sutra.Worker(sys.argv[1], {sys.argv[2]: handler}, lock_duration="${KEPT_LOCK}", drain_timeout="PT5M").run()`;
 
-it('infers the reason from the code where an earlier engine gives none', () => {
+it('infers the reason from the code where a refusal gives none', () => {
   const whyOf = (code, attributes = {}) => lossOf({ code: `SUTRA.EXTERNAL_TASK.${code}`, attributes }).why;
   assert.deepEqual(
     ['WITHDRAWN', 'LOCK_HELD', 'TERMINAL', 'NOT_FOUND'].map((code) => whyOf(code)),
@@ -85,6 +85,7 @@ for (const target of anyDatabase()) {
           reason = context.signal.reason;
         };
         const worker = new Worker({
+          transport: 'poll',
           baseUrl: engine.url,
           channels: { work },
           concurrency: 1,
@@ -131,7 +132,6 @@ for (const target of anyDatabase()) {
       await worker.start();
       await cancelWhileStopping(transport, () => void worker.stop()).finally(() => worker.stop());
       const { reason, code } = await lost;
-      // The class and the code are those of 0.2.0.
       assert.deepEqual(
         [reason.why, reason.name, code],
         ['cancelled', 'LockLostError', 'SUTRA.EXTERNAL_TASK.TERMINAL'],

@@ -52,6 +52,7 @@ for (const target of testDatabases()) {
       options: Options = {},
     ): Promise<Got> {
       const worker = new Worker({
+        transport: 'poll',
         baseUrl: engine.url,
         channels: { [channel]: handler },
         drainTimeout: 'PT1S',

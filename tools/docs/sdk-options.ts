@@ -1,41 +1,27 @@
 /**
  * Writes the table of options into the SDKs' page, whose other parts are not generated. The types demand a row for each option,
- * and the values come from the code that applies them. test/python/parity.test.ts compares the table with Python.
+ * and most values come from the code that applies them. test/python/parity.test.ts compares the table with Python.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { withClientDefaults, withWorkerDefaults } from '../../worker/create.ts';
-import {
-  readClientOptions,
-  readOptions,
-  type ClientOptions,
-  type WorkerOptions,
-} from '../../worker/options.ts';
+import { readClientOptions, type ClientOptions } from '../../worker/options/client-options.ts';
+import { readOptions, type WorkerOptions } from '../../worker/options/worker-options.ts';
 import { ROOT_DIR } from './code-tables.ts';
 import { table } from './markdown.ts';
 
-type Row = readonly [defaultOfConstructor: string, meaning: string];
-type Options = Readonly<Record<string, unknown>>;
+type Row = readonly [byDefault: string, meaning: string];
 
 const PAGE = 'docs/reference/sdks.md';
 const TABLE = /(?<=<!-- prettier-ignore -->\n)(?:\|.*\n)+/;
 
-/** An option that gets one of these values has read that variable. */
-const VARIABLES: Readonly<Record<string, string>> = {
-  ENGINE_URL: 'http://engine.invalid',
-  ENGINE_API_KEY: 'key',
-  ENGINE_TENANT: 'tenant',
-  ENGINE_MODULE: 'module',
-};
-
-const baseUrl = VARIABLES['ENGINE_URL'];
-const worker = readOptions({ baseUrl, channels: { any: () => null } });
-const client = readClientOptions({ baseUrl });
+const noVariables = (): undefined => undefined;
+const worker = readOptions({ channels: { any: () => null } }, noVariables);
+const client = readClientOptions({}, noVariables);
 
 const sharedRows = {
-  baseUrl: ['required', "The engine's address, which may have a path."],
-  auth: ['none', 'A key, a token, or a way to get tokens. See [Credentials](#credentials).'],
-  proxy: ['none', "A [proxy](#proxies)'s URL, or `'env'` for the usual variables."],
+  baseUrl: ['`ENGINE_URL`', "The engine's address, which may have a path."],
+  auth: ['`ENGINE_API_KEY`', 'A key, a token, or a way to get tokens. See [Credentials](#credentials).'],
+  proxy: [literal('env'), "A [proxy](#proxies)'s URL, or `'env'` for the usual variables."],
   tls: [
     'none',
     'A client certificate and the trusted authorities, as `{ cert, key, passphrase, ca }` in PEM. Requests for tokens do not use it.',
@@ -93,10 +79,10 @@ const workerRows: Record<Exclude<keyof WorkerOptions, keyof typeof sharedRows>, 
   ],
   release: ['none', 'The digest or id of the [release](#releases) under which the worker registers.'],
   tenant: [
-    'none',
+    '`ENGINE_TENANT`',
     'The tenant of that registration. Without `release`, the option is refused and the variable is not read.',
   ],
-  module: ['none', 'The module of that registration, under the same rule.'],
+  module: ['`ENGINE_MODULE`', 'The module of that registration, under the same rule.'],
   queries: [
     'none',
     "A handler for each [query](external-tasks.md#queries). It needs `'stream'`, and `channels` may then be `{}`.",
@@ -121,8 +107,8 @@ const workerRows: Record<Exclude<keyof WorkerOptions, keyof typeof sharedRows>, 
 };
 
 const clientRows: Record<Exclude<keyof ClientOptions, keyof typeof sharedRows>, Row> = {
-  tenant: ['none', 'The tenant of each call that names none. It also filters lists.'],
-  module: ['none', 'The module of each call that names none. It also filters lists.'],
+  tenant: ['`ENGINE_TENANT`', 'The tenant of each call that names none. It also filters lists.'],
+  module: ['`ENGINE_MODULE`', 'The module of each call that names none. It also filters lists.'],
   transport: [
     literal(client.send === null ? 'fetch' : 'auto'),
     "On Node, `'auto'` uses the faster `node:http`. Choose `'fetch'` if your program mocks or wraps the global `fetch`.",
@@ -130,10 +116,6 @@ const clientRows: Record<Exclude<keyof ClientOptions, keyof typeof sharedRows>, 
   batchSends: [
     literal(client.batchesSends),
     'Lets concurrent calls of `send` or `enqueue` share a [request](#batches). It cannot be combined with a function as `headers`.',
-  ],
-  exactDuplicates: [
-    literal(client.hasExactDuplicates),
-    'Makes `duplicate` true only if another call came first. Otherwise it is also true when the client has repeated this call after a lost response.',
   ],
   callTimeout: [
     duration(client.callTimeoutMs),
@@ -148,34 +130,15 @@ const clientRows: Record<Exclude<keyof ClientOptions, keyof typeof sharedRows>, 
 export function sdkPage(): readonly [path: string, text: string] {
   const text = readFileSync(join(ROOT_DIR, PAGE), 'utf8');
   if (!TABLE.test(text)) throw new Error(`${PAGE} has no table of options below "prettier-ignore"`);
-  const read = (name: string): string | undefined => VARIABLES[name];
-  // Only a worker with a release reads its tenant and module.
-  const { release: _, ...ofWorker } = withWorkerDefaults({ release: 'any' }, read);
   const options = table(
-    ['option', 'default of the function', 'default of the constructor', 'meaning'],
-    [
-      ...group('Both', sharedRows, ofWorker),
-      ...group('Worker', workerRows, ofWorker),
-      ...group('Client', clientRows, withClientDefaults({}, read)),
-    ],
+    ['option', 'default', 'meaning'],
+    [...group('Both', sharedRows), ...group('Worker', workerRows), ...group('Client', clientRows)],
   );
   return [PAGE, text.replace(TABLE, () => `${options}\n`)];
 }
 
-function group(title: string, rows: Readonly<Record<string, Row>>, ofFunction: Options): string[][] {
-  return [
-    [`**${title}**`, '', '', ''],
-    ...Object.entries(rows).map(([name, [ofConstructor, meaning]]) =>
-      name in ofFunction
-        ? [`\`${name}\``, variableOrLiteral(ofFunction[name]), ofConstructor, meaning]
-        : [`\`${name}\``, ofConstructor, 'the same', meaning],
-    ),
-  ];
-}
-
-function variableOrLiteral(value: unknown): string {
-  const variable = Object.keys(VARIABLES).find((name) => VARIABLES[name] === value);
-  return variable === undefined ? literal(value) : `\`${variable}\``;
+function group(title: string, rows: Readonly<Record<string, Row>>): string[][] {
+  return [[`**${title}**`, '', ''], ...Object.entries(rows).map(([name, row]) => [`\`${name}\``, ...row])];
 }
 
 function literal(value: unknown): string {

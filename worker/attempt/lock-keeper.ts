@@ -10,14 +10,15 @@
  * Under an outage grace the engine may still keep a lock that has run out here. The lock is then overdue: the extensions go on
  * until the engine takes or refuses one, or until `forgoGrace`.
  *
- * The keeper's own extensions have `atLeast`, so one that arrives late does not undo a handler's. An engine before 0.8.0 keeps
- * whichever it takes last, so of overlapping extensions only the shortest is certain. They are not sent in turn, because a call
- * that hangs would then hold up the one that could save the lock.
+ * The keeper's own extensions have `atLeast`, so one that arrives late does not undo a handler's. A handler's may shorten the
+ * lock, so an extension that overlaps one is certain only for the shorter of the two durations. They are not sent in turn,
+ * because a call that hangs would then hold up the one that could save the lock.
  */
 import { Backoff, type BackoffOptions } from '../backoff.ts';
 import { formatDuration } from '../duration.ts';
 import { LockLostError } from '../errors.ts';
 import type { CallBounds, Reply, TaskCall } from '../http/engine-client.ts';
+import { isUnknownToEngine } from '../http/older-engine.ts';
 import { startTimer } from '../timing.ts';
 import { lossOf, type Loss } from './refusals.ts';
 
@@ -36,8 +37,9 @@ export interface LockKeeperOptions {
 }
 
 interface Extension {
-  readonly durationMs: number;
-  /** The shortest duration of this extension and those that overlapped it. */
+  /** The extension may shorten the lock to this duration. It is infinite with `atLeast`. */
+  readonly shortensToMs: number;
+  /** The shortest of this extension's duration and the `shortensToMs` of those that overlapped it. */
   certainMs: number;
   readonly reply: Promise<Reply>;
 }
@@ -51,7 +53,6 @@ interface Extended {
 const MIN_DURATION_MS = 1_000;
 /** A probe holds up the next try of a result, so it waits only briefly. */
 const PROBE_TIMEOUT_MS = 5_000;
-const RENEWAL = { atLeast: true };
 const TRIES_PER_GRACE = 4;
 const MIN_GRACE_INTERVAL_MS = 100;
 /** A handler sees the lock's end and the time in whole milliseconds, so the end may pass this much earlier for it. */
@@ -73,10 +74,6 @@ export class LockKeeper {
   readonly #backoff: Backoff;
   #durationMs: number;
   #expiresAt: number;
-  /** The end of the handler's latest extension, once the engine has taken it. */
-  #grantedUntil = -Infinity;
-  /** When the newest extension that the engine has taken was sent. */
-  #extendedAt = -Infinity;
   #underWay: readonly Extension[] = [];
   #endWait: (() => void) | null = null;
 
@@ -134,21 +131,18 @@ export class LockKeeper {
   /** Extends the lock by the duration that a handler asks for. If the engine says that the lock is gone, `onLost` is called too. */
   async extend(durationMs: number): Promise<Reply> {
     const { callTimeoutMs } = this.#options;
-    this.#grantedUntil = -Infinity;
-    const { reply, certainMs } = await this.#requestExtension(durationMs, callTimeoutMs, {});
-    if (reply.kind !== 'taken') return reply;
-    this.#grantedUntil = reply.sentAt + durationMs;
-    if (certainMs === durationMs) return reply;
+    const { reply, certainMs } = await this.#requestExtension(durationMs, callTimeoutMs, 'exactly');
+    if (reply.kind !== 'taken' || certainMs === durationMs) return reply;
     // A shorter extension may have undone this one, and the handler may be about to block the event loop.
     await Promise.all(this.#underWay.map((other) => other.reply));
-    return (await this.#requestExtension(durationMs, callTimeoutMs, {})).reply;
+    return (await this.#requestExtension(durationMs, callTimeoutMs, 'exactly')).reply;
   }
 
   /** Extends the lock ahead of its time, without shortening it, to see whether the engine answers. */
   async probe(): Promise<Reply> {
     const leftMs = Math.floor(this.#expiresAt - this.#options.backoff.now());
     const timeoutMs = Math.min(PROBE_TIMEOUT_MS, this.#options.callTimeoutMs, leftMs);
-    return (await this.#requestExtension(Math.max(this.#durationMs, leftMs), timeoutMs, RENEWAL)).reply;
+    return (await this.#requestExtension(this.#durationMs, timeoutMs, 'at-least')).reply;
   }
 
   /** The wait ends early at a stop, and when the lock's end changes, because a handler may shorten the lock. */
@@ -194,7 +188,7 @@ export class LockKeeper {
         // While a shorter extension hangs, the next one would always be due at once.
         notBefore = certainMs < this.#durationMs ? reply.sentAt + certainMs / 3 : 0;
       } else {
-        if (reply.kind === 'refused') this.#shorten(reply.code, reply.detail);
+        if (reply.kind === 'refused' && !isUnknownToEngine(reply)) this.#shorten(reply.code, reply.detail);
         const serverWaitMs = reply.kind === 'unanswered' ? reply.retryAfterMs : null;
         notBefore = backoff.now() + this.#backoff.next(serverWaitMs);
       }
@@ -202,15 +196,14 @@ export class LockKeeper {
   }
 
   #renew(now: number): Promise<Extended> {
-    const durationMs = Math.max(this.#durationMs, Math.floor(this.#grantedUntil - now));
     const allowedMs = this.#isOverdue ? graceIntervalMs(this.#graceMs) : this.#expiresAt - now;
     const timeoutMs = Math.min(this.#options.callTimeoutMs, allowedMs);
-    // An extension that is sent again, as to an older engine, may outlast its timeout. The handler must still stop in time.
+    // An extension that is sent again, as for an interrupted task, may outlast its timeout. The handler must still stop in time.
     const endAt = this.#expiresAt;
     const cancel = startTimer(endAt - now, () => {
       if (this.#expiresAt <= endAt) this.#runOut();
     });
-    return this.#requestExtension(durationMs, timeoutMs, RENEWAL).finally(cancel);
+    return this.#requestExtension(this.#durationMs, timeoutMs, 'at-least').finally(cancel);
   }
 
   #runOut(): void {
@@ -221,29 +214,31 @@ export class LockKeeper {
   async #requestExtension(
     durationMs: number,
     timeoutMs: number,
-    flags: TaskCall['fields'],
+    kind: 'exactly' | 'at-least',
   ): Promise<Extended> {
     const signal = this.#signal();
+    const isAtLeast = kind === 'at-least';
+    const shortensToMs = isAtLeast ? Infinity : durationMs;
     const extension: Extension = {
-      durationMs,
-      certainMs: Math.min(durationMs, ...this.#underWay.map((other) => other.durationMs)),
+      shortensToMs,
+      certainMs: Math.min(durationMs, ...this.#underWay.map((other) => other.shortensToMs)),
       reply: this.#options.extend(
-        { lockDuration: formatDuration(durationMs), ...flags },
+        { lockDuration: formatDuration(durationMs), ...(isAtLeast && { atLeast: true }) },
         { timeoutMs, signal },
       ),
     };
-    for (const other of this.#underWay) other.certainMs = Math.min(other.certainMs, durationMs);
+    for (const other of this.#underWay) other.certainMs = Math.min(other.certainMs, shortensToMs);
     this.#underWay = [...this.#underWay, extension];
     const reply = await extension.reply;
     this.#underWay = this.#underWay.filter((other) => other !== extension);
-    if (!signal.aborted) this.#take(reply, extension.certainMs);
+    if (!signal.aborted) this.#take(reply, extension.certainMs, isAtLeast);
     return { reply, certainMs: extension.certainMs };
   }
 
-  #take(reply: Reply, certainMs: number): void {
+  #take(reply: Reply, certainMs: number, isAtLeast: boolean): void {
     if (reply.kind === 'taken') {
-      this.#extendedAt = Math.max(this.#extendedAt, reply.sentAt);
-      this.#expiresAt = this.#extendedAt + certainMs;
+      const endAt = reply.sentAt + certainMs;
+      this.#expiresAt = isAtLeast ? Math.max(this.#expiresAt, endAt) : endAt;
       this.#isOverdue &&= this.#expiresAt <= this.#options.backoff.now();
       this.#endWait?.();
     } else if (reply.kind === 'refused') {
@@ -252,7 +247,7 @@ export class LockKeeper {
     }
   }
 
-  /** The worker only estimates a channel's own duration, so the estimate may be over the ceiling. */
+  /** The lock's duration may be over the ceiling of the replica that gets the extension. */
   #shorten(code: string, detail: string): void {
     if (code !== 'SUTRA.EXTERNAL_TASK.REQUEST_INVALID') return;
     this.#options.log(`a lock could not be extended: ${detail}`);

@@ -78,12 +78,7 @@ function reportOf(task: Task, error: unknown, options: OutcomeOptions): Report {
   const failure = failureOf(error, options);
   for (const line of warningsOf(failure)) warnOnce(options.log, line);
   if (!(failure instanceof BpmnError)) return failureReport(task, failure, error, options.sendsStacks);
-  // In release 0.3.0, the class of `sutra-engine` has no `code` and no `errorMessage`.
-  const {
-    bpmnErrorCode: code = '',
-    errorMessage = failure.message || null,
-    variables,
-  } = failure as Partial<BpmnError>;
+  const { code, errorMessage, variables } = failure;
   const fields = {
     completionId: completionIdOf(task),
     errorCode: code,
@@ -164,8 +159,8 @@ export const RESULT_AFTER_STOP =
   'the handler was told to stop and returned a result, so compensation undoes its work or asks an operator; a handler that has skipped or undone its work must throw';
 
 /**
- * Judges the return of a handler that could see the interruption of its undoable call. Up to release 0.3.0 such a return was
- * ignored, so a handler may undo its own work and return. To report that as a success would undo the work twice.
+ * Judges the return of a handler that could see the interruption of its undoable call. Such a handler may undo its own
+ * work and return. To report that as a success would undo the work twice.
  */
 export function afterSeenInterruption(task: Task, report: Report, log: (line: string) => void): Report {
   if (report.call !== 'complete') return report;

@@ -1,19 +1,10 @@
 /** Interprets the engine's refusals for a task that is being worked on. */
 import { CallError, LockLostError, WithdrawnError, type AbortReason, type WhyGone } from '../errors.ts';
-import {
-  describe,
-  REVOKED,
-  type CallBounds,
-  type EngineClient,
-  type RefusedReply,
-  type Reply,
-  type TaskCall,
-  type UnansweredReply,
-} from '../http/engine-client.ts';
+import { describe, REVOKED, type RefusedReply, type UnansweredReply } from '../http/engine-client.ts';
 
 type Meaning = readonly [kind: typeof LockLostError | typeof WithdrawnError, why: WhyGone, message: string];
 
-/** Maps a refusal's code to its error. The `why` is used with an engine before 0.3.0, which gives no `reason`. */
+/** Maps a refusal's code to its error. The `why` holds for a refusal without a `reason`. */
 const MEANINGS: Readonly<Record<string, Meaning>> = {
   'SUTRA.EXTERNAL_TASK.LOCK_LOST': [LockLostError, 'lost', 'the lock ran out or was released'],
   'SUTRA.EXTERNAL_TASK.LOCK_HELD': [
@@ -73,9 +64,6 @@ export function amendedFailure(fields: Fields, { field, limit }: Fields): Fields
     typeof field === 'string' && field in fields ? field : DISPENSABLE.find((each) => each in fields);
   if (name === undefined || name === 'errorMessage') return null;
   const { [name]: refused, ...others } = fields;
-  // Release 0.1.0 knows neither of these fields.
-  if (name === 'retryable') return { ...others, retries: 0 };
-  if (name === 'completionId') return others;
   const isOver = name === 'retries' ? Number(refused) > Number(limit) : name === 'retryTimeout';
   const isLowered = isOver && (typeof limit === 'string' || typeof limit === 'number') && limit !== refused;
   const note = isLowered
@@ -84,34 +72,6 @@ export function amendedFailure(fields: Fields, { field, limit }: Fields): Fields
   const message = String(fields['errorMessage']);
   const errorMessage = message.length > MAX_LENGTH_BEFORE_NOTE ? `${note} ${message}` : `${message} ${note}`;
   return { ...others, ...(isLowered ? { [name]: limit } : {}), errorMessage };
-}
-
-/** An older engine refuses these fields of a call. */
-const NEW_FIELDS: readonly unknown[] = [
-  'stopSeen',
-  'doubt',
-  'arriving',
-  'transferBroken',
-  'atLeast',
-  'timedOut',
-];
-
-/** Returns the fields for another try if the reply refuses one that only a newer engine knows, and null otherwise. */
-export function withoutNewField(fields: Fields, reply: Reply): Fields | null {
-  const refused = reply.kind === 'refused' ? reply.attributes['field'] : null;
-  if (!NEW_FIELDS.includes(refused) || !(String(refused) in fields)) return null;
-  return Object.fromEntries(Object.entries(fields).filter(([name]) => name !== refused));
-}
-
-/** Makes a call, and makes it again without each field that an older engine refuses. */
-export async function callAnyEngine(
-  client: EngineClient,
-  call: TaskCall,
-  bounds: CallBounds,
-): Promise<Reply> {
-  const reply = await client.about(call)(bounds);
-  const fields = withoutNewField(call.fields, reply);
-  return fields === null ? reply : callAnyEngine(client, { ...call, fields }, bounds);
 }
 
 export function callErrorOf(reply: RefusedReply | UnansweredReply): CallError {

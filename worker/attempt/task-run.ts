@@ -14,7 +14,8 @@
  *   aborted at that end. Any other cannot be stopped, and its lock is kept until it looks.
  * - A result that cannot reach an engine which otherwise answers becomes a failure with an unknown outcome.
  * - The lock of an interrupted undoable task is kept while its handler finishes, and its result says whether the handler could see
- *   the stop. An engine before 0.5.0 refuses the fields that say so, and gets the call again without them.
+ *   the stop.
+ * - If the engine does not know a report's route or one of its fields, the run is lost. No other report takes its place.
  * - Published values are sent before the report.
  * - `completed` means that the engine said so.
  * - Unlocking says that the work has not begun. So a task with `effect: once` is never unlocked once its handler has run: its
@@ -35,6 +36,7 @@ import {
 } from '../errors.ts';
 import type { CallBounds, EngineClient, RefusedReply, Reply, TaskCall } from '../http/engine-client.ts';
 import { describe } from '../http/engine-client.ts';
+import { isUnknownToEngine } from '../http/older-engine.ts';
 import { repeatCall, type RepeatedReply } from '../http/repeat-call.ts';
 import { wholeJson } from '../http/whole-json.ts';
 import type { Running } from '../slots.ts';
@@ -55,7 +57,7 @@ import {
   afterUnusableResult,
 } from './outcome.ts';
 import { Publisher } from './publisher.ts';
-import { amendedFailure, callErrorOf, isTooLarge, lossOf, withoutNewField, type Loss } from './refusals.ts';
+import { amendedFailure, callErrorOf, isTooLarge, lossOf, type Loss } from './refusals.ts';
 import { endOf, type RunEnd } from './run-end.ts';
 
 export interface TaskRunOptions extends OutcomeOptions {
@@ -274,7 +276,7 @@ export class TaskRun implements Running {
     }
   }
 
-  /** Unlocks the task with a delay. If the engine refuses that, as one before 0.5.0 does, the failure is reported instead. */
+  /** Unlocks the task with a delay. If the engine refuses that, the failure is reported instead. */
   async #retryLater(report: Extract<Report, { call: 'failure' }>, delay: string): Promise<void> {
     this.#isReporting = true;
     if (this.task.effect === undefined) this.#keeper.stop();
@@ -286,6 +288,10 @@ export class TaskRun implements Running {
         error: report.error,
         ...(reply.kind === 'taken' ? known : UNKNOWN_STANDING),
       });
+      return;
+    }
+    if (reply.kind === 'refused' && isUnknownToEngine(reply)) {
+      this.#endUnreported('unlock', reply);
       return;
     }
     this.#options.log(`task ${this.task.id}: it could not wait for ${delay}, ${describe(reply)}`);
@@ -352,7 +358,8 @@ export class TaskRun implements Running {
       return;
     }
     const reason = lossOf(reply);
-    if (reason === null) await this.#reportRefusal(report, reply, hasLock);
+    if (isUnknownToEngine(reply)) this.#endUnreported(call, reply);
+    else if (reason === null) await this.#reportRefusal(report, reply, hasLock);
     else if (report.call === 'failure' && answered.mayHaveBeenTaken && this.task.effect === undefined) {
       // The engine cannot recognise a failure without an id. If it took the first try, that is what ended the lock.
       this.#end({ kind: 'failed', error: report.error, ...UNKNOWN_STANDING });
@@ -374,12 +381,13 @@ export class TaskRun implements Running {
       return;
     }
     const fields = amendedFailure(report.fields, refused.attributes);
-    if (fields === null) {
-      const reason = new LockLostError(`the failure could not be reported: ${describe(refused)}`);
-      this.#end({ kind: 'lost', reason, code: refused.code });
-      return;
-    }
-    await this.#report({ call, fields, error: report.error }, hasLock);
+    if (fields === null) this.#endUnreported(call, refused);
+    else await this.#report({ call, fields, error: report.error }, hasLock);
+  }
+
+  #endUnreported(call: TaskCall['call'], refused: RefusedReply): void {
+    const reason = new LockLostError(`the ${call} could not be reported: ${describe(refused)}`);
+    this.#end({ kind: 'lost', reason, code: refused.code });
   }
 
   #repeat(
@@ -424,8 +432,6 @@ export class TaskRun implements Running {
     const make = client.about({ call, taskId: locked.task.id, lockToken: locked.lockToken, fields });
     return async (bounds) => {
       const reply = await make(bounds);
-      const older = withoutNewField(fields, reply);
-      if (older !== null) return this.#call(call, older)(bounds);
       if (this.task.effect === undefined) return reply;
       const isAtCapacity = reply.kind === 'unanswered' && reply.code?.endsWith('.CAPACITY') === true;
       const count = this.#capacityRefusals[call] ?? 0;

@@ -2,9 +2,8 @@
  * Checks the options of a client's methods. Programs pass wider objects, so an unknown member gets only a warning. It is an
  * error only if it misspells an option whose loss would run the work in another place, at another time, or another number of times.
  */
-import { logToConsole } from '../options.ts';
-import { isObject, type Task } from '../task.ts';
-import { warnOnce } from '../warn-once.ts';
+import type { Task } from '../task.ts';
+import { logToConsole, warnOnce } from '../warn-once.ts';
 import type { EnqueueOptions, Place, Replace } from './client-types.ts';
 
 const KEYED = ['signal', 'idempotencyKey'];
@@ -166,19 +165,18 @@ export function checkOptions(method: Method, options: object): void {
   }
 }
 
-/** Picks the fields of a job. A wider object may have had a `retry`, `debounce` or `replace` of its own before those were options. */
+/** Picks the fields of a job, and leaves out those that are null. */
 export function jobFields(options: EnqueueOptions): object {
-  const { idempotencyKey, after, delay, runAt, retry, debounce, maxAttempts, timeout, priority } = options;
+  const { idempotencyKey, after, delay, runAt, retry, debounce, replace, maxAttempts, timeout, priority } =
+    options;
   return {
     idempotencyKey,
     after: after ?? undefined,
     delay: delay ?? undefined,
     runAt: runAt ?? undefined,
-    retry: ['boolean', 'function'].includes(typeof retry)
-      ? ignored('retry', retry, 'a number, a preset or settings')
-      : (retry ?? undefined),
-    debounce: isObject(debounce) ? debounce : ignored('debounce', debounce, '{ key, maxWait }'),
-    replace: replaceOf(options) ?? ignored('replace', options.replace, '{ key }'),
+    retry: retry ?? undefined,
+    debounce: debounce ?? undefined,
+    replace: replace ?? undefined,
     maxAttempts,
     timeout,
     priority,
@@ -186,23 +184,13 @@ export function jobFields(options: EnqueueOptions): object {
 }
 
 /** Returns the option that gives the job an application's key, if it has one. */
-export function keyedBy(options: EnqueueOptions): Replace | undefined {
-  return isObject(options.debounce) ? options.debounce : replaceOf(options);
-}
-
-function replaceOf({ replace }: EnqueueOptions): Replace | undefined {
-  return isObject(replace) && 'key' in replace ? replace : undefined;
+export function keyedBy({ debounce, replace }: EnqueueOptions): Replace | undefined {
+  return debounce ?? replace ?? undefined;
 }
 
 /** A call's own tenant and module override those of its client. */
 export function placeOf(options: Place, ofClient: Place): Record<keyof Place, string | undefined> {
   return { tenant: options.tenant ?? ofClient.tenant, module: options.module ?? ofClient.module };
-}
-
-function ignored(name: string, value: unknown, form: string): undefined {
-  if (value !== undefined)
-    warnOnce(logToConsole, `enqueue takes ${form} as ${name}. Any other value has no effect.`);
-  return undefined;
 }
 
 function isNearMiss(name: string, option: string): boolean {

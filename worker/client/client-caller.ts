@@ -3,14 +3,15 @@ import { Backoff, retryAfterMs } from '../backoff.ts';
 import { CallError } from '../errors.ts';
 import { Authorizer } from '../http/auth.ts';
 import { HttpCaller, type HttpAnswer, type NoAnswer } from '../http/http-call.ts';
+import { isUnknownToEngine, withUpgradeAdvice } from '../http/older-engine.ts';
 import { proxyHint } from '../http/proxy-hint.ts';
-import { logToConsole, readClientOptions, type ClientSettings } from '../options.ts';
-import { isObject, objectOf } from '../task.ts';
+import { readClientOptions, type ClientSettings } from '../options/client-options.ts';
+import { isObject } from '../task.ts';
 import { monotonicNow, sleep } from '../timing.ts';
 import type { EventOrigin } from './follow.ts';
 import { KeyOrder } from './key-order.ts';
 import { newKey, SUBMISSION_HEADER } from './new-key.ts';
-import { PASSING_STATUSES, SendBatches } from './send-batches.ts';
+import { isBatchUnknown, PASSING_STATUSES, SendBatches } from './send-batches.ts';
 
 export interface ClientCall {
   readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
@@ -26,8 +27,8 @@ export interface ClientCall {
   readonly mayJoinBatch?: true;
   /** The call is an item of a list, and joins these batches even without `batchSends`. */
   readonly list?: SendBatches | undefined;
-  /** An engine before 0.6.0 ignores this call's key, and refuses a repeat with this code even if it has taken the first try. */
-  readonly codeOfRepeat?: string;
+  /** The application has chosen the path, so an engine that does not know it need not be an older one. */
+  readonly isPathGiven?: true;
   /** Another call may have the same key, so only the engine can tell a duplicate from this call's own repeat. */
   readonly mayShareKey?: boolean;
   /** The client has made up the key in the headers. */
@@ -43,7 +44,6 @@ export class ClientCaller {
   readonly #settings: ClientSettings;
   readonly #http: HttpCaller;
   readonly #batches: SendBatches | null;
-  #hasWarnedOfDuplicate = false;
 
   /** @throws WorkerOptionsError */
   constructor(options: unknown) {
@@ -92,7 +92,7 @@ export class ClientCaller {
     const request = {
       method,
       url,
-      headers: this.#headersOf(call),
+      headers: headersOf(call),
       body: text ?? (body === undefined ? null : stringify(body)),
       timeoutMs,
       stallMs: this.#settings.callStallMs,
@@ -102,14 +102,10 @@ export class ClientCaller {
     const batches = call.mayJoinBatch === true ? (call.list ?? this.#batches) : null;
     const backoff = new Backoff({ maxMs: MAX_WAIT_MS, now: monotonicNow, random: Math.random });
     let until = isRetryForAsked ? monotonicNow() + retryForMs : null;
-    let hasLostAnswer = false;
     for (let isFirst = true; ; isFirst = false) {
       const answer = await (batches?.send(path, request) ?? this.#http.call(request));
       signal?.throwIfAborted();
-      if (answer.kind === 'answer' && answer.status >= 200 && answer.status < 300) {
-        if (hasLostAnswer && call.mayShareKey === true) this.#warnOfDoubtfulDuplicate(answer);
-        return answer;
-      }
+      if (answer.kind === 'answer' && answer.status >= 200 && answer.status < 300) return answer;
       const mayRenew = isFirst && auth !== null && typeof auth !== 'string';
       const waitMs = backoff.next(
         answer.kind === 'answer'
@@ -122,15 +118,7 @@ export class ClientCaller {
         (answer.status === 401 && mayRenew);
       // The default counts from the first failure, because a timeout alone takes longer.
       until ??= monotonicNow() + retryForMs;
-      const error = this.#errorOf(answer);
-      const ownKey = call.hasGeneratedKey === true ? call.headers?.['idempotency-key'] : undefined;
-      // No other call has a key that the client has made up, so it can confirm that this is a repeat.
-      if (error.code === 'SUTRA.INBOUND.CONTENT_NOT_COMPARED' && ownKey !== undefined) {
-        const headers = { ...call.headers, [SUBMISSION_HEADER]: ownKey };
-        return this.call({ ...call, headers, hasGeneratedKey: false });
-      }
-      if (!mayPass || monotonicNow() + waitMs >= until) throw hasLostAnswer ? withDoubt(error, call) : error;
-      hasLostAnswer ||= error.code === null;
+      if (!mayPass || monotonicNow() + waitMs >= until) throw this.#errorOf(answer, call.isPathGiven);
       await sleep(waitMs, signal ?? new AbortController().signal);
     }
   }
@@ -163,45 +151,36 @@ export class ClientCaller {
     }
   }
 
-  #headersOf({ headers = {}, mayShareKey, hasGeneratedKey }: ClientCall): Readonly<Record<string, string>> {
-    if (mayShareKey !== true || !this.#settings.hasExactDuplicates) return headers;
-    // The engine need not store an id that is also the key.
-    const key = hasGeneratedKey === true ? headers['idempotency-key'] : undefined;
-    return { ...headers, [SUBMISSION_HEADER]: key ?? newKey() };
-  }
-
-  #warnOfDoubtfulDuplicate({ headers, text }: HttpAnswer): void {
-    if (this.#settings.hasExactDuplicates || this.#hasWarnedOfDuplicate) return;
-    const isReply = headers.has('sutra-instance-id');
-    const isDuplicate = isReply ? headers.has('sutra-duplicate') : objectOf(text)['duplicate'] === true;
-    if (!isDuplicate) return;
-    this.#hasWarnedOfDuplicate = true;
-    logToConsole(
-      'a call was repeated after a lost answer, and may be a duplicate only of itself; the option exactDuplicates: true tells the two apart',
-    );
-  }
-
-  #errorOf(answer: Pick<HttpAnswer, 'kind' | 'status' | 'text'> | NoAnswer): CallError {
+  #errorOf(answer: Pick<HttpAnswer, 'kind' | 'status' | 'text'> | NoAnswer, isPathGiven = false): CallError {
     if (answer.kind === 'none')
       return new CallError(`the engine did not answer: ${answer.message}`, null, null);
-    const problem = this.parse(answer.text);
-    const { code, detail, attributes } = isObject(problem) ? problem : {};
+    const parsed = this.parse(answer.text);
+    const problem = isObject(parsed) ? parsed : {};
+    const { code, detail } = problem;
     if (typeof code !== 'string')
       return new CallError(
         `${answer.status}, not from an engine${proxyHint(answer.status)}`,
         null,
         answer.status,
       );
+    const attributes = isObject(problem['attributes']) ? problem['attributes'] : {};
     const message = typeof detail === 'string' ? `${code}: ${detail}` : code;
-    return new CallError(message, code, answer.status, isObject(attributes) ? attributes : {});
+    // The application writes the fields inside an option such as `retry`, and may have misspelt one.
+    const isFieldGiven = String(attributes['field']).includes('.');
+    const isOlder = isBatchUnknown(problem) || (isUnknownToEngine(problem) && !isPathGiven && !isFieldGiven);
+    return new CallError(isOlder ? withUpgradeAdvice(message) : message, code, answer.status, attributes);
   }
 }
 
-function withDoubt(error: CallError, { codeOfRepeat }: ClientCall): CallError {
-  const { message, code, status, attributes } = error;
-  if (code !== codeOfRepeat || attributes['isKeyUnused'] === true) return error;
-  const doubt = 'an earlier try of this call got no answer, and may have been accepted';
-  return new CallError(`${message} (${doubt})`, code, status, { ...attributes, mayHaveBeenAccepted: true });
+function headersOf({
+  headers = {},
+  mayShareKey,
+  hasGeneratedKey,
+}: ClientCall): Readonly<Record<string, string>> {
+  if (mayShareKey !== true) return headers;
+  // The engine need not store an id that is also the key.
+  const key = hasGeneratedKey === true ? headers['idempotency-key'] : undefined;
+  return { ...headers, [SUBMISSION_HEADER]: key ?? newKey() };
 }
 
 function searchOf(query: NonNullable<ClientCall['query']>): string {

@@ -176,8 +176,8 @@ export interface Schedule extends Required<
   readonly name: string;
   /** The time is null if the schedule is paused, or its cron expression matches no further time. */
   readonly nextAt: string | null;
-  /** The time is null unless the schedule is paused. An older engine leaves it out. */
-  readonly pausedAt?: string | null;
+  /** The time is null unless the schedule is paused. */
+  readonly pausedAt: string | null;
   readonly lastAt: string | null;
   /** The outcome is `ENQUEUED`, `SKIPPED`, or the code with which the job was refused. */
   readonly lastOutcome: string | null;
@@ -247,7 +247,7 @@ export interface Signalled {
 export interface CancelOptions extends CallOptions {
   /** The instance's history shows this text. */
   readonly reason?: string;
-  /** The instance runs the undo steps of its finished work, and is `running` until they are done. It needs format 7. */
+  /** The instance runs the undo steps of its finished work, and is `running` until they are done. */
   readonly compensate?: boolean;
 }
 

@@ -1,11 +1,10 @@
 /** The client sends messages, starts processes, enqueues jobs, and waits for their results. */
 import { minutesHint, parseDuration } from '../duration.ts';
-import { CallError, StepFailedError, WaitTimeoutError } from '../errors.ts';
+import { StepFailedError, WaitTimeoutError } from '../errors.ts';
 import { decodeBase64, isJsonType } from '../http/body.ts';
-import { logToConsole, type ClientOptions } from '../options.ts';
+import type { ClientOptions } from '../options/client-options.ts';
 import { isObject } from '../task.ts';
 import { monotonicNow, sleep } from '../timing.ts';
-import { warnOnce } from '../warn-once.ts';
 import { checkOptions, placeOf } from './call-options.ts';
 import { ClientCaller, type ClientCall } from './client-caller.ts';
 import type * as T from './client-types.ts';
@@ -20,15 +19,12 @@ import { TransactionClient, type TransactionOptions } from './transaction-client
 /** A result that comes quickly is seen quickly, and a long wait costs the engine one read a second. */
 const FIRST_POLL_MS = 20;
 const MAX_POLL_MS = 1_000;
-const MAX_KEY_LENGTH = 255;
 const ENDED: readonly T.Step['status'][] = ['SUCCEEDED', 'EXHAUSTED', 'CANCELLED', 'SKIPPED'];
 
 interface PreparedMessage {
   readonly path: string;
   readonly headers: Readonly<Record<string, string>>;
   readonly text: string;
-  /** The caller has put the key among the headers. */
-  readonly hasHeaderKey: boolean;
   readonly hasGeneratedKey: boolean;
 }
 
@@ -41,7 +37,7 @@ export class Client {
   readonly #jobs: JobSender;
 
   /** @throws WorkerOptionsError which names every option that is wrong */
-  constructor(options: ClientOptions) {
+  constructor(options: ClientOptions = {}) {
     this.#caller = new ClientCaller(options);
     this.#jobs = new JobSender(this.#caller);
     Object.defineProperty(this, CALLER, { value: this.#caller });
@@ -88,15 +84,16 @@ export class Client {
 
   #prepareMessage(path: string, body: unknown, options: T.SendOptions): PreparedMessage {
     const given = options.headers === undefined ? {} : Object.fromEntries(new Headers(options.headers));
-    const key = options.idempotencyKey ?? usableKey(given['idempotency-key']);
+    // The engine takes an empty header for none, and a message without a key could not be repeated.
+    const key =
+      options.idempotencyKey ?? (given['idempotency-key'] === '' ? undefined : given['idempotency-key']);
     const headers = { ...given, ...keyHeader(key) };
-    const hasHeaderKey = options.idempotencyKey === undefined && 'idempotency-key' in given;
     const text = body === undefined ? '' : this.#caller.stringify(body);
-    return { path, headers, text, hasHeaderKey, hasGeneratedKey: key === undefined };
+    return { path, headers, text, hasGeneratedKey: key === undefined };
   }
 
   async #send<Reply>(
-    { path, headers, text, hasHeaderKey, hasGeneratedKey }: PreparedMessage,
+    { path, headers, text, hasGeneratedKey }: PreparedMessage,
     { signal, list }: Pick<ClientCall, 'signal' | 'list'>,
   ): Promise<T.Sent<Reply>> {
     const answer = await this.#caller.call({
@@ -106,6 +103,7 @@ export class Client {
       text,
       signal,
       list,
+      isPathGiven: true,
       mayJoinBatch: true,
       mayShareKey: true,
       hasGeneratedKey,
@@ -124,12 +122,6 @@ export class Client {
       throw new TypeError(`the answer of ${path} is not that of a channel`);
     // A key that the client has made up is repeated only with the same body.
     if (!hasGeneratedKey) printWarnings(sent);
-    // Release 0.2.0 ignored this header, so a program may pass the same one on with different messages.
-    if (sent['duplicate'] === true && hasHeaderKey)
-      warnOnce(
-        logToConsole,
-        `a message to ${path} was dropped as a duplicate, whatever its body; the Idempotency-Key among its headers counts as its key`,
-      );
     return sent as unknown as T.Sent<Reply>;
   }
 
@@ -239,22 +231,8 @@ export class Client {
     checkOptions('cancelInstance', options);
     const { reason, compensate, signal } = options;
     const path = `/sutra/instances/${encodeURIComponent(id)}/cancel`;
-    const call = {
-      method: 'POST',
-      path,
-      headers: keyHeader(),
-      body: { reason, compensate },
-      signal,
-    } as const;
-    try {
-      return await this.#caller.json({ ...call, codeOfRepeat: 'SUTRA.CORE.INSTANCE_ENDED' });
-    } catch (error) {
-      if (!(error instanceof CallError) || error.attributes['mayHaveBeenAccepted'] !== true) throw error;
-      // An older engine does not recognise the repeat, but it shows whether the instance is cancelled.
-      const found = await this.getInstance(id, signalOf(options)).catch(() => null);
-      if (found?.status !== 'terminated') throw error;
-      return { instanceId: found.id, status: found.status };
-    }
+    const body = { reason, compensate };
+    return this.#caller.json({ method: 'POST', path, headers: keyHeader(), body, signal });
   }
 
   /** Sends a signal to every instance of the tenant that waits for it now, and to its start events. */
@@ -270,12 +248,12 @@ export class Client {
       query: { tenant: this.#place(options).tenant },
       headers: keyHeader(options.idempotencyKey),
       body: payload,
-      mayShareKey: options.idempotencyKey !== undefined,
+      mayShareKey: true,
       hasGeneratedKey: options.idempotencyKey === undefined,
       signal: options.signal,
     });
     if (options.idempotencyKey !== undefined) printWarnings(signalled);
-    return firstOutcome(signalled, options.idempotencyKey);
+    return signalled;
   }
 
   async listUserTasks(options: T.UserTaskFilter = {}): Promise<T.UserTaskPage> {
@@ -313,7 +291,6 @@ export class Client {
       headers: keyHeader(),
       body: { variables, user, rows },
       signal,
-      codeOfRepeat: 'SUTRA.USER_TASK.NOT_FOUND',
     });
   }
 
@@ -486,20 +463,6 @@ function schedulePath(name: string): string {
 
 function signalOf({ signal }: T.CallOptions): T.CallOptions {
   return signal === undefined ? {} : { signal };
-}
-
-/** Release 0.2.0 sent a message whatever this header held, so a key that the engine would refuse is left out. */
-function usableKey(header: string | undefined): string | undefined {
-  if (header === undefined) return undefined;
-  const { length } = new TextDecoder().decode(
-    Uint8Array.from(header, (character) => character.charCodeAt(0)),
-  );
-  if (length > 0 && length <= MAX_KEY_LENGTH) return header;
-  warnOnce(
-    logToConsole,
-    `an Idempotency-Key among the headers has no effect unless it has 1 to ${MAX_KEY_LENGTH} characters`,
-  );
-  return undefined;
 }
 
 /** A header holds bytes. A key that Latin-1 cannot write goes as UTF-8. */

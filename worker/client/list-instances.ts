@@ -1,6 +1,7 @@
 /** Lists instances. This is a function, because a subclass of `Client` may have a method of the same name. */
-import { logToConsole } from '../options.ts';
-import { warnOnce } from '../warn-once.ts';
+import { CallError } from '../errors.ts';
+import { withUpgradeAdvice } from '../http/older-engine.ts';
+import { logToConsole, warnOnce } from '../warn-once.ts';
 import { checkOptions, placeOf } from './call-options.ts';
 import type { ClientCaller } from './client-caller.ts';
 import type { InstanceFilter, InstancePage, InstanceSummary } from './client-types.ts';
@@ -42,8 +43,6 @@ export interface InstanceList extends InstancePage<ListedInstance> {
   readonly warnings?: readonly string[];
 }
 
-const PATH_UNKNOWN = 'the engine is too old to know the paths of steps, so the filter selects nothing';
-
 /**
  * Returns a page of instances, newest first. A page may be short or empty, and only a `nextCursor` of null ends the list.
  * @throws CallError
@@ -59,9 +58,9 @@ export async function listInstances(
   if (ids?.length === 0) return { instances: [], nextCursor: null };
   const query = { ...filter, ids: ids?.join(','), ...placeOf(options, caller.place) };
   const page = await caller.json<InstanceList>({ method: 'GET', path: '/sutra/instances', query, signal });
-  // Since release 0.8.0, the answer to a path has `warnings` even if there are none.
-  const hasPath = /[/>]/.test(`${filter.elementId ?? ''}${filter.failureElement ?? ''}`);
-  const warned = hasPath ? { warnings: [PATH_UNKNOWN], ...page } : page;
-  for (const warning of warned.warnings ?? []) warnOnce(logToConsole, warning);
-  return warned;
+  // The answer to a path has `warnings` even if there are none. An engine that takes the path for an id selects nothing.
+  if (/[/>]/.test(`${filter.elementId ?? ''}${filter.failureElement ?? ''}`) && page.warnings === undefined)
+    throw new CallError(withUpgradeAdvice('the engine does not know the paths of steps'), null, 200);
+  for (const warning of page.warnings ?? []) warnOnce(logToConsole, warning);
+  return page;
 }

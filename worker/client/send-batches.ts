@@ -3,7 +3,7 @@
  * get alone, and the caller repeats each by itself. A job counts as a message to `JOBS_PATH`.
  *
  * A batch is answered as a whole. So messages are joined only for a path that has answered at its commit, and has never held
- * a request for a reply. If a batch is refused as such, as by an older engine or a proxy, its messages are sent one by one.
+ * a request for a reply. If a batch is refused as such, by a proxy or for a channel with its own `auth`, its messages are sent one by one.
  * The engine also hands back a message whose instance is locked, and a batch with a trace that is not that of each message.
  *
  * A list has batches of its own. Its messages share their trace and signal, and the caller waits for all of them and limits their
@@ -12,6 +12,7 @@
  * Only `send` makes the request of a single message, because a tracer reads its caller's async context.
  */
 import type { HttpAnswer, HttpCall, HttpCaller, NoAnswer } from '../http/http-call.ts';
+import { isUnknownToEngine } from '../http/older-engine.ts';
 import { isObject, objectOf } from '../task.ts';
 import { monotonicNow } from '../timing.ts';
 import { SUBMISSION_HEADER } from './new-key.ts';
@@ -27,6 +28,8 @@ interface Message {
 }
 
 export const JOBS_PATH = '/sutra/jobs';
+const JOB_BATCH_PATH = `${JOBS_PATH}/batch`;
+const MESSAGE_BATCH_PATH = '/sutra/messages/batch';
 /** The engine takes no larger batch. */
 export const MAX_MESSAGES = 100;
 /** A full batch of such bodies is usually below 1 MB, which is nginx's default limit. */
@@ -36,8 +39,8 @@ export const MAX_BATCH_LENGTH = MAX_MESSAGES * MAX_BODY_LENGTH;
 const PLAIN_KEY = /^[!-~]{1,255}$/;
 /** A batch carries only these headers of a trace. */
 const TRACE_HEADER = /^(?:traceparent|tracestate|baggage): [ -~]{0,1024}$/;
-/** After a refusal, a route is tried again this much later, because the engine may have been upgraded. The time is a guess. */
-export const PAUSE_MS = 60_000;
+/** After a refusal, a batch is tried again this much later, because the channel or the proxy may have changed. The time is a guess. */
+const PAUSE_MS = 60_000;
 /** A call that gets one of these statuses may succeed later. */
 export const PASSING_STATUSES: readonly number[] = [408, 429, 502, 503, 504];
 
@@ -108,17 +111,27 @@ export class SendBatches {
     const isOfJobs = path === JOBS_PATH;
     const answer = await this.#http.call({
       ...first.request,
-      url: `${this.#baseUrl}${isOfJobs ? JOBS_PATH : '/sutra/messages'}/batch`,
+      url: `${this.#baseUrl}${isOfJobs ? JOB_BATCH_PATH : MESSAGE_BATCH_PATH}`,
       headers: this.#isOfList ? {} : { prefer: 'send-alone' },
       body: JSON.stringify(isOfJobs ? { jobs: messages } : { path, messages }),
     });
     if (answer.kind === 'none' || PASSING_STATUSES.includes(answer.status)) return batch.map(() => answer);
-    const { answers } = objectOf(answer.text);
+    const body = objectOf(answer.text);
+    if (isBatchUnknown(body)) return batch.map(() => answer);
+    const { answers } = body;
     if (Array.isArray(answers) && answers.length === batch.length && answers.every(isObject))
       return answers.map((entry) => (isHandedBack(entry) ? null : readAnswer(entry, answer)));
     this.#batchesFrom.set(path, Math.max(this.#batchesFrom.get(path) ?? 0, monotonicNow() + PAUSE_MS));
     return [];
   }
+}
+
+/** Says whether the engine does not know a batch's route or one of its fields. An unknown channel has the same code, but names its own path. */
+export function isBatchUnknown(problem: Readonly<Record<string, unknown>>): boolean {
+  if (!isUnknownToEngine(problem)) return false;
+  const detail = String(problem['detail']);
+  const namesRoute = [JOB_BATCH_PATH, MESSAGE_BATCH_PATH].some((path) => detail.includes(`${path}"`));
+  return namesRoute || /^field "(?:jobs|messages)\[/.test(detail);
 }
 
 function fitsBatch({ body, signal, headers = {} }: HttpCall, isOfList: boolean): boolean {

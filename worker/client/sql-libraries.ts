@@ -45,12 +45,10 @@ interface SequelizeTransaction {
   afterCommit(hook: () => void): unknown;
 }
 
-/** An object that runs SQL by a method `query`, such as a client of `pg`, or a transaction of Knex. */
-export type SqlTransaction = Queryable | KnexTransaction;
-
 /** A transaction of pg, Knex, Drizzle, Kysely, Prisma, TypeORM, Sequelize or postgres.js. */
 export type AnyTransaction =
-  | SqlTransaction
+  | Queryable
+  | KnexTransaction
   | DrizzleTransaction
   | KyselyTransaction
   | PrismaTransaction

@@ -1,6 +1,5 @@
 /** Sends messages and jobs through the application's own database transaction, by the engine's SQL functions. */
-import { logToConsole } from '../options.ts';
-import { warnOnce } from '../warn-once.ts';
+import { logToConsole, warnOnce } from '../warn-once.ts';
 import { checkOptions, jobFields, placeOf } from './call-options.ts';
 import type { ClientCaller } from './client-caller.ts';
 import type { EnqueueOptions, JobItem, MessageItem, Place, SendOptions } from './client-types.ts';

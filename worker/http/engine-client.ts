@@ -5,10 +5,11 @@
  * of a final refusal. A proxy's page, a cut body, 401, 429 and 5xx count as no answer, so the call may be repeated. Every call
  * about a lock carries its token, so that two processes with one worker id never act on each other's locks.
  */
-import { parseHttpDate, retryAfterMs } from '../backoff.ts';
+import { retryAfterMs } from '../backoff.ts';
 import { isObject } from '../task.ts';
 import type { CallLimits } from './call-timer.ts';
 import type { HttpAnswer, HttpCall, HttpCaller, Standing } from './http-call.ts';
+import { hasUpgradeAdvice, isUnknownToEngine, withUpgradeAdvice } from './older-engine.ts';
 
 export type Reply = TakenReply | RefusedReply | UnansweredReply;
 
@@ -20,8 +21,6 @@ export interface TakenReply {
   readonly sentAt: number;
   readonly headersAt: number;
   readonly firstPartAt?: number | undefined;
-  /** This is the answer's `Date` header, if it has one, in milliseconds since the epoch. It is exact only to the second. */
-  readonly serverNowMs: number | null;
   /** The answer to a fetch has this duration if the engine keeps locks through an outage. */
   readonly outageGrace?: string | null;
   readonly warning?: string | null;
@@ -58,6 +57,8 @@ export interface EngineClientOptions {
   readonly parseJson: (text: string) => unknown;
   /** This is called for each call that the engine refuses because the worker's registration is revoked. */
   readonly onRevoked?: (reply: RefusedReply) => void;
+  /** This gets the message of each call about a task that shows the engine to be older than the SDK. */
+  readonly onOlderEngine?: (message: string) => void;
 }
 
 export type CallBounds = CallLimits & Pick<HttpCall, 'signal' | 'onHeaders' | 'onChunk'>;
@@ -91,7 +92,7 @@ const ANSWER_FIELDS: Readonly<Record<string, Readonly<Record<string, readonly un
   'bpmn-error': { outcome: ['ACCEPTED', 'DUPLICATE'] },
   failure: { status: ['PENDING', 'TERMINAL', 'IGNORED', 'REJECTED', 'FAILED'] },
 };
-const REFUSAL_STATUSES: readonly number[] = [400, 404, 409, 410, 413, 415, 422];
+const REFUSAL_STATUSES: readonly number[] = [400, 404, 405, 409, 410, 413, 415, 422];
 export const REVOKED = 'SUTRA.WORKER.REVOKED';
 /** This 403 is about one secret, and not about the worker's own credentials. */
 const DENIED = 'SUTRA.CREDENTIAL.DENIED';
@@ -139,13 +140,10 @@ export class EngineClient {
       call === 'credentials' || call === 'publish' ? undefined : ({ type: 'call', call, taskId } as const);
     return async (bounds) => {
       const reply = await this.#request('POST', path, body, { frame, ...bounds }, MAX_ANSWER_BYTES);
-      if (reply.kind !== 'taken') return reply;
-      if (call === 'credentials')
-        return typeof reply.body['value'] === 'string' ? reply : malformedReply(200);
-      const hasExpectedFields = Object.entries(ANSWER_FIELDS[call] ?? {}).every(([name, values]) =>
-        values.includes(reply.body[name]),
-      );
-      return reply.body['taskId'] === taskId && hasExpectedFields ? reply : malformedReply(200);
+      const checked = reply.kind === 'taken' && !isComplete(reply, call, taskId) ? incompleteReply() : reply;
+      const message = checked.kind === 'taken' ? '' : describe(checked);
+      if (hasUpgradeAdvice(message)) this.#options.onOlderEngine?.(`${call} failed: ${message}`);
+      return checked;
     };
   }
 
@@ -185,9 +183,7 @@ export class EngineClient {
   #read(answer: HttpAnswer): Reply {
     const { status, headers, sentAt, headersAt, firstPartAt } = answer;
     const body = this.#parse(answer);
-    const date = headers.get('date');
     if (status === 200 || status === 201) {
-      const serverNowMs = date === null ? Number.NaN : parseHttpDate(date);
       return body === null
         ? malformedReply(status)
         : {
@@ -196,7 +192,6 @@ export class EngineClient {
             sentAt,
             headersAt,
             firstPartAt,
-            serverNowMs: Number.isFinite(serverNowMs) ? serverNowMs : null,
             outageGrace: headers.get('sutra-outage-grace'),
             warning: headers.get('sutra-warning'),
           };
@@ -219,7 +214,7 @@ export class EngineClient {
       return { kind: 'refused', status, code: 'SUTRA.HTTP.BODY_TOO_LARGE', detail, attributes: {} };
     }
     const message = isEngines ? `${status} ${code}` : `${status}, not from an engine that can answer`;
-    const serverWaitMs = retryAfterMs(headers.get('retry-after'), date);
+    const serverWaitMs = retryAfterMs(headers.get('retry-after'), headers.get('date'));
     return {
       kind: 'unanswered',
       message,
@@ -242,7 +237,19 @@ export class EngineClient {
 }
 
 function withTasks(reply: Reply): Reply {
-  return reply.kind === 'taken' && !Array.isArray(reply.body['tasks']) ? malformedReply(200) : reply;
+  return reply.kind === 'taken' && !Array.isArray(reply.body['tasks']) ? incompleteReply() : reply;
+}
+
+function isComplete({ body }: TakenReply, call: TaskCall['call'], taskId: string): boolean {
+  if (call === 'credentials') return typeof body['value'] === 'string';
+  const expected = Object.entries(ANSWER_FIELDS[call] ?? {});
+  return body['taskId'] === taskId && expected.every(([name, values]) => values.includes(body[name]));
+}
+
+/** The answer is a JSON object, but it lacks a field that the worker needs. */
+function incompleteReply(): UnansweredReply {
+  const reply = malformedReply(200);
+  return { ...reply, message: withUpgradeAdvice(reply.message) };
 }
 
 function malformedReply(status: number): UnansweredReply {
@@ -252,5 +259,7 @@ function malformedReply(status: number): UnansweredReply {
 
 /** Describes a failed reply in one line. */
 export function describe(reply: RefusedReply | UnansweredReply): string {
-  return reply.kind === 'refused' ? `${reply.code}: ${reply.detail}` : reply.message;
+  if (reply.kind === 'unanswered') return reply.message;
+  const message = `${reply.code}: ${reply.detail}`;
+  return isUnknownToEngine(reply) ? withUpgradeAdvice(message) : message;
 }

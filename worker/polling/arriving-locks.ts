@@ -3,10 +3,9 @@
  * slow line may take longer than a lock lasts. On a stream, the engine keeps such locks itself.
  */
 import { LockKeeper } from '../attempt/lock-keeper.ts';
-import { callAnyEngine } from '../attempt/refusals.ts';
 import { parseDuration } from '../duration.ts';
 import type { EngineClient } from '../http/engine-client.ts';
-import type { Settings } from '../options.ts';
+import type { Settings } from '../options/worker-options.ts';
 import { isObject, objectOf, readReference, type LockReference } from '../task.ts';
 import { monotonicNow } from '../timing.ts';
 
@@ -70,7 +69,7 @@ export class ArrivingLocks {
     const keeper = new LockKeeper({
       extend: (given, bounds) => {
         const fields = { ...given, arriving: true };
-        return callAnyEngine(this.#client, { call: 'extend-lock', taskId, lockToken, fields }, bounds);
+        return this.#client.about({ call: 'extend-lock', taskId, lockToken, fields })(bounds);
       },
       lockDurationMs,
       expiresAt: this.#lastFreeAt() + lockDurationMs,

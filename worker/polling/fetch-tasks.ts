@@ -15,7 +15,8 @@ import { formatDuration, parseDuration } from '../duration.ts';
 import { UNKNOWN_DELAY_MS } from '../http/call-timer.ts';
 import type { CallBounds, EngineClient, Reply, TakenReply } from '../http/engine-client.ts';
 import type { Standing } from '../http/http-call.ts';
-import type { Settings } from '../options.ts';
+import { withUpgradeAdvice } from '../http/older-engine.ts';
+import type { Settings } from '../options/worker-options.ts';
 import type { Demand } from '../slots.ts';
 import { readReference, readTask, type LockedTask, type LockReference } from '../task.ts';
 import { monotonicNow } from '../timing.ts';
@@ -193,10 +194,7 @@ export class TaskFetcher {
     for (const task of delayed) this.#startWithNewTimeout(task, transferMs);
     if (unusableCount === 0) return { kind: 'answered', taskCount: tasks.length + delayed.length };
     onUnwanted(unwanted);
-    const error = new Error(
-      `the answer had ${unusableCount} tasks that were not asked for or not understood`,
-    );
-    return { kind: 'failed', error, retryAfterMs: null };
+    return { kind: 'failed', error: unusableTasksError(values, unusableCount), retryAfterMs: null };
   }
 
   #startWithNewTimeout(task: FetchedTask, transferMs: number): void {
@@ -222,11 +220,7 @@ export class TaskFetcher {
     const { settings } = this.#options;
     const { task, lockExpiresAtMs, lockedAtMs } = locked;
     const requestedMs = settings.channels.get(task.channel)?.lockDurationMs ?? settings.lockDurationMs;
-    // The answer's date is only for older engines, because a proxy such as nginx replaces it with its own time.
-    const serverNowMs = lockedAtMs ?? reply.serverNowMs ?? Date.now();
-    const differenceMs = lockExpiresAtMs - serverNowMs;
-    const grantedMs = lockedAtMs === null ? estimateLockDuration(differenceMs) : differenceMs;
-    const lockDurationMs = requestedMs ?? Math.max(grantedMs, MIN_LOCK_MS);
+    const lockDurationMs = requestedMs ?? Math.max(lockExpiresAtMs - lockedAtMs, MIN_LOCK_MS);
     const deadlineMs = Math.min(
       ...[task.deadline, task.attemptDeadline].map((at) => (at ? Date.parse(at) : Infinity)),
     );
@@ -234,7 +228,7 @@ export class TaskFetcher {
     if (Number.isFinite(deadlineMs)) {
       // If the deadline has shortened the lock, only the server's time tells how much time is left.
       const isCut = deadlineMs <= lockExpiresAtMs;
-      const leftMs = isCut ? deadlineMs - serverNowMs : lockDurationMs + deadlineMs - lockExpiresAtMs;
+      const leftMs = isCut ? deadlineMs - lockedAtMs : lockDurationMs + deadlineMs - lockExpiresAtMs;
       // `takenAt` may be before the lock began, and a handler must not be aborted before its deadline.
       deadlineAt = (reply.firstPartAt ?? reply.headersAt) + leftMs;
     }
@@ -261,6 +255,12 @@ export class TaskFetcher {
   }
 }
 
+function unusableTasksError(values: readonly unknown[], count: number): Error {
+  const message = `the answer had ${count} tasks that were not asked for or not understood`;
+  const lacksFields = values.some((value) => readTask(value) === null);
+  return new Error(lacksFields ? withUpgradeAdvice(message) : message);
+}
+
 function isOver({ lockExpiresAt, deadlineAt }: FetchedTask): boolean {
   return Math.min(lockExpiresAt, deadlineAt ?? Infinity) <= monotonicNow();
 }
@@ -276,13 +276,4 @@ function channelEntries(demand: Demand, { channels }: Settings, maxTasks: number
     };
     return Object.keys(entry).length === 1 ? name : entry;
   });
-}
-
-/**
- * Estimates a channel's lock duration from the lock's end and the answer's date, both by the server's clock. The date is cut to
- * seconds, so the difference is up to a second too long, and most durations are whole seconds.
- */
-function estimateLockDuration(differenceMs: number): number {
-  const seconds = Math.floor(differenceMs / 1_000);
-  return seconds >= 2 ? seconds * 1_000 : Math.floor(differenceMs / 3);
 }

@@ -1,5 +1,5 @@
 /** A task between its arrival and its handler. If it has travelled for long, its attempt's timeout begins anew. */
-import { callAnyEngine, lossOf } from '../attempt/refusals.ts';
+import { lossOf } from '../attempt/refusals.ts';
 import { formatDuration } from '../duration.ts';
 import type { EngineClient } from '../http/engine-client.ts';
 import type { LockedTask } from '../task.ts';
@@ -17,10 +17,10 @@ export interface FetchedTask {
 /** A transfer may use a tenth of a timeout, but at most this much. Winning less back is not worth a call. */
 const MAX_TOLERATED_MS = 1_000;
 
-/** The deadline of a call cannot be moved, and an engine before 0.6.0 moves no timeout. */
+/** The deadline of a call cannot be moved. */
 export function needsNewTimeout({ locked: { task, lockedAtMs } }: FetchedTask, transferMs: number): boolean {
   const { attemptDeadline, deadline } = task;
-  if (attemptDeadline === undefined || attemptDeadline === deadline || lockedAtMs === null) return false;
+  if (attemptDeadline === undefined || attemptDeadline === deadline) return false;
   return transferMs > Math.min((Date.parse(attemptDeadline) - lockedAtMs) / 10, MAX_TOLERATED_MS);
 }
 
@@ -35,7 +35,7 @@ export async function withNewTimeout(
   const { task, lockToken } = locked;
   const fields = { lockDuration: formatDuration(lockDurationMs), arriving: true, atLeast: true };
   const call = { call: 'extend-lock', taskId: task.id, lockToken, fields } as const;
-  const reply = await callAnyEngine(client, call, { timeoutMs: callTimeoutMs });
+  const reply = await client.about(call)({ timeoutMs: callTimeoutMs });
   if (reply.kind === 'refused' && lossOf(reply) !== null) return { ...fetched, lockExpiresAt: -Infinity };
   if (reply.kind !== 'taken' || deadlineAt === null) return fetched;
   const oldEndMs = Date.parse(task.attemptDeadline ?? '');

@@ -11,6 +11,7 @@ import { parseDuration } from '../duration.ts';
 import { CallError } from '../errors.ts';
 import { CallTimer } from '../http/call-timer.ts';
 import type { HttpAnswer, HttpCall, NoAnswer, Standing } from '../http/http-call.ts';
+import { isUnknownToEngine, withUpgradeAdvice } from '../http/older-engine.ts';
 import { isObject, objectOf } from '../task.ts';
 import { monotonicNow, startTimer } from '../timing.ts';
 import type { FillIn, KeptValues } from './kept-values.ts';
@@ -71,8 +72,6 @@ export class StreamConnection {
   #onClosed: () => void = () => {};
   #state: 'connecting' | 'registering' | 'open' | 'leaving' | 'closed' = 'connecting';
   #maxBodyBytes = 0;
-  /** Engines before 0.3.0 refuse standing fetches. */
-  #canStand = false;
   #fetch: StandingFetch | null = null;
   #lastId = 0;
   #queryCount = 0;
@@ -160,7 +159,7 @@ export class StreamConnection {
         onHeaders?.();
         return end(answerOf(reply, sentAt));
       });
-      if (isFetch && standing !== undefined && this.#canStand) {
+      if (isFetch && standing !== undefined) {
         this.#fetch = { id, standing, sentAt, announcedTotal: 0 };
         this.send({ id, standing: true, ...head }, body ?? '{}');
         // The body may have asked for less, because of the engine's ceiling on `maxTasks`.
@@ -295,9 +294,12 @@ export class StreamConnection {
       const message = `the engine speaks version ${String(version)} of the stream protocol, and this worker version ${PROTOCOL_VERSION}`;
       return this.close(new CallError(message, 'SUTRA.STREAM.VERSION_UNSUPPORTED', 400));
     }
+    if (standing !== true) {
+      const message = withUpgradeAdvice('the engine offers no standing fetches');
+      return this.close(new CallError(message, 'SUTRA.STREAM.VERSION_UNSUPPORTED', 400));
+    }
     this.#state = 'open';
     this.#maxBodyBytes = Number(maxBodyBytes);
-    this.#canStand = standing === true;
     this.#cancelTimer();
     const timer = setInterval(() => {
       this.#silentTicks += 1;
@@ -336,9 +338,7 @@ export function refusalOf(status: number, text: string): CallError {
   const { code, detail, attributes } = objectOf(text);
   if (typeof code !== 'string' || code.split('.')[0] !== 'SUTRA')
     return new CallError(`the stream was refused with ${status}, not by an engine`, null, status);
-  const why =
-    code === 'SUTRA.HTTP.ROUTE_UNKNOWN'
-      ? 'the engine is too old for streams; upgrade it, or poll'
-      : String(detail);
-  return new CallError(`${code}: ${why}`, code, status, isObject(attributes) ? attributes : {});
+  const refusal = `${code}: ${String(detail)}`;
+  const message = isUnknownToEngine({ code, detail }) ? withUpgradeAdvice(refusal) : refusal;
+  return new CallError(message, code, status, isObject(attributes) ? attributes : {});
 }

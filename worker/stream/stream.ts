@@ -6,13 +6,15 @@
  * - An extension of a lock may be stuck behind large frames, so it also goes over HTTP if its reply is late.
  * - It is ready from its first registration on, except between a permanent rejection and the next registration.
  * - With `transport: 'auto'`, fetches go over HTTP too from a failed attempt to connect until the next registration.
+ *   That is for a proxy which blocks WebSockets. An engine that is older than the SDK counts as a permanent rejection.
  */
 import { Backoff } from '../backoff.ts';
 import { CallError, messageOf, isError } from '../errors.ts';
 import type { Authorizer } from '../http/auth.ts';
 import { LARGE_BODY_BYTES, UNKNOWN_DELAY_MS } from '../http/call-timer.ts';
 import type { HttpAnswer, HttpCall, HttpCaller, NoAnswer } from '../http/http-call.ts';
-import type { Settings } from '../options.ts';
+import { hasUpgradeAdvice } from '../http/older-engine.ts';
+import type { Settings } from '../options/worker-options.ts';
 import type { StopSignal } from '../stop-signal.ts';
 import { monotonicNow, sleep } from '../timing.ts';
 import { KeptValues } from './kept-values.ts';
@@ -249,9 +251,10 @@ export class Stream {
   #failed(error: Error): void {
     for (const settle of this.#waiting) settle(error.message);
     if (this.#closing.signal.aborted) return;
-    if (this.#options.settings.transport === 'auto') {
-      if (!this.#isPolling) this.#options.onFallback(error);
-      this.#isPolling = true;
+    const wasPolling = this.#isPolling;
+    this.#isPolling = this.#options.settings.transport === 'auto' && !hasUpgradeAdvice(error.message);
+    if (this.#isPolling) {
+      if (!wasPolling) this.#options.onFallback(error);
       return;
     }
     this.#options.onFailed(error);

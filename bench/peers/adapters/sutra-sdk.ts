@@ -41,20 +41,19 @@ export function makeAdapter(options: AdapterOptions, events: AdapterEvents): Ada
     async start() {
       const checkout = String(settings['checkout']);
       const load = createRequire(join(checkout, 'package.json'));
-      const { Client, Worker } = (await import(
+      const { createClient, createWorker } = (await import(
         pathToFileURL(load.resolve('sutra-engine/worker')).href
       )) as typeof Sdk;
-      const hasOptions = Boolean(settings['hasOptions']);
       const concurrency = numberOf(settings, 'concurrency');
-      client = new Client({
+      client = createClient({
         baseUrl,
         ...PLACE,
-        ...(hasOptions && (await projectOptions('client', checkout))),
+        ...(await projectOptions('client', checkout)),
       });
       while (workers.length < numberOf(settings, 'workerCount')) {
-        const worker = new Worker({
+        const worker = createWorker({
           baseUrl,
-          ...(hasOptions && (await projectOptions('worker', checkout))),
+          ...(await projectOptions('worker', checkout)),
           ...(concurrency > 0 && { concurrency }),
           channels: { [PULL_CHANNEL]: handler },
         });

@@ -39,6 +39,7 @@ for (const target of postgresqlOnly()) {
             return lockEndMs;
           };
           const worker = new sdk.Worker({
+            transport: 'poll',
             baseUrl: engine.url,
             log: () => {},
             channels: { report },

@@ -39,6 +39,7 @@ for (const target of anyDatabase()) {
       const seen = [];
       const charge = async (_task, context) => ({ count: seen.push(await context.credential('api')) });
       const worker = new Worker({
+        transport: 'poll',
         baseUrl: admin.url,
         auth: key,
         release: digest,

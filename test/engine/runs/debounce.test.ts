@@ -39,7 +39,7 @@ for (const target of anyDatabase()) {
       // The first request is lost, so the client repeats it after a pause.
       const slowFirst = (url, init) =>
         requestCount++ === 0 ? Promise.reject(new Error('the connection was reset')) : fetch(url, init);
-      const hasty = new Client({ baseUrl: engine.url, fetch: slowFirst });
+      const hasty = new Client({ baseUrl: engine.url, fetch: slowFirst, batchSends: false });
       const refused = { ...debounced, priority: 0.5 };
       const added = await Promise.allSettled(
         numbers.map((n) => hasty.enqueue('hasty', n, n === 3 ? refused : debounced)),

@@ -147,14 +147,10 @@ for (const target of testDatabases()) {
       assert.match(warned.mock.calls[0].arguments[0], /INPUT_DIFFERS: no job was added on "pay"/);
     });
 
-    // A process gives this warning only once.
-    if (target.name === testDatabases()[0].name)
-      it('sends a message whose headers have a key that cannot be used, and warns', async (t) => {
-        const warned = t.mock.method(console, 'error', () => {});
-        const headers = { 'Idempotency-Key': 'x'.repeat(300) };
-        assert.equal((await client.send('/channels/orders', {}, { headers })).duplicate, false);
-        assert.match(warned.mock.calls[0].arguments[0], /has no effect unless it has 1 to 255/);
-      });
+    it('is refused a message whose headers have a key that cannot be used', async () => {
+      const headers = { 'Idempotency-Key': 'x'.repeat(300) };
+      await assert.rejects(client.send('/channels/orders', {}, { headers }), { status: 400 });
+    });
 
     it('keeps the key of a job that the command retries, and leaves a job with effect: once', async () => {
       await publish(engine, 'transfer@1', { effect: 'once' });

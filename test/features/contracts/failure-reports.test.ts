@@ -59,7 +59,7 @@ for (const target of anyDatabase()) {
     const workers = {
       typescript: async () => {
         const channels = { typescript: ({ body }) => fail(body) };
-        const worker = new Worker({ baseUrl: engine.url, channels, log: () => {} });
+        const worker = new Worker({ transport: 'poll', baseUrl: engine.url, channels, log: () => {} });
         stops.push(() => worker.stop());
         await worker.start();
       },

@@ -114,6 +114,7 @@ for (const target of testDatabases()) {
         };
         const channels = { [run.channel('pay')]: handler };
         const worker = new Worker({
+          transport: 'poll',
           baseUrl: engine.url,
           concurrency: 1,
           drainTimeout: 'PT0S',

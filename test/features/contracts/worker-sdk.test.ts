@@ -31,7 +31,14 @@ for (const target of anyDatabase()) {
 
     async function startWorker(stage, handler, options = {}) {
       const channels = { [stage.channel('a')]: handler };
-      const worker = new Worker({ baseUrl: admin.url, auth: key, channels, log: () => {}, ...options });
+      const worker = new Worker({
+        transport: 'poll',
+        baseUrl: admin.url,
+        auth: key,
+        channels,
+        log: () => {},
+        ...options,
+      });
       stops.push(() => worker.stop());
       await worker.start();
       return worker;
@@ -41,7 +48,8 @@ for (const target of anyDatabase()) {
       const all = [...sutraCommand, 'work', stage.channel('a'), '--url', admin.url, ...args];
       const header = ['--header', 'Authorization: Bearer env:KEY'];
       const child = spawn(process.execPath, [...all, ...header], {
-        env: { PATH: process.env.PATH, KEY: key },
+        // The command registers in no tenant or module of the environment.
+        env: { PATH: process.env.PATH, KEY: key, ENGINE_TENANT: 'other', ENGINE_MODULE: 'other' },
         stdio: ['ignore', 'ignore', 'pipe'],
       });
       notes = '';

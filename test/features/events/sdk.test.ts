@@ -41,6 +41,7 @@ describe(`publishing and following with the SDK on ${target.name}`, () => {
     const log = [];
     const channels = { ask: handler, tool: handler, report: handler };
     const worker = new Worker({
+      transport: 'poll',
       baseUrl: engine.url,
       headers: engine.headers,
       channels,
@@ -184,7 +185,7 @@ it('a follower and a publisher outlast a restart of the engine', async (t) => {
   const ask = async (_, { publish }) => {
     for (const token of tokens(100)) await Promise.all([publish(token), sleep(10)]);
   };
-  const worker = new Worker({ baseUrl: engine.url, channels: { ask }, log: () => {} });
+  const worker = new Worker({ transport: 'poll', baseUrl: engine.url, channels: { ask }, log: () => {} });
   await worker.start();
   t.after(async () => {
     await worker.stop();

@@ -41,6 +41,7 @@ for (const target of anyDatabase()) {
         ({ reason } = context.signal);
       };
       const worker = new Worker({
+        transport: 'poll',
         baseUrl: admin.url,
         headers,
         channels: { mail },

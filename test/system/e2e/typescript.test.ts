@@ -111,7 +111,7 @@ const FILES = {
 
 /** Exactly the lines that end in `// wrong` must be refused. */
 const PROGRAM = `import { createTestEngine } from 'sutra-engine/testing';
-import { BpmnError, Client, createClient, createWorker, Worker, type CheckedHandlers, type Handlers, type Task, type WorkerOptions } from 'sutra-engine/worker';
+import { BpmnError, Client, createClient, createWorker, Worker, type CheckedHandlers, type Task, type WorkerOptions } from 'sutra-engine/worker';
 import type { Types } from './types.ts';
 import type { Types as Shop } from './shop.ts';
 import type { Types as Pay } from './pay.ts';
@@ -124,7 +124,7 @@ new Worker<Types>({ baseUrl, channels: { scroe: () => score } }); // wrong
 new Worker<Types>({ baseUrl, channels: { score: ({ body }) => ({ ...score, value: body.amount }) } }); // wrong
 new Worker<Types>({ baseUrl, channels: { score: () => ({ ...score, value: '1' }) } }); // wrong
 new Worker<Types>({ baseUrl, channels: { score: () => {} } }); // wrong
-const client = new Client<Types & { tasks: { job: { input: number; result: string } } }>({ baseUrl });
+const client = createClient<Types & { tasks: { job: { input: number; result: string } } }>({ baseUrl });
 await client.send('/orders', order);
 await client.send('/order', order); // wrong
 await client.send('/orders', { ...order, lines: [1] }); // wrong
@@ -149,13 +149,12 @@ const engine = await createTestEngine<Types>({ handlers: { score: ({ body }) => 
 await engine.client.send('/order', order); // wrong
 await createTestEngine<Types>({ handlers: { scroe: () => score } }); // wrong
 await createTestEngine<Types>({ handlers: { score: () => 1 } }); // wrong
-const shop = new Client<Types & Shop>({ baseUrl, tenant: 'main', module: 'shop' });
-new Client<Shop>({ baseUrl, tenant: 'main', module: 'orders' }); // wrong
-new Client<Shop>({ baseUrl }); // wrong
+const shop = createClient<Types & Shop>({ baseUrl, tenant: 'main', module: 'shop' });
+createClient<Shop>({ baseUrl, tenant: 'main', module: 'orders' }); // wrong
 for (const task of (await shop.listUserTasks()).userTasks) await shop.completeUserTask(task, { approved: true });
 await shop.completeUserTask('id', { approved: 'yes' }); // wrong
 await shop.completeUserTask('id', {});
-const pay = new Client<Pay>({ baseUrl, tenant: 'main', module: 'pay' });
+const pay = createClient<Pay>({ baseUrl, tenant: 'main', module: 'pay' });
 await pay.completeUserTask('id', { signed: true });
 await pay.completeUserTask('id', { note: 'later' }); // wrong
 await pay.completeUserTask('id', { signed: null }); // wrong
@@ -166,7 +165,6 @@ new Worker<Pay>({ baseUrl, channels: { mail: () => { throw new BpmnError('ANY');
 const handlers: CheckedHandlers<Pay> = { mail: (_, { BpmnError }) => { throw new BpmnError('ANY'); } };
 ({ charge: (_, ctx) => { throw new ctx.BpmnError('DECLIND'); } }) satisfies CheckedHandlers<Pay>; // wrong
 new Worker<Pay>({ baseUrl, channels: handlers });
-new Worker<Pay>({ baseUrl, channels: {} as Handlers<Pay> });
 await createTestEngine<Pay>({ handlers });
 await shop.sendSignal('go');
 await shop.sendSignal('stop'); // wrong
@@ -184,7 +182,7 @@ createClient<Shop>();
 createClient<Pay>({ tenant: 'main', module: 'pay' }) satisfies typeof pay;
 createClient<Shop>({ module: 'orders' }); // wrong
 await (createClient() as ReturnType<typeof createClient>).enqueue('any', 1);
-// Without the types, everything is as before.
+// Without the types, any name and body fits.
 await (await createTestEngine({ handlers: { a: (task: Task<number>) => task.body + 1, b: (task) => task.id } })).client.send('/any', 1);
 await (await createTestEngine({ packages: [] })).client.enqueue('any', 1);
 new Worker<{ a: number }>({ baseUrl, channels: { a: (task) => task.body + 1 } });
@@ -194,8 +192,6 @@ const plain: InstanceType<typeof Client> = new Own({ baseUrl }) satisfies Client
 const Chosen: typeof Client = Own;
 const logged = <Base extends new (...args: any[]) => Client>(base: Base) => class extends base { count = 0 };
 class Logged extends logged(Client) { override enqueue(channel: string, input: unknown) { return super.enqueue(channel, input); } }
-class Typed extends Client<Types> {}
-await new Typed({ baseUrl }).enqueue('scroe', order); // wrong
 declare module 'sutra-engine/worker' { interface Client { order(id: string): Promise<unknown> } }
 Client.prototype.order = function (id) { return this.send('/orders', { id }); };
 await Promise.all([client.order('a'), new Chosen({ baseUrl }).order('a'), new Logged({ baseUrl }).order('a')]);

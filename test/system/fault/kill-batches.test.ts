@@ -11,11 +11,11 @@ import { startKillStage } from './kill-stage.ts';
 async function startSending(t, target) {
   const { engine, api, database } = await startKillStage(t, target);
   const stage = await Stage.deploy(api, { idle: null }, [{ call: '$idle' }]);
-  const client = new Client({ baseUrl: engine.url, retryFor: 'PT2M', transport: 'auto', batchSends: true });
+  const client = new Client({ baseUrl: engine.url, retryFor: 'PT2M' });
   const acknowledged = [];
   const send = async () => acknowledged.push((await client.send(`/channels/${stage.module}`, {})).instanceId);
   await send();
-  const plain = new Client({ baseUrl: engine.url, retryFor: 'PT2M', transport: 'auto' });
+  const plain = new Client({ baseUrl: engine.url, retryFor: 'PT2M', batchSends: false });
   const jobs = [];
   const note = (added) => jobs.push(...added.map(({ id, runId }) => `${runId} ${id}`));
   const inputs = Array(10).fill({ input: {} });

@@ -12,4 +12,11 @@ async function callTarget({ channel, attempts }, { idempotencyKey }) {
 }
 
 const channels = { 'charge@1.0.0': callTarget, 'reserve@1.0.0': callTarget, ship: () => ({}) };
-await new Worker({ baseUrl, channels, concurrency: 4, lockDuration, maxBackoff: 'PT0.2S' }).start();
+await new Worker({
+  transport: 'poll',
+  baseUrl,
+  channels,
+  concurrency: 4,
+  lockDuration,
+  maxBackoff: 'PT0.2S',
+}).start();

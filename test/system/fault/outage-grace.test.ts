@@ -330,7 +330,13 @@ for (const target of postgresqlOnly()) {
         events.push('handled');
       };
       const times = { drainTimeout: 'PT0.1S', abortGrace: 'PT0.1S' };
-      const worker = new Worker({ baseUrl: engine.url, log: () => {}, channels: { plain }, ...times });
+      const worker = new Worker({
+        transport: 'poll',
+        baseUrl: engine.url,
+        log: () => {},
+        channels: { plain },
+        ...times,
+      });
       t.after(() => worker.stop());
       worker.on('lock-lost', ({ reason }) => events.push(reason.name));
       await begin(engine, 'plain');

@@ -11,7 +11,7 @@ import { sutraCommand } from '../../support/engine-process.ts';
 import { listen } from '../../support/lines.ts';
 
 const typeScript = (_t, { caFile, ...options }) =>
-  new Worker({ ...options, ...(caFile && { tls: { ca: readFileSync(caFile) } }) });
+  new Worker({ transport: 'poll', ...options, ...(caFile && { tls: { ca: readFileSync(caFile) } }) });
 
 const python = (_t, { caFile, ...options }) =>
   new PythonWorker({ ...options, env: { SSL_CERT_FILE: caFile } });

@@ -77,6 +77,7 @@ async function audited(
   const calls = new CallRecord();
   const lines: string[] = [];
   const worker = new Worker({
+    transport: 'poll',
     baseUrl: proxy.url,
     concurrency: ORDERS,
     lockDuration: LOCK_DURATION,

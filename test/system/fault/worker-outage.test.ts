@@ -35,6 +35,7 @@ for (const target of postgresqlOnly()) {
       const proxy = await FaultProxy.start(engine.url);
       const ledger = new WorkerLedger();
       const worker = new Worker({
+        transport: 'poll',
         baseUrl: proxy.url,
         lockDuration: 'PT3S',
         channels: {

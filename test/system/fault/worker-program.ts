@@ -2,7 +2,7 @@
  * A worker of the SDK as a program of its own, which tells its parent what its runs come to. Its options are one JSON
  * argument. It ends by itself when it is told to by SIGTERM, or when its parent has gone.
  */
-import { stopOnSignals, Worker, type Task, type TaskContext } from '../../../worker/index.ts';
+import { stopOnSignals, Worker, type Task, type HandlerContext } from '../../../worker/index.ts';
 import { pause } from '../../support/fault-load.ts';
 import { outcomeOf, type RunOutcome } from './worker-ledger.ts';
 import type { Order } from './worker-package.ts';
@@ -53,7 +53,7 @@ function block(ms: number): void {
 function newWorker(given: ProgramOptions): Worker {
   const { channel, workMs, blockEvery, blockMs, isHeld: _, ...options } = given;
   let runCount = 0;
-  const handle = async (task: Task, { signal }: TaskContext): Promise<unknown> => {
+  const handle = async (task: Task, { signal }: HandlerContext): Promise<unknown> => {
     const order = task.body as Order;
     const attempt = { id: task.id, attempts: task.attempts };
     const mark = `${options.workerId}/${String(process.pid)}/${String(Math.random())}`;
@@ -68,7 +68,7 @@ function newWorker(given: ProgramOptions): Worker {
     else await pause(workMs);
     return { n: order.n, mark };
   };
-  const worker = new Worker({ ...options, channels: { [channel]: handle } });
+  const worker = new Worker({ transport: 'poll', ...options, channels: { [channel]: handle } });
   worker.on('polling', () => tell({ kind: 'polling' }));
   for (const name of ['completed', 'failed', 'lock-lost'] as const) {
     worker.on(name, (event) => {

@@ -10,7 +10,7 @@ import {
   RetryableError,
   Worker,
   type Task,
-  type TaskContext,
+  type HandlerContext,
   type WorkerOptions,
 } from '../../../worker/index.ts';
 import { pause } from '../../support/fault-load.ts';
@@ -206,11 +206,13 @@ export class WorkerScenario {
     const { newWorker = (options: WorkerOptions) => new Worker(options) } = this.#options;
     const worker = newWorker({
       baseUrl: proxy.url,
+      transport: 'poll',
       concurrency: this.#slotCount,
       lockDuration,
       drainTimeout,
       channels: {
-        [channelOf(this.#options.fault)]: (task: Task, context: TaskContext) => this.#handle(task, context),
+        [channelOf(this.#options.fault)]: (task: Task, context: HandlerContext) =>
+          this.#handle(task, context),
       },
       log: (line) => this.#note(line),
     });
@@ -219,7 +221,7 @@ export class WorkerScenario {
     return worker;
   }
 
-  async #handle(task: Task, context: TaskContext): Promise<unknown> {
+  async #handle(task: Task, context: HandlerContext): Promise<unknown> {
     const order = task.body as Order;
     const run = this.ledger.begin(task, order);
     const answer = { n: order.n, mark: run.mark };

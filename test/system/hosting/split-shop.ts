@@ -107,7 +107,13 @@ export class Shop {
     };
     const channels = { charge: handler, refund: handler, ship: handler };
     const options = { transport, lockDuration: 'PT5M', maxBackoff: 'PT1S', log: () => {} };
-    this.#worker = new Worker({ baseUrl: this.#origin, auth: this.#key, channels, ...options });
+    this.#worker = new Worker({
+      transport: 'poll',
+      baseUrl: this.#origin,
+      auth: this.#key,
+      channels,
+      ...options,
+    });
     await this.#worker.start();
   }
 

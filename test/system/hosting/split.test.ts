@@ -436,6 +436,7 @@ if (hasServerPrograms && hasNginx) {
       await onBothSides(async (side) => {
         const tick = ({ body: { tenant }, idempotencyKey: key }) => void ticks.push({ side, tenant, key });
         const worker = new Worker({
+          transport: 'poll',
           baseUrl: originOf(side),
           auth: ADMIN_KEY,
           channels: { tick },

@@ -58,15 +58,7 @@ it('no example or template calls the constructor of a worker or client', () => {
   );
 });
 
-it('no program imports a deprecated type', () => {
-  const sdk = filesUnder('worker').map(read).join('\n');
-  const deprecated = captures(sdk, /@deprecated[^]*?\*\/\nexport \w+ (\w+)/g);
-  assert.ok(deprecated.includes('Handlers'));
-  const pattern = `\\b(?:${deprecated.join('|')})\\b[^;}]*} from '[^']*(?:sutra-|worker/index)`;
-  assert.deepEqual(pathsWith(new RegExp(pattern)), []);
-});
-
-it('no page constructs a worker or a client, whose defaults are not the recommended ones', () => {
+it('no page constructs a worker or a client, because the guide teaches one way to make each', () => {
   const constructs = /(?<!\w|\bpg\.)(?:Worker|Client)(?:<[^(\n]*>)?\(/;
   for (const text of ['new Worker({', 'new Client<Types>(', 'sutra.Client(']) assert.match(text, constructs);
   assert.deepEqual(

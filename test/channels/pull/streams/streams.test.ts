@@ -246,7 +246,7 @@ for (const target of anyDatabase()) {
     it('needs options that fit together', () => {
       const make = (options) => () => new Worker({ baseUrl: 'http://localhost', channels, ...options });
       assert.throws(make({ transport: 'push' }), /transport must be/);
-      assert.throws(make({ queries: { a() {} } }), /queries has an effect only/);
+      assert.throws(make({ transport: 'poll', queries: { a() {} } }), /queries has an effect only/);
       assert.throws(
         make({ transport: 'stream', queries: { a() {} }, reservedSlots: 8 }),
         /reservedSlots .* 0 to 7/,

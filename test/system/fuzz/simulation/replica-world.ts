@@ -372,7 +372,13 @@ export class ProcessWorld extends ReplicaWorld {
       isHandled = true;
       throw fail(task);
     };
-    const worker = new Worker({ baseUrl, log: () => {}, concurrency: 1, channels: { [channel]: handler } });
+    const worker = new Worker({
+      transport: 'poll',
+      baseUrl,
+      log: () => {},
+      concurrency: 1,
+      channels: { [channel]: handler },
+    });
     await worker.start();
     await eventually(
       () => isHandled,
