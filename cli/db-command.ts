@@ -24,7 +24,6 @@ export function dbCommand(): Command {
       duration,
     )
     .option('--dry-run', 'change nothing; say what will change, what you must do, and how long it will take')
-    .option('--raise-format', 'also switch to the newest format; refused while an older replica runs')
     .action((options: DbOptions) =>
       run(options, { lockWaitMs: options.maxWait ?? Infinity, isDryRun: options.dryRun === true }),
     );

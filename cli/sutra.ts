@@ -5,6 +5,7 @@ import { packageVersion } from '../base/package-version.ts';
 import { readCommandLine } from './command-loaders.ts';
 import { reportFailure } from './failure.ts';
 import { overview } from './overview.ts';
+import { acceptRetiredFlags } from './retired-flags.ts';
 
 const program = new Command('sutra')
   .version(packageVersion())
@@ -14,6 +15,7 @@ const program = new Command('sutra')
 try {
   const { commands, words } = await readCommandLine(process.argv.slice(2));
   for (const command of commands) program.addCommand(command);
+  acceptRetiredFlags(program);
   await program.parseAsync(words, { from: 'user' });
 } catch (error) {
   reportFailure(error);

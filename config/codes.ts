@@ -39,6 +39,13 @@ export const configCodes = {
     meaning: 'A value is of the wrong form or outside the bounds of its key.',
     remedy: 'Write a value within the bounds that the error names, or remove it to take the default.',
   },
+  'SUTRA.CONFIG.SETTING_RETIRED': {
+    httpStatus: 500,
+    retry: 'after-change',
+    meaning:
+      'A retired setting has another value than the one that always holds. The message gives the reason.',
+    remedy: 'Delete the line from the file, or unset the environment variable.',
+  },
   'SUTRA.CONFIG.FIELD_UNKNOWN': {
     httpStatus: 500,
     retry: 'after-change',

@@ -17,8 +17,9 @@ import type { configCodes } from './codes.ts';
 import { contradictions } from './contradictions.ts';
 import { findDefaultFile } from './default-file.ts';
 import { parseValue } from './parse-value.ts';
+import { retiredSettings, type RetiredSetting } from './retired.ts';
 import type { SettingRow } from './rows/row.ts';
-import { environmentName, isSettingKey, settingKeys, settingRows } from './schema.ts';
+import { acceptedKeys, environmentName, isSettingKey, settingKeys, settingRows } from './schema.ts';
 import type { SettingKey, SettingValues } from './schema.ts';
 import { LINE_END, secretSource } from './secrets.ts';
 import type { SecretSource } from './secrets.ts';
@@ -203,8 +204,11 @@ class Loader {
   }
 
   #takeFileSetting({ key, kind, text, place }: FileSetting): void {
-    const isGroup = settingKeys.some((known) => known.startsWith(`${key}.`));
-    if (isSettingKey(key) && text !== null) {
+    const retired = retiredSettings.find(({ name }) => name === key);
+    const isGroup = acceptedKeys.some((known) => known.startsWith(`${key}.`));
+    if (retired !== undefined) {
+      this.#checkRetired(retired, text ?? '', key, place);
+    } else if (isSettingKey(key) && text !== null) {
       this.#written.set(key, { text, source: 'file', name: key, place });
     } else if (isSettingKey(key)) {
       const what = kind === 'group' ? 'is a map' : 'has no value';
@@ -236,7 +240,10 @@ class Loader {
         continue;
       }
       const key = keyOf.get(name);
-      if (key === undefined) {
+      const retired = retiredSettings.find((row) => environmentName(row.name) === name);
+      if (retired !== undefined) {
+        this.#checkRetired(retired, text, `${retired.name} (${name})`, {});
+      } else if (key === undefined) {
         const hint = nearestHint(name, [...keyOf.keys(), FILE_VARIABLE]);
         const message = `the environment variable ${quoteText(name)} is not known${hint}`;
         this.#addError('SUTRA.CONFIG.KEY_UNKNOWN', message, {});
@@ -245,6 +252,12 @@ class Loader {
         this.#written.set(key, { text, source: 'environment', name: `${key} (${name})`, place: {} });
       }
     }
+  }
+
+  #checkRetired({ value, reason }: RetiredSetting, text: string, name: string, place: Place): void {
+    if (text.trim().toLowerCase() === value) return;
+    const message = `${name} is retired, and is always ${value}. ${reason} Delete the line that sets it`;
+    this.#addError('SUTRA.CONFIG.SETTING_RETIRED', message, place);
   }
 
   /** A wrong value in the file is an error even if the environment overrides it, because it would fail in another environment. */

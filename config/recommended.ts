@@ -1,5 +1,5 @@
 /**
- * The settings that every installation should have. Their defaults are worse, because programs of earlier releases rely on them.
+ * The values that every installation should have, where they differ from the defaults.
  * `npm run docs` writes this table into a new project's template, the hosting files and the guide.
  */
 import { isLoopback } from '../base/http/loopback.ts';

@@ -6,6 +6,7 @@
  * - A value outside its bounds stops the start. Nothing is clamped.
  * - A rule over several keys is a row of `contradictions.ts`, with its reason.
  */
+import { retiredSettings } from './retired.ts';
 import { apiRows } from './rows/apis.ts';
 import { authRows } from './rows/auth.ts';
 import { brokerRows } from './rows/brokers.ts';
@@ -42,6 +43,8 @@ export const settingRows = {
 type Rows = typeof settingRows;
 export type SettingKey = keyof Rows;
 export const settingKeys = Object.keys(settingRows) as readonly SettingKey[];
+/** A file may also have the keys of retired settings. */
+export const acceptedKeys: readonly string[] = [...settingKeys, ...retiredSettings.map(({ name }) => name)];
 
 type ParsedOf<Row extends SettingRow> = Row['kind'] extends 'integer' | 'duration'
   ? number

@@ -78,17 +78,6 @@ export const serverRows = {
       'How long a frozen or cut-off replica can block the instances that it was working on. After that, its ' +
       'transactions are rolled back.',
   },
-  'sutra.datasource.raise-format': {
-    field: 'datasource.raiseFormat',
-    convert: (text: string) => (text === 'by-command' ? 'by-command' : 'on-use'),
-    kind: 'text',
-    form: 'on-use or by-command',
-    check: (text) => (text === 'on-use' || text === 'by-command' ? null : 'must be on-use or by-command'),
-    default: 'on-use',
-    meaning:
-      "`on-use`: the first use of a new feature raises the database's format, which ends the way back to the older release. " +
-      '`by-command`: such a request is refused until `sutra db migrate --raise-format` has run.',
-  },
   'sutra.data-dir': {
     field: 'dataDir',
     kind: 'path',

@@ -61,7 +61,6 @@ describe('settings from their sources', () => {
         url: null,
         password: null,
         poolMax: 10,
-        raiseFormat: 'on-use',
         schema: null,
         idleInTransactionMs: 10_000,
       },

@@ -1,9 +1,10 @@
 /** Writes `docs/reference/config.md`, which groups the settings by their subject. */
 import { formatDuration } from '../../base/iso8601.ts';
 import { contradictions } from '../../config/contradictions.ts';
+import { retiredFlags, retiredSettings } from '../../config/retired.ts';
 import type { SettingRow } from '../../config/rows/row.ts';
 import { environmentName, settingRows } from '../../config/schema.ts';
-import { GENERATED } from './markdown.ts';
+import { GENERATED, table } from './markdown.ts';
 import { entriesBySection, linksTo, type Sections } from './sections.ts';
 
 const SECTIONS: Sections = {
@@ -62,7 +63,20 @@ export function configPage(): string {
     '## Settings that are checked against each other',
     'Defaults are checked too. If you lower a ceiling below the default of its partner, lower that setting as well.',
     [...new Set(pairs)].join('\n'),
+    '## Retired settings and flags',
+    'These are accepted and do nothing, so you can delete them. Any other value of such a setting is refused with `SUTRA.CONFIG.SETTING_RETIRED`.',
+    retiredTable(),
   ].join('\n\n')}\n`;
+}
+
+function retiredTable(): string {
+  return table(
+    ['what always holds', 'why'],
+    [
+      ...retiredSettings.map(({ name, value, reason }) => [`\`${name}: ${value}\``, reason]),
+      ...retiredFlags.map(({ command, name, reason }) => [`\`sutra ${command} ${name}\``, reason]),
+    ],
+  );
 }
 
 function describe(key: string, row: SettingRow): string {

@@ -1,12 +1,13 @@
 /** Makes the JSON Schema of `sutra.yaml` from the rows of the settings. */
+import { retiredSettings, type RetiredSetting } from '../../../config/retired.ts';
 import type { SettingRow } from '../../../config/rows/row.ts';
-import { settingKeys, settingRows, type SettingKey } from '../../../config/schema.ts';
+import { acceptedKeys, settingKeys, settingRows, type SettingKey } from '../../../config/schema.ts';
 import { NamedSchema, type Schema } from '../../../definitions/notations/yaml/schema.ts';
 
 /** A key may be nested or dotted at any of its dots, so a group takes each key and each group below it, however deep. */
 export function settingsSchema(prefix = ''): Schema {
   const properties = new Map<string, NamedSchema>();
-  for (const key of settingKeys.filter((each) => each.startsWith(prefix))) {
+  for (const key of acceptedKeys.filter((each) => each.startsWith(prefix))) {
     const parts = key.slice(prefix.length).split('.');
     for (const name of parts.map((_, index) => parts.slice(0, index + 1).join('.')))
       if (!properties.has(name)) properties.set(name, schemaAt(prefix + name));
@@ -19,12 +20,18 @@ export function settingsSchema(prefix = ''): Schema {
 }
 
 function schemaAt(path: string): NamedSchema {
+  const retired = retiredSettings.find(({ name }) => name === path);
+  if (retired !== undefined) return new NamedSchema(path, retiredSchema(retired));
   const key = settingKeys.find((each) => each === path);
   if (key === undefined) return new NamedSchema(path, settingsSchema(`${path}.`));
   const setting = settingSchema(key);
   const isGroupToo = settingKeys.some((each) => each.startsWith(`${path}.`));
   const group = { ...settingsSchema(`${path}.`), type: 'object', minProperties: 1 };
   return new NamedSchema(path, isGroupToo ? { anyOf: [setting, group] } : setting);
+}
+
+function retiredSchema({ value, reason }: RetiredSetting): Schema {
+  return { description: `Retired: delete this line. ${reason}`, enum: [value] };
 }
 
 function settingSchema(key: SettingKey): Schema {

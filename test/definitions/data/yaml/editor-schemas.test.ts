@@ -8,6 +8,7 @@ import { Ajv } from 'ajv';
 import { parse, parseAllDocuments } from 'yaml';
 import { runAtOnce } from '../../../../base/steps.ts';
 import { ConfigError, loadSettings } from '../../../../config/load.ts';
+import { retiredSettings } from '../../../../config/retired.ts';
 import { settingRows } from '../../../../config/schema.ts';
 import { readChannels } from '../../../../definitions/notations/channels/read-channels.ts';
 import { readFlow } from '../../../../definitions/notations/flows/read/read-flow.ts';
@@ -142,6 +143,13 @@ for (const kind of ['package', 'channels', 'scenario', 'datastores', 'codec-mani
 
 test('the schema of flows agrees with its reader on the flow of a new package', () => {
   assertAgreement('flow', parse(textOf('cli/templates/flow/flows/my-package.yaml')));
+});
+
+test('the schema of sutra.yaml takes only the value that always holds for a retired setting', () => {
+  for (const { name, value } of retiredSettings) {
+    assert.ok(validators.sutra(parse(`${name}: ${value}`)), name);
+    assert.ok(!validators.sutra({ [name]: 'other' }), name);
+  }
 });
 
 test('the schema of sutra.yaml agrees with the loader on every setting, nested or dotted', () => {

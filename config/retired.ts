@@ -1,0 +1,43 @@
+/**
+ * The settings and flags that the guide has taught, and that have lost their purpose.
+ *
+ * The value that always holds is accepted and does nothing, so a file or a script that followed the guide keeps working. Any other
+ * value is refused with the reason, because ignoring it would silently do the opposite of what it asks for.
+ */
+
+export interface RetiredSetting {
+  readonly kind: 'setting';
+  readonly name: string;
+  /** The value that always holds, in lower case. */
+  readonly value: string;
+  /** One sentence, for the refusal and the reference. */
+  readonly reason: string;
+}
+
+/** A flag takes no value, and what it asked for always holds. So it is never refused. */
+export interface RetiredFlag {
+  readonly kind: 'flag';
+  /** The words after `sutra`. */
+  readonly command: string;
+  readonly name: string;
+  readonly reason: string;
+}
+
+const retired: readonly (RetiredSetting | RetiredFlag)[] = [
+  {
+    kind: 'setting',
+    name: 'sutra.datasource.raise-format',
+    value: 'on-use',
+    reason:
+      "The upgrade raises the database's format itself, and a later release raises it with its first deployment.",
+  },
+  {
+    kind: 'flag',
+    command: 'db migrate',
+    name: '--raise-format',
+    reason: "The upgrade raises the database's format itself.",
+  },
+];
+
+export const retiredSettings = retired.filter((row) => row.kind === 'setting');
+export const retiredFlags = retired.filter((row) => row.kind === 'flag');
