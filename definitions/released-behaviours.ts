@@ -157,7 +157,7 @@ export const releasedBehaviours = {
   'decision-values': {
     since: 2.5,
     now: 'The history keeps the inputs, matched rules and result of each decision.',
-    before: 'It keeps them only with `sutra.history.old-decision-values`.',
+    before: 'It keeps none of them.',
   },
   'every-end-wins-a-race': {
     since: 3,

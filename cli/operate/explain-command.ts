@@ -50,7 +50,7 @@ function format(decision: Row): string {
 function resultOf(decision: Row): string {
   if (decision['hasResult'] !== true) return 'none: the decision has failed';
   if (decision['isOmitted'] === true)
-    return 'not kept: the record is larger than sutra.history.max-payload-bytes, or the deployment needs sutra.history.old-decision-values';
+    return 'not kept: the record is larger than sutra.history.max-payload-bytes, or the deployment is older than release 0.3.0';
   const withheld = stringField(decision, 'withheld');
   return withheld === null ? valueOf(decision) : `withheld, with the rules, because ${withheld} is sensitive`;
 }

@@ -73,13 +73,6 @@ export const retentionRows = {
       'How long the history of a finished instance is kept, also after the instance itself has gone. Unset: as long ' +
       'as the instance.',
   },
-  'sutra.history.old-decision-values': {
-    field: 'history.keepsOldDecisionValues',
-    kind: 'boolean',
-    default: 'false',
-    meaning:
-      'The history also keeps the inputs and results of decisions in deployments that release 0.1.0 or 0.2.0 stored.',
-  },
   'sutra.history.max-payload-bytes': {
     field: 'history.maxPayloadBytes',
     kind: 'integer',

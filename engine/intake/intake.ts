@@ -177,7 +177,6 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
       clock: options.database.kind === 'embedded' ? null : new ClockEstimate(),
       maxDeadLetters: options.settings.deadLetter.maxCount,
       bufferLimits: options.settings.buffer,
-      keepsOldDecisionValues: options.settings.history.keepsOldDecisionValues,
       costLimits: options.settings.feel,
       get maxRetries() {
         return options.settings.externalTask.maxRetries;

@@ -102,7 +102,7 @@ describe('settings from their sources', () => {
         maxRetentionMs: 31_536_000_000,
         isPacked: false,
       },
-      history: { retentionMs: 604_800_000, maxPayloadBytes: 16_384, keepsOldDecisionValues: false },
+      history: { retentionMs: 604_800_000, maxPayloadBytes: 16_384 },
       deadLetter: { maxCount: 10_000, retentionMs: 2_592_000_000 },
       buffer: { maxDurationMs: 2_592_000_000, maxCount: 100_000, maxPerKey: 1000 },
       intake: { maxInFlight: 10_000, maxWaitMs: 2_000 },

@@ -122,7 +122,7 @@ function Explanation({ decision }: { decision: Decision }) {
       {decision.isOmitted && (
         <Notice>
           The values were not kept: they are larger than <code>sutra.history.max-payload-bytes</code>, or the
-          deployment is older than release 0.3.0 and needs <code>sutra.history.old-decision-values</code>.
+          deployment is older than release 0.3.0.
         </Notice>
       )}
       {inputs.length > 0 && <h3>Inputs</h3>}

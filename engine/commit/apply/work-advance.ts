@@ -28,7 +28,6 @@ import type { TurnTime } from './turn-time.ts';
 export interface AdvanceState extends MigrationState {
   readonly time: TurnTime;
   readonly costLimits: CostLimits;
-  readonly keepsOldDecisionValues?: boolean | undefined;
   readonly calls: CallTargets;
   /** This is null until a turn asks. It holds the requests by instance or part, and then by idempotency key. */
   readonly requests: ReadonlyMap<string, ReadonlyMap<string, RequestState>> | null;
@@ -66,7 +65,6 @@ class TurnContext implements AdvanceContext {
   readonly deploymentId: string;
   readonly lastTurnAtMs: number | undefined;
   readonly costLimits: CostLimits;
-  readonly keepsOldDecisionValues: boolean | undefined;
   readonly maxInstanceBytes = heapLimits.instanceBytes;
   readonly channels: AdvanceContext['channels'];
   readonly calls: CallTargets;
@@ -81,7 +79,6 @@ class TurnContext implements AdvanceContext {
     this.deploymentId = origin.deploymentId;
     this.lastTurnAtMs = origin.lastTurnAtMs;
     this.costLimits = state.costLimits;
-    this.keepsOldDecisionValues = state.keepsOldDecisionValues;
     this.channels = state.calls.channelsOf(origin.deploymentId);
     this.calls = state.calls;
     this.records = records.reader(origin.tenant);

@@ -207,7 +207,6 @@ export interface BatchStateOptions {
   readonly liveDeployments: () => readonly LiveDeployment[];
   readonly largeValues: LargeValues;
   readonly costLimits: CostLimits;
-  readonly keepsOldDecisionValues?: boolean | undefined;
   readonly bufferLimits: BufferLimits;
   /** The ceiling for the retries that a model gives a task. */
   readonly maxRetries: number;
@@ -234,7 +233,6 @@ export class BatchState implements LockedState {
   readonly size: BatchSize;
   readonly calls: CallTargets;
   readonly costLimits: CostLimits;
-  readonly keepsOldDecisionValues: boolean | undefined;
   readonly tableRefusals: readonly TableRefusal[];
   buffer: BufferState | null = null;
   takenPlaces: Map<string, number> | null = null;
@@ -258,7 +256,6 @@ export class BatchState implements LockedState {
     this.#loadModel = loadModel;
     this.tableRefusals = options.tableRefusals ?? [];
     this.costLimits = costLimits;
-    this.keepsOldDecisionValues = options.keepsOldDecisionValues;
     this.calls = new CallTargets(
       this.models,
       liveDeployments(),

@@ -46,7 +46,7 @@ export function recordDecision(
   if (node.isUnaudited === true || (step.decisionCount += 1) > MAX_RECORDS_PER_TURN) return;
   const { decision, deploymentId, result } = evaluated;
   const facts = { decision: decision.name, deploymentId, hasResult: result !== undefined, withheld: null };
-  if (!keepsValues(step, token)) {
+  if (!token.scope.graph.rules.recordsDecisionValues) {
     step.historyOf(token.scope, 'decided', token.elementId, facts, {});
     return;
   }
@@ -68,11 +68,6 @@ export function recordDecision(
       value: withheld === null ? recordedValue(result ?? null) : { withheld },
     },
   );
-}
-
-/** Releases before 0.3.0 promised a history without values, so their deployments keep none unless somebody asks for them. */
-function keepsValues({ context }: Step, { scope }: LiveToken): boolean {
-  return scope.graph.rules.recordsDecisionValues || context.keepsOldDecisionValues === true;
 }
 
 /** Returns a sensitive variable that the decision may have read or produced, or null if there is none. */

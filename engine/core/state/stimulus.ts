@@ -270,8 +270,6 @@ export interface AdvanceContext {
   readonly lastTurnAtMs?: number | undefined;
   /** These limit the cost of the turn. Without them, the default limits apply. */
   readonly costLimits?: CostLimits;
-  /** Whether deployments from before 0.3.0 record decision values in the history too (`sutra.history.old-decision-values`). */
-  readonly keepsOldDecisionValues?: boolean | undefined;
   /** The most data that the instance may hold (size-limit.ts). If it is absent, there is no limit. */
   readonly maxInstanceBytes?: number;
   /** Whether the deployment declares subject keys. The turn then reports the variables of each scope that it ends. */

@@ -147,7 +147,7 @@ for (const target of testDatabases())
       assert.deepEqual([await editionOf(first), await editionOf(await upload('two'))], [3.5, 3]);
     });
 
-    test('keeps the inputs of decisions out of the history if 0.2.0 stored it, until the operator asks', async () => {
+    test('keeps the inputs of decisions out of the history if 0.2.0 stored it', async () => {
       const inputsOf = async (module) => {
         const { instanceId } = (
           await engine.post(`/sutra/processes/${module}/start`, { variables: { income: 48 } })
@@ -164,7 +164,5 @@ for (const target of testDatabases())
           .update({ edition: 2, writer_format: writerFormat });
       await restart();
       assert.deepEqual([await inputsOf('old'), await inputsOf('recent')], [[], kept]);
-      await restart({ SUTRA_HISTORY_OLD_DECISION_VALUES: 'true' });
-      assert.deepEqual(await inputsOf('old'), kept);
     });
   });
