@@ -2,8 +2,8 @@
  * Bundles the compiled engine into `dist/bin/`: the `sutra` command and the library, as a few files that they share.
  *
  * - Node takes about a millisecond to load each module, so a bundle starts sooner.
- * - A library in `dependencies` stays a package of its own, which users can audit and update. One in `devDependencies` is
- *   bundled. Those are the few whose packages consist mostly of files that an engine never loads.
+ * - A library in `dependencies` stays a package of its own, which `npm audit` sees. One in `devDependencies` is bundled.
+ *   contributing/libraries.md says which belongs where.
  * - The SDK in `dist/worker/` is left as it is, because it must also run where there is no Node.
  *
  * The build writes no source maps: the package does not contain the sources that they would point at.
@@ -84,7 +84,7 @@ appendFileSync(
   `\n${'-'.repeat(80)}\n${readFileSync('tools/postgresql-licence.txt', 'utf8')}`,
 );
 
-// The image of examples/hosting installs from the lock file, which npm would not pack under its own name.
+// `sutra create --typescript` packs the libraries that the lock file names. npm would not pack that file under its own name.
 copyFileSync('package-lock.json', `${outdir}/lock.json`);
 
 // PGlite looks for these beside its code.

@@ -27,7 +27,7 @@ const manifest = {
     },
     './package.json': './package.json',
   },
-  // Streams use `ws` on Node.
-  dependencies: { ws: dependencies.ws },
+  // Streams use `ws` on Node. They need only its public API, so a service may share and update it.
+  dependencies: { ws: `^${dependencies.ws}` },
 };
 writeFileSync(`${outdir}/package.json`, `${JSON.stringify(manifest, null, 2)}\n`);

@@ -17,7 +17,7 @@ function syncModules() {
     if (folder === '' || dev || optional) return [];
     const { name, exports = {} } = JSON.parse(readFileSync(`${folder}/package.json`, 'utf8'));
     const [, path] = /"module-sync":"([^"]+)"/.exec(JSON.stringify(exports)) ?? [];
-    // npm puts a library beside this package, or inside it.
+    // A library is inside this package, or beside it after an install by Yarn 2 or later.
     return path === undefined
       ? []
       : ['../../..', '../../node_modules'].map((place) => posix.join(place, name, path));

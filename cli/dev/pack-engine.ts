@@ -11,6 +11,16 @@ import { asError } from '../../base/as-error.ts';
 import { EngineError } from '../../base/engine-error.ts';
 import type { CliCode } from '../codes.ts';
 
+/** Lists the folders of the libraries that the package contains. In a checkout, they lie among the development dependencies. */
+async function libraryFolders(root: string): Promise<string[]> {
+  const { packages } = JSON.parse(await readFile(join(root, 'dist/bin/lock.json'), 'utf8')) as {
+    packages: Record<string, { inBundle?: true }>;
+  };
+  return Object.entries(packages)
+    .filter(([, { inBundle }]) => inBundle)
+    .map(([folder]) => folder);
+}
+
 /** @param root the folder with Sutra's package.json @throws EngineError SUTRA.CLI.PACK_FAILED */
 export async function packEngine(root: string): Promise<Uint8Array> {
   const copy = await mkdtemp(join(tmpdir(), 'sutra-pack-'));
@@ -24,7 +34,7 @@ export async function packEngine(root: string): Promise<Uint8Array> {
       .filter((entry) => !entry.startsWith('!'))
       .map((entry) => entry.replace(/\/[^/]*\*.*/, ''));
     const filter = (path: string): boolean => basename(path) !== 'node_modules';
-    for (const path of new Set(['README.md', ...shipped])) {
+    for (const path of new Set(['README.md', ...shipped, ...(await libraryFolders(root))])) {
       await cp(join(root, path), join(copy, path), { recursive: true, dereference: true, filter });
     }
     // The copy has no scripts, because npm 10 runs `prepare` despite --ignore-scripts.

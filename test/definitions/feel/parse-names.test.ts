@@ -1,5 +1,4 @@
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { describe, it } from 'node:test';
 import fc from 'fast-check';
 import { parser } from 'lezer-feel';
@@ -223,10 +222,4 @@ describe('without names that must be known', () => {
       );
     });
   }
-});
-
-it('installs for users the very version of the parser whose private states these tests have tried', () => {
-  const read = (file) => JSON.parse(readFileSync(new URL(`../../../${file}`, import.meta.url), 'utf8'));
-  const { version } = read('package-lock.json').packages['node_modules/lezer-feel'];
-  assert.equal(read('package.json').dependencies['lezer-feel'], version);
 });

@@ -20,6 +20,7 @@ readme_block() { awk -v words="$1" 'BEGIN { RS = "```" } sub(/^sh\n/, "") && ind
 npx sutra create orders --typescript >/dev/null
 cd orders
 npm install
+node "$(dirname "${BASH_SOURCE[0]}")/check-libraries.js" node_modules/sutra-engine
 
 echo '--- A flow and its channels are added. The last npm test shows that the project passes with them.'
 cat >>workflow/channels.yaml <<'END'

@@ -1,7 +1,8 @@
 #!/usr/bin/env bash
-# Installs the packed files as users do, into empty folders, and tries examples/subscription. It needs a build and the npm registry.
-# With SUTRA_TEST_FULL=true it also tries a new project's first week, the commands of the Dockerfile, the real Jest, vitest, tsc
-# and esbuild in test/fixtures/host, Next.js, and an install of the last commit from a git URL.
+# Installs the packed files as users do, into empty folders, compares the libraries with the lock file, and tries examples/subscription.
+# It needs a build and the npm registry.
+# With SUTRA_TEST_FULL=true it also tries a global install, a new project's first week, the commands of the Dockerfile, the real Jest,
+# vitest, tsc and esbuild in test/fixtures/host, Next.js, and an install of the last commit from a git URL.
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/../../.."
 project="$PWD"
@@ -9,6 +10,9 @@ work="$(mktemp -d)"
 trap 'rm -rf "$work"' EXIT
 
 install() { npm install --no-audit --no-fund --prefer-offline --ignore-scripts=false "$@"; }
+
+# has_tested_libraries FOLDER-OF-SUTRA
+has_tested_libraries() { node "$project/test/system/release/check-libraries.js" "$1"; }
 
 # at_most KIB FOLDER
 at_most() {
@@ -25,18 +29,23 @@ run_example() (
   cd "$work/$1"
   npm pkg set "dependencies.sutra-engine=$2"
   install
+  has_tested_libraries node_modules/sutra-engine
   npm test
 )
 
 # A copy without scripts: npm 10 runs `prepare` despite `--ignore-scripts`, which would rebuild dist/ under running tests.
 mkdir "$work/source"
 { git ls-files -z && printf 'dist\0'; } | tar -c --null -T - | tar -x -C "$work/source"
+# The development dependencies are there too, as in a checkout. Links save the time of a copy, where the file system allows them.
+cp -al node_modules "$work/source" 2>/dev/null || { rm -rf "$work/source/node_modules" && cp -a node_modules "$work/source"; }
 (cd "$work/source" && npm pkg delete scripts && npm pack --silent --pack-destination "$work" . ./dist/sutra-worker)
 
 # The limits are 80 MB and 1.5 MB.
 mkdir "$work/engine" "$work/worker"
 (cd "$work/engine" && npm init -y >/dev/null && install "$work"/sutra-engine-*.tgz)
 at_most 78125 "$work/engine/node_modules"
+has_tested_libraries "$work/engine/node_modules/sutra-engine"
+diff <(echo sutra-engine) <(ls "$work/engine/node_modules")
 (cd "$work/worker" && npm init -y >/dev/null && install "$work"/sutra-worker-*.tgz)
 at_most 1464 "$work/worker/node_modules"
 
@@ -51,6 +60,7 @@ run_example packed "file:$(echo "$work"/sutra-engine-*.tgz)"
 
 # The page on upgrading installs the command globally.
 (cd "$work" && install --global --prefix "$work/global" ./sutra-engine-*.tgz && global/bin/sutra db migrate --help >/dev/null)
+has_tested_libraries "$work/global/lib/node_modules/sutra-engine"
 
 cp -r test/fixtures/host "$work/host"
 (
@@ -68,6 +78,7 @@ mkdir -p "$work/image/bin"
 sed -n '/^RUN /,/[^\\]$/p' examples/hosting/Dockerfile | sed "s|^RUN ||; s|/tmp/|$work/|g; s|/usr/local|$work/image|g" | sh -e
 (cd "$work/image" && bin/sutra create orders >/dev/null && bin/sutra simulate orders)
 at_most 78125 "$work/image"
+has_tested_libraries "$work/image/lib/node_modules/sutra-engine"
 
 cp -r test/fixtures/next "$work/next"
 (cd "$work/next" && install "$work"/sutra-engine-*.tgz)
