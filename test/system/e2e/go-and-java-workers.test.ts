@@ -1,16 +1,12 @@
 /** The Go and Java workers of the examples charge cards, with a key, through a faulty network, on an engine that is killed. */
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { readdirSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { delimiter, join } from 'node:path';
+import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { after, afterEach, before, describe, it } from 'node:test';
-import { promisify } from 'node:util';
 import { pay, saga, Saga } from '../../features/contracts/saga.ts';
 import { projectDir } from '../../support/command.ts';
-import { counterpartFolder, hasCounterpart } from '../../support/counterparts.ts';
 import { anyDatabase } from '../../support/database.ts';
 import { EngineProcess, freePort } from '../../support/engine-process.ts';
 import { eventually } from '../../support/eventually.ts';
@@ -19,34 +15,8 @@ import { FaultProxy } from '../../support/fault-proxy.ts';
 import { isFullRun } from '../../support/full-run.ts';
 import { KEPT_LOCK } from '../../support/locks.ts';
 import { ADMIN_KEY, AUTH_REQUIRED, principalWith, SignedIn } from '../../support/principals.ts';
-import { isInstalled, WorkerProcess } from './worker-process.ts';
-
-const execute = promisify(execFile);
-const built = join(projectDir, '.cache/example-workers');
-
-async function buildGo() {
-  const options = {
-    cwd: join(projectDir, 'examples/workers/go'),
-    env: { HOME: built, ...process.env, CGO_ENABLED: '0' },
-  };
-  await execute('go', ['build', '-buildvcs=false', '-o', join(built, 'worker')], options);
-  return [join(built, 'worker')];
-}
-
-async function buildJava() {
-  const cwd = join(projectDir, 'examples/workers/java/src/main/java/example');
-  const path = [built, join(counterpartFolder('java-worker'), 'lib/*')].join(delimiter);
-  await execute('javac', ['-J-XX:TieredStopAtLevel=1', '-cp', path, '-d', built, ...readdirSync(cwd)], {
-    cwd,
-  });
-  return ['java', '-XX:TieredStopAtLevel=1', '-cp', path, 'example.Main'];
-}
-
-const languages = [
-  { part: 'go-worker', canRun: isInstalled('go'), build: buildGo, exitCode: 0 },
-  // A JVM reports SIGTERM in its exit code even after a clean stop.
-  { part: 'java-worker', canRun: hasCounterpart('java-worker'), build: buildJava, exitCode: 143 },
-].filter(({ canRun }) => canRun);
+import { languages } from './compiled-workers.ts';
+import { WorkerProcess } from './worker-process.ts';
 
 const SHORT_LOCK = { 'lock-duration': KEPT_LOCK };
 const CHARGE = { call: '$pay', output: 'paid' };
@@ -75,7 +45,10 @@ for (const target of anyDatabase()) {
     describe(`the ${part} on ${target.name}`, () => {
       let store, engine, admin, proxy, bank, worker, startWorker;
       before(async () => {
-        const command = await build();
+        const command = await build(
+          join(projectDir, 'examples/workers'),
+          join(projectDir, '.cache/example-workers'),
+        );
         store = await target.create();
         engine = new EngineProcess(await freePort(), { ...store.env, ...AUTH_REQUIRED });
         await engine.start();
