@@ -23,6 +23,8 @@ const (
 	stopTimeout   = 25 * time.Second // and reports are given up at this one.
 )
 
+const upgradeAdvice = "If the address is right, the engine is older than this SDK: upgrade the engine"
+
 // Task is one attempt at a piece of work.
 type Task struct {
 	ID, Channel, IdempotencyKey, LockToken string
@@ -115,6 +117,11 @@ func (w *Worker) fetch(ctx context.Context, maxTasks int) ([]Task, error) {
 	var answer struct{ Tasks []Task }
 	body := fields{"channels": channels, "maxTasks": maxTasks, "asyncResponseTimeout": iso(fetchWait)}
 	err := w.post(ctx, fetchWait+callTimeout, "fetch-and-lock", body, &answer)
+	for _, task := range answer.Tasks {
+		if task.LockedAt.IsZero() {
+			return nil, errors.New("a task has no lockedAt. " + upgradeAdvice)
+		}
+	}
 	return answer.Tasks, err
 }
 
@@ -158,7 +165,7 @@ func (w *Worker) work(handling, reporting context.Context, task Task) error {
 	default:
 		return fail(err)
 	}
-	if status := refusalOf(err).Status; status == 400 || status == 413 || status == 422 {
+	if r := refusalOf(err); (r.Status == 400 || r.Status == 413 || r.Status == 422) && !r.fromOlderEngine() {
 		// The work is done, and another attempt would only be refused again.
 		return fail(&Failure{Err: err, Outcome: Unknown, Permanent: true})
 	}
@@ -185,14 +192,7 @@ func (w *Worker) handle(ctx context.Context, task Task) (result json.RawMessage,
 func (w *Worker) keepLock(ctx context.Context, task Task) (err error) {
 	lock := task.LockExpiresAt.Sub(task.LockedAt)
 	body := fields{"lockDuration": iso(lock), "atLeast": true}
-	extend := func() error {
-		err := w.call(ctx, lock*2/3, task, "extend-lock", body)
-		if refusalOf(err).Attributes.Field != "atLeast" {
-			return err
-		}
-		delete(body, "atLeast") // An engine before 0.8.0 does not know this field.
-		return w.call(ctx, lock*2/3, task, "extend-lock", body)
-	}
+	extend := func() error { return w.call(ctx, lock*2/3, task, "extend-lock", body) }
 	for err == nil && sleep(ctx, lock/3) {
 		err = extend()
 		if task.Undoable && refusalOf(err).Code == "SUTRA.EXTERNAL_TASK.WITHDRAWN" {
@@ -251,14 +251,23 @@ func (w *Worker) post(ctx context.Context, timeout time.Duration, path string, b
 type refusal struct {
 	Status       int `json:"-"`
 	Code, Detail string
-	Attributes   struct {
-		Retryable bool
-		Field     string
-	}
-	retryAfter string
+	Attributes   struct{ Retryable bool }
+	retryAfter   string
 }
 
-func (r refusal) Error() string { return fmt.Sprintf("%d %s: %s", r.Status, r.Code, r.Detail) }
+func (r refusal) Error() string {
+	text := fmt.Sprintf("%d %s: %s", r.Status, r.Code, r.Detail)
+	if r.fromOlderEngine() {
+		return text + ". " + upgradeAdvice
+	}
+	return text
+}
+
+// fromOlderEngine tells whether the engine does not know a route, method or field that the worker has sent.
+func (r refusal) fromOlderEngine() bool {
+	unknownField := r.Code == "SUTRA.EXTERNAL_TASK.REQUEST_INVALID" && strings.Contains(r.Detail, `" is unknown;`)
+	return unknownField || r.Code == "SUTRA.HTTP.ROUTE_UNKNOWN" || r.Code == "SUTRA.HTTP.METHOD_NOT_ALLOWED"
+}
 
 func (r refusal) permanent() bool {
 	return r.Status/100 == 4 && r.Status != 408 && r.Status != 429 && !r.Attributes.Retryable

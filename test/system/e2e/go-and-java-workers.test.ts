@@ -15,9 +15,11 @@ import { FaultProxy } from '../../support/fault-proxy.ts';
 import { isFullRun } from '../../support/full-run.ts';
 import { KEPT_LOCK } from '../../support/locks.ts';
 import { ADMIN_KEY, AUTH_REQUIRED, principalWith, SignedIn } from '../../support/principals.ts';
+import { answer as respond, ScriptedPeer, task as peerTask } from '../../worker/scripted-peer.ts';
 import { languages } from './compiled-workers.ts';
 import { WorkerProcess } from './worker-process.ts';
 
+const INVALID = 'SUTRA.EXTERNAL_TASK.REQUEST_INVALID';
 const SHORT_LOCK = { 'lock-duration': KEPT_LOCK };
 const CHARGE = { call: '$pay', output: 'paid' };
 
@@ -43,9 +45,9 @@ async function startBank() {
 for (const target of anyDatabase()) {
   for (const { part, build, exitCode } of languages) {
     describe(`the ${part} on ${target.name}`, () => {
-      let store, engine, admin, proxy, bank, worker, startWorker;
+      let command, store, engine, admin, proxy, bank, worker, startWorker;
       before(async () => {
-        const command = await build(
+        command = await build(
           join(projectDir, 'examples/workers'),
           join(projectDir, '.cache/example-workers'),
         );
@@ -87,6 +89,33 @@ for (const target of anyDatabase()) {
         assert.equal(await incidentsOf(bad), 'EXTERNAL_TASK.TERMINAL');
         assert.equal((await tasksOf(bad.id))[0].attempts, 1);
         recordEvidence(part);
+      });
+
+      it('says to upgrade an older engine, and does not report in another way', async (t) => {
+        const order = { channel: 'score-request', body: { amount: 1 }, lockedAt: new Date().toISOString() };
+        const fetches = [
+          (call) => respond(call, 400, { code: INVALID, detail: 'maxTasks is over the limit' }),
+          (call) => respond(call, 200, { tasks: [peerTask('t1', { ...order, lockedAt: undefined })] }),
+          (call) => respond(call, 200, { tasks: [peerTask('t2', order)] }),
+        ];
+        const peer = await ScriptedPeer.start({
+          'fetch-and-lock': (call) => fetches[call.number - 1]?.(call),
+          complete: (call) =>
+            respond(call, 400, { code: INVALID, detail: 'field "stopSeen" is unknown; known are' }),
+        });
+        const early = new WorkerProcess(command, { ENGINE_URL: peer.url });
+        t.after(() => early.end('SIGKILL').then(() => peer.stop()));
+        await eventually(
+          () => /t2 was not reported.*upgrade the engine$/m.test(early.output),
+          () => early.output,
+        );
+        assert.match(early.output, /no lockedAt.*upgrade the engine$/m);
+        assert.match(early.output, /over the limit$/m);
+        const reports = peer.calls.filter(({ call }) => call !== 'fetch-and-lock');
+        assert.deepEqual(
+          reports.map(({ call, taskId }) => [call, taskId]),
+          [['complete', 't2']],
+        );
       });
 
       it('runs eight tasks at once, and locks no more', async () => {

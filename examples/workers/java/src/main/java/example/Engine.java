@@ -25,12 +25,14 @@ public final class Engine {
       .configure(JsonNodeFeature.STRIP_TRAILING_BIGDECIMAL_ZEROES, false)
       .disable(DeserializationFeature.FAIL_ON_UNKNOWN_PROPERTIES);
   static final Duration CALL_TIMEOUT = Duration.ofSeconds(10);
+  static final String UPGRADE_ADVICE = "If the address is right, the engine is older than this SDK: upgrade the engine";
 
   /** An answer with a status other than 200. */
   static final class Refusal extends IOException {
     final int status;
     final String code;
-    final String field;
+    /** The engine does not know a route, method or field that the worker has sent. */
+    final boolean fromOlderEngine;
     final boolean permanent;
     final String retryAfter;
 
@@ -38,9 +40,17 @@ public final class Engine {
       super(response.statusCode() + " " + problem.path("code").asText() + ": " + problem.path("detail").asText());
       status = response.statusCode();
       code = problem.path("code").asText();
-      field = problem.at("/attributes/field").asText();
+      boolean unknownField = code.equals("SUTRA.EXTERNAL_TASK.REQUEST_INVALID")
+          && problem.path("detail").asText().contains("\" is unknown;");
+      fromOlderEngine =
+          unknownField || code.equals("SUTRA.HTTP.ROUTE_UNKNOWN") || code.equals("SUTRA.HTTP.METHOD_NOT_ALLOWED");
       permanent = status < 500 && status != 408 && status != 429 && !problem.at("/attributes/retryable").asBoolean();
       retryAfter = response.headers().firstValue("Retry-After").orElse("");
+    }
+
+    @Override
+    public String getMessage() {
+      return fromOlderEngine ? super.getMessage() + ". " + UPGRADE_ADVICE : super.getMessage();
     }
   }
 

@@ -121,7 +121,11 @@ public final class Worker {
       if (!tasks.isArray()) {
         throw new IOException("the answer has no list of tasks");
       }
-      return List.of(Engine.JSON.treeToValue(tasks, Task[].class));
+      List<Task> fetched = List.of(Engine.JSON.treeToValue(tasks, Task[].class));
+      if (fetched.stream().anyMatch(task -> task.lockedAt() == null)) {
+        throw new IOException("a task has no lockedAt. " + Engine.UPGRADE_ADVICE);
+      }
+      return fetched;
     } catch (IOException e) {
       LOG.warn("fetch failed: {}", e.getMessage());
       Thread.sleep(Engine.retryDelay(e).toMillis());
@@ -163,7 +167,7 @@ public final class Worker {
       }
       reportEnd(task, result);
     } catch (Refusal | IllegalArgumentException e) {
-      if (e instanceof Refusal r && !Set.of(400, 413, 422).contains(r.status)) {
+      if (e instanceof Refusal r && (r.fromOlderEngine || !Set.of(400, 413, 422).contains(r.status))) {
         throw e;
       }
       // The engine or Jackson has refused the result. The work is done, and another attempt would end the same way.
@@ -206,14 +210,14 @@ public final class Worker {
       while (true) {
         Thread.sleep(pause.toMillis());
         try {
-          extend(task, fields, lock.minus(pause));
+          call(task, "extend-lock", fields, lock.minus(pause));
         } catch (Refusal e) {
           if (!task.undoable() || !e.code.equals("SUTRA.EXTERNAL_TASK.WITHDRAWN")) {
             throw e;
           }
           // A saga was interrupted. The handler goes on, because the saga needs its result to undo the work.
           fields.put("stopSeen", true);
-          extend(task, fields, lock.minus(pause));
+          call(task, "extend-lock", fields, lock.minus(pause));
         }
       }
     } catch (IOException e) {
@@ -222,20 +226,6 @@ public final class Worker {
       handler.interrupt();
     } catch (InterruptedException e) {
       // The task has been reported.
-    }
-  }
-
-  private void extend(Task task, Map<String, Object> fields, Duration timeout)
-      throws IOException, InterruptedException {
-    try {
-      call(task, "extend-lock", fields, timeout);
-    } catch (Refusal e) {
-      if (!e.field.equals("atLeast")) {
-        throw e;
-      }
-      // An engine before 0.8.0 does not know this field.
-      fields.remove("atLeast");
-      call(task, "extend-lock", fields, timeout);
     }
   }
 
