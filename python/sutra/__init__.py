@@ -1,12 +1,13 @@
 """A worker for Sutra's tasks, and a client that makes them. Only the standard library is needed."""
 
-from . import _pickles  # noqa: F401
 from ._client.job import Debounce, Replace
+from ._client.jobs import Enqueued
+from ._client.messages import Sent
 from ._http.auth import AccessToken, ClientCredentials
+from ._polling.health import Health
 from .async_client import AsyncClient
 from .channel import Channel
-from .client import Client, Enqueued, Sent
-from .create import create_async_client, create_client, create_worker
+from .client import Client
 from .errors import (
     AbortedError,
     BpmnError,
@@ -23,10 +24,14 @@ from .errors import (
 from .instances import list_instances
 from .schedules import pause_schedule, resume_schedule, run_schedule
 from .storable import replace_unstorable
-from .task import Context, Event, Handler, HandlerContext, Query, QueryHandler, Task, TaskResult, WorkerHandler
+from .task import Context, Event, Query, QueryHandler, Task, TaskResult, WorkerHandler
 from .transaction import TransactionClient
 from .waiting_jobs import cancel_waiting_job, move_waiting_job
-from .worker import Health, Worker
+from .worker import Worker
+
+create_worker = Worker
+create_client = Client
+create_async_client = AsyncClient
 
 __all__ = [
     "AbortedError",
@@ -44,8 +49,6 @@ __all__ = [
     "DrainError",
     "Enqueued",
     "Event",
-    "Handler",
-    "HandlerContext",
     "Health",
     "LockLostError",
     "NonRetryableError",

@@ -22,6 +22,7 @@ from ._client.jobs import Enqueued
 from ._client.send_batches import TaskBatches
 from ._http.auth import AccessToken, Auth
 from ._http.engine import Headers, Json
+from ._http.environment import Unset
 from ._http.http import Answer
 
 _Parameters = ParamSpec("_Parameters")
@@ -129,15 +130,15 @@ class AsyncClient(Caller):
 
     _kind_of_batches = TaskBatches
 
-    def _io_auth(self, auth: Auth | None, headers: Headers | None) -> Auth | None:
+    def _io_auth(self, auth: Auth | Unset | None, headers: Headers | None) -> Auth | Unset | None:
         for name, given in (("auth", auth), ("headers", headers)):
             if callable(given) and any(map(inspect.iscoroutinefunction, (given, type(given).__call__))):
                 raise ValueError(f"{name} must not be an async function; it runs in a thread, where it may block")
         return partial(_without_variables, auth) if callable(auth) else auth
 
-    async def _repeat(self, try_once: Callable[[], Awaitable[Answer]], code_of_repeat: str = "") -> Answer:
+    async def _repeat(self, try_once: Callable[[], Awaitable[Answer]]) -> Answer:
         with _counting(self):
-            return await super()._repeat(try_once, code_of_repeat)
+            return await super()._repeat(try_once)
 
     async def _io_in_turn(self, channel: str, key: object, call: Callable[[], Awaitable[_Value]]) -> _Value:
         """A request that travels on must not replace a later job. So a cancellation ends only the call's waits."""

@@ -7,7 +7,7 @@ from typing import Any
 
 from ._base.time import Duration, seconds_of
 from .errors import NonRetryableError
-from .task import HandlerContext, Task, WorkerHandler
+from .task import Context, Task, WorkerHandler
 
 _MAX_PATHS_SHOWN = 20
 
@@ -36,7 +36,7 @@ def lock_seconds_of(channel: Channel) -> float | None:
     return None if channel.lock_duration is None else seconds_of(channel.lock_duration, "lock_duration", 0.001)
 
 
-def call_handler(channel: Channel, task: Task, context: HandlerContext) -> object:
+def call_handler(channel: Channel, task: Task, context: Context) -> object:
     if channel.schema is not None:
         try:
             task = replace(task, body=channel.schema(task.body))

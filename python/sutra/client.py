@@ -10,17 +10,10 @@ from ._base.time import Signal
 from ._client import instances, jobs, messages, schedules
 from ._client.caller import Caller
 from ._client.follow import Follower
-from ._client.job import Debounce as Debounce
-from ._client.job import Replace as Replace
-from ._client.job import Retry as Retry
-from ._client.jobs import Enqueued as Enqueued
-from ._client.messages import Sent as Sent
+from ._client.jobs import Enqueued
 from ._client.send_batches import ThreadBatches
 from ._http.engine import Json
 from ._http.http import Answer
-from .errors import CallError as CallError
-from .errors import StepFailedError as StepFailedError
-from .transaction import TransactionClient as TransactionClient
 
 _Parameters = ParamSpec("_Parameters")
 _Value = TypeVar("_Value")
@@ -40,11 +33,15 @@ def _blocking(call: Callable[_Parameters, Coroutine[Any, Any, _Value]]) -> Calla
 
 
 class Client(Caller):
-    """Every call has an idempotency key, and is repeated for `retry_for` while the engine is unavailable.
+    """Reads ENGINE_URL, ENGINE_API_KEY, ENGINE_TENANT and ENGINE_MODULE. A wrong option raises `ValueError`.
 
+        client = create_client()
+        print(client.wait_for_result(client.enqueue("greet", {"name": "Ada"})))
+
+    Every call has an idempotency key, and is repeated for `retry_for` while the engine is unavailable.
     A method raises `CallError` if the engine refuses it or gives no answer. One client can serve many threads.
     Calls that name no `tenant` or `module` of their own use the client's. Give the labels of your package.
-    With `exact_duplicates`, `duplicate` is never true only because the client has repeated the call.
+    `duplicate` is never true only because the client has repeated the call.
     With `batch_sends`, the messages or jobs that several threads send at the same moment share one request.
     """
 

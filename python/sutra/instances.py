@@ -1,4 +1,4 @@
-"""Lists instances. This is a function, because a subclass of `Client` may have a method of the same name."""
+"""Lists instances, with either client."""
 
 import json
 from collections.abc import Sequence
@@ -9,8 +9,6 @@ from ._base.log import warn_once
 from ._client.caller import Caller
 from ._client.for_both import for_both
 from ._http.engine import Json, present
-
-_PATH_UNKNOWN = "the engine is too old to know the paths of steps, so the filter selects nothing"
 
 
 @for_both
@@ -70,10 +68,10 @@ async def list_instances(
         cursor=cursor,
     )
     flags = {name: json.dumps(flag) for name, flag in present(stuck=stuck, waits=waits, partial=partial).items()}
-    page = await client._json(f"/sutra/instances?{urlencode(query | flags | client._place(tenant, module))}")
-    # Since release 0.8.0, the answer to a path has `warnings` even if there are none.
-    if {"/", ">"} & set((element_id or "") + (failure_element or "")):
-        page.setdefault("warnings", [_PATH_UNKNOWN])
+    # The answer to a path always has `warnings`. An engine that takes the path for an id would select nothing.
+    has_path = {"/", ">"} & set((element_id or "") + (failure_element or ""))
+    path = f"/sutra/instances?{urlencode(query | flags | client._place(tenant, module))}"
+    page = await client._json(path, needs=["warnings"] if has_path else [])
     for warning in page.get("warnings", ()):
         warn_once(warning)
     return page

@@ -1,4 +1,4 @@
-"""Pauses, resumes and runs a schedule. These are functions, because a subclass of `Client` may have such methods."""
+"""Pauses, resumes and runs a schedule, with either client."""
 
 from datetime import datetime
 from urllib.parse import quote, urlencode

@@ -52,12 +52,12 @@ def read_task(wire: Mapping[str, Any]) -> Task:
         attempts=wire["attempts"],
         retries=wire["retries"],
         priority=wire["priority"],
-        tenant=wire.get("tenant", ""),
-        module=wire.get("module", ""),
-        version=wire.get("version", ""),
-        deployment_id=wire.get("deploymentId", ""),
-        process_id=wire.get("processId", ""),
-        element_id=wire.get("elementId", ""),
+        tenant=wire["tenant"],
+        module=wire["module"],
+        version=wire["version"],
+        deployment_id=wire["deploymentId"],
+        process_id=wire["processId"],
+        element_id=wire["elementId"],
         instance_id=wire["instanceId"],
         created_at=wire["createdAt"],
         deadline=wire.get("deadline"),
@@ -77,6 +77,14 @@ class TaskResult:
 
 class Context(Protocol):
     """Its calls raise `CallError` if the engine refuses them."""
+
+    @property
+    def idempotency_key(self) -> str:
+        """The key is the same for all attempts. Pass it to any service that must not act twice."""
+
+    @property
+    def lock_expires_at(self) -> str:
+        """The lock lasts at least until this time, in RFC 3339 by this machine's clock. The worker extends it."""
 
     @property
     def aborted(self) -> threading.Event:
@@ -106,22 +114,7 @@ class Context(Protocol):
         """Fetches the secret of a slot in the channel's `credentials`. Never log it."""
 
 
-class HandlerContext(Context, Protocol):
-    """The context that a worker gives to its handlers. `Context` has fewer members, because programs implement it."""
-
-    @property
-    def idempotency_key(self) -> str:
-        """The key is the same for all attempts. Pass it to any service that must not act twice."""
-
-    @property
-    def lock_expires_at(self) -> str:
-        """The lock lasts at least until this time, in RFC 3339 by this machine's clock. The worker extends it."""
-
-
-WorkerHandler = Callable[[Task, HandlerContext], object]
-"""A `Handler` that may need all of `HandlerContext`."""
-
-Handler = Callable[[Task, Context], object]
+WorkerHandler = Callable[[Task, Context], object]
 """Returns the result: a JSON value, bytes, a `TaskResult`, or None for no result. It may be a coroutine function."""
 
 
@@ -160,7 +153,7 @@ class Event:
     """COMPLETED or BPMN_ERROR for `completed`; PENDING, TERMINAL or UNKNOWN for `failed`."""
     error: BaseException | None = None
     receipt: Mapping[str, Any] | None = None
-    outcome: str | None = field(default=None, compare=False, kw_only=True)
+    outcome: str | None = None
     """ACCEPTED or DUPLICATE for `completed`."""
-    retries: int | None = field(default=None, compare=False, kw_only=True)
+    retries: int | None = None
     """After `failed`, the task has this many attempts left, if that is known."""

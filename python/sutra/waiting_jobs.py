@@ -1,4 +1,4 @@
-"""Moves and cancels a waiting job by its key. These are functions, because a subclass may have such methods."""
+"""Moves and cancels a waiting job by its key, with either client or in a transaction."""
 
 from datetime import datetime
 from functools import partial
@@ -7,7 +7,7 @@ from typing import Any
 from ._base.time import Duration
 from ._client.caller import Caller, log_warnings
 from ._client.job import time_fields
-from ._client.keys import key_or_new
+from ._client.keys import key_or_new, submission_header
 from ._http.engine import Json, present
 from .async_client import AsyncClient
 from .client import Client
@@ -63,6 +63,6 @@ def _change(
 
 
 async def _post(client: Caller, action: str, body: Json, may_share_key: bool) -> Json:
-    call = partial(client._call, f"/sutra/jobs/{action}", client._engine.encode(body), client._submission_header())
+    call = partial(client._call, f"/sutra/jobs/{action}", client._engine.encode(body), submission_header())
     answer = await client._io_in_turn(body["channel"], body["key"], call)
     return log_warnings(client._first_outcome(answer, may_share_key))

@@ -29,16 +29,16 @@ from ._attempt.report import Classify, answer_query
 from ._attempt.run import Run
 from ._base.core_loop import Change, begin, post, wait_for
 from ._base.listeners import InThread, Listeners
-from ._base.log import log
+from ._base.log import log, warn_once
 from ._base.loops import ApplicationLoop
 from ._base.threads import in_pool, until_set
 from ._base.time import Backoff, Duration, Signal, seconds_of, spawn
 from ._http.auth import Auth, Authorizer
 from ._http.call_timer import Default
-from ._http.engine import REVOKED, Engine, Headers, Json, dumps, present
+from ._http.engine import REVOKED, Engine, Headers, Json, OlderEngineError, dumps, present
+from ._http.environment import UNSET, Unset, address_of, credentials_of, label_of
 from ._polling.fetch import Fetcher, Slots
-from ._polling.health import FetchRecord
-from ._polling.health import Health as Health
+from ._polling.health import FetchRecord, Health
 from ._stream.connection import Listener
 from ._stream.stream import Stream
 from .channel import Channel, lock_seconds_of
@@ -63,26 +63,31 @@ class _PollLoop:
 
 
 class Worker:
-    """docs/reference/sdks.md explains the options. A wrong one raises `ValueError`."""
+    """Reads ENGINE_URL and ENGINE_API_KEY, uses a stream where it can, and logs each failure.
+
+        create_worker({"greet": lambda task, context: f"Hello, {task.body['name']}"}).run()
+
+    docs/reference/sdks.md explains the options. A wrong option or variable raises `ValueError`.
+    """
 
     def __init__(
         self,
-        base_url: str,
         channels: Mapping[str, WorkerHandler | Channel],
         *,
-        auth: Auth | None = None,
-        transport: Literal["poll", "stream", "auto"] = "poll",
+        base_url: str | None = None,
+        auth: Auth | Unset | None = UNSET,
+        transport: Literal["poll", "stream", "auto"] | None = None,
         queries: Mapping[str, QueryHandler] | None = None,
         reserved_slots: int | None = None,
         stop_on_rejection: bool = False,
         concurrency: int = 8,
         worker_id: str | None = None,
         release: str | None = None,
-        tenant: str | None = None,
-        module: str | None = None,
+        tenant: str | Unset | None = UNSET,
+        module: str | Unset | None = UNSET,
         classify: Classify | None = None,
         send_stacks: bool = True,
-        log_failures: bool = False,
+        log_failures: bool = True,
         lock_duration: Duration | None = None,
         poll_timeout: Duration | None = None,
         poll_margin: Duration = _POLL_MARGIN,
@@ -94,29 +99,33 @@ class Worker:
         token_margin: Duration = "PT3M30S",
         headers: Headers | None = None,
         tls: ssl.SSLContext | None = None,
-        proxy: str | None = None,
+        proxy: str | None = "env",
         parse_json: Callable[[bytes], Any] = json.loads,
         stringify: Callable[[Any], str] = dumps,
     ) -> None:
+        if not isinstance(channels, Mapping):
+            raise ValueError("channels must map names to handlers; give the engine's address as base_url")
         self._channels = {name: each if isinstance(each, Channel) else Channel(each) for name, each in channels.items()}
         handlers = [channel.handler for channel in self._channels.values()]
         if not (0 if queries else 1) <= len(channels) <= 100 or not all(map(callable, handlers)):
             raise ValueError("channels must map 1 to 100 names to handlers")
         if not isinstance(concurrency, int) or not 1 <= concurrency <= 1_000:
             raise ValueError("concurrency must be a whole number from 1 to 1000")
-        if release is None and (tenant or module):
-            raise ValueError("tenant and module have an effect only together with release")
+        place = _place_of(release, tenant, module)
         if release is not None and not channels:
             raise ValueError("release needs a channel")
+        is_transport_chosen = transport is not None
+        if transport is None:
+            transport = "stream" if queries is not None or stop_on_rejection else "auto"
         if stop_on_rejection and transport != "stream":
             raise ValueError('stop_on_rejection has an effect only together with transport="stream"')
         self._stops_on_rejection = stop_on_rejection
         self._reserved_slots = _reserved_slots(transport, queries, reserved_slots, concurrency)
         name = worker_id or f"worker-{uuid.uuid4()}"
-        place = present(release=release, tenant=tenant, module=module)
+        auth, headers = credentials_of(auth, headers)
         self._concurrency, self._classify = concurrency - self._reserved_slots, classify
         self._fetcher = Fetcher(
-            engine=Engine(base_url, auth, headers, tls, proxy, parse_json, stringify),
+            engine=Engine(address_of(base_url), auth, headers, tls, proxy, parse_json, stringify),
             worker_id=name,
             channels={name: lock_seconds_of(channel) for name, channel in self._channels.items()},
             lock_duration=None if lock_duration is None else seconds_of(lock_duration, "lock_duration", 0.001),
@@ -157,6 +166,8 @@ class Worker:
         if log_failures:
             self.on("failed", log_failure)
             self.on("lock-lost", log_failure)
+        if not is_transport_chosen:
+            self._listeners.add("task", _advise_to_poll, lambda event: bool(event.task and event.task.effect == "once"))
 
     @property
     def worker_id(self) -> str:
@@ -430,9 +441,10 @@ class Worker:
 
     def _failed(self, error: Exception) -> None:
         with self._changed:
-            is_first = self._fetches.last_error is None
+            earlier = self._fetches.last_error
             self._fetches.failed(error)
-        if is_first:
+        # An earlier failure, as while the engine was starting, must not hide that waiting cannot help.
+        if earlier is None or (isinstance(error, OlderEngineError) and not isinstance(earlier, OlderEngineError)):
             log.warning("a fetch failed and is tried again: %s", error)
         self._stop_if_revoked(error)
 
@@ -463,7 +475,7 @@ class Worker:
             self._tell_of_room()
 
     def _free_slot(self, run: Run) -> None:
-        # Under `run` and `start`, programs may rely on `concurrency` including unreported tasks.
+        # Under `run` and `start`, a task counts against `concurrency` until it is reported.
         if self._application is not None:
             self._reporting.add(run)
             self._tell_of_room()
@@ -521,6 +533,25 @@ class Worker:
     async def _give_back_all(self, reason: DrainError) -> None:
         if calls := [begin(run.give_back(reason)) for run in self._runs]:
             await asyncio.wait(calls, timeout=self._fetcher.call_timeout)
+
+
+def _place_of(release: str | None, tenant: str | Unset | None, module: str | Unset | None) -> Json:
+    """Returns where the worker registers. Without a release it does not register, and reads no variable."""
+    if release is not None:
+        labels = present(tenant=label_of(tenant, "ENGINE_TENANT"), module=label_of(module, "ENGINE_MODULE"))
+        return {"release": release, **labels}
+    if any(label and label is not UNSET for label in (tenant, module)):
+        raise ValueError("tenant and module have an effect only together with release")
+    return {}
+
+
+def _advise_to_poll(event: Event) -> None:
+    """Only a task tells the worker about its channel's `effect`, so the advice cannot come before the first one."""
+    if event.task is not None:
+        warn_once(
+            f"the tasks of {event.task.channel} have effect: once, so each one that runs while a stream breaks raises "
+            'an incident; give their worker transport="poll", or name another transport to accept that'
+        )
 
 
 def _is_revocation(error: BaseException | None) -> bool:

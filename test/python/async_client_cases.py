@@ -77,7 +77,7 @@ class AsyncClientTest(unittest.IsolatedAsyncioTestCase):
         return [asyncio.create_task(client.enqueue(self.channel, n, **options)) for n in range(count)]
 
     def work(self, handler):
-        worker = sutra.Worker(URL, {self.channel: handler})
+        worker = sutra.Worker({self.channel: handler}, base_url=URL)
         self.addCleanup(worker.stop)
         worker.start()
 
@@ -257,15 +257,6 @@ class AsyncClientTest(unittest.IsolatedAsyncioTestCase):
                 name.set(each)
                 await client.enqueue(self.channel, 1)
         self.assertEqual(seen, [("a", False), ("b", False)])
-
-    async def test_has_a_blocking_client_that_still_uses_the_methods_of_its_subclass(self):
-        class Own(sutra.Client):
-            def get_step(self, step):
-                return {**super().get_step(step), "status": "SUCCEEDED", "result": "own"}
-
-        client = Own(URL)
-        self.addCleanup(client.close)
-        self.assertEqual(client.wait_for_result(client.enqueue(self.channel, 1)), "own")
 
 
 if __name__ == "__main__":

@@ -139,7 +139,7 @@ class CoreTest(WithJobs):
 import os, queue, sys, threading, sutra
 events, opened = queue.Queue(), threading.Event()
 channels = {{{self.channel!r}: lambda *_: opened.wait()}}
-worker = sutra.Worker({URL!r}, channels, transport="stream", drain_timeout="PT0S", abort_grace="PT0S")
+worker = sutra.Worker(channels, base_url={URL!r}, transport="stream", drain_timeout="PT0S", abort_grace="PT0S")
 for name in ("task", "completed", "lock-lost", "poll-failed"):
     worker.on(name, lambda event: events.put(event.name))
 worker.start()
@@ -160,7 +160,8 @@ assert [events.get(), events.get()] == ["task", "completed"]"""
 import threading, sutra
 def work():
     threading.main_thread().join()
-    worker = sutra.Worker({URL.replace("127.0.0.1", "localhost")!r}, {{{self.channel!r}: print}}, transport="stream")
+    url = {URL.replace("127.0.0.1", "localhost")!r}
+    worker = sutra.Worker({{{self.channel!r}: print}}, base_url=url, transport="stream")
     worker.start()
     print(worker.wait_ready("PT20S"), worker.health().last_error)
     worker.stop()
@@ -169,20 +170,10 @@ threading.Thread(target=work).start()"""
         # The first releases of Python 3.12 start no thread at that time.
         self.assertTrue(ended.stdout == "True None\n" or "can't create new thread" in ended.stderr, ended.stdout)
 
-    async def test_pickles_values_under_the_modules_of_release_0_7_0(self):
-        values = [
-            (sutra.AccessToken("t"), "_auth"),
-            (sutra.ClientCredentials(URL, "a", "b"), "_auth"),
-            (sutra.Debounce("k"), "_job"),
-            (sutra.Health(True, None, 0, 0), "_health"),
-            (sutra.Enqueued("a", "b"), "client"),
-            (sutra.Sent("a", False), "client"),
-        ]
-        for value, module in values:
-            self.assertIn(f"csutra.{module}\n{type(value).__name__}\n".encode(), pickle.dumps(value, 0))
-            # The first import of this process is that of the pickle.
-            program = "import pickle, sys; pickle.load(sys.stdin.buffer)"
-            subprocess.run([sys.executable, "-c", program], input=pickle.dumps(value), check=True)
+    async def test_pickles_its_values(self):
+        credentials = [sutra.AccessToken("t"), sutra.ClientCredentials(URL, "a", "b")]
+        values = [*credentials, sutra.Debounce("k"), sutra.Enqueued("a", "b"), sutra.Sent("a", False)]
+        self.assertEqual(pickle.loads(pickle.dumps(values)), values)
 
     async def test_pickles_a_client_and_its_methods(self):
         for kind in (sutra.Client, sutra.AsyncClient):
@@ -190,10 +181,6 @@ threading.Thread(target=work).start()"""
         client = pickle.loads(pickle.dumps(sutra.create_client(base_url=URL)))
         self.addCleanup(client.close)
         self.assertFalse(client.enqueue(self.channel, 1).duplicate)
-
-    async def test_keeps_the_classes_that_the_module_of_the_client_had(self):
-        for name in ("CallError", "StepFailedError", "TransactionClient"):
-            self.assertIs(getattr(sutra.client, name), getattr(sutra, name))
 
 
 if __name__ == "__main__":

@@ -1,23 +1,32 @@
-"""Prints, as JSON, each option's default in the function and in the constructor, and the options that have types."""
+"""Prints, as JSON, the default of each option. One that the signature does not show is read from a new object."""
 
 import inspect
 import json
 
-from sutra import Client, Worker, create
+import sutra
+
+assert (sutra.create_worker, sutra.create_client) == (sutra.Worker, sutra.Client)
+assert sutra.create_async_client is sutra.AsyncClient
 
 
-def describe(owner, of_function, typed):
-    parameters = inspect.signature(owner).parameters.values()
-    defaults = {each.name: [of_function.get(each.name, each.default), each.default] for each in parameters}
-    return {"defaults": defaults, "typed": list(typed.__annotations__)}
+def describe(owner, engine, **applied):
+    written = {each.name: each.default for each in inspect.signature(owner).parameters.values()}
+    key = engine.headers()["authorization"].removeprefix("Bearer ")
+    return {**written, "base_url": engine.http.url, "auth": key, **applied}
 
 
-of_worker = {**create._with_worker_defaults({"release": "any"}), "release": None}
+# Only a worker with a release reads its tenant and module.
+worker, client = sutra.Worker({"any": print}, release="any"), sutra.Client()
+fetcher = worker._fetcher
 described = {
-    "Worker": describe(Worker, of_worker, create._WorkerOptions),
-    "Client": describe(Client, create._with_client_defaults({}), create._ClientOptions),
+    "Worker": describe(
+        sutra.Worker,
+        fetcher.engine,
+        transport=worker._stream.falls_back and "auto",
+        poll_timeout=f"PT{fetcher.poll_timeout}S",
+        tenant=fetcher.registration["tenant"],
+        module=fetcher.registration["module"],
+    ),
+    "Client": describe(sutra.Client, client._engine, batch_sends=client._batches is not None, **client._own_place),
 }
-# The default poll timeout is applied inside the constructor.
-seconds = Worker("http://engine.invalid", {"any": print})._fetcher.poll_timeout
-described["Worker"]["defaults"]["poll_timeout"] = [f"PT{seconds}S"] * 2
 print(json.dumps(described, default=lambda _: None))

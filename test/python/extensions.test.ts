@@ -22,7 +22,14 @@ for (const [language, Kind] of Object.entries(WORKERS)) {
       });
       let context, finish;
       const work = (_task, own) => new Promise((resolve) => ([context, finish] = [own, resolve]));
-      const options = { lockDuration, concurrency: 1, callTimeout: 'PT1M', log: () => {}, ...given };
+      const options = {
+        lockDuration,
+        transport: 'poll',
+        concurrency: 1,
+        callTimeout: 'PT1M',
+        log: () => {},
+        ...given,
+      };
       const worker = new Kind({ baseUrl: peer.url, channels: { work }, ...options });
       t.after(async () => {
         finish?.({});
@@ -57,13 +64,6 @@ for (const [language, Kind] of Object.entries(WORKERS)) {
         calls().map(({ body }) => body.atLeast),
         [undefined, undefined, true],
       );
-    });
-
-    it('keeps its lock with an engine that refuses atLeast', async (t) => {
-      const { extension } = await begin(t, 'PT9S');
-      refuse(await extension(0), 400, 'SUTRA.EXTERNAL_TASK.REQUEST_INVALID', { field: 'atLeast' });
-      const { body } = await extension(1);
-      assert.deepEqual([body.lockDuration, body.atLeast], ['PT9S', undefined]);
     });
 
     it('cannot extend a lost lock, and a later cancellation does not get the result reported', async (t) => {

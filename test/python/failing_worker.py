@@ -16,4 +16,4 @@ def handle(task, _context):
     )
 
 
-sutra.Worker(sys.argv[1], {sys.argv[2]: handle}).run()
+sutra.Worker({sys.argv[2]: handle}, base_url=sys.argv[1], transport="poll").run()

@@ -112,7 +112,7 @@ monkey.patch_all()
 import asyncio, sutra
 # Django refuses blocking calls while it sees a running loop.
 loops = []
-worker = sutra.Worker({URL!r}, {{{self.channel!r}: lambda *_: loops.append(asyncio._get_running_loop())}})
+worker = sutra.Worker({{{self.channel!r}: lambda *_: loops.append(asyncio._get_running_loop())}}, base_url={URL!r})
 ended = []
 worker.on("completed", ended.append)
 worker.start()

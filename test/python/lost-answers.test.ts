@@ -1,4 +1,4 @@
-/** The Python client confirms its own repeat where the engine cannot compare it with the first try. */
+/** The Python client confirms its own repeat where the engine cannot compare it with the first try, but not another call's. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { createServer } from 'node:http';
@@ -15,6 +15,7 @@ import sys, sutra
 client = sutra.Client(base_url=sys.argv[1])
 client.start("direct", {"otp": 1})
 client.send_many("/pay", [{"body": {"otp": otp}} for otp in (2, 3, 4)])
+client.send("/pay", {"otp": 5}, idempotency_key="mine")
 try:
     client.send("/pay", {"otp": 5}, idempotency_key="mine")
 except sutra.CallError as error:

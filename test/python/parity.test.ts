@@ -17,7 +17,7 @@ const COUNTERPARTS = {
   WorkerEvents: 'events',
   WorkerHealth: 'Health',
   Task: 'Task',
-  HandlerContext: 'HandlerContext',
+  HandlerContext: 'Context',
   TaskResult: 'TaskResult',
   Query: 'Query',
   RetryableOptions: 'RetryableError.__init__',
@@ -39,7 +39,7 @@ const ONLY_TYPESCRIPT = {
   'Worker.__init__': ['fetch', 'lazyValues', 'log', 'valueCacheBytes', 'webSocket'],
   Event: ['channels', 'code', 'failures', 'maxTasks', 'nextPollInMs', 'reason', 'since'],
   Health: ['state'],
-  HandlerContext: ['signal'],
+  Context: ['signal'],
   'RetryableError.__init__': ['cause'],
   'NonRetryableError.__init__': ['cause'],
   'Client.__init__': ['fetch', 'transport'],
@@ -91,7 +91,7 @@ const VARIABLES = {
   ENGINE_MODULE: 'module',
 };
 
-/** Returns the two defaults of each option in the reference. One that is described in words is null. */
+/** Returns the default of each option in the reference. One that is described in words is null. */
 function documentedDefaults(owner) {
   const page = readFileSync(join(projectDir, 'docs/reference/sdks.md'), 'utf8');
   const groups = page.matchAll(new RegExp(`^\\| \\*\\*(?:Both|${owner})\\*.*\n((?:\\| \`.*\n)+)`, 'gm'));
@@ -101,24 +101,18 @@ function documentedDefaults(owner) {
   };
   const defaults = {};
   for (const row of [...groups].flatMap(([, rows]) => rows.trimEnd().split('\n'))) {
-    const [, name, ofFunction, ofConstructor] = /^\| `(\w+)` \| (.*?) \| (.*?) \|/.exec(row);
+    const [, name, cell] = /^\| `(\w+)` \| (.*?) \|/.exec(row);
     if (ONLY_TYPESCRIPT[`${owner}.__init__`].includes(name)) continue;
-    defaults[snakeCase(name)] = [ofFunction, ofConstructor === 'the same' ? ofFunction : ofConstructor].map(
-      valueOf,
-    );
+    defaults[snakeCase(name)] = valueOf(cell);
   }
   return defaults;
 }
 
 if (hasPython) {
-  it("has the options and both defaults of the reference's table, and a type for each option", () => {
+  it("has the options and defaults of the reference's table, under both names", () => {
     const env = { ...PYTHON_ENV, ...VARIABLES };
     const python = JSON.parse(execFileSync('python3', [pythonFile('defaults.py')], { env }));
-    for (const owner of ['Worker', 'Client']) {
-      const { defaults, typed } = python[owner];
-      assert.deepEqual(defaults, documentedDefaults(owner));
-      assert.deepEqual(new Set(typed), new Set(Object.keys(defaults).filter((name) => name !== 'channels')));
-    }
+    for (const owner of ['Worker', 'Client']) assert.deepEqual(python[owner], documentedDefaults(owner));
   });
 
   it('has every member of the TypeScript SDK in Python, except those that are listed', () => {

@@ -59,6 +59,6 @@ async def pay_async(task, _context):
 url, names = sys.argv[1], json.loads(sys.argv[2])
 threading.Thread(target=listen, daemon=True).start()
 threads = {name: pay for name in names if name.startswith("threads-")}
-sutra.Worker(url, threads, transport="poll", concurrency=2 * len(threads)).start()
+sutra.Worker(threads, base_url=url, transport="poll", concurrency=2 * len(threads)).start()
 coroutines = {"asyncio-heeds": pay_async, "asyncio-wrapped": lambda task, context: pay_async(task, context)}
-asyncio.run(sutra.Worker(url, coroutines, transport="poll", concurrency=4).serve())
+asyncio.run(sutra.Worker(coroutines, base_url=url, transport="poll", concurrency=4).serve())

@@ -67,8 +67,8 @@ def handle(task, context):
 
 options = json.loads(sys.argv[1])
 worker = sutra.Worker(
-    options["baseUrl"],
     dict.fromkeys(options["channels"], handle),
+    base_url=options["baseUrl"],
     transport=options.get("transport", "poll"),
     concurrency=options["concurrency"],
     lock_duration=options.get("lockDuration"),

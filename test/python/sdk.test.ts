@@ -1,18 +1,15 @@
 /** Runs sdk_cases.py against a real engine that requires authentication. The fault tests of the worker are in test/system/fault. */
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import { after, before, describe, it } from 'node:test';
 import { promisify } from 'node:util';
 import { anyDatabase } from '../support/database.ts';
 import { recordEvidence } from '../support/evidence.ts';
-import { isFullRun } from '../support/full-run.ts';
 import { KEPT_LOCK } from '../support/locks.ts';
 import { principalWith, startSecured } from '../support/principals.ts';
 import { created, digestOf } from '../support/releases.ts';
-import { hasReleases, triedReleases } from '../system/release/release-build.ts';
-import { hasPython, PACKAGE_DIR, PYTHON_ENV, pythonFile } from './python.ts';
+import { hasPython, PYTHON_ENV, pythonFile } from './python.ts';
 
 const RELEASE = digestOf('python');
 const CASES = pythonFile('sdk_cases.py');
@@ -41,20 +38,9 @@ it('has a Python package without dependencies', () => {
   assert.match(readFileSync(pythonFile('../../python/pyproject.toml'), 'utf8'), /^dependencies = \[\]$/m);
 });
 
-/** The tests of a release are programs written against it: they run with its own package, and with today's. */
-const suites = [{ title: 'the Python SDK', cases: CASES, dir: PACKAGE_DIR }];
-for (const { version, dir } of hasReleases ? triedReleases : []) {
-  const cases = join(dir, 'test/python/sdk_cases.py');
-  if (!existsSync(cases)) continue;
-  suites.push({ title: `the Python SDK of release ${version}`, cases, dir: join(dir, 'python') });
-  // Today's cases include nearly all of these.
-  if (isFullRun)
-    suites.push({ title: `the Python SDK, in the programs of release ${version}`, cases, dir: PACKAGE_DIR });
-}
-
-for (const { title, cases, dir } of hasPython ? suites : []) {
+if (hasPython) {
   const [target] = anyDatabase();
-  describe(`${title}, on ${target.name}`, () => {
+  describe(`the Python SDK, on ${target.name}`, () => {
     let admin, env;
 
     before(async () => {
@@ -71,7 +57,6 @@ for (const { title, cases, dir } of hasPython ? suites : []) {
       const grants = ['producer', 'viewer', 'worker', 'operator'].map((role) => ({ role, tenant: 'acme' }));
       env = {
         ...PYTHON_ENV,
-        PYTHONPATH: dir,
         RELEASE,
         KEPT_LOCK,
         ENGINE_URL: admin.url,
@@ -80,9 +65,9 @@ for (const { title, cases, dir } of hasPython ? suites : []) {
     });
     after(() => admin.stop());
 
-    for (const [, name] of readFileSync(cases, 'utf8').matchAll(/def test_(\w+)/g)) {
+    for (const [, name] of readFileSync(CASES, 'utf8').matchAll(/def test_(\w+)/g)) {
       it(name.replaceAll('_', ' '), async () => {
-        const { stderr } = await promisify(execFile)('python3', [cases, `SdkTest.test_${name}`], { env });
+        const { stderr } = await promisify(execFile)('python3', [CASES, `SdkTest.test_${name}`], { env });
         assert.match(stderr, /^Ran 1 test .*\n\nOK$/m);
         recordEvidence('python');
       });

@@ -31,7 +31,7 @@ class SdkTest(unittest.TestCase):
         self.events = {name: queue.Queue() for name in ("task", "completed", "failed", "lock-lost", "stopped")}
 
     def work(self, channel, handler, **options):
-        worker = sutra.Worker(URL, {channel: handler}, **{"auth": KEY, **options})
+        worker = sutra.Worker({channel: handler}, base_url=URL, **{"auth": KEY, "transport": "poll", **options})
         for name, events in self.events.items():
             worker.on(name, events.put)
         self.addCleanup(worker.stop)
@@ -60,21 +60,21 @@ class SdkTest(unittest.TestCase):
                 may_go_on.wait(PATIENCE)
             return True
 
-        def send(key):
-            self.client.send("/orders", {}, headers={"Idempotency-Key": key})
+        def ask(step):
+            sutra.list_instances(self.client, element_id=step)
 
         logging.getLogger("sutra").addFilter(hold_first_line)
         self.addCleanup(logging.getLogger("sutra").removeFilter, hold_first_line)
         with self.assertLogs("sutra") as logs, ThreadPoolExecutor() as pool:
-            first = pool.submit(send, "")
+            first = pool.submit(ask, "nowhere")
             self.assertTrue(is_logging.wait(PATIENCE))
-            for key in ("", "used twice", "used twice"):
-                send(key)
+            for step in ("nowhere", "elsewhere", "elsewhere"):
+                ask(step)
             may_go_on.set()
             first.result()
         self.assertEqual(len(logs.output), 2, logs.output)
-        self.assertIn("dropped as a duplicate", logs.output[0])
-        self.assertIn("has no effect", logs.output[1])
+        self.assertIn("elsewhere", logs.output[0])
+        self.assertIn("nowhere", logs.output[1])
 
     def counting_client(self):
         """Returns a client, and a list that gets an entry for each of its requests."""
@@ -84,7 +84,7 @@ class SdkTest(unittest.TestCase):
         return client, requests
 
     def proxied_client(self, on_batch="pass"):
-        """Returns a recommended client and the paths of its requests.
+        """Returns a client and the paths of its requests.
 
         Its proxy can lose or refuse the first batch, or divert it to a channel that replies.
         """
@@ -246,7 +246,7 @@ class SdkTest(unittest.TestCase):
     def test_sends_a_list_of_messages(self):
         client, requests = self.counting_client()
         sent = client.send_many("/orders", [{"body": n, "idempotency_key": f"order-{n % 3}"} for n in range(4)])
-        self.assertEqual((len(requests), [each.duplicate for each in sent]), (2, [False, False, False, True]))
+        self.assertEqual((len(requests), [each.duplicate for each in sent]), (1, [False, False, False, True]))
         self.assertEqual([warning["code"] for warning in sent[3].warnings], ["SUTRA.INBOUND.KEY_REUSED"])
         self.assertEqual(client.get_instance(sent[2].instance_id)["variables"]["order"], 2)
         quotes = client.send_many("/quotes", [{"body": {"count": n}} for n in range(3)])
@@ -254,6 +254,7 @@ class SdkTest(unittest.TestCase):
         with self.assertRaises(sutra.BulkError) as raised:
             client.send_many("/nowhere", [{"body": 1}] * 3)
         self.assertEqual(raised.exception.outcomes[1:], [None, None])
+        self.assertRegex(str(raised.exception), 'ROUTE_UNKNOWN: there is no route "/nowhere"$')
 
     def test_publishes_waits_without_an_attempt_and_follows(self):
         tokens = [f"t{index}" for index in range(200)] + ["é" * 10_000] * 3
@@ -413,10 +414,13 @@ class SdkTest(unittest.TestCase):
         with self.assertRaises(sutra.CallError) as raised:
             self.client.start("no/such")
         self.assertEqual((raised.exception.code, raised.exception.status), ("SUTRA.PROCESS.NOT_FOUND", 404))
+        with self.assertRaisesRegex(sutra.CallError, 'FIELD_UNKNOWN: field "retry.atempts"') as raised:
+            self.client.enqueue("nobody", None, retry={"atempts": 1})
+        self.assertNotIn("upgrade", str(raised.exception))
         with self.assertRaises(TimeoutError):
             self.client.wait_for_result(self.client.enqueue("nobody", None), "PT0.05S")
         with self.assertRaisesRegex(ValueError, "lock_duration must be"):
-            sutra.Worker(URL, {"a": print}, lock_duration=30)
+            sutra.Worker({"a": print}, base_url=URL, lock_duration=30)
 
     def test_classifies_foreign_errors_and_survives_a_faulty_classifier(self):
         def handler(task, _):
@@ -578,7 +582,7 @@ class SdkTest(unittest.TestCase):
         self.assertIn("more than 1048576 bytes", self.post(f"{path}/queries/huge", None)["detail"])
         self.post(f"{path}/cancel", {})
         self.assertEqual(self.next("lock-lost").error.why, "cancelled")
-        asked = sutra.Worker(URL, {}, auth=KEY, transport="stream", queries={"only": lambda _: None})
+        asked = sutra.Worker({}, base_url=URL, auth=KEY, transport="stream", queries={"only": lambda _: None})
         self.addCleanup(asked.stop)
         asked.start()
         self.assertTrue(asked.wait_ready("PT1M"))
@@ -593,7 +597,7 @@ class SdkTest(unittest.TestCase):
             variable.set(task.body)
             return found
 
-        worker = sutra.Worker(URL, {"local": handle}, auth=KEY, transport="stream", concurrency=2)
+        worker = sutra.Worker({"local": handle}, base_url=URL, auth=KEY, transport="stream", concurrency=2)
         worker.on("task", lambda event: setattr(local, "task_id", event.task.id))
         worker.on("completed", lambda event: at_ends.put((local.body, variable.get()) == (event.task.body,) * 2))
         self.addCleanup(worker.stop)
@@ -605,7 +609,7 @@ class SdkTest(unittest.TestCase):
     def test_gets_many_tasks_with_one_fetch_and_no_more_than_its_slots(self):
         fetches, counts = [], []
         jobs = self.client.enqueue_many("standing", [{"input": n} for n in range(60)])
-        worker = sutra.Worker(URL, {"standing": lambda *_: 1}, auth=KEY, transport="stream", concurrency=3)
+        worker = sutra.Worker({"standing": lambda *_: 1}, base_url=URL, auth=KEY, transport="stream", concurrency=3)
 
         async def count(event):
             fetches.append(event)
@@ -649,7 +653,7 @@ class SdkTest(unittest.TestCase):
             self.assertEqual(self.client.wait_for_result(self.client.enqueue("child", None), "PT1M"), os.getpid())
             later.stop()
 
-        later = sutra.Worker(URL, {"child": lambda *_: os.getpid()}, auth=KEY, transport="stream")
+        later = sutra.Worker({"child": lambda *_: os.getpid()}, base_url=URL, auth=KEY, transport="stream")
         self.work("parent", lambda _, context: self.run_forked(lambda _: in_child(context), 1), transport="stream")
         self.client.wait_for_result(self.client.enqueue("parent", None, max_attempts=1))
 
@@ -658,7 +662,7 @@ class SdkTest(unittest.TestCase):
             narrow, wide, gate = f"narrow-{transport}", f"wide-{transport}", threading.Event()
             channel = sutra.Channel(lambda *_, gate=gate: gate.wait(PATIENCE), max_tasks=2, lock_duration="PT7M")
             jobs = self.client.enqueue_many(narrow, [{"input": n} for n in range(5)])
-            worker = sutra.Worker(URL, {narrow: channel, wide: lambda *_: 1}, auth=KEY, transport=transport)
+            worker = sutra.Worker({narrow: channel, wide: lambda *_: 1}, base_url=URL, auth=KEY, transport=transport)
             worker.on("task", (started := queue.Queue()).put)
             self.addCleanup(worker.stop)
             worker.start()
@@ -697,7 +701,7 @@ class SdkTest(unittest.TestCase):
         self.work("polled", lambda *_: 1, transport="auto", concurrency=300)
         self.assertEqual(self.client.wait_for_result(self.client.enqueue("polled", None)), 1)
         with self.assertRaisesRegex(ValueError, "only together with transport"):
-            sutra.Worker(URL, {"a": print}, transport="auto", queries={"q": print})
+            sutra.Worker({"a": print}, base_url=URL, transport="auto", queries={"q": print})
 
 
 if __name__ == "__main__":

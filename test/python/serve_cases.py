@@ -31,7 +31,7 @@ class WithJobs(unittest.IsolatedAsyncioTestCase):
         self.addCleanup(self.client.close)
 
     def worker(self, handler, **options):
-        worker = sutra.Worker(URL, {self.channel: handler}, **options)
+        worker = sutra.Worker({self.channel: handler}, base_url=URL, **{"transport": "poll", **options})
         self.addCleanup(worker.stop)
         return worker
 
@@ -158,7 +158,7 @@ import asyncio, signal, sutra
 async def handle(task, context):
     signal.raise_signal(signal.SIGTERM)
     return await asyncio.sleep(0.1, "done")
-asyncio.run(sutra.Worker({URL!r}, {{{self.channel!r}: handle}}).serve())"""
+asyncio.run(sutra.Worker({{{self.channel!r}: handle}}, base_url={URL!r}).serve())"""
         job = await self.enqueue()
         self.assertEqual(subprocess.run([sys.executable, "-c", program], timeout=PATIENCE).returncode, -signal.SIGTERM)
         self.assertEqual(self.client.get_step(job)["result"], "done")

@@ -55,8 +55,9 @@ def exit_with_parent():
 
 
 worker = sutra.Worker(
-    options["baseUrl"],
     {options["channel"]: handle},
+    base_url=options["baseUrl"],
+    transport="poll",
     worker_id=options["workerId"],
     concurrency=options["concurrency"],
     lock_duration=options["lockDuration"],

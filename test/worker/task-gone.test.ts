@@ -20,7 +20,7 @@ const PYTHON_WORKER = `import sutra, sys
 def handler(task, context):
     context.aborted.wait()
     print(f"({context.reason.why})", file=sys.stderr)
-sutra.Worker(sys.argv[1], {sys.argv[2]: handler}, lock_duration="${KEPT_LOCK}", drain_timeout="PT5M").run()`;
+sutra.Worker({sys.argv[2]: handler}, base_url=sys.argv[1], transport="poll", lock_duration="${KEPT_LOCK}", drain_timeout="PT5M").run()`;
 
 it('infers the reason from the code where a refusal gives none', () => {
   const whyOf = (code, attributes = {}) => lossOf({ code: `SUTRA.EXTERNAL_TASK.${code}`, attributes }).why;

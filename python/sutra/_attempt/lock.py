@@ -1,26 +1,28 @@
 """The lock of one task: the calls that are made under it, and its extensions. They all run on the core loop.
 
-The worker's own extensions have `atLeast`, so one that arrives late does not undo a handler's. An engine before 0.8.0
-keeps whichever it takes last, so of overlapping extensions only the shortest is certain. They are not sent in turn,
-because a call that hangs would then hold up the one that could save the lock.
+The worker's own extensions have `atLeast`, so one that arrives late does not undo a handler's. A handler's may shorten
+the lock, and the engine may take it after any extension that overlaps it. Extensions are not sent in turn, because a
+call that hangs would then hold up the one that could save the lock.
 """
 
 import asyncio
 from collections.abc import Awaitable, Callable
 from dataclasses import dataclass, field
+from functools import partial
 from math import inf
 from time import monotonic
 from typing import get_args
 from urllib.parse import quote
 
 from .._base.core_loop import begin
-from .._base.threads import until_set
+from .._base.log import warn_once
+from .._base.threads import in_pool, until_set
 from .._base.time import Backoff, Signal, iso
 from .._http.call_timer import CallTimer
-from .._http.engine import REVOKED, Engine, Json, dumps, is_refusal, present, strange
+from .._http.engine import REVOKED, Engine, Json, OlderEngineError, dumps, incomplete, is_refusal, present
 from ..errors import AbortedError, CallError, DeadlineError, LockLostError, WhyGone, WithdrawnError
 
-# Maps a refusal's code to its error. The reason is used with an engine before 0.3.0, which gives none.
+# Maps a refusal's code to its error. The reason is used if the engine gives none, as when it knows nothing of the task.
 _LOSSES: dict[str | None, tuple[type[AbortedError], WhyGone]] = {
     "SUTRA.EXTERNAL_TASK.LOCK_LOST": (LockLostError, "lost"),
     "SUTRA.EXTERNAL_TASK.LOCK_HELD": (LockLostError, "lost"),
@@ -61,19 +63,12 @@ def ran_out() -> LockLostError:
     return LockLostError("the lock ran out before it was extended")
 
 
-def without_new_field(fields: Json, error: CallError) -> Json | None:
-    """Returns the fields for another try if the error refuses one that an older engine does not know."""
-    refused = error.attributes.get("field")
-    if refused not in ("stopSeen", "doubt", "arriving", "atLeast", "timedOut") or refused not in fields:
-        return None
-    return {name: value for name, value in fields.items() if name != refused}
-
-
 @dataclass
 class _Extension:
     seconds: float
+    is_renewal: bool
     certain_seconds: float
-    """The shortest duration of this extension and those that overlapped it."""
+    """The shortest duration of this extension and the handler's extensions that overlapped it."""
     ended: Signal = field(default_factory=Signal)
 
 
@@ -105,10 +100,8 @@ class Lock:
     """The task is still on its way, so each extension also begins its timeout anew."""
     had_lost_answer: bool = False
     """A repeated call got no answer at some point, so the engine may have taken it."""
-    _granted_until: float = -inf
-    """The end of the handler's latest extension, once the engine has taken it."""
-    _extended_at: float = -inf
-    """When the newest extension that the engine has taken was sent."""
+    _newest: tuple[float, float] = (-inf, 0)
+    """When the newest extension that the engine has taken was sent, and its certain seconds."""
     _under_way: tuple[_Extension, ...] = ()
 
     @property
@@ -126,10 +119,15 @@ class Lock:
     async def call(self, name: str, body: bytes, cancel: Signal | None = None, timer: CallTimer | None = None) -> Json:
         path = f"/sutra/external-tasks/{quote(self.task_id, '')}/{name}"
         frame = None if name in ("credentials", "publish") else {"type": "call", "call": name, "taskId": self.task_id}
-        answer = await self.engine.request("POST", path, body, timer or self.call_timeout, cancel, frame=frame)
+        try:
+            answer = await self.engine.request("POST", path, body, timer or self.call_timeout, cancel, frame=frame)
+        except OlderEngineError as error:
+            # Nobody else would see the refusal of an extension or an unlock.
+            await in_pool(partial(warn_once, str(error)))
+            raise
         fields = await self.engine.fields_on_loop(answer)
         if ("value" not in fields) if name == "credentials" else (fields.get("taskId") != self.task_id):
-            raise strange(answer)
+            raise incomplete(answer.status)
         return fields
 
     async def repeat(
@@ -174,11 +172,7 @@ class Lock:
 
     async def extend(self, seconds: float, cancel: Signal) -> None:
         """Extends the lock by the duration that a handler asks for."""
-        self._granted_until = -inf
-        sent_at = monotonic()
-        certain_seconds = await self._request_extension(seconds, cancel, is_renewal=False)
-        self._granted_until = sent_at + seconds
-        if certain_seconds < seconds:
+        if await self._request_extension(seconds, cancel, is_renewal=False) < seconds:
             # A shorter extension may have undone this one, and the handler may be about to block the interpreter.
             for other in self._under_way:
                 await until_set(other.ended)
@@ -188,15 +182,19 @@ class Lock:
         self, seconds: float, cancel: Signal, timeout: float = inf, *, is_renewal: bool
     ) -> float:
         """Moves `expires_at`, and returns how many of the seconds are certain."""
-        sent_at, extension = monotonic(), _Extension(seconds, seconds)
+        sent_at, extension = monotonic(), _Extension(seconds, is_renewal, seconds)
         for other in self._under_way:
-            other.certain_seconds = min(other.certain_seconds, seconds)
-            extension.certain_seconds = min(extension.certain_seconds, other.seconds)
+            if not is_renewal:
+                other.certain_seconds = min(other.certain_seconds, seconds)
+            if not other.is_renewal:
+                extension.certain_seconds = min(extension.certain_seconds, other.seconds)
         self._under_way += (extension,)
         try:
             await self.send_extension(seconds, cancel, timeout, atLeast=is_renewal or None)
-            self._extended_at = max(self._extended_at, sent_at)
-            self.expires_at = self._extended_at + extension.certain_seconds
+            self._newest = newest_at, newest_seconds = max(self._newest, (sent_at, extension.certain_seconds))
+            # A handler's extension that was slow has replaced the newest one, or the newest has come on top of it.
+            kept_until = self.expires_at if is_renewal else newest_at + min(newest_seconds, extension.certain_seconds)
+            self.expires_at = max(kept_until, sent_at + extension.certain_seconds)
             self.is_overdue &= self.expires_at <= monotonic()
         finally:
             self._under_way = tuple(other for other in self._under_way if other is not extension)
@@ -204,18 +202,9 @@ class Lock:
         return extension.certain_seconds
 
     async def send_extension(self, seconds: float, cancel: Signal | None, timeout: float, **flags: bool | None) -> None:
-        """Tries again without each field that an older engine refuses. The timeout covers all tries."""
         flags = {"stopSeen": self.has_seen_stop or None, "arriving": self.is_arriving or None, **flags}
-        fields = present(lockDuration=iso(seconds), **flags)
-        ends_at = monotonic() + min(timeout, self.call_timeout)
-        while True:
-            try:
-                await self.call("extend-lock", self.encode(fields), cancel, CallTimer(ends_at - monotonic()))
-                return
-            except CallError as error:
-                if (older := without_new_field(fields, error)) is None:
-                    raise
-                fields = older
+        body = self.encode(present(lockDuration=iso(seconds), **flags))
+        await self.call("extend-lock", body, cancel, CallTimer(min(timeout, self.call_timeout)))
 
     async def probe(self, stop: Signal) -> bool:
         """Extends the lock ahead of its time, without shortening it. Returns whether the engine has done so."""
@@ -223,7 +212,7 @@ class Lock:
         if stop.is_set() or left <= 0:
             return False
         try:
-            await self._request_extension(max(self.duration, left), stop, min(_PROBE_SECONDS, left), is_renewal=True)
+            await self._request_extension(self.duration, stop, min(_PROBE_SECONDS, left), is_renewal=True)
         except CallError:
             return False
         return True
@@ -261,9 +250,9 @@ class Lock:
                 await until_set(stop, min(due - now, _CHECK_SECONDS))
                 continue
             try:
-                tried_at, seconds = now, max(self.duration, self._granted_until - now)
+                tried_at = now
                 timeout = min(self._grace_interval if is_overdue else expires_at - now, deadline - now)
-                certain_seconds = await self._request_extension(seconds, stop, timeout, is_renewal=True)
+                certain_seconds = await self._request_extension(self.duration, stop, timeout, is_renewal=True)
                 # While a shorter extension hangs, the next one would always be due at once.
                 not_before = now + certain_seconds / 3 if certain_seconds < self.duration else 0
                 backoff.reset()
@@ -274,7 +263,7 @@ class Lock:
                     if self.has_seen_stop and not had_seen_stop:
                         continue
                     return None
-                if error.code == "SUTRA.EXTERNAL_TASK.REQUEST_INVALID":
+                if error.code == "SUTRA.EXTERNAL_TASK.REQUEST_INVALID" and not isinstance(error, OlderEngineError):
                     # The worker only estimates a channel's own duration, which may exceed the ceiling.
                     self.duration = max(self.duration / 2, 1)
                 not_before = monotonic() + (self._capacity_wait(error, refusals) or backoff.next(error.retry_after))

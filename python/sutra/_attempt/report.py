@@ -98,9 +98,6 @@ def amended_failure(fields: Json, refusal: Mapping[str, object]) -> Json | None:
         return None
     others = dict(fields)
     refused = others.pop(name)
-    # Release 0.1.0 knows neither of these fields.
-    if name in ("retryable", "completionId"):
-        return {**others, "retries": 0} if name == "retryable" else others
     is_over = name == "retryTimeout" or (name == "retries" and isinstance(limit, int) and refused > limit)
     note = f"(the engine refused the {name} of this failure)"
     if is_over and limit not in (None, refused):

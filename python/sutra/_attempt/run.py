@@ -11,7 +11,7 @@
 6. Under an outage grace, the lock of a handler that cannot see an abort is kept until that handler looks.
 7. A handler does not begin once it has a reason to stop. The engine then hears that the work has not begun.
 
-The methods of `HandlerContext` are called in the handler's threads. The coroutines run on the core loop.
+The methods of `Context` are called in the handler's threads. The coroutines run on the core loop.
 """
 
 import asyncio
@@ -30,7 +30,7 @@ from .._base.log import log
 from .._base.loops import ApplicationLoop, LoopEndedError, result_of
 from .._base.threads import in_pool, resolve
 from .._base.time import Duration, Signal, rfc3339, seconds_of
-from .._http.engine import Json, dumps, is_refusal, is_too_large
+from .._http.engine import Json, OlderEngineError, dumps, is_refusal, is_too_large
 from ..channel import Channel, call_handler
 from ..errors import (
     AbortedError,
@@ -45,7 +45,7 @@ from ..errors import (
 )
 from ..task import Event, Task
 from .blocked_result import BlockedResult, ResultBlockedError, is_lost_on_the_way
-from .lock import MAX_REPEAT_SECONDS, Lock, loss_of, ran_out, without_new_field
+from .lock import MAX_REPEAT_SECONDS, Lock, loss_of, ran_out
 from .publish import Publisher
 from .report import Classify, Report, amended_failure, failure_report, report_of, with_loop_remedy
 
@@ -88,7 +88,7 @@ def _ends_lock(task: Task, reason: AbortedError) -> bool:
 
 
 class Run:
-    """A run is also its handler's `HandlerContext`."""
+    """A run is also its handler's `Context`."""
 
     def __init__(self, task: Task, lock: Lock, on_end: OnEnd, classify: Classify | None, sends_stacks: bool) -> None:
         self.task = task
@@ -387,11 +387,14 @@ class Run:
             await self._lose(loss)
 
     async def _retry_later(self, report: Report, delay: str) -> None:
-        """Unlocks the task with a delay. If the engine refuses that, as one before 0.5.0 does, the failure counts."""
+        """Unlocks the task with a delay. If the engine refuses that, the failure counts."""
         self._is_reporting, status = True, "PENDING"
         try:
             await self._lock.repeat("unlock", self._lock.encode({"delay": delay}), self._stop_reporting)
         except CallError as error:
+            if isinstance(error, OlderEngineError) and is_refusal(error):
+                await self._lose(LockLostError(f"the task could not be unlocked: {error}", error.code))
+                return None
             if not self._lock.had_lost_answer:
                 await warn("task %s: it could not wait for %s: %s", self.task.id, delay, error)
                 limit = error.attributes.get("limit")
@@ -403,7 +406,7 @@ class Run:
         return None
 
     async def _after_seen_interruption(self, report: Report) -> Report:
-        """Up to release 0.3.0 a return after a cancellation was ignored, so a handler may undo its work and return."""
+        """A handler that was told to stop may undo its work and return, so only a result counts as done."""
         has_result = _has_result(report)
         await warn("task %s: %s", self.task.id, _RESULT_AFTER_STOP if has_result else _STOPPED_WITHOUT_RESULT)
         failure = RetryableError(_STOPPED_WITHOUT_RESULT, outcome="unknown")
@@ -432,8 +435,8 @@ class Run:
             loss = loss_of(error)
             if not is_refusal(error):
                 await self._lose(self._reason or LockLostError(f"nothing answered the {report.call} in time: {error}"))
-            elif (older := without_new_field(report.fields, error)) is not None:
-                await self._report(Report(report.call, older, report.error), is_held)
+            elif isinstance(error, OlderEngineError):
+                await self._lose(LockLostError(f"the {report.call} could not be reported: {error}", error.code))
             elif loss is None:
                 await self._report_refusal(report, error, is_held)
             elif report.call == "failure" and self._lock.had_lost_answer and self.task.effect is None:

@@ -9,12 +9,21 @@ from email.message import Message
 from math import inf
 from time import monotonic
 
-from .._http.engine import PASSING_STATUSES, Engine, Json, dumps, error_of, present
+from .._http.engine import (
+    MESSAGES_BATCH_PATH,
+    PASSING_STATUSES,
+    Engine,
+    Json,
+    OlderEngineError,
+    dumps,
+    error_of,
+    incomplete,
+    present,
+)
 from .._http.http import Answer
 from ..errors import CallError
 
 JOBS_PATH = "/sutra/jobs"
-NOT_COMPARED = "SUTRA.INBOUND.CONTENT_NOT_COMPARED"
 # All tries of one call have the same id in this header.
 SUBMISSION_HEADER = "sutra-submission-id"
 # The engine takes no larger batch.
@@ -24,7 +33,7 @@ MAX_BATCH_LENGTH = 819_200
 # HTTP trims or refuses some other keys, and a key must be the same in a batch as in a header.
 _PLAIN_KEY = re.compile("[!-~]{1,255}")
 _BATCH_HEADERS = {"idempotency-key", SUBMISSION_HEADER}
-# After a refusal, the route is tried again this much later, because the engine may have been upgraded.
+# A proxy or a channel with its own `auth` may refuse batches. That can change, so one is tried again this much later.
 _PAUSE_SECONDS = 60
 
 Outcomes = Mapping[int, Answer | CallError | None]
@@ -74,18 +83,19 @@ class BatchRoute:
         if self.path == JOBS_PATH:
             path, body = f"{JOBS_PATH}/batch", dumps({"jobs": listed})
         else:
-            path, body = "/sutra/messages/batch", dumps({"path": self.path, "messages": listed})
+            path, body = MESSAGES_BATCH_PATH, dumps({"path": self.path, "messages": listed})
         try:
             batch = await self._call(path, body.encode())
+        except CallError as error:
+            if error.status in PASSING_STATUSES or isinstance(error, OlderEngineError):
+                return dict.fromkeys(messages, error)
+            self._paused_until = monotonic() + _PAUSE_SECONDS
+            return {}
+        try:
             entries = zip(messages, json.loads(batch.body)["answers"], strict=True)
             return {index: self._read(entry, batch) for index, entry in entries}
-        except CallError as error:
-            if error.status in PASSING_STATUSES:
-                return dict.fromkeys(messages, error)
         except (KeyError, TypeError, ValueError):
-            pass  # The answer is not an engine's.
-        self._paused_until = monotonic() + _PAUSE_SECONDS
-        return {}
+            return dict.fromkeys(messages, incomplete(batch.status))
 
     def _read(self, entry: Json, batch: Answer) -> Answer | CallError | None:
         headers = Message()
@@ -95,5 +105,5 @@ class BatchRoute:
         answer = replace(batch, status=entry["status"], headers=headers, body=body)
         if answer.status < 300:
             return answer
-        error = error_of(answer, self._engine.fields_of(answer))
+        error = error_of(self.path, answer, self._engine.fields_of(answer))
         return None if self._goes_alone(error) else error

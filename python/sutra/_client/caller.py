@@ -4,13 +4,10 @@ Every call is written once, as a coroutine, and waits only through the methods t
 Those of the blocking client block the thread, so its coroutines never suspend and need no event loop.
 """
 
-import inspect
 import json
 import ssl
-from collections.abc import Awaitable, Callable, Coroutine, Mapping
-from dataclasses import replace
+from collections.abc import Awaitable, Callable, Coroutine, Mapping, Sequence
 from functools import partial
-from math import inf
 from time import monotonic
 from typing import Any, TypeVar
 
@@ -19,13 +16,13 @@ from .._base.process_local import ProcessLocal
 from .._base.time import Backoff, Duration, Signal, seconds_of
 from .._http.auth import Auth
 from .._http.call_timer import CallTimer, Default
-from .._http.engine import PASSING_STATUSES, Engine, Headers, Json, dumps, present, strange
+from .._http.engine import PASSING_STATUSES, Engine, Headers, Json, dumps, incomplete, present
+from .._http.environment import UNSET, Unset, address_of, credentials_of, label_of
 from .._http.http import Answer
 from ..errors import CallError
 from ..transaction import TransactionClient
-from .batch_route import SUBMISSION_HEADER, Prepared
+from .batch_route import Prepared
 from .job import CallOrder
-from .keys import new_key
 from .send_batches import SendBatches
 
 _Value = TypeVar("_Value")
@@ -34,41 +31,39 @@ _CALL_TIMEOUT, _RETRY_FOR = Default("PT40S"), Default("PT30S")
 
 
 class Caller:
-    """Its newer members have unusual names, because programs have subclasses of `Client` with members of their own."""
-
     _kind_of_batches: type[SendBatches]
 
     def __init__(
         self,
-        base_url: str,
+        base_url: str | None = None,
         *,
-        auth: Auth | None = None,
-        tenant: str | None = None,
-        module: str | None = None,
+        auth: Auth | Unset | None = UNSET,
+        tenant: str | Unset | None = UNSET,
+        module: str | Unset | None = UNSET,
         call_timeout: Duration = _CALL_TIMEOUT,
         retry_for: Duration = _RETRY_FOR,
         headers: Headers | None = None,
         tls: ssl.SSLContext | None = None,
-        proxy: str | None = None,
-        exact_duplicates: bool = False,
-        batch_sends: bool = False,
+        proxy: str | None = "env",
+        batch_sends: bool | None = None,
         parse_json: Callable[[bytes], Any] = json.loads,
         stringify: Callable[[Any], str] = dumps,
     ) -> None:
-        if batch_sends and callable(headers):
+        if batch_sends is None:
+            batch_sends = not callable(headers)
+        elif batch_sends and callable(headers):
             raise ValueError("batch_sends cannot be combined with a function as headers: a batch shares its headers")
-        self._engine = Engine(base_url, self._io_auth(auth, headers), headers, tls, proxy, parse_json, stringify)
+        auth, headers = credentials_of(self._io_auth(auth, headers), headers)
+        self._engine = Engine(address_of(base_url), auth, headers, tls, proxy, parse_json, stringify)
         self._timeout = seconds_of(call_timeout, "call_timeout", 0.001)
         self._stall = self._timeout if call_timeout is _CALL_TIMEOUT else None
         self._retry_for = seconds_of(retry_for, "retry_for")
         self._is_retry_for_asked = retry_for is not _RETRY_FOR
-        self._has_exact_duplicates = exact_duplicates
-        self._own_place = present(tenant=tenant, module=module)
+        self._own_place = present(tenant=label_of(tenant, "ENGINE_TENANT"), module=label_of(module, "ENGINE_MODULE"))
         # In batches and debounced calls, threads wait for each other. A forked process lacks its parent's threads.
         new_batches = partial(self._kind_of_batches, self._engine, partial(self._try, "POST"))
         self._batches = ProcessLocal(new_batches) if batch_sends else None
         self._debouncing = ProcessLocal(CallOrder)
-        self._fallback_until = -inf
 
     def in_transaction(self, transaction: object, *, schema: str | None = None) -> TransactionClient:
         """Returns a client whose messages and jobs exist only if this transaction of psycopg or SQLAlchemy commits."""
@@ -89,7 +84,7 @@ class Caller:
         """Returns what a method of this client would: the result of the work, or the work to be awaited."""
         raise NotImplementedError
 
-    def _io_auth(self, auth: Auth | None, headers: Headers | None) -> Auth | None:
+    def _io_auth(self, auth: Auth | Unset | None, headers: Headers | None) -> Auth | Unset | None:
         """Checks the functions that its requests call, and returns the `auth` to use."""
         return auth
 
@@ -101,41 +96,29 @@ class Caller:
     def _place(self, tenant: str | None, module: str | None) -> Json:
         return self._own_place | present(tenant=tenant, module=module)
 
-    def _submission_header(self, generated_key: str | None = None) -> dict[str, str]:
-        return {SUBMISSION_HEADER: generated_key or new_key()} if self._has_exact_duplicates else {}
-
-    def _first_outcome(self, answer: Answer, may_share_key: bool) -> Json:
+    def _first_outcome(self, answer: Answer, may_share_key: bool, *needs: str) -> Json:
         """Only the client's own repeat can have met a key that no other call may share."""
-        fields = self._fields(answer)
-        is_duplicate = may_share_key and fields["duplicate"]
-        self._warn_if_doubtful(answer, is_duplicate)
-        return {**fields, "duplicate": is_duplicate}
+        fields = self._fields(answer, "duplicate", *needs)
+        return {**fields, "duplicate": may_share_key and fields["duplicate"]}
 
-    def _warn_if_doubtful(self, answer: Answer, is_duplicate: bool) -> None:
-        if is_duplicate and answer.follows_lost_answer and not self._has_exact_duplicates:
-            warn_once(
-                "a call was repeated after a lost answer, and may be a duplicate only of itself; "
-                "the option exact_duplicates=True tells the two apart"
-            )
+    async def _json(
+        self, path: str, body: Json | None = None, method: str | None = None, needs: Sequence[str] = ()
+    ) -> Json:
+        answer = await self._call(path, None if body is None else self._engine.encode(body), None, method)
+        return self._fields(answer, *needs)
 
-    async def _json(self, path: str, body: Json | None = None, method: str | None = None) -> Json:
-        return self._fields(await self._call(path, None if body is None else self._engine.encode(body), None, method))
-
-    def _fields(self, answer: Answer) -> Json:
-        if fields := self._engine.fields_of(answer):
-            return fields
-        raise strange(answer)
+    def _fields(self, answer: Answer, *needs: str) -> Json:
+        """Raises `CallError` unless the answer is a JSON object with the fields in `needs`."""
+        fields = self._engine.fields_of(answer)
+        if not fields or any(name not in fields for name in needs):
+            raise incomplete(answer.status)
+        return fields
 
     async def _call(
-        self,
-        path: str,
-        body: bytes | None,
-        headers: Mapping[str, str] | None = None,
-        method: str | None = None,
-        code_of_repeat: str = "",
+        self, path: str, body: bytes | None, headers: Mapping[str, str] | None = None, method: str | None = None
     ) -> Answer:
         method = method or ("GET" if body is None else "POST")
-        return await self._repeat(partial(self._try, method, path, body, headers), code_of_repeat)
+        return await self._repeat(partial(self._try, method, path, body, headers))
 
     async def _submit(self, path: str, request: Prepared) -> Answer:
         if self._batches is None:
@@ -146,20 +129,14 @@ class Caller:
         timer = CallTimer(self._timeout, self._stall)
         return await self._io_request(partial(self._engine.call, method, path, body, timer, headers=headers))
 
-    async def _repeat(self, try_once: Callable[[], Awaitable[Answer]], code_of_repeat: str = "") -> Answer:
-        """An engine before 0.6.0 refuses a repeat with `code_of_repeat` even if it has taken the first try."""
+    async def _repeat(self, try_once: Callable[[], Awaitable[Answer]]) -> Answer:
         backoff, until, may_renew = Backoff(5), self._asked_retry_end(), self._may_renew()
-        has_lost_answer = False
         while True:
             try:
-                answer = await try_once()
-                return replace(answer, follows_lost_answer=True) if has_lost_answer else answer
+                return await try_once()
             except CallError as error:
-                if has_lost_answer and error.code == code_of_repeat and not error.attributes.get("isKeyUnused"):
-                    raise _with_doubt(error) from None
                 until = until or monotonic() + self._retry_for
                 await wait_to_repeat(self, error, backoff, until, may_renew)
-                has_lost_answer |= error.code is None
             may_renew = False
 
     def _asked_retry_end(self) -> float | None:
@@ -169,12 +146,6 @@ class Caller:
     def _may_renew(self) -> bool:
         authorizer = self._engine.authorizer
         return authorizer is not None and not authorizer.is_fixed
-
-
-async def call_own(client: Caller, method: str, *arguments: object, **options: object) -> Any:
-    """Calls a public method, which a subclass may have replaced."""
-    result = getattr(client, method)(*arguments, **options)
-    return await result if inspect.iscoroutine(result) else result
 
 
 async def wait_to_repeat(client: Caller, error: CallError, backoff: Backoff, until: float, may_renew: bool) -> None:
@@ -197,11 +168,6 @@ async def poll(
         await client._io_wait(Signal(), max(min(wait, until - monotonic()), 0))
         wait = min(wait * 1.5, 1)
     return value
-
-
-def _with_doubt(error: CallError) -> CallError:
-    message = f"{error} (an earlier try of this call got no answer, and may have been accepted)"
-    return CallError(message, error.code, error.status, {**error.attributes, "mayHaveBeenAccepted": True})
 
 
 def log_warnings(answer: Json) -> Json:

@@ -2,16 +2,14 @@
 
 import json
 from collections.abc import Mapping, Sequence
-from contextlib import suppress
 from functools import partial
 from typing import Any, Literal
 from urllib.parse import quote, urlencode
 
 from .._base.time import Duration
 from .._http.engine import Json, present
-from ..errors import CallError
-from .caller import Caller, call_own, log_warnings, poll
-from .keys import confirming, key_header
+from .caller import Caller, log_warnings, poll
+from .keys import confirming, key_header, submission_header
 
 
 async def start(
@@ -27,9 +25,9 @@ async def start(
     """Starts a process at its start event without a trigger. Returns the instance's id."""
     path = f"/sutra/processes/{quote(process_id, '')}/start?{urlencode(self._place(tenant, module))}"
     body = self._engine.encode(present(variables=variables, businessKey=business_key))
-    headers = key_header(idempotency_key) | (self._submission_header() if idempotency_key else {})
+    headers = key_header(idempotency_key) | (submission_header() if idempotency_key else {})
     answer = await confirming(partial(self._call, path, body), headers, not idempotency_key)
-    fields = self._fields(answer)
+    fields = self._fields(answer, "instanceId")
     return str((log_warnings(fields) if idempotency_key else fields)["instanceId"])
 
 
@@ -43,16 +41,16 @@ async def decide(
 ) -> Any:
     """Evaluates a deployed decision, and returns its result. Nothing is stored."""
     path = f"/sutra/decisions/{quote(decision, '')}/evaluate?{urlencode(self._place(tenant, module))}"
-    return (await self._json(path, {"variables": variables or {}}))["value"]
+    return (await self._json(path, {"variables": variables or {}}, needs=["value"]))["value"]
 
 
 async def get_instance(self: Caller, instance_id: str) -> Json:
-    return await self._json(f"/sutra/instances/{quote(instance_id, '')}")
+    return await self._json(f"/sutra/instances/{quote(instance_id, '')}", needs=["id", "status"])
 
 
 async def wait_for_instance(self: Caller, instance_id: str, timeout: Duration = "PT5M") -> Json:
     """Returns the instance once it has ended or failed; see its `status`. Raises `TimeoutError`."""
-    return await poll(self, lambda: call_own(self, "get_instance", instance_id), ("running",), timeout)
+    return await poll(self, partial(get_instance, self, instance_id), ("running",), timeout)
 
 
 async def find_instances(
@@ -83,15 +81,7 @@ async def cancel_instance(
     """Ends an instance where it is, or with `compensate` after its undo steps."""
     path = f"/sutra/instances/{quote(instance_id, '')}/cancel"
     body = self._engine.encode(present(reason=reason, compensate=compensate))
-    try:
-        return self._fields(await self._call(path, body, key_header(None), code_of_repeat="SUTRA.CORE.INSTANCE_ENDED"))
-    except CallError as error:
-        # An older engine does not recognise the repeat, but it shows whether the instance is cancelled.
-        if error.attributes.get("mayHaveBeenAccepted"):
-            with suppress(CallError):
-                if (await call_own(self, "get_instance", instance_id))["status"] == "terminated":
-                    return {"instanceId": instance_id, "status": "terminated"}
-        raise
+    return self._fields(await self._call(path, body, key_header(None)))
 
 
 async def list_user_tasks(
@@ -146,4 +136,4 @@ async def complete_user_task(
     """The engine checks the variables against the task's form."""
     path = f"/sutra/user-tasks/{quote(task_id, '')}/complete"
     body = self._engine.encode(present(variables=variables, user=user, rows=rows))
-    return self._fields(await self._call(path, body, key_header(None), code_of_repeat="SUTRA.USER_TASK.NOT_FOUND"))
+    return self._fields(await self._call(path, body, key_header(None)))

@@ -5,23 +5,19 @@ from collections.abc import Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
 from datetime import datetime
 from functools import partial
-from time import monotonic
-from typing import Any, Literal, cast
+from typing import Any, Literal
 from urllib.parse import quote, urlencode
 
 from .._base.log import log
 from .._base.time import Duration
 from .._http.engine import Json, present
 from .._http.http import Answer
-from ..errors import CallError, StepFailedError
+from ..errors import StepFailedError
 from .batch_route import JOBS_PATH, Prepared
-from .caller import Caller, call_own, log_warnings, poll
+from .caller import Caller, log_warnings, poll
 from .job import Debounce, Replace, Retry, job_fields
-from .keys import key_header, key_or_new
+from .keys import key_header, key_or_new, submission_header
 from .lists import ListSender, prepare_each
-
-# An engine that lacks the route for jobs is asked again this much later. The time is a guess.
-_FALLBACK_SECONDS = 60
 
 
 @dataclass(frozen=True)
@@ -39,7 +35,6 @@ class Enqueued:
 @dataclass(frozen=True)
 class _Job(Prepared):
     fields: Json
-    place: Json
     may_share_key: bool
 
 
@@ -48,7 +43,7 @@ async def create_run(
 ) -> str:
     """Returns the run's id."""
     body = present(name=name, idempotencyKey=key_or_new(idempotency_key), **self._place(tenant, module))
-    return str((await self._json("/sutra/runs", body))["id"])
+    return str((await self._json("/sutra/runs", body, needs=["id"]))["id"])
 
 
 async def enqueue(
@@ -102,47 +97,29 @@ async def enqueue_many(self: Caller, channel: str, jobs: Iterable[Mapping[str, A
     def may_join(job: _Job) -> bool:
         """A later job of a key goes alone, because it must not overtake one that has to be repeated."""
         keyed = job.fields.get("debounce") or job.fields.get("replace")
-        is_first = not keyed or first_of_key.setdefault(str(keyed.get("key")), job) is job
-        return is_first and monotonic() >= self._fallback_until
+        return not keyed or first_of_key.setdefault(str(keyed.get("key")), job) is job
 
     prepared = prepare_each(jobs, prepare)
-    return await ListSender(self._engine, self._call, JOBS_PATH).send(prepared, may_join, partial(_add_job, self))
+    return await ListSender(self._engine, self._call, JOBS_PATH).send(prepared, partial(_add_job, self), may_join)
 
 
 def _job(self: Caller, fields: Json, tenant: str | None, module: str | None) -> _Job:
     place, may_share_key = self._place(tenant, module), bool(fields.get("idempotencyKey"))
     if fields.get("idempotencyKey") == "":
         fields["idempotencyKey"] = key_or_new("")
-    headers = key_header(None) | (self._submission_header() if may_share_key else {})
-    return _Job(self._engine.stringify(fields | place), headers, fields, place, may_share_key)
+    headers = key_header(None) | (submission_header() if may_share_key else {})
+    return _Job(self._engine.stringify(fields | place), headers, fields, may_share_key)
 
 
 async def _add_job(self: Caller, job: _Job, answer: Answer | None = None) -> Enqueued:
-    """Adds a job with a run of its own, unless it has its answer from a batch.
-
-    An engine before release 0.5.0 takes three requests. They store the same keys as the one request, so the job
-    exists once even if an answer is lost and the repeated request meets an older replica.
-    """
-    if answer is None and monotonic() >= self._fallback_until:
-        try:
-            answer = await self._submit(JOBS_PATH, job)
-        except CallError as error:
-            if not _lacks_route(error):
-                raise
-            self._fallback_until = monotonic() + _FALLBACK_SECONDS
-    if answer is not None:
-        return _enqueued(self._first_outcome(answer, job.may_share_key))
-    channel, key = job.fields["channel"], job.fields.get("idempotencyKey", job.headers["idempotency-key"])
-    # Jobs of different channels often have the same key, such as an order's id.
-    run_id = await call_own(self, "create_run", channel, idempotency_key=f"{channel} {key}", **job.place)
-    added = await _add_to_run(self, run_id, job.fields | {"idempotencyKey": key}, job.may_share_key)
-    await call_own(self, "finish_run", run_id)
-    return added
+    """Adds a job with a run of its own, unless it has its answer from a batch."""
+    answer = answer or await self._submit(JOBS_PATH, job)
+    return _enqueued(self._first_outcome(answer, job.may_share_key, "id", "runId"))
 
 
 async def _add_to_run(self: Caller, run_id: str, fields: Json, may_share_key: bool) -> Enqueued:
-    answer = await self._call(f"{_run_path(run_id)}/steps", self._engine.encode(fields), self._submission_header())
-    return _enqueued({"runId": run_id, **self._first_outcome(answer, may_share_key)})
+    answer = await self._call(f"{_run_path(run_id)}/steps", self._engine.encode(fields), submission_header())
+    return _enqueued({"runId": run_id, **self._first_outcome(answer, may_share_key, "id")})
 
 
 async def cancel_job(self: Caller, job: Enqueued) -> Json:
@@ -160,7 +137,7 @@ async def get_run(self: Caller, run_id: str, cursor: str | None = None) -> Json:
 
 
 async def get_step(self: Caller, step: Enqueued) -> Json:
-    return await self._json(f"{_run_path(step.run_id)}/steps/{quote(step.id, '')}")
+    return await self._json(f"{_run_path(step.run_id)}/steps/{quote(step.id, '')}", needs=["id", "status"])
 
 
 async def wait_for_result(self: Caller, step: Enqueued, timeout: Duration = "PT5M") -> Any:
@@ -169,19 +146,14 @@ async def wait_for_result(self: Caller, step: Enqueued, timeout: Duration = "PT5
     async def read_latest() -> Json:
         """A job that was replaced gets the result of the job that took its place."""
         nonlocal step
-        while later := (found := await call_own(self, "get_step", step)).get("replacedBy"):
+        while later := (found := await get_step(self, step)).get("replacedBy"):
             step = Enqueued(later["id"], later["runId"])
-        return cast(Json, found)
+        return found
 
     ended = await poll(self, read_latest, ("WAITING", "QUEUED", "RUNNING", "RETRY_SCHEDULED"), timeout)
     if ended["status"] != "SUCCEEDED":
         raise StepFailedError(ended)
     return base64.b64decode(ended["resultBase64"]) if "resultBase64" in ended else ended.get("result")
-
-
-def _lacks_route(error: CallError) -> bool:
-    """An error without a code comes from a proxy, which may let only the paths of earlier releases through."""
-    return error.code == "SUTRA.HTTP.ROUTE_UNKNOWN" if error.code else error.status in (401, 403, 404, 405)
 
 
 def _enqueued(answer: Json) -> Enqueued:

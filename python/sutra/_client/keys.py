@@ -4,18 +4,10 @@ import uuid
 from collections.abc import Awaitable, Callable, Mapping
 from time import time_ns
 
-from .._base.log import log, warn_once
+from .._base.log import log
 from .._http.http import Answer
 from ..errors import CallError
-from .batch_route import NOT_COMPARED, SUBMISSION_HEADER
-
-
-def usable_key(header: str | None) -> str | None:
-    """Release 0.2.0 sent a message whatever this header held, so a key that the engine would refuse is left out."""
-    if header is None or 0 < len(header.strip()) <= 255:
-        return header
-    warn_once("an Idempotency-Key among the headers has no effect unless it has 1 to 255 characters")
-    return None
+from .batch_route import SUBMISSION_HEADER
 
 
 async def confirming(
@@ -25,7 +17,7 @@ async def confirming(
     try:
         return await send(headers)
     except CallError as error:
-        if error.code != NOT_COMPARED or not has_generated_key:
+        if error.code != "SUTRA.INBOUND.CONTENT_NOT_COMPARED" or not has_generated_key:
             raise
     return await send({**headers, SUBMISSION_HEADER: headers["idempotency-key"]})
 
@@ -34,6 +26,11 @@ def key_header(key: str | None) -> dict[str, str]:
     """A header holds bytes. A key that Latin-1 cannot write goes as UTF-8."""
     text = key_or_new(key)
     return {"idempotency-key": text if max(text) <= "\xff" else text.encode().decode("latin-1")}
+
+
+def submission_header(generated_key: str | None = None) -> dict[str, str]:
+    """With this id the engine tells a call's own repeat from another call that has the same key."""
+    return {SUBMISSION_HEADER: generated_key or new_key()}
 
 
 def key_or_new(key: str | None) -> str:

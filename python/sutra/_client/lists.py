@@ -3,10 +3,10 @@
 from collections.abc import Awaitable, Callable, Iterable, Iterator, Mapping, Sequence
 from typing import Any, TypeVar
 
-from .._http.engine import PASSING_STATUSES, Engine
+from .._http.engine import PASSING_STATUSES, Engine, OlderEngineError
 from .._http.http import Answer
 from ..errors import BulkError, CallError
-from .batch_route import MAX_BATCH_COUNT, MAX_BATCH_LENGTH, NOT_COMPARED, BatchRoute, Prepared
+from .batch_route import MAX_BATCH_COUNT, MAX_BATCH_LENGTH, BatchRoute, Prepared
 
 _Item = TypeVar("_Item")
 _Result = TypeVar("_Result")
@@ -41,24 +41,21 @@ def chunks_of(
 
 
 class ListSender:
-    """Sends one list to a path. After a batch is refused as such, as by an older engine, the items go one by one."""
+    """Sends one list to a path. If the path takes no batches, as with its own `auth`, the items go one by one."""
 
     def __init__(self, engine: Engine, call: Callable[[str, bytes], Awaitable[Answer]], path: str) -> None:
-        self._route = BatchRoute(engine, call, path, goes_alone=_goes_alone)
+        self._route = BatchRoute(engine, call, path, goes_alone=lambda error: error.status in PASSING_STATUSES)
 
     async def send(
         self,
         items: Sequence[_Prepared],
-        may_join: Callable[[_Prepared], bool],
         finish: Callable[[_Prepared, Answer | None], Awaitable[_Result]],
-        is_first_alone: bool = False,
+        may_join: Callable[[_Prepared], bool] = lambda _: True,
     ) -> list[_Result]:
         """`finish` reads an item's answer from its batch, or without one sends the item alone. Raises `BulkError`."""
         outcomes: list[_Result | CallError | None] = []
         has_ended = False
-        head = list(items[:1]) if is_first_alone else []
-        rest = chunks_of(items[len(head) :], lambda item: len(item.text), MAX_BATCH_COUNT, MAX_BATCH_LENGTH)
-        for chunk in (head, *rest):
+        for chunk in chunks_of(items, lambda item: len(item.text), MAX_BATCH_COUNT, MAX_BATCH_LENGTH):
             joined = [] if has_ended else [(n, item) for n, item in enumerate(chunk) if may_join(item)]
             answers = await self._route.post(joined)
             for index, item in enumerate(chunk):
@@ -76,10 +73,8 @@ class ListSender:
         return results
 
 
-def _goes_alone(error: CallError) -> bool:
-    return error.status in PASSING_STATUSES or error.code == NOT_COMPARED
-
-
 def _ends_list(error: CallError) -> bool:
     """The later items would fail in the same way, and each might first be repeated for `retry_for`."""
+    if isinstance(error, OlderEngineError):
+        return True
     return error.status in (401, 403, *PASSING_STATUSES) or error.code == "SUTRA.HTTP.ROUTE_UNKNOWN"

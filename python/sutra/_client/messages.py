@@ -6,12 +6,11 @@ from functools import partial
 from typing import Any
 from urllib.parse import quote, urlencode
 
-from .._base.log import warn_once
 from .._http.engine import Json, is_json_type, present
 from .._http.http import Answer
 from .batch_route import Prepared
 from .caller import Caller, log_warnings
-from .keys import confirming, key_header, usable_key
+from .keys import confirming, key_header, submission_header
 from .lists import ListSender, prepare_each
 
 
@@ -30,7 +29,6 @@ class Sent:
 
 @dataclass(frozen=True)
 class _Message(Prepared):
-    has_header_key: bool
     has_generated_key: bool
 
 
@@ -53,37 +51,24 @@ async def send_many(self: Caller, path: str, messages: Iterable[Mapping[str, Any
     Returns the results in order, or raises `BulkError` unless all are accepted.
     """
     _require_path("send_many", path)
-    prepared, has_replies = prepare_each(messages, partial(_message, self)), False
-
-    async def finish(message: _Message, answer: Answer | None) -> Sent:
-        """A channel that waits for replies gets no batches, because those of an older engine spoil binary data."""
-        nonlocal has_replies
-        sent = await _send(self, path, message, answer)
-        has_replies |= sent.status is not None or sent.reply is not None
-        return sent
-
-    sender = ListSender(self._engine, self._call, path)
-    return await sender.send(prepared, lambda _: not has_replies, finish, is_first_alone=True)
+    prepared = prepare_each(messages, partial(_message, self))
+    return await ListSender(self._engine, self._call, path).send(prepared, partial(_send, self, path))
 
 
 def _message(
     self: Caller, body: object, idempotency_key: str | None = None, headers: Mapping[str, str] | None = None
 ) -> _Message:
     given = {name.lower(): text for name, text in (headers or {}).items()}
-    key = usable_key(given.get("idempotency-key")) if idempotency_key is None else idempotency_key
+    key = given.get("idempotency-key") if idempotency_key is None else idempotency_key
     own = key_header(key)
     # The engine need not store an id that is also the key.
-    own |= self._submission_header(None if key else own["idempotency-key"])
-    return _Message(self._engine.stringify(body), given | own, idempotency_key is None and bool(key), not key)
+    own |= submission_header(None if key else own["idempotency-key"])
+    return _Message(self._engine.stringify(body), given | own, not key)
 
 
 async def _send(self: Caller, path: str, message: _Message, answer: Answer | None = None) -> Sent:
     """Sends the message unless it has its answer from a batch."""
-    answer = answer or await confirming(
-        lambda headers: self._submit(path, replace(message, headers=headers)),
-        message.headers,
-        message.has_generated_key,
-    )
+    answer = answer or await self._submit(path, message)
     if instance_id := answer.headers["sutra-instance-id"]:
         is_json = is_json_type(answer.headers["content-type"] or "")
         reply = self._engine.parse_json(answer.body) if is_json else answer.body
@@ -92,19 +77,12 @@ async def _send(self: Caller, path: str, message: _Message, answer: Answer | Non
             code, _, text = warning.partition(": ")
             sent = replace(sent, warnings=[{"code": code, "message": text}])
     else:
-        fields = self._fields(answer)
+        fields = self._fields(answer, "instanceId", "duplicate")
         warnings = fields.get("warnings", ())
         sent = Sent(fields["instanceId"], fields["duplicate"], fields.get("status"), warnings=warnings)
     # A key that the client has made up is repeated only with the same body.
     if not message.has_generated_key:
         log_warnings({"warnings": sent.warnings})
-    self._warn_if_doubtful(answer, sent.duplicate)
-    # Release 0.2.0 ignored this header, so a program may pass the same one on with different messages.
-    if sent.duplicate and message.has_header_key:
-        warn_once(
-            f"a message to {path} was dropped as a duplicate, whatever its body; "
-            "the Idempotency-Key among its headers counts as its key"
-        )
     return sent
 
 
@@ -114,7 +92,7 @@ async def send_signal(
     """Sends a signal to every instance of the tenant that waits for it now, and to its start events."""
     query = present(tenant=self._place(tenant, None).get("tenant"))
     path = f"/sutra/signals/{quote(name, '')}?{urlencode(query)}"
-    headers = key_header(idempotency_key) | (self._submission_header() if idempotency_key else {})
+    headers = key_header(idempotency_key) | (submission_header() if idempotency_key else {})
     answer = await confirming(partial(self._call, path, self._engine.encode(payload)), headers, not idempotency_key)
     fields = self._first_outcome(answer, bool(idempotency_key))
     return log_warnings(fields) if idempotency_key else fields

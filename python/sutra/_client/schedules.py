@@ -50,4 +50,4 @@ async def list_schedules(
 async def delete_schedule(self: Caller, name: str, *, tenant: str | None = None, module: str | None = None) -> bool:
     """Returns False if there is no such schedule. The jobs that it has added go on."""
     path = f"/sutra/schedules/{quote(name, '')}?{urlencode(self._place(tenant, module))}"
-    return bool(self._fields(await self._call(path, None, key_header(None), "DELETE"))["deleted"])
+    return bool(self._fields(await self._call(path, None, key_header(None), "DELETE"), "deleted")["deleted"])

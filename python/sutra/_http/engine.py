@@ -1,6 +1,7 @@
 """The connection to an engine, which a worker and a client share: credentials, JSON, and the engine's errors."""
 
 import json
+import re
 import ssl
 import uuid
 from collections.abc import Awaitable, Callable, Iterator, Mapping
@@ -27,6 +28,12 @@ REVOKED = "SUTRA.WORKER.REVOKED"
 PASSING_STATUSES = (None, 408, 429, 502, 503, 504)
 """A call that gets no answer, or one of these, may succeed later."""
 
+MESSAGES_BATCH_PATH = "/sutra/messages/batch"
+
+_UPGRADE = "If the address is right, the engine is older than this SDK: upgrade the engine"
+# These codes also stand for an invalid value. Only the text tells that the name itself is unknown.
+_INVALID_CODES = ("SUTRA.HTTP.QUERY_INVALID", "SUTRA.EXTERNAL_TASK.REQUEST_INVALID")
+_UNKNOWN_NAME = re.compile(r'(field|query parameter) "[^"]*" is unknown')
 _ENCODER = json.JSONEncoder(allow_nan=False, separators=(",", ":"))
 _PROXY_HINTS = {
     413: ": a proxy takes no body of this size; in nginx, raise client_max_body_size",
@@ -35,13 +42,17 @@ _PROXY_HINTS = {
 }
 
 
+class OlderEngineError(CallError):
+    """The engine does not know what the SDK has sent, or its answer lacks what the SDK needs. No other way is tried."""
+
+
 def is_refusal(error: CallError) -> bool:
     """The engine has changed nothing and says why. A proxy's page, 401, 429 and 5xx say nothing about a task."""
     # A proxy that limits the size of a body would refuse every repetition too.
     if error.status == 413:
         return True
     return error.code == "SUTRA.CREDENTIAL.DENIED" or (
-        error.code is not None and error.status in (400, 404, 409, 410, 415, 422)
+        error.code is not None and error.status in (400, 404, 405, 409, 410, 415, 422)
     )
 
 
@@ -102,7 +113,7 @@ class Engine:
             self.authorizer.refused(given["authorization"])
         if 200 <= answer.status < 300:
             return answer
-        raise error_of(answer, self.fields_of(answer))
+        raise error_of(path, answer, self.fields_of(answer))
 
     async def request(
         self,
@@ -122,7 +133,7 @@ class Engine:
             if answer := await self.stream(frame, body, timer, cancel, over_http, standing):
                 if 200 <= answer.status < 300:
                     return answer
-                raise error_of(answer, await self.fields_on_loop(answer))
+                raise error_of(path, answer, await self.fields_on_loop(answer))
         return await in_pool(partial(self.call, method, path, body, timer, cancel, headers))
 
     def _watched_call(
@@ -164,7 +175,7 @@ class Engine:
         if answer.status == 200 and not answer.body:
             raise CallError("the stream was closed before its end")
         if answer.status != 204:
-            raise error_of(answer, self.fields_of(answer))
+            raise error_of(path, answer, self.fields_of(answer))
 
     def headers(self) -> dict[str, str]:
         """Returns the headers that every call gets, with names in lower case."""
@@ -189,14 +200,31 @@ class Engine:
         return read() if self.parse_json is json.loads else await in_pool(read)
 
 
-def error_of(answer: Answer, problem: Json) -> CallError:
+def error_of(path: str, answer: Answer, problem: Json) -> CallError:
+    """Returns the error for the refusal of a request to `path`."""
     code = problem.get("code")
     wait = retry_after(answer.headers["retry-after"], answer.headers["date"])
     if not isinstance(code, str) or not code.startswith("SUTRA."):
         hint = _PROXY_HINTS.get(answer.status, "")
         return CallError(f"{answer.status}, not from an engine{hint}", None, answer.status, None, wait)
-    return CallError(f"{code}: {problem.get('detail')}", code, answer.status, problem.get("attributes"), wait)
+    detail, attributes = str(problem.get("detail")), problem.get("attributes") or {}
+    if _is_unknown_to_engine(path, code, detail, str(attributes.get("field"))):
+        return OlderEngineError(f"{code}: {detail.rstrip('.')}. {_UPGRADE}", code, answer.status, attributes)
+    return CallError(f"{code}: {detail}", code, answer.status, attributes, wait)
 
 
-def strange(answer: Answer) -> CallError:
-    return CallError(f"{answer.status} without what an engine's answer has", None, answer.status)
+def _is_unknown_to_engine(path: str, code: str, detail: str, field: str) -> bool:
+    """A channel's path and the keys of `retry` come from the caller, so an unknown one is the caller's mistake."""
+    if not path.startswith("/sutra/"):
+        return False
+    if code == "SUTRA.HTTP.ROUTE_UNKNOWN":
+        # A batch for an unknown channel gets the same code, with the channel's path in its text.
+        return path != MESSAGES_BATCH_PATH or path in detail
+    if code == "SUTRA.HTTP.FIELD_UNKNOWN":
+        return not field.startswith("retry.")
+    return code == "SUTRA.HTTP.METHOD_NOT_ALLOWED" or (code in _INVALID_CODES and bool(_UNKNOWN_NAME.match(detail)))
+
+
+def incomplete(status: int) -> OlderEngineError:
+    """Returns the error for an answer that lacks what the SDK needs."""
+    return OlderEngineError(f"{status} without what an engine's answer has. {_UPGRADE}", None, status)

@@ -35,7 +35,6 @@ class Answer:
     headers_at: float
     first_part_at: float | None = None
     """On a stream, the parts of a large answer come before its head. The first came at this time."""
-    follows_lost_answer: bool = False
 
 
 class _TimedReader(io.RawIOBase):

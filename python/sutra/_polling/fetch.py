@@ -12,15 +12,15 @@ from collections.abc import Callable, Iterable, Mapping
 from contextlib import closing, suppress
 from dataclasses import dataclass, replace
 from datetime import datetime, timezone
-from math import floor, inf
-from time import monotonic, time
+from math import inf
+from time import monotonic
 from urllib.parse import quote
 
 from .._attempt.lock import Lock, loss_of
 from .._base.core_loop import begin, warn
-from .._base.time import Signal, http_date, iso, seconds_of, timestamp
+from .._base.time import Signal, iso, seconds_of, timestamp
 from .._http.call_timer import UNKNOWN_DELAY_SECONDS, CallTimer
-from .._http.engine import Engine, Json, dumps, is_refusal, present, strange
+from .._http.engine import Engine, Json, dumps, incomplete, is_refusal, present
 from .._http.http import Answer
 from .._http.standing import Standing
 from ..errors import CallError
@@ -140,7 +140,7 @@ class Fetcher:
     async def _tasks_of(self, answer: Answer, room: int) -> list[Json]:
         tasks = (await self.engine.fields_on_loop(answer)).get("tasks")
         if not isinstance(tasks, list) or len(tasks) > room:
-            raise strange(answer)
+            raise incomplete(answer.status)
         return tasks
 
     def _entry(self, name: str, max_tasks: int | None) -> str | Json:
@@ -154,7 +154,10 @@ class Fetcher:
             self._max_tasks_on_line = 1
         elif tasks and transfer < _SLOW_ANSWER_SECONDS / 2:
             self._max_tasks_on_line = min(2 * self._max_tasks_on_line, self.max_tasks)
-        arrived = [self._locked(wire, answer) for wire in tasks]
+        try:
+            arrived = [self._locked(wire, answer) for wire in tasks]
+        except (LookupError, TypeError, ValueError) as error:
+            raise incomplete(answer.status) from error
         for _, lock in arrived:
             if kept := arriving.by_token.get(lock.token):
                 lock.expires_at = kept.expires_at
@@ -190,21 +193,13 @@ class Fetcher:
         answer = await self.engine.request("POST", "/sutra/workers", body, self.poll_margin, cancel)
         worker_id = (await self.engine.fields_on_loop(answer)).get("id")
         if not isinstance(worker_id, str):
-            raise strange(answer)
+            raise incomplete(answer.status)
         self.worker_id, self.registration, self._is_registered = worker_id, None, True
 
     def _locked(self, wire: Json, answer: Answer) -> tuple[Task, Lock]:
         task = read_task(wire)
-        lock_end = timestamp(wire["lockExpiresAt"])
-        if "lockedAt" in wire:
-            server_now = timestamp(wire["lockedAt"])
-            granted = lock_end - server_now
-        else:
-            # An engine before 0.6.0 has only the Date header. It is cut to seconds, so `left` is a little too long.
-            server_now = http_date(answer.headers["date"]) or time()
-            left = lock_end - server_now
-            granted = floor(left) if left >= 2 else left / 3
-        duration = self.channels.get(task.channel) or self.lock_duration or max(granted, 0.1)
+        server_now, lock_end = timestamp(wire["lockedAt"]), timestamp(wire["lockExpiresAt"])
+        duration = self.channels.get(task.channel) or self.lock_duration or max(lock_end - server_now, 0.1)
         deadline = min(inf if at is None else timestamp(at) for at in (task.deadline, task.attempt_deadline))
         # If the deadline has shortened the lock, only the server's time tells how much time is left.
         until_deadline = deadline - server_now if deadline <= lock_end else duration + deadline - lock_end
@@ -243,9 +238,9 @@ class Fetcher:
 
 
 def _needs_new_timeout(wire: Json, transfer: float) -> bool:
-    """The deadline of a call cannot be moved, and an engine before 0.6.0 moves no timeout."""
+    """The deadline of a call cannot be moved."""
     end = wire.get("attemptDeadline")
-    if end is None or end == wire.get("deadline") or "lockedAt" not in wire:
+    if end is None or end == wire.get("deadline"):
         return False
     return transfer > min((timestamp(end) - timestamp(wire["lockedAt"])) / 10, _MAX_TOLERATED_SECONDS)
 
@@ -265,12 +260,8 @@ async def _with_new_timeout(task: Task, lock: Lock, transfer: float) -> tuple[Ta
 
 
 async def _unlock(lock: Lock, is_transfer_broken: bool = False) -> None:
-    try:
+    with suppress(CallError):
         await lock.call("unlock", lock.encode({"transferBroken": True} if is_transfer_broken else {}))
-    except CallError as error:
-        # An engine before 0.7.0 refuses the field.
-        if is_transfer_broken and error.attributes.get("field") == "transferBroken":
-            await _unlock(lock)
 
 
 async def _unlock_all(locks: Iterable[Lock], is_transfer_broken: bool = False) -> None:

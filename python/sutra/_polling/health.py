@@ -1,6 +1,6 @@
 """Tracks whether a worker can work."""
 
-from dataclasses import dataclass, field
+from dataclasses import dataclass
 from math import inf
 from time import monotonic
 
@@ -14,9 +14,9 @@ class Health:
     in_flight: int
     abandoned: int
     """Handlers that still run although they were told to stop."""
-    last_poll_at: str | None = field(default=None, compare=False, kw_only=True)
+    last_poll_at: str | None
     """The last successful fetch was at this time, in RFC 3339."""
-    failing_since: str | None = field(default=None, compare=False, kw_only=True)
+    failing_since: str | None
     """Fetches have failed since this time. It is None if the last one succeeded."""
 
 

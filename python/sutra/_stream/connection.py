@@ -26,18 +26,19 @@ from .._base.core_loop import Change, TaskThread, begin, post
 from .._base.threads import in_pool, resolve, until_set
 from .._base.time import Signal, seconds_of
 from .._http.call_timer import CallTimer
-from .._http.engine import Json, OverHttp, dumps, error_of
+from .._http.engine import Json, OverHttp, dumps, error_of, incomplete
 from .._http.http import Answer, Http
 from .._http.standing import Standing
 from ..errors import CallError
 from .websocket import MAX_MESSAGE_BYTES, WebSocket
+
+STREAM_PATH = "/sutra/streams"
 
 _VERSION = 1
 _MISSED_PINGS = 3
 _CLOSE_SECONDS = 1
 _LATE_EXTENSION_SECONDS = 1
 _HEADER_FIELDS = {
-    "date": "date",
     "retry-after": "retryAfter",
     "sutra-outage-grace": "outageGrace",
     "sutra-warning": "warning",
@@ -89,7 +90,7 @@ class Connection:
     def __init__(self, listener: Listener) -> None:
         self.max_body_bytes = 0
         self.error: Exception | None = None
-        self._is_registered = self._is_leaving = self._is_closed = self._can_stand = False
+        self._is_registered = self._is_leaving = self._is_closed = False
         self._changed = Change()
         self._calls: dict[int, _Call] = {}
         self._standing_fetch: _Call | None = None
@@ -106,9 +107,9 @@ class Connection:
     def is_open(self) -> bool:
         return self._is_registered and not self._is_leaving and not self._is_closed
 
-    async def open(self, http: Http, path: str, headers: Mapping[str, str], timeout: float) -> None:
+    async def open(self, http: Http, headers: Mapping[str, str], timeout: float) -> None:
         """Returns when the stream is registered, or raises why it is not."""
-        self._reading = begin(self._read(http, path, headers, timeout))
+        self._reading = begin(self._read(http, headers, timeout))
         begin(self._close_after(self._reading))
         await self._changed.until(lambda: self._is_registered or self._is_leaving or self._is_closed, timeout)
         if not self._is_registered:
@@ -138,7 +139,7 @@ class Connection:
         standing: Standing | None,
     ) -> Answer:
         """Raises `CallError` if there is no reply."""
-        number, call = next(self._ids), _Call(timer, standing if self._can_stand else None)
+        number, call = next(self._ids), _Call(timer, standing)
         self._calls[number] = call
         timer.start(len(body))
         if head["type"] == "fetch":
@@ -231,8 +232,8 @@ class Connection:
             call.end(CallError("the stream broke"))
         self._changed.tell()
 
-    async def _read(self, http: Http, path: str, headers: Mapping[str, str], connect_timeout: float) -> None:
-        url, connected = http.url + path, await in_pool(partial(http.open_socket, connect_timeout))
+    async def _read(self, http: Http, headers: Mapping[str, str], connect_timeout: float) -> None:
+        url, connected = http.url + STREAM_PATH, await in_pool(partial(http.open_socket, connect_timeout))
         self._socket = socket = await WebSocket.over(connected, url, http.tls)
         await socket.handshake(url, headers)
         self.send(
@@ -283,15 +284,16 @@ class Connection:
             case "query":
                 self._query_count += 1
                 begin(self._answer(head["queryId"], head["name"], body))
+            case "registered" if head.get("standing") is not True:
+                raise incomplete(101)
             case "registered":
                 self.max_body_bytes, self._is_registered = head["maxBodyBytes"], True
-                self._can_stand = head.get("standing") is True
                 self._changed.tell()
             case "reconnect":
                 self._is_leaving = True
                 self._changed.tell()
             case "rejected":
-                raise error_of(_answer_of(head, body), json.loads(body))
+                raise error_of(STREAM_PATH, _answer_of(head, body), json.loads(body))
             case _:
                 raise CallError("the stream brought a frame that no engine sends")
 

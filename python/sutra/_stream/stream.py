@@ -3,6 +3,7 @@
 1. It connects again after every end, until `close`. Each registration names the locks that the worker still holds.
 2. Only a fetch waits for the stream. A call about a task goes over HTTP while there is none, or if it is too large.
 3. With `falls_back`, fetches go over HTTP too from a failed attempt to connect until the next registration.
+   They do not if the engine is too old for the stream.
 
 Everything here runs on the core loop.
 """
@@ -17,14 +18,13 @@ from .._base.core_loop import Change, begin, post, warn
 from .._base.threads import in_pool, until_set
 from .._base.time import Backoff, Signal
 from .._http.call_timer import LARGE_BODY_BYTES, UNKNOWN_DELAY_SECONDS, CallTimer
-from .._http.engine import Engine, Json, OverHttp
+from .._http.engine import Engine, Json, OlderEngineError, OverHttp
 from .._http.http import Answer
 from .._http.standing import Standing
 from ..errors import CallError
-from .connection import Connection, Listener
+from .connection import STREAM_PATH, Connection, Listener
 from .websocket import HandshakeError
 
-_PATH = "/sutra/streams"
 # A connection that ends sooner counts as a failure, so that nothing makes the loop spin.
 _STEADY_SECONDS = 1
 # After the drain time, queries that are still running get this much longer.
@@ -63,6 +63,10 @@ class Stream:
         """A worker that can poll instead does not wait longer for a stream."""
         return self.poll_margin + (self._delay if self.allows_for_delay and not self.falls_back else 0)
 
+    @property
+    def _may_poll(self) -> bool:
+        return self.falls_back and not isinstance(self._failure, OlderEngineError)
+
     def start(self) -> None:
         """A second call has no effect."""
         if self._pid is None:
@@ -95,7 +99,7 @@ class Stream:
                 if is_large:
                     self._takes_large_calls_from = monotonic() + _LARGE_CALL_PAUSE_SECONDS
                 raise
-        if is_fetch and not self.falls_back:
+        if is_fetch and not self._may_poll:
             raise self._failure or CallError("there is no stream")
         return None
 
@@ -137,10 +141,10 @@ class Stream:
         self._connection = connection = Connection(self.listener)
         began = monotonic()
         try:
-            await connection.open(self.engine.http, _PATH, headers, self.connect_timeout)
+            await connection.open(self.engine.http, headers, self.connect_timeout)
         except HandshakeError:
             # The same request without the upgrade is refused for the same reason, and renews a refused token.
-            await self.engine.request("GET", _PATH, None, self.connect_timeout, self._closing)
+            await self.engine.request("GET", STREAM_PATH, None, self.connect_timeout, self._closing)
             raise
         self._failure, self._delay = None, min(round(monotonic() - began, 1), UNKNOWN_DELAY_SECONDS)
         self._rejected_code = None
@@ -157,7 +161,7 @@ class Stream:
         self._changed.tell()
         if self._closing.is_set():
             return
-        if not self.falls_back:
+        if not self._may_poll:
             await in_pool(partial(self.on_failed, error))
             if self.engine.is_permanent(error) and error.code != self._rejected_code:
                 self._rejected_code = error.code

@@ -87,7 +87,7 @@ const jobs = {
 const PYTHON_WORKER = `
 import os, sutra
 auth = sutra.ClientCredentials(*(os.environ["ENGINE_" + name] for name in ("TOKEN_URL", "CLIENT_ID", "CLIENT_SECRET")))
-sutra.Worker(os.environ["ENGINE_URL"], {"python": lambda task, context: task.body}, auth=auth, transport="stream").run()`;
+sutra.Worker({"python": lambda task, context: task.body}, auth=auth, transport="stream").run()`;
 
 for (const target of isFullRun && hasKeycloak && hasBrowser && hasPython ? anyDatabase() : []) {
   describe(`Keycloak, on ${target.name},`, () => {
