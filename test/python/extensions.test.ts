@@ -9,6 +9,7 @@ import { hasPython } from './python.ts';
 import { PythonWorker } from './remote-worker.ts';
 
 const WORKERS = { TypeScript: Worker, ...(hasPython && { Python: PythonWorker }) };
+const PLACE = { tenant: 't', module: 'm', version: '1', deploymentId: 'd', processId: 'p', elementId: 'e' };
 const secondsOf = (call) => parseDuration(call.body.lockDuration) / 1000;
 
 for (const [language, Kind] of Object.entries(WORKERS)) {
@@ -16,7 +17,7 @@ for (const [language, Kind] of Object.entries(WORKERS)) {
     /** Starts a task that runs until the test ends. The test answers its extensions. */
     async function begin(t, lockDuration, more = {}, given = {}) {
       const peer = await ScriptedPeer.start({
-        'fetch-and-lock': handOut(task('t1', more)),
+        'fetch-and-lock': handOut(task('t1', { ...PLACE, ...more })),
         'extend-lock': () => {},
         progress: (call) => refuse(call, 409, 'SUTRA.EXTERNAL_TASK.WITHDRAWN'),
       });
@@ -43,16 +44,28 @@ for (const [language, Kind] of Object.entries(WORKERS)) {
     }
 
     for (const isHandlerFirst of [true, false]) {
-      it(`has its extension repeated if the worker's own, sent ${isHandlerFirst ? 'later' : 'earlier'}, may have undone it`, async (t) => {
+      it(`has its extension sent once, although the worker's own, sent ${isHandlerFirst ? 'later' : 'earlier'}, overlaps it`, async (t) => {
         const { context, calls, extension } = await begin(t, 'PT15S');
         if (!isHandlerFirst) await extension(0);
-        const callsAtReturn = context.extend('PT10M').then(() => calls().map(secondsOf));
+        const extended = context.extend('PT10M');
         await extension(1);
-        for (const seconds of [600, 15]) usual(calls().find((call) => secondsOf(call) === seconds));
-        usual(await extension(2));
-        assert.deepEqual(await callsAtReturn, isHandlerFirst ? [600, 15, 600] : [15, 600, 600]);
+        usual(calls().find((call) => secondsOf(call) === 600));
+        await extended;
+        usual(calls().find((call) => secondsOf(call) === 15));
+        assert.deepEqual(calls().map(secondsOf), isHandlerFirst ? [600, 15] : [15, 600]);
       });
     }
+
+    it('has its extension repeated if a shorter one of its own may have undone it', async (t) => {
+      const { context, calls, extension } = await begin(t, 'PT1M');
+      const long = context.extend('PT20M');
+      await extension(0);
+      const short = context.extend('PT10M');
+      await extension(1);
+      for (const index of [0, 1, 2]) usual(await extension(index));
+      await Promise.all([long, short]);
+      assert.deepEqual(calls().map(secondsOf), [1200, 600, 1200]);
+    });
 
     it("has its extension sent once if it is alone, and the worker's own follows only if it has shortened the lock", async (t) => {
       const { context, calls, extension } = await begin(t, 'PT1H');

@@ -38,20 +38,22 @@ export class PythonWorker extends EventEmitter {
 
   #take({ kind, key, ...message }) {
     if (kind === 'begun') void this.#handle(key, message.task);
-    else if (kind === 'answered') this.#runs.get(key)?.answered(message);
+    else if (kind === 'answered') this.#runs.get(key)?.answers[message.number](message);
     else if (kind === 'aborted') this.#runs.get(key)?.controller.abort(new Error(message.reason));
     else this.emit(kind, message);
   }
 
   async #handle(key, task) {
-    const run = { controller: new AbortController() };
+    const run = { controller: new AbortController(), answers: [] };
     this.#runs.set(key, run);
-    const tell = (action, value) => this.#child.stdin.write(`${JSON.stringify({ key, action, value })}\n`);
+    const tell = (action, value, number) =>
+      this.#child.stdin.write(`${JSON.stringify({ key, action, value, number })}\n`);
     const ask = (action) => (value) =>
       new Promise((resolve, reject) => {
-        run.answered = ({ error, result }) =>
-          error ? reject(new CallError(error, null, null)) : resolve(result);
-        tell(action, value);
+        const count = run.answers.push(({ error, result }) =>
+          error ? reject(new CallError(error, null, null)) : resolve(result),
+        );
+        tell(action, value, count - 1);
       });
     const context = {
       signal: run.controller.signal,

@@ -52,12 +52,15 @@ def handle(task, context):
     def tell_abort():
         tell("aborted", key=key, reason=type(context.reason).__name__)
 
+    def answer(order):
+        try:
+            tell("answered", key=key, number=order["number"], result=getattr(context, order["action"])(order["value"]))
+        except sutra.CallError as error:
+            tell("answered", key=key, number=order["number"], error=str(error))
+
     with nullcontext() if options.get("ignoresSignal") else context.aborted.calling(tell_abort):
         while (order := mine.get())["action"] not in ("return", "raise", "return-at-lock-end"):
-            try:
-                tell("answered", key=key, result=getattr(context, order["action"])(order["value"]))
-            except sutra.CallError as error:
-                tell("answered", key=key, error=str(error))
+            threading.Thread(target=answer, args=(order,), daemon=True).start()
     if order["action"] == "raise":
         raise error_of(order["value"])
     if order["action"] == "return-at-lock-end":
