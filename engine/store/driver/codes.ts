@@ -141,28 +141,13 @@ export const storeCodes = {
     httpStatus: 409,
     retry: 'after-change',
     meaning:
-      'A replica of an older release uses the database, and would ignore or misread the new package or the feature.',
-    remedy: 'Nothing was changed. Upgrade or stop the replicas that the message names, then try again.',
-  },
-  'SUTRA.STORE.FORMAT_TOO_LOW': {
-    httpStatus: 409,
-    retry: 'after-change',
-    meaning:
-      'The package or the feature needs a newer format of the database. Either `sutra.datasource.raise-format` is `by-command`, or a migration is unfinished.',
-    remedy:
-      'Nothing was changed. When you no longer need the way back to the older release, run `sutra db migrate --raise-format`.',
-  },
-  'SUTRA.STORE.FORMAT_RAISED': {
-    httpStatus: 409,
-    retry: 'never',
-    meaning: 'A warning: the deployment has raised the format of the database.',
-    remedy:
-      'Older releases can no longer start on the database. Only a restored backup lets you go back to one.',
+      'A replica of an older release uses the database, and would misread what the upgrade or the request stores.',
+    remedy: 'Nothing was changed. Stop the replicas that the message names, then try again.',
   },
   'SUTRA.STORE.FORMAT_UNKNOWN': {
     httpStatus: 503,
     retry: 'after-change',
-    meaning: 'The database uses a feature of a newer release, so this engine does not start, or stops.',
+    meaning: 'A newer release has raised the format of the database, so this engine does not start, or stops.',
     remedy: 'Nothing was changed. Run an engine at least as new as the newest that ever used this database.',
   },
   'SUTRA.STORE.MIGRATION_BUSY': {
