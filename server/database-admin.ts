@@ -13,7 +13,7 @@ import { readKeyState } from '../engine/store/encryption/key-state.ts';
 import { rekey, type RekeyOptions, type RekeyReport } from '../engine/store/encryption/rekey.ts';
 import { setAside, type SetAsideOptions } from '../engine/store/encryption/set-aside.ts';
 import { listBackfills, type PendingBackfill } from '../engine/store/format/backfills.ts';
-import { refreshFormat } from '../engine/store/format/format.ts';
+import { readFormat } from '../engine/store/format/format.ts';
 import { describeReplica, listReplicas, type Replica } from '../engine/store/format/replicas.ts';
 import { listMissingGrants, type MissingGrant } from '../engine/store/installation.ts';
 import { FORGET_CHANNEL_COUNTS } from '../engine/store/instances/channel-places.ts';
@@ -102,7 +102,7 @@ export async function administerDatabase(
     const isMigrated = status.pending.length === 0;
     const keys = isMigrated ? await readKeyState(database) : null;
     const replicas = isMigrated ? await listReplicas(database) : [];
-    const format = isMigrated ? await refreshFormat(database) : null;
+    const format = isMigrated ? await readFormat(database) : null;
     const { warnings: unchecked = [], ...guards } = isMigrated ? await guardsAndSplit(database) : {};
     const warnings = [...unchecked, ...(isMigrated ? await oldTextsNotices(database) : [])];
     return {

@@ -16,7 +16,7 @@ import type { Database } from '../engine/store/driver/database.ts';
 import type { DatabasePassword } from '../engine/store/driver/pg-login.ts';
 import { EMBEDDED_NOTICE } from '../engine/store/embedded/database.ts';
 import { Keyring } from '../engine/store/encryption/keyring.ts';
-import { refreshFormat } from '../engine/store/format/format.ts';
+import { readFormat } from '../engine/store/format/format.ts';
 import { migrate } from '../engine/store/migrate.ts';
 import { openDatabase } from '../engine/store/open-database.ts';
 import { createLog, withLevel } from '../engine/telemetry/log.ts';
@@ -83,7 +83,7 @@ export async function startEngine(options: EngineOptions): Promise<RunningEngine
   if (database.kind === 'embedded') log.warn('embedded-database', { notice: EMBEDDED_NOTICE });
   try {
     await migrate(database, { log });
-    await refreshFormat(database);
+    await readFormat(database);
     await new Keyring(database, options.settings.encryption.keys, log).load();
   } catch (error) {
     await database.close();

@@ -1,4 +1,4 @@
-/** Tells the database that this replica is alive and which formats it reads, and learns the database's format and time. */
+/** Tells the database that this replica is alive and which formats it reads, checks the database's format, and learns its time. */
 import { randomUUID } from 'node:crypto';
 import { hostname } from 'node:os';
 import { databaseNowMs } from '../../base/database-time.ts';
@@ -8,7 +8,7 @@ import { WakeLoop } from '../../base/wake-loop.ts';
 import type { Service } from '../ports/service.ts';
 import type { Database } from '../store/driver/database.ts';
 import { NEWEST_FORMAT } from '../store/driver/session-settings.ts';
-import { refreshFormat } from '../store/format/format.ts';
+import { readFormat } from '../store/format/format.ts';
 import { forgetReplica, HEARTBEAT_MS, recordHeartbeat } from '../store/format/replicas.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { errorLabel, isOutage } from './refusal.ts';
@@ -39,7 +39,7 @@ export function createHeartbeatLoop(
   let isClockReported = false;
   const beat = async (): Promise<number> => {
     isRecorded = false;
-    await refreshFormat(database);
+    await readFormat(database);
     // The embedded database has no other replica to tell.
     if (database.kind === 'postgresql') isRecorded = await recordHeartbeat(database, self).then(() => true);
     const aheadMs = Date.now() - databaseNowMs();

@@ -4,7 +4,6 @@
  */
 import { loadSettings } from '../../../../../config/load.ts';
 import { DEPLOYMENTS_CHANGED } from '../../../../../engine/deployments/deployer.ts';
-import { refreshFormat } from '../../../../../engine/store/format/format.ts';
 import { CLAIM_DELIVERIES } from '../../../../../engine/store/outbox/delivery.ts';
 import { FIND_WAITING_DELIVERIES } from '../../../../../engine/store/outbox/gated-delivery.ts';
 import { dueLostLocks } from '../../../../../engine/store/tasks/lost-locks.ts';
@@ -46,7 +45,6 @@ export class SteppedReplica {
 
   async start(): Promise<void> {
     const { registry, intake, transports, server } = this.parts;
-    await refreshFormat(this.database);
     await this.database.listen(DEPLOYMENTS_CHANGED, () => registry.notify());
     // The replica learns the grace from its first heartbeat. The clock writes the later ones.
     const [heartbeat] = this.#loops(['outage-grace']);
