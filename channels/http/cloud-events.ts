@@ -13,6 +13,8 @@ interface Binding {
   readonly isPercentEncoded: boolean;
   /** `datacontenttype` is a header like the other attributes. */
   readonly hasTypeAttribute?: true;
+  /** The HTTP binding's headers are sent too. A consumer that deduplicates by `ce-id` would not notice if they were missing. */
+  readonly hasHttpHeadersToo?: true;
   /** Older versions of the protocol have no headers, so a structured event may have no content type. */
   readonly mayBeUntyped?: true;
 }
@@ -21,7 +23,7 @@ const HTTP: Binding = { prefixes: ['ce-'], isPercentEncoded: true };
 
 /** A transport that is not listed here follows the binding of HTTP. */
 const BINDINGS: Readonly<Record<string, Binding>> = {
-  rabbitmq: { prefixes: ['cloudEvents_', 'cloudEvents:'], isPercentEncoded: false },
+  rabbitmq: { prefixes: ['cloudEvents_', 'cloudEvents:'], isPercentEncoded: false, hasHttpHeadersToo: true },
   nats: { ...HTTP, hasTypeAttribute: true, mayBeUntyped: true },
   mqtt: { prefixes: [''], isPercentEncoded: false, mayBeUntyped: true },
   kafka: { prefixes: ['ce_'], isPercentEncoded: false },
@@ -47,10 +49,11 @@ export function asCloudEvent(
   );
   const headers = Object.fromEntries(all.filter(([name]) => !name.startsWith('ce-')));
   if (mode === 'binary') {
-    const { prefixes, isPercentEncoded, hasTypeAttribute } = BINDINGS[transport] ?? HTTP;
-    if (hasTypeAttribute) attributes.push(['datacontenttype', delivery.contentType]);
-    for (const [name, value] of attributes)
-      headers[prefixes[0] + name] = isPercentEncoded ? percentEncoded(value) : value;
+    const own = BINDINGS[transport] ?? HTTP;
+    if (own.hasTypeAttribute) attributes.push(['datacontenttype', delivery.contentType]);
+    for (const { prefixes, isPercentEncoded } of own.hasHttpHeadersToo ? [HTTP, own] : [own])
+      for (const [name, value] of attributes)
+        headers[prefixes[0] + name] = isPercentEncoded ? percentEncoded(value) : value;
     return { ...delivery, headers };
   }
   const typedNames = typed?.split(',') ?? [];

@@ -398,7 +398,7 @@ function brokerRules(stage: Stage): void {
         assert.deepEqual(body, { payload: { n: 1 } });
         const attributes = ['specversion', 'id', 'type', 'subject'].map((name) => headers[prefix + name]);
         assert.deepEqual(attributes, ['1.0', id, 'relayed', subject]);
-        assert.equal('ce-id' in headers, prefix === 'ce-');
+        assert.equal(headers['ce-id'], ['ce-', 'cloudEvents_'].includes(prefix) ? id : undefined);
       }
     });
 

@@ -34,8 +34,12 @@ type Models = ReadonlyMap<string, PackageModel>;
 /** Limits the work of one request, because a draining version may have to be compiled first. The number is a guess. */
 const MAX_DRAINING_VERSIONS = 20;
 
-export function warningsField(warnings: readonly string[]): { readonly warnings?: readonly string[] } {
-  return warnings.length > 0 ? { warnings } : {};
+/** The answer to a path always has `warnings`. Without that, the SDKs take it for an engine that is too old to know paths. */
+export function warningsField(
+  warnings: readonly string[],
+  ...names: readonly (string | null)[]
+): { readonly warnings?: readonly string[] } {
+  return warnings.length > 0 || names.some(isStepPath) ? { warnings } : {};
 }
 
 /**

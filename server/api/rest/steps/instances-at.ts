@@ -21,7 +21,7 @@ export async function checkInstanceSteps(
     ...(await checkStepName(deps, scope, filter, { kind: 'token', hasMatches })),
     ...(await checkStepName(deps, scope, failed, { kind: 'failure', hasMatches })),
   ];
-  return warningsField(warnings);
+  return warningsField(warnings, filter.elementId, filter.failureElement);
 }
 
 /** Keeps the instances that fit the filter's paths. The list's statement has applied its bare names. */

@@ -50,7 +50,7 @@ export async function listWorkAt<Row extends Work>(
     : read(filter.elementId, page));
   const use = { kind: 'work', hasMatches: found.rows.length > 0 } as const;
   const warnings = [...(await checkStepName(services, filter.scope, filter, use)), ...doubts];
-  return { ...found, ...warningsField(warnings) };
+  return { ...found, ...warningsField(warnings, filter.elementId) };
 }
 
 /** Returns the flow that has the step, if the row tells. Two kinds of incidents name the instance's own process instead. */
