@@ -74,6 +74,8 @@ export class LockKeeper {
   readonly #backoff: Backoff;
   #durationMs: number;
   #expiresAt: number;
+  /** The newest extension that the engine has taken. */
+  #newest = { sentAt: -Infinity, certainMs: 0 };
   #underWay: readonly Extension[] = [];
   #endWait: (() => void) | null = null;
 
@@ -237,8 +239,10 @@ export class LockKeeper {
 
   #take(reply: Reply, certainMs: number, isAtLeast: boolean): void {
     if (reply.kind === 'taken') {
-      const endAt = reply.sentAt + certainMs;
-      this.#expiresAt = isAtLeast ? Math.max(this.#expiresAt, endAt) : endAt;
+      if (reply.sentAt >= this.#newest.sentAt) this.#newest = { sentAt: reply.sentAt, certainMs };
+      // A handler's extension that was slow has replaced the newest one, or the newest has come on top of it.
+      const sharedEndAt = this.#newest.sentAt + Math.min(this.#newest.certainMs, certainMs);
+      this.#expiresAt = Math.max(isAtLeast ? this.#expiresAt : sharedEndAt, reply.sentAt + certainMs);
       this.#isOverdue &&= this.#expiresAt <= this.#options.backoff.now();
       this.#endWait?.();
     } else if (reply.kind === 'refused') {
