@@ -7,6 +7,8 @@
  *
  * A name that ends in `-encrypted` is of a database that the release wrote with the key `k1` of support/encryption.ts.
  * From format 5 on, its instances are packed too, and from format 7 on it has had an outage grace.
+ *
+ * Release 0.7.0 has a further dump, which has only the stories of older-flow-stories.ts.
  */
 import { mkdirSync, readdirSync, readFileSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join, sep } from 'node:path';
@@ -16,11 +18,14 @@ import { unzipSync, zipSync } from 'fflate';
 
 export const FIXTURES_DIR = fileURLToPath(new URL('../../fixtures/releases/', import.meta.url));
 
+export const OLDER_FLOWS = 'postgresql-older-flows';
+
 /** A data directory is large, so a release that can encrypt has only the encrypted one. */
 export function fixturesOf({ format }: { readonly format: number }) {
-  const kinds =
+  const names =
     format < 2 ? ['postgresql', 'embedded'] : ['postgresql', 'postgresql-encrypted', 'embedded-encrypted'];
-  return kinds.map((name) => ({ name, kind: name.split('-')[0], isEncrypted: name.endsWith('-encrypted') }));
+  if (format === 7) names.unshift(OLDER_FLOWS);
+  return names.map((name) => ({ name, kind: name.split('-')[0], isEncrypted: name.endsWith('-encrypted') }));
 }
 
 export function writeCompressed(path: string, content: string | Uint8Array): void {

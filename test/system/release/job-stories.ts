@@ -55,7 +55,7 @@ const stories: readonly Story[] = [
     finish: async (client, { nextAt }) => {
       const { body, headers } = await client.work();
       assert.deepEqual([body, Date.parse(headers['scheduled-at'])], [{ format: 'pdf' }, Date.parse(nextAt)]);
-      const { name, overlap, lastOutcome } = await client.first('/sutra/schedules', 'schedules');
+      const { name, overlap, lastOutcome } = await client.first('/sutra/schedules?name=yearly', 'schedules');
       assert.deepEqual([name, overlap, lastOutcome], ['yearly', 'skip', 'ENQUEUED']);
     },
   },

@@ -23,11 +23,8 @@ async function interruptPayment(client: Client): Promise<Json> {
 const reportTooLate = (client: Client, held: Json) =>
   assert.rejects(client.report('complete', held, { result: { id: 'late' } }), /WITHDRAWN/);
 
-const incidentOf = (client: Client, id: string) =>
-  client.first(`/sutra/incidents?instanceId=${id}`, 'incidents');
-
 async function resolve(client: Client, id: string, resolution: object): Promise<void> {
-  const { kind, callNumber } = await incidentOf(client, id);
+  const { kind, callNumber } = await client.incidentOf(id);
   assert.equal(kind, 'outcome-unknown');
   await client.post(`/admin/instances/${id}/interrupted-calls/${callNumber}/resolve`, resolution);
 }
@@ -39,7 +36,7 @@ const stories: readonly Story[] = [
     begin: async (client) => {
       const { id, held } = await interruptPayment(client);
       await client.report('complete', held, { result: { id: 'late' }, stopSeen: true });
-      await incidentOf(client, id);
+      await client.incidentOf(id);
       return { id };
     },
     finish: async (client, { id }) => {
@@ -62,7 +59,7 @@ const stories: readonly Story[] = [
     begin: async (client) => {
       const { id, held } = await interruptPayment(client);
       await reportTooLate(client, held);
-      await incidentOf(client, id);
+      await client.incidentOf(id);
       return { id };
     },
     finish: (client, { id }) => resolve(client, id, { action: 'let-go' }),

@@ -33,7 +33,7 @@ export const releases: readonly Release[] = JSON.parse(
   return { ...listed, dir, program: join(dir, 'dist/bin/sutra.js') };
 });
 
-/** The releases whose programs and replicas are tried: the last, and all in a full run. */
+/** The releases whose upgrade is tried in every way: the last, and all in a full run. */
 export const triedReleases = isFullRun ? releases : releases.slice(-1);
 
 /** Each build costs most of a minute, so only a full run has them all. */

@@ -39,8 +39,9 @@ export async function startStage(
   library: typeof Library,
   env: Readonly<Record<string, string>>,
   registered: Readonly<Record<string, Library.RegisteredFunction>>,
+  statuses: Peer['statuses'] = new Map(),
 ): Promise<Stage> {
-  const peer: Peer = { statuses: new Map(), keys: new Map() };
+  const peer: Peer = { statuses, keys: new Map() };
   const server = createServer(({ url = '', headers }, response) => {
     peer.keys.set(url, headers['idempotency-key']);
     response.writeHead(peer.statuses.get(url) ?? 200, {

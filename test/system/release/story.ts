@@ -21,6 +21,8 @@ export interface Story {
   readonly files?: Readonly<Record<string, string>>;
   /** Its instance moves by itself as soon as a later engine starts, so it cannot be compared with what the release showed. */
   readonly movesByItself?: true;
+  /** The peer answers the later build with this status from its start, before `finish` could set one. Default: 200. */
+  readonly laterPeerStatus?: number;
   /** Its instance ends as terminated. */
   readonly isCancelled?: true;
   /** Runs on the release. Gives the instance's `id`, and whatever else a client would remember. Default: starts the process. */
@@ -160,6 +162,14 @@ export class Client {
     await this.post(`/sutra/instances/${id}/user-tasks/${await this.tokenAt(id, elementId)}/complete`, {
       variables,
     });
+  }
+
+  incidentOf(id: string): Promise<Json> {
+    return this.first(`/sutra/incidents?instanceId=${id}`, 'incidents');
+  }
+
+  deliveryOf(id: string): Promise<Json> {
+    return this.first(`/sutra/deliveries?instanceId=${id}`, 'deliveries');
   }
 
   /** Waits until the list at `path` has an entry, and gives the first. */

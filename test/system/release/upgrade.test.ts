@@ -10,7 +10,6 @@ import * as today from '../../../server/index.ts';
 import { allDatabases, testDatabases, type TestDatabase, type TestTarget } from '../../support/database.ts';
 import { keysEnv, rekey } from '../../support/encryption.ts';
 import { eventually } from '../../support/eventually.ts';
-import { isFullRun } from '../../support/full-run.ts';
 import { AUTH_REQUIRED } from '../../support/principals.ts';
 import { FIXTURES_DIR, fixturesOf, readCompressed, unpackDirectory } from './fixture-files.ts';
 import { releases, triedReleases } from './release-build.ts';
@@ -51,7 +50,11 @@ function cutTo(recorded: Json, actual: Json): Json {
 /** Entries without a turn describe the present state of tasks and deliveries. */
 const turnsOf = (entries: Json[]): Json[] => entries.filter(({ turn }) => turn !== null);
 
-/** Each database as it was written, and one of each kind after today's build has encrypted it or changed its key. A release before the last gets the new key only with `--full`. */
+/**
+ * Every run opens the plain dumps of every release. The other databases cost more, so without `--full` only those of the first
+ * release, which pass every migration, and of the last are opened. One of each kind is also opened after today's build has
+ * encrypted it or changed its key.
+ */
 function variantsOf(release) {
   const on = (targets, isRotated: boolean) =>
     targets.flatMap((target) => {
@@ -62,16 +65,22 @@ function variantsOf(release) {
         isRotated,
       }));
     });
-  return [
-    ...on(allDatabases(), false),
-    ...(otherBuild || !triedReleases.includes(release) ? [] : on(testDatabases(), true)),
-  ];
+  const asWritten = on(allDatabases(), false);
+  if (triedReleases.includes(release))
+    return [...asWritten, ...(otherBuild ? [] : on(testDatabases(), true))];
+  return release === releases[0] ? asWritten : asWritten.filter(({ isEncrypted }) => !isEncrypted);
 }
 
-/** The first release's databases pass every migration. Those between it and the last are opened only with `--full`. */
-const opened = isFullRun ? releases : [releases[0], releases.at(-1)];
+/** The stories that wait at a user task, with its id. */
+const OPEN_USER_TASKS = {
+  joins: 'approve',
+  transaction: 'confirm',
+  'function-undone': 'look',
+  'data-store': 'pause',
+  claimed: 'review',
+};
 
-for (const release of opened) {
+for (const release of releases) {
   for (const { name: fixtureName, target, isEncrypted, isRotated } of variantsOf(release)) {
     const title = `the ${fixtureName} database of release ${release.version}${isRotated ? ', under a new key' : ''}`;
     describe(title, { timeout: 600_000 }, () => {
@@ -87,7 +96,10 @@ for (const release of opened) {
         if (isRotated) await rekey(database.env, 'k2', 'k1');
         const keys = isRotated || isEncrypted ? keysEnv(isRotated ? 'k2' : 'k1') : {};
         env = { ...database.env, ...lastingEnv(release.format), ...keys };
-        stage = await startStage(library, env, { double: ({ n }: Json) => ({ doubled: 2 * n }) });
+        const statuses = new Map(
+          told.map(({ name, laterPeerStatus = 200 }) => [`/${name}`, laterPeerStatus]),
+        );
+        stage = await startStage(library, env, { double: ({ n }: Json) => ({ doubled: 2 * n }) }, statuses);
       });
       after(async () => {
         await stage?.stop();
@@ -98,13 +110,7 @@ for (const release of opened) {
       if (!otherBuild)
         it('lists the user tasks that were open', async () => {
           const client = new Client(stage.url, '', stage.peer);
-          const expected = [
-            'approve',
-            'confirm',
-            ...('function-undone' in notes ? ['look'] : []),
-            'pause',
-            ...('claimed' in notes ? ['review'] : []),
-          ];
+          const expected = told.flatMap(({ name }) => OPEN_USER_TASKS[name] ?? []).sort();
           let open: Json;
           await eventually(
             async () => (open = (await client.get('/sutra/user-tasks')).userTasks).length === expected.length,

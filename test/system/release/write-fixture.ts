@@ -16,22 +16,28 @@ import { setTimeout } from 'node:timers/promises';
 import { pathToFileURL } from 'node:url';
 import pg from 'pg';
 import { keysEnv } from '../../support/encryption.ts';
-import { FIXTURES_DIR, fixturesOf, packDirectory, writeCompressed } from './fixture-files.ts';
+import { FIXTURES_DIR, fixturesOf, OLDER_FLOWS, packDirectory, writeCompressed } from './fixture-files.ts';
+import { olderFlowStories } from './older-flow-stories.ts';
 import { releases } from './release-build.ts';
 import { lastingEnv, startStage } from './stage.ts';
 import { isTimed, stories } from './stories.ts';
-import { Client, packageOf, SOON, SOON_SECONDS, type Json } from './story.ts';
+import { Client, packageOf, SOON, SOON_SECONDS, type Json, type Story } from './story.ts';
 
 const listed = releases.find(({ version }) => version === process.argv[2]);
 const serverUrl = process.env['SUTRA_TEST_DATABASE_URL'];
 assert.ok(listed && serverUrl, 'name a version of releases.json, and set SUTRA_TEST_DATABASE_URL');
 const release = await import(pathToFileURL(join(listed.dir, 'dist/server/index.js')).href);
 const target = join(FIXTURES_DIR, listed.version);
-const told = stories.filter(({ format = 1 }) => format <= listed.format);
-assert.ok(!existsSync(target), `${target} exists, and a release's fixture is never written again`);
+const missing = fixturesOf(listed).filter(({ name }) => !existsSync(join(target, `${name}.json.br`)));
+assert.ok(missing.length > 0, `${target} is complete, and a release's fixture is never written again`);
+
+function storiesOf(fixtureName: string): readonly Story[] {
+  if (fixtureName === OLDER_FLOWS) return stories.filter((story) => olderFlowStories.includes(story));
+  return stories.filter(({ format = 1 }) => format <= listed.format);
+}
 
 /** Gives the notes as JSON. */
-async function beginStories(env: Record<string, string>): Promise<string> {
+async function beginStories(told: readonly Story[], env: Record<string, string>): Promise<string> {
   const failing = { double: () => Promise.reject(new Error('not yet')) };
   const waits = { SUTRA_HTTP_MAX_HOLD: 'PT0.1S', SUTRA_EXTERNAL_TASK_RETRY_TIMEOUT: SOON };
   const stage = await startStage(release, { ...waits, ...lastingEnv(listed.format), ...env }, failing);
@@ -58,14 +64,14 @@ async function beginStories(env: Record<string, string>): Promise<string> {
   }
 }
 
-async function onPostgresql(server: string, env) {
+async function onPostgresql(server: string, told, env) {
   const name = `sutra_release_${process.pid}`;
   const url = Object.assign(new URL(server), { pathname: name }).href;
   const admin = new pg.Client(server);
   await admin.connect();
   try {
     await admin.query(`CREATE DATABASE ${name} TEMPLATE template0`);
-    const notes = await beginStories({ ...env, SUTRA_DATASOURCE_URL: url });
+    const notes = await beginStories(told, { ...env, SUTRA_DATASOURCE_URL: url });
     const dump = execFileSync('pg_dump', ['--inserts', '--no-owner', '--no-privileges', url], {
       maxBuffer: 2 ** 26,
     });
@@ -80,10 +86,10 @@ async function onPostgresql(server: string, env) {
   }
 }
 
-async function onEmbedded(env) {
+async function onEmbedded(told, env) {
   const directory = mkdtempSync(join(tmpdir(), 'sutra-release-'));
   try {
-    const notes = await beginStories({ ...env, SUTRA_DATA_DIR: directory });
+    const notes = await beginStories(told, { ...env, SUTRA_DATA_DIR: directory });
     return { json: notes, zip: packDirectory(directory) };
   } finally {
     rmSync(directory, { recursive: true });
@@ -91,15 +97,16 @@ async function onEmbedded(env) {
 }
 
 const files = {};
-for (const { name, kind, isEncrypted } of fixturesOf(listed)) {
+for (const { name, kind, isEncrypted } of missing) {
+  const told = storiesOf(name);
   const packing = listed.format >= 5 ? { SUTRA_INSTANCE_PACKED: 'true' } : {};
   const grace = listed.format >= 7 ? { SUTRA_EXTERNAL_TASK_OUTAGE_GRACE: 'PT1S' } : {};
   const env = isEncrypted ? { ...keysEnv('k1'), ...packing, ...grace } : {};
-  const written = kind === 'embedded' ? await onEmbedded(env) : await onPostgresql(serverUrl, env);
+  const written = kind === 'embedded' ? await onEmbedded(told, env) : await onPostgresql(serverUrl, told, env);
   for (const [ending, content] of Object.entries(written)) files[`${name}.${ending}`] = content;
 }
 // The test relies on every short timer being overdue, the second time of a cycle and the calendar's included.
 await setTimeout(Math.max(2 * SOON_SECONDS, 120) * 1000);
 mkdirSync(target, { recursive: true });
 for (const [name, content] of Object.entries(files)) writeCompressed(join(target, name), content);
-console.log(`wrote ${told.length} stories to ${target}`);
+console.log(`wrote ${missing.map(({ name }) => name).join(', ')} to ${target}`);
