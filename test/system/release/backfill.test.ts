@@ -33,6 +33,7 @@ if (hasRelease('0.1.0'))
         await start('slow', 'moved');
         await start('quick', 'ended');
         for (let n = 0; n < COUNT; n += 1) await start('slow', `order-${n}`);
+        await old.process.kill('SIGTERM');
         // That release added the columns, and filled them only for the instances that it moved.
         const between = await replicas.startOld({}, releases[1]);
         await new Client(between.url, 'slow', null).work();
@@ -40,7 +41,7 @@ if (hasRelease('0.1.0'))
       });
       after(() => replicas.stop());
 
-      it('are filled in batches, and another replica goes on where a killed one stopped', async () => {
+      it('are filled in batches, and another replica goes on where a killed one stopped, also with encryption', async () => {
         const database = await replicas.store.open();
         replicas.atEnd(() => database.close());
         await migrate(database);
@@ -60,12 +61,8 @@ if (hasRelease('0.1.0'))
           { count: '200' },
         ]);
         await replicas.sql('UPDATE backfill SET due_at = now()');
-        engine = await replicas.startNew();
-        await eventually(
-          async () =>
-            (await replicas.sql("SELECT FROM backfill WHERE name = 'instance-search' AND since > 'epoch'"))
-              .length > 0,
-        );
+        engine = await replicas.startNew(keysEnv('k1'));
+        await eventually(async () => (await replicas.sql('SELECT FROM backfill')).length === 0);
         assert.equal(await unfilled(), 0);
       });
 
@@ -79,20 +76,5 @@ if (hasRelease('0.1.0'))
           assert.deepEqual(shown, [[key, elements]]);
         }
         assert.equal((await found('processId=slow&elementId=b')).length, 1);
-      });
-
-      it('are filled too if the release writes them after the first pass', async () => {
-        const id = await start('slow', 'late');
-        await eventually(async () => (await found('key=late'))[0]?.id === id);
-      });
-
-      it('get a last pass once the release is shut out, also with encryption', async () => {
-        await engine.stop();
-        const id = await start('slow', 'last');
-        await old.process.kill('SIGTERM');
-        engine = await replicas.startNew(keysEnv('k1'));
-        const ofFormat = 'SELECT FROM backfill WHERE format <= (SELECT number FROM database_format)';
-        await eventually(async () => (await replicas.sql(ofFormat)).length === 0);
-        assert.equal((await found('key=last'))[0]?.id, id);
       });
     });

@@ -8,25 +8,22 @@ import { MixedReplicas } from './mixed-replicas.ts';
 import { hasRelease, releases } from './release-build.ts';
 
 for (const target of hasRelease('0.6.0') ? postgresqlOnly() : []) {
-  it('gives an instance no ends if a replica of 0.6.0 has run one of its turns', async (t) => {
+  it('gives an instance no ends if 0.6.0 has run one of its turns', async (t) => {
     const replicas = await new MixedReplicas(releases.find(({ version }) => version === '0.6.0')).create(
       target,
     );
     t.after(() => replicas.stop());
     const old = await replicas.startOld();
     await old.deploy(purchases('shop'));
-    const today = await replicas.startNew();
-    const endsAfter = async (starter, changer, finisher) => {
-      const id = await startPurchase(starter, 'shop', 'late');
-      const changed = await changer.post(`/sutra/instances/${id}/variables`, { variables: { note: 1 } });
+    const earlierId = await startPurchase(old, 'shop', 'late');
+    const today = await replicas.upgradeFrom(old);
+    const endsOf = async (id) => {
+      const changed = await today.post(`/sutra/instances/${id}/variables`, { variables: { note: 1 } });
       assert.equal(changed.status, 200);
-      await work(finisher, 'shop-ship');
+      await work(today, 'shop-ship');
       return (await today.ended(id)).ends;
     };
-    assert.deepEqual(await endsAfter(today, today, today), ['end-closed', 'too-billed']);
-    assert.equal(await endsAfter(old, today, today), null);
-    assert.equal(await endsAfter(today, old, today), null);
-    assert.equal(await endsAfter(today, today, old), null);
-    assert.ok((await replicas.format()) < 7);
+    assert.equal(await endsOf(earlierId), null);
+    assert.deepEqual(await endsOf(await startPurchase(today, 'shop', 'late')), ['end-closed', 'too-billed']);
   });
 }

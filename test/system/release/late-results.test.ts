@@ -1,4 +1,4 @@
-/** The incidents of late results must hold beside a replica of an earlier release, which does not know their rules. */
+/** The incidents of late results also hold for a call that an earlier release has interrupted. */
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { pay, saga, Saga } from '../../features/contracts/saga.ts';
@@ -10,7 +10,7 @@ import { MixedReplicas } from './mixed-replicas.ts';
 import { hasRelease, releases } from './release-build.ts';
 
 for (const target of hasRelease('0.4.0') ? postgresqlOnly() : []) {
-  it('keeps the incident of a doubtful result open when a replica of 0.4.0 ends its instance', async (t) => {
+  it('keeps the incident of a doubtful result open when its instance of 0.4.0 ends', async (t) => {
     const replicas = await new MixedReplicas(releases.find(({ version }) => version === '0.4.0')).create(
       target,
     );
@@ -22,20 +22,17 @@ for (const target of hasRelease('0.4.0') ? postgresqlOnly() : []) {
     const [task, beside] = [await run.take('pay'), await run.take('beside')];
     await run.interrupt();
 
-    const today = await replicas.startNew(keysEnv('a'));
-    run.engine = today;
+    run.engine = await replicas.upgradeFrom(old, keysEnv('a'));
     assert.equal((await run.complete(task, { id: 'late' }, { stopSeen: true })).status, 200);
 
-    run.engine = old;
     await run.complete(beside);
     assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [[], ['CORE.OUTCOME_UNKNOWN']]);
 
-    run.engine = today;
     assert.equal(codeOf(await run.resolve(task, { action: 'let-go' })), '200 completed');
-    assert.deepEqual([await run.incidents(run.id), await replicas.format()], [[], 4]);
+    assert.deepEqual(await run.incidents(run.id), []);
   });
 
-  it('lets a replica of 0.5.0 take an overdue report, and close its incident', async (t) => {
+  it('takes an overdue report of a call of 0.5.0, and closes its incident', async (t) => {
     const replicas = await new MixedReplicas(releases.find(({ version }) => version === '0.5.0')).create(
       target,
     );
@@ -44,13 +41,12 @@ for (const target of hasRelease('0.4.0') ? postgresqlOnly() : []) {
     const run = await Saga.begin(old, [saga(pay())]);
     const task = await run.take('pay');
     await run.interrupt();
-    await old.process.kill();
+    await old.process.kill('SIGTERM');
 
     await replicas.sql('UPDATE timer SET due_at = now()');
     run.engine = await replicas.startNew(keysEnv('a'));
     await eventually(async () => (await run.incidents(run.id)).includes('CORE.REPORT_OVERDUE'));
 
-    run.engine = await replicas.startOld(keysEnv('a'));
     await run.complete(task, { id: 'late' });
     assert.deepEqual(await run.undoAll(), ['late']);
     assert.equal(codeOf(await run.resolve(task, { action: 'let-go' })), '200 completed');

@@ -1,4 +1,4 @@
-/** One PostgreSQL database with real replicas of a release, and replicas of this build in the test's process. */
+/** One PostgreSQL database on which a release runs as real processes, and then this build. */
 import { EngineProcess, freePort } from '../../support/engine-process.ts';
 import { collectingLog, TestEngine } from '../../support/engine.ts';
 import { recordEvidence } from '../../support/evidence.ts';
@@ -33,6 +33,12 @@ export class MixedReplicas {
 
   startOld(env = {}, release = this.release) {
     return this.startProcess(env, [...shortLifeArguments, release.program]);
+  }
+
+  /** Stops the release's replica in good order, so that the upgrade need not wait for its heartbeat, and starts this build. */
+  async upgradeFrom(old, env = {}) {
+    await old.process.kill('SIGTERM');
+    return this.startNew(env);
   }
 
   /** Without a command: of this build. */

@@ -128,10 +128,8 @@ if (hasRelease('0.7.0'))
         (await sutra(['db', verb], env)).stdout.match(
           /(?<=^warning .* sutra tenant withhold-old-texts )\w+/gm,
         );
-      assert.deepEqual(await warnedTenants('migrate'), ['acme', 'zeta']);
-      // The old replica goes on writing after the migration.
-      const lateId = await play(old, 'acme-codes');
       await old.process.kill('SIGTERM');
+      assert.deepEqual(await warnedTenants('migrate'), ['acme', 'zeta']);
       const engine = await replicas.startNew(keysEnv('first'));
       const newId = await play(engine, 'acme-codes');
       // A version that is deployed again gets a new time.
@@ -160,21 +158,10 @@ if (hasRelease('0.7.0'))
       const after = await read(engine, ids['acme-codes']);
       assert.equal(after, before.replaceAll(/(?<=")[^"\\]*(?:q83920|half way)[^"\\]*/g, '[withheld]'));
       assert.match(after, /"code":"REFUSED".*"code":"LATE"/);
-      assert.doesNotMatch(await read(engine, lateId), /q83920/);
       assert.match(await read(engine, deletedId), /q83920/);
 
       await engine.post(`/sutra/instances/${failedId}/cancel`, {});
-      // A run that has begun too early has skipped texts, even if it is no longer early when it ends.
-      await replicas.sql(
-        `INSERT INTO replica (id, host, pid, release, format) VALUES (gen_random_uuid(), 'web', 1, '0.7.0', 7)`,
-      );
-      const all = { dryRun: true, deletedInstances: true };
-      let part = (await engine.post(path, all)).body;
-      assert.ok(part.nextCursor);
-      await replicas.sql('UPDATE replica SET format = 8');
-      while (part.nextCursor !== null)
-        part = (await engine.post(`${path}?cursor=${part.nextCursor}`, all)).body;
-      assert.match(part.warnings.join(), /older replica/);
+      assert.ok((await engine.post(path, { dryRun: true, deletedInstances: true })).body.nextCursor);
       assert.equal((await withhold('--deleted-instances')).stderr, '');
       for (const id of [failedId, deletedId]) assert.doesNotMatch(await read(engine, id), /q83920/);
       assert.deepEqual(await untouched(), others);
@@ -186,5 +173,4 @@ if (hasRelease('0.7.0'))
       ]);
       const refusal = await engine.post('/admin/tenants/zeta/withhold-old-texts?cursor=abc', {});
       assert.equal(refusal.body.code, 'SUTRA.OPERATE.CURSOR_INVALID');
-      assert.equal(await replicas.format(), 7);
     });

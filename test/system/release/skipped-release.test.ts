@@ -39,11 +39,11 @@ if (hasRelease('0.1.0'))
           (await fetch(`${first.url}/engine-rest/deployment/create`, { method: 'POST', body })).status,
           200,
         );
-        await first.process.kill();
+        await first.process.kill('SIGTERM');
         for (const release of between) {
           const old = await replicas.startOld(ENV, release);
           assert.equal(await firstLoopCounter(old), expected);
-          await old.process.kill();
+          await old.process.kill('SIGTERM');
         }
         assert.equal(await firstLoopCounter(await replicas.startNew(ENV)), expected);
       });

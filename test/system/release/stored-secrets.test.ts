@@ -21,7 +21,7 @@ steps:
 
 if (hasRelease('0.7.0'))
   for (const target of postgresqlOnly())
-    it('hides the secrets that 0.7.0 has stored before an upgrade or during it', async (t) => {
+    it('hides the secrets that 0.7.0 has stored before the upgrade', async (t) => {
       const replicas = await new MixedReplicas(releases.find(({ version }) => version === '0.7.0')).create(
         target,
       );
@@ -64,28 +64,17 @@ if (hasRelease('0.7.0'))
           JSON.stringify(await Promise.all(paths.map(async (path) => (await replica.get(path)).body)));
       }
 
-      const readEarlier = await quoteOnOld();
-      assert.match(await readEarlier(), /G-q83920 of \[withheld\] is wrong/);
-      const engine = await replicas.startNew(keysEnv('first'));
-      await eventually(async () => !(await readEarlier(engine)).includes('q83920'));
-      // Only the old replica may deliver the next request.
-      await engine.stop();
-      const readLater = await quoteOnOld();
-      assert.match(await readLater(), /G-q83920/);
-      await replicas.sql('UPDATE backfill SET due_at = now()');
-      const next = await replicas.startNew(keysEnv('first'));
-      await eventually(async () => !(await readLater(next)).includes('q83920'));
+      const read = await quoteOnOld();
+      assert.match(await read(), /G-q83920 of \[withheld\] is wrong/);
+      const engine = await replicas.upgradeFrom(old, keysEnv('first'));
+      await eventually(async () => !(await read(engine)).includes('q83920'));
 
-      // The old replica needs the reported code for the flow, and sees no other secret.
-      assert.deepEqual((await readLater()).match(/..q83920/g), ['E-q83920']);
-      for (const shown of [await readEarlier(next), await readLater(next)]) {
-        assert.doesNotMatch(shown, /ACCOUNT-17|\[with\[/);
-        for (const field of ['lastErrorDetails', 'errorMessage', 'message'])
-          assert.ok(shown.includes(`"${field}":"G-[withheld] of [withheld] is wrong"`), field);
-        assert.match(shown, /nothing/);
-        assert.match(shown, /"E-\[withheld\]"/);
-      }
-      assert.equal(await replicas.format(), 7);
+      const shown = await read(engine);
+      assert.doesNotMatch(shown, /ACCOUNT-17|\[with\[/);
+      for (const field of ['lastErrorDetails', 'errorMessage', 'message'])
+        assert.ok(shown.includes(`"${field}":"G-[withheld] of [withheld] is wrong"`), field);
+      assert.match(shown, /nothing/);
+      assert.match(shown, /"E-\[withheld\]"/);
     });
 
 if (hasRelease('0.7.0'))
@@ -129,7 +118,7 @@ if (hasRelease('0.7.0'))
         ids[name] = instanceId;
       }
 
-      const engine = await replicas.startNew();
+      const engine = await replicas.upgradeFrom(old);
       for (const [name, shown] of Object.entries({ secret: '[withheld]', plain: QUOTE })) {
         assert.equal((await engine.post(`/admin/instances/${ids[name]}/retry`, {})).status, 200);
         const { entries } = (await engine.get(`/sutra/instances/${ids[name]}/history`)).body;
@@ -142,7 +131,7 @@ if (hasRelease('0.7.0'))
 
 if (hasRelease('0.7.0'))
   for (const target of postgresqlOnly())
-    it('leaves the reported code of a failure to a handler that runs on 0.7.0', async (t) => {
+    it('hides the code of a failure that 0.7.0 has stored, and still gives it to the handler', async (t) => {
       const replicas = await new MixedReplicas(releases.find(({ version }) => version === '0.7.0')).create(
         target,
       );
@@ -163,30 +152,30 @@ if (hasRelease('0.7.0'))
         }),
       });
       const { instanceId } = (await old.post('/sutra/processes/codes/start', { variables: { person } })).body;
-      const fetchBoth = async () => [await old.fetchTask('work'), await old.fetchTask('work')];
-      const tasks = await fetchBoth();
-      const report = (replica, isOther, kind, body) => {
+      const fetchBoth = async (replica) => [await replica.fetchTask('work'), await replica.fetchTask('work')];
+      const tasks = await fetchBoth(old);
+      const report = (isOther, kind, body) => {
         const { id, lockToken } = tasks.find(({ elementId }) => (elementId === 'other') === isOther);
-        return replica.post(`/sutra/external-tasks/${id}/${kind}`, {
+        return old.post(`/sutra/external-tasks/${id}/${kind}`, {
           workerId: 'worker-1',
           lockToken,
           ...body,
         });
       };
-      // The instance fails, so its handler waits until only the old replica is left.
-      await report(old, true, 'bpmn-error', { errorCode: 'NO' });
-      const engine = await replicas.startNew();
-      await report(engine, false, 'failure', {
+      // The instance fails, so its handler waits for the repair.
+      await report(true, 'bpmn-error', { errorCode: 'NO' });
+      await report(false, 'failure', {
         errorMessage: 'no',
         code: 'E-q83920',
         outcome: 'failed',
         retryable: false,
       });
-      const attempts = (await engine.get(`/sutra/instances/${instanceId}/attempts`)).body;
-      assert.match(JSON.stringify(attempts), /"E-\[withheld\]"/);
-      await engine.stop();
+      const engine = await replicas.upgradeFrom(old);
+      const attempts = async () =>
+        JSON.stringify((await engine.get(`/sutra/instances/${instanceId}/attempts`)).body);
+      await eventually(async () => (await attempts()).includes('"E-[withheld]"'));
 
-      assert.equal((await old.post(`/admin/instances/${instanceId}/retry`, {})).status, 200);
-      const told = (await fetchBoth()).find(({ elementId }) => elementId === 'tell');
+      assert.equal((await engine.post(`/admin/instances/${instanceId}/retry`, {})).status, 200);
+      const told = (await fetchBoth(engine)).find(({ elementId }) => elementId === 'tell');
       assert.deepEqual(told.body, { why: 'E-q83920' });
     });
