@@ -5,7 +5,7 @@
  *
  *   --all                     every file
  *   --in LIST, --not-in LIST  only the files that are, or are not, in the list `essential`, `both-platforms` or `full-only`
- *   --full                    adds what only a release needs: all inputs of properties, the earlier releases, a process for each command
+ *   --full                    adds what only a release needs: all inputs of properties, upgrades from every release, a process for each command
  *   --times                   lists the CPU time of every file, not only of the costliest ten
  *   --tier fast|db|slow       only that tier (support/tiers.ts)
  *   --embedded a,b|none       only paths that contain one of these run on the embedded database; the rest on the server alone

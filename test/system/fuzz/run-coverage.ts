@@ -8,7 +8,6 @@ import { SourceMap } from 'node:module';
 import { join, resolve } from 'node:path';
 import { getOrAdd } from '../../../base/get-or-add.ts';
 
-/** The comparison with the last release is not among them, because it runs the bundle. */
 const ORACLES = ['test/system/fuzz/simulation/', 'test/definitions/notations/flows/program'];
 const MEASURED = /\/((engine\/(?:core|commit|tasks))\/.*)\.js$/;
 

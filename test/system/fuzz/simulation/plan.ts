@@ -132,7 +132,7 @@ export const WIDE_OPTIONS: readonly TaskOptions[] = [
   { retry: RETRY, replay: 'forbidden' },
 ];
 
-export function randomPlan(random: Random): Plan {
+function randomPlan(random: Random): Plan {
   const notation = random.pick(NOTATIONS);
   const edition = random.pick([null, 3, 4, 5, 5, 5]);
   const maker = new StepMaker(random, notation);

@@ -133,7 +133,7 @@ export function quoteInError(attempt: Attempt): string {
   );
 }
 
-export const hasSecrets = ({ notation, edition }: Plan): boolean =>
+const hasSecrets = ({ notation, edition }: Plan): boolean =>
   notation === 'flow' && (edition ?? 0) >= 5;
 
 export async function checkSecrets(plan: Plan, world: World): Promise<void> {
