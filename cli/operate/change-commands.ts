@@ -185,7 +185,7 @@ export function changeCommands(): readonly Command[] {
       ),
     changeCommand(retryDeadLetter),
     changeCommand(cancel)
-      .option('--compensate', 'first run the undo steps of finished work, then end; needs format 7')
+      .option('--compensate', 'first run the undo steps of finished work, then end')
       .option('--reason <text>', 'the reason, which the history records'),
     changeCommand(discardTask),
     changeCommand(discardDelivery),

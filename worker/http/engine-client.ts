@@ -81,7 +81,7 @@ export interface TaskCall {
 }
 
 const TASKS = '/sutra/external-tasks';
-const FETCH_HEADERS = { prefer: 'locks-first', 'sutra-reports': 'broken-transfers' };
+const FETCH_HEADERS = { prefer: 'locks-first' };
 /** The engine's answers have about 32 MB of bodies, or one task of any size; base64 makes a third more of it. */
 const MAX_FETCH_BYTES = 256 * 1024 * 1024;
 /** An answer other than a fetch's is only a problem document or a few fields. */

@@ -50,6 +50,11 @@ async function start(t, env = {}) {
 }
 
 describe('web pages', () => {
+  it('of another origin get the same code from the open admin routes', async (t) => {
+    const { send } = await start(t, { SUTRA_ADMIN_OPEN: 'true' });
+    assert.equal((await send('POST', { origin: APP }, '/admin/deployments')).code, ORIGIN);
+  });
+
   it('of another origin cannot drive a default engine', async (t) => {
     const { engine, check } = await start(t);
     await check([

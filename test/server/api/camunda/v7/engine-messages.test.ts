@@ -172,6 +172,15 @@ for (const target of testDatabases()) {
       );
     });
 
+    it('are refused with a submission id that is no UUID', async () => {
+      const { status, json } = await rest.call('POST', 'message', {
+        headers: { 'content-type': 'application/json', 'sutra-submission-id': 'first' },
+        body: JSON.stringify({ messageName: 'orderPlaced' }),
+      });
+      assert.equal(status, 400);
+      assert.match(JSON.stringify(json), /must be a UUID/);
+    });
+
     it('are taken once under one idempotency key', async () => {
       const init = {
         headers: { 'content-type': 'application/json', 'idempotency-key': 'order-key' },
