@@ -118,7 +118,7 @@ class Fetcher:
         self._standing = standing
         try:
             with closing(arriving):
-                headers = {"prefer": "locks-first", "sutra-reports": "broken-transfers"}
+                headers = {"prefer": "locks-first"}
                 frame = {"type": "fetch"}
                 answer = await self.engine.request("POST", path, body, timer, cancel, headers, frame, standing)
         except CallError as error:

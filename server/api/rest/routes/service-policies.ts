@@ -55,9 +55,7 @@ const policyFields = object({
   defaultTimeout: nullish(duration(upTo(Number.MAX_SAFE_INTEGER))),
   maxConcurrent: nullish(count(upTo(MAX_CONCURRENT))),
   rateLimitPerMinute: nullish(count(upTo(MAX_PER_MINUTE))),
-  rateLimitPerSecond: count(upTo(MAX_PER_SECOND))
-    .nullish()
-    .describe('Null removes the limit. So does leaving it out, with a warning.'),
+  rateLimitPerSecond: nullish(count(upTo(MAX_PER_SECOND))),
   circuit: nullish(
     object({ failures: count(upTo(MAX_CIRCUIT_FAILURES)), openFor: duration(upTo(MAX_CIRCUIT_OPEN_MS)) }),
   ),
