@@ -16,6 +16,7 @@ import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
 import type { StreamEvent } from '../../worker/client/event-types.ts';
 import { followEvents, type EventOrigin } from '../../worker/client/follow.ts';
 import { Authorizer, type ClientCredentials } from '../../worker/http/auth.ts';
+import { isUnknownToEngine } from '../../worker/http/older-engine.ts';
 import { proxyHint } from '../../worker/http/proxy-hint.ts';
 import type { CliCode } from '../codes.ts';
 import { rowOf, stringField, type Row } from './row.ts';
@@ -251,7 +252,8 @@ export class EngineClient {
         'the engine requires a credential: set ENGINE_API_KEY, or use --token-url',
       );
     const detail = stringField(answer, 'detail') ?? `status ${String(status)}`;
-    const isOlder = isUnknownToEngine(code, detail, isBodyFromUser);
+    const isUsersMistake = isBodyFromUser && code === 'SUTRA.HTTP.FIELD_UNKNOWN';
+    const isOlder = !isUsersMistake && isUnknownToEngine({ code, detail });
     const message = isOlder ? `${detail.replace(/\.$/, '')}. ${UPGRADE_ADVICE}` : detail;
     return new Refusal(status, code, message, rowOf(answer, 'attributes') ?? {});
   }
@@ -265,23 +267,6 @@ export class EngineClient {
   #unreachable(cause: unknown): EngineError {
     const code: CliCode = 'SUTRA.CLI.ENGINE_UNREACHABLE';
     return new EngineError(code, `no engine answers at ${this.#url.origin}: ${reasonOf(cause)}`, { cause });
-  }
-}
-
-/** Tells whether the engine lacks a route, a method, a field or a query parameter that the command itself has sent. */
-function isUnknownToEngine(code: string, detail: string, isBodyFromUser: boolean): boolean {
-  switch (code) {
-    case 'SUTRA.HTTP.ROUTE_UNKNOWN':
-    case 'SUTRA.HTTP.METHOD_NOT_ALLOWED':
-      return true;
-    case 'SUTRA.HTTP.FIELD_UNKNOWN':
-      return !isBodyFromUser;
-    // These two codes also refuse values, so only the detail tells that a name is unknown.
-    case 'SUTRA.HTTP.QUERY_INVALID':
-    case 'SUTRA.EXTERNAL_TASK.REQUEST_INVALID':
-      return /^(?:query parameter|field) "[^"]*" is unknown/.test(detail);
-    default:
-      return false;
   }
 }
 
