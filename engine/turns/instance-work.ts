@@ -24,7 +24,6 @@ import type { Snapshot } from '../core/state/snapshot.ts';
 import type { Stimulus } from '../core/state/stimulus.ts';
 import type { StoredReply } from '../store/instances/inbox.ts';
 import type { LockedInstance } from '../store/instances/instances.ts';
-import { UNKNOWN_REQUESTS } from '../store/instances/outcomes.ts';
 import type { RerunLink } from '../store/instances/reruns.ts';
 import type { NewStartRequest } from '../store/instances/start-requests.ts';
 import { InstanceParts, type PartChoice, type PartsRead } from './instance-parts.ts';
@@ -167,8 +166,6 @@ export class InstanceWork {
     if (deploymentId !== this.origin.deploymentId) this.origin = { ...this.origin, deploymentId };
     this.parts.replace(choice, parts ?? []);
     this.turn += 1;
-    // A reply that came before this turn's message is not for its sender.
-    if (snapshot.tracksRequests === true) this.replies?.delete(UNKNOWN_REQUESTS);
     const entries: JournalEntry[] = cause === null ? [] : [cause];
     for (const effect of effects) this.#take(effect, entries);
     if (cause !== null) entries[0] = withCalledProcess(cause, entries);
@@ -312,7 +309,7 @@ export class InstanceWork {
   }
 
   #reply(effect: Extract<Effect, { kind: 'reply' }>): void {
-    const { requestIds = [START_REQUEST, UNKNOWN_REQUESTS] } = effect;
+    const { requestIds = [START_REQUEST] } = effect;
     const openIds = requestIds.filter((id) => this.replies?.has(id) !== true);
     if (openIds.length === 0) return;
     const encoded = encodeBody(effect.contentType, effect.body);

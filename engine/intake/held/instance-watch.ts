@@ -15,13 +15,7 @@ import type { InstanceOutcome } from '../../ports/transport.ts';
 import type { Database } from '../../store/driver/database.ts';
 import { onlyRow } from '../../store/driver/returning.ts';
 import type { StoredReply } from '../../store/instances/inbox.ts';
-import {
-  openReply,
-  readOutcomes,
-  UNKNOWN_REQUESTS,
-  type Awaited,
-  type StoredOutcome,
-} from '../../store/instances/outcomes.ts';
+import { openReply, readOutcomes, type Awaited, type StoredOutcome } from '../../store/instances/outcomes.ts';
 import type { Log } from '../../telemetry/observe.ts';
 import type { InstanceAfterTurn, TurnRequest } from '../../turns/turn.ts';
 import { Followers } from './followers.ts';
@@ -221,9 +215,8 @@ export function awaitedBy(
     : { instanceId, turn, key, kind: 'resume', requestId };
 }
 
-function stateFor({ kind, requestId }: Awaited, { status, failure, replies }: InstanceAfterTurn): State {
-  const own = requestId === null ? undefined : replies?.get(requestId);
-  const reply = own ?? (kind === 'resume' ? replies?.get(UNKNOWN_REQUESTS) : undefined);
+function stateFor({ requestId }: Awaited, { status, failure, replies }: InstanceAfterTurn): State {
+  const reply = requestId === null ? undefined : replies?.get(requestId);
   return { status, failure, reply: reply ?? null };
 }
 

@@ -23,12 +23,6 @@ function replyKey(instanceId: string, turn: number): string {
   return `${instanceId}/${String(turn).padStart(10, '0')}`;
 }
 
-/**
- * A snapshot that release 0.4.0 or earlier stored does not say which requests wait. So a reply of an instance that knows of none but
- * its start has this id too, and goes to whoever waits.
- */
-export const UNKNOWN_REQUESTS = '*';
-
 /** A key has at most this many ids, so that it fits into the index. */
 const IDS_PER_NOTE = 100;
 
@@ -109,7 +103,7 @@ SELECT i.turn, i.failure_code AS "failureCode", i.failure_message AS "failureMes
     FROM inbox AS r
     WHERE ${IS_REPLY_NOTE} AND r.dedup_key > w.after_key AND r.dedup_key <= w.id || '/9999999999' AND r.instance_id = w.id
       AND CASE WHEN strpos(r.dedup_key, ' ') = 0 THEN w.kind IN ('start', 'resume') OR r.received_at >= own.received_at
-        ELSE string_to_array(r.dedup_key, ' ') && ARRAY[w.request_id, CASE WHEN w.kind = 'resume' THEN '${UNKNOWN_REQUESTS}' END]
+        ELSE w.request_id = ANY (string_to_array(r.dedup_key, ' '))
       END
     ORDER BY r.dedup_key
     LIMIT 1
