@@ -48,7 +48,10 @@ function countRoundTrips(database) {
 }
 
 it('the benchmark can read the SDK options of a new project', async () => {
-  assert.deepEqual([await projectOptions('client'), await projectOptions('worker')], [{}, {}]);
+  assert.deepEqual(
+    [await projectOptions('client'), await projectOptions('worker')],
+    [{}, { concurrency: 64 }],
+  );
 });
 
 for (const target of postgresqlOnly()) {
