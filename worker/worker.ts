@@ -110,7 +110,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
   readonly #queries = new Set<Promise<void>>();
   /** Only `stop` waits for these calls. */
   readonly #givingBack = new Set<Promise<unknown>>();
-  /** Advice is logged once, although its cause comes back with every task or fetch. */
+  /** Advice is logged once for each of these subjects, although its cause comes back with every task or fetch. */
   readonly #advised = new Set<string>();
   #loop: PollLoop | null = null;
   #loopEnd: Promise<void> = Promise.resolve();
@@ -138,7 +138,7 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
       workerId,
       parseJson,
       onRevoked: (reply) => this.#onRevoked(callErrorOf(reply)),
-      onOlderEngine: (message) => this.#advise(message),
+      onOlderEngine: (call, message) => this.#advise(call, `the ${call} of a task failed: ${message}`),
     });
     this.#registration = new Registration(settings, this.#client);
     this.#events = new Emitter((line) => this.#log(line));
@@ -320,7 +320,8 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
       onPolled: () => this.#health.polled(),
       onFailed: (failure) => {
         const line = `a fetch failed and is tried again: ${failure.error.message}`;
-        if (hasUpgradeAdvice(line)) this.#advise(line);
+        if (failure.failures === 1) this.#advised.delete('fetch');
+        if (hasUpgradeAdvice(line)) this.#advise('fetch', line);
         else if (failure.failures === 1) this.#log(line);
         this.#health.failed(failure.error);
         this.#events.emit('poll-failed', failure);
@@ -544,14 +545,15 @@ export class Worker<Bodies extends object = Readonly<Record<string, unknown>>> {
   #adviseToPoll({ channel, effect }: Task): void {
     if (effect !== 'once' || this.#stream === null || this.#settings.isTransportAsked) return;
     this.#advise(
+      `channel ${channel}`,
       `the tasks of ${channel} have effect: once, so each one that runs while a stream breaks raises an incident; ` +
         "give their worker transport: 'poll', or name another transport to accept that",
     );
   }
 
-  #advise(line: string): void {
-    if (this.#advised.has(line)) return;
-    this.#advised.add(line);
+  #advise(subject: string, line: string): void {
+    if (this.#advised.has(subject)) return;
+    this.#advised.add(subject);
     this.#log(line);
   }
 

@@ -46,7 +46,7 @@ describe('the defaults of a worker and a client', () => {
     );
     assert.throws(() => new Worker({ baseUrl, channels }), { message: /^ENGINE_API_KEY must[^;]*$/ });
     const engine = await createTestEngine({ handlers: { work: () => 'done' } });
-    t.after(engine.stop);
+    t.after(() => engine.stop());
     assert.equal(await engine.client.waitForResult(await engine.client.enqueue('work', {})), 'done');
   });
 
@@ -82,7 +82,7 @@ describe('the defaults of a worker and a client', () => {
       const own = typeof settings.headers === 'function' ? await settings.headers() : settings.headers;
       const sent = new Headers({
         ...own,
-        ...(settings.auth && { authorization: `Bearer ${settings.auth}` }),
+        ...(typeof settings.auth === 'string' && { authorization: `Bearer ${settings.auth}` }),
       });
       return [sent.get('authorization'), sent.get('x-trace')];
     };

@@ -35,7 +35,9 @@ describe('a client', () => {
   const enqueue = (client) => client.enqueue('mail', {});
   const find = (client) => client.findInstances('A-1', { ends: 'paid' });
   const sendTwo = (client) =>
-    client.sendMany('/orders', [{ body: 1 }, { body: 2 }]).catch(({ cause }) => Promise.reject(cause));
+    client.sendMany('/orders', [{ body: 1 }, { body: 2 }]).catch(({ cause }) => {
+      throw cause;
+    });
   const enqueueTwo = (client) => Promise.all([enqueue(client), enqueue(client)]);
 
   for (const [name, call, bodyOf] of [

@@ -58,7 +58,7 @@ export interface EngineClientOptions {
   /** This is called for each call that the engine refuses because the worker's registration is revoked. */
   readonly onRevoked?: (reply: RefusedReply) => void;
   /** This gets the message of each call about a task that shows the engine to be older than the SDK. */
-  readonly onOlderEngine?: (message: string) => void;
+  readonly onOlderEngine?: (call: TaskCall['call'], message: string) => void;
 }
 
 export type CallBounds = CallLimits & Pick<HttpCall, 'signal' | 'onHeaders' | 'onChunk'>;
@@ -142,7 +142,7 @@ export class EngineClient {
       const reply = await this.#request('POST', path, body, { frame, ...bounds }, MAX_ANSWER_BYTES);
       const checked = reply.kind === 'taken' && !isComplete(reply, call, taskId) ? incompleteReply() : reply;
       const message = checked.kind === 'taken' ? '' : describe(checked);
-      if (hasUpgradeAdvice(message)) this.#options.onOlderEngine?.(`${call} failed: ${message}`);
+      if (hasUpgradeAdvice(message)) this.#options.onOlderEngine?.(call, message);
       return checked;
     };
   }

@@ -373,6 +373,7 @@ for (const target of testDatabases()) {
         lockDuration: 'PT5M',
         channels: { [run.channel('pay')]: handler },
         log: (line) => lines.push(line),
+        logFailures: false,
       });
       t.after(() => worker.stop());
       await worker.start();
