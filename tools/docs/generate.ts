@@ -90,7 +90,6 @@ async function run(): Promise<void> {
     for (const path of stale) {
       console.error(`${path} differs from the tables it is generated from: run \`npm run docs\``);
     }
-    for (const difference of differences) console.error(difference);
     process.exitCode = stale.length === 0 ? 0 : 1;
     return;
   }
