@@ -1,5 +1,5 @@
 /**
- * These flows name no edition, and are right under the rules of their release. The rules of edition 6 would change their results.
+ * These flows name no edition, and are right under the rules of their release. Edition 6 would change their results, or refuse them.
  * Each waits before the step whose meaning differs, so the later build decides the result.
  */
 import assert from 'node:assert/strict';
@@ -45,7 +45,26 @@ const stories: readonly Story[] = [
     },
   },
   {
-    // The runs of a loop share their variables.
+    // The runs of a loop share a variable that nothing outside the loop uses.
+    name: 'growing-list',
+    steps: `
+  - ${check('growing-list')}
+  - for-each: item
+    in: =[1, 2, 3]
+    one-by-one: true
+    steps:
+      - set: { items: '=if items = null then [item] else append(items, item)' }
+      - choose:
+          - when: =item = 3
+            steps: [{ call: growing-list, id: report, input: { items: =items }, output: reported }]`,
+    begin,
+    finish: async (client) => {
+      await client.work();
+      assert.deepEqual((await client.work()).body, { items: [1, 2, 3] });
+    },
+  },
+  {
+    // Parallel runs write one variable. Edition 6 refuses that race in a new file, but a stored one must go on.
     name: 'gathered-list',
     steps: `
   - set: { gathered: '=[]' }
@@ -95,4 +114,8 @@ const stories: readonly Story[] = [
   },
 ];
 
-export const olderFlowStories = stories.map((story) => ({ ...story, format: 7, variables: { order: 'O-1' } }));
+export const olderFlowStories = stories.map((story) => ({
+  ...story,
+  format: 7,
+  variables: { order: 'O-1' },
+}));
