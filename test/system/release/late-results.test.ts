@@ -10,7 +10,7 @@ import { MixedReplicas } from './mixed-replicas.ts';
 import { hasRelease, releases } from './release-build.ts';
 
 for (const target of hasRelease('0.4.0') ? postgresqlOnly() : []) {
-  it('keeps the incident of a doubtful result open when its instance of 0.4.0 ends', async (t) => {
+  it('asks a person about the doubtful result of a call of 0.4.0', async (t) => {
     const replicas = await new MixedReplicas(releases.find(({ version }) => version === '0.4.0')).create(
       target,
     );
@@ -26,10 +26,10 @@ for (const target of hasRelease('0.4.0') ? postgresqlOnly() : []) {
     assert.equal((await run.complete(task, { id: 'late' }, { stopSeen: true })).status, 200);
 
     await run.complete(beside);
-    assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [[], ['CORE.OUTCOME_UNKNOWN']]);
+    assert.deepEqual(await run.incidents(run.id), ['CORE.OUTCOME_UNKNOWN']);
 
     assert.equal(codeOf(await run.resolve(task, { action: 'let-go' })), '200 completed');
-    assert.deepEqual(await run.incidents(run.id), []);
+    assert.deepEqual([await run.undoAll(), await run.incidents(run.id)], [[], []]);
   });
 
   it('takes an overdue report of a call of 0.5.0, and closes its incident', async (t) => {
@@ -49,7 +49,6 @@ for (const target of hasRelease('0.4.0') ? postgresqlOnly() : []) {
 
     await run.complete(task, { id: 'late' });
     assert.deepEqual(await run.undoAll(), ['late']);
-    assert.equal(codeOf(await run.resolve(task, { action: 'let-go' })), '200 completed');
     assert.deepEqual(await run.incidents(run.id), []);
   });
 }
