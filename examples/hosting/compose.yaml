@@ -15,8 +15,7 @@ services:
       SUTRA_AUTH_MODE: required
       SUTRA_ADMIN_API_KEY: env:ADMIN_API_KEY
       DATABASE_PASSWORD: ${DATABASE_PASSWORD:?}
-      # Older `.env` files call the key ADMIN_KEY. The engine does not start with an empty key.
-      ADMIN_API_KEY: ${ADMIN_KEY:-$ADMIN_API_KEY}
+      ADMIN_API_KEY: ${ADMIN_API_KEY:?}
     read_only: true
     cap_drop: [ALL]
     stop_grace_period: 40s

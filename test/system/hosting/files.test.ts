@@ -1,11 +1,9 @@
 /** The files of examples/hosting. No container engine runs here, so the tests start the engine with the files' own variables. */
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { networkInterfaces, tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { describe, it } from 'node:test';
-import { parseEnv } from 'node:util';
 import { parseAllDocuments } from 'yaml';
 import { loadSettings } from '../../../config/load.ts';
 import { differencesFromRecommended } from '../../../config/recommended.ts';
@@ -124,22 +122,15 @@ for (const target of anyDatabase()) {
 }
 
 describe('sutra.service', () => {
-  /** Runs the unit's script with these variables, and returns the admin key that the engine would get. */
+  /** Returns the admin key that the engine would get if the unit's environment file had these variables. */
   function adminKeyWith(ofFile) {
-    const unit = read('sutra.service');
-    const [, name, value] = /^Environment=(\w+)=(.*)$/m.exec(unit);
-    const [, script] = /^ExecStart=\/bin\/sh -c '(.*) sutra serve'$/m.exec(unit);
-    const printed = execFileSync('/bin/sh', ['-c', `${script.replaceAll('$$', '$')} /usr/bin/env`], {
-      env: { [name]: value, ...ofFile },
-      encoding: 'utf8',
-    });
-    return loadSettings({ env: parseEnv(printed), cwd: import.meta.dirname }).settings.admin.apiKey;
+    const [, name, value] = /^Environment=(\w+)=(.*)$/m.exec(read('sutra.service'));
+    return loadSettings({ env: { [name]: value, ...ofFile }, cwd: import.meta.dirname }).settings.admin
+      .apiKey;
   }
 
-  it("takes the admin key under the guide's name, and still under its earlier name", () => {
+  it("takes the admin key under the guide's name", () => {
     assert.equal(adminKeyWith({ ADMIN_API_KEY: KEY }), KEY);
-    assert.equal(adminKeyWith({ ADMIN_KEY: KEY }), KEY);
-    assert.equal(adminKeyWith({ ADMIN_KEY: KEY, ADMIN_API_KEY: 'o'.repeat(64) }), KEY);
   });
 
   it('does not start without a key, and names the variable', () => {

@@ -28,7 +28,7 @@ const CACHE_DIR = fileURLToPath(new URL(isCompiled ? '../../../../' : '../../../
 
 export const releases: readonly Release[] = JSON.parse(
   readFileSync(new URL('../../../releases.json', import.meta.url), 'utf8'),
-).map((listed) => {
+).map((listed: Omit<Release, 'dir' | 'program'>) => {
   const dir = join(CACHE_DIR, `release-${listed.version}`);
   return { ...listed, dir, program: join(dir, 'dist/bin/sutra.js') };
 });
