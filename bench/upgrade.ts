@@ -31,6 +31,10 @@ async function post({ url }: EngineProcess, path: string, body: unknown): Promis
   return response.json();
 }
 
+function order(engine: EngineProcess): Promise<unknown> {
+  return post(engine, '/channels/orders', { note: 'x'.repeat(300) });
+}
+
 async function completeOneTask(engine: EngineProcess): Promise<void> {
   const workerId = 'bench';
   const request = { workerId, channels: ['check'], maxTasks: 1, lockDuration: 'PT1M' };
@@ -48,7 +52,7 @@ async function install(version: string): Promise<OwnPostgres> {
   onCleanup(() => server.stop('SIGQUIT'));
   const engine = await startEngine({ SUTRA_DATASOURCE_URL: server.url() }, { checkout });
   await post(engine, '/admin/deployments', { files: FILES });
-  for (let count = 0; count < 10; count++) await post(engine, '/channels/orders', { note: 'x'.repeat(300) });
+  for (let count = 0; count < 10; count++) await order(engine);
   for (let count = 0; count < 9; count++) await completeOneTask(engine);
   await engine.stop();
   await sql(server.url(), ...copyInstances(options.instances / 10), 'VACUUM (ANALYZE)');
@@ -72,7 +76,7 @@ async function upgrade(report: Report, version: string, installed: OwnPostgres):
   };
   report.record(`from ${version}, the estimate in s`, plan.estimatedMs / 1000);
   await timed('sutra db migrate', migrate);
-  await timed('starting until a task is completed', async () => completeOneTask(await startEngine(env)));
+  await timed('starting until an order is accepted', async () => order(await startEngine(env)));
 }
 
 await runBenchmark('upgrade', options, async (report) => {

@@ -1,6 +1,6 @@
 /** Makes a large database from a small one, far faster than running the instances would. */
 
-/** Returns the statements that multiply every instance and its rows, with new ids and keys. Encrypted copies cannot be decrypted. */
+/** Returns the statements that multiply every instance and its rows, with new ids and keys. The copies cannot run, because a snapshot names its instance. */
 export function copyInstances(factor: number): string[] {
   const copy = (table: string, owner: string, fields = ''): string => `
 INSERT INTO ${table} OVERRIDING SYSTEM VALUE

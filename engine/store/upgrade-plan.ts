@@ -6,11 +6,11 @@ import { describeOlderReplicas } from './format/stop.ts';
 import { neededStop, type MigrationStatus } from './migrate.ts';
 import type { Migration } from './migration-list.ts';
 
-/** These rates were measured with `npm run bench:upgrade`, and rounded towards a longer pause. */
+/** These two were measured with `npm run bench:upgrade`. */
 const MS_PER_UPGRADE = 500;
 const MS_PER_MIGRATION = 20;
-const SCANNED_BYTES_PER_MS = 300_000;
-const INDEXED_BYTES_PER_MS = 300_000;
+/** This is a guess at a disk's speed. Tables that are in memory were read two to three times as fast. */
+const BYTES_PER_MS = 300_000;
 
 export interface UpgradePlan {
   /** Sentences about the changes that operators can notice. */
@@ -83,8 +83,8 @@ async function estimateDuration(
 ): Promise<Pick<UpgradePlan, 'estimatedMs' | 'indexMs'>> {
   const scannedTables = pending.flatMap(({ scans = [] }) => scans);
   const indexedTables = pending.flatMap(({ indexes = {} }) => Object.values(indexes).map(tableOfIndex));
-  const scanMs = (await sumTableSizes(connection, scannedTables)).bytes / SCANNED_BYTES_PER_MS;
-  const indexMs = (await sumTableSizes(connection, indexedTables)).bytes / INDEXED_BYTES_PER_MS;
+  const scanMs = (await sumTableSizes(connection, scannedTables)).bytes / BYTES_PER_MS;
+  const indexMs = (await sumTableSizes(connection, indexedTables)).bytes / BYTES_PER_MS;
   const fixedMs = MS_PER_UPGRADE + pending.length * MS_PER_MIGRATION;
   return { estimatedMs: Math.ceil(fixedMs + scanMs + indexMs), indexMs: Math.ceil(indexMs) };
 }
