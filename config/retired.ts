@@ -28,8 +28,7 @@ const retired: readonly (RetiredSetting | RetiredFlag)[] = [
     kind: 'setting',
     name: 'sutra.datasource.raise-format',
     value: 'on-use',
-    reason:
-      "The upgrade raises the database's format itself, and a later release raises it with its first deployment.",
+    reason: 'The upgrade gives the database the newest format, so no feature waits for a command.',
   },
   {
     kind: 'flag',

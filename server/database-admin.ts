@@ -1,4 +1,5 @@
 /** The commands of `sutra db` open the database of the settings without starting an engine on it. */
+import { existsSync } from 'node:fs';
 import { asError } from '../base/as-error.ts';
 import { keyIdOf } from '../base/encryption-keys.ts';
 import { EngineError } from '../base/engine-error.ts';
@@ -93,6 +94,12 @@ export async function administerDatabase(
   { datasource, dataDir, log: logging }: Settings,
   migration: Migration | null,
 ): Promise<DatabaseReport> {
+  // Opening the embedded database would create it.
+  if (migration?.isDryRun === true && datasource.url === null && !existsSync(dataDir))
+    throw new EngineError(
+      'SUTRA.STORE.DATABASE_UNSUITABLE',
+      `sutra.datasource.url is not set, and there is no embedded database in ${dataDir}`,
+    );
   const log = withLevel(createLog(), logging.level);
   const database = await openDatabase({ dataDir, log, secrets: processSecrets(), ...datasource });
   try {

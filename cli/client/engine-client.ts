@@ -270,6 +270,12 @@ export class EngineClient {
   }
 }
 
+/** Returns the error for an answer that lacks what the command needs. */
+export function olderEngine(problem: string): EngineError {
+  const code: CliCode = 'SUTRA.CLI.ANSWER_UNEXPECTED';
+  return new EngineError(code, `${problem}. ${UPGRADE_ADVICE}`);
+}
+
 function reasonOf(cause: unknown): string {
   if (!(cause instanceof Error)) return 'no connection';
   if (cause.name === 'TimeoutError') return 'no answer in time';

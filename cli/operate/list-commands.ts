@@ -256,7 +256,7 @@ function runSummary({ name, route, filters, summary }: ListCommand, options: Lis
   return runAgainstEngine(options, async (client) => {
     if (summary === undefined) throw new Error(`there is no summary of ${name}`);
     const query = queryOf(filters, options);
-    const answer = noteFilterWarnings(client, await client.get(summary.route.path, query));
+    const answer = noteFilterWarnings(client, query, await client.get(summary.route.path, query));
     if (options.json === true) {
       printJson(answer);
       return;

@@ -1,6 +1,7 @@
 /** Reads the engine's lists a page at a time. */
 import { getOrAdd } from '../../base/get-or-add.ts';
-import type { EngineClient, Query } from '../client/engine-client.ts';
+import { isStepPath } from '../../base/operate/step-names.ts';
+import { olderEngine, type EngineClient, type Query } from '../client/engine-client.ts';
 import { numberOf, rowOf, rowsOf, stringField, type Row } from '../client/row.ts';
 import { note } from './command.ts';
 import { onOneLine } from './table.ts';
@@ -48,7 +49,7 @@ export async function readPage(
   const limit = String(Math.min(wanted, MAX_PAGE_ROWS));
   const page = await client.get(route.path, { ...query, limit, ...(route.isLarge && { partial: 'true' }) });
   // A large list warns only of its filters. The warnings of the timer starts are a part of their output.
-  const answer = route.isLarge === true ? noteFilterWarnings(client, page) : page;
+  const answer = route.isLarge === true ? noteFilterWarnings(client, query, page) : page;
   const search = rowOf(answer, 'search');
   const { warnings } = answer;
   return {
@@ -62,7 +63,10 @@ export async function readPage(
 const notedWarnings = new WeakMap<EngineClient, Set<string>>();
 
 /** Writes each warning to standard error, once for a command. It returns the rest of the answer, so `--json` prints none. */
-export function noteFilterWarnings(client: EngineClient, { warnings, ...answer }: Row): Row {
+export function noteFilterWarnings(client: EngineClient, filter: Row, { warnings, ...answer }: Row): Row {
+  // The answer to a path has `warnings` even if there are none. An engine that takes the path for an id selects nothing.
+  const hasPath = ['elementId', 'failureElement'].some((name) => isStepPath(stringField(filter, name)));
+  if (hasPath && warnings === undefined) throw olderEngine('the engine does not know the paths of steps');
   const noted = getOrAdd(notedWarnings, client, () => new Set<string>());
   for (const warning of Array.isArray(warnings) ? warnings.map(String) : []) {
     if (!noted.has(warning)) note(`warning: ${onOneLine(warning)}`);

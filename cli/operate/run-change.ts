@@ -182,12 +182,12 @@ function filterOf(found: Selection, options: ChangeOptions): Query {
 async function changeInEngine(
   change: ChangeCommand,
   client: EngineClient,
-  request: Row,
+  request: Row & { readonly filter: Query },
   options: ChangeOptions,
 ): Promise<void> {
   const { limit, concurrency, reason, stopWhenFailing = false } = options;
   const body = { ...request, limit, concurrency, reason, onlyApplicable: true, stopWhenFailing };
-  const begun = noteFilterWarnings(client, await client.post(OPERATIONS, body));
+  const begun = noteFilterWarnings(client, request.filter, await client.post(OPERATIONS, body));
   if (options.detach === true) {
     if (options.json === true) printJson(begun);
     else print(shown(begun, 'id'));

@@ -118,7 +118,7 @@ export function afterUnlock(task: TaskRecord, unlock: Unlocked, defaults: RetryD
 }
 
 function isTransferSuspect({ policy, generation }: TaskRecord): boolean {
-  return policy.suspectTransfer?.generation === generation && policy.suspectTransfer.ending === 'lockLost';
+  return policy.suspectTransfer?.generation === generation;
 }
 
 /** A broken transfer uses no attempt. From the second one on the task waits, so that others pass it, and in the end it is terminal. */

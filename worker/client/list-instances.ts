@@ -1,4 +1,4 @@
-/** Lists instances. This is a function, because a subclass of `Client` may have a method of the same name. */
+/** Lists instances. */
 import { CallError } from '../errors.ts';
 import { withUpgradeAdvice } from '../http/older-engine.ts';
 import { logToConsole, warnOnce } from '../warn-once.ts';

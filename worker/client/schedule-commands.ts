@@ -1,4 +1,4 @@
-/** Pauses, resumes and runs a schedule. These are functions, because a subclass of `Client` may have methods of the same names. */
+/** Pauses, resumes and runs a schedule. */
 import { checkOptions, placeOf } from './call-options.ts';
 import type { ClientCaller } from './client-caller.ts';
 import type { CallOptions, Place } from './client-types.ts';

@@ -1,4 +1,4 @@
-/** Moves and cancels a waiting job by its key. These are functions, because a subclass of `Client` may have methods of their names. */
+/** Moves and cancels a waiting job by its key. */
 import { checkOptions, placeOf } from './call-options.ts';
 import type { ClientCaller } from './client-caller.ts';
 import type { ChangedJob, JobChangeOptions, MoveJobOptions } from './client-types.ts';

@@ -58,7 +58,7 @@ const rerun: ChangeCommand = {
     await checkProcesses(client, ids, options);
     // Only a tenant's first rerun needs no confirmation. A dry run prints the warning among its notes.
     if (options.dryRun !== true && ids.length === 1 && options['includeUntil'] === undefined)
-      noteFilterWarnings(client, { warnings: [OUTSIDE_START_WARNING] });
+      noteFilterWarnings(client, {}, { warnings: [OUTSIDE_START_WARNING] });
     return options;
   },
   preview: {

@@ -2,10 +2,14 @@
 import { EngineError } from '../../../base/engine-error.ts';
 import type { Log } from '../../telemetry/observe.ts';
 import type { Connection, Statement } from '../driver/database.ts';
+import { readFormat } from './format.ts';
 import { ALIVE_MS, describeReplica, isNewHeartbeat, listReplicas, waitForHeartbeat } from './replicas.ts';
 import type { Replica } from './replicas.ts';
 
 const WAITING_NOTICE = `The upgrade needs the older replicas to have stopped. It takes up to ${ALIVE_MS / 1000} s to see whether these still run`;
+
+/** From this format on, only replicas that record heartbeats can write. */
+const HEARTBEAT_FORMAT = 3;
 
 export interface Stop {
   /** Replicas below this format must have stopped. */
@@ -27,19 +31,22 @@ WHERE datname = current_database() AND (starts_with(application_name, 'sutra-lis
 ORDER BY pid`,
 };
 
-async function listListeners(connection: Connection): Promise<string[]> {
+/** Finds the replicas that record no heartbeat, if the database still admits any. */
+async function listListeners(connection: Connection, { hasHeartbeats }: Stop): Promise<string[]> {
+  if (hasHeartbeats && (await readFormat(connection)) >= HEARTBEAT_FORMAT) return [];
   const rows = await connection.run<{ description: string }>(LIST_LISTENERS, []);
   return rows.map(({ description }) => description);
 }
 
-async function listOlder(connection: Connection, { oldestFormat }: Stop): Promise<Replica[]> {
+async function listOlder(connection: Connection, { oldestFormat, hasHeartbeats }: Stop): Promise<Replica[]> {
+  if (!hasHeartbeats) return [];
   return (await listReplicas(connection)).filter(({ format }) => format < oldestFormat);
 }
 
 /** Describes the older replicas that seem to run, without waiting for their next heartbeat. */
 export async function describeOlderReplicas(connection: Connection, stop: Stop): Promise<string[]> {
-  if (!stop.hasHeartbeats) return listListeners(connection);
-  return (await listOlder(connection, stop)).map(describeReplica);
+  const beating = (await listOlder(connection, stop)).map(describeReplica);
+  return [...beating, ...(await listListeners(connection, stop))];
 }
 
 /**
@@ -47,16 +54,14 @@ export async function describeOlderReplicas(connection: Connection, stop: Stop):
  * @throws EngineError SUTRA.STORE.OLD_REPLICA_RUNNING
  */
 export async function requireStop(database: Connection, stop: Stop, log: Log): Promise<ConfirmStop> {
-  if (!stop.hasHeartbeats) {
-    refuseIfAny(await listListeners(database));
-    return async (transaction) => refuseIfAny(await listListeners(transaction));
-  }
+  refuseIfAny(await listListeners(database, stop));
   const seen = await listOlder(database, stop);
   if (seen.length > 0)
     log.info('migration.replicas-seen', { replicas: seen.map(describeReplica), notice: WAITING_NOTICE });
   const live = await waitForHeartbeat(seen, () => listOlder(database, stop));
   refuseIfAny(live.map(describeReplica));
   return async (transaction) => {
+    refuseIfAny(await listListeners(transaction, stop));
     const older = await listOlder(transaction, stop);
     refuseIfAny(older.filter((replica) => isNewHeartbeat(replica, seen)).map(describeReplica));
   };

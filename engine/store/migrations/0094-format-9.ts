@@ -3,8 +3,9 @@
  *
  * Shape: the number rises in the same commit that guards the tables, so no earlier release writes afterwards, even one that was
  * frozen. `old_release_format` stays, because 0.1.0 and 0.2.0 name no format, and the guards know them only by it.
+ * The two sequences of migration 26 stay too. Without them, an earlier `sutra db status` would report damage and not the format.
  *
- * Rejected: a rolling upgrade. A replica of 0.8.0 would give a stored package another meaning than its neighbour does.
+ * Rejected: a rolling upgrade. It would need every rule of 0.8.0 beside the new ones, for one more release.
  *
  * Locks: nearly every table, for a change of the catalogue only.
  */
@@ -31,7 +32,6 @@ DELETE FROM old_text WHERE tenant IN (SELECT tenant FROM removed_tenant);
 DROP FUNCTION note_format_8, note_old_texts, note_missing_print, finish_removal, finish_requeue, raise_format_to_2,
   refuse_calendar_cycle, forget_active_elements CASCADE;
 DROP TABLE old_release;
-DROP SEQUENCE old_release_write, release_0_2_0_write;
 
 CREATE OR REPLACE FUNCTION writer_format(schema_name text) RETURNS integer LANGUAGE plpgsql AS $$
 DECLARE

@@ -44,8 +44,8 @@ export interface StoredPolicy {
   /** This many transfers of the task to a worker have broken since it last used an attempt or was asked to wait. */
   readonly brokenTransfers?: number;
   readonly probe?: Probe;
-  /** If the lock of this generation ends in this way, its transfer counts as broken. */
-  readonly suspectTransfer?: { readonly generation: number; readonly ending: 'unlocked' | 'lockLost' };
+  /** If the lock of this generation is lost, its transfer counts as broken. */
+  readonly suspectTransfer?: { readonly generation: number };
 }
 
 /** The fields of a task that decide how its attempt ends. Times are the database's. */

@@ -309,7 +309,7 @@ export const SUSPECT_TRANSFER: Statement = {
   name: 'suspect_transfer',
   text: `
 UPDATE external_task
-SET policy = policy || jsonb_build_object('suspectTransfer', jsonb_build_object('generation', generation, 'ending', 'lockLost'))
+SET policy = policy || jsonb_build_object('suspectTransfer', jsonb_build_object('generation', generation))
 WHERE id = $1::uuid
   AND lock_token_hash = $2::bytea
 RETURNING id`,

@@ -264,7 +264,7 @@ class Lock:
                         continue
                     return None
                 if error.code == "SUTRA.EXTERNAL_TASK.REQUEST_INVALID" and not isinstance(error, OlderEngineError):
-                    # The worker only estimates a channel's own duration, which may exceed the ceiling.
+                    # The lock's duration may be over the ceiling of the replica that gets the extension.
                     self.duration = max(self.duration / 2, 1)
                 not_before = monotonic() + (self._capacity_wait(error, refusals) or backoff.next(error.retry_after))
                 refusals += 1

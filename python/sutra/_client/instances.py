@@ -9,7 +9,7 @@ from urllib.parse import quote, urlencode
 from .._base.time import Duration
 from .._http.engine import Json, present
 from .caller import Caller, log_warnings, poll
-from .keys import confirming, key_header, submission_header
+from .keys import key_header, keyed_headers
 
 
 async def start(
@@ -25,8 +25,7 @@ async def start(
     """Starts a process at its start event without a trigger. Returns the instance's id."""
     path = f"/sutra/processes/{quote(process_id, '')}/start?{urlencode(self._place(tenant, module))}"
     body = self._engine.encode(present(variables=variables, businessKey=business_key))
-    headers = key_header(idempotency_key) | (submission_header() if idempotency_key else {})
-    answer = await confirming(partial(self._call, path, body), headers, not idempotency_key)
+    answer = await self._call(path, body, keyed_headers(idempotency_key))
     fields = self._fields(answer, "instanceId")
     return str((log_warnings(fields) if idempotency_key else fields)["instanceId"])
 

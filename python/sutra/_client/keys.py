@@ -1,25 +1,16 @@
 """The idempotency keys of calls."""
 
 import uuid
-from collections.abc import Awaitable, Callable, Mapping
 from time import time_ns
 
 from .._base.log import log
-from .._http.http import Answer
-from ..errors import CallError
 from .batch_route import SUBMISSION_HEADER
 
 
-async def confirming(
-    send: Callable[[Mapping[str, str]], Awaitable[Answer]], headers: Mapping[str, str], has_generated_key: bool
-) -> Answer:
-    """No other call has a key that the client has made up, so it can confirm a repeat that the engine doubts."""
-    try:
-        return await send(headers)
-    except CallError as error:
-        if error.code != "SUTRA.INBOUND.CONTENT_NOT_COMPARED" or not has_generated_key:
-            raise
-    return await send({**headers, SUBMISSION_HEADER: headers["idempotency-key"]})
+def keyed_headers(key: str | None) -> dict[str, str]:
+    """Returns the headers of a call's key and id. The engine need not store an id that is also the key."""
+    headers = key_header(key)
+    return headers | submission_header(None if key else headers["idempotency-key"])
 
 
 def key_header(key: str | None) -> dict[str, str]:

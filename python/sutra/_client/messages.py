@@ -10,7 +10,7 @@ from .._http.engine import Json, is_json_type, present
 from .._http.http import Answer
 from .batch_route import Prepared
 from .caller import Caller, log_warnings
-from .keys import confirming, key_header, submission_header
+from .keys import keyed_headers
 from .lists import ListSender, prepare_each
 
 
@@ -60,10 +60,7 @@ def _message(
 ) -> _Message:
     given = {name.lower(): text for name, text in (headers or {}).items()}
     key = given.get("idempotency-key") if idempotency_key is None else idempotency_key
-    own = key_header(key)
-    # The engine need not store an id that is also the key.
-    own |= submission_header(None if key else own["idempotency-key"])
-    return _Message(self._engine.stringify(body), given | own, not key)
+    return _Message(self._engine.stringify(body), given | keyed_headers(key), not key)
 
 
 async def _send(self: Caller, path: str, message: _Message, answer: Answer | None = None) -> Sent:
@@ -92,8 +89,7 @@ async def send_signal(
     """Sends a signal to every instance of the tenant that waits for it now, and to its start events."""
     query = present(tenant=self._place(tenant, None).get("tenant"))
     path = f"/sutra/signals/{quote(name, '')}?{urlencode(query)}"
-    headers = key_header(idempotency_key) | (submission_header() if idempotency_key else {})
-    answer = await confirming(partial(self._call, path, self._engine.encode(payload)), headers, not idempotency_key)
+    answer = await self._call(path, self._engine.encode(payload), keyed_headers(idempotency_key))
     fields = self._first_outcome(answer, bool(idempotency_key))
     return log_warnings(fields) if idempotency_key else fields
 

@@ -25,7 +25,10 @@ import type { Services } from '../services.ts';
 /** An instance that retention has already deleted is taken to have ended as the command would end it. */
 const STATUS_IF_DELETED = { cancel: 'terminated', 'complete-user-task': 'completed' } as const;
 
-/** Runs a command on an instance. A repeat under the same key gets the first answer instead of a refusal. */
+/**
+ * Runs a command on an instance. A refusal has the attribute `isKeyUnused`, by which a client knows that no earlier try was taken.
+ * Without it, the SDKs of 0.8.0 would take somebody else's cancellation for the success of their own.
+ */
 export async function commandOnce(
   command: keyof typeof STATUS_IF_DELETED,
   call: Call,
@@ -42,7 +45,10 @@ export async function commandOnce(
   } catch (error) {
     if (!(error instanceof EngineError)) throw error;
     const instanceId = await recordedFor(database, key);
-    if (instanceId === null) throw error;
+    if (instanceId === null) {
+      const attributes = { ...error.attributes, isKeyUnused: true };
+      throw new EngineError(error.code, error.message, { attributes, cause: error });
+    }
     const kept = await readInboxReply(database, key);
     if (kept !== null) return jsonAnswer(200, JSON.parse(Buffer.from(kept.bodyBase64, 'base64').toString()));
     const status = (await readInstance(database, instanceId))?.status ?? STATUS_IF_DELETED[command];

@@ -110,7 +110,7 @@ export function snapshotView(
 
 /**
  * An answer has a copy of each input that the instance holds only once. If the copies exceed the limit of an instance, this lists
- * the repeated ones by scope. The bound must not be lower, because release 0.6.0 showed every copy up to that limit.
+ * the repeated ones by scope.
  */
 export function inputsToOmit(snapshot: Snapshot): ReadonlyMap<number, readonly string[]> {
   const repeated = repeatedInputs(scopesOf(snapshot));

@@ -54,6 +54,11 @@ describe('a refusal of the engine', () => {
       await assert.rejects(call(), (error) => error.code === code && !error.message.includes('upgrade'));
   });
 
+  it('says that a refused key is unused, without which the SDKs of 0.8.0 would report a success', async () => {
+    const { body } = await engine.post(`/sutra/instances/${ID}/cancel`, {}, { 'idempotency-key': 'first' });
+    assert.deepEqual([body.code, body.attributes.isKeyUnused], ['SUTRA.INSTANCE.NOT_FOUND', true]);
+  });
+
   it("says nothing of an upgrade for an unknown field in the user's file", async (t) => {
     const folder = await mkdtemp(join(tmpdir(), 'sutra-older-'));
     t.after(() => rm(folder, { recursive: true }));
@@ -71,6 +76,8 @@ describe('a command that an older engine refuses', () => {
   for (const [line, status, code, detail] of [
     ['job enqueue mail', 404, 'SUTRA.HTTP.ROUTE_UNKNOWN', 'there is no route "/sutra/jobs"'],
     ['instance list', 400, 'SUTRA.HTTP.QUERY_INVALID', 'query parameter "partial" is unknown'],
+    // This engine takes the path for an id, and so sends no warnings.
+    ['instance list --element review/check', 200, 'SUTRA.CLI.ANSWER_UNEXPECTED', ''],
   ]) {
     it(`tries no other way: sutra ${line}`, async (t) => {
       let requestCount = 0;

@@ -1,6 +1,9 @@
 /** The upgrade from the schema of each release. `test/system/release/stop.test.ts` has the releases' real replicas. */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
+import { existsSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { afterEach, beforeEach, describe, it } from 'node:test';
 import pg from 'pg';
 import { tableNamesWith } from '../../../engine/store/catalogue/selections.ts';
@@ -12,7 +15,7 @@ import { finishMigrations, migrate, readMigrationStatus } from '../../../engine/
 import { migrations } from '../../../engine/store/migration-list.ts';
 import { FENCE_TRIGGERS } from '../../../engine/store/split/fence.ts';
 import { planUpgrade } from '../../../engine/store/upgrade-plan.ts';
-import { sutraOrThrow } from '../../support/command.ts';
+import { sutra, sutraOrThrow } from '../../support/command.ts';
 import { postgresqlOnly } from '../../support/database.ts';
 import { eventually } from '../../support/eventually.ts';
 import { releases } from '../../system/release/release-build.ts';
@@ -29,6 +32,13 @@ SELECT pg_get_triggerdef(oid) AS text FROM pg_trigger WHERE NOT tgisinternal AND
 UNION ALL
 SELECT pg_get_functiondef(oid) FROM pg_proc WHERE pronamespace = 'public'::regnamespace AND prokind = 'f'
 ORDER BY 1`;
+
+it('a dry run without a database makes none, and names the setting that may be missing', async () => {
+  const folder = join(tmpdir(), `sutra-absent-${randomUUID()}`);
+  const { code, stderr } = await sutra(['db', 'migrate', '--dry-run'], { SUTRA_DATA_DIR: folder });
+  assert.deepEqual([code, existsSync(folder)], [2, false]);
+  assert.match(stderr, /sutra\.datasource\.url is not set, and there is no embedded database/);
+});
 
 for (const target of postgresqlOnly())
   describe('the upgrade to format 9', () => {
@@ -98,6 +108,20 @@ for (const target of postgresqlOnly())
       await other.query('COMMIT');
       await refused;
       assert.equal(await readFormat(database), 8);
+    });
+
+    it('is refused beside a replica without heartbeats, also if a later release has migrated meanwhile', async () => {
+      await goBackTo(releases[1]);
+      await migrate(database, { migrations: migrations.slice(0, last.schema) });
+      await other.query('LISTEN "sutra_tasks_parked"');
+      await assert.rejects(migrate(database), {
+        code: 'SUTRA.STORE.OLD_REPLICA_RUNNING',
+        message: new RegExp(`pid ${other.processID} in pg_stat_activity`),
+      });
+      // Such a replica is shut out by then, so the session belongs to another installation in the same database.
+      await database.knex('database_format').update({ number: 3 });
+      await migrate(database);
+      assert.equal(await readFormat(database), NEWEST_FORMAT);
     });
 
     it('passes the fence of a split, which stays', async () => {

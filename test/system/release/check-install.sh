@@ -58,7 +58,8 @@ run_example packed "file:$(echo "$work"/sutra-engine-*.tgz)"
 # This begins with the tutorial's first steps, which its own test takes without a registry.
 (cd "$work/engine" && bash "$project/test/system/release/check-first-week.sh")
 
-# The page on upgrading installs the command globally.
+# The page on upgrading runs the command from the packed file, and then installs it globally.
+(cd "$work" && npx --yes --cache "$work/npx" --package ./sutra-engine-*.tgz sutra db migrate --help | grep -e --dry-run >/dev/null)
 (cd "$work" && install --global --prefix "$work/global" ./sutra-engine-*.tgz && global/bin/sutra db migrate --help >/dev/null)
 has_tested_libraries "$work/global/lib/node_modules/sutra-engine"
 

@@ -1,9 +1,10 @@
 /** The upgrade from a release is a stop. These tests use that release's real replica, and need build-release.sh. */
 import assert from 'node:assert/strict';
-import { spawn } from 'node:child_process';
+import { execFile, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
 import { afterEach, beforeEach, describe, it } from 'node:test';
+import { promisify } from 'node:util';
 import { migrations } from '../../../engine/store/migration-list.ts';
 import { beginOrder, finishOrder, ORDER } from '../../engine/store/on-url.ts';
 import { sutra } from '../../support/command.ts';
@@ -52,6 +53,11 @@ for (const target of postgresqlOnly())
         assert.equal(done.code, 0, done.stderr);
         assert.match(done.stdout, /^format +9$/m);
         await assert.rejects(site.startOld(), /SUTRA\.STORE\.(FORMAT|MIGRATION)_UNKNOWN/);
+        if (release.format >= 3) {
+          const { env } = site.store;
+          const status = promisify(execFile)(process.execPath, [release.program, 'db', 'status'], { env });
+          await assert.rejects(status, { stderr: /SUTRA\.STORE\.(FORMAT|MIGRATION)_UNKNOWN/ });
+        }
         assert.equal(await finishOrder(await site.startNew()), open.body.instanceId);
         assert.match((await migrate('--dry-run')).stdout, /^No migration is pending\.$/m);
       });

@@ -212,8 +212,8 @@ function requestOf(fields: Fields): JobRequest {
 }
 
 /**
- * Returns the key of the header `Idempotency-Key`, or null if it is absent or empty. Release 0.2.0 took any header, so one that
- * cannot be stored as a key is replaced by its hash.
+ * Returns the key of the header `Idempotency-Key`, or null if it is absent or empty. A header that cannot be stored as a
+ * key is replaced by its hash, under which stored jobs have it too.
  */
 export function headerKeyOf(
   headers: Call['headers'],
