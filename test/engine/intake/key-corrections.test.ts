@@ -180,7 +180,8 @@ for (const target of testDatabases()) {
         };
         const first = randomUUID();
         assert.deepEqual([await send(first), await send(first)], [204, 204]);
-        for (const other of [randomUUID(), 'no UUID']) assert.match(await send(other), /cannot compare/);
+        assert.match(await send(randomUUID()), /cannot compare/);
+        assert.match(await send('no UUID'), /must be a UUID/);
       }
     });
 

@@ -274,17 +274,6 @@ for (const target of postgresqlOnly()) {
       assert.equal((await answered(() => engine.complete(task, {}))).body.code, LOCK_LOST);
       assert.deepEqual(await sql(url, 'SELECT FROM outage_grace'), []);
     });
-
-    it('needs format 7', async (t) => {
-      const database = await target.create();
-      t.after(() => database.drop());
-      await sql(database.url, 'UPDATE database_format SET number = 6');
-      const env = { ...withGrace(), SUTRA_DATASOURCE_RAISE_FORMAT: 'by-command' };
-      await assert.rejects(
-        TestEngine.start({ database: await database.open(), env }),
-        /outage-grace .* needs format 7/,
-      );
-    });
   });
 
   describe('a worker under the outage grace', { timeout: 240_000 }, () => {

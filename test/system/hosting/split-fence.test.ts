@@ -95,16 +95,18 @@ if (hasServerPrograms) {
       assert.equal(body.attributes.causeCode, 'SUTRA.SPLIT.FENCED');
     });
 
-    it('lets a heartbeat forget a dead replica of an earlier release', async (test) => {
+    it('lets a heartbeat forget a dead replica', async (test) => {
       await begin();
       test.after(abort);
       await sql(
         old.url(),
         `INSERT INTO replica (id, host, pid, release, format, seen_at)
-        VALUES (gen_random_uuid(), 'gone', 1, '0.7.0', 7, now() - interval '1 minute')`,
+        VALUES (gen_random_uuid(), 'gone', 1, '0.9.0', 9, now() - interval '1 minute')`,
       );
       await open();
-      assert.deepEqual(await sql(old.url(), 'SELECT format FROM replica'), [{ format: 8 }]);
+      assert.deepEqual(await sql(old.url(), 'SELECT host = \'gone\' AS "isGone" FROM replica'), [
+        { isGone: false },
+      ]);
     });
 
     it("waits for an application's transaction, and refuses one whose snapshot is older than the fence", async (test) => {
