@@ -147,7 +147,8 @@ export const storeCodes = {
   'SUTRA.STORE.FORMAT_UNKNOWN': {
     httpStatus: 503,
     retry: 'after-change',
-    meaning: 'A newer release has raised the format of the database, so this engine does not start, or stops.',
+    meaning:
+      'A newer release has raised the format of the database, so this engine does not start, or stops.',
     remedy: 'Nothing was changed. Run an engine at least as new as the newest that ever used this database.',
   },
   'SUTRA.STORE.MIGRATION_BUSY': {

@@ -49,8 +49,7 @@ export const oldTextsRoute: RestRoute = defineRoute({
 
 function warningsOf({ early, deleted, failed }: Counts): readonly string[] {
   return [
-    early > 0 &&
-      'the backfill request-secrets has not ended yet; run this again afterwards',
+    early > 0 && 'the backfill request-secrets has not ended yet; run this again afterwards',
     failed > 0 &&
       `instances that are still failed with an old error keep showing it (${failed}); retry or cancel them, and run this again`,
     deleted > 0 &&

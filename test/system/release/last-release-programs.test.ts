@@ -70,7 +70,7 @@ async function startDev(folder: string, command: string) {
   let output = '';
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (chunk) => (output += chunk));
   const stop = async () => {
-    if (child.exitCode === null) process.kill(-child.pid, 'SIGINT');
+    if (child.exitCode === null) process.kill(-Number(child.pid), 'SIGINT');
     await closed;
   };
   const readyAt = () => {
@@ -141,9 +141,11 @@ if (hasRelease(last.version)) {
       const simulated = packages.filter((folder) => existsSync(join(folder, 'scenarios')));
       assert.ok(simulated.length > Object.keys(CREATED).length);
       const simulate = programArguments(new URL('simulate-packages.ts', import.meta.url));
-      await execute(process.execPath, [...simulate, ...simulated]).catch((error) =>
-        assert.fail(`${error.stdout}${error.stderr}`),
-      );
+      try {
+        await execute(process.execPath, [...simulate, ...simulated]);
+      } catch (error) {
+        assert.fail(`${error.stdout}${error.stderr}`);
+      }
     });
 
     it('the settings for hosting are accepted', async () => {

@@ -102,7 +102,8 @@ for (const { name, kind, isEncrypted } of missing) {
   const packing = listed.format >= 5 ? { SUTRA_INSTANCE_PACKED: 'true' } : {};
   const grace = listed.format >= 7 ? { SUTRA_EXTERNAL_TASK_OUTAGE_GRACE: 'PT1S' } : {};
   const env = isEncrypted ? { ...keysEnv('k1'), ...packing, ...grace } : {};
-  const written = kind === 'embedded' ? await onEmbedded(told, env) : await onPostgresql(serverUrl, told, env);
+  const written =
+    kind === 'embedded' ? await onEmbedded(told, env) : await onPostgresql(serverUrl, told, env);
   for (const [ending, content] of Object.entries(written)) files[`${name}.${ending}`] = content;
 }
 // The test relies on every short timer being overdue, the second time of a cycle and the calendar's included.

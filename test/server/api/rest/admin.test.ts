@@ -80,7 +80,8 @@ describe('the admin routes', () => {
       ]) {
         const answer = await request(headers);
         assert.match(answer, /^HTTP\/1\.1 403 /, headers);
-        assert.match(answer, /SUTRA\.ADMIN\.ORIGIN_REFUSED/);
+        const area = headers.startsWith('Host: localhost') ? 'HTTP' : 'ADMIN';
+        assert.ok(answer.includes(`SUTRA.${area}.ORIGIN_REFUSED`), answer);
       }
     } finally {
       await server.stop();

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { parseRequestDuration, parseRequestInstant } from '../../../../base/iso8601.ts';
 import { jsonSchemaOf } from '../../../../server/api/rest/openapi.ts';
-import { operationBody } from '../../../../server/api/rest/operations/request.ts';
+import { operationBody, storedRequest } from '../../../../server/api/rest/operations/request.ts';
 import { readFrame, readRegistration } from '../../../../server/api/rest/streams/frames.ts';
 import { restRoutes } from '../../../../server/api/route-table.ts';
 import { anyDatabase } from '../../../support/database.ts';
@@ -44,13 +44,14 @@ describe('times in requests', () => {
       assert.ok(parseRequestInstant(written).message.includes(written));
   });
 
-  it("stores the instants of an operation's filter as earlier releases read them", () => {
+  it("reads the instants of an operation's filter again from its stored request", () => {
     const python = '2027-01-01 00:00:00+00:00';
     const filter = { key: python, createdAfter: python, createdBefore: '2028-01-01T00:00Z' };
-    assert.deepEqual(JSON.parse(operationBody.parse({ action: 'cancel', filter }).json).filter, {
-      ...filter,
-      createdAfter: '2027-01-01T00:00:00+00:00',
-    });
+    const stored = storedRequest(operationBody.parse({ action: 'cancel', filter }).json).filter;
+    assert.deepEqual(
+      [stored.key, stored.createdAfter, stored.createdBefore],
+      [python, new Date('2027-01-01T00:00Z'), new Date('2028-01-01T00:00Z')],
+    );
   });
 
   it('rounds each time of a job', () => {

@@ -133,8 +133,7 @@ export function quoteInError(attempt: Attempt): string {
   );
 }
 
-const hasSecrets = ({ notation, edition }: Plan): boolean =>
-  notation === 'flow' && (edition ?? 0) >= 5;
+const hasSecrets = ({ notation, edition }: Plan): boolean => notation === 'flow' && (edition ?? 0) >= 5;
 
 export async function checkSecrets(plan: Plan, world: World): Promise<void> {
   if (!hasSecrets(plan)) return;
