@@ -50,10 +50,10 @@ export function* readSchemas(
     const ofFolder = getOrAdd(schemas, folder, () => new Map<string, unknown>());
     const parsed = files.at(file.path);
     if (parsed === null) continue;
-    const { feature, problem, ...bundle } = yield* bundles.of(parsed);
+    const { isBundleNeeded, problem, ...bundle } = yield* bundles.of(parsed);
     const schema = withNearestDoubles(bundle.schema);
     // Without a bundle, ajv alone decides, so that no schema is refused that an earlier release took.
-    let error = feature === undefined ? null : (problem ?? null);
+    let error = isBundleNeeded ? (problem ?? null) : null;
     if (!isStored) error ??= yield* schemaError(schema, allowAnyEscapes, compiled);
     if (error === null) ofFolder.set(name, schema);
     else

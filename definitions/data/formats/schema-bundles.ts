@@ -22,8 +22,8 @@ import { draftOf, draftProblem, isUnicodePattern } from './compile-schema.ts';
 
 export interface Bundle {
   readonly schema: unknown;
-  /** Names what made a bundle necessary. */
-  readonly feature: string | undefined;
+  /** The schema cannot be used as it is written, for example because it refers to another file. */
+  readonly isBundleNeeded: boolean;
   /** Says why no bundle can be made. */
   readonly problem: string | undefined;
 }
@@ -33,7 +33,7 @@ interface Definition extends Target {
   readonly uses: Set<Definition>;
   name?: string;
   copy?: Value;
-  feature?: string;
+  isBundleNeeded?: true;
   problem?: string;
 }
 
@@ -70,11 +70,11 @@ export class SchemaBundles {
       }
     }
     const hasTwinIds = [...file.named.values()].some(({ size }) => size > 1);
-    const feature = hasTwinIds ? 'a repeated $id' : [...reached].find((each) => each.feature)?.feature;
+    const isBundleNeeded = hasTwinIds || [...reached].some((each) => each.isBundleNeeded);
     const problem = [...reached].find((each) => each.problem)?.problem;
-    if (feature === undefined || !isContext(root.copy)) return { schema: file.root, feature, problem };
+    if (!isBundleNeeded || !isContext(root.copy)) return { schema: file.root, isBundleNeeded, problem };
     const definitions = Object.fromEntries([...used].map(({ name = '', copy = true }) => [name, copy]));
-    return { schema: { ...root.copy, definitions }, feature, problem };
+    return { schema: { ...root.copy, definitions }, isBundleNeeded, problem };
   }
 
   #definitionOf(target: Target): Definition {
@@ -110,7 +110,7 @@ export class SchemaBundles {
     const { patternProperties: byPattern, pattern } = schema;
     const patterns = [pattern, ...Object.keys(isContext(byPattern) ? byPattern : {})];
     if (patterns.some((each) => typeof each === 'string' && !isUnicodePattern(each)))
-      within.feature ??= 'a pattern with needless escapes';
+      within.isBundleNeeded = true;
     return Object.fromEntries(entries);
   }
 
@@ -124,7 +124,7 @@ export class SchemaBundles {
       const isBesideReference = '$ref' in schema && keyword !== '$ref' && !ANNOTATION.test(keyword);
       const isIgnored = (isOld && isBesideReference) || (draft === 'draft-06' && keyword === 'if');
       if (isUnusable(keyword, schema) || (isIgnored && this.#followsDraft)) {
-        within.feature ??= `the ignored keyword ${keyword}`;
+        within.isBundleNeeded = true;
         return [];
       }
       if (keyword === '$dynamicRef' || keyword === '$recursiveRef')
@@ -144,9 +144,8 @@ export class SchemaBundles {
       within.problem ??= target;
       return reference;
     }
-    if (target.file !== within.file) within.feature ??= 'a $ref to another file';
-    if (schema !== within.file.root && isEmbeddedAlias(schema, reference))
-      within.feature ??= 'a $ref beside a nested $id';
+    if (target.file !== within.file) within.isBundleNeeded = true;
+    if (schema !== within.file.root && isEmbeddedAlias(schema, reference)) within.isBundleNeeded = true;
     const definition = this.#definitionOf(target);
     within.uses.add(definition);
     definition.name ??= this.#freeName(`${target.file.path}/${reference.split('#')[1] ?? ''}`);
