@@ -49,7 +49,7 @@ export const DEFAULT_TERMS: TaskTerms = {
 /** Returns the terms that the package's edition gives to a task whose channel states none, or undefined if it gives none. */
 export function editionTermsOf(holder: { readonly edition?: Edition | undefined }): TaskTerms | undefined {
   if (!hasBehaviour(holder, 'default-lost-lock')) return undefined;
-  return { ...DEFAULT_TERMS, lostLock: 'spends', ...probeTermsOf(holder) };
+  return { ...DEFAULT_TERMS, ...probeTermsOf(holder) };
 }
 
 /** Tasks and requests over HTTP share this term. */

@@ -64,6 +64,8 @@ export interface CompileOptions {
   readonly folderName?: string;
   /** Task policies are checked against these ceilings of the operator, if they are given. */
   readonly ceilings?: TaskCeilings;
+  /** The files are those that this stored deployment runs. They may differ from those whose hash is its id. */
+  readonly storedId?: string;
   /** The edition of a stored deployment, unless its package names one. Default: the current one. */
   readonly edition?: Edition;
   /** The package is read as if it named this edition. */
@@ -116,7 +118,7 @@ export function* packageSteps(
   options: CompileOptions = {},
 ): Steps<CompiledPackage> {
   const labels = readIdentity(files, options.folderName, options.edition);
-  const edition = options.trialEdition ?? labels.namedEdition ?? options.edition ?? CURRENT_EDITION;
+  const edition = CURRENT_EDITION;
   const { model, findings } = yield* compileUnder(edition, files, labels, options);
   const marked = markAdvice({ edition }, findings);
   const keepsIds = options.keepsIds ?? options.parts?.isStored;
@@ -166,7 +168,7 @@ function* compileUnder(
   const allFiles = withLabels(files, identity).map((file) => parts?.shareFile(file) ?? file);
   const model: PackageModel = {
     identity,
-    deploymentId: deploymentIdOf(allFiles),
+    deploymentId: options.storedId ?? deploymentIdOf(allFiles),
     edition,
     channels,
     channelRequests: distinctRequests(found.channelRequests),
@@ -221,7 +223,8 @@ export function readPackageHead({
   edition: storedEdition,
 }: Pick<PackageModel, 'deploymentId' | 'files' | 'channelRequests' | 'edition'>): PackageHead | null {
   const labels = readIdentity(files, undefined, storedEdition);
-  const { identity, noticeChannel, namedEdition: edition = storedEdition } = labels;
+  const { identity, noticeChannel } = labels;
+  const edition = storedEdition;
   const file = files.find(({ path }) => path === CHANNELS_FILE) ?? null;
   const declared = channelsOf(file, labels, undefined, edition);
   if (identity === null || declared.findings.some(isError)) return null;

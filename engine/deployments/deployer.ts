@@ -42,7 +42,6 @@ import {
   type Succession,
 } from '../store/deployments.ts';
 import { afterCommit } from '../store/driver/connection-errors.ts';
-import { NEWEST_FORMAT } from '../store/driver/session-settings.ts';
 import { requireCurrent } from '../store/format/format.ts';
 import type { Log } from '../telemetry/observe.ts';
 import { checkAccess, missingSecrets } from './check-access.ts';
@@ -52,7 +51,6 @@ import { runningConflicts, type RunningSystem } from './running-conflicts.ts';
 import { requirePlace } from './scope-checks.ts';
 import { seedServices } from './service-catalog.ts';
 import { startTriggersOf } from './start-points.ts';
-import { editionOf } from './stored-edition.ts';
 
 /** Replicas are notified on this PostgreSQL channel when the set of live deployments changes. */
 export const DEPLOYMENTS_CHANGED = 'sutra_deployments';
@@ -117,7 +115,6 @@ export class Deployer {
       ...model.identity,
       id: model.deploymentId,
       files: model.files,
-      edition: NEWEST_FORMAT,
       searchable: model.searchable,
       storeTables,
       retention: model.retention,
@@ -234,16 +231,12 @@ export class Deployer {
     folderName: string | null,
     parts: PackageParts,
   ): Promise<CompiledPackage> {
-    const { database, ceilings } = this.#options;
+    const { ceilings } = this.#options;
     const isStoredAsSaved = await this.#isStoredAsSaved(files, folderName);
     const steps = isStoredAsSaved ? packageSteps : savedPackageSteps;
-    const named = isStoredAsSaved ? files : withStandardPaths(files);
-    const edition = await editionOf(database, packageIdOf(named, folderName ?? undefined));
     // The stored files have this order, and the registry can reuse only what was compiled in it.
     const sorted = files.toSorted((one, other) => (one.path < other.path ? -1 : 1));
-    return runInSlices(
-      steps(sorted, { edition, ceilings, parts, ...(folderName !== null && { folderName }) }),
-    );
+    return runInSlices(steps(sorted, { ceilings, parts, ...(folderName !== null && { folderName }) }));
   }
 
   /** Tells whether these files were once stored under their own file names. They then keep that deployment id (Y2). */

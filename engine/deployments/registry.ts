@@ -22,7 +22,7 @@ import { packageVersion } from '../../base/package-version.ts';
 import { runAtOnce, runInSlices, type Steps } from '../../base/steps.ts';
 import { Poll } from '../../base/wake-loop.ts';
 import { prepareXsd } from '../../definitions/data/xsd/libxml.ts';
-import { GENERATED_EDITION, type Edition } from '../../definitions/edition.ts';
+import { CURRENT_EDITION, type Edition } from '../../definitions/edition.ts';
 import type { StoreTable } from '../../definitions/model/data-store.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
 import { STORES_FILE } from '../../definitions/package/data-stores.ts';
@@ -56,7 +56,7 @@ import {
   type RoutingTable,
 } from './routing.ts';
 import { ServiceCatalog } from './service-catalog.ts';
-import { editionOf, isOfNewerRelease } from './stored-edition.ts';
+import { isOfNewerRelease } from './stored-edition.ts';
 import { VersionHeap } from './version-heap.ts';
 
 export interface RegistryOptions {
@@ -254,7 +254,7 @@ export class DeploymentRegistry implements Service {
     const files = isGenerated ? await readRunChannelFiles(runner, deploymentId) : deployed;
     if (files.length === 0) return null;
     try {
-      const edition = isGenerated ? GENERATED_EDITION : await editionOf(runner, deploymentId);
+      const edition = CURRENT_EDITION;
       const hasStores = files.some(({ path }) => path === STORES_FILE);
       const tables = hasStores ? await readStoreTables(runner, deploymentId) : new Map<string, StoreTable>();
       return { files, edition, isGenerated, tables };
@@ -285,7 +285,7 @@ export class DeploymentRegistry implements Service {
       this.#broken.has(deploymentId) || this.compiledModel(deploymentId) !== undefined;
     if (isSettled()) return this.compiledModel(deploymentId) ?? null;
     const parts = this.heap.newParts(true);
-    const { model, findings } = yield* packageSteps(files, { parts, ...options });
+    const { model, findings } = yield* packageSteps(files, { parts, storedId: deploymentId, ...options });
     if (isSettled()) return this.compiledModel(deploymentId) ?? null;
     const wasLazy = this.#uncompiled.delete(deploymentId);
     if (model === null) {

@@ -31,8 +31,6 @@ export interface NewDeployment {
   readonly module: string;
   readonly version: string;
   readonly files: readonly DeploymentFile[];
-  /** The format of the release that stores the package. Releases before 0.4.0 stored their edition here. */
-  readonly edition: number;
   /** The variable paths by which the deployment's instances are indexed for search. */
   readonly searchable?: readonly string[] | undefined;
   /** Maps the name of each declared data store to its table. */
@@ -83,7 +81,7 @@ interface IdRow {
 export const INSERT_DEPLOYMENT: Statement = {
   name: 'insert_deployment',
   text: `
-INSERT INTO deployment (id, tenant, module, version, edition, searchable, retention, store_tables, versions, sends_notices, state,
+INSERT INTO deployment (id, tenant, module, version, format, searchable, retention, store_tables, versions, sends_notices, state,
   drained_at)
 VALUES ($1::text, $2::text, $3::text, $4::text, $5::integer, $6::text[], $7::jsonb, $8::jsonb, $9::jsonb, $10::boolean,
   'draining', now())
@@ -158,7 +156,6 @@ export function insertDeployment(
     tenant,
     module,
     version,
-    edition,
     files,
     searchable = null,
     retention,
@@ -171,7 +168,7 @@ export function insertDeployment(
       tenant,
       module,
       version,
-      edition,
+      NEWEST_FORMAT,
       searchable,
       retention === undefined ? null : JSON.stringify(Object.fromEntries(retention)),
       storeTables?.size ? JSON.stringify([...storeTables]) : null,
@@ -332,39 +329,21 @@ export async function readStoreTables(
   return new Map(row?.tables);
 }
 
-/**
- * Reads the edition that a stored number stands for when the package names none (`definitions/edition.ts`).
- * Migrations that ran in one transaction have the same time. If 24 and 25 did not, release 0.2.0 has run on this database.
- */
-export const READ_DEPLOYMENT_EDITION: Statement = {
-  name: 'read_deployment_edition',
-  text: `
-SELECT CASE
-  WHEN edition = 1 AND (SELECT count(DISTINCT applied_at) FROM schema_migration WHERE version IN (24, 25)) = 2 THEN 1.5
-  WHEN edition = 2 AND writer_format IS NOT NULL THEN 2.5
-  WHEN edition BETWEEN 4 AND ${NEWEST_FORMAT} THEN 3.5
-  ELSE edition
-END::double precision AS edition
-FROM deployment
-WHERE id = $1::text`,
-};
-
-export async function readDeploymentEdition(runner: StatementRunner, id: string): Promise<number | null> {
-  const [row] = await runner.run<{ readonly edition: number }>(READ_DEPLOYMENT_EDITION, [id]);
-  return row?.edition ?? null;
-}
-
-/** Uses the primary key. */
+/** Uses the primary keys. */
 export const READ_DEPLOYMENT_FILES: Statement = {
   name: 'read_deployment_files',
   text: `
+SELECT path COLLATE "C", content
+FROM runnable_file
+WHERE deployment_id = $1::text
+UNION ALL
 SELECT path, content
 FROM deployment_file
-WHERE deployment_id = $1::text
-ORDER BY path COLLATE "C"`,
+WHERE deployment_id = $1::text AND NOT EXISTS (SELECT FROM runnable_file WHERE deployment_id = $1::text)
+ORDER BY path`,
 };
 
-/** Returns the package's files sorted by path, or an empty list if the deployment does not exist. */
+/** Returns the files that the deployment runs, sorted by path, or an empty list if it does not exist. */
 export const readDeploymentFiles = returningRows<DeploymentFile, [id: string]>(READ_DEPLOYMENT_FILES);
 
 /** Uses the primary key. */

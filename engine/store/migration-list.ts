@@ -94,6 +94,7 @@ import * as channelCounts from './migrations/0091-channel-counts.ts';
 import * as orderedSubjects from './migrations/0092-ordered-subjects.ts';
 import * as olderRemovals from './migrations/0093-older-removals.ts';
 import * as format9 from './migrations/0094-format-9.ts';
+import * as runnableFiles from './migrations/0095-runnable-files.ts';
 
 export interface Migration extends FollowUp {
   /** Versions count up from 1 without gaps. */
@@ -211,4 +212,5 @@ export const migrations: readonly Migration[] = [
   orderedSubjects,
   olderRemovals,
   format9,
+  runnableFiles,
 ];

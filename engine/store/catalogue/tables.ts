@@ -364,6 +364,10 @@ export const tables = {
     notSearched: DEFINITIONS,
     tenancy: { stage: 'rest', where: isTenants('deployment', 'm.deployment_id') },
   },
+  runnable_file: {
+    notSearched: DEFINITIONS,
+    tenancy: { stage: 'rest', where: isTenants('deployment', 'm.deployment_id') },
+  },
   run_channel: { notSearched: DEFINITIONS, tenancy: { stage: 'packages', refuses: true } },
   signal_start: { notSearched: DEFINITIONS, tenancy: 'cascades' },
   start_timer: { notSearched: DEFINITIONS, tenancy: 'cascades' },

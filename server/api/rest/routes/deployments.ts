@@ -6,7 +6,6 @@ import * as lists from '../../../../base/operate/list-filters.ts';
 import { startPointsOf, type ProcessDefinition } from '../../../../definitions/model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../../../../definitions/model/package-model.ts';
 import { compilePackage, unnamedEditionAdvice } from '../../../../definitions/package/package.ts';
-import { editionOf } from '../../../../engine/deployments/stored-edition.ts';
 import {
   listDeployments,
   readDeployment,
@@ -77,7 +76,7 @@ export const deploymentRoutes: readonly RestRoute[] = [
     codes: ['SUTRA.DEPLOYMENT.NOT_FOUND'],
     handle: async ({ params: { id }, scope }, services) => {
       const model = await requireModel(services, id);
-      const edition = await editionOf(services.database, id);
+      const edition = model.edition;
       const findings = getOrAdd(knownFindings, model, () => [
         ...compilePackage(model.files, { edition }).findings,
         ...unnamedEditionAdvice(model),

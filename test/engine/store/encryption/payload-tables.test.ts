@@ -26,6 +26,7 @@ const READABLE = {
   dead_letter: 'message_key signal_name',
   deployment: 'searchable retention store_tables versions summary summary_release',
   deployment_file: 'path content',
+  runnable_file: 'path content',
   encryption: 'needed writable retired',
   encryption_guard: 'table_name',
   ended_user_task: 'assignee candidate_users candidate_groups form_key outcome completed_by',
