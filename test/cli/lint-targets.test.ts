@@ -4,23 +4,17 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { lintTargets } from '../../cli/lint-targets.ts';
-import { simpleOrder, withNamedEdition } from '../support/packages.ts';
+import { simpleOrder } from '../support/packages.ts';
 
 const DMN = 'https://www.omg.org/spec/DMN/20230324/MODEL/';
 
 const files: Readonly<Record<string, string>> = {
-  ...Object.fromEntries(
-    Object.entries(withNamedEdition(simpleOrder())).map(([path, text]) => [`good/${path}`, text]),
-  ),
-  ...Object.fromEntries(
-    Object.entries(withNamedEdition(simpleOrder())).map(([path, text]) => [`bad/${path}`, text]),
-  ),
+  ...Object.fromEntries(Object.entries(simpleOrder()).map(([path, text]) => [`good/${path}`, text])),
+  ...Object.fromEntries(Object.entries(simpleOrder()).map(([path, text]) => [`bad/${path}`, text])),
   'bad/channels.yaml': 'channels:\n  - { name: work }\n',
   'bad/notes.txt': '',
   'empty/package.yaml': 'labels: { tenant: t, module: m, version: v }',
-  ...Object.fromEntries(
-    Object.entries(withNamedEdition(simpleOrder())).map(([path, text]) => [`tested/${path}`, text]),
-  ),
+  ...Object.fromEntries(Object.entries(simpleOrder()).map(([path, text]) => [`tested/${path}`, text])),
   'tested/scenarios/a.yaml': `name: a
 send: [{ channel: orders, body: {} }]
 expect: { status: running }

@@ -29,11 +29,6 @@ export function packageFiles(test: TestPackage): Record<string, string> {
   return files;
 }
 
-/** Names the edition that the package has anyway, for a test in which lint must have nothing else to say. */
-export function withNamedEdition(files: Readonly<Record<string, string>>): Record<string, string> {
-  return { ...files, 'package.yaml': `${files['package.yaml'] ?? ''}\nedition: 3.5\n` };
-}
-
 /** `a -> b` flows in one line: `flows('start -> call', 'call -> end')`. */
 export function flows(...pairs: readonly string[]): string {
   return pairs

@@ -9,7 +9,6 @@
  *
  * A flow's id is `source-target`, a second one between the same nodes `source-target-2`.
  */
-import { CURRENT_EDITION } from '../../definitions/edition.ts';
 import { compileExpression } from '../../definitions/feel.ts';
 import {
   isActivity,
@@ -53,7 +52,7 @@ export function processModel(
   return deepFreeze({
     id,
     name: null,
-    rules: rulesOf(CURRENT_EDITION),
+    rules: rulesOf(),
     place,
     nodes,
     flows: links,

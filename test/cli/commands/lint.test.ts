@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { after, before, describe, it } from 'node:test';
 import { sutra } from '../../support/command.ts';
-import { simpleOrder, withNamedEdition } from '../../support/packages.ts';
+import { simpleOrder } from '../../support/packages.ts';
 
 const unused = 'SUTRA\\.PACKAGE\\.FILE_UNUSED';
 
@@ -14,7 +14,7 @@ describe('sutra lint', { concurrency: 2 }, () => {
   before(async () => {
     folder = await mkdtemp(join(tmpdir(), 'sutra-lint-'));
     const files: Readonly<Record<string, string>> = {
-      ...withNamedEdition(simpleOrder()),
+      ...simpleOrder(),
       'channels.yaml':
         simpleOrder()['channels.yaml']?.replace(
           'name: work, transport: pull',

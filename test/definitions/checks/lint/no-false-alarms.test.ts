@@ -14,7 +14,7 @@ import { compilePackage } from '../../../../definitions/package/package.ts';
 import { lintFiles, lintPackage } from '../../../../definitions/package/report/lint.ts';
 import { filesShownIn } from '../../../support/code-blocks.ts';
 import { corpus, hasCorpus } from '../../../support/corpus.ts';
-import { packageFiles, simpleOrder, withNamedEdition } from '../../../support/packages.ts';
+import { packageFiles, simpleOrder } from '../../../support/packages.ts';
 
 const root = new URL('../../../../', import.meta.url);
 const recorded = new URL('corpus-findings.tsv', import.meta.url);
@@ -54,12 +54,12 @@ describe('lint says nothing', () => {
 
   it('of a process whose variables are the properties of a message', () => {
     const channels = "  - { name: orders, transport: http, bind: 'POST /channels/orders' }";
-    const texts = withNamedEdition(packageFiles({ channels, processes: { p: merging } }));
+    const texts = packageFiles({ channels, processes: { p: merging } });
     assert.deepEqual(lintFiles(filesOf(texts), { operator }), []);
   });
 
   it('of a package of the tests', () => {
-    assert.deepEqual(lintFiles(filesOf(withNamedEdition(simpleOrder())), { operator }), []);
+    assert.deepEqual(lintFiles(filesOf(simpleOrder()), { operator }), []);
   });
 });
 
