@@ -82,7 +82,7 @@ const atChannelExpressions = (matches: (expression: CompiledExpression) => boole
 /** Finds the processes that gain all the rules which the behaviour gives to their dialect. */
 function gainingRules(behaviour: Behaviour): FindPlaces {
   const names = Object.entries<DialectRule>(dialectRules).flatMap(([name, row]) =>
-    Object.values(row.in).includes(behaviour) ? [name] : [],
+    row.in.some((dialect) => behaviour.startsWith(dialect)) ? [name] : [],
   );
   const hasAll = ({ rules }: ProcessDefinition): boolean =>
     Object.entries(rules).every(([name, isOn]) => isOn || !names.includes(name));

@@ -1,18 +1,9 @@
 /** The page `docs/reference/edition-changes.md`, from the table of behaviours. */
 import { behaviours, editions, type BehaviourRow } from '../../definitions/edition.ts';
-import { dialectRules, type DialectRule } from '../../definitions/model/rules.ts';
 import { GENERATED, line } from './markdown.ts';
 
 const INTRODUCTION = `This page lists what each [edition](editions.md) changes. Before you move a package to a later edition, check its
 models and workers against the tables in between. Editions 1.5 and 2.5 belong to stored deployments, and a package cannot name them.`;
-
-/** Names the rules of other engines' files that come with a behaviour. */
-function rulesOf(behaviour: string): string {
-  const names = Object.entries<DialectRule>(dialectRules)
-    .filter(([, rule]) => Object.values(rule.in).some((since) => since === behaviour))
-    .map(([name]) => `\`${name}\``);
-  return names.length === 0 ? '' : ` [Rules](rules.md): ${names.join(', ')}.`;
-}
 
 export function editionsPage(): string {
   const sections = Object.entries(editions)
@@ -24,7 +15,7 @@ export function editionsPage(): string {
       const table = [
         line('behaviour', 'from this edition on', 'in earlier editions'),
         line('---', '---', '---'),
-        ...rows.map(([name, { now, before }]) => line(`\`${name}\``, now + rulesOf(name), before)),
+        ...rows.map(([name, { now, before }]) => line(`\`${name}\``, now, before)),
       ];
       return [
         `## Edition ${edition}: release ${release}`,

@@ -13,7 +13,7 @@ The sources are classes and pages of Camunda. [Timers](execution.md#timers-in-ca
 
 export function rulesPage(): string {
   const rows = Object.entries<DialectRule>(dialectRules).map(([name, row]) => {
-    const marks = COLUMNS.map(([dialect]) => (row.in[dialect] === undefined ? '' : 'yes'));
+    const marks = COLUMNS.map(([dialect]) => (row.in.includes(dialect) ? 'yes' : ''));
     const source = row.source === undefined ? '' : ` Source: ${row.source}.`;
     return line(`\`${name}\``, row.does + source, ...marks);
   });
