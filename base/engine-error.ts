@@ -12,8 +12,6 @@ export interface CodeRow {
   readonly retry: 'safe' | 'never' | 'after-change';
   readonly meaning: string;
   readonly remedy: string;
-  /** A warning with this code fails no command or request below this edition (`definitions/new-findings.ts`). */
-  readonly countsFrom?: number;
 }
 
 /** A folder's codes. Declare with `as const satisfies CodeTable` so that keys stay literal types. */
@@ -37,8 +35,6 @@ export interface Finding {
   readonly place: Place;
   /** Lint shows such a warning, but does not count it for its exit code. */
   readonly isAdvice?: true;
-  /** The warning is newer than the package's edition. Until the package has this one, not even `--strict` counts it. */
-  readonly countsFrom?: number;
   /** This describes each element that the finding shows only by an id which a modelling tool made. */
   readonly names?: Readonly<Record<string, string>>;
 }

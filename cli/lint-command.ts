@@ -1,11 +1,7 @@
-import { join } from 'node:path';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import type { Finding } from '../base/engine-error.ts';
 import { packageVersion } from '../base/package-version.ts';
 import { loadSettings } from '../config/load.ts';
-import { asNamedEdition, hasReached, TARGET_EDITIONS, type Edition } from '../definitions/edition.ts';
-import { isCounted } from '../definitions/new-findings.ts';
-import { PACKAGE_FILE } from '../definitions/package/identity.ts';
 import { findingCodes } from '../definitions/package/report/finding-codes.ts';
 import { countFindings, formatFindings, formatFindingsJson } from '../definitions/package/report/format.ts';
 import type { LintOptions as PackageLintOptions } from '../definitions/package/report/lint.ts';
@@ -13,13 +9,11 @@ import { formatFindingsSarif } from '../definitions/package/report/sarif.ts';
 import { operatorLimitsOf } from '../server/api/operator-limits.ts';
 import { cliCodes } from './codes.ts';
 import { earlierVersion, lintTargets } from './lint-targets.ts';
-import { editionAround } from './package-edition.ts';
 
 interface LintOptions {
   readonly format: Format;
   readonly maxWarnings: number;
   readonly strict?: true;
-  readonly toEdition?: string;
   readonly against?: string;
   readonly config?: string;
 }
@@ -42,13 +36,7 @@ export function lintCommand(): Command {
     .argument('<path...>', 'package folders, or files of a package: these are checked by themselves')
     .addOption(new Option('--format <format>', 'how to print').choices(Object.keys(formats)).default('text'))
     .option('--max-warnings <number>', 'exit code 0 for up to this many warnings', wholeNumber, 0)
-    .option('--strict', "count advice for the exit code too, unless it is newer than the package's edition")
-    .addOption(
-      new Option(
-        '--to-edition <edition>',
-        'also name each place whose meaning may change under that edition, and the edit that keeps it',
-      ).choices(TARGET_EDITIONS.map(String)),
-    )
+    .option('--strict', 'count advice for the exit code too')
     .option(
       '--against <folder>',
       'an earlier version of the package: also report what would harm its running instances',
@@ -61,21 +49,11 @@ async function lint(targets: readonly string[], options: LintOptions, command: C
   if (options.against !== undefined && targets.length > 1)
     command.error('error: --against compares one package with its earlier version; name only one');
   const earlier = options.against === undefined ? {} : { against: await earlierVersion(options.against) };
-  const toEdition = asNamedEdition(Number(options.toEdition));
-  const findings = await lintTargets(targets, { toEdition, ...earlier, ...operatorOf(options) });
-  if (toEdition !== undefined) for (const target of targets) noteIfMoved(target, toEdition);
+  const findings = await lintTargets(targets, { ...earlier, ...operatorOf(options) });
   process.stdout.write(`${formats[options.format](findings)}\n`);
-  const counted = findings.filter(options.strict ? isCounted : ({ isAdvice }) => isAdvice !== true);
+  const counted = options.strict ? findings : findings.filter(({ isAdvice }) => isAdvice !== true);
   const { errorCount, warningCount } = countFindings(counted);
   if (errorCount > 0 || warningCount > options.maxWarnings) process.exitCode = 1;
-}
-
-function noteIfMoved(folder: string, toEdition: Edition): void {
-  const edition = editionAround(join(folder, PACKAGE_FILE));
-  if (edition === undefined || !hasReached(edition, toEdition)) return;
-  process.stderr.write(
-    `${folder} has edition ${edition} already; to see what the move changes, name its earlier edition again\n`,
-  );
 }
 
 /** Reads the operator's limits from the configuration file. The environment is ignored, because the engine has another one. */

@@ -16,7 +16,6 @@ import { lintPackage, type LintOptions } from '../definitions/package/report/lin
 import { compileSavedPackage, standardFileName } from '../definitions/package/standard-names.ts';
 import type { CliCode } from './codes.ts';
 import { readDecisionFiles, readInputFile } from './decision-files.ts';
-import { editionAround } from './package-edition.ts';
 
 /** Returns the findings in the order of the targets. A target that is named twice is checked once. */
 export async function lintTargets(
@@ -38,9 +37,7 @@ async function lintTarget(target: string, options: LintOptions): Promise<readonl
         'SUTRA.CLI.FILE_KIND_UNKNOWN',
         `--against compares whole packages, so it needs a folder instead of ${quoteText(target)}`,
       );
-    if (options.toEdition === undefined) return findings;
-    const message = `an edition applies to a whole package, so --to-edition needs its folder instead of ${quoteText(target)}`;
-    throw new EngineError('SUTRA.CLI.FILE_KIND_UNKNOWN', message);
+    return findings;
   } catch (error) {
     if (!(error instanceof EngineError)) throw error;
     return [{ code: error.code, severity: 'error', message: error.message, place: { file: target } }];
@@ -90,7 +87,7 @@ async function lintOne(path: string): Promise<readonly Finding[]> {
   )
     ? await readDecisionFiles(path)
     : [];
-  const findings = lintFile(file, beside, editionAround(path));
+  const findings = lintFile(file, beside);
   if (findings !== null) return findings;
   const code: CliCode = 'SUTRA.CLI.FILE_KIND_UNKNOWN';
   throw new EngineError(

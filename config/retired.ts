@@ -14,7 +14,7 @@ export interface RetiredSetting {
   readonly reason: string;
 }
 
-/** A flag takes no value, and what it asked for always holds. So it is never refused. */
+/** What a flag asked for always holds, so it is never refused. */
 export interface RetiredFlag {
   readonly kind: 'flag';
   /** The words after `sutra`. */
@@ -35,6 +35,12 @@ const retired: readonly (RetiredSetting | RetiredFlag)[] = [
     command: 'db migrate',
     name: '--raise-format',
     reason: "The upgrade raises the database's format itself.",
+  },
+  {
+    kind: 'flag',
+    command: 'lint',
+    name: '--to-edition <number>',
+    reason: 'Every package has the same rules, and lint checks it by them.',
   },
 ];
 

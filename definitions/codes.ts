@@ -1,16 +1,14 @@
 /** Lists the error codes for mistakes in an expression, a payload or a package. */
 import type { CodeRow, CodeTable } from '../base/engine-error.ts';
 
-type Novelty = Pick<CodeRow, 'countsFrom'>;
-
 /** Builds the row of an error or a warning that goes away once the author has corrected its cause. */
-export function mistake(meaning: string, remedy: string, novelty: Novelty = {}): CodeRow {
-  return { httpStatus: 422, retry: 'after-change', meaning, remedy, ...novelty };
+export function mistake(meaning: string, remedy: string): CodeRow {
+  return { httpStatus: 422, retry: 'after-change', meaning, remedy };
 }
 
 /** Builds the row of an error that refuses the whole package and leaves running deployments untouched. */
-export function refusal(meaning: string, remedy: string, novelty: Novelty = {}): CodeRow {
-  return mistake(meaning, `Nothing was deployed. ${remedy}`, novelty);
+export function refusal(meaning: string, remedy: string): CodeRow {
+  return mistake(meaning, `Nothing was deployed. ${remedy}`);
 }
 
 export const definitionsCodes = {
@@ -212,12 +210,10 @@ export const definitionsCodes = {
   'SUTRA.PACKAGE.NOTICE_UNSENDABLE': mistake(
     'The channel that on-incident names cannot take the notice of an incident.',
     'Correct the channel as the message says, or give on-incident a channel of its own.',
-    { countsFrom: 6 },
   ),
   'SUTRA.PACKAGE.NOTICE_CYCLE': mistake(
     'A warning: the notice of an incident can wake a running instance, whose own incidents send further notices.',
     'Do that work in a flow that only notices start, or pass on no notice whose processId is that of the woken process.',
-    { countsFrom: 6 },
   ),
   'SUTRA.PACKAGE.START_AMBIGUOUS': mistake(
     'One message would start a process in two places, or two processes.',
@@ -306,22 +302,18 @@ export const definitionsCodes = {
   'SUTRA.CHANGE.IDENTITY_CHANGED': mistake(
     'A warning: a correlation, dedup, business or concurrency key has changed, so work may be missed or done twice.',
     'Keep the key as it was until nothing has the old one.',
-    { countsFrom: 6 },
   ),
   'SUTRA.CHANGE.SENDER_BROKEN': mistake(
     'A warning: a message, start, job or schedule that the active version takes may fail with the new one.',
     'Keep the channel as it was, and add a second one. If no sender is affected, deploy without --strict.',
-    { countsFrom: 6 },
   ),
   'SUTRA.CHANGE.SENDERS_UNKNOWN': mistake(
     'Advice: an everyday change, such as a new key or a new input of a called flow. Only an unusual sender would fail.',
     'Check that you have no such sender. This advice does not stop `deploy --strict`.',
-    { countsFrom: 6 },
   ),
   'SUTRA.CHANGE.OLD_REQUEST_KEPT': mistake(
     "A warning: an outgoing channel's request, address, effect or key-lifetime has changed, but running versions keep their own.",
     'Keep the old address working until their work has ended. A migration applies a stricter effect or key-lifetime.',
-    { countsFrom: 6 },
   ),
   'SUTRA.CHANGE.NOT_COMPARABLE': mistake(
     'A warning: a contract has changed in a way that the engine cannot judge, such as another pattern.',

@@ -198,8 +198,7 @@ export function haveSameEdition(
  */
 export function keptMeaning(effect: string, target: Edition = 5) {
   const message = `under this package's edition, ${effect}; edition ${target} changes this and more, which sutra lint --to-edition ${target} lists`;
-  const novelty = target > 5 && { countsFrom: target };
-  return { code: 'SUTRA.DIALECT.EARLIER_EDITION', severity: 'warning', message, ...novelty } as const;
+  return { code: 'SUTRA.DIALECT.EARLIER_EDITION', severity: 'warning', message } as const;
 }
 
 /** Returns undefined unless a package can name this edition. */

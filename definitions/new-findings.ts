@@ -1,27 +1,7 @@
-/**
- * A finding that a release adds must not fail a pipeline that passed, even a strict one. So the row of its code has `countsFrom`,
- * the first edition that the last release lacks. A new finding with an older code has that field itself.
- *
- * Releases up to 0.7.0 spared only pipelines without `--strict`. Their findings are advice, which `--strict` counts.
- */
+/** Advice is a warning that fails `sutra lint` only with `--strict`. */
 import type { Finding } from '../base/engine-error.ts';
-import { hasBehaviour, hasReached, type Edition } from './edition.ts';
 
-type EditionHolder = { readonly edition?: Edition | undefined } | null | undefined;
-
-/** Each warning with one of these codes is advice below this edition. The list is closed. */
-export const NEW_CODES: Readonly<Record<string, 4 | 5>> = {
-  'SUTRA.PACKAGE.ORIGINAL_UNSUPPORTED': 4,
-  'SUTRA.TEMPLATE.ESCAPING_UNKNOWN': 4,
-  'SUTRA.DIALECT.LOOP_IGNORED': 4,
-  'SUTRA.FLOWS.KEY_IGNORED': 4,
-  // Release 0.3.0 reported this code, but did not count it.
-  'SUTRA.LINT.FAILURE_NOT_RETRIED': 4,
-  'SUTRA.LINT.ERROR_NEVER_THROWN': 5,
-  'SUTRA.LINT.ERROR_NOT_CAUGHT': 5,
-};
-
-/** Each warning with one of these codes is advice under every edition. `asAdvice` marks a single finding. */
+/** Each warning with one of these codes is advice. `asAdvice` marks a single finding. */
 export const ADVICE_CODES: readonly string[] = [
   'SUTRA.CHANGE.SENDERS_UNKNOWN',
   'SUTRA.CHANNELS.CODEC_MISSING',
@@ -81,27 +61,4 @@ export const ADVICE_CODES: readonly string[] = [
 
 export function asAdvice(finding: Finding): Finding {
   return { ...finding, severity: 'warning', isAdvice: true };
-}
-
-/** Returns the finding as it is from edition `since` on, and as advice below. */
-export function newFinding(holder: EditionHolder, finding: Finding, since: 4 | 5 = 4): Finding {
-  if (hasBehaviour(holder, since === 4 ? 'new-findings-count' : 'newer-findings-count')) return finding;
-  return asAdvice(finding);
-}
-
-/**
- * Returns the finding as it is from that edition on, and below it as a warning that counts for nothing.
- * @param countsFrom may be an edition that no release has yet
- */
-export function countedFrom(
-  { edition }: { readonly edition: Edition },
-  { countsFrom: _, ...finding }: Finding,
-  countsFrom: number,
-): Finding {
-  return hasReached(edition, countsFrom) ? finding : { ...asAdvice(finding), countsFrom };
-}
-
-/** Whether a finding that `markAdvice` has seen can fail a command or a request, at least a strict one. */
-export function isCounted({ countsFrom }: Finding): boolean {
-  return countsFrom === undefined;
 }

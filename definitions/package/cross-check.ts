@@ -29,7 +29,6 @@ import {
 } from '../model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../model/package-model.ts';
 import { isQualifiedType } from '../model/qualified-type.ts';
-import { newFinding } from '../new-findings.ts';
 import { http, transportKindOf } from '../notations/channels/transports.ts';
 import { checkRequests } from '../notations/forms/check-requests.ts';
 
@@ -379,14 +378,12 @@ export function inheritedKeyFindings(
 ): readonly Finding[] {
   if (call.kind !== 'callActivity' || caller.marks?.keyPassingIds.has(call.id) !== true) return [];
   const readerIds = calledIdsOf(call).flatMap((id) => processes.get(id)?.marks?.keyReaderIds ?? []);
-  return readerIds.map((id) =>
-    newFinding(caller, {
-      code: 'SUTRA.DIALECT.BEHAVIOUR_DIFFERS',
-      severity: 'warning',
-      message: `${quoteText(id)} reads the caller's business key, because ${quoteText(call.id)} passes all variables; in Camunda 7 it reads null unless the call names a key`,
-      place: call.place,
-    }),
-  );
+  return readerIds.map((id) => ({
+    code: 'SUTRA.DIALECT.BEHAVIOUR_DIFFERS',
+    severity: 'warning',
+    message: `${quoteText(id)} reads the caller's business key, because ${quoteText(call.id)} passes all variables; in Camunda 7 it reads null unless the call names a key`,
+    place: call.place,
+  }));
 }
 
 function checkSchema(

@@ -120,9 +120,9 @@ export function* packageSteps(
   const labels = readIdentity(files, options.folderName, options.edition);
   const edition = CURRENT_EDITION;
   const { model, findings } = yield* compileUnder(edition, files, labels, options);
-  const marked = markAdvice({ edition }, findings);
+  const marked = markAdvice(findings);
   const keepsIds = options.keepsIds ?? options.parts?.isStored;
-  return { model, findings: keepsIds ? marked : yield* withElementNames(marked, files, edition) };
+  return { model, findings: keepsIds ? marked : yield* withElementNames(marked, files) };
 }
 
 function* compileUnder(

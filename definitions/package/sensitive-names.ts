@@ -27,7 +27,7 @@ import type { TimerDefinition } from '../model/timer-definition.ts';
 import type { UserTaskSetting } from '../model/user-task.ts';
 import { expressionsIn, readsAndWrites } from '../model/variables/reads-and-writes.ts';
 import { SOURCE_TEXT } from '../model/variables/template-names.ts';
-import { asAdvice, newFinding } from '../new-findings.ts';
+import { asAdvice } from '../new-findings.ts';
 import {
   ANYTHING,
   derivationsAt,
@@ -93,7 +93,7 @@ export function checkShownValues(processes: Processes): readonly Finding[] {
         name === ANYTHING
           ? `${quoteText(node.id)} makes variables from ${origin} under names that the model does not tell, so operators are shown them; put its result into one variable`
           : `${quoteText(name)} is computed from ${origin}, and operators are shown it; declare it with sensitive: true or sensitive: false, or write edition: 4 in package.yaml to hide all such values`;
-      return newFinding(process, warning('SUTRA.LINT.SENSITIVE_VALUE_SHOWN', node.place, message));
+      return warning('SUTRA.LINT.SENSITIVE_VALUE_SHOWN', node.place, message);
     });
   });
 }
@@ -140,8 +140,7 @@ export function* checkShownSettings(processes: Processes): Generator<Finding> {
         const message =
           `${quoteText(node.id)} computes its ${label} from the sensitive ${quoteText(source)}, ${outcome}; ` +
           'use another value, or if the result may be seen, put it into a variable with sensitive: false and use that';
-        const finding = asAdvice(warning('SUTRA.LINT.SENSITIVE_VALUE_SHOWN', node.place, message));
-        yield isMasked ? { ...finding, countsFrom: 6 } : finding;
+        yield asAdvice(warning('SUTRA.LINT.SENSITIVE_VALUE_SHOWN', node.place, message));
       }
     }
   }

@@ -8,7 +8,6 @@ import { type Edition, type Behaviour, hasBehaviour, keptMeaning } from '../edit
 import type { ListenerTask } from '../model/element-marks.ts';
 import type { Rules } from '../model/rules.ts';
 import type { CodeFacts, ChannelRequest } from '../model/vendor-model.ts';
-import { newFinding } from '../new-findings.ts';
 import type { ElementMaker } from '../notations/bpmn/element-maker.ts';
 import { channelNameProblem } from '../notations/bpmn/q-values.ts';
 import { Report } from '../notations/bpmn/report.ts';
@@ -169,9 +168,7 @@ export function warnOfDifference({ report }: DialectContext, at: Written, messag
 
 /** Warns of a difference that release 0.3.0 did not report, in a way that fails no pipeline. */
 export function adviseOfDifference(context: DialectContext, place: Place, message: string): void {
-  context.advice.push(
-    newFinding(context, { code: 'SUTRA.DIALECT.BEHAVIOUR_DIFFERS', severity: 'warning', message, place }),
-  );
+  context.advice.push({ code: 'SUTRA.DIALECT.BEHAVIOUR_DIFFERS', severity: 'warning', message, place });
 }
 
 /**

@@ -14,7 +14,7 @@ import { runInSlices } from '../../base/steps.ts';
 import type { PackageAccess } from '../../config/package-access.ts';
 import type { ProcessDefinition } from '../../definitions/model/model.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
-import { asAdvice, isCounted } from '../../definitions/new-findings.ts';
+import { asAdvice } from '../../definitions/new-findings.ts';
 import { listensAt } from '../../definitions/notations/channels/bind.ts';
 import { transportKindOf } from '../../definitions/notations/channels/transports.ts';
 import { VARIABLE_UNSET } from '../../definitions/notations/channels/variables.ts';
@@ -178,7 +178,7 @@ export class Deployer {
     const unset = faults.map((fault): Finding => ({ ...fault, severity: 'warning' }));
     this.#checkBinds(model, scope);
     if (!this.#isActive(model)) await registry.heap.requireRoom(parts, () => registry.loadAll());
-    const warnings = markAdvice(model, [...overCeilings, ...unset, ...addressWarnings(model), ...report]);
+    const warnings = markAdvice([...overCeilings, ...unset, ...addressWarnings(model), ...report]);
     return { model, warnings: [...findings, ...(await named(warnings, model))] };
   }
 
@@ -354,8 +354,8 @@ export class Deployer {
   }
 }
 
-function named(findings: readonly Finding[], { files, edition }: PackageModel): Promise<readonly Finding[]> {
-  return runInSlices(withElementNames(findings, files, edition));
+function named(findings: readonly Finding[], { files }: PackageModel): Promise<readonly Finding[]> {
+  return runInSlices(withElementNames(findings, files));
 }
 
 /** @param warnings the report that the package would have had, so that one request names everything that a replica lacks */
@@ -377,7 +377,7 @@ function invalid(findings: readonly Finding[], warnings: readonly Finding[] = []
 
 /** @throws EngineError SUTRA.DEPLOYMENT.UNSAFE */
 function refuseRisks(warnings: readonly Finding[]): void {
-  const findings = warnings.filter(stopsStrictDeployment).filter(isCounted);
+  const findings = warnings.filter(stopsStrictDeployment);
   if (findings.length === 0) return;
   const count = findings.length === 1 ? 'a warning' : `${findings.length} warnings`;
   throw new EngineError(

@@ -90,7 +90,7 @@ export async function runningConflicts(
       found.push(...(await withWork(database, { ...live, model }, isEarlier, group)));
   }
   for (const conflict of await scheduleConflicts(active, next)) found.push({ ...conflict, version: '' });
-  return conflictFindings(found, next);
+  return conflictFindings(found);
 }
 
 /** Each activation arms the start timers anew, and a past date fires at once. */
@@ -154,8 +154,6 @@ async function withWork(
       transportKindOf(model.channels.get(channel ?? ''))?.hasWorkers !== true);
   const isCutOff = jobs + tasks > MAX_COUNT;
   const hasInstances = instances + tasks > 0 || (!isEarlier && state === 'active');
-  // Release 0.7.0 did not report a version that had only deliveries left.
-  const novelty = !hasInstances && work.instances + jobs === 0 && { countsFrom: 6 };
   const counts = [
     ...(instances > 0 || jobs + tasks + deliveries === 0 ? [counted(instances, 'instance')] : []),
     ...(jobs > 0 ? [counted(jobs, 'job', isCutOff)] : []),
@@ -175,7 +173,7 @@ async function withWork(
     group
       // Jobs may stand behind the tasks that were counted.
       .filter(({ processId }) => (processId === null ? jobs > 0 || isCutOff : hasInstances || mayDeliver))
-      .map((conflict) => ({ ...conflict, ...novelty, version }))
+      .map((conflict) => ({ ...conflict, version }))
   );
 }
 

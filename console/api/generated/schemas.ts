@@ -282,7 +282,6 @@ export type FindingList = {
       elementId?: string;
     };
     isAdvice?: boolean;
-    countsFrom?: number;
     names?: Readonly<Record<string, string>>;
   }>;
 };

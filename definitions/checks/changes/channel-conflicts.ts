@@ -82,9 +82,7 @@ export function* conflictsOfChannels(before: PackageModel, after: PackageModel):
       yield;
       const misread = change.ofNewMessages(wait);
       add('message', wait, misread);
-      // A mismatch that counts only from a later edition must not hide one that counts in all.
-      if (misread.every(({ countsFrom }) => countsFrom !== undefined))
-        add('refused-message', wait, change.ofOldMessages(wait));
+      if (misread.length === 0) add('refused-message', wait, change.ofOldMessages(wait));
     }
   }
   return conflicts;
@@ -141,7 +139,7 @@ class ChannelChange {
     if (next !== 'once' || old === 'once') return [];
     return old === 'idempotent'
       ? [mismatch('invalid', 'was "idempotent", and is now "once"')]
-      : [{ ...mismatch('invalid', 'is now "once"'), countsFrom: 6 }];
+      : [mismatch('invalid', 'is now "once"')];
   }
 
   ofAnswers(): readonly Mismatch[] {

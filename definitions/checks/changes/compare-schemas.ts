@@ -52,8 +52,6 @@ export interface Mismatch {
   readonly path: readonly string[];
   /** This continues a sentence whose subject is the value at the path. */
   readonly text: string;
-  /** A mismatch that release 0.7.0 did not report has the edition from which it counts. */
-  readonly countsFrom?: number;
 }
 
 export { ANY_KEY };
@@ -90,10 +88,7 @@ export class SchemaComparison {
     const older = this.#asWritten.compare(given, wanted).filter((each) => !fits || isAccepted(each));
     const keyOf = ({ kind, path }: Mismatch): string => JSON.stringify([kind, path]);
     const known = new Set(older.map(keyOf));
-    return [
-      ...older,
-      ...found.filter((each) => !known.has(keyOf(each))).map((each) => ({ ...each, countsFrom: 6 })),
-    ];
+    return [...older, ...found.filter((each) => !known.has(keyOf(each)))];
   }
 }
 

@@ -59,8 +59,6 @@ export interface Conflict {
   readonly coveredBy?: readonly ConflictKind[];
   /** This is a place in the new version. */
   readonly place: Place;
-  /** A conflict that the last release did not report, and that has an older code, needs this (`new-findings.ts`). */
-  readonly countsFrom?: number;
 }
 
 /** Makes a difference of each clause. False stands for a setting that has not changed. */
@@ -68,10 +66,4 @@ export function differences(clauses: readonly (string | false)[]): readonly Diff
   return clauses.flatMap((text) =>
     text === false ? [] : { kind: 'invalid', path: [], text, isClause: true },
   );
-}
-
-/** Returns the edition from which a conflict counts, or 0. A conflict is new if all its mismatches are. */
-export function countsFromOf({ countsFrom, mismatches }: Conflict): number {
-  const lowest = mismatches.reduce((least, each) => Math.min(least, each.countsFrom ?? 0), Infinity);
-  return countsFrom ?? (mismatches.length === 0 ? 0 : lowest);
 }

@@ -14,7 +14,6 @@ import {
 } from '../../model/expression-use.ts';
 import type { ProcessDefinition } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
-import { isCounted, newFinding } from '../../new-findings.ts';
 import { checkLiteralSettings } from '../omissions/literal-settings.ts';
 import { checkCollected } from '../types/check-at-site.ts';
 import { checkInputs, checkReply } from '../types/check-inputs.ts';
@@ -60,7 +59,7 @@ export function* checkUses(parts: CheckedParts): Steps<readonly Finding[]> {
   };
   for (const use of parts.channelExpressions) {
     if (findings.length >= MAX_FINDINGS) break;
-    add(checkChannelExpression(use, payloads, facts.payloads, parts));
+    add(checkChannelExpression(use, payloads, facts.payloads));
   }
   const processes = all.map(
     (process) => new CheckedProcess(process, payloads, followed.has(process) ? typesOf(process) : null),
@@ -71,19 +70,13 @@ export function* checkUses(parts: CheckedParts): Steps<readonly Finding[]> {
     yield;
     const { file, elementId } = use.placeAt(0);
     const owner = owners.get(ownerKey(file, elementId));
-    // A finding that counts only from a later edition must not push out one that counts.
-    for (const finding of checkUnquoted(use))
-      if (isCounted(finding)) add([newFinding(parts, finding)]);
-      else advice.push(finding);
+    add(checkUnquoted(use));
     if (owner !== undefined) add(owner.check(use, elementId ?? ''));
   }
   for (const process of followed) {
     for (const node of process.nodes.values()) {
       yield;
-      const found = [checkInputs, checkReply, checkCollected].flatMap((check) =>
-        check(node, typesOf(process)),
-      );
-      add(found.map((finding) => newFinding(process, finding)));
+      add([checkInputs, checkReply, checkCollected].flatMap((check) => check(node, typesOf(process))));
     }
   }
   for (const process of all) {
@@ -123,7 +116,6 @@ function checkChannelExpression(
   use: ChannelExpression,
   basic: PayloadTypes,
   full: PayloadTypes,
-  parts: CheckedParts,
 ): readonly Finding[] {
   const { role, channel, expression } = use;
   const isOfMessage = role === 'dedupKey';
@@ -141,7 +133,7 @@ function checkChannelExpression(
     fairnessKey: 'fairness-key',
     concurrencyKey: 'concurrency-key',
   }[role];
-  return placedFindings(use, findings, followed, parts).map(({ message, ...finding }) => ({
+  return placedFindings(use, findings, followed).map(({ message, ...finding }) => ({
     ...finding,
     message: `${key} of channel ${quoteText(channel)}: ${message}${message.endsWith('?') ? '' : '.'}`,
   }));

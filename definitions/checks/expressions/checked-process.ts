@@ -8,7 +8,6 @@
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
-import type { Edition } from '../../edition.ts';
 import type { CompiledExpression } from '../../feel.ts';
 import {
   checkExpression,
@@ -33,7 +32,7 @@ import {
   type SourceDefinition,
 } from '../../model/model.ts';
 import type { Site, WriteGraph } from '../../model/variables/write-graph.ts';
-import { asAdvice, newFinding } from '../../new-findings.ts';
+import { asAdvice } from '../../new-findings.ts';
 import { checkAtSite } from '../types/check-at-site.ts';
 import type { VariableTypes } from '../types/variable-types.ts';
 import type { PayloadTypes } from './payload-types.ts';
@@ -67,7 +66,7 @@ export class CheckedProcess {
   #findingsFor(use: ModelExpression, expected: Expectation, elementId: string): readonly Finding[] {
     const findings = this.#check(use, expected, this.process.nodes.get(elementId));
     const followed = this.#types === null ? [] : this.#checkFollowed(use, expected, elementId, this.#types);
-    return placedFindings(use, findings, followed, this.process);
+    return placedFindings(use, findings, followed);
   }
 
   #checkFollowed(
@@ -216,7 +215,6 @@ export function placedFindings(
   use: PlacedExpression,
   findings: readonly FeelFinding[],
   followed: readonly FeelFinding[],
-  holder: { readonly edition?: Edition | undefined },
 ): readonly Finding[] {
   const placed = ({ code, severity, message, from }: FeelFinding): Finding => ({
     code,
@@ -227,10 +225,7 @@ export function placedFindings(
   const added = followed.filter(
     ({ from, to }) => !findings.some((other) => other.from < to && from < other.to),
   );
-  return [
-    ...findings.map(placed),
-    ...added.map((finding) => newFinding(holder, placed({ ...finding, severity: 'warning' }))),
-  ];
+  return [...findings.map(placed), ...added.map((finding) => placed({ ...finding, severity: 'warning' }))];
 }
 
 const loopCounts = [

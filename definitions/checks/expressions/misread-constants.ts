@@ -20,7 +20,7 @@ export function looksLikeText(text: string): boolean {
 
 export function textReadAsNumber(text: string, place: Place, remedy: string): Finding {
   const message = `${quoteText(text)} is computed as a number; ${remedy}`;
-  return { code: CODE, severity: 'warning', message, place, countsFrom: 6 };
+  return { code: CODE, severity: 'warning', message, place };
 }
 
 export function checkUnquoted({ expression, role, placeAt }: ModelExpression): readonly Finding[] {

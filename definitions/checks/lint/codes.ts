@@ -10,17 +10,14 @@ export const lintCodes = {
   'SUTRA.LINT.VALUE_NOT_COVERED': mistake(
     'Advice: no rule of a table, or no case of a choice, takes a value of an enumeration, a border, or the numbers beyond the last range.',
     'Add a rule or a case for the value. If it cannot occur, say so in its schema.',
-    { countsFrom: 6 },
   ),
   'SUTRA.LINT.CASE_NEVER_TAKEN': mistake(
     'A case of a choice is never taken, because its condition cannot hold, or because an earlier one always holds too.',
     'Correct the condition, or put the narrower case first.',
-    { countsFrom: 6 },
   ),
   'SUTRA.LINT.TEST_ALWAYS_PASSES': mistake(
     'A cell of a table or a condition joins its tests with “or”, so that every value passes, as in `>= 100, < 500`.',
     'Write a cell as `[100..500)` or `not("a", "b")`, and a condition with `and`.',
-    { countsFrom: 6 },
   ),
   'SUTRA.LINT.NAME_MISSPELT': mistake(
     'A variable, field, alias, group, code or word is one letter away from a related one in the models, schemas or scenarios.',
@@ -41,7 +38,6 @@ export const lintCodes = {
   'SUTRA.LINT.END_MISSING': mistake(
     'Advice: an outcome has no end of its own. A gateway has only its default flow, or undone or cancelled work goes on as a success does.',
     'Give each outcome a path to an end of its own.',
-    { countsFrom: 6 },
   ),
   'SUTRA.LINT.LOOP_ENDLESS': mistake(
     'A loop has no exit, and nothing in it waits. An instance that enters it fails at the limit on steps.',
@@ -58,57 +54,46 @@ export const lintCodes = {
   'SUTRA.LINT.PATHS_NOT_JOINED': mistake(
     'Advice: concurrent paths meet at a node that is no join, so the work after it can be done twice.',
     'Join parallel branches with a gateway, or let the winner of a race terminate a sub-process around them. Give the path of an event that does not interrupt an end of its own.',
-    { countsFrom: 6 },
   ),
   'SUTRA.LINT.ALL_FLOWS_TAKEN': mistake(
     'Advice: several sequence flows leave a user task, and those without a condition are all taken, whatever the person decides.',
     'Put an exclusive gateway with conditions after the task, or a parallel gateway if all paths should run.',
-    { countsFrom: 6 },
   ),
   'SUTRA.LINT.REMINDER_INTERRUPTS': mistake(
     'Advice: a timer is named as a reminder, but it cancels the task or wait of which it reminds.',
     'Let it run beside the wait. If it is a deadline, give it and its first step other names.',
-    { countsFrom: 6 },
   ),
   'SUTRA.LINT.RESULT_OVERWRITTEN': mistake(
     'Advice: the result of a step, or the decision in a form, is overwritten before anything reads it.',
     'Give each step an `output` of its own, or test the first value before the second is written.',
-    { countsFrom: 6 },
   ),
   'SUTRA.LINT.DECISION_IGNORED': mistake(
     'Advice: the work after an approval is done after a No too.',
     'Test the decision in a condition, and end the path of the No.',
-    { countsFrom: 6 },
   ),
   'SUTRA.LINT.LOOP_CONDITION_FIXED': mistake(
     'Advice: no step in a loop writes a value that its condition reads, so every round gives the same answer.',
     'Write the value in each round. If it is set from outside, declare the variable.',
-    { countsFrom: 6 },
   ),
   'SUTRA.LINT.ITEM_UNUSED': mistake(
     'Advice: a loop over a list never reads its item, so every run does the same.',
     'Use the item. If only the number of runs matters, begin its name with `_`.',
-    { countsFrom: 6 },
   ),
   'SUTRA.LINT.WRITE_SKIPPED': mistake(
     'Advice: a step reads a variable that is not written on the path through a handler, or on one branch of a choice or a race.',
     'End that path before the read, set the variable on it, or test the variable with `!= null`.',
-    { countsFrom: 6 },
   ),
   'SUTRA.LINT.MESSAGE_ADDED_AGAIN': mistake(
     'Advice: a loop adds up messages, and adds the last one again if a timer comes in place of the next.',
     'End the loop after the timer, or set the variable of the message there.',
-    { countsFrom: 6 },
   ),
   'SUTRA.LINT.CASES_SWAPPED': mistake(
     'Advice: two cases of a choice each have the steps that are named after the value of the other.',
     'Exchange the conditions. If they are right, name a step after its own case.',
-    { countsFrom: 6 },
   ),
   'SUTRA.LINT.LIST_GROWS': mistake(
     'Advice: each message adds to a list in a loop without a bound of 1,000 or less. The whole list is stored again each time.',
     'Bound the loop, or store the entries elsewhere and keep only their ids.',
-    { countsFrom: 6 },
   ),
   'SUTRA.LINT.BOUNDARY_NEVER_OCCURS': mistake(
     'A boundary event can never occur, because its activity finishes at once or cannot throw such an event.',
@@ -161,7 +146,6 @@ export const lintCodes = {
   'SUTRA.LINT.MONTHS_FOR_MINUTES': mistake(
     'Advice: a duration such as `P5M` is in months, where minutes are more likely.',
     'Write minutes as `PT5M`. Write months as `P0Y5M`, which gets no advice.',
-    { countsFrom: 6 },
   ),
   'SUTRA.LINT.NOTHING_ARRIVES': mistake(
     'A model takes messages from a channel of the module itself, and nothing in the package sends to it.',
@@ -174,7 +158,6 @@ export const lintCodes = {
   'SUTRA.LINT.WAIT_HIDDEN_BY_START': mistake(
     'Advice: a start takes every message that a wait is meant to get, so the message starts another instance or is refused.',
     'Give the start a unique alias with `on-conflict: correlate`, under the name that the wait has. Or give the wait another channel or message type.',
-    { countsFrom: 6 },
   ),
   'SUTRA.LINT.ALIAS_CONSTANT': mistake(
     'An alias has the same value in every instance.',
@@ -219,17 +202,14 @@ export const lintCodes = {
   'SUTRA.LINT.REFERENCE_NOT_FOLLOWED': mistake(
     'The schema of an XML, CSV or form channel has a reference that gives no types, so the values behind it stay text.',
     'Copy its target into the package, and name it with `$ref`.',
-    { countsFrom: 6 },
   ),
   'SUTRA.LINT.DOUBT_REACHES_HANDLER': mistake(
     'Advice: a handler can take over from a request over HTTP that may have had its effect. It may then treat the work as not done, or do it again beside the call.',
     'Remove the handler, so that a person decides. Or give the call undo steps.',
-    { countsFrom: 6 },
   ),
   'SUTRA.LINT.RESPONSE_CANNOT_COME': mistake(
     'Advice: a status of a call’s channel is mapped to `wait`, and the call names no channel for the later response.',
     'Name an incoming channel with `response` or `q:source`, or map the status to `accept`.',
-    { countsFrom: 6 },
   ),
   'SUTRA.LINT.ZONE_MISSING': mistake(
     'Advice: a deadline has no time zone. A user task or a cron expression then uses UTC, and a timer’s date fails its instance.',
@@ -238,12 +218,10 @@ export const lintCodes = {
   'SUTRA.LINT.ZONE_ABBREVIATED': mistake(
     'Advice: an expression names a time zone by an abbreviation, whose meaning is guessed. `BST` is read as the time of Bangladesh.',
     'Write the IANA name, such as Europe/London, or an offset.',
-    { countsFrom: 6 },
   ),
   'SUTRA.LINT.STORE_KEY_HAS_ZONE': mistake(
     'Advice: one key of a data store has a time with the name of its zone, and another is made from data, in which that time has its offset.',
     'Send or store the key itself, and use that text as the other key.',
-    { countsFrom: 6 },
   ),
   'SUTRA.LINT.TRANSIENT_LOST': mistake(
     'An expression reads a transient variable after a wait, which has dropped its value.',

@@ -53,7 +53,6 @@ export const checkInterruptingCycles: ProcessCheck = ({ nodes, place }) =>
         severity: 'warning',
         message: `${labelOf(node)} occurs only once, because it cancels its activity; to repeat it, write cancelActivity="false".`,
         place: timer.place,
-        countsFrom: 6,
       });
     });
   });

@@ -4,7 +4,7 @@
  * A correct model must have no findings. Every finding is a warning that says what to do. A deployment neither runs these checks
  * nor logs their findings.
  */
-import type { CodeTable, Finding } from '../../../base/engine-error.ts';
+import type { Finding } from '../../../base/engine-error.ts';
 import type { ProcessDefinition } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
 import { inFlowWords } from '../../notations/flows/flow-words.ts';
@@ -34,7 +34,6 @@ import { checkIdleCases, checkMissingCases } from '../tables/check-choices.ts';
 import { PackageFacts } from '../types/package-facts.ts';
 import { checkBoundaryHosts } from './boundary-hosts.ts';
 import { checkBudgets } from './budgets.ts';
-import { lintCodes } from './codes.ts';
 import { checkAliases } from './colliding-aliases.ts';
 import { checkScopeSizes } from './concurrency.ts';
 import { checkConstantDedupKeys } from './constant-dedup-keys.ts';
@@ -128,15 +127,8 @@ export function lintModel(model: PackageModel, context: LintContext): readonly F
     ...checkZonedStoreKeys(model, context),
   ];
   const { samples = [], reported = [] } = context;
-  // A finding that some editions do not count must not replace one that they do.
-  const counted = [...reported, ...findings].filter(countsInAllEditions);
-  const ofNames = checkNames(model, samples, counted).map(inFlowWords);
+  const ofNames = checkNames(model, samples, [...reported, ...findings]).map(inFlowWords);
   return [...findings, ...ofNames, ...spentBudgetsOf(model)];
-}
-
-function countsInAllEditions({ code, countsFrom }: Finding): boolean {
-  const codes: CodeTable = lintCodes;
-  return (countsFrom ?? codes[code]?.countsFrom) === undefined;
 }
 
 function spentBudgetsOf(model: PackageModel): readonly Finding[] {

@@ -44,7 +44,7 @@ export const GAVE_UP = 'SUTRA.PACKAGE.TYPES_NOT_FOLLOWED';
 
 /** Says that a check has spent its budget, so that its silence is not taken for approval. */
 export function gaveUp(place: Place, message: string): Finding {
-  return asAdvice({ code: GAVE_UP, severity: 'warning', message: `${message}.`, place, countsFrom: 6 });
+  return asAdvice({ code: GAVE_UP, severity: 'warning', message: `${message}.`, place });
 }
 
 /** Names a node for a message, as in `receiveTask "await-payment"`. */

@@ -41,7 +41,7 @@ function keysWithZones(process: ProcessDefinition): readonly Finding[] {
     .filter(({ expression }) => spellsZone(expression.tree))
     .map(({ name, place }) => {
       const message = `the key ${quoteText(name)} has a time with the name of its zone, but that time is sent with its offset, so a message that returns it does not match; ${SEND_KEY}`;
-      return { ...warning('SUTRA.LINT.ALIAS_NEVER_MATCHES', place, message), countsFrom: 6 };
+      return warning('SUTRA.LINT.ALIAS_NEVER_MATCHES', place, message);
     });
 }
 

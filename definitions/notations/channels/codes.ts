@@ -91,21 +91,17 @@ export const channelsCodes = {
   'SUTRA.CHANNELS.CODEC_MISSING': mistake(
     'Advice: fields of an HTTP response are read, and its channel has no codec. A response that is labelled as text or HTML then has no fields.',
     'Give the channel codec: json, or the codec of its service.',
-    { countsFrom: 6 },
   ),
   'SUTRA.CHANNELS.PATH_HAS_NO_PARAMETERS': mistake(
     'Advice: the path of a channel has a segment such as `:id`, which matches only that very text.',
     'Use a fixed path, and have the sender put the value into the body, a header or the query.',
-    { countsFrom: 6 },
   ),
   'SUTRA.CHANNELS.QUERY_NOT_LISTED': mistake(
     'Advice: an expression reads a parameter under event.query that no channel lists, so it is always null.',
     'Add the parameter to query of the channel, or correct its name.',
-    { countsFrom: 6 },
   ),
   'SUTRA.CHANNELS.WEBHOOK_KEY_MISSING': mistake(
     'A channel for webhooks has no key that its signature covers, so a repeated event could be processed twice. Up to edition 5 this is advice, except for hmac and body-secret.',
     'Add a dedup-key from the payload. With hmac, and with github in edition 6, idempotency-key-header can also name the header of the signature.',
-    { countsFrom: 6 },
   ),
 } as const satisfies CodeTable;

@@ -18,7 +18,6 @@ export const flowsCodes = {
   'SUTRA.FLOWS.NUMBER_QUOTED': mistake(
     'Advice: an expression such as `"10115"` is a number, because YAML removes its quotes before FEEL reads it.',
     'Write a string as `="10115"`, and a number without quotes.',
-    { countsFrom: 6 },
   ),
   'SUTRA.FLOWS.KEY_MISLEADING': mistake(
     'Advice: a key of a flow, a user task or an HTTP request is accepted, but does not do what it looks like.',

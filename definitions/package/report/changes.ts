@@ -3,19 +3,13 @@ import type { Finding } from '../../../base/engine-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { runAtOnce } from '../../../base/steps.ts';
-import {
-  countsFromOf,
-  differences,
-  type Conflict,
-  type ConflictKind,
-} from '../../checks/changes/conflict.ts';
-import { callConflicts, versionConflicts } from '../../checks/changes/find-conflicts.ts';
+import { conflictsOfCalls as callConflicts } from '../../checks/changes/call-conflicts.ts';
+import { differences, type Conflict, type ConflictKind } from '../../checks/changes/conflict.ts';
+import { versionConflicts } from '../../checks/changes/find-conflicts.ts';
 import { formOfReceivers } from '../../checks/changes/key-conflicts.ts';
 import { channelUsesOf, isUsedByProcess } from '../../model/channel-uses.ts';
 import { MAX_ALIAS_LENGTH } from '../../model/messaging.ts';
 import type { PackageModel } from '../../model/package-model.ts';
-import { isCounted } from '../../new-findings.ts';
-import { findingCodes } from './finding-codes.ts';
 import { markAdvice } from './mark-advice.ts';
 
 export { callConflicts, differences, formOfReceivers, versionConflicts, type Conflict };
@@ -274,7 +268,6 @@ export function changeFindings(before: PackageModel, after: PackageModel): reado
           isOfSenders || processId !== null || !isUsedByProcess(uses, name),
       )
       .map((conflict) => ({ ...conflict, version: `version ${before.identity.version}` })),
-    after,
   );
 }
 
@@ -288,17 +281,14 @@ export function groupConflicts<Each extends Conflict>(
   return [...groups.values()];
 }
 
-/** The edition of the new version decides which findings count. Those come first, so that the others cannot crowd them out. */
-export function conflictFindings(
-  conflicts: readonly VersionConflict[],
-  after: PackageModel,
-): readonly Finding[] {
+/** Advice comes last, so that it cannot crowd out a warning. */
+export function conflictFindings(conflicts: readonly VersionConflict[]): readonly Finding[] {
   const reported = new Set(conflicts.map(({ kind, name }) => `${kind} ${name}`));
   const distinct = conflicts.filter(
     ({ coveredBy = [], name }) => !coveredBy.some((kind) => reported.has(`${kind} ${name}`)),
   );
-  const marked = markAdvice(after, groupConflicts(distinct).flatMap(findingOf));
-  const rankOf = (finding: Finding): number => (finding.code === ADVICE ? 2 : Number(!isCounted(finding)));
+  const marked = markAdvice(groupConflicts(distinct).flatMap(findingOf));
+  const rankOf = (finding: Finding): number => Number(finding.code === ADVICE);
   const findings = marked.toSorted((one, other) => rankOf(one) - rankOf(other));
   const next = findings[MAX_FINDINGS];
   if (next === undefined) return findings;
@@ -324,17 +314,12 @@ function findingOf(group: readonly VersionConflict[]): readonly Finding[] {
   const cause = details.length === 0 ? '' : `: ${listed(details, MAX_MISMATCHES, '; ')}`;
   const isUnknown = mismatches.length > 0 && mismatches.every(({ kind }) => kind === 'unknown');
   const message = `${subject} ${quoteText(first.name)}: ${harm(versions)}${cause}. ${remedy(first.name)}${isUnknown ? ', unless you know that the change is safe' : ''}.`;
-  // A conflict whose own code is new stays new when it is reported as not comparable.
-  const countsFrom =
-    findingCodes[code]?.countsFrom ??
-    group.reduce((lowest, each) => Math.min(lowest, countsFromOf(each)), Infinity);
   return [
     {
       code: isUnknown && code !== ADVICE ? 'SUTRA.CHANGE.NOT_COMPARABLE' : code,
       severity: 'warning',
       message,
       place: first.place,
-      ...(countsFrom > 0 && { countsFrom }),
     },
   ];
 }

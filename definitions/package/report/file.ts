@@ -2,7 +2,7 @@
  * Lints one file without the rest of its package.
  *
  * Nothing is reported that another file could correct, such as a missing channel, schema, decision, called process or label.
- * Payloads are not checked against schemas, and `package.yaml` has its defaults, except for the edition of a flow.
+ * Payloads are not checked against schemas, and `package.yaml` has its defaults.
  * Each finding names the file as it was given.
  */
 import type { Finding } from '../../../base/engine-error.ts';
@@ -12,7 +12,6 @@ import { lintProcess } from '../../checks/lint/index.ts';
 import { checkTables } from '../../checks/tables/check-tables.ts';
 import { AnyDecision } from '../../dmn/decision-directory.ts';
 import { compileDecisions } from '../../dmn/decisions.ts';
-import { CURRENT_EDITION, hasBehaviour, type Edition } from '../../edition.ts';
 import type { PackageFile, PackageIdentity } from '../../model/package-model.ts';
 import { readChannels } from '../../notations/channels/read-channels.ts';
 import { compileBpmn, type BpmnResult } from '../compile/compile-bpmn.ts';
@@ -25,7 +24,7 @@ import { markAdvice } from './mark-advice.ts';
 import { withElementNames } from './name-elements.ts';
 
 /** @param beside other files that this one may import, which are decision models */
-type Lint = (file: PackageFile, beside: readonly PackageFile[], edition: Edition) => readonly Finding[];
+type Lint = (file: PackageFile, beside: readonly PackageFile[]) => readonly Finding[];
 
 const kinds: readonly { readonly isOf: (path: string) => boolean; readonly lint: Lint }[] = [
   { isOf: (path) => nameOf(path).endsWith('.bpmn'), lint: lintModel },
@@ -38,17 +37,11 @@ const kinds: readonly { readonly isOf: (path: string) => boolean; readonly lint:
 export const lintedFiles = `.bpmn, .dmn, ${CHANNELS_FILE}, ${PACKAGE_FILE}, and flows in .yaml`;
 
 /** Returns the findings by line and column, or null if a file of this name cannot be checked alone. */
-export function lintFile(
-  file: PackageFile,
-  beside: readonly PackageFile[] = [],
-  edition: Edition = CURRENT_EDITION,
-): readonly Finding[] | null {
+export function lintFile(file: PackageFile, beside: readonly PackageFile[] = []): readonly Finding[] | null {
   const kind = kinds.find(({ isOf }) => isOf(file.path));
   if (kind === undefined) return null;
-  // Under editions 4 and 5, a single file has never counted the findings that they brought.
-  const counted = { edition: hasBehaviour({ edition }, 'newest-findings-count') ? edition : CURRENT_EDITION };
-  const findings = markAdvice(counted, kind.lint(file, beside, edition));
-  return sortFindings(runAtOnce(withElementNames(findings, [file], edition)));
+  const findings = markAdvice(kind.lint(file, beside));
+  return sortFindings(runAtOnce(withElementNames(findings, [file])));
 }
 
 /** A scenario cannot be checked without its package. */
@@ -67,8 +60,8 @@ function lintModel(file: PackageFile): readonly Finding[] {
   return ofProcesses(compileBpmn(file, { decisions }));
 }
 
-function lintFlow(file: PackageFile, _: unknown, edition: Edition): readonly Finding[] {
-  return ofProcesses(compileFlow(file, { decisions, edition }));
+function lintFlow(file: PackageFile): readonly Finding[] {
+  return ofProcesses(compileFlow(file, { decisions }));
 }
 
 function ofProcesses({ processes, expressions, findings }: BpmnResult): readonly Finding[] {

@@ -35,9 +35,9 @@ export function formatFindings(
 
 /** Formats the findings as docs/reference/lint.md describes. Each has its remedy, or null. */
 export function formatFindingsJson(findings: readonly Finding[], codes: CodeTable): string {
-  const listed = findings.map(({ code, severity, message, place, isAdvice, countsFrom, names }) => {
+  const listed = findings.map(({ code, severity, message, place, isAdvice, names }) => {
     const remedy = remedyOf(code, codes, place);
-    return { code, severity, message, remedy, place, isAdvice, countsFrom, names };
+    return { code, severity, message, remedy, place, isAdvice, names };
   });
   return JSON.stringify({ ...countFindings(findings), findings: listed }, null, 2);
 }
@@ -76,14 +76,13 @@ function inWords(number: number, noun: string): string {
 
 const colours = { error: 31, warning: 33 } as const satisfies Record<Finding['severity'], number>;
 
-function formatFinding({ code, severity, message, place, countsFrom }: Finding, isColoured: boolean): string {
+function formatFinding({ code, severity, message, place }: Finding, isColoured: boolean): string {
   const position = [place.file ?? '(package)', place.line, place.column]
     .filter((part) => part !== undefined)
     .join(':');
   const element = place.elementId === undefined ? '' : ` [${place.elementId}]`;
-  const novelty = countsFrom === undefined ? '' : ` (counts from edition ${countsFrom})`;
   const shown = isColoured ? `\u001b[${colours[severity]}m${severity}\u001b[39m` : severity;
-  return `${onOneLine(position)} ${shown} ${code}${onOneLine(`${element} ${message}`)}${novelty}`;
+  return `${onOneLine(position)} ${shown} ${code}${onOneLine(`${element} ${message}`)}`;
 }
 
 /** Replaces line breaks and control characters, so that a message cannot forge a line or control the terminal. */

@@ -1,14 +1,11 @@
 /**
  * Makes findings name an element as its author did. A check quotes the element's id, best after its kind, as `labelOf` does.
  *
- * Programs may match the messages of a release, so below edition 6 only a newer finding is reworded. `names` explains each id
- * of a modelling tool that a finding still shows. `place.elementId` never changes.
+ * `names` explains each id of a modelling tool that a finding still shows. `place.elementId` never changes.
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import type { Steps } from '../../../base/steps.ts';
 import type { PackageFile } from '../../data/package-file.ts';
-import { hasBehaviour, type Edition } from '../../edition.ts';
-import { isCounted } from '../../new-findings.ts';
 import { bpmnNamesOf, flowNamesOf, TOOL_ID, type ElementName, type ElementNames } from './element-names.ts';
 
 /** Matches quoted text, and the word before it. */
@@ -21,16 +18,7 @@ const OTHER_NAMES = /^(?:id|names|lists|mean|[Cc]hannel|[Pp]rocess|[Vv]ariable|d
 export function* withElementNames(
   findings: readonly Finding[],
   files: readonly PackageFile[],
-  edition: Edition,
 ): Steps<readonly Finding[]> {
-  const isReworded = (finding: Finding): boolean =>
-    hasBehaviour({ edition }, 'named-elements') || !isCounted(finding);
-  const needsNames = (finding: Finding): boolean => {
-    const { severity, message, place } = finding;
-    // Such an error may say that a file is too large to read.
-    if (severity === 'error' && place.line === undefined) return false;
-    return isReworded(finding) || TOOL_ID.test(`${place.elementId ?? ''} ${message}`);
-  };
   if (!findings.some(needsNames)) return findings;
   const byFile = new Map<string, ElementNames>();
   for (const file of files) {
@@ -42,9 +30,13 @@ export function* withElementNames(
   return findings.map((finding) => {
     if (!needsNames(finding)) return finding;
     const find = (id: string): ElementName | undefined => findName(id, finding.place.file ?? '', byFile);
-    const message = isReworded(finding) ? reworded(finding.message, find) : finding.message;
-    return withLegend({ ...finding, message }, find);
+    return withLegend({ ...finding, message: reworded(finding.message, find) }, find);
   });
+}
+
+/** An error without a line may say that a file is too large to read. */
+function needsNames({ severity, place }: Finding): boolean {
+  return severity !== 'error' || place.line !== undefined;
 }
 
 type FindName = (id: string) => ElementName | undefined;

@@ -7,7 +7,6 @@
  * Source: OASIS, Static Analysis Results Interchange Format (SARIF) 2.1.0.
  */
 import type { CodeTable, Finding, Place } from '../../../base/engine-error.ts';
-import { isCounted } from '../../new-findings.ts';
 import { remedyOf } from './format.ts';
 
 export interface SarifOptions {
@@ -17,9 +16,6 @@ export interface SarifOptions {
 }
 
 const SCHEMA = 'https://json.schemastore.org/sarif-2.1.0.json';
-
-/** This maps each severity to its SARIF level. A finding that counts for nothing is a `note`. */
-const levels = { error: 'error', warning: 'warning' } as const satisfies Record<Finding['severity'], string>;
 
 export function formatFindingsSarif(findings: readonly Finding[], options: SarifOptions): string {
   const { version, codes: table } = options;
@@ -56,7 +52,7 @@ function resultOf(finding: Finding, ruleIndex: number): unknown {
   return {
     ruleId: code,
     ruleIndex,
-    level: isCounted(finding) ? levels[severity] : 'note',
+    level: severity,
     message: { text: message },
     locations: [locationOf(place)],
   };

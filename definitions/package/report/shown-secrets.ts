@@ -25,7 +25,7 @@ export function checkShownSecrets({ processes, channels }: PackageModel): readon
     const message =
       `the ${kind} of ${owner} is computed from the sensitive ${quoteText(source)}, and operators are shown it; ` +
       `use another value, or if the ${kind} may be seen, put it into a variable with sensitive: false and use that`;
-    return [{ ...warning('SUTRA.LINT.SENSITIVE_VALUE_SHOWN', place, message), countsFrom: 6 }];
+    return [warning('SUTRA.LINT.SENSITIVE_VALUE_SHOWN', place, message)];
   };
   const ofProcesses = [...processes.values()].flatMap((process) => {
     const references = new Set(usesOf(process).map(({ reference }) => reference));

@@ -8,7 +8,6 @@ import { builtinsOf } from '../../../feel/dialect.ts';
 import type { ElementMarks } from '../../../model/element-marks.ts';
 import { isActivity, type FlowNode, type ProcessDefinition } from '../../../model/model.ts';
 import { nodesOf, successorsOf, upstreamOf } from '../../../model/paths.ts';
-import { newFinding } from '../../../new-findings.ts';
 import { camundaElements } from '../../vendor-settings.ts';
 import { writtenIdOf } from '../../zeebe/listener-scope.ts';
 import type { WrittenElements } from './element-marks.ts';
@@ -68,7 +67,7 @@ export function quirkFindings(
 ): readonly Finding[] {
   return [...process.nodes.values()].flatMap((node) =>
     QUIRKS.flatMap((quirk) => quirk(node, process, model, file) ?? []).map((text) =>
-      newFinding(process, differenceAt(node, text)),
+      differenceAt(node, text),
     ),
   );
 }

@@ -53,10 +53,6 @@ const findings = listOf(
     message: text,
     place,
     'isAdvice?': { type: 'boolean', description: 'Lint does not count this warning for its exit code.' },
-    'countsFrom?': {
-      type: 'number',
-      description: 'Nothing counts this warning until the package has this edition.',
-    },
     'names?': {
       type: 'object',
       additionalProperties: text,
