@@ -1,5 +1,4 @@
 /** Tells each transport which of its channels are live. */
-import { hasBehaviour } from '../definitions/edition.ts';
 import { statusRuleOf } from '../definitions/model/connector.ts';
 import type { ChannelDefinition, PackageModel, TaskPolicy } from '../definitions/model/package-model.ts';
 import { isGated, MAX_HTTP_TIMEOUT_MS, withoutVersion } from '../definitions/model/service-policy.ts';
@@ -66,8 +65,6 @@ function endpointsOf(
         auth,
         handshake: channel.handshake,
         query: channel.query,
-        acknowledgesDeadLetters: hasBehaviour(deployment.model, 'acknowledged-dead-letters'),
-        takesSignatureAsKey: auth?.kind === 'hmac' || hasBehaviour(deployment.model, 'signed-webhook-keys'),
         answersAtWait: channel.answersAtWait,
         codec: channel.codec,
         keyHeader: channel.keyHeader,
@@ -81,9 +78,6 @@ function endpointsOf(
         ...sharingOf(deployment.model, channel, services),
         ...base,
         ...(channel.eventMode === 'none' && { ignoresEvents: true }),
-        ...(hasBehaviour(deployment.model, 'successes-complete-calls') && {
-          completesAtSuccess: true as const,
-        }),
         ...(cloudEvent && { cloudEvent }),
         ...(broker && { broker }),
         ...(connector && {

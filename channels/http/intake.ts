@@ -201,7 +201,7 @@ export class BoundHttpIntake implements Source {
     const headers = Object.assign(
       inboundHeaders(request.headers, credentials.headerName),
       webhook?.headers,
-      reader.takesSignatureAsKey === true && signing && signatureAsKey(signing, reader.keyHeader, body),
+      signing && signatureAsKey(signing, reader.keyHeader, body),
       reader.query && queryHeader(request.rawQuery ?? '', reader.query),
     );
     return inbound.deliver({
@@ -221,7 +221,6 @@ function deadLetterReceipt(binding: PathBinding, refusal: unknown): HttpIntakeAn
   if (binding.kind !== 'channel' || !(refusal instanceof EngineError)) return null;
   const { deadLetterId } = refusal.attributes;
   if (deadLetterId === undefined || !isSigned(binding.credentials.kind)) return null;
-  if (binding.reader.acknowledgesDeadLetters !== true) return null;
   const value = { instanceId: null, deadLetterId, code: refusal.code, duplicate: false };
   return { kind: 'json', status: 202, value, headers: {} };
 }

@@ -171,8 +171,6 @@ export class HttpSink implements NetworkSink {
           mayHaveArrived: true,
           ...refused(`the answer of the peer exceeds ${String(maxPayloadBytes)} bytes`),
         };
-      const takesEmpty = endpoint.connector !== undefined || endpoint.completesAtSuccess === true;
-      if (body.byteLength === 0 && !takesEmpty) return { kind: 'delivered', acceptedWith: status };
       return {
         kind: 'answered',
         status,

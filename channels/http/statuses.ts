@@ -23,14 +23,14 @@ function mayFollowWork(status: number): boolean {
   return status === 303 || (status >= 500 && status !== 503);
 }
 
-function plainRuleOf(status: number, { completesAtSuccess }: ChannelEndpoint): Rule {
+function plainRuleOf(status: number): Rule {
   if (status >= 300) return isTemporary(status) ? 'retry' : 'fail';
-  return status === 200 || (completesAtSuccess === true && status !== 202) ? 'accept' : 'wait';
+  return status === 202 ? 'wait' : 'accept';
 }
 
 export function meaningOf(status: number, endpoint: ChannelEndpoint, delivery: Delivery): StatusMeaning {
   const { connector } = endpoint;
-  const rule = connector?.ruleOf(status) ?? plainRuleOf(status, endpoint);
+  const rule = connector?.ruleOf(status) ?? plainRuleOf(status);
   // A rule to try again says nothing about what has happened so far.
   if (rule !== 'retry' && connector?.namesStatus(status) === true)
     return { rule, marks: { isConclusive: true } };

@@ -8,7 +8,6 @@ import { numberOf, rowOf, rowsOf, shown, stringField, type Row } from '../client
 import {
   count,
   note,
-  noteWarnings,
   operateCommand,
   print,
   printJson,
@@ -151,7 +150,7 @@ async function changePolicy(client: EngineClient, name: string, options: PolicyO
   const before = await client.get(path);
   const changes = changesOf(options);
   if (Object.keys(changes).length === 0) return before;
-  return noteWarnings(await client.put(path, { ...requestOf(before, options), ...changes }));
+  return client.put(path, { ...requestOf(before, options), ...changes });
 }
 
 function circuitOf(text: string): Row | typeof NONE {

@@ -290,7 +290,6 @@ const editionRules = {
   checksMigratedVariables: 'migrations-check-variables',
   countsNewestWarnings: 'newest-findings-count',
   doubtsUnansweredAttempts: 'unanswered-attempts',
-  hidesUnrecognisedSecrets: 'unrecognised-secrets',
   keepsDeadlinesOfFailures: 'deadlines-outlive-failures',
   keepsKeysInDoubt: 'doubt-of-requests',
   limitsEveryList: 'every-list-limited',

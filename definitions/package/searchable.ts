@@ -1,7 +1,6 @@
 /** `searchable` of `package.yaml`: the paths into variables whose values the engine keeps an index of. */
 import type { Finding, Place } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
-import { hasBehaviour } from '../edition.ts';
 import type { ProcessDefinition } from '../model/model.ts';
 import { declaredSensitiveNames, withSensitiveNames } from './sensitive-names.ts';
 
@@ -21,11 +20,7 @@ export function checkSearchable(
   paths: SearchablePaths,
   processes: ReadonlyMap<string, ProcessDefinition>,
 ): readonly Finding[] {
-  const [first] = processes.values();
-  const marked =
-    paths.size > 0 && hasBehaviour(first, 'computed-values-hidden')
-      ? withSensitiveNames(processes)
-      : processes;
+  const marked = paths.size > 0 ? withSensitiveNames(processes) : processes;
   return [...paths].flatMap(([path, place]): Finding[] => {
     const name = sensitiveNameIn(path, declaredSensitiveNames(marked.values()));
     if (name === undefined) return [];

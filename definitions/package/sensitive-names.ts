@@ -6,14 +6,13 @@
  * is sensitive, because it may hold anything. The names include `ANYTHING` if a step turns a sensitive value into variables whose
  * names are not known.
  *
- * Under edition 4, a variable that is computed from a sensitive one is hidden like a declared one, unless it is declared open.
+ * A variable that is computed from a sensitive one is hidden like a declared one, unless it is declared open.
  * Flattening does not count for that, or `string(order.id)` would hide the id of every order.
  */
 import type { Finding } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { warning } from '../checks/lint/lint-check.ts';
-import { hasBehaviour } from '../edition.ts';
 import type { CompiledExpression } from '../feel.ts';
 import { argumentValues, type Expression } from '../feel/ast.ts';
 import { REDACTED_VALUES } from '../model/messaging.ts';
@@ -44,29 +43,19 @@ export { ANYTHING, DISSOLVED, mentionsOf } from './derivations.ts';
 
 type Processes = ReadonlyMap<string, ProcessDefinition>;
 
-export function hidesComputedValues(process: ProcessDefinition | undefined): boolean {
-  return hasBehaviour(process, 'computed-values-hidden');
-}
-
 /** Adds the sensitive names to the processes. If nothing is sensitive, they stay as they are. */
 export function withSensitiveNames(processes: Processes): Processes {
   const all = [...processes.values()];
   const redacted = all.some(hasRedactors) ? [REDACTED_VALUES] : [];
   const declared = [...declaredSensitiveNames(all), ...redacted];
   if (declared.length === 0) return processes;
-  const hidesComputed = hidesComputedValues(all[0]);
-  const derived = spread(
-    [...declared, DISSOLVED],
-    all.flatMap((process) => derivationsIn(process, hidesComputed ? openNamesOf(process) : [])),
-  );
+  const derived = spread([...declared, DISSOLVED], all.flatMap(derivationsIn));
   // Rendered and source texts are hidden whole, because escaping may change a value so that it is not found in them.
   const texts = all.flatMap(({ nodes, messageVariables = [] }) => [
     ...[...nodes.values()].flatMap(renderedNamesOf).filter((name) => derived.has(name)),
     ...messageVariables.filter((name) => name === SOURCE_TEXT),
   ]);
-  const computed = hidesComputed
-    ? computedIn(all).flatMap(({ names }) => names.filter((name) => name !== ANYTHING))
-    : [];
+  const computed = computedIn(all).flatMap(({ names }) => names.filter((name) => name !== ANYTHING));
   const sensitiveNames = new Set([...derived, ...texts, ...computed]);
   return new Map(
     [...processes].map(([id, process]) => {
@@ -82,20 +71,15 @@ export function withSensitiveNames(processes: Processes): Processes {
   );
 }
 
-/** Warns of each value that is computed from a sensitive one, and that operators are shown all the same. */
+/** Warns of each step that turns a sensitive value into variables whose names are not known, and so cannot be hidden. */
 export function checkShownValues(processes: Processes): readonly Finding[] {
-  return computedIn([...processes.values()]).flatMap(({ process, node, names, source, isCopy = false }) => {
-    const hidden = declaredSensitiveNames([process]);
-    const shown = isCopy ? [] : names.filter((name) => !hidden.includes(name));
-    const origin = source.includes(':') ? 'a sensitive value' : `the sensitive ${quoteText(source)}`;
-    return shown.map((name) => {
-      const message =
-        name === ANYTHING
-          ? `${quoteText(node.id)} makes variables from ${origin} under names that the model does not tell, so operators are shown them; put its result into one variable`
-          : `${quoteText(name)} is computed from ${origin}, and operators are shown it; declare it with sensitive: true or sensitive: false, or write edition: 4 in package.yaml to hide all such values`;
+  return computedIn([...processes.values()])
+    .filter(({ names, isCopy }) => isCopy !== true && names.includes(ANYTHING))
+    .map(({ node, source }) => {
+      const origin = source.includes(':') ? 'a sensitive value' : `the sensitive ${quoteText(source)}`;
+      const message = `${quoteText(node.id)} makes variables from ${origin} under names that the model does not tell, so operators are shown them; put its result into one variable`;
       return warning('SUTRA.LINT.SENSITIVE_VALUE_SHOWN', node.place, message);
     });
-  });
 }
 
 /** Lists of user tasks are filtered and sorted by these settings, or need them to find a form, so they cannot be hidden. */
@@ -133,10 +117,9 @@ export function* checkShownSettings(processes: Processes): Generator<Finding> {
         const shown = isMasked ? namesChangedIn(value) : [...mentionsOf(value)];
         const source = sensitive.find((name) => shown.includes(name) && !open.includes(name));
         if (source === undefined) continue;
-        const outcome =
-          isMasked && process.rules.hidesUnrecognisedSecrets
-            ? 'so it is withheld'
-            : 'and everybody who sees the task is shown the result';
+        const outcome = isMasked
+          ? 'so it is withheld'
+          : 'and everybody who sees the task is shown the result';
         const message =
           `${quoteText(node.id)} computes its ${label} from the sensitive ${quoteText(source)}, ${outcome}; ` +
           'use another value, or if the result may be seen, put it into a variable with sensitive: false and use that';
@@ -185,12 +168,12 @@ interface PlacedDerivation extends Derivation {
 }
 
 /** The `result` has no node of its own, so the first one stands for it. */
-function derivationsIn(process: ProcessDefinition, open: readonly string[]): readonly PlacedDerivation[] {
-  const followsFields = hasBehaviour(process, 'unrecognised-secrets');
+function derivationsIn(process: ProcessDefinition): readonly PlacedDerivation[] {
+  const open = openNamesOf(process);
   return [...process.nodes.values()].flatMap((node) =>
     [
       ...derivationsAt(node),
-      ...(followsFields ? derivationsFromFields(node) : []),
+      ...derivationsFromFields(node),
       ...(node.id === process.children[0] ? derivationsOfResult(process) : []),
     ].map((each) => ({
       process,
@@ -241,9 +224,7 @@ function innerDerivationsOf(processes: Processes): readonly Derivation[] {
 }
 
 export function derivationsInside(all: readonly ProcessDefinition[]): readonly PlacedDerivation[] {
-  return all
-    .flatMap((process) => derivationsIn(process, openNamesOf(process)))
-    .filter(({ isOutward }) => isOutward !== true);
+  return all.flatMap(derivationsIn).filter(({ isOutward }) => isOutward !== true);
 }
 
 export function declaredSecretsOf(process: ProcessDefinition): readonly string[] {

@@ -21,11 +21,7 @@ const IN_ANSWER: ReadonlySet<string> = new Set([
 ]);
 
 const TINY_SECRET =
-  'this sensitive variable holds a boolean, or a value that is too short to be recognised in free text';
-const TINY_SHOWN = `${TINY_SECRET}; use edition 6, or declare each variable that may quote it as sensitive too`;
-const TINY_HIDDEN = `${TINY_SECRET}, so texts and results that look like it are withheld; to show one, declare its variable with sensitive: false`;
-const NOT_KEPT =
-  'a call has sent this sensitive value, which the instance has not kept because it may be transient, so a result that quotes it is shown; use edition 6, or declare the result as sensitive too';
+  'this sensitive variable holds a boolean, or a value that is too short to be recognised in free text, so texts and results that look like it are withheld; to show one, declare its variable with sensitive: false';
 const KEYS_SHOWN =
   'this sensitive variable has a key that the model does not name, and a text that quotes such a key is shown; that is harmless for the name of a field, but if the keys are data, such as the names of people, use a list that has them as values';
 const LOOP_TOO_WIDE =
@@ -73,12 +69,12 @@ export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void 
       const [name, warning] =
         event === 'zoneSent' ? zoneWarning(detail['hasDate'] === true) : CONSTANT_WARNINGS[event];
       if (isNew(event)) log.warn(name, { ...where, warning, ...detail });
-    } else if (event === 'tinySecret' || event === 'secretNotKept' || event === 'secretKeysShown') {
+    } else if (event === 'tinySecret' || event === 'secretKeysShown') {
       // The instance is not named, because the length of its secret is a secret too.
-      const { isHidden, ...names } = detail;
-      const [name, warning] = secretWarning(event, isHidden === true);
+      const [name, warning] =
+        event === 'tinySecret' ? ['secret.too-short', TINY_SECRET] : ['secret.keys-shown', KEYS_SHOWN];
       if (isNew([event, detail['variable']]))
-        log.warn(name, { deploymentId: origin.deploymentId, ...names, warning });
+        log.warn(name, { deploymentId: origin.deploymentId, ...detail, warning });
     } else if (event === 'conditionNull') {
       const warning = 'a condition was not true, because an operand was null';
       if (isNew(detail['operand'])) log.warn(CONDITION_NULL, { ...where, warning, ...detail });
@@ -121,23 +117,10 @@ const CONSTANT_WARNINGS = {
     'secret.name-shown',
     'the name of a variable has a sensitive value in it, as a copy or by chance, and views show that name; if the keys of an answer are data, put the answer into one variable instead of merging it',
   ],
-  secretComputed: [
-    'secret.computed',
-    'this element has computed a value from a sensitive variable, and views may show that value or an answer that quotes it; put the value into a variable first, and declare whether that is sensitive, or use edition 6, which hides it',
-  ],
 } as const;
 
 function isConstant(event: string): event is keyof typeof CONSTANT_WARNINGS {
   return Object.hasOwn(CONSTANT_WARNINGS, event);
-}
-
-function secretWarning(
-  event: 'tinySecret' | 'secretNotKept' | 'secretKeysShown',
-  isHidden: boolean,
-): readonly [name: string, warning: string] {
-  if (event === 'secretNotKept') return ['secret.not-kept', NOT_KEPT];
-  if (event === 'secretKeysShown') return ['secret.keys-shown', KEYS_SHOWN];
-  return ['secret.too-short', isHidden ? TINY_HIDDEN : TINY_SHOWN];
 }
 
 function zoneWarning(hasDate: boolean): readonly [name: string, warning: string] {

@@ -122,7 +122,8 @@ export class RequestSecrets implements NoteHiding {
     const { instanceId, deploymentId, idempotencyKey } = request;
     const own = await this.#deps.deployments.model(deploymentId);
     const found = await readInstanceSecrets(this.#deps, instanceId, partOfKey(idempotencyKey));
-    const { models = [], values = new SensitiveValues(), ordinary = new OrdinaryData([], []) } = found ?? {};
+    const { models = [], ordinary = new OrdinaryData([], []) } = found ?? {};
+    const values = found?.values ?? new SensitiveValues({ findsShort: true });
     const names = new Set(
       [own, ...models].flatMap((model) => (model === null ? [ANYTHING] : summaryOf(model).sensitiveNames)),
     );

@@ -69,7 +69,7 @@ export function addValuesOfRequest(request: SentRequest, model: PackageModel | n
   const body = parsed.ok ? (parsed.value as Value) : Buffer.from(request.body).toString();
   const words = new RequestWords(sender);
   const outside = [...pathAndQueryOf(request), ...computedHeadersOf(request, model)];
-  const content = { request, body, outside, isJson: parsed.ok, words, findsKeys: sender.values.findsShort };
+  const content = { request, body, outside, isJson: parsed.ok, words };
   const text = shownTextOf([body, request.headers], new Set());
   const isCall = model !== null && sender.isAwaited;
   const known = sender.hasForeignSecrets ? sender.values.foundIn(text) : sender.values.quotedIn(text);
@@ -81,7 +81,7 @@ export function addValuesOfRequest(request: SentRequest, model: PackageModel | n
     ...known,
   ];
   sender.values.addQuoted(held.filter((each) => !isShort(each)).map(([value, name]) => [value, name]));
-  if (sender.values.findsShort) addShortValues(content, model, sender);
+  addShortValues(content, model, sender);
   words.addTo(sender.values);
 }
 
@@ -223,8 +223,6 @@ interface Content {
   readonly outside: readonly string[];
   readonly isJson: boolean;
   readonly words: RequestWords;
-  /** A key that is data counts as a value of its object. */
-  readonly findsKeys: boolean;
 }
 
 /** Collects a call's inputs that come from a sensitive variable, which may be transient or have been overwritten. */
@@ -261,7 +259,7 @@ function valuesInReshaped(content: Content, model: PackageModel, sender: Sender)
   const source = sourceOfReshaped(content, model, [...summaryOf(model).hiddenNames, ...sender.formerNames]);
   if (source === undefined) return [];
   const held = ordinary.secretsAmong(values.collected());
-  const whole = new SensitiveValues({ findsKeys: content.findsKeys });
+  const whole = new SensitiveValues({ findsKeys: true });
   whole.collect([body, outside], names, source);
   const texts = whole.collected();
   const hasLostSource =
@@ -359,8 +357,8 @@ function passesAllVariables({ params, hasNoInput }: ServiceTask): boolean {
 function partsFrom(
   names: readonly string[],
   nodes: readonly ServiceTask[],
-  { request, body, findsKeys }: Content,
-  parts = new SensitiveValues({ findsKeys }),
+  { request, body }: Content,
+  parts = new SensitiveValues({ findsKeys: true }),
 ): readonly NamedValue[] {
   const headerNames = nodes
     .flatMap(({ headers }) => headers.filter(({ value }) => mentionsAny(names, value)))
@@ -392,7 +390,7 @@ function valuesInUnawaited(content: Content, sender: Sender): readonly NamedValu
   const { request, body, isJson, words } = content;
   const { headers, channel, idempotencyKey, quotedCount } = request;
   const { names, values: known, ordinary } = sender;
-  const values = new SensitiveValues({ findsKeys: content.findsKeys });
+  const values = new SensitiveValues({ findsKeys: true });
   const [first = null] = names;
   const holders = idempotencyKey.includes('call-') ? [] : [`channel:${channel}`, 'channel:*'];
   const isWhollyHidden =

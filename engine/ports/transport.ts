@@ -288,10 +288,6 @@ export interface ChannelEndpoint {
   readonly handshake?: Handshake | undefined;
   /** These query parameters become part of a message. */
   readonly query?: readonly string[] | undefined;
-  /** A signed webhook that is stored as a dead letter gets a receipt in place of its refusal. */
-  readonly acknowledgesDeadLetters?: boolean;
-  /** `keyHeader` may name the header of a signature that covers only the body. */
-  readonly takesSignatureAsKey?: boolean;
   readonly answersAtWait?: true | undefined;
   readonly codec?: string | null | undefined;
   readonly keyHeader?: string | undefined;
@@ -336,8 +332,6 @@ export interface ChannelEndpoint {
     /** The rule is for this very status, and not for its class. */
     namesStatus(status: number): boolean;
   };
-  /** Without a connector, every 2xx but 202 is the result of a call. Otherwise only a 200 with a body is. */
-  readonly completesAtSuccess?: true;
 }
 
 export interface ChannelName {
@@ -474,7 +468,7 @@ export interface AddressedInboundPort extends InboundPort {
   /**
    * Delivers a message to one instance regardless of keys, where the oldest wait on the channel takes it. It starts nothing.
    * @param callId restricts the waits to those of one called process, or of the root if it is 0
-   * @param whole the sender's whole request, by whose key a repeat is known. If the edition ignores that key, the outcome warns.
+   * @param whole the sender's whole request, by whose key a repeat is known.
    * @throws EngineError as `deliver`; SUTRA.INBOUND.NOT_CORRELATED if the instance does not wait on the channel
    */
   deliverTo(

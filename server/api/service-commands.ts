@@ -3,13 +3,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { EngineError } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { quoteText } from '../../base/quote-text.ts';
-import { hasBehaviour } from '../../definitions/edition.ts';
-import {
-  NO_POLICY,
-  serviceOf,
-  spendingProbesAdvice,
-  type ServicePolicy,
-} from '../../definitions/model/service-policy.ts';
+import { NO_POLICY, serviceOf, type ServicePolicy } from '../../definitions/model/service-policy.ts';
 import { hasService } from '../../definitions/notations/channels/transports.ts';
 import { DEPLOYMENTS_CHANGED } from '../../engine/deployments/deployer.ts';
 import type { DeploymentRegistry } from '../../engine/deployments/registry.ts';
@@ -88,14 +82,12 @@ export class ServiceCommands {
     });
   }
 
-  async setPolicy(
+  setPolicy(
     name: string,
     filter: ServiceFilter,
     { policy, expectedVersion }: PolicyChange,
-  ): Promise<ServiceReading & { readonly warnings: readonly string[] }> {
-    let replaced = NO_POLICY;
-    const decide = ({ policyVersion, policy: stored }: ServiceSettings): ServiceChange => {
-      replaced = stored;
+  ): Promise<ServiceReading> {
+    const decide = ({ policyVersion }: ServiceSettings): ServiceChange => {
       if (policyVersion === expectedVersion) return { policyVersion: policyVersion + 1, policy };
       throw new EngineError(
         'SUTRA.SERVICE.VERSION_CONFLICT',
@@ -103,10 +95,7 @@ export class ServiceCommands {
         { attributes: { policyVersion, expectedVersion } },
       );
     };
-    const reading = await change(this.#options, name, filter, 'service.policy-set', decide);
-    const hasNewCircuit = policy.circuit !== null && replaced.circuit === null;
-    const isAdvised = hasNewCircuit && spendsProbes(this.#options.registry, reading);
-    return { ...reading, warnings: isAdvised ? [spendingProbesAdvice(name).message] : [] };
+    return change(this.#options, name, filter, 'service.policy-set', decide);
   }
 
   pause(name: string, filter: ServiceFilter, reason: string | null): Promise<ServiceReading> {
@@ -120,14 +109,6 @@ export class ServiceCommands {
     const resumed = { pausedAt: null, pauseReason: null, closesCircuit: true } as const;
     return change(this.#options, name, filter, 'service.resumed', () => resumed);
   }
-}
-
-/** Tells whether the edition of the module's active version lets a circuit's failed probes use attempts. */
-function spendsProbes(registry: ServiceCommandOptions['registry'], { tenant, module }: ServiceName): boolean {
-  const active = registry
-    .live()
-    .find(({ model: { identity } }) => identity.tenant === tenant && identity.module === module);
-  return active !== undefined && !hasBehaviour(active.model, 'free-probes');
 }
 
 /** The live deployments come in order of preference, so the channel's active version decides, as it does in the relay. */

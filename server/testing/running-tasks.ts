@@ -1,7 +1,6 @@
 /** Tells running handlers that their tasks are gone. A real worker learns that when it extends a lock, which a test never needs to. */
 import type { EngineError } from '../../base/engine-error.ts';
 import type { LockedTask } from '../../channels/pull/dispatch/claim-plan.ts';
-import { hasBehaviour } from '../../definitions/edition.ts';
 import { explainTasks } from '../../engine/tasks/known-tasks.ts';
 import type { Parts } from '../assemble.ts';
 import { WORKER_ID } from '../simulator/virtual-clock.ts';
@@ -16,10 +15,8 @@ export class RunningTasks {
     return run((abort) => this.#aborts.set(task, abort)).finally(() => this.#aborts.delete(task));
   }
 
-  async abortGone({ registry, services }: Parts): Promise<void> {
-    const tasks = [...this.#aborts.keys()].filter(({ deploymentId }) =>
-      hasBehaviour(registry.loadedModel(deploymentId), 'test-engine-aborts'),
-    );
+  async abortGone({ services }: Parts): Promise<void> {
+    const tasks = [...this.#aborts.keys()];
     if (tasks.length === 0) return;
     const claimants = tasks.map(({ id: taskId, tokenHash }) => ({ taskId, workerId: WORKER_ID, tokenHash }));
     const explained = await explainTasks(services.database, claimants);

@@ -240,8 +240,8 @@ export const lintCodes = {
     'Use the channel or remove it.',
   ),
   'SUTRA.LINT.SENSITIVE_VALUE_SHOWN': mistake(
-    'A variable, a setting of a user task, a timer, a task’s priority or the key of a record is computed from a sensitive variable, and operators are shown its value.',
-    'Declare the variable with `sensitive: true` to hide it, or with `sensitive: false` if it may be seen. With `edition: 4`, such variables are hidden by default. The others cannot be hidden, so compute them from a variable that may be seen.',
+    'A setting of a user task, a timer, a task’s priority or the key of a record is computed from a sensitive variable, or a step makes variables from one under names that the model does not tell. Operators are shown such a value.',
+    'Put the step’s result into one variable, which is then hidden. The others cannot be hidden, so compute them from a variable with `sensitive: false`.',
   ),
   'SUTRA.LINT.VARIABLE_UNUSED': mistake(
     'A variable is declared, or written by a script or a decision, and nothing reads it.',

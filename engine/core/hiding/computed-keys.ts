@@ -1,11 +1,7 @@
 /** A correlation key such as `substring(card, 7)` shows a secret although no variable has its value, so it is a secret itself. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { messageTriggersOf, type ProcessDefinition } from '../../../definitions/model/model.ts';
-import {
-  hidesComputedValues,
-  isSelection,
-  mentionsOf,
-} from '../../../definitions/package/sensitive-names.ts';
+import { isSelection, mentionsOf } from '../../../definitions/package/sensitive-names.ts';
 import type { AliasValue, NamedValue } from '../state/snapshot.ts';
 import { SensitiveValues } from './sensitive-values.ts';
 
@@ -45,7 +41,7 @@ export function withSecretMarks(
 
 function secretSourcesOf(key: string, hidden: NamesByProcess): readonly Source[] {
   return [...hidden].flatMap(([process, names]) => {
-    if (names.size === 0 || !hidesComputedValues(process)) return [];
+    if (names.size === 0) return [];
     const byKey = getOrAdd(sources, process, () => sourcesOf(process));
     return byKey.get(key)?.filter(({ name }) => names.has(name)) ?? [];
   });

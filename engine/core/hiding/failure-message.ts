@@ -4,7 +4,6 @@ import type { LiveScope } from '../state/live-state.ts';
 import type { Failure } from '../state/snapshot.ts';
 import { hidingProcessOf, withoutGuesses } from './former-names.ts';
 import { SensitiveValues } from './sensitive-values.ts';
-import { hidesUnrecognised } from './turn-hiding.ts';
 
 /**
  * Redacts the values of variables declared as sensitive, as the operator's views do. Derived names would hide most of the message.
@@ -21,7 +20,7 @@ export function withoutSensitiveValues<Failed extends Pick<Failure, 'message'>>(
     declaredSensitiveNames(processes.filter((each) => each.sensitiveNames !== undefined)),
   );
   if (names.size === 0) return failure;
-  const values = new SensitiveValues({ findsShort: hidesUnrecognised(scopes) });
+  const values = new SensitiveValues({ findsShort: true });
   for (const { variables } of scopes) values.collectVariables(variables, names);
   return { ...failure, message: values.redact(failure.message) };
 }

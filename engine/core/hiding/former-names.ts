@@ -17,7 +17,6 @@ import { ANYTHING, derivationsAt } from '../../../definitions/package/derivation
 import {
   declaredSecretsOf,
   declaredSensitiveNames,
-  hidesComputedValues,
   namesComposedFrom,
   namesComputedFrom,
   openNamesOf,
@@ -184,7 +183,7 @@ export function withNamesInCalls(
   all: ReadonlyMap<string, ProcessDefinition> = new Map(),
 ): readonly FormerName[] {
   const sources = variables.filter(({ processId }) => processId === root.id).map(({ name }) => name);
-  if (sources.length === 0 || !hidesComputedValues(root)) return variables;
+  if (sources.length === 0) return variables;
   const processes = new Map([[root.id, root]]);
   // A map's iterator also visits the processes that are added meanwhile.
   for (const process of processes.values()) {

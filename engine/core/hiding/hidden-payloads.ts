@@ -8,17 +8,16 @@ import { searchableText, type SensitiveValues } from './sensitive-values.ts';
 /** The payload keeps its shape, on which the readers of a decision's record rely. */
 export function withHiddenScalars(payload: Value, values: SensitiveValues): Value {
   const isHidden = (text: string): boolean => values.quotedIn(text).length > 0 || values.hasOptionIn(text);
-  return mapLeaves(values.findsShort ? withoutQuotingKeys(payload, values) : payload, '', (key, leaf) =>
+  return mapLeaves(withoutQuotingKeys(payload, values), '', (key, leaf) =>
     key !== 'withheld' && isHidden(searchableText(leaf)) ? WITHHELD_TEXT : leaf,
   );
 }
 
 /** Whether a key has an option in it, or is a secret itself. A short field of a secret is often the name of another field. */
 export function hasSecretKey(payload: Value, values: SensitiveValues): boolean {
-  const isSecret = (key: string): boolean => values.findsShort && values.hasWhole(key);
   return [...keysIn(payload)]
     .map((key) => key.toLowerCase())
-    .some((key) => values.hasOptionIn(key) || isSecret(key));
+    .some((key) => values.hasOptionIn(key) || values.hasWhole(key));
 }
 
 function withoutQuotingKeys(value: Value, values: SensitiveValues): Value {

@@ -187,8 +187,7 @@ export class OrdinaryData {
     if (this.#declared !== undefined) return this.#declared;
     const processes = new Set(this.#scopes.map(({ process }) => process));
     const declared = [REDACTED_VALUES, ...[...processes].flatMap(declaredSecretsOf)];
-    const findsShort = [...processes].some(({ rules }) => rules.hidesUnrecognisedSecrets);
-    const values = new SensitiveValues({ findsShort });
+    const values = new SensitiveValues({ findsShort: true });
     for (const { variables, names } of this.#scopes)
       values.collectVariables(variables, new Set(declared.filter((name) => names.has(name))));
     values.addQuoted(this.#quoted);

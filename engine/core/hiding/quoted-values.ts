@@ -48,7 +48,6 @@ export function quotedValuesOf(
   { snapshot, effects }: { readonly snapshot: Snapshot; readonly effects: readonly Effect[] },
   { quotedValues: earlier = [], nextSequence }: Snapshot,
   { dropped, droppedShared, droppedSent, options, inParts, cut, suspects, rootNames }: Candidates,
-  marksOverflow: boolean,
 ): readonly NamedValue[] {
   const { parts = [], interruptedCalls = [] } = snapshot;
   const search = (
@@ -81,7 +80,7 @@ export function quotedValuesOf(
   const added = [...gone, ...search(inParts, outsideParts), ...unchecked, ...computed];
   if (added.length === 0) return kept;
   const known = new Set(kept.flatMap(([text, , field]) => (field === undefined ? text : [])));
-  return added.every(([text]) => known.has(text)) ? kept : withinLimit([...kept, ...added], marksOverflow);
+  return added.every(([text]) => known.has(text)) ? kept : withinLimit([...kept, ...added], true);
 }
 
 export function isLooping({ tokens }: Snapshot): boolean {

@@ -52,13 +52,6 @@ export interface CutSecrets {
   readonly foreignNames: Map<ProcessDefinition, Set<string>>;
 }
 
-/** What an element has computed from secrets, although its rules hide none of it. */
-export interface ShownCuts {
-  readonly processId: string;
-  readonly elementId: string;
-  readonly cuts: CutSecrets;
-}
-
 interface Turn {
   readonly context: AdvanceContext;
   readonly scopes: readonly LiveScope[];

@@ -7,7 +7,6 @@ import { changingPartsOf, mentionsOf, namesChangedIn } from '../../../definition
 import { resolve, type Site } from '../data/evaluate.ts';
 import type { Step } from '../state/step.ts';
 import { readsSecret } from './computed/computation-inputs.ts';
-import { mayHaveSecrets } from './computed/cut-secrets.ts';
 import { WITHHELD_TEXT } from './hidden-spans.ts';
 import { ReplacedSecrets } from './replaced-secrets.ts';
 import { namesIn } from './scope-names.ts';
@@ -35,7 +34,7 @@ export function noteThrown(step: Step, site: Site, source: CompiledExpression, t
 }
 
 export function showsSecret(step: Step, site: Site, source: CompiledExpression, result: Value): boolean {
-  if (!mayHaveSecrets(site.scope)) return false;
+  if (!site.scope.writes.hasSecrets) return false;
   const hidden = namesIn(site.scope);
   // A `+` that gives no string has added its operands, and not quoted them.
   if (typeof result !== 'string') return [...mentionsOf(source)].some((name) => hidden.has(name));

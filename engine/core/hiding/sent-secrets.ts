@@ -5,7 +5,7 @@
  */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { Value } from '../../../definitions/data/values/value.ts';
-import type { Effect, WarningEffect } from '../state/effect.ts';
+import type { Effect } from '../state/effect.ts';
 import type { NamedValue } from '../state/snapshot.ts';
 import type { Stimulus } from '../state/stimulus.ts';
 import { arrivalOf, leavesOf } from './arrivals.ts';
@@ -74,17 +74,6 @@ export function embeddedPatternsIn(listed: readonly NamedValue[]): UnknownValues
   const spansIn: UnknownValues['spansIn'] = (text) =>
     [...matchesIn(text, byPattern, search)].map(({ at, length }) => [at, Math.min(at + length, text.length)]);
   return { name, spansIn };
-}
-
-/** Names the secrets of an instance whose rules do not look for patterns. */
-export function unkeptSecretWarnings(values: readonly NamedValue[]): readonly WarningEffect[] {
-  const names = new Set(values.map(([, name]) => name));
-  return [...names].map((variable) => ({
-    kind: 'warning',
-    event: 'secretNotKept',
-    elementId: null,
-    detail: { variable },
-  }));
 }
 
 interface Wanted {

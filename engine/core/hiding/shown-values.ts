@@ -3,13 +3,10 @@ import { getOrAdd } from '../../../base/get-or-add.ts';
 import { ownProperty } from '../../../definitions/data/values/value.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import { openNamesOf } from '../../../definitions/package/sensitive-names.ts';
-import type { WarningEffect } from '../state/effect.ts';
 import type { LiveScope } from '../state/live-state.ts';
 import type { NamedValue } from '../state/snapshot.ts';
 import { NO_NAMES, quotedAmong, shownTextOf } from './quoted-values.ts';
-import type { ShownCuts } from './read-secrets.ts';
 import { SensitiveValues, UNLISTED } from './sensitive-values.ts';
-import { asWordIfShort } from './sent-secrets.ts';
 import { TextSearch } from './text-search.ts';
 
 /** Leaves out the cuts that a variable with `sensitive: false` shows. A text that quotes a secret whole is not shown. */
@@ -53,34 +50,4 @@ export function withoutShown(
     .filter((text) => search.foundIn(text).length > 0 && secrets().quotedIn(text).length === 0);
   const quoted = new Set(quotedAmong(values, shown.join('\0')).map(([text]) => text));
   return values.filter(([text]) => !quoted.has(text));
-}
-
-/**
- * Names each element that has computed a text from a secret which its rules do not hide.
- * @param exposed returns the texts that a view may show, or that an answer may quote
- */
-export function shownCutWarnings(
-  cutsByElement: Iterable<ShownCuts>,
-  scopes: readonly LiveScope[],
-  secrets: () => SensitiveValues,
-  exposed: () => string,
-): readonly WarningEffect[] {
-  let text: string | undefined;
-  let open: ReadonlySet<string> | undefined;
-  return [...cutsByElement].flatMap(({ processId, elementId, cuts }) => {
-    const { texts, joins, computed, tinyInRequests, options } = cuts;
-    const all = [...texts, ...joins, ...[...computed].map(asWordIfShort)];
-    const unknown = all.filter(([each]) => secrets().quotedIn(each).length === 0);
-    // `withoutOpen` keeps a short text, even if it is the whole value of an open variable.
-    const unwanted = withoutOpen(unknown, scopes, secrets).filter(
-      ([each]) => !(open ??= new Set(openTextsOf(scopes))).has(each),
-    );
-    const [first] = unwanted.length === 0 ? [] : quotedAmong(unwanted, (text ??= exposed()));
-    const variable =
-      first?.[1] ??
-      tinyInRequests.find(({ field }) => field === null)?.name ??
-      [...options.values()][0]?.secret;
-    if (variable === undefined) return [];
-    return { kind: 'warning', event: 'secretComputed', elementId, detail: { processId, variable } };
-  });
 }

@@ -73,8 +73,7 @@ export function secretsOf(snapshot: Snapshot, processOf: ProcessOf): Secrets {
   const known = scopes.flatMap((scope) => sensitive.dataOf(scope) ?? []);
   // Without all the models, nothing is known to be ordinary.
   const ordinary = new OrdinaryData(known.length === scopes.length ? known : [], quotedValues);
-  const findsShort = known.some(({ process }) => process.rules.hidesUnrecognisedSecrets);
-  const values = new SensitiveValues({ ordinary, findsShort });
+  const values = new SensitiveValues({ ordinary, findsShort: true });
   for (const scope of scopes)
     values.collectVariables(scope.variables, sensitive.of(scope) ?? new Set(Object.keys(scope.variables)));
   values.addQuoted(quotedValues);

@@ -29,11 +29,10 @@ export function tinySecretsIn(
   process: ProcessDefinition,
   names = secretNamesOf(process),
 ): readonly TinySecret[] {
-  const findsShort = process.rules.hidesUnrecognisedSecrets;
   const fields = copiedFieldsOf(process);
   const visit = (node: Value, name: string | null, field: string | null): readonly TinySecret[] => {
     if (!Array.isArray(node) && !isContext(node))
-      return name === null ? [] : unrecognisedScalar(node, name, field, findsShort);
+      return name === null ? [] : unrecognisedScalar(node, name, field);
     const walk = (): readonly TinySecret[] =>
       distinct(
         isContext(node)
@@ -44,7 +43,7 @@ export function tinySecretsIn(
       );
     if (knownMemorySize(node) === 0) return walk();
     const known = knownSecrets.of(node, () => new Map());
-    return getOrAdd(known, JSON.stringify([findsShort, name, field, ...names, ...(fields ?? [])]), walk);
+    return getOrAdd(known, JSON.stringify([name, field, ...names, ...(fields ?? [])]), walk);
   };
   return names.size === 0 ? [] : visit(value, null, null);
 }
@@ -52,16 +51,11 @@ export function tinySecretsIn(
 /** Each run of a loop may get the same large value, which is walked only once. */
 const knownSecrets = new LargeValueMemo<Map<string, readonly TinySecret[]>>();
 
-function unrecognisedScalar(
-  value: Value,
-  name: string,
-  field: string | null,
-  findsShort: boolean,
-): readonly TinySecret[] {
+function unrecognisedScalar(value: Value, name: string, field: string | null): readonly TinySecret[] {
   if (typeof value === 'boolean') return [{ text: String(value), name, field }];
   const lower = searchableText(value);
   if (lower.length >= MIN_CHARACTERS || lower.trim() === '') return [];
-  if (findsShort && runsIn(lower).length > 0 && !isTiny(shortValue(lower, name, field))) return [];
+  if (runsIn(lower).length > 0 && !isTiny(shortValue(lower, name, field))) return [];
   return [{ text: typeof value === 'string' ? value : lower, name, field }];
 }
 
@@ -116,7 +110,7 @@ export function unrecognisedSecretWarnings(
     if (declared.size === 0) continue;
     const given = [isFirstTurn ? (earlier.get(id) ?? null) : null, changedOf(variables, earlier.get(id))];
     const warn = (event: WarningEffect['event'], variable: string): void => {
-      const detail = { processId: process.id, variable, isHidden: process.rules.hidesUnrecognisedSecrets };
+      const detail = { processId: process.id, variable };
       warnings.set(`${event} ${process.id} ${variable}`, { kind: 'warning', event, elementId: null, detail });
     };
     for (const { name } of tinySecretsIn(given, process, declared)) warn('tinySecret', name);

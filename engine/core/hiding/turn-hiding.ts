@@ -25,12 +25,11 @@ import {
   countQuoted,
   NO_NAMES,
   quotedValuesOf,
-  requestsIn,
   sentAmong,
   shownTextOf,
   type Candidates,
 } from './quoted-values.ts';
-import { namesReadAsSecrets, type CutSecrets, type ShownCuts } from './read-secrets.ts';
+import { namesReadAsSecrets, type CutSecrets } from './read-secrets.ts';
 import { hasTransientIn, namesIn, namesOf, namesOfSender } from './scope-names.ts';
 import { SensitiveValues } from './sensitive-values.ts';
 import {
@@ -38,11 +37,10 @@ import {
   isPattern,
   partsPassedOn,
   textsWithPatterns,
-  unkeptSecretWarnings,
   withIdlePatterns,
 } from './sent-secrets.ts';
 import { MAX_SHORT_CHARACTERS } from './short-fields.ts';
-import { shownCutWarnings, withoutOpen, withoutShown } from './shown-values.ts';
+import { withoutOpen, withoutShown } from './shown-values.ts';
 import { secretsOf, variablesByScope, type ProcessOf } from './snapshot-values.ts';
 import {
   asFormer,
@@ -75,17 +73,12 @@ export function hasSensitiveScope(scopes: Iterable<LiveScope>): boolean {
   return false;
 }
 
-export function hidesUnrecognised(scopes: readonly LiveScope[]): boolean {
-  return scopes.some(({ graph }) => graph.rules.hidesUnrecognisedSecrets);
-}
-
 export interface HiddenTurn {
   readonly context: AdvanceContext;
   readonly before: Snapshot;
   /** This is null for the second half of a migration. */
   readonly stimulus: Stimulus | null;
   readonly cutSecrets: CutSecrets | null;
-  readonly shownCuts: ReadonlyMap<string, ShownCuts> | null;
   readonly operands: ReadonlyMap<string, ReadOperand> | null;
   readonly suspectTexts: readonly NamedValue[] | null;
 }
@@ -94,12 +87,11 @@ export interface HiddenTurn {
 export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: readonly LiveScope[]): Advanced {
   const { before, context } = turn;
   const earlier = before.quotedValues ?? [];
-  const isStrict = hidesUnrecognised(scopes);
   const ordinary = ordinaryDataIn(scopes, before);
   const { unkept, ...found } = candidatesIn(scopes, turn, result, ordinary);
   const options = optionsOfTurn({ before, scopes, snapshot: result.snapshot }, turn.cutSecrets?.options);
   const valuesWith = (lists: readonly (readonly NamedValue[])[]): SensitiveValues => {
-    const all = new SensitiveValues({ ordinary, findsShort: isStrict });
+    const all = new SensitiveValues({ ordinary, findsShort: true });
     for (const scope of scopes) all.collectVariables(scope.variables, namesIn(scope));
     for (const list of lists) all.addQuoted(list);
     optionsIn(options.entries)?.addTo(all);
@@ -111,11 +103,9 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
   const cut = [...withoutOpen(allCut, scopes, wholeValues), ...echoes];
   const joins = withoutOpen(turn.cutSecrets?.joins ?? [], scopes, wholeValues);
   const formerValues = [found.dropped, cut, joins, earlier].filter(({ length }) => length > 0);
-  const hasUnseenValues =
-    isStrict || formerValues.length > 0 || scopes.some(({ called }) => called !== undefined);
   let known: SensitiveValues | undefined;
   const values = (): SensitiveValues => (known ??= valuesWith(formerValues));
-  const { candidates, parts } = withComputed(
+  const candidates = withComputed(
     result,
     turn,
     scopes,
@@ -125,11 +115,11 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
   let { failure } = result.snapshot;
   if (failure !== null && failure !== before.failure)
     failure = { ...failure, message: values().hide(failure.message) };
-  const hiding = { scopes, values, failure, hasUnseenValues, copies };
+  const hiding = { scopes, values, failure, copies };
   const effects = result.effects.map((effect) => hiddenEffect(effect, hiding));
-  effects.push(...warningsOf(result, turn, scopes, { unkept, values }), ...options.warnings);
-  let quoted = quotedValuesOf(result, before, candidates, isStrict || parts.length > 0);
-  if (isStrict && hasTransientIn(scopes)) quoted = withoutSecretKeys(quoted, turn, values);
+  effects.push(...warningsOf(turn, scopes, values), ...options.warnings);
+  let quoted = quotedValuesOf(result, before, candidates);
+  if (hasTransientIn(scopes)) quoted = withoutSecretKeys(quoted, turn, values);
   const quotedValues = withIdlePatterns(quoted, earlier);
   const formerNames = scopes[0] && formerNamesAfter(before, result.snapshot, scopes[0].graph.process);
   const snapshot = {
@@ -147,23 +137,21 @@ export function withHiddenValues(result: Advanced, turn: HiddenTurn, scopes: rea
   return { formerValues, copyNames, suspectTexts, ...result, snapshot, effects };
 }
 
-/** The values that a turn has sent without keeping them, and all the values that it knows. */
-type Secrets = Pick<Found, 'unkept'> & Pick<EffectHiding, 'values'>;
-
-interface Known extends Secrets {
+interface Known extends Pick<Found, 'unkept'> {
+  readonly values: () => SensitiveValues;
   readonly joins: readonly NamedValue[];
   readonly wholeValues: () => SensitiveValues;
   readonly ordinary: OrdinaryData;
 }
 
-/** Adds what the turn has computed or passed on to the candidates. `parts` are those of listed texts that it has sent. */
+/** Adds what the turn has computed or passed on to the candidates. */
 function withComputed(
   result: Advanced,
   turn: HiddenTurn,
   scopes: readonly LiveScope[],
   found: Candidates & Pick<Found, 'droppedInParts'>,
   { joins, unkept, values, wholeValues, ordinary }: Known,
-): { readonly candidates: Candidates; readonly parts: readonly NamedValue[] } {
+): Candidates {
   const [{ before }, { cut }] = [turn, found];
   const earlier = before.quotedValues ?? [];
   // A join or a long cut may hold a transient secret whole, so it is listed only if stored data or a request has it anyway.
@@ -175,42 +163,35 @@ function withComputed(
     shownTextOf([...variablesByScope(before).values()], hidden);
   const parts = partsPassedOn(earlier, added, computed, result.effects, () => storedText(NO_NAMES));
   const passedOn = [...sentAmong([...risky], result.effects), ...withoutShown(parts, storedText, values)];
-  let { droppedSent } = found;
-  if (hidesUnrecognised(scopes)) {
-    const sources = turn.cutSecrets?.sources ?? new Map();
-    const secrets = {
-      ...found,
-      dropped: [...found.dropped, ...cut, ...joins],
-      computed,
-      sources,
-      values,
-      ordinary,
-    };
-    const tiny = turn.cutSecrets?.tinyInRequests ?? [];
-    const listed = listedForAnswers({ before, scopes, ...result }, secrets, unkept, tiny);
+  const sources = turn.cutSecrets?.sources ?? new Map();
+  const secrets = {
+    ...found,
+    dropped: [...found.dropped, ...cut, ...joins],
+    computed,
+    sources,
+    values,
+    ordinary,
+  };
+  const tiny = turn.cutSecrets?.tinyInRequests ?? [];
+  const droppedSent = [
+    ...found.droppedSent,
+    ...listedForAnswers({ before, scopes, ...result }, secrets, unkept, tiny),
     // A failed instance keeps an outcome where no search looks, and applies it without judging it again.
-    droppedSent = [
-      ...droppedSent,
-      ...listed,
-      ...(before.status === 'failed' ? (turn.suspectTexts ?? []) : []),
-    ];
-  }
+    ...(before.status === 'failed' ? (turn.suspectTexts ?? []) : []),
+    ...passedOn,
+  ];
   const suspects = found.suspects && [
     ...found.suspects,
     ...withoutOpen(computedSuspects(earlier, added, computed), scopes, wholeValues),
   ];
   const safe = cut.filter((each) => !risky.has(each));
-  return {
-    candidates: { ...found, cut: safe, dropped, droppedSent: [...droppedSent, ...passedOn], suspects },
-    parts,
-  };
+  return { ...found, cut: safe, dropped, droppedSent, suspects };
 }
 
 function warningsOf(
-  result: Advanced,
-  { before, operands, shownCuts }: HiddenTurn,
+  { before, operands }: HiddenTurn,
   scopes: readonly LiveScope[],
-  { unkept, values }: Secrets,
+  values: () => SensitiveValues,
 ): readonly Effect[] {
   // The snapshot before the first turn has no token, but already has the start's variables.
   const [earlier, isFirstTurn] = [variablesByScope(before), before.tokens.length === 0];
@@ -218,8 +199,6 @@ function warningsOf(
     ...unrecognisedSecretWarnings(scopes, earlier, isFirstTurn),
     ...shownNameWarnings(scopes, isFirstTurn ? new Map() : earlier, values),
     ...shownResultWarnings(operands?.values() ?? [], values),
-    ...(hidesUnrecognised(scopes) ? [] : unkeptSecretWarnings(unkept)),
-    ...shownCutWarnings(shownCuts?.values() ?? [], scopes, values, () => exposedTextOf(scopes, result)),
   ];
 }
 
@@ -228,27 +207,15 @@ function longCutsAmong(cut: readonly NamedValue[], { cutSecrets }: HiddenTurn): 
   return cut.filter((each) => computed.has(each) && each[0].length > MAX_SHORT_CHARACTERS);
 }
 
-/** Joins the texts that no name hides from a view, and those that an answer may quote. */
-function exposedTextOf(scopes: readonly LiveScope[], { snapshot, effects }: Advanced): string {
-  const variables = scopes.map((scope) => shownTextOf(scope.variables, namesIn(scope)));
-  const titles = [snapshot, ...(snapshot.parts ?? [])]
-    .flatMap(({ waits }) => waits)
-    .flatMap((wait) =>
-      wait.kind === 'user-task' ? [wait.task?.title ?? null, wait.task?.description ?? null] : [],
-    );
-  return [...variables, shownTextOf([titles, requestsIn(effects)], NO_NAMES)].join('\0');
-}
-
 interface EffectHiding {
   readonly scopes: readonly LiveScope[];
   readonly values: () => SensitiveValues;
   readonly failure: Snapshot['failure'];
-  readonly hasUnseenValues: boolean;
   readonly copies: Copies;
 }
 
 function hiddenEffect(effect: Effect, hiding: EffectHiding): Effect {
-  const { scopes, values, failure, hasUnseenValues, copies } = hiding;
+  const { scopes, values, failure, copies } = hiding;
   if (effect.kind === 'statusChanged') return { ...effect, failure };
   if (effect.kind === 'userTaskDone')
     return {
@@ -264,7 +231,7 @@ function hiddenEffect(effect: Effect, hiding: EffectHiding): Effect {
   if (effect.kind !== 'history') return effect;
   const entry = withHiddenNames(hasFreeText(effect) ? withHiddenDetails(effect, values()) : effect, hiding);
   // Auditing has looked neither for short values, nor for those that the element does not see, as of a called process.
-  if (entry.payload === undefined || !hasUnseenValues) return entry;
+  if (entry.payload === undefined) return entry;
   // A decision reads variables, and their names hide its copies.
   const isWithheld =
     entry.event !== 'decided' && (showsCopy(entry.payload, copies) || hasSecretKey(entry.payload, values()));
@@ -295,7 +262,7 @@ function tinyValuesOf(
   after: Snapshot,
   ordinary: OrdinaryData,
 ): Quotations {
-  if (stimulus === null || !hidesUnrecognised(scopes)) return NO_QUOTATIONS;
+  if (stimulus === null) return NO_QUOTATIONS;
   const [earlier, stored] = [variablesByScope(before), variablesByScope(after)];
   const found = quotationsOf({ stimulus, before, scopes, earlier, ordinary });
   const dropped = scopes.flatMap((scope) => {
@@ -332,7 +299,7 @@ export function hiddenCause<Cause extends Entry>(
   const { values, ordinary } = secretsOf(snapshot, processOf);
   for (const list of formerValues) values.addQuoted(list);
   const { reason } = cause.detail;
-  if (values.findsShort && typeof reason === 'string') {
+  if (typeof reason === 'string') {
     const held = new ShortWords(ordinary.tinySecrets(), byValue);
     const gone = new ShortWords(formerSecretsIn(formerValues.flat()), byShape);
     if ((held.firstIn(reason) ?? gone.firstIn(reason)) !== undefined)
@@ -392,7 +359,7 @@ function candidatesIn(
   ordinary: OrdinaryData,
 ): Found {
   const [earlier, stored] = [variablesByScope(before), variablesByScope(after)];
-  const options = { findsShort: hidesUnrecognised(scopes) };
+  const options = { findsShort: true };
   const [dropped, inParts] = [new SensitiveValues(options), new SensitiveValues(options)];
   const [droppedShared, storable] = [new SensitiveValues(options), new SensitiveValues(options)];
   const [unstorable, droppedInParts] = [new SensitiveValues(options), new SensitiveValues(options)];
@@ -408,8 +375,7 @@ function candidatesIn(
       // A transient value must not be listed for a request. Only an earlier turn's snapshot is sure to have none.
       const isStorable = !hasTransient || (isEarlier && before.tokens.length > 0);
       (isStorable ? storable : unstorable).collectVariables(gone, names);
-      // Without patterns, a loop of the first turn needs the value itself to hide the answers to its calls.
-      if (isEarlier && (isStorable || !options.findsShort))
+      if (isEarlier && isStorable)
         (scope.partId === null ? droppedShared : droppedInParts).collectVariables(gone, names);
     }
   }

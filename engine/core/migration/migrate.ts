@@ -44,7 +44,7 @@ import { checkRedirections, outdatedRequests } from './pending-requests.ts';
 import { ProcessPairs } from './processes.ts';
 import { distinct, MAX_REASONS, MigrationReasons, type MigrationWarning } from './reasons.ts';
 import { repeatedWork } from './repeated-work.ts';
-import { checkHiding, withFormerSecrets } from './secrets.ts';
+import { withFormerSecrets } from './secrets.ts';
 import { migratedSnapshot } from './snapshot.ts';
 import { newlyUnfitFields } from './stored-fields.ts';
 import { checkScopes, checkTokens } from './tokens.ts';
@@ -74,7 +74,6 @@ export function migrate(
   pairs.checkEntries(reasons);
   checkTokens(step, pairs, reasons);
   checkCompensations(step, pairs, reasons);
-  checkHiding(step, root, reasons);
   if (!reasons.isEmpty()) return refused(step, deploymentId, reasons);
   const events = planEvents(step, pairs, reasons);
   const undoData = new UndoData(step, pairs, reasons, useCurrent);

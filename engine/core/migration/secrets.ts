@@ -7,17 +7,7 @@ import { MAX_SEARCHED, SensitiveValues } from '../hiding/sensitive-values.ts';
 import { namesByProcessIn, ordinaryDataIn } from '../hiding/turn-hiding.ts';
 import type { FormerName, NamedValue, Snapshot } from '../state/snapshot.ts';
 import type { Step } from '../state/step.ts';
-import { endedFlowsOf, type ProcessPair, type ProcessPairs } from './processes.ts';
-import type { MigrationReasons } from './reasons.ts';
-
-/** Older rules would show short and computed secrets, also in the answers to calls that are open. */
-export function checkHiding(step: Step, { from, to }: ProcessPair, reasons: MigrationReasons): void {
-  const losesRule = from.rules.hidesUnrecognisedSecrets && !to.rules.hidesUnrecognisedSecrets;
-  if (!losesRule || !step.root.writes.hasSecrets) return;
-  const message =
-    'the instance has sensitive variables, and the new model would show values that the present one hides, because its package is too old to have the rule unrecognised-secrets';
-  reasons.add(null, null, message);
-}
+import { endedFlowsOf, type ProcessPairs } from './processes.ts';
 
 export function withFormerSecrets(
   step: Step,

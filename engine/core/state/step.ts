@@ -16,7 +16,7 @@ import { CallsInDoubt } from '../calls/calls-in-doubt.ts';
 import { partsBytesAfter } from '../data/instance-size.ts';
 import { storedContents } from '../data/stored-contents.ts';
 import type { ReadOperand } from '../hiding/computed/shown-results.ts';
-import type { CutSecrets, ShownCuts } from '../hiding/read-secrets.ts';
+import type { CutSecrets } from '../hiding/read-secrets.ts';
 import { hasSensitiveScope, withHiddenValues } from '../hiding/turn-hiding.ts';
 import { hasStableKeys, joinPaths, placeScope } from '../keys/places.ts';
 import { Agenda } from './agenda.ts';
@@ -139,7 +139,6 @@ export class Step {
   /** The scopes that this turn has ended. It is null unless the instance has sensitive data. */
   endedScopes: LiveScope[] | null = null;
   cutSecrets: CutSecrets | null = null;
-  shownCuts: Map<string, ShownCuts> | null = null;
   operands: Map<string, ReadOperand> | null = null;
   /** Set if the stimulus is known to have texts that may quote a transient secret (hiding/sent-secrets.ts). */
   suspectTexts: readonly NamedValue[] | null = null;

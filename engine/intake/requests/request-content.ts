@@ -35,7 +35,7 @@ export function requestContentOf(
   const { transientVariables } = graphOf(process);
   const processes = [...model.processes.values()];
   const names = new Set([...declaredSensitiveNames(processes), ...sources, ...transientVariables]);
-  const values = new SensitiveValues({ findsShort: process.rules.hidesUnrecognisedSecrets });
+  const values = new SensitiveValues({ findsShort: true });
   values.collect(fields, names);
   values.collect(
     { [REDACTED_VALUES]: redactionsOf(budget, source?.rules?.redactors ?? [], fields, undefined) },

@@ -15,7 +15,7 @@ function formOf({ model, formId }: RequestStart): Form | null {
 /** @throws EngineError SUTRA.USER_TASK.FORM_INVALID */
 export function checkedFields(start: RequestStart, submitted: Context): Context {
   const form = formOf(start) ?? NO_FIELDS;
-  return checked({ form, edition: start.model.edition, shown: {}, stored: {} }, submitted, {});
+  return checked({ form, shown: {}, stored: {} }, submitted, {});
 }
 
 export function formView(form: Form | null): object | null {

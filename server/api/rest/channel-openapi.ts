@@ -4,7 +4,6 @@ import type { Handshake } from '../../../base/http/channel-query.ts';
 import { inboundPathOf } from '../../../channels/http/bindings.ts';
 import { credentialHeaderOf } from '../../../channels/http/credentials.ts';
 import { senderOf } from '../../../channels/http/webhooks.ts';
-import { hasBehaviour } from '../../../definitions/edition.ts';
 import { messageTriggersOf } from '../../../definitions/model/model.ts';
 import {
   schemaFileOf,
@@ -202,10 +201,7 @@ function responses(model: PackageModel, channel: ChannelDefinition): Schema {
   const isHeld = channel.ackMode === 'on-complete' || hasHeldStart(model, channel.name);
   const sender = senderOf(channel.auth?.kind ?? '');
   const hasOtherAnswers = isHeld || sender?.showsAnswer === true || channel.handshake?.method === 'POST';
-  const mayBeLetter =
-    channel.keepsDeadLetters &&
-    isSigned(channel.auth?.kind) &&
-    hasBehaviour(model, 'acknowledged-dead-letters');
+  const mayBeLetter = channel.keepsDeadLetters && isSigned(channel.auth?.kind);
   const description = `Accepted and stored. The work goes on${mayBeLetter ? ', unless the receipt names a dead letter' : ''}.`;
   return {
     [sender?.needs200 === true ? 200 : 202]: { description, content: receipt },

@@ -1,7 +1,6 @@
 /** Routes that list the timer starts of active deployments, run one by hand, skip an overdue one, and pause and resume them. */
 import { z } from 'zod';
 import * as lists from '../../../base/operate/list-filters.ts';
-import { hasBehaviour } from '../../../definitions/edition.ts';
 import {
   withBlockers,
   type BlockedStart,
@@ -12,10 +11,7 @@ import { decodeCursor, encodeCursor } from '../../../engine/store/queries/list.t
 import { readStartPauses } from '../../../engine/store/triggers/start-pauses.ts';
 import { readStartTimers, type ShownStartTimer } from '../../../engine/store/triggers/start-timers.ts';
 import { jsonAnswer } from '../http/answer.ts';
-import { misplacedParameter } from '../http/misplaced-parameter.ts';
 import { requesterOf } from '../http/requester.ts';
-import type { Call } from '../http/route.ts';
-import type { Services } from '../services.ts';
 import * as about from './concerns.ts';
 import { GIVEN_TIME, GIVEN_TIME_CODES, givenTimeOf } from './given-time.ts';
 import * as q from './query-parameters.ts';
@@ -78,6 +74,7 @@ export const timerStartRoutes: readonly RestRoute[] = [
       'Starts an instance at a timer start now, with `at` once for that past time. The timer keeps its times.',
     params: { processId: z.string() },
     query: { ...WHICH_START, ...GIVEN_TIME },
+    refusedInBody: Object.keys({ ...WHICH_START, ...GIVEN_TIME }),
     takesIdempotencyKey: true,
     answers: {
       200: jsonDoc(
@@ -98,12 +95,11 @@ export const timerStartRoutes: readonly RestRoute[] = [
       const { params, query, headers, scope } = call;
       const { starts } = services;
       const request = { ...params, ...query };
-      const warned = await checkBodyOfRun(call, starts.timerStarts(request, scope), services);
       const { instanceId, isDuplicate } =
         query.at === null && query.acknowledgeDuplicateRisk === null
           ? await starts.runTimerStart(request, keyOf(headers), scope, requesterOf(call))
           : await starts.runTimerStartAt(request, givenTimeOf(query, services), scope, requesterOf(call));
-      return jsonAnswer(isDuplicate ? 200 : 201, { instanceId, duplicate: isDuplicate, ...warned });
+      return jsonAnswer(isDuplicate ? 200 : 201, { instanceId, duplicate: isDuplicate });
     },
   }),
   defineRoute({
@@ -184,18 +180,4 @@ async function withNextTimes(
     const pausedAt = paused.get(`${start.deploymentId} ${start.processId}`) ?? null;
     return { ...start, nextAt: next?.dueAt ?? null, pausedAt };
   });
-}
-
-/** Release 0.7.0 ignores any body, so a parameter in it is only a warning for the packages of its editions. */
-async function checkBodyOfRun(
-  call: Pick<Call, 'readBody'>,
-  matching: readonly TimerStart[],
-  { deployments, settings }: Services,
-): Promise<{ readonly warnings?: readonly object[] }> {
-  const body = await call.readBody(settings.codec.maxPayloadBytes).catch(() => null);
-  const refusal = body && (await misplacedParameter(Object.keys({ ...WHICH_START, ...GIVEN_TIME }), body));
-  if (refusal === null) return {};
-  for (const { deploymentId } of matching)
-    if (hasBehaviour(await deployments.model(deploymentId), 'timer-run-parameters')) throw refusal;
-  return { warnings: [{ code: refusal.code, message: `${refusal.message}, and was ignored` }] };
 }

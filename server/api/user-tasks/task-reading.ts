@@ -1,6 +1,5 @@
 /** Reads a user task for the person who does it: its description, the variables that it sees, and its form. */
 import type { Context } from '../../../definitions/data/values/value.ts';
-import type { Edition } from '../../../definitions/edition.ts';
 import { withSentTimes } from '../../../definitions/model/time/sent-times.ts';
 import type { Form } from '../../../definitions/model/user-task.ts';
 import type { TaskPlace } from '../../../definitions/package/user-tasks/earlier-entries.ts';
@@ -27,7 +26,6 @@ export interface TaskReading extends FormData {
   /** The names of the variables that the task has and does not show. */
   readonly hiddenVariables: readonly string[];
   readonly form: Form | null;
-  readonly edition: Edition;
   readonly place: TaskPlace;
   /** The loop's counter and counts, which Camunda 7 clients get in addition to `shown`. */
   readonly loopVariables: Context;
@@ -84,7 +82,6 @@ export async function readTask(
   const values = sensitiveValuesOf(snapshot, processOf);
   return {
     businessKey: whole.summary.businessKey,
-    edition: model.edition,
     place: { model, process, node },
     description: description === undefined ? (node.details?.description ?? null) : values.redact(description),
     excludedUsers: excludedUsers?.map((user) => values.hide(user)),

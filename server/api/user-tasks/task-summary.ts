@@ -141,7 +141,7 @@ async function apartFromSources(
 ): Promise<(fact: PlacedFact) => boolean> {
   const root = await deployments.model(snapshot.deploymentId);
   const sources = secretSourcesOf(deployments.live(), root === null ? [place.model] : [place.model, root]);
-  const values = new SensitiveValues({ findsShort: place.process.rules.hidesUnrecognisedSecrets });
+  const values = new SensitiveValues({ findsShort: true });
   values.collect([stored, submitted], sources);
   return ({ path, value }) =>
     !path.some((name) => sources.has(name)) && values.quotedIn(searchableText(value)).length === 0;

@@ -10,7 +10,7 @@
 import { EngineError } from '../../../base/engine-error.ts';
 import { withoutFields } from '../../../base/operate/form-fields.ts';
 import type { Context } from '../../../definitions/data/values/value.ts';
-import { hasBehaviour } from '../../../definitions/edition.ts';
+import { CURRENT_EDITION } from '../../../definitions/edition.ts';
 import { earlierEntriesOf } from '../../../definitions/package/user-tasks/earlier-entries.ts';
 import { checkForm } from '../../../engine/codec/form-check.ts';
 import { MAX_FIELD_ERRORS } from '../../../engine/codec/form-components.ts';
@@ -317,22 +317,14 @@ function addressOf({ tokenId, partId, assignee }: UserTaskRow): UserTaskCommand 
 
 /** Returns the values that the form writes. @throws EngineError SUTRA.USER_TASK.FORM_INVALID */
 export function checked(
-  {
-    form,
-    edition,
-    place,
-    ...data
-  }: Pick<TaskReading, 'form' | 'edition' | 'shown' | 'stored'> & Partial<TaskReading>,
+  { form, place, ...data }: Pick<TaskReading, 'form' | 'shown' | 'stored'> & Partial<TaskReading>,
   submitted: Context,
   origins: RowOrigins,
 ): Context {
   if (form === null) return submitted;
-  const earlier =
-    place && hasBehaviour({ edition }, 'own-answers')
-      ? earlierEntriesOf(place, form, data.shown).answers
-      : [];
+  const earlier = place ? earlierEntriesOf(place, form, data.shown).answers : [];
   const stored = withoutFields(data.stored, earlier);
-  const { variables, errors } = checkForm(form, submitted, { ...data, stored, origins }, edition);
+  const { variables, errors } = checkForm(form, submitted, { ...data, stored, origins }, CURRENT_EDITION);
   if (errors.length === 0) return variables;
   const named = errors
     .slice(0, 5)

@@ -3,7 +3,6 @@ import { randomUUID } from 'node:crypto';
 import { ownProperty, type Context, type Value } from '../../../definitions/data/values/value.ts';
 import type { DecisionStep } from '../../../definitions/dmn/decision-run.ts';
 import type { Decision } from '../../../definitions/dmn/decisions.ts';
-import { hasBehaviour } from '../../../definitions/edition.ts';
 import { TurnBudget, type CostLimits } from '../../../definitions/feel.ts';
 import type { ResultForm } from '../../../definitions/feel/camunda/names.ts';
 import { Failures } from '../../../definitions/feel/failures.ts';
@@ -40,10 +39,9 @@ export async function evaluateDecision(
 ): Promise<Evaluation> {
   const [{ nowMs } = { nowMs: 0 }] = await database.run<{ nowMs: number }>(READ_TURN_TIME, []);
   const budget = new TurnBudget(nowMs, settings.feel, { nextSeed: randomUUID });
-  budget.limitsEveryList = hasBehaviour(owner, 'every-list-limited');
+  budget.limitsEveryList = true;
   const steps: DecisionStep[] = [];
   const rules = rulesOfDecision(owner.edition, decision);
-  const isStrict = failsAsStep && rules.stopsAtFailedExpressions;
   try {
     const value = decisionResult(
       budget,
@@ -51,11 +49,11 @@ export async function evaluateDecision(
       form ?? null,
       (name) => ownProperty(variables, name),
       steps,
-      isStrict && rules.checksResultTypes,
-      new Failures(isStrict && stopsAtFailures(rules)),
+      failsAsStep && rules.checksResultTypes,
+      new Failures(failsAsStep && stopsAtFailures(rules)),
     );
     const isOwn = decision.sources.every(({ dialect }) => dialect === 'standard');
-    const sent = isOwn && hasBehaviour(owner, 'sent-offsets') ? withOffsets(value) : value;
+    const sent = isOwn ? withOffsets(value) : value;
     return { value: sent, steps, failure: null };
   } catch (error) {
     if (error instanceof ElementFailure) return { value: null, steps, failure: error };

@@ -1,11 +1,10 @@
 /** The variables of a loop as a Camunda 7 model sees them, which is not how the engine stores them. */
 import { ownProperty, type Context } from '../../../definitions/data/values/value.ts';
-import { hasBehaviour } from '../../../definitions/edition.ts';
 import type { ProcessDefinition } from '../../../definitions/model/model.ts';
 import type { Scope, Token } from '../../../engine/core/state/snapshot.ts';
 
 export function countsFromZero(process: ProcessDefinition | undefined): boolean {
-  return process?.isCamunda7 === true && hasBehaviour(process, 'camunda7-loop-counter');
+  return process?.isCamunda7 === true;
 }
 
 /**

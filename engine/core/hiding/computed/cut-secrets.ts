@@ -4,14 +4,12 @@
  * `get entries(order)[1].value * 12` may even calculate with a secret, so the instance takes that function for a sensitive name.
  */
 import { getOrAdd } from '../../../../base/get-or-add.ts';
-import { memorySize } from '../../../../definitions/data/values/memory-size.ts';
 import { isContext, type Context, type Value } from '../../../../definitions/data/values/value.ts';
 import type { Decision } from '../../../../definitions/dmn/decisions.ts';
 import { calledIn, fieldsNamedIn, writtenTextsOf } from '../../../../definitions/dmn/written-text.ts';
 import type { CompiledExpression } from '../../../../definitions/feel.ts';
 import { childExpressions, type Expression } from '../../../../definitions/feel/ast.ts';
 import type { CallActivity } from '../../../../definitions/model/model.ts';
-import { readsIn } from '../../../../definitions/model/variables/accesses.ts';
 import { UNNAMED_FIELD } from '../../../../definitions/model/variables/template-names.ts';
 import {
   CUTTING_FUNCTIONS,
@@ -26,7 +24,7 @@ import type { Step } from '../../state/step.ts';
 import { isBare } from '../arrivals.ts';
 import { hidingProcessOf, keysIn } from '../former-names.ts';
 import { NO_NAMES, possibleIn, readingOf } from '../quoted-values.ts';
-import type { CutSecrets, ShownCuts } from '../read-secrets.ts';
+import type { CutSecrets } from '../read-secrets.ts';
 import { namesIn } from '../scope-names.ts';
 import { SensitiveValues } from '../sensitive-values.ts';
 import { listed, QuotingText } from '../short-fields.ts';
@@ -69,8 +67,6 @@ type Parts = ReadonlyMap<string, string>;
 /** A script's method is mentioned with its language, as `juel substring`. */
 const CUTTING_METHOD = /^\w+ substring$/;
 const ENCODING_FUNCTION = 'to base64';
-const MAX_INSPECTIONS = 10;
-const MAX_INSPECTED_BYTES = 64 * 1024;
 
 export function noteCutsOfExpression(
   step: Step,
@@ -83,13 +79,7 @@ export function noteCutsOfExpression(
   const { scope } = site;
   if (calls === null) return;
   noteOperandsOfExpression(step, site, expression, find, result, calls);
-  const mentions = mentionsOf(expression);
-  const values = (): Value[] => [
-    result,
-    ...readsIn(expression).map(({ path: [name = ''] }) => (mentions.has(name) ? (find(name) ?? null) : null)),
-  ];
-  if (!mayHaveSecrets(scope) && !isInspected(step, expression, values)) return;
-  const cuts = cutsAt(step, site);
+  const cuts = cutsOf(step);
   const named = secretNamesIn(expression, scope);
   noteInherited(step, scope, named);
   const call = callBeingBuilt(step);
@@ -102,7 +92,7 @@ export function noteCutsOfExpression(
   // The result of an expression that names a secret is hidden by its name, unless its author has declared it open.
   const secretNames = named.filter((name) => !UNPACKING_FUNCTIONS.includes(name) && !isCutter(name));
   if (secretNames.length > 0) noteNamed(cuts, evaluation, secretNames);
-  if (call !== undefined) noteRequestParts(cutsAt(step, call.token), evaluation, call.params);
+  if (call !== undefined) noteRequestParts(cuts, evaluation, call.params);
   else notePieces(cuts, evaluation, expression.templateText === undefined ? [] : paramsAt(site));
   if (secretNames.length > 0) return;
   noteJoins(step, site, expression, find, result);
@@ -215,7 +205,7 @@ function noteJoins(step: Step, site: Site, expression: CompiledExpression, find:
     const quoting = new QuotingText(text);
     const joined = words.find((word) => text.includes(word[0]) && !quoting.has(word));
     if (joined === undefined) continue;
-    const { joins, parts } = cutsAt(step, site);
+    const { joins, parts } = cutsOf(step);
     joins.push(listed(text, joined[1]));
     // The same turn may cut this text, which quotes no secret any more.
     parts.set(joined[0].slice(0, MIN_CHARACTERS), joined[1]);
@@ -240,9 +230,7 @@ export function noteCutsOfDecision(
   const { scope } = site;
   if (!scope.writes.hasSecrets) return;
   noteOperandsOfDecision(step, site, readNames, lookup);
-  const values = (): Value[] => [result, ...[...readNames].map((name) => lookup(name) ?? null)];
-  if (!mayHaveSecrets(scope) && !isInspected(step, decision, values)) return;
-  const cuts = cutsAt(step, site);
+  const cuts = cutsOf(step);
   const [hidden, written] = [namesIn(scope), writtenTextsOf(decision)];
   const isWritten = (word: string): boolean => written.some((text) => text.includes(word));
   // The model follows an input with a hidden name.
@@ -257,7 +245,7 @@ export function noteCutsOfDecision(
   const names = [...[...readNames].filter((name) => hidden.has(name)), ...namesGivenAt(site)];
   addSources(cuts, newTextsOf(result, allInputs), allInputs, names);
   addTinySources(cuts, result, tinyInputsOf(paramsAt(site), scope, lookup));
-  if (names[0] !== undefined && mayHaveSecrets(scope))
+  if (names[0] !== undefined)
     addTinyOptions(cuts, result, noteOutputs(cuts, site, decision, names[0]), names[0], scope);
   cuts.hasMadeKeys ||= calledIn(decision, KEY_MAKERS).length > 0;
   noteUnpackers(cuts, calledIn(decision, UNPACKING_FUNCTIONS), inputs);
@@ -276,26 +264,8 @@ export function noteCutsOfDecision(
   noteParts(cuts, result, [...(isFlattened ? fields : []), ...quoted], inputs);
 }
 
-const inspectionsOfSteps = new WeakMap<Step, Map<object, number>>();
-
-/** A mere warning must not slow a turn down, so it rests on the first evaluations whose inputs and result are small. */
-function isInspected(step: Step, source: object, values: () => readonly Value[]): boolean {
-  const counts = getOrAdd(inspectionsOfSteps, step, () => new Map<object, number>());
-  const count = (counts.get(source) ?? 0) + 1;
-  counts.set(source, count);
-  return count <= MAX_INSPECTIONS && values().every((value) => memorySize(value) <= MAX_INSPECTED_BYTES);
-}
-
-/** Where the rules hide no such text, it is noted for a warning. */
-function cutsAt(step: Step, site: Site): CutSecrets {
-  return mayHaveSecrets(site.scope) ? (step.cutSecrets ??= noCuts()) : shownCutsAt(step, site);
-}
-
-function shownCutsAt(step: Step, { scope, elementId }: Site): CutSecrets {
-  const processId = scope.graph.process.id;
-  const create = (): ShownCuts => ({ processId, elementId, cuts: noCuts() });
-  step.shownCuts ??= new Map<string, ShownCuts>();
-  return getOrAdd(step.shownCuts, `${processId} ${elementId}`, create).cuts;
+function cutsOf(step: Step): CutSecrets {
+  return (step.cutSecrets ??= noCuts());
 }
 
 function noCuts(): CutSecrets {
@@ -330,7 +300,7 @@ function noteCutters(cuts: CutSecrets, cutters: readonly string[], inputs: reado
 
 /** A package works out its computed names without knowing who calls it. */
 function noteInherited(step: Step, scope: LiveScope, names: readonly string[]): void {
-  if (names.length === 0 || !mayHaveSecrets(scope)) return;
+  if (names.length === 0) return;
   let caller = scope.parent;
   while (caller?.deploymentId === scope.deploymentId) caller = caller.parent;
   if (caller !== null) noteForeignNames(step, scope, names);
@@ -347,7 +317,7 @@ export function noteReturned(
   called: LiveScope,
   returned: Context,
 ): void {
-  if (caller.deploymentId === called.deploymentId || !mayHaveSecrets(called)) return;
+  if (caller.deploymentId === called.deploymentId || !called.writes.hasSecrets) return;
   const declared = declaredSensitiveNames([called.graph.process]);
   const mentioned = (results ?? []).flatMap(({ expression }) =>
     expression ? [...mentionsOf(expression)] : [],
@@ -364,16 +334,11 @@ export function noteReturned(
 function noteForeignNames(step: Step, scope: LiveScope, names: readonly string[]): void {
   const own = declaredSensitiveNames([hidingProcessOf(scope)]);
   for (const name of names.filter((each) => !own.includes(each)))
-    getOrAdd((step.cutSecrets ??= noCuts()).foreignNames, scope.graph.process, () => new Set()).add(name);
+    getOrAdd(cutsOf(step).foreignNames, scope.graph.process, () => new Set()).add(name);
 }
 
 function hasWord(text: string, word: string): boolean {
   return text.includes(`.${word}`) || new QuotingText(text).has([word, '', { key: '\0' }]);
-}
-
-/** A process without secrets of its own may have got a quotation from a flow that it has called. */
-export function mayHaveSecrets({ graph, writes }: LiveScope): boolean {
-  return graph.rules.hidesUnrecognisedSecrets && writes.hasSecrets;
 }
 
 function spellsHiddenName(scope: LiveScope, result: Value): boolean {

@@ -45,8 +45,7 @@ function modelNamesOf(process: ProcessDefinition): ModelNames {
 export function secretsWithShownKeys(value: Value, process: ProcessDefinition): readonly string[] {
   const { keys } = modelNamesOf(process);
   const declared = declaredSecretsOf(process);
-  const isShown = (key: string): boolean =>
-    !keys.has(key) && !(process.rules.hidesUnrecognisedSecrets && DATA_KEY.test(key));
+  const isShown = (key: string): boolean => !keys.has(key) && !DATA_KEY.test(key);
   const visit = (node: Value, secret: string | null): readonly string[] => {
     if (!Array.isArray(node) && !isContext(node)) return [];
     if (secret !== null && isContext(node) && Object.keys(node).some(isShown)) return [secret];
@@ -71,7 +70,6 @@ export function isSecretName(
   if (isNamed(name, process)) return false;
   if (hidden.has(name) && TINY_KEY.test(name)) return true;
   if (DATA_KEY.test(name)) return values.hide(name) !== name;
-  if (!values.findsShort) return false;
   // A form or a program may rely on `customer` or `mortgageOffers`, although a secret has such a word.
   const lower = name.toLowerCase();
   return values.hasOptionIn(lower) || (!PLAIN_WORD.test(name) && values.get(lower) !== undefined);

@@ -61,10 +61,7 @@ export function notePieces(
   const { scope, expression, find, result } = evaluation;
   const reads = readsOf(evaluation, params);
   if (reads === null) return;
-  // Rules that do not hide choices only warn of those in a request, so they need no options here.
-  const options = scope.graph.rules.hidesUnrecognisedSecrets
-    ? noteOptions(cuts, evaluation, reads, false)
-    : null;
+  const options = noteOptions(cuts, evaluation, reads, false);
   const values = [...tinyPiecesOf(evaluation, reads), ...tinyInputsOf(params, scope, find)];
   if (values.length > 0) addTinySources(cuts, [result, madeKeysOf(result, expression)], values);
   addTinyOptions(cuts, [result, madeKeysOf(result, expression)], options ?? [], reads.secret, scope);

@@ -98,10 +98,7 @@ export async function findWaits(
   const secretKeys = new Set<string>();
   const strictKeys = new Set<string>();
   const search = async (among: readonly string[]): Promise<void> => {
-    for await (const { ref, summary, process, variables, messageWaits, isSecret } of instanceStates(
-      services,
-      among,
-    )) {
+    for await (const { ref, summary, variables, messageWaits, isSecret } of instanceStates(services, among)) {
       if (summary.status !== 'running') continue;
       const secret = Object.keys(keys).find(isSecret);
       const fits = conditions.every((holds) => holds(variables ?? {}));
@@ -115,8 +112,7 @@ export async function findWaits(
         if (wait.callId !== 0) calledIds.add(clientIdOf(ref.instanceId, wait.callId));
         if (wait.callId !== ref.callId) continue;
         if (secret !== undefined) secretKeys.add(secret);
-        if (secret !== undefined && isForAll && process?.rules.hidesUnrecognisedSecrets && mayFit())
-          strictKeys.add(secret);
+        if (secret !== undefined && isForAll && mayFit()) strictKeys.add(secret);
         if (secret !== undefined || !fits) continue;
         const shownBytes = isForAll && areVariablesWanted ? toPlainJson(variables ?? {}).length : 0;
         found.push({ ...ref, tenant: summary.tenant, module, shownBytes });

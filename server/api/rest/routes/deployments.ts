@@ -5,7 +5,7 @@ import { getOrAdd } from '../../../../base/get-or-add.ts';
 import * as lists from '../../../../base/operate/list-filters.ts';
 import { startPointsOf, type ProcessDefinition } from '../../../../definitions/model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../../../../definitions/model/package-model.ts';
-import { compilePackage, unnamedEditionAdvice } from '../../../../definitions/package/package.ts';
+import { compilePackage } from '../../../../definitions/package/package.ts';
 import {
   listDeployments,
   readDeployment,
@@ -76,11 +76,7 @@ export const deploymentRoutes: readonly RestRoute[] = [
     codes: ['SUTRA.DEPLOYMENT.NOT_FOUND'],
     handle: async ({ params: { id }, scope }, services) => {
       const model = await requireModel(services, id);
-      const edition = model.edition;
-      const findings = getOrAdd(knownFindings, model, () => [
-        ...compilePackage(model.files, { edition }).findings,
-        ...unnamedEditionAdvice(model),
-      ]);
+      const findings = getOrAdd(knownFindings, model, () => compilePackage(model.files).findings);
       return jsonAnswer(200, {
         findings: [...(await services.deployments.report(model, scope)), ...findings],
       });
@@ -129,15 +125,13 @@ export async function requireDeployment(
   });
 }
 
-/** Describes a package's edition, channels and processes. All three are null if this replica cannot read the package. */
+/** Describes a package's channels and processes. Both are null if this replica cannot read the package. */
 function modelView(model: PackageModel | null): {
-  edition: number | null;
   channels: unknown;
   processes: unknown;
 } {
-  if (model === null) return { edition: null, channels: null, processes: null };
+  if (model === null) return { channels: null, processes: null };
   return {
-    edition: model.edition,
     channels: [...model.channels.values()].map(channelView),
     processes: [...model.processes.values()].map(processView),
   };

@@ -182,11 +182,8 @@ export function servicePolicyRoutes(deps: Deps): readonly RestRoute[] {
 
 function policyRoutes({ policies, settings }: Deps): readonly RestRoute[] {
   const path = '/admin/services/{name}/policy';
-  const answer = (
-    { tenant, module, name, settings: own }: ServiceReading,
-    warnings: readonly string[] = [],
-  ): Answer =>
-    jsonAnswer(200, { tenant, module, name, ...policyView(own), ...(warnings.length > 0 && { warnings }) });
+  const answer = ({ tenant, module, name, settings: own }: ServiceReading): Answer =>
+    jsonAnswer(200, { tenant, module, name, ...policyView(own) });
   return [
     defineRoute({
       ...ofOne,
@@ -221,8 +218,7 @@ function policyRoutes({ policies, settings }: Deps): readonly RestRoute[] {
           settings.externalTask,
         );
         if (excess !== null) ceilingUse.admit(await policies.get(params.name, filter), excess, 'preset');
-        const changed = await policies.setPolicy(params.name, filter, body);
-        return answer(changed, changed.warnings);
+        return answer(await policies.setPolicy(params.name, filter, body));
       },
     }),
   ];

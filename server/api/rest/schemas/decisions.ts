@@ -51,7 +51,7 @@ export const decisionSchemas: Readonly<Record<string, Schema>> = {
     },
     isOmitted: {
       ...flag,
-      description: 'The values were too large to be kept, or the deployment’s edition keeps none.',
+      description: 'The values were not kept, as when they were too large.',
     },
     inputs: listOf(object({ name: text, value: anyJson })),
     steps: {

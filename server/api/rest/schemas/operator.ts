@@ -114,7 +114,6 @@ const deployments: Readonly<Record<string, Schema>> = {
   DeploymentPage: page('deployments', 'Deployment'),
   DeploymentDetail: object({
     ...deploymentFields,
-    edition: orNull({ type: 'number', description: 'The edition by whose rules the package runs.' }),
     load: object({ liveInstances: count, callingInstances: count, openTasks: count, outboxRows: count }),
     startTimers: {
       ...listOf(

@@ -29,14 +29,7 @@ const policy = {
 };
 
 export const serviceSchemas: Readonly<Record<string, Schema>> = {
-  ServicePolicyAnswer: object({
-    ...name,
-    ...policy,
-    'warnings?': {
-      ...listOf(text),
-      description: 'They name a new circuit whose probes use attempts.',
-    },
-  }),
+  ServicePolicyAnswer: object({ ...name, ...policy }),
   Service: object({
     ...name,
     channels: { ...listOf(text), description: 'Its pull channels.' },
