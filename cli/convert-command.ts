@@ -8,7 +8,7 @@ import { bpmnToFlows, flowToDrawnBpmn } from '../definitions/package/compile/con
 import { formatFindings } from '../definitions/package/report/format.ts';
 import type { CliCode } from './codes.ts';
 import { readInputFile } from './decision-files.ts';
-import { editionAround, rulesAround } from './package-edition.ts';
+import { rulesAround } from './package-edition.ts';
 
 interface ConvertOptions {
   readonly output?: string;
@@ -61,10 +61,7 @@ interface Conversion {
 }
 
 function asModel(path: string, content: Uint8Array, { output }: ConvertOptions): Conversion {
-  const { text, findings } = flowToDrawnBpmn(
-    { path, content },
-    editionAround(path) ?? editionAround(output ?? path),
-  );
+  const { text, findings } = flowToDrawnBpmn({ path, content });
   if (text === null) return { outputs: null, findings };
   return { outputs: [{ path: output ?? path.replace(FLOW, '.bpmn'), text }], findings };
 }

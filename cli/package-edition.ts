@@ -18,7 +18,3 @@ export function rulesAround(path: string): (PackageRules & { readonly edition: E
     ...(stopsAtNullConditions !== undefined && { stopsAtNullConditions }),
   };
 }
-
-export function editionAround(path: string): Edition | undefined {
-  return rulesAround(path)?.edition;
-}

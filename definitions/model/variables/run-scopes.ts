@@ -39,16 +39,14 @@ export interface RunScopes {
 const known = new WeakMap<ProcessDefinition, RunScopes>();
 
 export function runScopesOf(process: ProcessDefinition): RunScopes {
-  return getOrAdd(known, process, () => findRunScopes(process, (loop) => loop.hasOwnVariables === true));
+  return getOrAdd(known, process, () => findRunScopes(process));
 }
 
-/** @param hasScope chooses the loops whose runs count as having their own variables */
-export function findRunScopes(
-  process: ProcessDefinition,
-  hasScope: (loop: MultiInstanceLoop) => boolean,
-): RunScopes {
+function findRunScopes(process: ProcessDefinition): RunScopes {
   const loopIds = [...process.nodes.values()].flatMap((node) =>
-    node.kind === 'subProcess' && node.loop?.kind === 'multiInstance' && hasScope(node.loop) ? [node.id] : [],
+    node.kind === 'subProcess' && node.loop?.kind === 'multiInstance' && node.loop.hasOwnVariables === true
+      ? [node.id]
+      : [],
   );
   return loopIds.length === 0
     ? { byLoopId: new Map(), lateReads: [] }

@@ -1,9 +1,6 @@
 /** Which steps of a flow can be undone, and which of them each `compensate` step reaches. */
-import type { Written } from '../../data/xml/source-text.ts';
-import { isVariableName } from '../bpmn/q-values.ts';
-import { interrupts } from './early-ends.ts';
-import { allIn, partsOf } from './flow-parts.ts';
-import type { CompensateStep, Flow, Step, Steps, Trigger } from './flow.ts';
+import { allIn, interrupts, partsOf } from './flow-parts.ts';
+import type { CompensateStep, Flow, Step, Steps } from './flow.ts';
 
 export interface FlowCompensation {
   /** From each id that a `compensate` step may name to the id of the BPMN activity that it means. */
@@ -12,26 +9,18 @@ export interface FlowCompensation {
   readonly callerIds: ReadonlySet<string>;
   /** Each `compensate` step, with the ids of the `try` steps whose handlers it is in, innermost first. */
   readonly throws: ReadonlyMap<CompensateStep, readonly string[]>;
-  /** For each undoable step in a loop, the variables that hold its results: the next run overwrites them. */
-  readonly keptNames: ReadonlyMap<Step, readonly string[]>;
   /** Whether any compensation is inside a block. If not, BPMN's own rules give the same result as those of flows. */
   readonly isNested: boolean;
   /** A handler with `continue: true` may have to reach into a called flow that still runs. */
   readonly hasHandlerBesideFlow: boolean;
   /** A call that can be undone has a timeout, so it can be interrupted even outside a block. */
   readonly hasTimedCall: boolean;
-  /** Whether the author may have written ordinary steps that undo those of an interrupted `try`. */
-  readonly mayUndoByHand: boolean;
 }
 
 export function compensationOf(flow: Flow): FlowCompensation {
   const activityIds = new Map<string, string>();
   const callerIds = new Set<string>();
   const throws = new Map<CompensateStep, readonly string[]>();
-  const keptNames = new Map<Step, readonly string[]>();
-  const transient = new Set(
-    flow.variables.flatMap(({ name, isTransient }) => (isTransient === true ? [name.text] : [])),
-  );
   let isNested = false;
   let hasHandlerBesideFlow = false;
   const visit = (steps: Steps, tryIds: readonly string[], isInBlock: boolean): void => {
@@ -44,15 +33,6 @@ export function compensationOf(flow: Flow): FlowCompensation {
         callerIds.add(step.id.text);
       }
       if (step.verb === 'try' && callsFlow(step)) hasHandlerBesideFlow ||= !step.handlers.every(interrupts);
-      if (step.verb === 'for-each' || step.verb === 'repeat') {
-        for (const inner of allIn(step.steps)) {
-          if (inner.verb !== 'try' || inner.compensation === null) continue;
-          keptNames.set(
-            inner,
-            [...new Set(allIn(inner.steps).flatMap(resultsOf))].filter((name) => !transient.has(name)),
-          );
-        }
-      }
       for (const part of partsOf(step)) {
         if (!isBlock(step)) visit(part.steps, tryIds, isInBlock);
         else if (part.id !== null) visit(part.steps, [step.id.text, ...tryIds], isInBlock);
@@ -66,50 +46,14 @@ export function compensationOf(flow: Flow): FlowCompensation {
     callerIds,
     hasHandlerBesideFlow,
     throws,
-    keptNames,
     isNested,
     hasTimedCall: allIn(flow.steps).some(undoesTimedCall),
-    mayUndoByHand: allIn(flow.steps).some(leavesUndoOpen),
   };
-}
-
-/** Whether the step is a `try` around steps that can be undone, with a handler that does not leave them to `compensate`. */
-function leavesUndoOpen(step: Step): boolean {
-  if (step.verb !== 'try' || !allIn(step.steps).some(hasOwnUndo)) return false;
-  return step.handlers.filter(interrupts).some(({ steps }) => {
-    return !steps.some(({ verb }) => verb === 'compensate') || allIn(steps).some(givesOutWork);
-  });
 }
 
 function undoesTimedCall(step: Step): boolean {
   const last = step.verb === 'try' && hasOwnUndo(step) ? step.steps.at(-1) : undefined;
   return last?.verb === 'call' && last.timeout !== null;
-}
-
-function givesOutWork(step: Step): boolean {
-  if (step.verb === 'end') return step.message !== null;
-  return ['call', 'send', 'signal', 'flow', 'user-task'].includes(step.verb);
-}
-
-/** The variables that take the step's answer or message. `set` has none: its undo may have to change a running total. */
-function resultsOf(step: Step): readonly string[] {
-  const names = (...each: readonly (Written | null | undefined)[]): string[] =>
-    each.flatMap((name) => name?.text ?? []);
-  const ofTrigger = (trigger: Trigger): string[] =>
-    names(
-      trigger.kind === 'message'
-        ? trigger.source.variable
-        : trigger.kind === 'signal'
-          ? trigger.variable
-          : null,
-    );
-  if (step.verb === 'call') return names(step.output, step.response?.variable);
-  if (step.verb === 'decide' || step.verb === 'render' || step.verb === 'user-task')
-    return names(step.output);
-  if (step.verb === 'flow')
-    return names(step.resultVariable, ...step.output.map(({ name }) => name)).filter(isVariableName);
-  if (step.verb === 'wait-first') return step.alternatives.flatMap(({ trigger }) => ofTrigger(trigger));
-  return step.verb === 'wait' ? ofTrigger(step.trigger) : [];
 }
 
 /** Whether the step becomes a sub-process. */

@@ -1,6 +1,6 @@
 /** The lists of steps inside a step, whatever they are for. */
 import type { Written } from '../../data/xml/source-text.ts';
-import type { Step, Steps } from './flow.ts';
+import type { Handler, Step, Steps } from './flow.ts';
 
 export interface FlowPart {
   /** Only an alternative or a handler has an id. */
@@ -39,4 +39,9 @@ export function partsOf(step: Step): readonly FlowPart[] {
 /** Lists the steps and all that are nested in them, in file order. */
 export function allIn(steps: Steps): readonly Step[] {
   return steps.flatMap((step) => [step, ...partsOf(step).flatMap((part) => allIn(part.steps))]);
+}
+
+/** Whether the handler cancels its `try`. Otherwise it runs beside it. */
+export function interrupts(handler: Handler): boolean {
+  return handler.kind === 'error' || handler.isInterrupting;
 }

@@ -125,7 +125,7 @@ export interface StepBase {
 }
 
 interface StepWithResult extends StepBase {
-  /** `merge: true`: each property of the result becomes a variable, as it does by default before edition 5. */
+  /** `merge: true`: each property of the result becomes a variable. */
   readonly isMerged?: true;
 }
 
@@ -382,10 +382,10 @@ export interface FlowStep extends StepWithResult {
   readonly resultVariable?: Written;
 }
 
-/** Ends the flow. Before edition 5 it ends only its own path, as a BPMN end event does. */
+/** Ends the flow. */
 export interface EndStep extends StepBase {
   readonly verb: 'end';
-  /** The instance ends as terminated. Before edition 5, only the rest of the same block is cancelled. */
+  /** The instance ends as terminated. */
   readonly isTerminating: boolean;
   /** The step was read from a BPMN event that ends its whole process. */
   readonly endsFlow?: true;

@@ -1,7 +1,6 @@
 /** Checks the keys and variables of flows, with the names that the forms, schemas, decisions and other flows of their package give. */
 import type { Finding } from '../../../base/engine-error.ts';
 import type { Steps } from '../../../base/steps.ts';
-import { undoersIn } from '../../checks/lint/idle-compensation.ts';
 import { fieldsOfTask } from '../../checks/types/form-types.ts';
 import { PackageFacts, type TypedParts } from '../../checks/types/package-facts.ts';
 import { VariableTypes } from '../../checks/types/variable-types.ts';
@@ -23,8 +22,8 @@ export function* checkFlows(flows: readonly Flow[], parts: TypedParts): Steps<re
     const process = parts.processes.get(flow.id.text);
     if (process === undefined) continue;
     findings.push(...checkUndoneCalls(flow, process, parts));
-    findings.push(...checkVariables(flow, process, fieldsOf(process), undoersIn(process)));
-    findings.push(...checkMisleadingKeys(flow, process, parts.processes));
+    findings.push(...checkVariables(flow, process, fieldsOf(process)));
+    findings.push(...checkMisleadingKeys(flow, parts.processes));
   }
   return findings;
 }
@@ -51,7 +50,7 @@ function checkUndoneCalls(
   });
 }
 
-export function fieldsIn(parts: TypedParts): (process: ProcessDefinition) => FieldsOf {
+function fieldsIn(parts: TypedParts): (process: ProcessDefinition) => FieldsOf {
   const typesOf = VariableTypes.ofPackage(new PackageFacts(parts));
   return (process) => (node) =>
     node.kind === 'userTask'

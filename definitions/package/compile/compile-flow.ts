@@ -6,12 +6,9 @@
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import { runAtOnce } from '../../../base/steps.ts';
-import { undoersIn } from '../../checks/lint/idle-compensation.ts';
 import type { PackageFile } from '../../data/package-file.ts';
 import { DecisionDirectory } from '../../dmn/decision-directory.ts';
 import { CURRENT_EDITION } from '../../edition.ts';
-import { enclosingIdsOf } from '../../model/compensation.ts';
-import type { ProcessDefinition } from '../../model/model.ts';
 import { rulesOf } from '../../model/rules.ts';
 import { buildDocument } from '../../notations/flows/build/document.ts';
 import { inFlowWords } from '../../notations/flows/flow-words.ts';
@@ -23,7 +20,7 @@ import { type BpmnOptions, type BpmnResult, compileDocument } from './compile-bp
 /** Flows have no settings of other engines, so they need no options for those. */
 export type FlowOptions = Pick<
   BpmnOptions,
-  'decisions' | 'edition' | 'templates' | 'stopsAtNullConditions' | 'hasStableKeys' | 'auditsPackage'
+  'decisions' | 'templates' | 'stopsAtNullConditions' | 'hasStableKeys' | 'auditsPackage'
 > & {
   /** A package checks the flow's variables itself, when it knows its other files. */
   readonly isInPackage?: boolean;
@@ -46,42 +43,18 @@ export function compileFlow(file: PackageFile, options: FlowOptions = {}): FlowR
 export function compileFlowTree(
   flow: Flow,
   found: readonly Finding[] = [],
-  {
-    decisions = DecisionDirectory.empty,
-    edition = CURRENT_EDITION,
-    templates,
-    isInPackage = false,
-    ...ofPackage
-  }: FlowOptions = {},
+  { decisions = DecisionDirectory.empty, templates, isInPackage = false, ...ofPackage }: FlowOptions = {},
 ): FlowResult {
   const findings = [...found];
-  const document = buildDocument(flow, findings, edition);
-  const rules = rulesOf(edition, [], ofPackage);
-  const compiled = compileDocument(document, findings, decisions, edition, templates, null, rules);
+  const document = buildDocument(flow, findings);
+  const rules = rulesOf(CURRENT_EDITION, [], ofPackage);
+  const compiled = compileDocument(document, findings, decisions, CURRENT_EDITION, templates, null, rules);
   const [process] = compiled.processes;
   const reworded = compiled.findings.map(inFlowWords);
   if (process === undefined) return { ...compiled, findings: reworded };
-  const own = withoutIdleAdvice(process, reworded);
-  if (isInPackage) return { ...compiled, findings: own, flow };
+  if (isInPackage) return { ...compiled, findings: reworded, flow };
   const alone = { channels: new Map(), schemas: new Map(), forms: new Map() };
   const checked = runAtOnce(checkFlows([flow], { ...alone, processes: new Map([[process.id, process]]) }));
   const processes = checked.some(({ severity }) => severity === 'error') ? [] : compiled.processes;
-  return { ...compiled, processes, findings: [...own, ...checked] };
-}
-
-/** Undo steps that nothing runs need no advice about the edition. */
-function withoutIdleAdvice(process: ProcessDefinition, findings: readonly Finding[]): readonly Finding[] {
-  const undoersOf = undoersIn(process);
-  return findings.filter(({ code, place: { elementId = '' } }) => {
-    if (code !== 'SUTRA.DIALECT.EARLIER_EDITION') return true;
-    const aroundIds = enclosingIdsOf(process, elementId);
-    return ![...process.nodes.values()].some(
-      (node) =>
-        node.kind === 'boundaryEvent' &&
-        node.triggers.some(
-          (each) => each.kind === 'compensation' && aroundIds.includes(each.handlerId ?? ''),
-        ) &&
-        undoersOf(node.attachedToId).length === 0,
-    );
-  });
+  return { ...compiled, processes, findings: [...reworded, ...checked] };
 }

@@ -9,16 +9,13 @@ import type { PackageFile } from '../../data/package-file.ts';
 import type { XmlDocument, XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { AnyDecision } from '../../dmn/decision-directory.ts';
-import { behaviours, CURRENT_EDITION, type Edition } from '../../edition.ts';
 import type { ProcessDefinition } from '../../model/model.ts';
-import { rulesOf } from '../../model/rules.ts';
 import { PRIORITY_OF_HEADER } from '../../model/task-priority.ts';
 import { asAdvice } from '../../new-findings.ts';
 import { SEMANTICS_NAMESPACE } from '../../notations/bpmn/namespaces.ts';
 import { readBpmnXml } from '../../notations/bpmn/read/bpmn-xml.ts';
 import { buildDocument } from '../../notations/flows/build/document.ts';
 import type { FlowCode } from '../../notations/flows/codes.ts';
-import { findProgramRule } from '../../notations/flows/convert/read-bpmn/editions.ts';
 import { readBpmn } from '../../notations/flows/convert/read-bpmn/read-bpmn.ts';
 import { writeBpmn } from '../../notations/flows/convert/write-bpmn.ts';
 import { writeYaml } from '../../notations/flows/convert/write-yaml.ts';
@@ -44,12 +41,12 @@ export interface BpmnConversion {
 }
 
 /** Converts a flow to the text of a BPMN file, without a diagram. */
-export function flowToBpmn(file: PackageFile, edition: Edition = CURRENT_EDITION): BpmnConversion {
+export function flowToBpmn(file: PackageFile): BpmnConversion {
   const { flow, findings: read } = readFlow(file);
   if (flow === null) return { text: null, findings: read };
-  const { findings } = compileFlowTree(flow, read, { decisions: ANY_DECISIONS, edition });
+  const { findings } = compileFlowTree(flow, read, { decisions: ANY_DECISIONS });
   if (hasError(findings)) return { text: null, findings };
-  const { root } = buildDocument(flow, [], edition);
+  const { root } = buildDocument(flow, []);
   const unwritable = unwritableIn(root);
   if (unwritable === null) return { text: writeBpmn(root), findings };
   const message = `${shown(unwritable)} has a character that XML cannot carry; take it out`;
@@ -57,8 +54,8 @@ export function flowToBpmn(file: PackageFile, edition: Edition = CURRENT_EDITION
 }
 
 /** Converts a flow to the text of a BPMN file with labels and a diagram. */
-export function flowToDrawnBpmn(file: PackageFile, edition?: Edition): BpmnConversion {
-  const { text, findings } = flowToBpmn(file, edition);
+export function flowToDrawnBpmn(file: PackageFile): BpmnConversion {
+  const { text, findings } = flowToBpmn(file);
   const { flow } = readFlow(file);
   if (text === null || flow === null) return { text, findings };
   const drawn = layoutFlowBpmn(flow, text);
@@ -94,12 +91,8 @@ export interface FlowConversion {
 
 /**
  * Converts the processes of a BPMN file, which may be in another engine's dialect, to the texts of flows.
- * @param options their `edition` is that of the flows. Without one, it is the earliest that can express the file.
  */
-export function bpmnToFlows(
-  file: PackageFile,
-  { edition: given, ...allowed }: TranslateOptions = {},
-): FlowConversion {
+export function bpmnToFlows(file: PackageFile, allowed: TranslateOptions = {}): FlowConversion {
   const xml = readBpmnXml(file);
   if (xml.document === null) return { flows: [], findings: xml.findings };
   const {
@@ -112,10 +105,8 @@ export function bpmnToFlows(
   const timerDialect = timerDialectOf(xml.document.root, isOwn);
   const compiled = compileDocument(document, found, ANY_DECISIONS, undefined, undefined, timerDialect);
   if (hasError(compiled.findings)) return { flows: [], findings: compiled.findings };
-  const rule = given === undefined ? findProgramRule(document.root) : null;
-  const edition = given ?? (rule === null ? CURRENT_EDITION : behaviours['flows-as-programs'].since);
-  const isStrict = rulesOf(edition, [], allowed).stopsAtNullConditions;
-  const { flows, findings: noted } = readBpmn(document, edition, isStrict);
+  const isStrict = allowed.stopsAtNullConditions ?? true;
+  const { flows, findings: noted } = readBpmn(document, isStrict);
   const requested = new Map(channelRequests.map((request) => [request.name, request]));
   const needed = [...requested.values()].map(({ name, place }): Finding => {
     const hasPriority = channelRequests.some(
@@ -126,12 +117,11 @@ export function bpmnToFlows(
     return { code: NOTE, severity: 'warning', message, place };
   });
   const texts = flows.map((flow) => ({ flow, id: flow.id.text, text: writeYaml(flow) }));
-  const flowErrors = texts.flatMap(({ flow, text }) => errorsOfFlow(flow, text, edition));
+  const flowErrors = texts.flatMap(({ flow, text }) => errorsOfFlow(flow, text));
   const findings = [
     ...compiled.findings,
     ...noted,
     ...needed,
-    ...(rule === null ? [] : [needsEdition(document.placeOf(rule))]),
     ...flowErrors,
     ...(rules.hasStrictConditions && !isStrict ? compiled.processes.flatMap(lostStrictness) : []),
     ...lostSemantics(document, document.root),
@@ -141,11 +131,6 @@ export function bpmnToFlows(
 
 const NOTE: FlowCode = 'SUTRA.FLOWS.CONVERSION_NOTE';
 const NOT_CONVERTIBLE: FlowCode = 'SUTRA.FLOWS.NOT_CONVERTIBLE';
-
-function needsEdition(place: Finding['place']): Finding {
-  const message = 'the flow keeps the meaning of this process only in a package with edition: 5 or later';
-  return { code: NOTE, severity: 'warning', message, place };
-}
 
 function lostStrictness({ nodes, flows, place }: ProcessDefinition): readonly Finding[] {
   const hasCondition =
@@ -187,15 +172,13 @@ function lostSemantics(document: XmlDocument, element: XmlElement): readonly Fin
 }
 
 /** Finds errors that only the flow has, such as an id that another step generates too. */
-function errorsOfFlow(flow: Flow, text: string, edition: Edition): readonly Finding[] {
+function errorsOfFlow(flow: Flow, text: string): readonly Finding[] {
   const { flow: read, findings } = readFlow({
     path: `${flow.id.text}.yaml`,
     content: new TextEncoder().encode(text),
   });
   const all =
-    read === null
-      ? findings
-      : compileFlowTree(read, findings, { decisions: ANY_DECISIONS, edition }).findings;
+    read === null ? findings : compileFlowTree(read, findings, { decisions: ANY_DECISIONS }).findings;
   return all
     .filter(({ severity }) => severity === 'error')
     .map(({ message, place }) => {

@@ -36,7 +36,7 @@ export function diagramOf(process: ProcessDefinition, files: readonly PackageFil
 function flowDiagram(process: ProcessDefinition, file: PackageFile): ProcessDiagram {
   const flow = isTooLarge(process) ? null : readFlow(file).flow;
   if (flow === null) return NO_DIAGRAM;
-  const { root } = buildDocument(flow, [], process.edition);
+  const { root } = buildDocument(flow, []);
   return { xml: layoutFlowBpmn(flow, writeBpmn(root)), isLaidOut: true, picture: flowPicture(flow, root) };
 }
 

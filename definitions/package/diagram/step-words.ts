@@ -55,14 +55,14 @@ export function stepWordsOf(
 function labelsOf(process: ProcessDefinition, files: readonly PackageFile[]): Labels {
   const file = files.find(({ path }) => path === process.place.file);
   if (file === undefined) return NO_LABELS;
-  return isFlow(file) ? flowLabels(process, file) : bpmnLabels(process, file);
+  return isFlow(file) ? flowLabels(file) : bpmnLabels(process, file);
 }
 
-function flowLabels(process: ProcessDefinition, file: PackageFile): Labels {
+function flowLabels(file: PackageFile): Labels {
   const { flow } = readFlow(file);
   if (flow === null) return NO_LABELS;
   const steps = stepsById(flow);
-  const whole = flowGraph(flow, buildDocument(flow, [], process.edition).root);
+  const whole = flowGraph(flow, buildDocument(flow, []).root);
   const simplified = new SimplifiedGraph(whole, steps);
   // The picture has only a symbol for a choice without a question.
   const labelOf = ({ id, label }: GraphPart): string =>

@@ -39,7 +39,7 @@ export function isFlowPath(path: string): boolean {
 /** @param files all files of the model's package */
 export function openModel(file: PackageFile, files: readonly PackageFile[]): EditableModel | ShownModel {
   const labels = readIdentity(withStandardPaths(files), undefined);
-  if (isFlowPath(file.path)) return openFlow(file, labels);
+  if (isFlowPath(file.path)) return openFlow(file);
   const { document } = readBpmnXml(file);
   const decoded = decodeXmlBytes(file.content, file.path);
   if (document?.root.namespace !== BPMN_NAMESPACE || !decoded.ok)
@@ -70,11 +70,11 @@ export function shown(reason: string): ShownModel {
   return { kind: 'shown', reason, xml: null, picture: null };
 }
 
-function openFlow(file: PackageFile, { namedEdition = CURRENT_EDITION }: IdentityReading): ShownModel {
+function openFlow(file: PackageFile): ShownModel {
   const model = shown('This is a flow. Edit it in your text editor; the picture follows each save.');
   const { flow } = readFlow(file);
   if (flow === null) return model;
-  const { root } = buildDocument(flow, [], namedEdition);
+  const { root } = buildDocument(flow, []);
   return isTooLarge(root) ? model : { ...model, picture: flowPicture(flow, root) };
 }
 

@@ -20,8 +20,7 @@ const FUNCTION_PREFIX = 'registered:';
 export const buildCall: StepBuilder<'call'> = (site, step, from) => {
   const { make } = site.context;
   const { target, timeout, response } = step;
-  const output =
-    step.output ?? (site.context.isProgram && !step.isMerged ? (response?.variable ?? null) : null);
+  const output = step.output ?? (step.isMerged ? null : (response?.variable ?? null));
   const extensions = [
     ...paramsOf(make, step.input),
     ...(step.hasNoInput ? [make.q('noInput', generated(step.place), {})] : []),
@@ -106,9 +105,7 @@ function noOutputOf(
   step: CallStep | DecideStep | FlowStep,
   hasOutput: boolean,
 ): readonly XmlElement[] {
-  return context.isProgram && !hasOutput && !step.isMerged
-    ? [context.make.q('noOutput', generated(step.place), {})]
-    : [];
+  return hasOutput || step.isMerged ? [] : [context.make.q('noOutput', generated(step.place), {})];
 }
 
 function prefixed(prefix: string, written: Written): Written {

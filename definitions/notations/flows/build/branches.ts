@@ -6,11 +6,9 @@
  *    because a parallel gateway would wait for ever.
  * B3 A branch that always ends the flow or the run must hold up the join until it does. So it gets a path there that is never taken.
  */
-import { canWait } from '../exits.ts';
-import { allIn } from '../flow-parts.ts';
 import { EMPTY_ELSE, type Steps } from '../flow.ts';
 import { isOpen } from '../read/reach.ts';
-import { generated, warnOfEdition } from './context.ts';
+import { generated } from './context.ts';
 import { catching } from './events.ts';
 import { buildAny } from './parts.ts';
 import type { Path } from './scope.ts';
@@ -45,12 +43,7 @@ export const buildParallel: StepBuilder<'parallel'> = (site, step, from) => {
   const outcomes = step.branches.map(({ name, place, steps }, index) => {
     const path = site.scope.branch(way, { name, place });
     if (!isJoined || isOpen(steps)) return site.steps(steps, path);
-    const verbs = new Set(allIn(steps).map(({ verb }) => verb));
-    if (site.context.isProgram || verbs.has('break') || verbs.has('next'))
-      return buildAwaited(site, { ...step, place }, index + 1, steps, path);
-    if (!verbs.has('end') && canWait(steps))
-      warnOfEdition(site.context, step, 'this parallel does not wait for a branch that always fails');
-    return site.steps(steps, path);
+    return buildAwaited(site, { ...step, place }, index + 1, steps, path);
   });
   const open = outcomes.filter((outcome) => outcome.open !== null);
   const kind = mayEnd(open) ? 'inclusiveGateway' : 'parallelGateway';

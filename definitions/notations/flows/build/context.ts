@@ -2,7 +2,6 @@
 import type { Finding } from '../../../../base/engine-error.ts';
 import type { Written } from '../../../data/xml/source-text.ts';
 import type { PlaceSource } from '../../../data/xml/translated-document.ts';
-import { type Edition, keptMeaning } from '../../../edition.ts';
 import type { ElementMaker } from '../../bpmn/element-maker.ts';
 import type { FlowCompensation } from '../compensation.ts';
 import type { ExitSite } from '../exits.ts';
@@ -16,20 +15,10 @@ export interface BuildContext {
   /** The document's top-level errors, escalations and signals. */
   readonly roots: BuiltRoots;
   readonly compensation: FlowCompensation;
-  readonly edition: Edition;
-  /** The flow has the rules of edition 5, and not those of BPMN. */
-  readonly isProgram: boolean;
   readonly exitSites: ReadonlyMap<Step, ExitSite>;
   /** The handler whose error each `rethrow` throws. */
   readonly rethrows: ReadonlyMap<Step, Handler | null>;
-  /** The `end` steps that finish a branch of `parallel` with `any`. */
-  readonly winningEnds: Set<Step>;
   readonly findings: Finding[];
-}
-
-/** Warns that a later edition would build the step differently. @param effect as for `keptMeaning` */
-export function warnOfEdition({ findings }: BuildContext, { id, place }: Step, effect: string): void {
-  findings.push({ ...keptMeaning(effect), place: { ...place(), elementId: id.text } });
 }
 
 /** Creates a string that the author did not write, with `place` as its source position. */

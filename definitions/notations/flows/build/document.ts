@@ -9,7 +9,6 @@ import type { Finding } from '../../../../base/engine-error.ts';
 import type { XmlDocument, XmlElement } from '../../../data/xml/document.ts';
 import { MadeDocument } from '../../../data/xml/made-document.ts';
 import { Origins } from '../../../data/xml/translated-document.ts';
-import { CURRENT_EDITION, type Edition, hasBehaviour } from '../../../edition.ts';
 import { ElementMaker } from '../../bpmn/element-maker.ts';
 import { FLOW_NAMESPACE_PREFIX } from '../../bpmn/namespaces.ts';
 import { compensationOf } from '../compensation.ts';
@@ -25,11 +24,7 @@ import { openSite } from './steps.ts';
 import { aliasesOf, auditOf, signatureOf, variablesOf } from './vocabulary.ts';
 
 /** Builds the BPMN document. Errors in the sequence of steps are added to `findings`, and a document is still returned. */
-export function buildDocument(
-  flow: Flow,
-  findings: Finding[],
-  edition: Edition = CURRENT_EDITION,
-): XmlDocument {
+export function buildDocument(flow: Flow, findings: Finding[]): XmlDocument {
   const origins = new Origins();
   const make = new ElementMaker(origins);
   const ids = new BuiltIds(flow, findings);
@@ -38,11 +33,8 @@ export function buildDocument(
     ids,
     roots: new BuiltRoots(make, ids),
     compensation: compensationOf(flow),
-    edition,
-    isProgram: hasBehaviour({ edition }, 'flows-as-programs'),
     exitSites: exitSitesOf(flow),
     rethrows: new Map(rethrowsIn(flow.steps)),
-    winningEnds: new Set(),
     findings,
   };
   const process = buildProcess(context, flow);

@@ -3,10 +3,9 @@ import { InvariantError } from '../../../../base/invariant-error.ts';
 import type { XmlElement } from '../../../data/xml/document.ts';
 import type { Written } from '../../../data/xml/source-text.ts';
 import type { PlaceSource } from '../../../data/xml/translated-document.ts';
-import { hasBehaviour } from '../../../edition.ts';
 import type { Exit } from '../../../model/model.ts';
 import type { BreakStep, EndStep, FlowMessage, FlowReply, NextStep, Trigger } from '../flow.ts';
-import { generated, warnOfEdition, type BuildContext } from './context.ts';
+import { generated, type BuildContext } from './context.ts';
 import type { Path } from './scope.ts';
 import { nodeOf, through, type NodeExtras, type Outcome, type Site, type StepBuilder } from './site.ts';
 import { triggerOf } from './triggers.ts';
@@ -49,14 +48,10 @@ export const buildCompensate: StepBuilder<'compensate'> = (site, step, from) => 
   const activityRef = target && { ...target, text: compensation.activityIds.get(target.text) ?? target.text };
   const tryIds = target === null ? (compensation.throws.get(step) ?? []) : [];
   const inside = tryIds.length === 0 ? null : generated(place, tryIds.join(' '));
-  const keepsToBpmn =
-    compensation.mayUndoByHand && !hasBehaviour(site.context, 'compensation-of-interrupted-blocks');
-  if (keepsToBpmn)
-    warnOfEdition(site.context, step, 'this step undoes nothing inside a try that was interrupted');
   const namesCaller = target !== null && compensation.callerIds.has(target.text);
-  const reachesFlow = namesCaller || (site.context.isProgram && compensation.hasHandlerBesideFlow);
+  const reachesFlow = namesCaller || compensation.hasHandlerBesideFlow;
   const extensions =
-    reachesFlow || ((compensation.isNested || compensation.hasTimedCall) && !keepsToBpmn)
+    reachesFlow || compensation.isNested || compensation.hasTimedCall
       ? [make.bpmn('extensionElements', at, {}, [make.q('compensate', at, { inside })])]
       : [];
   const definition = make.bpmn('compensateEventDefinition', at, { activityRef }, extensions);
@@ -90,14 +85,6 @@ function terminationOf(context: BuildContext, step: EndStep): readonly XmlElemen
   const { isTerminating, place } = step;
   const site = context.exitSites.get(step);
   if (site === undefined) throw new InvariantError(`${step.id.text} is no step of the flow`);
-  if (!context.isProgram) {
-    const wins = context.winningEnds.has(step);
-    const hasOthers = site.isBeside ? !site.endsBranch : site.hasLingeringHandler;
-    const leavesOthers = hasOthers && (site.isInBlock || !isTerminating);
-    if ((site.hasSequel && (site.isInBlock || !isTerminating)) || leavesOthers)
-      warnOfEdition(context, step, 'this end does not end the flow, which goes on with its other steps');
-    return isTerminating || wins ? [terminate(context, place)] : [];
-  }
   if (!site.isInBlock && isTerminating) return [terminate(context, place)];
   if (!site.isInBlock && !site.isBeside && !site.hasLingeringHandler) return [];
   return [terminate(context, place, { scope: 'process', ...(isTerminating && { status: 'terminated' }) })];

@@ -1,11 +1,9 @@
 /** Builds the steps that become a BPMN sub-process, which completes when no token is left in it. */
 import type { XmlElement } from '../../../data/xml/document.ts';
-import { hasBehaviour } from '../../../edition.ts';
 import { isFeel } from '../../../feel.ts';
-import { earlyEndsOf } from '../early-ends.ts';
-import { AT_MOST, type ParallelStep, type RepeatStep, type Steps } from '../flow.ts';
+import { AT_MOST, type ParallelStep, type RepeatStep } from '../flow.ts';
 import { notTrue } from '../not-true.ts';
-import { flag, generated, warnOfEdition } from './context.ts';
+import { flag, generated } from './context.ts';
 import { terminate } from './events.ts';
 import type { Path } from './scope.ts';
 import {
@@ -27,30 +25,10 @@ export function buildAny(site: Site, step: ParallelStep, from: Path): Outcome {
   const way = inner.scope.add(split, [start]);
   for (const [index, { name, place, steps }] of step.branches.entries()) {
     const owner = { ...step, place };
-    const open = buildBranch(inner, owner, index + 1, steps, inner.scope.branch(way, { name, place }));
+    const { open } = inner.steps(steps, inner.scope.branch(way, { name, place }));
     addWin(inner, owner, `-won-${index + 1}`, open);
   }
   return through(site, nodeOf(step, 'subProcess', { children: inner.scope.elements() }), from);
-}
-
-/** Gives the path that leaves the branch's last step. */
-function buildBranch(site: Site, race: Owner, number: number, steps: Steps, from: Path): Path | null {
-  const { context } = site;
-  const ends = context.isProgram ? [] : earlyEndsOf(steps);
-  if (!hasBehaviour(context, 'every-end-wins-a-race')) {
-    for (const end of ends)
-      warnOfEdition(context, end, 'a branch that ends here does not cancel the other branches');
-    return site.steps(steps, from).open;
-  }
-  for (const end of ends) context.winningEnds.add(end);
-  if (ends.every(({ verb }) => verb === 'end')) return site.steps(steps, from).open;
-  // An end in a nested `parallel` cannot tell if it is the last, so a sub-process wraps the branch and waits for all its paths.
-  const suffix = `-branch-${number}`;
-  const inner = site.inner();
-  const start = inner.scope.add(addedNode(inner, race, 'startEvent', [`${suffix}-start`, 'the start']), []);
-  addWin(inner, race, `${suffix}-won`, inner.steps(steps, start).open);
-  const children = inner.scope.elements();
-  return site.scope.add(addedNode(site, race, 'subProcess', [suffix, 'a branch'], { children }), [from]);
 }
 
 function addWin(site: Site, race: Owner, suffix: string, open: Path | null): void {
@@ -63,7 +41,7 @@ export const buildForEach: StepBuilder<'for-each'> = (site, step, from) => {
   const { make } = site.context;
   const { item, collection, collect, until, isParallel, atOnce = null } = step;
   const [first, ...others] = collect.map(({ list, value }) => ({ output: list, outputItem: value }));
-  const scope = site.context.isProgram ? generated(item.place, 'run') : null;
+  const scope = generated(item.place, 'run');
   const more = others.map((each) => make.q('collect', each.output, each));
   const list = make.q('loop', item, { collection, item, ...first, atOnce, scope }, more);
   const loop = make.bpmn(
@@ -94,7 +72,7 @@ function standardLoop({ context }: Site, { condition, atMost, place }: RepeatSte
   const text = kind === 'while' || !isFeel(expression.text) ? expression : notTrue(expression);
   const error = make.q('onMaximum', at, { errorCode: generated(at.place, AT_MOST) });
   return make.bpmn('standardLoopCharacteristics', at, attributes, [
-    ...(context.isProgram && atMost !== null ? [make.bpmn('extensionElements', at, {}, [error])] : []),
+    ...(atMost !== null ? [make.bpmn('extensionElements', at, {}, [error])] : []),
     make.bpmnText('loopCondition', text),
   ]);
 }

@@ -5,7 +5,7 @@
  * T2 A non-interrupting handler runs in parallel. It ends by itself, and no join waits for it.
  */
 import type { XmlElement } from '../../../data/xml/document.ts';
-import { interrupts } from '../early-ends.ts';
+import { interrupts } from '../flow-parts.ts';
 import type { Handler, TryStep } from '../flow.ts';
 import { generated } from './context.ts';
 import { addedNode, insideOf, joined, nodeOf, type Outcome, type Site, type StepBuilder } from './site.ts';
@@ -57,14 +57,12 @@ function buildCompensation(site: Site, step: TryStep): void {
   const { make, ids } = site.context;
   const { place, steps } = step.compensation;
   const owner = { ...step, name: null, place };
-  const keep = generated(place, site.context.compensation.keptNames.get(step)?.join(' '));
-  const { isProgram } = site.context;
-  const options = make.q('compensate', keep, isProgram ? { snapshot: generated(place, 'true') } : { keep });
-  const extensions =
-    isProgram || keep.text !== '' ? [make.bpmn('extensionElements', keep, {}, [options])] : [];
+  const at = generated(place);
+  const options = make.q('compensate', at, { snapshot: generated(place, 'true') });
+  const extensions = [make.bpmn('extensionElements', at, {}, [options])];
   const event = addedNode(site, owner, 'boundaryEvent', ['-compensation', 'the compensation event'], {
     attributes: { attachedToRef: generated(place, step.id.text) },
-    children: [make.bpmn('compensateEventDefinition', generated(place), {}, extensions)],
+    children: [make.bpmn('compensateEventDefinition', at, {}, extensions)],
   });
   const undo = addedNode(site, owner, 'subProcess', ['-undo', 'the compensation'], {
     attributes: { isForCompensation: generated(place, 'true') },

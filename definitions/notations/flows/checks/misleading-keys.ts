@@ -2,7 +2,6 @@
 import type { Finding } from '../../../../base/engine-error.ts';
 import { shown } from '../../../data/xml/shown.ts';
 import type { PlaceSource } from '../../../data/xml/translated-document.ts';
-import { hasBehaviour } from '../../../edition.ts';
 import type { ProcessDefinition } from '../../../model/model.ts';
 import { asAdvice } from '../../../new-findings.ts';
 import { allIn } from '../flow-parts.ts';
@@ -11,11 +10,7 @@ import type { CallStep, Flow, FlowSource, FlowTimer, Handler, Step, Trigger } fr
 type Processes = ReadonlyMap<string, ProcessDefinition>;
 type Note = readonly [at: { readonly place: PlaceSource }, message: string];
 
-export function checkMisleadingKeys(
-  flow: Flow,
-  process: ProcessDefinition,
-  processes: Processes,
-): readonly Finding[] {
+export function checkMisleadingKeys(flow: Flow, processes: Processes): readonly Finding[] {
   const steps = allIn(flow.steps);
   const adviceAt = (elementId: string, notes: Iterable<Note>): readonly Finding[] =>
     [...notes].map(([at, message]) =>
@@ -31,28 +26,20 @@ export function checkMisleadingKeys(
       trigger?.kind === 'message' ? adviceAt(id.text, checkSource(trigger.source)) : [],
     ),
     ...steps.flatMap((step) =>
-      adviceAt(step.id.text, [...checkBlankKeys(step, process, processes), ...checkStep(step)]),
+      adviceAt(step.id.text, [...checkBlankKeys(step, processes), ...checkStep(step)]),
     ),
   ];
 }
 
-function* checkBlankKeys(step: Step, process: ProcessDefinition, processes: Processes): Generator<Note> {
-  const isProgram = hasBehaviour(process, 'flows-as-programs');
+function* checkBlankKeys(step: Step, processes: Processes): Generator<Note> {
   for (const key of step.blankKeys ?? []) {
     if (key.text === 'input') {
       const effect = effectOfEmptyInput(step, processes);
       if (effect !== null) yield [key, `input: {} ${effect}`];
     } else if (key.text === 'terminate') {
-      if (isProgram)
-        yield [
-          key,
-          'terminate: false changes nothing, because an end stops all branches; to end only this branch, remove the end',
-        ];
-    } else if (!isProgram && (step.verb === 'call' || step.verb === 'decide' || step.verb === 'flow')) {
-      const written = key.text === 'merge' ? 'merge: false' : 'output: {}';
       yield [
         key,
-        `with ${written}, the whole result still becomes variables; name an output instead, or give the package edition: 5`,
+        'terminate: false changes nothing, because an end stops all branches; to end only this branch, remove the end',
       ];
     }
   }

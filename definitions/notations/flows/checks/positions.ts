@@ -1,6 +1,6 @@
 /** Describes where something stands among a flow's loops, branches and handlers, and what can happen after it. */
-import { interrupts } from '../early-ends.ts';
 import { hasRunsAtOnce } from '../exits.ts';
+import { interrupts } from '../flow-parts.ts';
 import type { Step, Steps } from '../flow.ts';
 import { isOpen } from '../read/reach.ts';
 

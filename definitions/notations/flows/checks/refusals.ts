@@ -30,7 +30,7 @@ export function refusalsOf(flow: Flow, uses: FlowUses): readonly VariableFinding
   ];
 }
 
-export function unsharedUses({ variables }: Flow, uses: FlowUses): readonly Use[] {
+function unsharedUses({ variables }: Flow, uses: FlowUses): readonly Use[] {
   const shared = new Set(variables.flatMap(({ name, isShared }) => (isShared === true ? [name.text] : [])));
   return uses.all.filter(({ name }) => name !== '' && !shared.has(name));
 }
@@ -54,7 +54,7 @@ function outOfScope(
   };
 }
 
-/** Earlier releases deploy such a wait, so it gets advice. It gets none if a step outside the loops may give it the variable meanwhile. */
+/** A wait may get its variable later, so it gets only advice. It gets none if a step outside the loops may write the variable meanwhile. */
 function lateWait(uses: FlowUses, { node, access, loopId }: LateRead): VariableFinding | null {
   const finding = outOfScope(node.id, access, loopId);
   if (uses.writesOf(finding.name).some(({ holder, mayRace }) => holder < 0 && mayRace)) return null;
@@ -64,7 +64,7 @@ function lateWait(uses: FlowUses, { node, access, loopId }: LateRead): VariableF
 /** Finds a read that only a step inside some other loop could satisfy, such as a user task with a field of that name. */
 function strayRead(uses: FlowUses, read: Use): VariableFinding | null {
   const { process } = uses;
-  if (isWrite(read) || read.isDoubtful === true || read.quietLevels !== undefined) return null;
+  if (isWrite(read) || read.isDoubtful === true || read.isSurelyWritten) return null;
   if (process.variables.has(read.name)) return null;
   if (read.around.some(({ step }) => step.verb === 'for-each' && step.item.text === read.name)) return null;
   const named = uses.writesOf(read.name);

@@ -1,10 +1,9 @@
 /** Works out uses of variables that neither a flow nor its package names, so that a mistake with them can get a warning. */
 import { getOrAdd } from '../../../../base/get-or-add.ts';
 import type { Access } from '../../../model/variables/accesses.ts';
-import { readsAndWrites, takesAnyVariables } from '../../../model/variables/reads-and-writes.ts';
-import { RENDERED_TEXT } from '../../../model/variables/template-names.ts';
+import { takesAnyVariables } from '../../../model/variables/reads-and-writes.ts';
 import { isSameVariable, racingLevel } from './concurrent-uses.ts';
-import { canFollow, isAtOnce, isUndo } from './positions.ts';
+import { canFollow, isAtOnce } from './positions.ts';
 import type { FlowUses, UnnamedUses, Use } from './uses.ts';
 
 /** These uses are doubtful, because they are only inferred. */
@@ -25,20 +24,6 @@ export function unnamedUsesOf(uses: FlowUses): UnnamedUses {
     for (const name of uses.writtenNames()) add(write, 'read', name);
   }
   return found;
-}
-
-/** A variable that no expression reads is there for the steps that send all variables. This returns their reads, in loops and undo steps. */
-export function sentUsesOf(uses: FlowUses): UnnamedUses {
-  const reads = uses
-    .writtenNames()
-    .filter((name) => name !== RENDERED_TEXT && uses.of(name).every(({ kind }) => kind !== 'read'))
-    .map((name) => ({ kind: 'read', path: [name], isSent: true }) as const);
-  const senders = [...uses.process.nodes.values()].filter(
-    (node) =>
-      readsAndWrites(node).readsAll &&
-      uses.positionOf(node.id)?.around.some((level) => level.step.verb === 'for-each' || isUndo(level)),
-  );
-  return new Map(reads.length === 0 ? [] : senders.map(({ id }) => [id, reads]));
 }
 
 /** Returns the steps that must write what is read, because no step names the variable and nothing else can give it. */

@@ -2,8 +2,7 @@
 import { getOrAdd } from '../../../../base/get-or-add.ts';
 import type { FlowNode, ProcessDefinition } from '../../../model/model.ts';
 import { accessesOf, type Access, type NodeAccesses } from '../../../model/variables/accesses.ts';
-import { runScopesOf, type RunScopes } from '../../../model/variables/run-scopes.ts';
-import { canWait } from '../exits.ts';
+import { runScopesOf } from '../../../model/variables/run-scopes.ts';
 import { partsOf, type FlowPart } from '../flow-parts.ts';
 import type { Flow, Step, Steps } from '../flow.ts';
 import { isOpen } from '../read/reach.ts';
@@ -19,53 +18,38 @@ export interface Use extends Access, Position {
   readonly isInUndo: boolean;
   /** The name is a property of a merged result, as a schema, a decision or a called flow tells. */
   readonly isMerged?: boolean;
-  /** The step reads the variable only by sending all variables. */
-  readonly isSent?: boolean;
-  /**
-   * This is absent unless the path has surely written the name. It counts the levels of `around` whose other runs and
-   * branches have not moved since then.
-   */
-  readonly quietLevels: number | undefined;
+  /** Every path to this use has written the name. */
+  readonly isSurelyWritten: boolean;
 }
 
-/** What is certain on a path. A turn moves only the path that it woke, and the runs and branches which that path begins. */
+/** What is certain on a path. */
 interface Path {
-  /** This has `quietLevels` for each name. */
-  written: Map<string, number>;
-  quietLevels: number;
+  written: Set<string>;
 }
 
 /** Lists the paths that a node is known to write without naming them: the fields of its form, or of the result that it merges. */
 export type FieldsOf = (node: FlowNode) => readonly (readonly string[])[];
 
 /** Uses that the flow's text does not show, by the id of their step. */
-export type UnnamedUses = ReadonlyMap<string, readonly (Access & Pick<Use, 'isSent'>)[]>;
-
-/** Tells whether the runs of a `for-each` each have their own variable of this name. */
-export type Owns = (loop: Step, name: string) => boolean;
-
-export function ownsIn({ byLoopId }: RunScopes): Owns {
-  return ({ id }, name) => byLoopId.get(id.text)?.outer.has(name) === false;
-}
+export type UnnamedUses = ReadonlyMap<string, readonly Access[]>;
 
 export class FlowUses {
   readonly all: Use[] = [];
   readonly process: ProcessDefinition;
-  readonly owns: Owns;
   readonly #fieldsOf: FieldsOf;
   readonly #unnamed: UnnamedUses | undefined;
+  /** The position at which each step begins, by its id. */
   readonly #positions = new Map<string, Position>();
   readonly #writes = new Map<string, Use[]>();
   readonly #byName = new Map<string, Use[]>();
   /** The number of uses before the end of each step. */
   readonly #ends = new Map<Step, number>();
 
-  constructor(flow: Flow, process: ProcessDefinition, fieldsOf: FieldsOf, owns: Owns, unnamed?: UnnamedUses) {
+  constructor(flow: Flow, process: ProcessDefinition, fieldsOf: FieldsOf, unnamed?: UnnamedUses) {
     this.#unnamed = unnamed;
-    this.owns = owns;
     this.process = process;
     this.#fieldsOf = fieldsOf;
-    const path: Path = { written: new Map(), quietLevels: 0 };
+    const path: Path = { written: new Set() };
     for (const { id } of flow.starts) this.#note(id.text, 'atEnd', [], path);
     this.#visitAll(flow.steps, [], path);
   }
@@ -88,7 +72,7 @@ export class FlowUses {
     around: readonly Level[],
   ): Pick<Use, 'name' | 'around' | 'holder' | 'mayRace' | 'isInUndo'> {
     const holder = around.findLastIndex(
-      ({ step }) => step.verb === 'for-each' && this.owns(step, name) && !this.#isGivenTo(step, name),
+      ({ step }) => step.verb === 'for-each' && this.#isOwnedBy(step, name),
     );
     return {
       name,
@@ -99,16 +83,17 @@ export class FlowUses {
     };
   }
 
-  /** Returns the position at which the step of this id begins. */
-  positionOf(id: string): Position | undefined {
-    return this.#positions.get(id);
+  /** Whether the runs of the loop each have their own variable of this name. */
+  #isOwnedBy(loop: Step, name: string): boolean {
+    const scope = runScopesOf(this.process).byLoopId.get(loop.id.text);
+    if (scope === undefined || scope.outer.has(name)) return false;
+    return scope.own.has(name) || !this.#isGivenTo(loop, name);
   }
 
   /** A name that only forms or merged results write in a loop is outer if it exists by then (V4 in run-scopes.ts). */
   #isGivenTo(loop: Step, name: string): boolean {
-    const begin = this.positionOf(loop.id.text);
-    const scope = runScopesOf(this.process).byLoopId.get(loop.id.text);
-    if (begin === undefined || scope === undefined || scope.own.has(name)) return false;
+    const begin = this.#positions.get(loop.id.text);
+    if (begin === undefined) return false;
     return this.writesOf(name).some((write) => {
       const holder = write.around[write.holder]?.step;
       return !isIn(write, loop) && (holder === undefined || isIn(begin, holder)) && canFollow(write, begin);
@@ -126,8 +111,6 @@ export class FlowUses {
       if (partsOf(step).length > 0) this.#visitParts(step, around, path);
       else {
         this.#note(step.id.text, 'atBegin', around, path);
-        const isShared = step.verb === 'wait' && ['signal', 'condition'].includes(step.trigger.kind);
-        if (canWait([step])) pause(path, isShared ? 0 : around.length);
         this.#note(step.id.text, 'atEnd', around, path);
       }
       if (step.verb !== 'choose') this.#note(step.id.text, 'afterRuns', around, path);
@@ -144,22 +127,15 @@ export class FlowUses {
       this.#visitPart(step, { id: null, steps: step.compensation.steps }, around, path);
     if (step.verb === 'choose' && step.otherwise === null) alternatives.push({ ...path });
     if (step.verb === 'parallel' && step.until === 'all')
-      path.written = new Map(ends.flatMap(({ written }) => [...written]));
+      path.written = new Set(ends.flatMap(({ written }) => [...written]));
     else if (step.verb !== 'for-each') Object.assign(path, common(alternatives));
-    if ((step.verb === 'for-each' || step.verb === 'parallel') && canWait([step])) pause(path, around.length);
   }
 
   #visitPart(step: Step, { id, steps }: FlowPart, outside: readonly Level[], before: Path): Path {
     const around = [...outside, { step, steps }];
-    const path = {
-      written: new Map(before.written),
-      quietLevels: Math.min(before.quietLevels, outside.length),
-    };
-    const waitsBetweenRuns = step.verb === 'repeat' || (step.verb === 'for-each' && !step.isParallel);
-    if (waitsBetweenRuns && canWait(steps)) pause(path, path.quietLevels);
+    const path = { written: new Set(before.written) };
     if (id !== null) {
       this.#note(id.text, 'atBegin', around, path);
-      pause(path, around.length);
       this.#note(id.text, 'atEnd', around, path);
     }
     this.#visitAll(steps, around, path);
@@ -191,33 +167,22 @@ export class FlowUses {
     for (const access of this.#accessesAt(node, stage)) {
       const [name = ''] = access.path;
       if (name === 'loopCounter') continue;
-      const quietLevels =
-        path.written.get(name) ?? (this.#writes.has(name) ? undefined : path.written.get(''));
-      const use = { ...access, ...this.placed(name, around), id, order: this.all.length, quietLevels };
+      const isSurelyWritten = path.written.has(name) || (!this.#writes.has(name) && path.written.has(''));
+      const use = { ...access, ...this.placed(name, around), id, order: this.all.length, isSurelyWritten };
       this.all.push(use);
       getOrAdd(this.#byName, name, () => []).push(use);
       if (isWrite(use)) getOrAdd(this.#writes, name, () => []).push(use);
-      if (access.kind === 'write' && access.origin?.kind !== 'error-report')
-        path.written.set(name, path.quietLevels);
+      if (access.kind === 'write' && access.origin?.kind !== 'error-report') path.written.add(name);
     }
   }
-}
-
-function pause(path: Path, quietLevels: number): void {
-  for (const [name, levels] of path.written) if (levels > 0) path.written.set(name, 0);
-  path.quietLevels = quietLevels;
 }
 
 /** Returns what is certain after any of the paths. */
 function common(paths: readonly Path[]): Partial<Path> {
   const [first] = paths;
   if (first === undefined) return {};
-  const names = [...first.written.keys()].filter((name) => paths.every(({ written }) => written.has(name)));
-  const least = (count: (path: Path) => number): number => Math.min(...paths.map(count));
-  return {
-    written: new Map(names.map((name) => [name, least(({ written }) => written.get(name) ?? 0)])),
-    quietLevels: least(({ quietLevels }) => quietLevels),
-  };
+  const names = [...first.written].filter((name) => paths.every(({ written }) => written.has(name)));
+  return { written: new Set(names) };
 }
 
 export function isWrite({ kind }: Use): boolean {

@@ -62,7 +62,7 @@ export function baseOf(mapping: YamlMapping, reader: StepsReader): StepBase {
 }
 
 /** An author may try to turn off the defaults of these keys (checks/misleading-keys.ts). */
-const KEYS_WITH_DEFAULTS = ['input', 'output', 'merge', 'terminate'];
+const KEYS_WITH_DEFAULTS = ['input', 'terminate'];
 
 function readOptional(
   mapping: YamlMapping,

@@ -4,7 +4,6 @@ import { partsOf } from '../../flow-parts.ts';
 import type { Handler, Step, Steps } from '../../flow.ts';
 import { BARE_END } from '../../step-ids.ts';
 import type { HandlerHead } from './events.ts';
-import type { BpmnSource } from './source.ts';
 
 /** One or more paths that have stopped at a merging node. `by` says whether they are alternatives or run in parallel. */
 export interface Open {
@@ -54,15 +53,12 @@ export function isOpen({ open }: BranchEnd): boolean {
  * Picks the main path when the others are exceptions. That is the only one that continues or, if all end, one that is longer
  * than the others together. Returns null if there is none.
  */
-export function mainOf<Each extends ConvertedPath>(
-  { isProgram }: BpmnSource,
-  branches: readonly Each[],
-): Each | null {
+export function mainOf<Each extends ConvertedPath>(branches: readonly Each[]): Each | null {
   const [open, second] = branches.filter(isOpen);
   if (open !== undefined) return second === undefined ? open : null;
-  // Under edition 5 no step stands for the end of a handler or branch, so the path to that end must come last.
+  // No step stands for the end of a handler or branch, so the path to that end must come last.
   const toGeneratedEnd = branches.find(({ steps }) => GENERATED_END.test(steps.at(-1)?.id.text ?? ''));
-  if (isProgram && toGeneratedEnd !== undefined) return toGeneratedEnd;
+  if (toGeneratedEnd !== undefined) return toGeneratedEnd;
   const sizes = branches.map(({ steps }) => sizeOf(steps));
   const whole = sizes.reduce((sum, size) => sum + size, 0);
   return branches.find((_, index) => 2 * (sizes[index] ?? 0) > whole + 1) ?? null;
@@ -101,8 +97,8 @@ export function isPlainEnd(step: Step, { isTerminating = false } = {}): boolean 
   );
 }
 
-/** Under edition 5 an `end` would end the whole flow, so the last end event of a block or handler is left out, with its name. */
-export function withoutPathEnd({ isProgram }: BpmnSource, steps: Steps): Steps {
+/** An `end` would end the whole flow, so the last end event of a block or handler is left out, with its name. */
+export function withoutPathEnd(steps: Steps): Steps {
   const last = steps.at(-1);
-  return isProgram && last !== undefined && isPlainEnd({ ...last, name: null }) ? steps.slice(0, -1) : steps;
+  return last !== undefined && isPlainEnd({ ...last, name: null }) ? steps.slice(0, -1) : steps;
 }

@@ -75,5 +75,5 @@ function handlerOf(
   if (open !== null) {
     paths.refuse(event, 'does not interrupt, and its path comes back; let it end in an end event of its own');
   }
-  return { ...head, steps: withoutPathEnd(paths.source, withoutLastEnd(steps, 0)) };
+  return { ...head, steps: withoutPathEnd(withoutLastEnd(steps, 0)) };
 }

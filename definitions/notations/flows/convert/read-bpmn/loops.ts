@@ -21,7 +21,7 @@ export function readRepeat(source: BpmnSource, loop: XmlElement): RepeatRest | n
   const condition = childText(source, loop, 'loopCondition');
   if (condition === null) return { verb: 'repeat', condition: null, atMost };
   const onMaximum = qChild(loop, 'onMaximum');
-  if (source.isProgram && atMost !== null && (onMaximum && attributeOf(onMaximum, 'errorCode')) !== AT_MOST) {
+  if (atMost !== null && (onMaximum && attributeOf(onMaximum, 'errorCode')) !== AT_MOST) {
     const message = `a repeat throws ${AT_MOST} at its limit, and this loop does not; test loopCounter in the loopCondition, and remove loopMaximum`;
     return refuse(source, loop, message);
   }
@@ -60,7 +60,7 @@ export function readForEach(source: BpmnSource, element: XmlElement, loop: XmlEl
     const message = `${label(element)} has a loop that does not name what it runs over; give it q:loop with collection and item, as for number in 1..count`;
     return refuse(source, cardinality ?? loop, message);
   }
-  if (source.isProgram && shorthand !== null && attributeOf(shorthand, 'scope') === null) {
+  if (shorthand !== null && attributeOf(shorthand, 'scope') === null) {
     const message = `in the flow, each run of ${label(element)} has its own variables; declare those that the runs share under variables`;
     source.findings.warning('SUTRA.FLOWS.CONVERSION_NOTE', element, message);
   }

@@ -5,7 +5,6 @@
  */
 import { attributeOf, type XmlElement } from '../../../../data/xml/document.ts';
 import { shown } from '../../../../data/xml/shown.ts';
-import type { Edition } from '../../../../edition.ts';
 import { bpmnElements, FLOW_NODES } from '../../../bpmn/elements.ts';
 import { BPMN_NAMESPACE } from '../../../bpmn/namespaces.ts';
 import { bpmnChildren, label, qChild } from '../../../bpmn/read/context.ts';
@@ -16,13 +15,8 @@ import type { BpmnSource } from './source.ts';
 
 const NODES: ReadonlySet<string> = new Set(FLOW_NODES);
 
-export function noteChanges(
-  { findings }: BpmnSource,
-  process: XmlElement,
-  flow: Flow,
-  edition: Edition,
-): void {
-  const built = elementsIn(buildDocument(flow, [], edition).root);
+export function noteChanges({ findings }: BpmnSource, process: XmlElement, flow: Flow): void {
+  const built = elementsIn(buildDocument(flow, []).root);
   const note = (element: XmlElement, message: string): void => {
     findings.warning('SUTRA.FLOWS.CONVERSION_NOTE', element, message);
   };

@@ -11,7 +11,7 @@ import { attributeOf, type XmlDocument, type XmlElement } from '../../../../data
 import { shown } from '../../../../data/xml/shown.ts';
 import { filled } from '../../../../data/xml/source-text.ts';
 import { DecisionDirectory } from '../../../../dmn/decision-directory.ts';
-import { CURRENT_EDITION, type Edition, hasBehaviour } from '../../../../edition.ts';
+import { CURRENT_EDITION } from '../../../../edition.ts';
 import { rulesOf } from '../../../../model/rules.ts';
 import { isDocumentation, StructureCheck } from '../../../bpmn/check/structure.ts';
 import { Expressions } from '../../../bpmn/expressions.ts';
@@ -24,8 +24,8 @@ import type { FlowCode } from '../../codes.ts';
 import { rethrowsIn } from '../../exits.ts';
 import type { Flow, FlowVariable } from '../../flow.ts';
 import { readVariableFlags } from '../../variable-flags.ts';
-import { checkPathEnds, findProgramRule } from './editions.ts';
 import { noteChanges } from './notes.ts';
+import { checkPathEnds } from './path-ends.ts';
 import { readFlowSignature } from './q.ts';
 import { readProcessSteps } from './scope.ts';
 import { attribute, auditIn, refuse, required, type BpmnSource } from './source.ts';
@@ -37,36 +37,28 @@ export interface BpmnReading {
   readonly findings: readonly Finding[];
 }
 
-/** Reads the executable processes of a document that compiles. @param edition that of the package which gets the flows */
-export function readBpmn(
-  document: XmlDocument,
-  edition: Edition = CURRENT_EDITION,
-  isStrict = false,
-): BpmnReading {
+/**
+ * Reads the executable processes of a document that compiles.
+ * @param isStrict the `strict-conditions` of the package that gets the flows
+ */
+export function readBpmn(document: XmlDocument, isStrict = true): BpmnReading {
   const findings = new Report<FlowCode>(document);
   const context = contextOf(document);
-  const isProgram = hasBehaviour({ edition }, 'flows-as-programs');
-  const rule = isProgram ? null : findProgramRule(document.root);
-  if (rule !== null) {
-    const message = `q:${rule.localName} asks for a rule that flows have only from edition 5 on; give the package edition: 5`;
-    findings.error('SUTRA.FLOWS.NOT_CONVERTIBLE', rule, message);
-    return { flows: [], findings: findings.findings };
-  }
   const processes = bpmnChildren(document.root, 'process').filter((process) => !isDocumentation(process));
   const flows = processes.flatMap((process) => {
     const graph = buildGraph(context, process, attributeOf(process, 'id') ?? '');
-    const source: BpmnSource = { context, graph, findings, isProgram, isStrict };
+    const source: BpmnSource = { context, graph, findings, isStrict };
     const findingCount = findings.errorCount;
     const flow = readProcess(source, process);
     if (flow === null || findings.errorCount > findingCount) return [];
-    noteChanges(source, process, flow, edition);
+    noteChanges(source, process, flow);
     return [flow];
   });
   for (const collaboration of bpmnChildren(document.root, 'collaboration')) {
     const message = 'the collaboration is left out: a flow has neither pools nor message flows';
     findings.warning('SUTRA.FLOWS.CONVERSION_NOTE', collaboration, message);
   }
-  return { flows, findings: [...findings.findings, ...(isProgram ? flows.flatMap(checkPathEnds) : [])] };
+  return { flows, findings: [...findings.findings, ...flows.flatMap(checkPathEnds)] };
 }
 
 /** Creates a context for building the graph. Its findings are discarded, because compiling the file has reported them. */

@@ -1,14 +1,13 @@
 /** Converts a BPMN process or sub-process to steps. It first converts each node, and then works out their order. */
-import type { XmlElement } from '../../../../data/xml/document.ts';
+import { attributeOf, type XmlElement } from '../../../../data/xml/document.ts';
 import { shown } from '../../../../data/xml/shown.ts';
 import { FLOW_NODES } from '../../../bpmn/elements.ts';
 import type { NodeDraft } from '../../../bpmn/graph.ts';
-import { bpmnChildren, label } from '../../../bpmn/read/context.ts';
+import { bpmnChildren, label, qChild } from '../../../bpmn/read/context.ts';
 import { childrenOf } from '../../../bpmn/scope-start.ts';
-import { earlyEndsOf, withPlainEnds, goesOn } from '../../early-ends.ts';
 import type { ParallelStep, Start, Step, Steps, TryStep } from '../../flow.ts';
+import { isOpen } from '../../read/reach.ts';
 import { isPlainEnd, withoutPathEnd } from './branches.ts';
-import { findProgramRule } from './editions.ts';
 import {
   checkPlainStart,
   type HandlerHead,
@@ -179,7 +178,7 @@ function readInside(source: BpmnSource, draft: NodeDraft, loops: readonly string
   }
   const steps = readSteps(source, starts, children, `${id}-end`);
   return isSupported && isStartSupported && second === undefined && steps !== null
-    ? withoutPathEnd(source, steps)
+    ? withoutPathEnd(steps)
     : null;
 }
 
@@ -187,24 +186,12 @@ function readInside(source: BpmnSource, draft: NodeDraft, loops: readonly string
 function branchesOfAny(id: string, steps: Steps): ParallelStep['branches'] | null {
   const [step, second] = steps;
   if (second !== undefined || step?.verb !== 'parallel' || step.id.text !== `${id}-split`) return null;
-  // In a flow every end of a branch cancels the others, so a path that ends alone makes it an ordinary block.
-  if (step.branches.some((branch) => earlyEndsOf(branch.steps).length > 0 || goesOn(branch.steps)))
-    return null;
-  return step.branches.map((branch, index) => {
-    const own = withoutWin(branch.steps, `${id}-won-${index + 1}`);
-    return { ...branch, steps: withPlainEnds(unwrapped(own, `${id}-branch-${index + 1}`)) };
-  });
-}
-
-/** The steps inside the sub-process that a flow puts around a branch whose parallel paths can all end. */
-function unwrapped(steps: Steps, id: string): Steps {
-  const [only, second] = steps;
-  if (second !== undefined || only?.verb !== 'try' || only.id.text !== id) return steps;
-  const ends = earlyEndsOf(only.steps);
-  const isGenerated = ends.length > 0 && ends.every(({ verb }) => verb === 'parallel');
-  return isGenerated && only.handlers.length === 0 && only.compensation === null
-    ? withoutWin(only.steps, `${id}-won`)
-    : steps;
+  // In a flow a branch that finishes cancels the others, so one that finishes alone makes it an ordinary block.
+  if (step.branches.some((branch) => isOpen(branch.steps))) return null;
+  return step.branches.map((branch, index) => ({
+    ...branch,
+    steps: withoutWin(branch.steps, `${id}-won-${index + 1}`),
+  }));
 }
 
 function withoutWin(steps: Steps, id: string): Steps {
@@ -227,10 +214,16 @@ function readCompensation(source: BpmnSource, draft: NodeDraft): TryStep['compen
       `${label(element)} is undone by something that is no sub-process; put that into one`,
     );
   }
-  if (source.isProgram && findProgramRule(element) === null) {
+  if (!takesSnapshot(element)) {
     const message = `in the flow, ${label(handler.element)} sees the variables as they were when its step finished; in BPMN it sees the latest`;
     source.findings.warning('SUTRA.FLOWS.CONVERSION_NOTE', element, message);
   }
   const steps = readInside(source, handler, []);
   return steps === null || !isSupported ? null : { place: () => document.placeOf(element), steps };
+}
+
+function takesSnapshot(event: XmlElement): boolean {
+  const [definition] = bpmnChildren(event, 'compensateEventDefinition');
+  const options = definition === undefined ? null : qChild(definition, 'compensate');
+  return options !== null && attributeOf(options, 'snapshot') !== null;
 }

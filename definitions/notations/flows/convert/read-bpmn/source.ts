@@ -20,9 +20,7 @@ export interface BpmnSource {
   readonly graph: GraphDraft;
   /** These findings concern the conversion. The file's own errors were reported before it. */
   readonly findings: Report<FlowCode>;
-  /** The flow will have the rules of edition 5. */
-  readonly isProgram: boolean;
-  /** The package that gets the flow has `strict-conditions`. */
+  /** The package that gets the flow does not turn `strict-conditions` off. */
   readonly isStrict: boolean;
 }
 

@@ -74,7 +74,7 @@ export function readChoice(paths: PathWalk, node: NodeDraft): ConvertedNode {
   const branchPaths = flows.map((flow) => ({ flow, ...paths.walk(along(flow)) }));
   const branches = paths.settled(branchPaths);
   const cases = branches.filter(({ flow }) => flow !== otherwise);
-  const main = mainOf(source, branches);
+  const main = mainOf(branches);
   const rest = branches.find(({ flow }) => flow === otherwise);
   const isEmpty = rest === undefined || rest === main || (rest.steps.length === 0 && rest.open !== null);
   const emptyElse = attributeOf(otherwise.element, 'name') === EMPTY_ELSE ? [] : null;
@@ -106,7 +106,7 @@ export function readFork(paths: PathWalk, node: NodeDraft): ConvertedNode {
     until: 'all',
     branches: branches.map(({ flow, steps }, index) => ({
       ...partHead(paths.source, flow),
-      steps: paths.source.isProgram ? withoutGate(steps, `${node.id}-branch-${index + 1}`) : steps,
+      steps: withoutGate(steps, `${node.id}-branch-${index + 1}`),
     })),
   };
   return split(paths, node, step, branches, 'fork');
@@ -127,7 +127,7 @@ export function readEventChoice(paths: PathWalk, node: NodeDraft): ConvertedNode
     return { event, ...paths.walk(paths.after(event)) };
   });
   const alternatives = paths.settled(branchPaths);
-  const main = mainOf(paths.source, alternatives);
+  const main = mainOf(alternatives);
   const step: Step = {
     ...headOf(paths.source, node),
     verb: 'wait-first',

@@ -77,7 +77,7 @@ export function readServiceTask(source: BpmnSource, draft: NodeDraft): Step | nu
     input: readParams(source, element),
     ...(qChild(element, 'noInput') !== null && { hasNoInput: true }),
     output: readOutput(source, qChild(element, 'output')),
-    ...mergeOf(source, element),
+    ...mergeOf(element),
     headers: readHeaders(source, element),
     timeout: own === undefined ? null : attribute(source, own, 'duration'),
     retry: policy === undefined ? null : readFlowRetry(source, policy),
@@ -87,10 +87,10 @@ export function readServiceTask(source: BpmnSource, draft: NodeDraft): Step | nu
   };
 }
 
-/** BPMN merges a result that has no output. Under edition 5 a step has to ask for that. */
-function mergeOf({ isProgram }: BpmnSource, element: XmlElement): { readonly isMerged?: true } {
+/** BPMN merges a result that has no output. A step has to ask for that. */
+function mergeOf(element: XmlElement): { readonly isMerged?: true } {
   const hasRule = qChild(element, 'output') !== null || qChild(element, 'noOutput') !== null;
-  return isProgram && !hasRule ? { isMerged: true } : {};
+  return hasRule ? {} : { isMerged: true };
 }
 
 function readRender(source: BpmnSource, draft: NodeDraft, template: Written): Step | null {
@@ -212,7 +212,7 @@ export function readBusinessRuleTask(source: BpmnSource, draft: NodeDraft): Step
     ...headOf(source, draft),
     verb: 'decide',
     decision,
-    ...mergeOf(source, element),
+    ...mergeOf(element),
     input: readParams(source, element),
     output: readOutput(source, qChild(element, 'output')),
   };
@@ -268,7 +268,7 @@ export function readCallActivity(source: BpmnSource, draft: NodeDraft): Step | n
     verb: 'flow',
     process: isExpression ? trimmed(called) : { ...called, text: withoutPrefix(called.text) },
     input: readParams(source, element),
-    ...mergeOf(source, element),
+    ...mergeOf(element),
     ...(whole && { resultVariable: required(source, whole, 'variable') }),
     output: mappings.map((output) => ({
       name: required(source, output, 'variable'),
