@@ -55,7 +55,6 @@ import { checkPathParameters } from '../checks/omissions/path-parameters.ts';
 import { checkResponseCodecs } from '../checks/omissions/response-codecs.ts';
 import { checkQueryReads } from '../checks/omissions/unlisted-query.ts';
 import { checkWebhookKeys } from '../checks/omissions/webhook-keys.ts';
-import { taskOptionAdvice } from '../checks/task-option-advice.ts';
 import { SHARED_FORMS_MODULE } from '../model/user-task.ts';
 import { applyOriginalMeaning } from './compile/original-meaning.ts';
 
@@ -185,7 +184,7 @@ function* compileUnder(
 }
 
 function adviceOn(model: PackageModel): readonly Finding[] {
-  const checks = [taskOptionAdvice, checkResponseCodecs, checkQueryReads, checkPathParameters];
+  const checks = [checkResponseCodecs, checkQueryReads, checkPathParameters];
   return checks.flatMap((check) => check(model));
 }
 

@@ -9,7 +9,6 @@ import { bpmnPage } from './bpmn/bpmn-page.ts';
 import { ROOT_DIR } from './code-tables.ts';
 import { commandsPage } from './commands-page.ts';
 import { configPage } from './config-page.ts';
-import { editionsPage } from './editions-page.ts';
 import { schemaFiles } from './editors/editor-schemas.ts';
 import { modelerPluginFiles } from './editors/modeler-plugin.ts';
 import { errorsPage } from './errors-page.ts';
@@ -33,7 +32,6 @@ export async function generatePages(): Promise<ReadonlyMap<string, string>> {
   return new Map([
     ['docs/reference/config.md', configPage()],
     ['docs/reference/errors.md', await errorsPage()],
-    ['docs/reference/edition-changes.md', editionsPage()],
     ['docs/reference/rules.md', rulesPage()],
     ['docs/reference/feel-functions.md', feelPage()],
     ['docs/reference/flow-keys.md', flowKeysPage()],

@@ -179,7 +179,7 @@ export const LIMITS: Rows = [
   [
     'Characters of the former sensitive values that variables still quote',
     count(MAX_QUOTED_CHARACTERS),
-    "Readers see none of the instance's texts. Before edition 6, further values show in those variables.",
+    "Readers see none of the instance's texts.",
   ],
   [
     'Memory for a history page; its text counts twice (_heap_)',

@@ -176,7 +176,6 @@ A model runs without these entries, but hardly ever as its author meant. Lint gi
 | the code of a named error or escalation | Its handler catches every code. | Remove the name. |
 | a deadline's time zone | The time is read in UTC. A timer's computed date fails the instance. | End a time with \`Z\`, and a cron expression with \`UTC\`. |
 | \`dead-letters\` beside \`buffer\` | An expired message is dropped. | Write \`dead-letters: false\`. |
-| the package's \`edition\` | The package runs by [older rules](editions.md). | Write \`edition: 3.5\`. |
 
 Where a caller or a merged result may bring variables of any name, lint reports a decision's input only if the task gives other inputs, or if the process has a field of that name.
 Of these entries, a model that was made for another engine is checked only for decision inputs, codes and time zones.
@@ -210,7 +209,7 @@ code's remedy if that adds something. The last line counts errors and warnings. 
 characters. Output is coloured only in a terminal, and not if \`NO_COLOR\` is set.
 
 A message names an element by its label, as in \`exclusiveGateway "Approved?"\`, and a step by its \`name\`, its \`id\` or its first words, as in \`step "call: charge"\`.
-An element without a label is named by a neighbour. \`[element]\` is always the id. [Some editions](editions.md#new-findings) have ids in their messages too.
+An element without a label is named by a neighbour. \`[element]\` is always the id.
 If a finding shows an element only by an id that a modelling tool made, a further line says which element that is.
 
 \`--format json\`:
@@ -229,8 +228,7 @@ If a finding shows an element only by an id that a modelling tool made, a furthe
 \`--format sarif\`: SARIF 2.1.0, for code scanners and editors. Each code is a rule.
 
 The **exit code** is 1 if there is an error, or more warnings than \`--max-warnings\` (default 0). Some warnings are _advice_, which the JSON marks with \`isAdvice\`, and which only \`--strict\` counts.
-A warning that is [newer than the package's edition](editions.md#new-findings) is never counted. It has \`countsFrom\` in the JSON, and the level \`note\` in SARIF. The exit code is 2 if the configuration
-is invalid, and otherwise 0.
+The exit code is 2 if the configuration is invalid, and otherwise 0.
 
 \`\`\`
 sutra lint packages/orders packages/billing --format sarif > lint.sarif

@@ -1,7 +1,6 @@
 /** Reports the handlers that can take over from a request over HTTP while it is in doubt, so that no person is asked. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { quoteText } from '../../../base/quote-text.ts';
-import { hasBehaviour, keptMeaning } from '../../edition.ts';
 import { enclosingIdsOf } from '../../model/compensation.ts';
 import { endedScopeOf } from '../../model/exits.ts';
 import { isActivity, type FlowNode, type ProcessDefinition, type ServiceTask } from '../../model/model.ts';
@@ -19,30 +18,12 @@ export const checkDoubtHandlers: LintCheck = ({ processes, channels }) =>
     return [...process.nodes.values()].filter(isCall).flatMap((call) => {
       const channel = channels.get(channelOf(call) ?? '');
       if (channel === undefined || channel.connector?.isOfModel === true) return [];
-      const isGuessed = repeatsInDoubt(channel) && !hasBehaviour(process, 'doubt-of-requests');
-      const risk = isGuessed
-        ? repetitionOf(process, call, channel)
-        : riskOf(process, call, channel, undoable.has(call.id));
+      const risk = riskOf(process, call, channel, undoable.has(call.id));
       if (risk === null) return [];
-      const doubt = `a timeout or a 5xx, the request on channel ${quoteText(channel.name)} may have had its effect, and ${risk}`;
-      return isGuessed
-        ? { ...keptMeaning(`after ${doubt}`, 6), place: call.place }
-        : warning('SUTRA.LINT.DOUBT_REACHES_HANDLER', call.place, `After ${doubt}`);
+      const message = `After a timeout or a 5xx, the request on channel ${quoteText(channel.name)} may have had its effect, and ${risk}`;
+      return warning('SUTRA.LINT.DOUBT_REACHES_HANDLER', call.place, message);
     });
   });
-
-/** Finds the handler that an engine which heeds doubt would stop. */
-function repetitionOf(
-  process: ProcessDefinition,
-  call: ServiceTask,
-  channel: ChannelDefinition,
-): string | null {
-  const repeating = handlersAround(process, call)
-    .filter((handler) => catchesDoubt(handler, call, channel) || isTimer(handler, true))
-    .find((handler) => channelsAfter(process, handler).has(channel.name));
-  if (repeating === undefined) return null;
-  return `${labelOf(repeating)} can send it again under a new idempotency key; give the channel effect: once to have a person decide`;
-}
 
 function riskOf(
   process: ProcessDefinition,
@@ -54,7 +35,7 @@ function riskOf(
   if (!isOnce && !repeatsInDoubt(channel)) return null;
   const handlers = handlersAround(process, call);
   const beside = handlers.find(
-    (each) => isTimer(each, false) && channelsAfter(process, each).has(channel.name),
+    (each) => isTimerBeside(each) && channelsAfter(process, each).has(channel.name),
   );
   if (beside !== undefined)
     return `${labelOf(beside)} calls that channel while the call still waits, which raises an incident; let that handler cancel the call, or give other work its own channel`;
@@ -91,9 +72,10 @@ function catchesDoubt(handler: FlowNode, call: ServiceTask, { service }: Channel
   return handler.triggers.some((trigger) => trigger.kind === 'error' && codes.includes(trigger.errorCode));
 }
 
-function isTimer(handler: FlowNode, isInterrupting: boolean): boolean {
+/** Whether the handler is a timer that does not interrupt. */
+function isTimerBeside(handler: FlowNode): boolean {
   if (handler.kind !== 'boundaryEvent' && handler.kind !== 'startEvent') return false;
-  return handler.isInterrupting === isInterrupting && handler.triggers.some(({ kind }) => kind === 'timer');
+  return !handler.isInterrupting && handler.triggers.some(({ kind }) => kind === 'timer');
 }
 
 const calledChannels = new WeakMap<FlowNode, ReadonlySet<string>>();
@@ -114,7 +96,7 @@ function stepsAfter(process: ProcessDefinition, handler: FlowNode): readonly Flo
     (node) => node.outgoing.length > 0 || endedScopeOf(process, node) === process.id,
   );
   // Beside a handler that does not interrupt, the steps around it go on only when the call has ended.
-  if (endsProcess || isTimer(handler, false)) return [...own];
+  if (endsProcess || isTimerBeside(handler)) return [...own];
   const aroundIds = enclosingIdsOf(process, handler.id);
   // The next run of a loop over a list is other work, and no repetition.
   const isNextItem = (node: FlowNode): boolean =>

@@ -1,6 +1,5 @@
 /** Compares the `inputs` and the `result` of a new version's processes with the calls that will reach them from another deployment. */
 import type { Steps } from '../../../base/steps.ts';
-import { followsAll } from '../../data/formats/plain-references.ts';
 import { staticTypeOf } from '../../feel/check/static-type.ts';
 import type { CallActivity, ProcessDefinition } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
@@ -117,10 +116,7 @@ function ofInput(
   const old = oldInput === undefined ? null : schemaOfInput(before.model, oldInput);
   const wanted = schemaOfInput(after.model, input);
   if (isSame(old, wanted) || (old === null && param === undefined && input.isOptional)) return [];
-  const found = new SchemaComparison(followsAll(after.model)).compare(
-    old === null ? [given] : [old, given],
-    wanted,
-  );
+  const found = new SchemaComparison().compare(old === null ? [given] : [old, given], wanted);
   return found.filter((each) => !isAccepted(each));
 }
 

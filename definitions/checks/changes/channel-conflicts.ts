@@ -10,7 +10,6 @@ import { isObject } from '../../../base/plain-data.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { Steps } from '../../../base/steps.ts';
 import { comparableText } from '../../data/formats/exact-keywords.ts';
-import { followsAll } from '../../data/formats/plain-references.ts';
 import { schemaFileOf, type ChannelDefinition, type PackageModel } from '../../model/package-model.ts';
 import type { Origin } from '../../model/variables/reads-and-writes.ts';
 import { transportKindOf } from '../../notations/channels/transports.ts';
@@ -91,13 +90,12 @@ export function* conflictsOfChannels(before: PackageModel, after: PackageModel):
 class ChannelChange {
   readonly #before: Side;
   readonly #after: Side;
-  readonly #comparison: SchemaComparison;
+  readonly #comparison = new SchemaComparison();
   #received: ReceivedValue | undefined;
 
   constructor(before: Side, after: Side) {
     this.#before = before;
     this.#after = after;
-    this.#comparison = new SchemaComparison(followsAll(after.model));
   }
 
   ofRequest(request: Request): readonly Mismatch[] {

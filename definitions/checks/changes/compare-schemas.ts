@@ -5,7 +5,6 @@
  *    the wanted schema names. Otherwise every new optional field would be a mismatch.
  * S2 A keyword that is not understood must be the same on both sides, or the mismatch is `unknown`.
  * S3 The work is bounded, and no pattern is run.
- * S4 Release 0.7.0 compared the schemas as they are written. A mismatch that does not show in that way counts from edition 6.
  */
 import { isObject } from '../../../base/plain-data.ts';
 import { quoteText } from '../../../base/quote-text.ts';
@@ -70,28 +69,6 @@ export function mismatch(kind: Mismatch['kind'], text: string, ...path: readonly
   return { kind, path, text };
 }
 
-/** All comparisons of one instance share one bound on their work. */
-export class SchemaComparison {
-  readonly #asApplied = new Comparison(new SchemaShapes(true), 'applied');
-  readonly #asWritten: Comparison;
-
-  /** @param followsAll without it, a written reference that is no JSON Pointer is a keyword that is not understood */
-  constructor(followsAll = true) {
-    this.#asWritten = new Comparison(new SchemaShapes(followsAll), 'written');
-  }
-
-  /** @param given the value satisfies all of these */
-  compare(given: readonly Part[], wanted: Part): readonly Mismatch[] {
-    const found = this.#asApplied.compare(given, wanted);
-    if (found.length === 0) return [];
-    const fits = found.every(isAccepted);
-    const older = this.#asWritten.compare(given, wanted).filter((each) => !fits || isAccepted(each));
-    const keyOf = ({ kind, path }: Mismatch): string => JSON.stringify([kind, path]);
-    const known = new Set(older.map(keyOf));
-    return [...older, ...found.filter((each) => !known.has(keyOf(each)))];
-  }
-}
-
 /** A place in the given value. */
 interface Position {
   readonly depth: number;
@@ -99,22 +76,17 @@ interface Position {
   readonly schemas: readonly SchemaObject[];
 }
 
-class Comparison {
-  readonly #shapes: SchemaShapes;
-  /** This is null if the schemas are compared as they are written (S4). */
-  readonly #applied: AppliedSchemas | null;
+/** All comparisons of one instance share one bound on their work. */
+export class SchemaComparison {
+  readonly #shapes = new SchemaShapes();
+  readonly #applied = new AppliedSchemas(this.#shapes);
   readonly #known = new Map<string, readonly Mismatch[] | 'pending' | 'assumed'>();
 
-  constructor(shapes: SchemaShapes, reading: 'applied' | 'written') {
-    this.#shapes = shapes;
-    this.#applied = reading === 'applied' ? new AppliedSchemas(shapes) : null;
-  }
-
+  /** @param given the value satisfies all of these */
   compare(given: readonly Part[], wanted: Part): readonly Mismatch[] {
     this.#known.clear();
     const applied = this.#applied;
     try {
-      if (applied === null) return this.#compare(given, [wanted], 0, []);
       const [sources, targets] = [given.map((part) => applied.of(part)), [applied.of(wanted)]];
       const found = this.#compare(
         sources,
@@ -155,13 +127,12 @@ class Comparison {
     if (known !== undefined || this.#shapes.includeAll(given, wanted)) return [];
     const targets = this.#shapes.of(wanted);
     const shapes = this.#shapes.of(given).filter((shape) => kindsOf(shape).length > 0);
-    const position = { depth: depth + 1, schemas: this.#applied?.beside(describing) ?? [] };
+    const position = { depth: depth + 1, schemas: this.#applied.beside(describing) };
     const found = shapes.flatMap((shape) =>
       this.#compareShape(shape, targets, position, shapes.length === 1),
     );
     const distinct = [...new Map(found.map((each) => [JSON.stringify(each), each])).values()];
-    if (this.#applied !== null && this.#known.get(key) === 'assumed' && !distinct.every(isAccepted))
-      this.#forgetFits();
+    if (this.#known.get(key) === 'assumed' && !distinct.every(isAccepted)) this.#forgetFits();
     this.#known.set(key, distinct);
     return distinct;
   }
@@ -205,8 +176,7 @@ class Comparison {
   }
 
   #variantOf(shape: Shape, value: unknown): Variant {
-    const members =
-      this.#applied === null ? [] : schemasOfValue(value).map((schema) => ({ schema, root: null }));
+    const members = schemasOfValue(value).map((schema) => ({ schema, root: null }));
     return { shape: [...shape, ...members], kind: kindOfValue(value), value };
   }
 
@@ -214,7 +184,7 @@ class Comparison {
     this.#shapes.spend(1 + given.shape.length * wanted.length);
     const changed = wanted.flatMap((part) => [
       ...changedGroups(this.#shapes, given, part),
-      ...(this.#applied === null ? [] : changedSurroundings(this.#shapes, given, part)),
+      ...changedSurroundings(this.#shapes, given, part),
     ]);
     const own = [
       ...unlistedValues(given, wanted),
@@ -270,7 +240,6 @@ class Comparison {
 
   /** A step always sends a field that it spells out, but has no value for it if it passes on an optional one. */
   #newlyRequired(given: Shape, wanted: Shape): readonly Mismatch[] {
-    if (this.#applied === null) return [];
     const parts = given.map((part) => ({ part, required: requiredIn([part]) }));
     const isPassedOn = (shape: Shape, name: string): boolean =>
       fieldOf(shape, name).some(({ schema }) => isObject(schema) && PASSED_ON in schema);

@@ -81,7 +81,7 @@ export function sizeOfKey(
   isLater = false,
 ): Size {
   const { process, source } = receiver;
-  const shapes = new SchemaShapes(true);
+  const shapes = new SchemaShapes();
   let setterCount = 0;
   const sizeAt = (whole: readonly string[]): Size => {
     const [variable = '', ...path] = whole;

@@ -1,5 +1,4 @@
 /** Finds the replies that may newly break their schemas. Such a reply fails its step, and its sender gets an error. */
-import { followsAll } from '../../data/formats/plain-references.ts';
 import type { PackageFacts } from '../types/package-facts.ts';
 import { VariableTypes } from '../types/variable-types.ts';
 import { isSame, schemaIn } from './channel-conflicts.ts';
@@ -21,7 +20,7 @@ export function replySchemaChanges(
   was: Responses,
   is: Responses,
 ): readonly Mismatch[] {
-  const comparison = new SchemaComparison(followsAll(after.parts));
+  const comparison = new SchemaComparison();
   const refused = (given: readonly Part[], wanted: Part): readonly Mismatch[] =>
     comparison.compare(given, wanted).filter((each) => !isAccepted(each));
   const olds = checkedReplies(before, was);

@@ -3,7 +3,6 @@ import { getOrAdd } from '../../../base/get-or-add.ts';
 import { isObject } from '../../../base/plain-data.ts';
 import { resolutionIn } from '../../../base/schema-references.ts';
 import { comparableText, originalOf } from '../../data/formats/exact-keywords.ts';
-import { referredByPointer } from '../../data/formats/plain-references.ts';
 import { isFeelNumber, toDecimal } from '../../data/values/number.ts';
 import { listIn, type SchemaObject } from '../expressions/schema-types.ts';
 
@@ -40,15 +39,10 @@ export class SchemaShapes {
   #work = 0;
   readonly #ids = new Map<unknown, number>();
   readonly #equal = new Map<object, Set<object>>();
-  readonly #followsAll: boolean;
-
-  constructor(followsAll: boolean) {
-    this.#followsAll = followsAll;
-  }
 
   /** Returns the target of the part's `$ref`, or undefined if it has none that can be followed. */
   referredBy({ schema, root }: Part<SchemaObject>): unknown {
-    return this.#followsAll ? resolutionIn(root, schema)?.schema : referredByPointer(root, schema);
+    return resolutionIn(root, schema)?.schema;
   }
 
   /** @throws TooComplex */

@@ -5,7 +5,6 @@
 import { isSigned } from '../../../base/http/channel-auth.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { Steps } from '../../../base/steps.ts';
-import { hasBehaviour } from '../../edition.ts';
 import { MAX_DEDUP_KEY_LENGTH } from '../../model/messaging.ts';
 import type { ChannelDefinition, PackageModel } from '../../model/package-model.ts';
 import { MESSAGE_NAMES, readsIn } from '../../model/variables/accesses.ts';
@@ -60,13 +59,13 @@ export function* conflictsOfSenders(before: PackageModel, after: PackageModel): 
       for (const { processId } of ownSenders)
         conflicts.push({ ...about, kind: 'sender', processId, mismatches: misrouted });
       const schema = schemaIn(before, old.schemaName, route.messageType);
-      add('dedup', dedupChanges([before, old], [after, next], route, schema));
+      add('dedup', dedupChanges(old, next, route, schema));
       if (ownSenders.length > 0) continue;
       add('sender', misrouted);
       if (route.next.length === 0) continue;
       add('sender', receiverChanges(old, next, route));
       add('sender', ruleChanges(before, after, route));
-      add('sender', newlyComparedQuery(old, next, after, route));
+      add('sender', newlyComparedQuery(old, next, route));
       const newSchema = schemaIn(after, next.schemaName, route.messageType);
       add('sender', startKeyChanges(route, comparison, schema));
       add('sender', startInputChanges(before, after, route, schema));
@@ -302,11 +301,10 @@ function ruleChanges(before: PackageModel, after: PackageModel, { old, next }: R
 function newlyComparedQuery(
   old: ChannelDefinition,
   next: ChannelDefinition,
-  after: PackageModel,
   route: Route,
 ): readonly Mismatch[] {
   const hasOwnKey = (startOf(route.next)?.source?.dedupKey ?? next.dedupKey) !== null;
-  if (hasOwnKey || isSigned(next.auth?.kind) || !hasBehaviour(after, 'one-content-for-a-key')) return [];
+  if (hasOwnKey || isSigned(next.auth?.kind)) return [];
   return differences(
     (next.query ?? []).map(
       (name) =>
@@ -317,15 +315,12 @@ function newlyComparedQuery(
 }
 
 function dedupChanges(
-  [before, old]: readonly [PackageModel, ChannelDefinition],
-  [after, next]: readonly [PackageModel, ChannelDefinition],
+  old: ChannelDefinition,
+  next: ChannelDefinition,
   route: Route,
   schema: Part | null,
 ): readonly Mismatch[] {
-  const [was, is] = [
-    dedupKeyOf(before, old, startOf(route.old)),
-    dedupKeyOf(after, next, startOf(route.next)),
-  ];
+  const [was, is] = [dedupKeyOf(old, startOf(route.old)), dedupKeyOf(next, startOf(route.next))];
   const [receiver] = route.next;
   const key = startOf(route.next)?.source?.dedupKey ?? next.dedupKey;
   const fault =
@@ -345,12 +340,11 @@ function dedupChanges(
 
 /** The order is that of `engine/codec/dedup.ts`. */
 function dedupKeyOf(
-  model: PackageModel,
   channel: ChannelDefinition,
   start: Receiver | undefined,
 ): { form: string; words: string } {
   const expression = start?.source?.dedupKey ?? channel.dedupKey;
-  const header = keyHeaderOf(channel, hasBehaviour(model, 'signed-webhook-keys'));
+  const header = keyHeaderOf(channel);
   if (expression === null) return { form: header, words: `the header ${quoteText(header)}` };
   // Lint offers this expression as the way to keep GitHub's id, which every event has.
   const readsId = channel.auth?.kind === 'github' && expression.text === `get value(header, "${GITHUB_ID}")`;

@@ -2,8 +2,6 @@
 import type { Finding, Place } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { Steps } from '../../../base/steps.ts';
-import type { ReferenceHolder } from '../../data/formats/plain-references.ts';
-import type { Edition } from '../../edition.ts';
 import { checkExpression, type FeelFinding } from '../../feel/check/check-expression.ts';
 import { anyType, type StaticType } from '../../feel/check/static-type.ts';
 import {
@@ -26,12 +24,11 @@ import { PayloadTypes } from './payload-types.ts';
 /** The findings are cut off at this number, because nobody corrects thousands at once. */
 const MAX_FINDINGS = 500;
 
-export interface CheckedParts extends ReferenceHolder {
+export interface CheckedParts {
   readonly channels: PackageModel['channels'];
   readonly schemas: PackageModel['schemas'];
   readonly forms?: PackageModel['forms'];
   readonly isOriginalFormat?: boolean | undefined;
-  readonly edition?: Edition;
   readonly processes: Iterable<ProcessDefinition>;
   readonly channelExpressions: readonly ChannelExpression[];
   readonly modelExpressions: readonly ModelExpression[];

@@ -4,7 +4,7 @@
  * If an expression sees only a message, an unknown name or a mismatch with the channel's schema is an error. In a process, a name
  * is unknown only if nothing can have set it. That is a warning, as is every finding that depends on the types of variables.
  * Names are not checked if a step may set any variable. A mistake that does not depend on variables is always an error. A mistake
- * that only `VariableTypes` shows is a warning, and counts only under edition 4.
+ * that only `VariableTypes` shows is a warning.
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';

@@ -1,6 +1,5 @@
 /** The types of payloads follow from the schemas of their channels. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
-import { followsAll, type ReferenceHolder } from '../../data/formats/plain-references.ts';
 import { anyType, staticTypeOf, type StaticType } from '../../feel/check/static-type.ts';
 import type { SourceDefinition } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
@@ -14,13 +13,8 @@ export class PayloadTypes {
   readonly #schemas: PackageModel['schemas'];
   readonly #known = new Map<string, StaticType>();
   readonly #reading: SchemaReading;
-  readonly #followsAll: boolean;
 
-  constructor(
-    parts: Pick<PackageModel, 'channels' | 'schemas'> & ReferenceHolder,
-    reading: SchemaReading = 'basic',
-  ) {
-    this.#followsAll = followsAll(parts);
+  constructor(parts: Pick<PackageModel, 'channels' | 'schemas'>, reading: SchemaReading = 'basic') {
     this.#reading = reading;
     this.#channels = parts.channels;
     this.#schemas = parts.schemas;
@@ -56,8 +50,6 @@ export class PayloadTypes {
     const folder = schemaName === null ? undefined : this.#schemas.get(schemaName);
     if (folder === undefined) return anyType;
     const key = JSON.stringify([schemaName, messageType]);
-    return getOrAdd(this.#known, key, () =>
-      payloadTypeOf(folder, messageType, this.#reading, this.#followsAll),
-    );
+    return getOrAdd(this.#known, key, () => payloadTypeOf(folder, messageType, this.#reading));
   }
 }

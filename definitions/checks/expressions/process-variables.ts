@@ -1,6 +1,6 @@
 /**
- * Summarises the variables that a process can have, wherever and whenever they are set. Findings that rest on the summary count
- * in every edition, so it must not learn more types. `VariableTypes` follows values from step to step.
+ * Summarises the variables that a process can have, wherever and whenever they are set. `VariableTypes` knows more
+ * types, because it follows values from step to step.
  *
  * `isComplete` means that nothing in the process can set a variable of another name; an operator's writes do not count. If other
  * variables can be set, the known ones may be replaced as well, so the summary gives them no type.

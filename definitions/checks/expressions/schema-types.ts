@@ -6,13 +6,12 @@
  * that keyword is absent. Each schema is read once, even if it refers to itself.
  *
  * A full reading also takes `enum`, `required`, `anyOf` and `oneOf`, and treats a schema with `properties` as an object's.
- * Findings that count in every edition rest on the basic reading, which therefore must not change.
+ * Only the basic reading gives errors. A mistake that only the full one shows is a warning.
  *
  * Source: JSON Schema, draft 2020-12.
  */
 import { isObject } from '../../../base/plain-data.ts';
 import { referredBy } from '../../../base/schema-references.ts';
-import { referredByPointer } from '../../data/formats/plain-references.ts';
 import {
   anyType,
   listOf,
@@ -47,13 +46,8 @@ const MAX_COMBINED = 100_000;
 
 export type SchemaReading = 'basic' | 'full';
 
-/** @param followsAll without it, a part with an `$id` may be anything, and so may a reference that is no JSON Pointer */
-export function typeOfSchema(
-  schema: unknown,
-  reading: SchemaReading = 'basic',
-  followsAll = true,
-): StaticType {
-  return new SchemaReader(schema, reading, followsAll).typeOf(schema, 0);
+export function typeOfSchema(schema: unknown, reading: SchemaReading = 'basic'): StaticType {
+  return new SchemaReader(schema, reading).typeOf(schema, 0);
 }
 
 /**
@@ -64,9 +58,8 @@ export function payloadTypeOf(
   folder: ReadonlyMap<string, unknown>,
   messageType: string | null,
   reading: SchemaReading = 'basic',
-  followsAll = true,
 ): StaticType {
-  const typeOf = (schema: unknown): StaticType => typeOfSchema(schema, reading, followsAll);
+  const typeOf = (schema: unknown): StaticType => typeOfSchema(schema, reading);
   const ofType = messageType === null ? undefined : folder.get(messageType);
   if (ofType !== undefined) return typeOf(ofType);
   const otherwise = folder.get('default');
@@ -79,13 +72,11 @@ class SchemaReader {
   /** A schema is `pending` while it is being read, unless it is already known to describe an object. */
   readonly #known = new Map<SchemaObject, StaticType | 'pending'>();
   readonly #isFull: boolean;
-  readonly #followsAll: boolean;
   /** These schemas have been read, and allow null. */
   readonly #nullable = new Set<unknown>();
   #combinedCount = 0;
 
-  constructor(root: unknown, reading: SchemaReading, followsAll: boolean) {
-    this.#followsAll = followsAll;
+  constructor(root: unknown, reading: SchemaReading) {
     this.#isFull = reading === 'full';
     this.#root = root;
   }
@@ -103,20 +94,15 @@ class SchemaReader {
 
   #allowsNull(schema: SchemaObject): boolean {
     if (schema['nullable'] === true || typeNamesOf(schema)?.includes('null') === true) return true;
-    const parts = [...alternativesOf(schema), ...listIn(schema, 'allOf'), this.#referredBy(schema)];
+    const parts = [...alternativesOf(schema), ...listIn(schema, 'allOf'), referredBy(this.#root, schema)];
     return parts.some((part) => this.#nullable.has(part));
   }
 
-  #referredBy(schema: SchemaObject): unknown {
-    return (this.#followsAll ? referredBy : referredByPointer)(this.#root, schema);
-  }
-
   #read(schema: SchemaObject, depth: number): StaticType {
-    if (!this.#followsAll && schema !== this.#root && Object.hasOwn(schema, '$id')) return anyType;
     const parts = [
       this.#own(schema, depth),
       ...listIn(schema, 'allOf').map((part) => this.typeOf(part, depth + 1)),
-      ...(Object.hasOwn(schema, '$ref') ? [this.typeOf(this.#referredBy(schema), depth + 1)] : []),
+      ...(Object.hasOwn(schema, '$ref') ? [this.typeOf(referredBy(this.#root, schema), depth + 1)] : []),
     ];
     const type = parts.length === 1 ? (parts[0] ?? anyType) : this.#combined(parts);
     if (this.#isFull && type.kind === 'any')

@@ -187,10 +187,6 @@ export const lintCodes = {
     'Advice: a dedup key is the same for all messages, so each message after the first counts as a duplicate.',
     'Compute the key from the message, as in `=order.id`.',
   ),
-  'SUTRA.LINT.EDITION_MISSING': mistake(
-    'Advice: a package with flows, or with BPMN that was written for Sutra, names no edition. It runs by older rules than the manual describes.',
-    "Add `edition: 6` to package.yaml, or `edition: 5` for other engines' files. For a package that is in use, run `sutra lint --to-edition` with that number first.",
-  ),
   'SUTRA.LINT.TASK_FOR_NOBODY': mistake(
     'Advice: a user task has no assignee and no candidates, so it is in no user’s inbox.',
     'Name who does it. If an operator or your application assigns it later, write `=null` as its assignee.',
@@ -270,10 +266,6 @@ export const lintCodes = {
   'SUTRA.LINT.CALL_NOT_AUDITED': mistake(
     'An audited step calls a process that is not audited, so the inputs and results of its steps are gone when it returns.',
     'Add `audit: true` to package.yaml, or give the called process an `audit` of its own. With `audit: false` in package.yaml, this advice is not given.',
-  ),
-  'SUTRA.LINT.KEYS_NOT_STABLE': mistake(
-    'Calls can overtake each other, and their idempotency keys depend on that order. After a restore, one step may get the key of another.',
-    'Move to edition 6, or add `stable-keys: true` to package.yaml. With `stable-keys: false`, the keys stay as they are and this advice is not given.',
   ),
   'SUTRA.LINT.RULES_OVERLAP': mistake(
     'Two rules of a decision table match the same input, against its hit policy. That input fails the decision.',

@@ -175,16 +175,8 @@ function repliesBeforeRequests(process: ProcessDefinition, model: PackageModel):
   const graph = new WriteGraph(process);
   const points = takers.map(({ id }) => graph.at(id).worked);
   const after = reachedFrom(points, 'next');
-  // Without this rule, a reply may also answer the request of a branch that loses to its own.
-  const rivals = process.rules.repliesOnlyToOwnPath ? [] : points;
-  const isHeard = ({ id }: FlowNode): boolean => {
-    const { exit } = graph.at(id);
-    if (after.has(exit)) return true;
-    const later = reachedFrom([exit], 'next');
-    return rivals.some((point) => !later.has(point));
-  };
   return nodes.flatMap((node) =>
-    'reply' in node && node.reply !== null && !isHeard(node) ? [node.reply] : [],
+    'reply' in node && node.reply !== null && !after.has(graph.at(node.id).exit) ? [node.reply] : [],
   );
 }
 

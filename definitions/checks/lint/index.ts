@@ -9,21 +9,19 @@ import type { ProcessDefinition } from '../../model/model.ts';
 import type { PackageModel } from '../../model/package-model.ts';
 import { inFlowWords } from '../../notations/flows/flow-words.ts';
 import { checkDoubtHandlers } from '../calls/doubt-handlers.ts';
-import { checkDoubtfulRequests } from '../calls/doubtful-requests.ts';
 import { checkLaterResponses } from '../calls/later-responses.ts';
 import { checkLostUndoSteps } from '../calls/lost-undo-steps.ts';
 import { checkMergedUndoData } from '../calls/merged-undo-data.ts';
 import { checkMissingInputs } from '../calls/missing-inputs.ts';
-import { checkSpendingProbes } from '../calls/spending-probes.ts';
 import { checkSplitFlows } from '../calls/split-flows.ts';
 import { checkAbbreviatedZones } from '../expressions/abbreviated-zones.ts';
 import { checkNames } from '../names/check-names.ts';
 import { checkNullConditions } from '../nulls/check-conditions.ts';
 import { checkNullValues } from '../nulls/check-values.ts';
 import { checkDecisionInputs } from '../omissions/decision-inputs.ts';
+import { checkDroppingBuffers } from '../omissions/dropping-buffers.ts';
 import { checkLiteralRequests } from '../omissions/literal-requests.ts';
 import { checkOneSidedAliases } from '../omissions/one-sided-aliases.ts';
-import { checkDroppingBuffers } from '../omissions/package-options.ts';
 import { checkSentZones, checkZonedStoreKeys } from '../omissions/sent-zones.ts';
 import { checkUnfinishedElements } from '../omissions/unfinished-elements.ts';
 import { checkZonelessDeadlines } from '../omissions/zoneless-deadlines.ts';
@@ -45,7 +43,6 @@ import { checkHiddenWaits } from './hidden-waits.ts';
 import { checkIdleAttributes, checkIdleKeys } from './idle-attributes.ts';
 import { checkCalledCompensation, checkCompensation } from './idle-compensation.ts';
 import { gaveUp, type LintCheck, type LintContext, type ProcessCheck } from './lint-check.ts';
-import { checkMergedResults } from './merged-results.ts';
 import { checkMessageWaits } from './message-waits.ts';
 import { checkMissingDefaults } from './missing-defaults.ts';
 import { checkSchemaReferences } from './schema-references.ts';
@@ -95,14 +92,11 @@ const packageChecks: readonly LintCheck[] = [
   checkUnusedBuffers,
   checkIdleKeys,
   checkBudgets,
-  checkMergedResults,
   checkPaths,
   checkErrorCodes,
   checkLaterResponses,
-  checkSpendingProbes,
   checkMissingInputs,
   checkLostUndoSteps,
-  checkDoubtfulRequests,
   checkDoubtHandlers,
   checkSplitFlows,
   checkSchemaReferences,

@@ -1,26 +1,21 @@
 /** Reports the references that do not give their types to the text of an XML, CSV or form message. */
 import { quoteText } from '../../../base/quote-text.ts';
 import { partsOf, referredBy } from '../../../base/schema-references.ts';
-import { hasPlainReferences } from '../../data/formats/plain-references.ts';
-import { keptMeaning } from '../../edition.ts';
 import { warning, type LintCheck } from './lint-check.ts';
 
 const REFERENCES = ['$ref', '$dynamicRef', '$recursiveRef'];
 
 export const checkSchemaReferences: LintCheck = ({ channels }) =>
-  [...channels.values()].flatMap(({ name, codec, schemas, earlierEdition, place }) => {
+  [...channels.values()].flatMap(({ name, codec, schemas, place }) => {
     if (codec !== 'xml' && codec !== 'csv' && codec !== 'form') return [];
     const roots = [...(schemas?.values() ?? [])];
-    const findings = [...new Set(roots.flatMap(unfollowedIn))].map((reference) =>
+    return [...new Set(roots.flatMap(unfollowedIn))].map((reference) =>
       warning(
         'SUTRA.LINT.REFERENCE_NOT_FOLLOWED',
         place,
         `${reference} in the schema of channel ${quoteText(name)} gives no types, so a number, boolean or list behind it is read as text; copy its target into the package, and name it with $ref.`,
       ),
     );
-    if (earlierEdition === undefined || roots.every(hasPlainReferences)) return findings;
-    const effect = `a message on channel ${quoteText(name)} gets the types behind an anchor, $id or escaped $ref only if it is invalid without them`;
-    return [...findings, { ...keptMeaning(effect, 6), place }];
   });
 
 function unfollowedIn(root: unknown): readonly string[] {

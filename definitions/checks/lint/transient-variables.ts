@@ -76,7 +76,7 @@ function readsOf(process: ProcessDefinition, node: FlowNode): readonly Read[] {
   ];
 }
 
-/** Lint has passed such reads in a release, so they get only advice: those of a user task's settings, a template's send and a loop's condition. */
+/** These reads get only advice: those of a user task's settings, a template's send and a loop's condition. */
 function advisedReadsOf(node: FlowNode): readonly Read[] {
   const namesIn = (part: unknown): readonly string[] => expressionsIn(part).flatMap(({ names }) => names);
   if (node.kind === 'userTask') return [{ moment: entering(node.id), names: namesIn(node.details) }];

@@ -1,14 +1,11 @@
-/** Finds the steps that send a date and time whose zone the model spells out. Only the log knows of a zone that comes from data. */
+/** Reports a key that spells the zone of a time, although that time leaves its instance with an offset. */
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
-import type { Decision } from '../../dmn/decisions.ts';
-import { writtenTextsOf } from '../../dmn/written-text.ts';
-import { keptMeaning } from '../../edition.ts';
 import type { CompiledExpression } from '../../feel.ts';
 import { argumentValues, childExpressions, type Expression } from '../../feel/ast.ts';
 import { sendsOf } from '../../model/channel-uses.ts';
 import { constantOf } from '../../model/constant-values.ts';
-import type { FlowNode, ProcessDefinition } from '../../model/model.ts';
+import type { ProcessDefinition } from '../../model/model.ts';
 import {
   expressionsIn,
   expressionsOf,
@@ -16,24 +13,16 @@ import {
   type Write,
 } from '../../model/variables/reads-and-writes.ts';
 import { calledIdsOf } from '../lint/called-processes.ts';
-import { warning, type LintCheck, type ProcessCheck } from '../lint/lint-check.ts';
+import { warning, type LintCheck } from '../lint/lint-check.ts';
 import { registeredAliasesOf } from '../lint/registered-aliases.ts';
 import { callOf } from '../nulls/guards.ts';
 import { mappingsOf } from '../types/shared-values.ts';
 
-const EFFECT =
-  'this step sends a date and time with the name of its zone, as in 17:00:00@Europe/Berlin, which other programs cannot read, and not with its offset';
-
-export const checkSentZones: ProcessCheck = (process) =>
-  process.rules.sendsOffsets
-    ? keysWithZones(process)
-    : nodesSendingZones(process).map(({ place }) => ({ ...keptMeaning(EFFECT, 6), place }));
-
 const SEND_KEY = 'send the key itself, as the text that string() makes';
 
-function keysWithZones(process: ProcessDefinition): readonly Finding[] {
+export function checkSentZones(process: ProcessDefinition): readonly Finding[] {
   const aliases = registeredAliasesOf(process).map(({ alias }) => alias);
-  if (aliases.length === 0 || nodesSendingZones(process).length === 0) return [];
+  if (aliases.length === 0 || !sendsZone(process)) return [];
   const spellsZone = zoneSpellingIn(process);
   const keys = aliases.map(({ expression }) => expression);
   if (isSpeltElsewhere(process, keys, spellsZone)) return [];
@@ -62,7 +51,7 @@ export const checkZonedStoreKeys: LintCheck = (model) => {
     if (references.length === 0) return [];
     const spellsZone = zoneSpellingIn(process);
     const keys = references.map(({ key }) => key);
-    const isExposed = process.rules.sendsOffsets && !isSpeltElsewhere(process, keys, spellsZone);
+    const isExposed = !isSpeltElsewhere(process, keys, spellsZone);
     return references.map((reference) => ({
       ...reference,
       process,
@@ -113,28 +102,16 @@ function isSpeltElsewhere(
   return expressionsOf(process).some((each) => spellsZone(each.tree) && !keys.includes(each));
 }
 
-export function nodesSendingZones({ nodes, rules }: ProcessDefinition): readonly FlowNode[] {
-  if (rules.isOfOtherEngine) return [];
+function sendsZone({ nodes, rules }: ProcessDefinition): boolean {
+  if (rules.isOfOtherEngine) return false;
   const zoned = zonedVariables([...nodes.values()].flatMap((node) => readsAndWrites(node).writes));
-  return [...nodes.values()].filter((node) => {
+  return [...nodes.values()].some((node) => {
     const isCall = 'implementation' in node && /^(?:channel|registered)$/.test(node.implementation.kind);
     const sends = sendsOf(node);
     if (zoned.size > 0 && (isCall || sends.length > 0) && readsAndWrites(node).readsAll) return true;
     const parts = [sends, 'reply' in node && node.reply, isCall && [node.params, node.headers]];
     return expressionsIn(parts).some(({ tree }) => isZoned(tree, zoned));
   });
-}
-
-export function givesZone({ tree }: CompiledExpression): boolean {
-  return isZoned(tree, new Set());
-}
-
-/** Whether the decision's file spells a zone, after a time or as a text such as "Europe/Berlin". */
-export function mayGiveZone(decision: Decision): boolean {
-  return writtenTextsOf(decision).some(
-    (text) =>
-      /:\d\d(?:\.\d+)?@/.test(text) || (text.includes('date and time') && /"[a-z]+\/[a-z]/.test(text)),
-  );
 }
 
 function zonedVariables(writes: readonly Write[]): ReadonlySet<string> {

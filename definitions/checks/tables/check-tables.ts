@@ -78,7 +78,7 @@ export function checkTables(
       if (!isValidator && findings.length + added.length < MAX_FINDINGS_OF_TABLE)
         fill(added, uncoveredValues(table, typeOf, uses));
     }
-    // The findings that count in every edition come first, so that the limit never cuts one off for the others.
+    // The findings about types, words and rules come first, so that the limit never cuts one off for the others.
     const all = [...findings, ...added];
     const shown = [...all.filter((each) => !isGivingUp(each)), ...all.filter(isGivingUp).slice(0, 1)];
     return shown.slice(0, MAX_FINDINGS_OF_TABLE);

@@ -1,5 +1,4 @@
 /** Finds the variables that the form of a user task writes, by the rules of engine/codec/form-check.ts. */
-import { followsAll, type ReferenceHolder } from '../../data/formats/plain-references.ts';
 import { isContext, type Context, type Value } from '../../data/values/value.ts';
 import { anyType, listOf, simple, type StaticType } from '../../feel/check/static-type.ts';
 import type { UserTask } from '../../model/model.ts';
@@ -14,7 +13,7 @@ export interface Fields {
   readonly isOpen: boolean;
 }
 
-type FormParts = { readonly forms: Forms } & ReferenceHolder;
+type FormParts = { readonly forms: Forms };
 
 /** A row with more columns gets no type, because adding a column copies the type of the row. */
 const MAX_COLUMNS = 200;
@@ -56,7 +55,7 @@ export function fieldsOfTask(task: UserTask, parts: FormParts): Fields {
   const isOpen = task.listeners !== undefined;
   if (jsonSchema === null) return { fields: fieldsOfComponents(schema, []), isOpen };
   return {
-    fields: fieldsOfSchema(jsonSchema, typeOfSchema(jsonSchema, 'full', followsAll(parts)), []),
+    fields: fieldsOfSchema(jsonSchema, typeOfSchema(jsonSchema, 'full'), []),
     isOpen: isOpen || allowsOthers(jsonSchema),
   };
 }

@@ -1,6 +1,5 @@
 /** Holds the facts about a package from which the types of its variables follow, and bounds the work of following them. */
 import { getOrAdd } from '../../../base/get-or-add.ts';
-import type { ReferenceHolder } from '../../data/formats/plain-references.ts';
 import { checkExpression } from '../../feel/check/check-expression.ts';
 import { anyType, type StaticType } from '../../feel/check/static-type.ts';
 import type { CallActivity, ProcessDefinition, ServiceTask } from '../../model/model.ts';
@@ -10,7 +9,7 @@ import { transportKindOf } from '../../notations/channels/transports.ts';
 import { PayloadTypes } from '../expressions/payload-types.ts';
 import { SharedValues } from './shared-values.ts';
 
-export type TypedParts = Pick<PackageModel, 'channels' | 'schemas' | 'forms' | 'processes'> & ReferenceHolder;
+export type TypedParts = Pick<PackageModel, 'channels' | 'schemas' | 'forms' | 'processes'>;
 
 /** One unit is one visit of a point. A flow of 500 steps that each read the start message takes a quarter of this. */
 const MAX_WORK = 4_000_000;

@@ -101,7 +101,7 @@ export const channelsCodes = {
     'Add the parameter to query of the channel, or correct its name.',
   ),
   'SUTRA.CHANNELS.WEBHOOK_KEY_MISSING': mistake(
-    'A channel for webhooks has no key that its signature covers, so a repeated event could be processed twice. Up to edition 5 this is advice, except for hmac and body-secret.',
-    'Add a dedup-key from the payload. With hmac, and with github in edition 6, idempotency-key-header can also name the header of the signature.',
+    'A channel for webhooks has no key that its signature covers, so a repeated event could be processed twice.',
+    'Add a dedup-key from the payload. With hmac or github, idempotency-key-header can also name the header of the signature.',
   ),
 } as const satisfies CodeTable;

@@ -23,7 +23,7 @@ export function knownVariables(
     inFile.find(({ id, nodes, flows }) => id === elementId || nodes.has(elementId) || flows.has(elementId)) ??
     inFile[0];
   if (process === undefined || elementId === '') return NO_VARIABLES;
-  const types = VariableTypes.ofPackage(new PackageFacts({ ...draft, followsAllReferences: true }))(process);
+  const types = VariableTypes.ofPackage(new PackageFacts(draft))(process);
   const { graph } = types;
   // A step that is too incomplete to be read must still pass the variables on.
   for (const { sourceId } of process.flows.values())
