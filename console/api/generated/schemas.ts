@@ -205,7 +205,6 @@ export type DeploymentDetail = {
   deployedAt: string;
   drainedAt: string | null;
   retiredAt: string | null;
-  edition: number | null;
   load: {
     liveInstances: number;
     callingInstances: number;
