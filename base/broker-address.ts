@@ -32,8 +32,6 @@ export interface BrokerAddress {
   /** The name under which the broker remembers the module's position in `source`. */
   readonly consumer: string;
   readonly mayCreate: boolean;
-  /** True if release 0.2.0 may have served the channel. That release did not mark the broker objects that it created. */
-  readonly mayBeUnmarked?: true;
   /** One replica at a time consumes. */
   readonly isSingleton: boolean;
   /** Messages with the same key are taken one after another. */

@@ -10,7 +10,7 @@ import { NO_REFUSALS, readMetrics, startEngine, type EngineProcess } from './har
 import { runBenchmark, type Report } from './harness/report.ts';
 
 const FILES = [
-  { path: 'package.yaml', text: 'edition: 6\nlabels: { tenant: bench, module: follow, version: 1.0.0 }' },
+  { path: 'package.yaml', text: 'labels: { tenant: bench, module: follow, version: 1.0.0 }' },
   { path: 'channels.yaml', text: 'channels: [{ name: speak, transport: pull }]' },
   { path: 'flows/idle.yaml', text: 'steps: [wait: { timer: P1D }]' },
   { path: 'flows/speak.yaml', text: 'steps: [{ call: speak, input: {} }]' },

@@ -42,7 +42,7 @@ function cleanedUp(server: OwnPostgres): OwnPostgres {
 async function deployShop({ url }: EngineProcess, tenant: string): Promise<void> {
   const orders = `{ name: orders, transport: http, bind: POST /channels/${tenant}, ack-mode: on-persist }`;
   const files = [
-    { path: 'package.yaml', text: `edition: 6\nlabels: { tenant: ${tenant}, module: shop, version: 1.0.0 }` },
+    { path: 'package.yaml', text: `labels: { tenant: ${tenant}, module: shop, version: 1.0.0 }` },
     { path: 'channels.yaml', text: `channels: [${orders}, { name: check, transport: pull }]` },
     { path: 'flows/order.yaml', text: 'steps: [{ start: orders, variable: order }, { call: check }]' },
   ];

@@ -90,8 +90,6 @@ export const rabbitmq: BrokerAdapter = {
       if (isUnbound) await channel.unbindQueue(queue, exchange, routingKey, BINDING_MARK);
       // Nobody else binds a queue that the engine has named.
       if (isUnbound && OWN_NAME.test(queue)) await channel.unbindQueue(queue, exchange, routingKey);
-      else if (isUnbound && address.mayBeUnmarked)
-        differs(`an earlier release may have bound queue ${queue} by the key ${routingKey}; unbind it`);
       if (!isDeleted) return;
       const { messageCount, consumerCount } = await channel.checkQueue(queue);
       if (consumerCount > 0) throw new Error(`queue ${queue} still has a consumer`);

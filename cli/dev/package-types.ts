@@ -1,6 +1,5 @@
 /** Generates the file that `sutra types` writes. Its `Types` has the shape of `PackageTypes` in the SDK. */
 import { getOrAdd } from '../../base/get-or-add.ts';
-import { hasBehaviour } from '../../definitions/edition.ts';
 import { repliesOf } from '../../definitions/model/channel-uses.ts';
 import type { FlowNode, ReplyDefinition } from '../../definitions/model/model.ts';
 import {
@@ -28,7 +27,7 @@ export function packageTypes(model: PackageModel): string {
     .map((channel) => {
       const key = channel.name === ANY_JOB_TYPE ? '[channel: string]' : quoted(channel.name);
       const input = typeOfFolder(names, channel.task?.contract?.inputSchemaName ?? null);
-      const codes = hasBehaviour(model, 'typed-forms-and-errors') ? channel.task?.errors : undefined;
+      const codes = channel.task?.errors;
       const errors = codes === undefined ? '' : `; errors: ${codes.map(quoted).join(' | ') || 'never'}`;
       return `${key}: { input: ${input}; result: ${typeAsJson(names, channel)}${errors} };`;
     });
@@ -62,7 +61,7 @@ export function packageTypes(model: PackageModel): string {
     ...(requiredInputs.length > 0 && { requiredInputs }),
     userTasks: userTaskLines(nodes, declarations),
     signals: signalLines(nodes),
-    ...(hasBehaviour(model, 'typed-labels') && { modules: [moduleLine(model)] }),
+    modules: [moduleLine(model)],
   }).flatMap(([key, lines]) => block(key, lines));
   return [TYPES_HEADER, text, 'export interface Types {', ...indented(members), '}', ''].join('\n');
 }

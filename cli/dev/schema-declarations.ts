@@ -8,7 +8,6 @@ import { generate } from '@fumari/json-schema-ts';
 import { isObject } from '../../base/plain-data.ts';
 import { capitalized } from '../../base/quote-text.ts';
 import { partsOf } from '../../base/schema-references.ts';
-import { hasBehaviour } from '../../definitions/edition.ts';
 import type { PackageModel } from '../../definitions/model/package-model.ts';
 import type { Row } from '../client/row.ts';
 import { onOneLine } from '../operate/table.ts';
@@ -26,14 +25,13 @@ const MAPS = new Set(['properties', 'patternProperties', '$defs', 'definitions',
 const PROSE = new Set(['title', 'description', 'default', 'examples']);
 const OPTIONS = { name: RESERVED[0], readOnly: true, writeOnly: true };
 
-export function declareSchemas({ schemas, edition }: PackageModel): SchemaDeclarations {
-  const readsOldAnchors = hasBehaviour({ edition }, 'schema-references');
+export function declareSchemas({ schemas }: PackageModel): SchemaDeclarations {
   const comments: string[] = [];
   const ids = new Set<unknown>([undefined]);
   const $defs: Record<string, unknown> = { [RESERVED[1]]: true };
   const declare = (words: string, schema: unknown): string => {
     const name = freeName(words, (taken) => taken === RESERVED[0] || Object.hasOwn($defs, taken));
-    const plain = withoutProse(readsOldAnchors ? withNewAnchors(schema) : schema, comments);
+    const plain = withoutProse(withNewAnchors(schema), comments);
     // Each file gets its own `$id`, so that its references resolve within that file.
     const $id = isObject(plain) && !ids.has(plain['$id']) ? plain['$id'] : `${name}.json`;
     ids.add($id);

@@ -4,7 +4,6 @@ import { variablesOf } from '../../definitions/checks/expressions/process-variab
 import { fieldsOfTask, requiredNamesOf } from '../../definitions/checks/types/form-types.ts';
 import { PackageFacts } from '../../definitions/checks/types/package-facts.ts';
 import { VariableTypes } from '../../definitions/checks/types/variable-types.ts';
-import { hasBehaviour } from '../../definitions/edition.ts';
 import type { ContextType, StaticType } from '../../definitions/feel/check/static-type.ts';
 import type { FeelType } from '../../definitions/feel/compile/conformance.ts';
 import type { ProcessDefinition, UserTask } from '../../definitions/model/model.ts';
@@ -24,13 +23,11 @@ export class VariableDeclarations {
   readonly #byType = new Map<StaticType, string>();
   /** This is false for a package in the original format, in which lint infers no types. */
   readonly #isFollowed: boolean;
-  readonly #demandsFields: boolean;
   readonly #typeOfFolder: (folder: string) => string;
   #objectCount = 0;
 
   constructor(model: PackageModel, typeOfFolder: (folder: string | null) => string) {
     this.#isFollowed = model.isOriginalFormat !== true;
-    this.#demandsFields = hasBehaviour(model, 'typed-forms-and-errors');
     this.#typeOfFolder = typeOfFolder;
     this.#facts = new PackageFacts(model);
     this.#typesOf = VariableTypes.ofPackage(this.#facts);
@@ -97,7 +94,7 @@ export class VariableDeclarations {
   /** Returns the type of the variables that complete a task. A field that the form may hide is optional. */
   completionOf(task: UserTask): string {
     const { fields, isOpen } = fieldsOfTask(task, this.#facts.parts);
-    const required = this.#demandsFields ? requiredNamesOf(task, this.#facts.parts.forms) : [];
+    const required = requiredNamesOf(task, this.#facts.parts.forms);
     this.#objectCount = 0;
     const types = new Map<string, string[]>();
     for (const {

@@ -91,8 +91,6 @@ export interface ChannelDefinition {
   readonly schemaName: string | null;
   /** The schemas of `schemaName` are here if the codec needs them to tell types. */
   readonly schemas?: ReadonlyMap<string, unknown> | undefined;
-  /** The package has this edition, which lacks `schema-references`. It decides which reading of a text is valid. */
-  readonly earlierEdition?: Edition;
   /** The folder of `schemaName` is here if it has XSD files or lists its formats. */
   readonly folder?: CodecFolder;
   /** An element that receives from the channel has `q:onValidation`, so an invalid message is not refused at once. */
@@ -106,15 +104,11 @@ export interface ChannelDefinition {
   readonly charset?: string;
   /** This says how incoming messages are read as CloudEvents. By default, a message is one if it looks like one. */
   readonly eventMode?: 'binary' | 'structured' | 'wrap' | 'none';
-  /** CloudEvents must follow their specification, in both directions. */
-  readonly hasStrictEvents?: true;
   /** The channel's messages leave as CloudEvents. */
   readonly cloudEvent?: CloudEventDefinition;
   readonly ackMode: 'on-persist' | 'on-complete';
   /** With `on-complete`, an HTTP request is answered when its instance first waits, as the original format says. */
   readonly answersAtWait?: true;
-  /** With `on-complete`, the sender of a buffered message is held too. */
-  readonly holdsBuffered?: true;
   readonly dedupKey: CompiledExpression | null;
   /** The idempotency key is in the header with this lower-case name, instead of the standard one. */
   readonly keyHeader?: string;

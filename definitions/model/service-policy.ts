@@ -1,6 +1,4 @@
 /** A service is the pull channels and outgoing HTTP channels of one module that share a policy. See docs/reference/task-options.md. */
-import { quoteText } from '../../base/quote-text.ts';
-import { keptMeaning } from '../edition.ts';
 import { BACKOFF_PRESETS } from './backoff.ts';
 import type { Backoff } from './task-contract.ts';
 
@@ -73,9 +71,4 @@ export function isGated({ policy, pausedAt }: { policy: ServicePolicy; pausedAt:
   return (
     (pausedAt ?? policy.maxConcurrent ?? policy.perMinute ?? policy.perSecond ?? policy.circuit) !== null
   );
-}
-
-export function spendingProbesAdvice(service: string): ReturnType<typeof keptMeaning> {
-  const effect = `each failed probe of the circuit of ${quoteText(service)} uses an attempt of a task or call that waits, so a long outage ends them in incidents; give them more attempts, or the circuit a longer open-for`;
-  return keptMeaning(effect, 6);
 }

@@ -50,8 +50,6 @@ export interface UserTaskDetails {
   readonly inlineForm: Context | null;
   /** This is the literal description, or else the documentation. It is the same for every task, so no snapshot holds it. */
   readonly description: string | null;
-  /** A setting that cannot be evaluated is left out. Release 0.1.0 read no setting, so its packages must not fail for one. */
-  readonly isLenient: boolean;
 }
 
 /** With these settings on a start event, people can start the process by a request. */

@@ -1,5 +1,4 @@
 /** Gives each channel the schemas and flags that it needs to read its messages, and each process the variable for their queries. */
-import { hasBehaviour, type Edition } from '../edition.ts';
 import { messageTriggersOf, type ProcessDefinition } from '../model/model.ts';
 import type { ChannelDefinition, CodecFolder, PackageModel } from '../model/package-model.ts';
 import { expressionsOf, hasOwnVariable } from '../model/variables/reads-and-writes.ts';
@@ -29,7 +28,6 @@ export function withReaders(
   schemas: PackageModel['schemas'],
   folders: ReadonlyMap<string, CodecFolder>,
   processes: PackageModel['processes'],
-  edition: Edition,
 ): PackageModel['channels'] {
   const [routing, keeping] = [new Set<string>(), new Set<string>()];
   const describing = new Set<string>();
@@ -47,15 +45,10 @@ export function withReaders(
       const added: Partial<ChannelDefinition> = {
         // CSV, XML and forms are read by their schema.
         ...(schemaName !== null && { schemas: schemas.get(schemaName) }),
-        ...(schemaName !== null &&
-          !hasBehaviour({ edition }, 'schema-references') && { earlierEdition: edition }),
         ...(folder !== undefined && { folder }),
         ...(routing.has(name) && { routesIssues: true }),
         ...(keeping.has(name) && { keepsText: true }),
         ...(describing.has(name) && { addsEventFacts: true }),
-        ...(channel.bufferMs !== undefined &&
-          hasBehaviour({ edition }, 'held-buffered-requests') && { holdsBuffered: true }),
-        ...(hasBehaviour({ edition }, 'strict-cloud-events') && { hasStrictEvents: true }),
       };
       return [name, Object.keys(added).length === 0 ? channel : { ...added, ...channel }];
     }),

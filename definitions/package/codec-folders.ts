@@ -3,7 +3,6 @@ import type { Finding } from '../../base/engine-error.ts';
 import type { Steps } from '../../base/steps.ts';
 import type { XsdCodec } from '../data/xsd/xsd-codec.ts';
 import { XsdFiles } from '../data/xsd/xsd-files.ts';
-import { hasBehaviour, type Edition } from '../edition.ts';
 import type { ChannelDefinition, CodecFolder, PackageFile } from '../model/package-model.ts';
 import { form, optional, readForm } from '../notations/yaml/forms.ts';
 import type { Kind, KindValue } from '../notations/yaml/kinds.ts';
@@ -29,12 +28,10 @@ export interface CodecFolders extends SchemasReading {
 export function* readCodecFolders(
   { schemas, otherSchemaFiles: files }: PackageLayout,
   channels: ReadonlyMap<string, ChannelDefinition>,
-  edition: Edition,
   isOriginalFormat: boolean,
   parts?: PackageParts,
 ): Steps<CodecFolders> {
-  const readers = hasBehaviour({ edition }, 'codec-folders') ? [...channels.values()] : [];
-  const names = new Set(readers.flatMap(({ schemaName }) => schemaName ?? []));
+  const names = new Set([...channels.values()].flatMap(({ schemaName }) => schemaName ?? []));
   const [folders, jsonSchemas, findings] = [
     new Map<string, CodecFolder>(),
     [...schemas],
@@ -68,16 +65,15 @@ export function* readCodecFolders(
     own: readonly PackageFile[],
     terms: unknown,
     compile: () => Steps<Value>,
-  ): Steps<Value> =>
-    parts?.shareChecked({ kind: 'schemas', files: own, terms: [edition, terms] }, compile) ?? compile();
+  ): Steps<Value> => parts?.shareChecked({ kind: 'schemas', files: own, terms }, compile) ?? compile();
   const xsdFiles = files.filter(isXsd);
-  const xsd = yield* shared(xsdFiles, { xsd: [...xsdPaths] }, () => readXsd(xsdFiles, xsdPaths, edition));
+  const xsd = yield* shared(xsdFiles, { xsd: [...xsdPaths] }, () => readXsd(xsdFiles, xsdPaths));
   for (const [name, folder] of folders) folders.set(name, { ...folder, xsd: xsd.codecs.get(name) ?? null });
   const otherJson = files.filter(({ path }) => path.endsWith('.json'));
   const json = yield* shared(
     [...schemas.map(({ file }) => file), ...otherJson],
     { json: jsonSchemas.map(({ file }) => file.path) },
-    () => readSchemas(jsonSchemas, edition, parts?.isStored, otherJson),
+    () => readSchemas(jsonSchemas, parts?.isStored, otherJson),
   );
   // A published set of schemas is copied whole, so its unused files are no mistake.
   const setsInUse = new Set([...json.referredPaths].map(topFolderOf));
@@ -90,13 +86,12 @@ export function* readCodecFolders(
 function* readXsd(
   files: readonly PackageFile[],
   pathsByFolder: ReadonlyMap<string, readonly string[]>,
-  edition: Edition,
 ): Steps<{
   codecs: ReadonlyMap<string, XsdCodec>;
   readPaths: ReadonlySet<string>;
   findings: readonly Finding[];
 }> {
-  const reader = new XsdFiles(files, edition);
+  const reader = new XsdFiles(files);
   const codecs = new Map<string, XsdCodec>();
   for (const [folder, paths] of pathsByFolder) codecs.set(folder, yield* reader.codecOf(paths));
   const readPaths = new Set(files.map(({ path }) => path).filter((path) => reader.isRead(path)));

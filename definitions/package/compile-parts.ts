@@ -17,13 +17,9 @@ interface Terms {
   readonly maxExpressionLength: number;
 }
 
-export function formsOf(
-  files: readonly PackageFile[],
-  edition: Edition,
-  parts: PackageParts | undefined,
-): Steps<FormsReading> {
+export function formsOf(files: readonly PackageFile[], parts: PackageParts | undefined): Steps<FormsReading> {
   const compile = () => readForms(files);
-  return parts?.shareChecked({ kind: 'forms', files, terms: edition }, compile) ?? compile();
+  return parts?.shareChecked({ kind: 'forms', files, terms: null }, compile) ?? compile();
 }
 
 /** The decisions of a stored package are compiled only when one is used. */

@@ -10,7 +10,6 @@ import type { Finding, Place } from '../../base/engine-error.ts';
 import { nearestHint } from '../../base/nearest-name.ts';
 import { quoteText } from '../../base/quote-text.ts';
 import { calledIdsOf } from '../checks/lint/called-processes.ts';
-import { hasBehaviour, keptMeaning } from '../edition.ts';
 import { TurnBudget } from '../feel.ts';
 import { checkExpression } from '../feel/check/check-expression.ts';
 import { anyType } from '../feel/check/static-type.ts';
@@ -28,7 +27,6 @@ import {
   type ThrowDefinition,
 } from '../model/model.ts';
 import type { ChannelDefinition, PackageModel } from '../model/package-model.ts';
-import { isQualifiedType } from '../model/qualified-type.ts';
 import { http, transportKindOf } from '../notations/channels/transports.ts';
 import { checkRequests } from '../notations/forms/check-requests.ts';
 
@@ -54,7 +52,7 @@ export function crossCheck(
   for (const process of processes.values()) {
     for (const node of process.nodes.values()) {
       for (const use of usesOf(node)) checkUse(use, channels, findings);
-      checkContracts(node, process, channels, findings);
+      checkContracts(node, channels, findings);
       for (const { source } of messageTriggersOf(node)) checkType(source, channels, findings);
       if (node.kind === 'serviceTask' || node.kind === 'businessRuleTask') {
         checkAnswer(node, channels, findings);
@@ -155,8 +153,6 @@ function checkType(
 ): void {
   const xsd = channels.get(channel)?.folder?.xsd ?? null;
   if (xsd === null) return;
-  if (isQualifiedType(messageType) && !hasBehaviour(xsd.source, 'xsd-standards'))
-    findings.push({ ...keptMeaning('no message has a type with a namespace'), place });
   const names = [...xsd.typeNames, ...xsd.qualifiedTypes];
   if (messageType.kind !== 'exact' || names.length === 0 || names.includes(messageType.value)) return;
   const hint = nearestHint(messageType.value, names, quoteText);
@@ -220,16 +216,11 @@ function checkJob(
   }
 }
 
-function checkContracts(
-  node: FlowNode,
-  process: ProcessDefinition,
-  channels: Channels,
-  findings: Finding[],
-): void {
+function checkContracts(node: FlowNode, channels: Channels, findings: Finding[]): void {
   const contradicted = 'SUTRA.PACKAGE.CONTRACT_CONTRADICTED';
   const call = 'implementation' in node && node.implementation.kind !== 'template' ? node : null;
   const uses =
-    call?.implementation.kind === 'registered' && hasBehaviour(process, 'registered-task-options')
+    call?.implementation.kind === 'registered'
       ? [{ channel: `registered:${call.implementation.name}`, place: node.place }]
       : sendsOf(node);
   for (const { channel, place } of uses) {

@@ -2,7 +2,6 @@
 import type { Finding } from '../../base/engine-error.ts';
 import { decodeFileText } from '../../base/file-text.ts';
 import { quoteText } from '../../base/quote-text.ts';
-import { hasBehaviour, keptMeaning, type Edition } from '../edition.ts';
 import type { DeclaredStore } from '../model/data-store.ts';
 import type { PackageFile } from '../model/package-model.ts';
 import { REFERENCE } from '../notations/channels/auth.ts';
@@ -73,13 +72,9 @@ export interface StoresReading {
   readonly findings: readonly Finding[];
 }
 
-export function readStores(files: readonly PackageFile[], edition: Edition): StoresReading {
+export function readStores(files: readonly PackageFile[]): StoresReading {
   const file = files.find(({ path }) => path === STORES_FILE);
   if (file === undefined) return { stores: [], others: files, findings: [] };
-  if (!hasBehaviour({ edition }, 'declared-stores')) {
-    const kept = { ...keptMeaning(`${STORES_FILE} is not read`), place: { file: STORES_FILE } };
-    return { stores: [], others: files, findings: [kept] };
-  }
   const yaml = new YamlFile(file, formatWithCode(INVALID));
   const root = YamlMapping.rootOf(yaml, STORES_FILE);
   const stores: StoreEntry[] = [];

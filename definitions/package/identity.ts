@@ -7,7 +7,7 @@
 import { createHash } from 'node:crypto';
 import type { Finding } from '../../base/engine-error.ts';
 import { quoteText } from '../../base/quote-text.ts';
-import { asNamedEdition, type Edition } from '../edition.ts';
+import type { Edition } from '../edition.ts';
 import type { PackageFile, PackageIdentity, PackageModel } from '../model/package-model.ts';
 import { unsupportedIn } from '../notations/original-words.ts';
 import { fillForm, form, required, type FormRules } from '../notations/yaml/forms.ts';
@@ -107,13 +107,9 @@ export function identityOfFolderName(folderName: string): PackageIdentity | null
 }
 
 /** Reads the labels from `package.yaml`, or from the folder's name if there is no such file. */
-export function readIdentity(
-  files: readonly PackageFile[],
-  folderName: string | undefined,
-  edition?: Edition,
-): IdentityReading {
+export function readIdentity(files: readonly PackageFile[], folderName: string | undefined): IdentityReading {
   const file = files.find(({ path }) => path === PACKAGE_FILE);
-  if (file !== undefined) return readLabels(file, folderName, edition);
+  if (file !== undefined) return readLabels(file, folderName);
   const identity = folderName === undefined ? null : identityOfFolderName(folderName);
   const plain = { ...UNREAD, identity };
   if (identity !== null) return { findings: [], ...plain };
@@ -128,17 +124,11 @@ export function readIdentity(
   };
 }
 
-function readLabels(
-  file: PackageFile,
-  folderName: string | undefined,
-  storedEdition: Edition | undefined,
-): IdentityReading {
+function readLabels(file: PackageFile, folderName: string | undefined): IdentityReading {
   const yaml = new YamlFile(file, format);
   const { findings } = yaml;
   const mapping = YamlMapping.rootOf(yaml, PACKAGE_FILE);
   if (mapping === null) return { ...UNREAD, findings };
-  // The edition decides which other keys exist, wherever in the file it stands.
-  yaml.edition = asNamedEdition(mapping.get('edition')?.scalar) ?? storedEdition;
   const root = fillForm<unknown, typeof ownForm.fields>(
     mapping,
     mapping.has('engine') ? originalPackageForm : ownForm,
@@ -172,12 +162,17 @@ function readLabels(
 
 /** Returns the files that are deployed, sorted by path, with a `package.yaml` that holds the labels. */
 export function withLabels(files: readonly PackageFile[], identity: PackageIdentity): readonly PackageFile[] {
-  const all = files.filter(({ path }) => !path.startsWith(`${SCENARIOS_FOLDER}/`));
-  if (!all.some(({ path }) => path === PACKAGE_FILE)) {
-    const lines = labelNames.map((name) => `  ${name}: "${identity[name]}"\n`);
-    all.push({ path: PACKAGE_FILE, content: new TextEncoder().encode(`labels:\n${lines.join('')}`) });
-  }
-  return all.sort((one, other) => (one.path < other.path ? -1 : 1));
+  if (files.some(({ path }) => path === PACKAGE_FILE)) return deployedFiles(files);
+  const lines = labelNames.map((name) => `  ${name}: "${identity[name]}"\n`);
+  const content = new TextEncoder().encode(`labels:\n${lines.join('')}`);
+  return deployedFiles([...files, { path: PACKAGE_FILE, content }]);
+}
+
+/** Leaves out the scenarios, and sorts the rest by path. */
+export function deployedFiles(files: readonly PackageFile[]): readonly PackageFile[] {
+  return files
+    .filter(({ path }) => !path.startsWith(`${SCENARIOS_FOLDER}/`))
+    .sort((one, other) => (one.path < other.path ? -1 : 1));
 }
 
 /** Returns `dep-` and 24 hex digits of a hash over each file's path and SHA-256, so equal files give an equal id. */

@@ -1,8 +1,14 @@
 /** The keys of `package.yaml` other than the labels. */
 import { isValuePath, PATH_RULE } from '../data/values/value-path.ts';
-import { asNamedEdition, hasBehaviour, NAMED_EDITIONS, type Edition } from '../edition.ts';
 import { channelNameProblem } from '../notations/bpmn/q-values.ts';
-import { form, optional, required, type Filled, type PartialValues } from '../notations/yaml/forms.ts';
+import {
+  form,
+  optional,
+  required,
+  unlisted,
+  type Filled,
+  type PartialValues,
+} from '../notations/yaml/forms.ts';
 import { mapOf, placed, type Kind } from '../notations/yaml/kinds.ts';
 import { anything, choice, flag, integer, matching, text, textList } from '../notations/yaml/scalars.ts';
 import { DIALECTS } from '../vendors/stated-dialect.ts';
@@ -19,10 +25,19 @@ const audit: Kind<boolean> = {
       : flag.read(value, null),
 };
 
-const edition: Kind<Edition> = {
-  what: `one of the numbers ${NAMED_EDITIONS.join(', ')}`,
-  schema: { enum: NAMED_EDITIONS },
-  read: (value) => asNamedEdition(value.scalar) ?? value.invalid(`edition must be ${edition.what}`),
+/** Files with 5 or 6 mean the same without the key. A file with a lower number was written for other rules. */
+const edition: Kind<5 | 6> = {
+  what: '5 or 6',
+  schema: { enum: [5, 6] },
+  read: (value) => {
+    const { scalar } = value;
+    if (scalar === 5 || scalar === 6) return scalar;
+    return value.invalid(
+      typeof scalar === 'number' && scalar < 5
+        ? `edition ${scalar} is no longer supported; remove the key, and check the package against the section "Packages" of the manual's page on upgrading (docs/upgrading.md#packages)`
+        : 'edition has no effect, and only 5 and 6 are accepted; remove the key',
+    );
+  },
 };
 
 /** A package may not read the variables that begin with `SUTRA_`, which are the engine's settings. */
@@ -37,15 +52,7 @@ const searchable = textList(
   { maxItems: MAX_SEARCHABLE_PATHS, itemRule: `a path of searchable must be ${PATH_RULE}` },
 );
 
-const anyListeners = choice(['refuse', 'ignore', 'ignore-unsupported']);
-const listeners: typeof anyListeners = {
-  ...anyListeners,
-  read: (value) =>
-    (hasBehaviour(value.file, 'kept-listeners') ? anyListeners : choice(['refuse', 'ignore'])).read(
-      value,
-      null,
-    ),
-};
+const listeners = choice(['refuse', 'ignore', 'ignore-unsupported']);
 
 const version = form({
   number: required(integer(1, 2 ** 31 - 1), 'The number of the version.'),
@@ -57,18 +64,17 @@ const version = form({
 
 const unboundTasks = choice(['refuse', 'external-task']);
 const runner = choice(['translate', 'worker']);
-const WITH_CODE = { since: 'code-as-work' } as const;
 
 export const packageFields = {
-  edition: optional(edition, 'The rules by which the package is read and run. Default: 3.5.'),
+  edition: unlisted(edition),
   dialect: optional(choice(DIALECTS), 'The engine whose rules the BPMN files follow.'),
   'strict-conditions': optional(
     flag,
-    'Whether a condition that gives null raises an incident, instead of counting as false. Default: true from edition 6 on.',
+    'Whether a condition that gives null raises an incident, instead of counting as false. Default: true.',
   ),
   'stable-keys': optional(
     flag,
-    'Whether an idempotency key follows from the place of its step, so that a restore gives it to no other step. Default: true from edition 6 on.',
+    'Whether an idempotency key follows from the place of its step, so that a restore gives it to no other step. Default: true.',
   ),
   audit: optional(
     audit,
@@ -81,9 +87,9 @@ export const packageFields = {
   'history-time-to-live': optional(flag, "Whether a model's `historyTimeToLive` sets its retention."),
   'unbound-tasks': optional(unboundTasks, "Whether other engines' code is refused, or goes to workers."),
   listeners: optional(listeners, 'Whether listeners that cannot run are refused or left out.'),
-  scripts: optional(runner, "Who runs other engines' simple scripts.", WITH_CODE),
-  connectors: optional(runner, "Who runs Camunda's HTTP connectors.", WITH_CODE),
-  'code-channel': optional(text, 'The one channel for all code that goes to workers.', WITH_CODE),
+  scripts: optional(runner, "Who runs other engines' simple scripts."),
+  connectors: optional(runner, "Who runs Camunda's HTTP connectors."),
+  'code-channel': optional(text, 'The one channel for all code that goes to workers.'),
   'deployed-with': optional(mapOf(text), 'The Camunda APIs record here where each file was first deployed.'),
   versions: optional(mapOf(version), 'The Camunda 8 API records here the version of each definition.'),
   engine: optional(
@@ -92,9 +98,7 @@ export const packageFields = {
   ),
 };
 
-const ignored = optional(anything, 'It is accepted beside `engine`, and has no effect.', {
-  since: 'original-messages',
-});
+const ignored = optional(anything, 'It is accepted beside `engine`, and has no effect.');
 
 /** The original format has these keys too. */
 export const originalFields = { name: ignored, entryProcesses: ignored };

@@ -39,7 +39,14 @@ import { linkCoverageTasks } from './coverage-tasks.ts';
 import { crossCheck } from './cross-check.ts';
 import { readStores } from './data-stores.ts';
 import { checkEventConstants } from './event-constants.ts';
-import { deploymentIdOf, readIdentity, withLabels, type IdentityReading } from './identity.ts';
+import {
+  deployedFiles,
+  deploymentIdOf,
+  PACKAGE_FILE,
+  readIdentity,
+  withLabels,
+  type IdentityReading,
+} from './identity.ts';
 import { CHANNELS_FILE, layOut, type PackageLayout } from './layout.ts';
 import type { PackageParts } from './package-parts.ts';
 import { markAdvice } from './report/mark-advice.ts';
@@ -67,10 +74,6 @@ export interface CompileOptions {
   readonly storedId?: string;
   /** The edition of a stored deployment, unless its package names one. Default: the current one. */
   readonly edition?: Edition;
-  /** The package is read as if it named this edition. */
-  readonly trialEdition?: Edition;
-  /** The checks follow every `$ref`, whatever the edition. */
-  readonly followsAllReferences?: true;
   /** Findings name elements by their ids, because lint compares them before it rewords them. */
   readonly keepsIds?: true;
   /** This bounds all expressions of one BPMN or DMN file. It has no default, because a stored package must always open. */
@@ -116,7 +119,7 @@ export function* packageSteps(
   files: readonly PackageFile[],
   options: CompileOptions = {},
 ): Steps<CompiledPackage> {
-  const labels = readIdentity(files, options.folderName, options.edition);
+  const labels = readIdentity(files, options.folderName);
   const edition = CURRENT_EDITION;
   const { model, findings } = yield* compileUnder(edition, files, labels, options);
   const marked = markAdvice(findings);
@@ -130,32 +133,32 @@ function* compileUnder(
   labels: IdentityReading,
   options: CompileOptions,
 ): Steps<CompiledPackage> {
-  const { maxExpressionLength = Infinity, isGenerated = false, parts, followsAllReferences } = options;
-  const stores = readStores(files, edition);
+  const { maxExpressionLength = Infinity, isGenerated = false, parts } = options;
+  const stores = readStores(files);
   const layout = layOut(stores.others);
-  const reading = channelsOf(layout.channels, labels, options.ceilings, edition);
+  const reading = channelsOf(layout.channels, labels, options.ceilings);
   const findings = [...layout.findings, ...labels.findings, ...stores.findings, ...reading.findings];
 
   const { identity, isOriginalFormat } = labels;
   const terms = { edition, isOriginalFormat, maxExpressionLength };
-  const schemas = yield* readCodecFolders(layout, reading.channels, edition, isOriginalFormat, parts);
+  const schemas = yield* readCodecFolders(layout, reading.channels, isOriginalFormat, parts);
   const rules = yield* decisionsOf(layout.decisions, terms, parts);
   findings.push(...schemas.findings, ...rules.findings);
   const decisions = new DecisionDirectory(rules.models, !rules.findings.some(isError), parts?.isStored);
   const found: FoundInModels = { findings, channelRequests: [], expressions: [], flows: [], drafts: [] };
-  const templates = new TemplateDirectory(layout.templates, isOriginalFormat, edition);
+  const templates = new TemplateDirectory(layout.templates, isOriginalFormat);
   const bpmn = { decisions, templates, ...terms, ...labels.allowed };
   const mayLackModel = isGenerated || isForJobs(reading.channels) || isForSharedForms(identity, layout);
   if (layout.models.length + decisions.models.length === 0 && !mayLackModel) findings.push(noModel);
-  const { forms, problems } = yield* formsOf(layout.forms, edition, parts);
+  const { forms, problems } = yield* formsOf(layout.forms, parts);
   const processes = yield* compileModels(layout, bpmn, found, parts);
   if (isOriginalFormat) applyOriginalMeaning(processes, reading.channels, found);
   keepQueries(processes, reading.channels);
   const implicit = withImplicitChannels(reading, found, processes, identity ?? unknownIdentity);
-  const channels = withReaders(implicit.channels, schemas.schemas, schemas.folders, processes, edition);
+  const channels = withReaders(implicit.channels, schemas.schemas, schemas.folders, processes);
   findings.push(...templates.finish(), ...implicit.findings, ...checkForms(forms, problems, processes));
   const expressions = { channelExpressions: reading.expressions, modelExpressions: found.expressions };
-  const checked = { channels, schemas, forms, processes, followsAllReferences, ...terms, ...expressions };
+  const checked = { channels, schemas, forms, processes, ...terms, ...expressions };
   options.onDraft?.(withDrafts({ channels, schemas: schemas.schemas, forms, decisions, processes }, found));
   // A stored package has passed the checks, which take most of the time.
   if (parts?.isStored !== true)
@@ -219,13 +222,12 @@ export function readPackageHead({
   deploymentId,
   files,
   channelRequests,
-  edition: storedEdition,
+  edition,
 }: Pick<PackageModel, 'deploymentId' | 'files' | 'channelRequests' | 'edition'>): PackageHead | null {
-  const labels = readIdentity(files, undefined, storedEdition);
+  const labels = readIdentity(files, undefined);
   const { identity, noticeChannel } = labels;
-  const edition = storedEdition;
   const file = files.find(({ path }) => path === CHANNELS_FILE) ?? null;
-  const declared = channelsOf(file, labels, undefined, edition);
+  const declared = channelsOf(file, labels, undefined);
   if (identity === null || declared.findings.some(isError)) return null;
   const { channels } = addImplicitChannels(declared.channels, channelRequests, identity, declared.defaults);
   return { identity, deploymentId, edition, channels, files, ...(noticeChannel && { noticeChannel }) };
@@ -278,10 +280,9 @@ function channelsOf(
   file: PackageFile | null,
   labels: IdentityReading,
   ceilings: TaskCeilings | undefined,
-  edition: Edition,
 ): ChannelsReading {
   if (file === null) return noChannels;
-  const reading = readChannels(file, labels.identity ?? unknownIdentity, ceilings, edition, labels);
+  const reading = readChannels(file, labels.identity ?? unknownIdentity, ceilings, labels);
   return labels.identity === null ? { ...reading, findings: reading.findings.filter(isNotOfBind) } : reading;
 }
 
@@ -313,8 +314,12 @@ function declarationsOf(
   };
 }
 
-/** Returns the id that a deployment of these files would have, without compiling them, or null if the labels are wrong. */
+/**
+ * Returns the id that a deployment of these files would have, without compiling them. The files need not be valid, so that they
+ * find a stored deployment that a new package could not be. Returns null if they lack `package.yaml` and the folder's name has no labels.
+ */
 export function packageIdOf(files: readonly PackageFile[], folderName?: string): string | null {
+  if (files.some(({ path }) => path === PACKAGE_FILE)) return deploymentIdOf(deployedFiles(files));
   const { identity } = readIdentity(files, folderName);
   return identity === null ? null : deploymentIdOf(withLabels(files, identity));
 }

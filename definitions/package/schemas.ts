@@ -7,7 +7,6 @@ import { allowAnyEscapes, schemaError, type CompiledDefinitions } from '../data/
 import { withNearestDoubles } from '../data/formats/exact-keywords.ts';
 import { SchemaBundles } from '../data/formats/schema-bundles.ts';
 import { defaultJsonLimits, parseExactJsonFile } from '../data/values/exact-json.ts';
-import { hasBehaviour, type Edition } from '../edition.ts';
 import type { PackageFile, PackageModel } from '../model/package-model.ts';
 import type { PackageLayout } from './layout.ts';
 
@@ -22,25 +21,20 @@ export interface SchemasReading {
  */
 export function* readSchemas(
   entries: PackageLayout['schemas'],
-  edition?: Edition,
   isStored = false,
   others: readonly PackageFile[] = [],
 ): Steps<SchemasReading & Pick<SchemaFiles, 'referredPaths'>> {
-  const numbers = hasBehaviour({ edition }, 'long-schema-numbers') ? 'all' : 'doubles';
   const contents = new Map(
     [...entries.map(({ file }) => file), ...others].map(({ path, content }) => [path, content]),
   );
   const unreadable = new Map<string, Finding>();
   const files = new SchemaFiles(contents.keys(), (path) => {
-    const parsed = parseExactJsonFile(contents.get(path) ?? new Uint8Array(), {
-      ...defaultJsonLimits,
-      numbers,
-    });
+    const parsed = parseExactJsonFile(contents.get(path) ?? new Uint8Array(), defaultJsonLimits);
     if (parsed.ok) return parsed.value;
     unreadable.set(path, invalid(`cannot be read: ${parsed.message}`, path, parsed.line, parsed.column));
     return undefined;
   });
-  const bundles = new SchemaBundles(files, edition);
+  const bundles = new SchemaBundles(files);
   const compiled: CompiledDefinitions = new Map();
   const schemas = new Map<string, Map<string, unknown>>();
   const findings: Finding[] = [];
@@ -52,7 +46,7 @@ export function* readSchemas(
     if (parsed === null) continue;
     const { isBundleNeeded, problem, ...bundle } = yield* bundles.of(parsed);
     const schema = withNearestDoubles(bundle.schema);
-    // Without a bundle, ajv alone decides, so that no schema is refused that an earlier release took.
+    // Without a bundle, ajv reads the schema as it is written, so it alone decides.
     let error = isBundleNeeded ? (problem ?? null) : null;
     if (!isStored) error ??= yield* schemaError(schema, allowAnyEscapes, compiled);
     if (error === null) ofFolder.set(name, schema);

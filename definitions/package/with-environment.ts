@@ -17,12 +17,12 @@ export function withEnvironment<Model extends PackageHead>(
   model: Model,
   read: ReadVariable | undefined,
 ): { readonly model: Model; readonly faults: readonly Finding[] } {
-  const { identity, edition, files } = model;
+  const { identity, files } = model;
   const using = [...model.channels.values()].filter(({ variables }) => variables !== undefined);
   const file = files.find(({ path }) => path === CHANNELS_FILE);
   if (read === undefined || file === undefined || using.length === 0) return { model, faults: [] };
-  const rules = { ...readIdentity(files, undefined, edition), readVariable: read.bind(null, identity) };
-  const reading = readChannels(file, identity, null, edition, rules);
+  const rules = { ...readIdentity(files, undefined), readVariable: read.bind(null, identity) };
+  const reading = readChannels(file, identity, null, rules);
   const channels = new Map(model.channels);
   for (const channel of using) {
     const { unresolved, ...valued } = reading.channels.get(channel.name) ?? channel;

@@ -3,7 +3,6 @@ import { EngineError } from '../../base/engine-error.ts';
 import { namedCharset } from '../../base/http/charset.ts';
 import { bodyText } from '../../definitions/data/formats/body-text.ts';
 import { formatOf } from '../../definitions/data/formats/media-format.ts';
-import { hasPlainReferences } from '../../definitions/data/formats/plain-references.ts';
 import type { ChannelDefinition } from '../../definitions/model/package-model.ts';
 import type { InboundMessage } from '../core/state/inbound-message.ts';
 import type { InboundDelivery } from '../ports/transport.ts';
@@ -40,17 +39,9 @@ function validMessage(
   channel: CheckedChannel,
   delivery: InboundDelivery,
 ): InboundMessage {
-  try {
-    const message = decodeMessage(channel, delivery);
-    if (model !== undefined) validatePayload(model, channel, message, delivery.body.length);
-    return message;
-  } catch (error) {
-    // A reading that misses a reference would blame a value that is right, so the refusal is that of the full reading.
-    const { earlierEdition, ...current } = channel;
-    if (earlierEdition !== undefined && ![...(channel.schemas?.values() ?? [])].every(hasPlainReferences))
-      validMessage(model, current, delivery);
-    throw error;
-  }
+  const message = decodeMessage(channel, delivery);
+  if (model !== undefined) validatePayload(model, channel, message, delivery.body.length);
+  return message;
 }
 
 function withIssues(

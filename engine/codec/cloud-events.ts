@@ -27,7 +27,7 @@ export function attributesOf(channel: DecodedChannel, delivery: InboundDelivery)
   if (eventMode === 'none') return {};
   const event = binaryAttributes(delivery);
   if (eventMode === 'binary') requireAttributes(name, event);
-  if (channel.hasStrictEvents === true && 'specversion' in event) {
+  if ('specversion' in event) {
     // Many senders do not encode their headers. A source with percent escapes is then valid only as it was written.
     const source = delivery.headers['ce-source'] ?? null;
     checkAttributes(name, attributeProblem('source', source) === null ? { ...event, source } : event);
@@ -87,11 +87,9 @@ export function structuredEvent(
     );
   const { data = null, data_base64: base64 = null, ...event } = envelope;
   if (channel.eventMode === 'structured') requireAttributes(channel.name, event);
-  if (channel.hasStrictEvents === true) {
-    checkAttributes(channel.name, event);
-    if (data !== null && base64 !== null)
-      throw invalid(`The CloudEvent on channel ${channel.name} has both data and data_base64.`);
-  }
+  checkAttributes(channel.name, event);
+  if (data !== null && base64 !== null)
+    throw invalid(`The CloudEvent on channel ${channel.name} has both data and data_base64.`);
   const dataType = typeof event['datacontenttype'] === 'string' ? event['datacontenttype'] : null;
   const decode = (bytes: Uint8Array, declared: string | null): Value =>
     decodeBody(channel, declared, bytes, messageType ?? type);

@@ -23,16 +23,7 @@ const BODY_LIMITS = { ...defaultJsonLimits, isOnlyCopy: true, isImmutable: true 
 /** These settings of a channel decide how its bodies are read. */
 export type DecodedChannel = Pick<
   ChannelDefinition,
-  | 'name'
-  | 'codec'
-  | 'schemaName'
-  | 'schemas'
-  | 'csv'
-  | 'charset'
-  | 'eventMode'
-  | 'hasStrictEvents'
-  | 'folder'
-  | 'earlierEdition'
+  'name' | 'codec' | 'schemaName' | 'schemas' | 'csv' | 'charset' | 'eventMode' | 'folder'
 > &
   Partial<Pick<ChannelDefinition, 'auth' | 'query'>>;
 
@@ -175,7 +166,7 @@ export function encodeBody(
     try {
       return multipartBody(contentType, value);
     } catch (error) {
-      // The turn has refused such a value, unless its deployment is of release 0.1.0.
+      // The turn has refused such a value, but an outbox row that release 0.1.0 stored may hold one.
       if (!(error instanceof FormatError)) throw error;
     }
   }

@@ -50,9 +50,8 @@ export function valueByXsd(channel: DecodedChannel, xsd: XsdCodec, value: Value)
   return contentOf(asCodecErrors(channel, 'a message of its schema', read));
 }
 
-function contentOf({ violations, inexactPlace, ...content }: XsdMessage): Content {
-  if (violations.length === 0)
-    return inexactPlace === undefined ? content : { check: { inexactPlace }, ...content };
+function contentOf({ violations, ...content }: XsdMessage): Content {
+  if (violations.length === 0) return content;
   const code = 'SUTRA.PARSE.XSD.SCHEMA_VIOLATION';
   const issues = violations.map(({ path, message }) => ({
     code,

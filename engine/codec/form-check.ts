@@ -8,19 +8,13 @@
 import { runAtOnce, type Steps } from '../../base/steps.ts';
 import { toPlainJson } from '../../definitions/data/values/plain-json.ts';
 import { isContext, ownProperty, type Context, type Value } from '../../definitions/data/values/value.ts';
-import type { Edition } from '../../definitions/edition.ts';
 import type { Form } from '../../definitions/model/user-task.ts';
 import { checkComponents, type CheckedForm, type FieldError, type FormBase } from './form-components.ts';
 import { MAX_FORM_ROWS, originsError, rowsOf, valueAt } from './form-rows.ts';
 import { isBlank, isShownValue } from './form-values.ts';
 import { compileValidator, type Validator } from './validate.ts';
 
-export function checkForm(
-  { schema, jsonSchema }: Form,
-  submitted: Context,
-  data: FormBase,
-  edition: Edition,
-): CheckedForm {
+export function checkForm({ schema, jsonSchema }: Form, submitted: Context, data: FormBase): CheckedForm {
   for (const [field, { length }] of Object.entries(data.origins)) {
     const list = valueAt(submitted, field.split('.'));
     if (Array.isArray(list) && list.length === length && length <= MAX_FORM_ROWS) continue;
@@ -29,21 +23,21 @@ export function checkForm(
   }
   return jsonSchema === null
     ? checkComponents(schema, submitted, data)
-    : checkJsonSchema(jsonSchema, submitted, data, edition);
+    : checkJsonSchema(jsonSchema, submitted, data);
 }
 
 const validators = new WeakMap<Context, Validator>();
 
-export function* formValidatorOf(schema: Context, edition: Edition): Steps<Validator> {
-  const validator = validators.get(schema) ?? (yield* compileValidator(schema, { edition }));
+export function* formValidatorOf(schema: Context): Steps<Validator> {
+  const validator = validators.get(schema) ?? (yield* compileValidator(schema));
   validators.set(schema, validator);
   return validator;
 }
 
-function checkJsonSchema(schema: Context, submitted: Context, data: FormBase, edition: Edition): CheckedForm {
+function checkJsonSchema(schema: Context, submitted: Context, data: FormBase): CheckedForm {
   const errors: FieldError[] = [];
   const { variables, checked } = editable(schema, submitted, data, '', errors);
-  const violation = runAtOnce(formValidatorOf(schema, edition))(checked, toPlainJson(checked).length);
+  const violation = runAtOnce(formValidatorOf(schema))(checked, toPlainJson(checked).length);
   if (violation === 'too-costly') errors.push({ field: '', message: 'takes too long to check' });
   else if (violation !== null) {
     const { path, keyword, message, property = [] } = violation;

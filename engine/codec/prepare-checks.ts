@@ -23,20 +23,20 @@ function* checkSteps(model: PackageModel): Steps<void> {
     const [own, input] = [schemaName, task?.contract?.inputSchemaName].map((name) =>
       model.schemas.get(name ?? ''),
     );
-    if (own !== undefined) yield* validatorsOf(own, model);
+    if (own !== undefined) yield* validatorsOf(own);
     if (own !== undefined && task !== null) yield* secretSearchesOf(own);
-    if (input !== undefined) yield* validatorsOf(input, model);
+    if (input !== undefined) yield* validatorsOf(input);
   }
   for (const { type } of [...model.processes.values()].flatMap(({ inputs }) => [
     ...(inputs?.values() ?? []),
   ])) {
     const folder = type.kind === 'schema' ? model.schemas.get(type.schemaName) : undefined;
-    if (folder !== undefined) yield* validatorsOf(folder, model);
+    if (folder !== undefined) yield* validatorsOf(folder);
   }
   for (const { schemaName } of [...model.processes.values()].flatMap(repliesOf)) {
     const folder = model.schemas.get(schemaName ?? '');
-    if (folder !== undefined) yield* validatorsOf(folder, model);
+    if (folder !== undefined) yield* validatorsOf(folder);
   }
   for (const { jsonSchema } of model.forms.values())
-    if (jsonSchema !== null) yield* formValidatorOf(jsonSchema, model.edition);
+    if (jsonSchema !== null) yield* formValidatorOf(jsonSchema);
 }

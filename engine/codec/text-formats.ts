@@ -1,11 +1,9 @@
 /** Reads a CSV, XML or form body: its characters first, then its values by the channel's options and schema. */
 import { EngineError } from '../../base/engine-error.ts';
 import { namedCharset, withCharset } from '../../base/http/charset.ts';
-import { runAtOnce } from '../../base/steps.ts';
 import { bodyText } from '../../definitions/data/formats/body-text.ts';
 import { FormatError } from '../../definitions/data/formats/format-error.ts';
 import { formatOf, xmlEncodingOf } from '../../definitions/data/formats/media-format.ts';
-import { hasPlainReferences, takenLiterally } from '../../definitions/data/formats/plain-references.ts';
 import {
   csvOptionsFor,
   defaultCsvOptions,
@@ -17,52 +15,27 @@ import { Shape } from '../../definitions/data/formats/shape.ts';
 import { readXmlValue } from '../../definitions/data/formats/xml-value.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
 import { schemaFileOf, type ChannelDefinition } from '../../definitions/model/package-model.ts';
-import { validatorsOf } from './validate.ts';
 
 type FormatChannel = Pick<ChannelDefinition, 'name' | 'csv' | 'charset'>;
 
 /** @throws EngineError SUTRA.CODEC.* */
 export function decodeTextFormat(
   format: 'csv' | 'xml' | 'form',
-  channel: FormatChannel & Pick<ChannelDefinition, 'schemas' | 'earlierEdition'>,
+  channel: FormatChannel & Pick<ChannelDefinition, 'schemas'>,
   messageType: string | null,
   contentType: string | null,
   body: Uint8Array,
 ): Value {
-  const { charset, schemas, earlierEdition: edition } = channel;
+  const { charset, schemas } = channel;
   const file = (schemas && schemaFileOf(schemas, messageType)) ?? '';
-  const schema = schemas?.get(file);
-  const read = (shape: Shape): Value => {
+  const shape = new Shape(schemas?.get(file));
+  return asCodecErrors(channel, format === 'form' ? 'a form' : format.toUpperCase(), () => {
     if (format === 'csv') return csvValue(channel, shape, contentType, body);
     if (format === 'xml') return readXmlValue(xmlText(body, contentType, charset), shape);
     const type = contentType ?? 'application/x-www-form-urlencoded';
     if (formatOf(type) === 'multipart') return readMultipartForm(body, type, shape);
     return readForm(body, withCharset(type, charset), shape);
-  };
-  return asCodecErrors(channel, format === 'form' ? 'a form' : format.toUpperCase(), () => {
-    if (schemas === undefined || edition === undefined || hasPlainReferences(schema))
-      return read(new Shape(schema));
-    const validator = runAtOnce(validatorsOf(schemas, { edition }, [file])).get(file);
-    const shapes = [new Shape(schema, undefined, undefined, takenLiterally), new Shape(schema)] as const;
-    return firstValid(shapes, read, (value) => validator?.(value, body.length) === null);
   });
-}
-
-/** Returns the first reading that is valid. If none is, the first one stands, because a process may take invalid messages. */
-function firstValid(
-  shapes: readonly [Shape, Shape],
-  read: (shape: Shape) => Value,
-  isValid: (value: Value) => boolean,
-): Value {
-  for (const shape of shapes) {
-    try {
-      const value = read(shape);
-      if (isValid(value)) return value;
-    } catch (error) {
-      if (!(error instanceof FormatError)) throw error;
-    }
-  }
-  return read(shapes[0]);
 }
 
 /** Runs `read`, and rethrows a `FormatError` as EngineError SUTRA.CODEC.*. @param format names the format in the message */

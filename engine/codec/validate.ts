@@ -14,18 +14,13 @@ import {
   schemaSteps,
   type CompiledDefinitions,
 } from '../../definitions/data/formats/compile-schema.ts';
-import {
-  checkNumbers,
-  replaceNumberKeywords,
-  type NumberMode,
-} from '../../definitions/data/formats/exact-keywords.ts';
+import { replaceNumberKeywords, withNumberStandIns } from '../../definitions/data/formats/exact-keywords.ts';
 import {
   recordAlternatives,
   violationOf,
   type SchemaViolation,
 } from '../../definitions/data/formats/schema-violation.ts';
 import type { Value } from '../../definitions/data/values/value.ts';
-import { hasBehaviour } from '../../definitions/edition.ts';
 import {
   schemaFileOf,
   type ChannelDefinition,
@@ -34,23 +29,15 @@ import {
 import type { InboundMessage, Issue } from '../core/state/inbound-message.ts';
 import { boundedCheck, type BodyBytes } from './bounded-check.ts';
 
-export type Schemas = Pick<PackageModel, 'schemas' | 'edition'>;
+export type Schemas = Pick<PackageModel, 'schemas'>;
 
 type ValidatedChannel = Pick<ChannelDefinition, 'name' | 'schemaName' | 'folder'>;
 
 /** Returns null if the value is valid. */
 export type Validator = (value: Value, bodyBytes: BodyBytes) => SchemaViolation | 'too-costly' | null;
 
-/** With these keywords, a schema that accepts more numbers in one place can accept fewer payloads. */
-const NEGATING = /"(?:not|oneOf|if|maxContains)":/;
-
-/**
- * Release 0.3.0 checked numbers as doubles, and 0.4.0 checks them exactly. An edition without `exact-schema-numbers` accepts
- * what either accepted.
- */
 export function* compileValidator(
   schema: unknown,
-  holder: Pick<Schemas, 'edition'>,
   limitMs?: number,
   known?: CompiledDefinitions,
 ): Steps<Validator> {
@@ -72,16 +59,10 @@ export function* compileValidator(
     },
     limitMs,
   );
-  const isExact = hasBehaviour(holder, 'exact-schema-numbers');
-  const otherModes: readonly NumberMode[] =
-    !isExact && NEGATING.test(JSON.stringify(schema)) ? ['exact', 'rounded'] : [];
   return (value, bodyBytes) => {
-    const check = (mode: NumberMode): boolean | null =>
-      checkNumbers(mode, [value], (list) => checkFirst(list, bodyBytes));
-    const isValid = check(isExact ? 'exact' : 'either');
-    if (isValid !== false) return isValid === null ? 'too-costly' : null;
-    const errors = compiled.errors ?? [];
-    return otherModes.some((mode) => check(mode) === true) ? null : violationOf(errors, schema, value);
+    const isValid = checkFirst(withNumberStandIns([value]), bodyBytes);
+    if (isValid === null) return 'too-costly';
+    return isValid ? null : violationOf(compiled.errors ?? [], schema, value);
   };
 }
 
@@ -102,13 +83,12 @@ const validators = new WeakMap<
 /** Compiles those of the named files that have no validator yet. */
 export function* validatorsOf(
   folder: Folder,
-  holder: Pick<Schemas, 'edition'>,
   names: Iterable<string> = folder.keys(),
 ): Steps<ReadonlyMap<string, Validator>> {
   const { byFile, known } = getOrAdd(validators, folder, () => ({ byFile: new Map(), known: new Map() }));
   for (const name of names)
     if (!byFile.has(name))
-      byFile.set(name, yield* compileValidator(folder.get(name), holder, heapLimits.schemaCheckMs, known));
+      byFile.set(name, yield* compileValidator(folder.get(name), heapLimits.schemaCheckMs, known));
   return byFile;
 }
 
@@ -165,7 +145,7 @@ function validatorOf(model: Schemas, schemaName: string, messageType: string | n
   const folder = model.schemas.get(schemaName);
   const name = folder === undefined ? undefined : schemaFileOf(folder, messageType);
   if (folder === undefined || name === undefined) return undefined;
-  return validators.get(folder)?.byFile.get(name) ?? runAtOnce(validatorsOf(folder, model, [name])).get(name);
+  return validators.get(folder)?.byFile.get(name) ?? runAtOnce(validatorsOf(folder, [name])).get(name);
 }
 
 function tooCostly({ name, schemaName }: ValidatedChannel): EngineError {

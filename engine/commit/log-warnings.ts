@@ -45,10 +45,6 @@ export function logWarnings({ origin, warnings }: InstanceWork, log: Log): void 
     } else if (event === 'undoSkipped') {
       const warning = `the call may have had its effect, but its undo steps are skipped; look its idempotencyKey up at the target, and undo the work by hand if it was done. ${preventionOf(detail['doubt'])}`;
       log.warn('call.undo-skipped', { ...where, warning, ...detail });
-    } else if (event === 'numberKeptAsText') {
-      const warning =
-        'a number is too long or not finite, so it stays text and comparisons with it give null; edition 4 refuses such a message';
-      log.warn('message.number-kept-as-text', { ...where, warning, ...detail });
     } else if (event === 'variableMissing') {
       const warning = 'the migrated instance lacks a variable that this element will read';
       log.warn('migration.variable-missing', { ...where, warning, ...detail });

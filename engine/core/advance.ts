@@ -81,7 +81,7 @@ export function advance(
     const longIds = longLoopsIn(snapshot, whole);
     const paced = longIds === null ? null : attempt(longIds);
     const isPaced = paced !== null && !hasReachedLimit(snapshot, paced);
-    const result = withNumberWarning(stimulus, isPaced ? paced : whole);
+    const result = isPaced ? paced : whole;
     if (result.kind !== 'advanced' || context.maxInstanceBytes === undefined) return result;
     const error = sizeError(snapshot, result, context.maxInstanceBytes);
     if (error !== null && !mustBeTaken(stimulus)) return refusal('SUTRA.CORE.INSTANCE_TOO_LARGE', error);
@@ -102,18 +102,6 @@ export function advance(
     if (error instanceof NeedsRecord) return { kind: 'incomplete', needsParts: false, records: [error.key] };
     throw error;
   }
-}
-
-/** Notes in the history, after the turn's first entry, that a number of the message has stayed text. */
-function withNumberWarning(stimulus: Stimulus, result: AdvanceResult): AdvanceResult {
-  const place =
-    stimulus.kind === 'start' || stimulus.kind === 'message'
-      ? stimulus.message?.check?.inexactPlace
-      : undefined;
-  if (place === undefined || result.kind !== 'advanced') return result;
-  const warning = { kind: 'history', event: 'numberKeptAsText', elementId: null, detail: { place } } as const;
-  const index = result.effects.findIndex(({ kind }) => kind === 'history') + 1;
-  return { ...result, effects: result.effects.toSpliced(index, 0, warning) };
 }
 
 function apply(

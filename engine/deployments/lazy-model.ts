@@ -32,15 +32,7 @@ const COMPILED_MEMBERS: Record<Exclude<keyof PackageModel, keyof PackageHead | k
 };
 
 /** These members of a channel come from the schemas and processes (`definitions/package/channel-readers.ts`). */
-const READERS = [
-  'schemas',
-  'earlierEdition',
-  'folder',
-  'routesIssues',
-  'keepsText',
-  'addsEventFacts',
-  'hasStrictEvents',
-];
+const READERS = ['schemas', 'folder', 'routesIssues', 'keepsText', 'addsEventFacts'];
 
 export function summaryText(model: PackageModel, partSizes: PartSizes): string {
   const { channelRequests, subjectKeys = [], retention = [] } = model;

@@ -516,7 +516,7 @@ export class Intake implements Service, AddressedInboundPort, TimerPort, Loopbac
     const { maxDurationMs } = this.#options.settings.buffer;
     const mayBuffer = arrival === 'awaited' || arrival === 'unawaited';
     let buffer = mayBuffer ? channelBufferPlan(route, delivery, keyed, budget, maxDurationMs) : null;
-    const isHeld = requestId !== null && route.channel.holdsBuffered === true;
+    const isHeld = requestId !== null && route.channel.bufferMs !== undefined;
     if (buffer !== null && isHeld) buffer = asHeld(buffer);
     if (buffer !== null && !isAwaited && ackMode === 'on-complete') buffer = asUnawaited(buffer);
     return {

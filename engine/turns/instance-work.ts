@@ -36,7 +36,6 @@ const LOGGED_EVENTS: ReadonlySet<string> = new Set([
   'variableMissing',
   'migrationWarning',
   'undoUnchanged',
-  'numberKeptAsText',
   'cancelled',
   'cancelling',
   'undoLeft',

@@ -1,4 +1,3 @@
-edition: 6
 # The history keeps each step's input and result, also those of the called flows.
 audit: true
 labels:

@@ -17,7 +17,7 @@ export function payloadTypeOfXsd(xsd: XsdCodec, messageType: string | null): Sta
 }
 
 function typeOfMember(member: Member, contents: TypeContents, depth: number): StaticType {
-  if (!contents.isComplete || member.twin !== undefined || depth > MAX_DEPTH) return anyType;
+  if (member.twin !== undefined || depth > MAX_DEPTH) return anyType;
   const type = typeOfContent(member, contents, depth);
   if (!member.isList) return type;
   return member.isOptional ? listOf(type) : { kind: 'list', element: type, hasItems: true };

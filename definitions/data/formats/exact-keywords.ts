@@ -5,7 +5,7 @@
  * ajv gets a copy of the schema and of the data, with a double as the stand-in for each `Decimal`. The keywords that look
  * at a number find the original through the list or object that holds the stand-in.
  */
-import type { Ajv, AnySchemaObject } from 'ajv';
+import type { Ajv } from 'ajv';
 import { Decimal } from 'decimal.js';
 import { isKnownPlain } from '../values/as-json.ts';
 import { changedEntries, changedList } from '../values/changed-copy.ts';
@@ -13,7 +13,7 @@ import { LargeValueMemo } from '../values/large-value-memo.ts';
 import { numberLiteral } from '../values/number-literal.ts';
 import { compare, isFeelNumber, toDecimal, type FeelNumber } from '../values/number.ts';
 import { toPlainJson, withDoubles } from '../values/plain-json.ts';
-import { Temporal, type Value } from '../values/value.ts';
+import { Temporal } from '../values/value.ts';
 
 const originals = new WeakMap<object, object>();
 
@@ -21,8 +21,11 @@ const originals = new WeakMap<object, object>();
 const exactCopies = new LargeValueMemo<object>();
 const nearestCopies = new LargeValueMemo<object>();
 
-/** Returns the data itself if it holds no `Decimal`. The caller has bounded its depth. */
-function withNumberStandIns(data: unknown): unknown {
+/**
+ * Prepares data for a check whose schema was compiled with `replaceNumberKeywords`. Returns the data itself if it holds no
+ * `Decimal`. The caller has bounded its depth.
+ */
+export function withNumberStandIns(data: unknown): unknown {
   if (typeof data !== 'object' || data === null || data instanceof Temporal) return data;
   if (data instanceof Decimal) {
     const double = withDoubles(data);
@@ -79,8 +82,6 @@ type Test = (data: unknown) => boolean;
 interface Keyword {
   /** Builds the test for the keyword's value in a schema. */
   readonly test: (given: unknown) => Test;
-  /** The same for a check on doubles, where that differs. */
-  readonly roundedTest?: (given: unknown) => Test;
   readonly message: (given: unknown) => string;
 }
 
@@ -105,14 +106,7 @@ const KEYWORDS: Readonly<Record<string, Keyword>> = {
   minimum: bound('>=', (number, limit) => compare(number, limit) >= 0),
   exclusiveMaximum: bound('<', (number, limit) => compare(number, limit) < 0),
   exclusiveMinimum: bound('>', (number, limit) => compare(number, limit) > 0),
-  multipleOf: {
-    ...bound('multiple of', (number, unit) => toDecimal(number).modulo(unit).isZero()),
-    // ajv compares the quotient with the integer that its text begins with.
-    roundedTest: (unit) => (data) => {
-      const quotient = typeof data === 'number' ? data / (unit as number) : 0;
-      return quotient === Number.parseInt(String(quotient), 10);
-    },
-  },
+  multipleOf: bound('multiple of', (number, unit) => toDecimal(number).modulo(unit).isZero()),
   const: { test: (given) => isOneOf([given]), message: () => 'must be equal to constant' },
   enum: {
     test: (given) => isOneOf(given as readonly unknown[]),
@@ -120,52 +114,17 @@ const KEYWORDS: Readonly<Record<string, Keyword>> = {
   },
 };
 
-/**
- * With `either`, a number passes if it meets all keywords of its schema exactly, or all of them as the nearest double. With
- * `rounded`, only the double counts.
- */
-export type NumberMode = 'exact' | 'either' | 'rounded';
-
-const STAND_INS = { exact: withNumberStandIns, either: withNearestDoubles, rounded: withDoubles };
-
-/** The mode of the check that is running. It is no part of the compiled schema, so that one compilation serves all modes. */
-let mode: NumberMode = 'exact';
-
-/** Gives the data's stand-ins to a check whose schema was compiled with `replaceNumberKeywords`. */
-export function checkNumbers<Result>(
-  wanted: NumberMode,
-  data: Value,
-  check: (standIns: unknown) => Result,
-): Result {
-  mode = wanted;
-  return check(STAND_INS[wanted](data));
-}
-
 export function replaceNumberKeywords(ajv: Ajv): void {
-  for (const [keyword, { message }] of Object.entries(KEYWORDS)) {
+  for (const [keyword, { test, message }] of Object.entries(KEYWORDS)) {
     ajv.removeKeyword(keyword).addKeyword({
       keyword,
       ...(keyword === 'const' || keyword === 'enum' ? { before: 'not' } : { type: 'number' }),
       errors: false,
       error: { message: ({ parentSchema }) => message(originalOf(parentSchema)?.[keyword]) },
-      compile: (_, schema) => checkOf(keyword, schema),
+      compile: (_, schema) => {
+        const holds = test(originalOf(schema)[keyword]);
+        return (data: unknown, holder?: Holder) => holds(exactData(data, holder));
+      },
     });
   }
-}
-
-function checkOf(keyword: string, schema: AnySchemaObject): (data: unknown, holder?: Holder) => boolean {
-  const exact = KEYWORDS[keyword]?.test(originalOf(schema)[keyword]);
-  const rounded = Object.entries(KEYWORDS).flatMap(([name, { test, roundedTest = test }]) =>
-    name in schema ? { name, holds: roundedTest(schema[name]) } : [],
-  );
-  const types: readonly unknown[] = [schema['type']].flat();
-  const needsInteger = types.includes('integer') && !types.includes('number');
-  return (data, holder) => {
-    if (mode === 'rounded') return rounded.every(({ name, holds }) => name !== keyword || holds(data));
-    const original = exactData(data, holder);
-    const isExact = exact?.(original) === true;
-    if (mode === 'exact') return isExact;
-    const isOfType = !(needsInteger && original instanceof Decimal) || original.isInteger();
-    return (isOfType && isExact) || rounded.every(({ holds }) => holds(data));
-  };
 }

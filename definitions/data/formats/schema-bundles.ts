@@ -16,7 +16,6 @@ import {
   type Target,
 } from '../../../base/schema-references.ts';
 import type { Steps } from '../../../base/steps.ts';
-import { hasBehaviour, type Edition } from '../../edition.ts';
 import { isContext, type Context, type Value } from '../values/value.ts';
 import { draftOf, draftProblem, isUnicodePattern } from './compile-schema.ts';
 
@@ -48,13 +47,11 @@ const META_SCHEMA = /^https?:\/\/json-schema\.org\//;
 
 export class SchemaBundles {
   readonly #files: SchemaFiles;
-  readonly #followsDraft: boolean;
   readonly #definitions = new Map<unknown, Definition>();
   readonly #names = new Set<string>();
 
-  constructor(files: SchemaFiles, edition: Edition | undefined) {
+  constructor(files: SchemaFiles) {
     this.#files = files;
-    this.#followsDraft = hasBehaviour({ edition }, 'ignored-schema-keywords');
   }
 
   *of(file: SchemaFile): Steps<Bundle> {
@@ -123,7 +120,7 @@ export class SchemaBundles {
       if (NAMING.test(keyword) || (isOld && AFTER_DRAFT_07.test(keyword))) return [];
       const isBesideReference = '$ref' in schema && keyword !== '$ref' && !ANNOTATION.test(keyword);
       const isIgnored = (isOld && isBesideReference) || (draft === 'draft-06' && keyword === 'if');
-      if (isUnusable(keyword, schema) || (isIgnored && this.#followsDraft)) {
+      if (isUnusable(keyword, schema) || isIgnored) {
         within.isBundleNeeded = true;
         return [];
       }

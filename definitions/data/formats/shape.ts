@@ -4,8 +4,6 @@ import { referredBy } from '../../../base/schema-references.ts';
 
 type Schema = Readonly<Record<string, unknown>>;
 
-type Follow = (root: unknown, schema: Schema) => unknown;
-
 function isSchema(value: unknown): value is Schema {
   return typeof value === 'object' && value !== null;
 }
@@ -19,7 +17,6 @@ export class Shape {
   readonly root: unknown;
   /** Holds the schemas that apply to this shape, including those that `$ref`, `allOf`, `anyOf` and `oneOf` lead to. */
   readonly #parts = new Set<Schema>();
-  readonly #follow: Follow;
   readonly #types: ReadonlySet<unknown>;
   readonly #properties = new Map<string, Shape>();
   #items: Shape | undefined;
@@ -27,19 +24,13 @@ export class Shape {
   #known = new Map<Schema | undefined, Shape[]>();
 
   /** @param names gives the order of the properties, which an object cannot keep because it puts numeric keys first */
-  constructor(
-    root: unknown,
-    schemas: readonly unknown[] = [root],
-    names?: readonly string[],
-    follow: Follow = referredBy,
-  ) {
+  constructor(root: unknown, schemas: readonly unknown[] = [root], names?: readonly string[]) {
     this.root = root;
-    this.#follow = follow;
     for (const schema of schemas.filter(isSchema)) this.#parts.add(schema);
     // A set's iterator also visits the entries that are added during the loop.
     for (const part of this.#parts) {
       const { allOf, anyOf, oneOf } = part;
-      for (const inner of [follow(root, part), allOf, anyOf, oneOf].flat().filter(isSchema))
+      for (const inner of [referredBy(root, part), allOf, anyOf, oneOf].flat().filter(isSchema))
         this.#parts.add(inner);
     }
     this.#types = new Set(this.#under('type').flat());
@@ -81,7 +72,7 @@ export class Shape {
 
   /** Equal schemas share one shape. A recursive schema would otherwise keep one for each path that a sender chooses. */
   #shared(schemas: readonly unknown[]): Shape {
-    const shape = new Shape(this.root, schemas, undefined, this.#follow);
+    const shape = new Shape(this.root, schemas);
     const parts = [...shape.#parts];
     const similar = getOrAdd(this.#known, parts[0], () => []);
     const equal = similar.find(

@@ -1,4 +1,5 @@
 /** Applies a schema's types to the elements of a message, and to the keys of a message in JSON or YAML. */
+import { FormatError } from '../formats/format-error.ts';
 import { instanceAttribute, SCHEMA_INSTANCE, type XmlShape } from '../formats/xml-value.ts';
 import { toText } from '../values/number-text.ts';
 import { isFeelNumber } from '../values/number.ts';
@@ -7,12 +8,6 @@ import type { XmlAttribute, XmlElement } from '../xml/document.ts';
 import { qualifiedName, SchemaParts } from './schema-parts.ts';
 import { isTrue, simpleValue } from './simple-types.ts';
 import { TypeContents, type Content, type Member } from './type-contents.ts';
-
-export interface Typing {
-  readonly contents: TypeContents;
-  /** Gets the place of a number that cannot be kept exactly. Unless it throws, the number stays text. */
-  readonly onInexact?: ((place: string) => void) | undefined;
-}
 
 const UNDECLARED: Member = {
   namespace: '',
@@ -26,18 +21,16 @@ const NIL = { '@xmlns:xsi': SCHEMA_INSTANCE, '@xsi:nil': true };
 
 export class ElementShape implements XmlShape {
   /** This shape leaves everything as text, such as the content of a wildcard that is skipped. */
-  static readonly unknown = new ElementShape(UNDECLARED, {
-    contents: new TypeContents(new SchemaParts([]), false),
-  });
+  static readonly unknown = new ElementShape(UNDECLARED, new TypeContents(new SchemaParts([])));
 
   readonly #member: Member;
-  readonly #typing: Typing;
+  readonly #contents: TypeContents;
   readonly #content: Content;
 
-  constructor(member: Member, typing: Typing) {
+  constructor(member: Member, contents: TypeContents) {
     this.#member = member;
-    this.#typing = typing;
-    this.#content = typing.contents.of(member.type);
+    this.#contents = contents;
+    this.#content = contents.of(member.type);
   }
 
   /** An element that may have attributes or elements is always a context, so that a path into it does not depend on the sender. */
@@ -46,7 +39,7 @@ export class ElementShape implements XmlShape {
   }
 
   get declaration(): { readonly member: Member; readonly contents: TypeContents } {
-    return { member: this.#member, contents: this.#typing.contents };
+    return { member: this.#member, contents: this.#contents };
   }
 
   get items(): ElementShape {
@@ -54,29 +47,29 @@ export class ElementShape implements XmlShape {
   }
 
   property(name: string, namespace?: string): ElementShape {
-    if (name === '#text') return this;
-    const { contents } = this.#typing;
+    if (name === '#text' || this === ElementShape.unknown) return this;
+    const contents = this.#contents;
     const named = this.#content.members.get(name);
     let member = named;
     while (member !== undefined && member.namespace !== (namespace ?? member.namespace)) member = member.twin;
     const kind = name.startsWith('@') ? 'attribute' : 'element';
-    if (member === undefined && contents.isComplete && this.#content.openFor.has(kind)) {
+    if (member === undefined && this.#content.openFor.has(kind)) {
       const global =
         namespace === undefined ? undefined : contents.parts.global(kind, [namespace, name.replace('@', '')]);
       member = global === undefined ? UNDECLARED : contents.memberOf(global);
     }
     member ??= named;
-    return member === undefined ? ElementShape.unknown : new ElementShape(member, this.#typing);
+    return member === undefined ? ElementShape.unknown : new ElementShape(member, contents);
   }
 
   /** Source: XSD 1.0 Part 1, §2.6.1 for `xsi:type`, §3.3.5 for the default of an element and §3.4.5 for that of an attribute. */
   resolve(element: XmlElement): readonly [XmlElement, ElementShape] | null {
-    const { isComplete, parts } = this.#typing.contents;
-    if (!isComplete) return [element, this];
+    if (this === ElementShape.unknown) return [element, this];
     if (isTrue(instanceAttribute(element, 'nil'))) return null;
     const chosen = instanceAttribute(element, 'type');
-    const type = chosen === undefined ? undefined : parts.type(qualifiedName(chosen.trim(), element));
-    const shape = type === undefined ? this : new ElementShape({ ...this.#member, type }, this.#typing);
+    const type =
+      chosen === undefined ? undefined : this.#contents.parts.type(qualifiedName(chosen.trim(), element));
+    const shape = type === undefined ? this : new ElementShape({ ...this.#member, type }, this.#contents);
     const text =
       element.text === '' && element.children.length === 0 ? (this.#member.preset ?? '') : element.text;
     const added = shape.#defaultAttributes(element);
@@ -95,8 +88,11 @@ export class ElementShape implements XmlShape {
     return added;
   }
 
+  /** @throws FormatError for a number that cannot be kept exactly */
   typed(text: string, place: () => string): Value {
-    return simpleValue(text, this.#content.text, () => this.#typing.onInexact?.(place()));
+    return simpleValue(text, this.#content.text, () => {
+      throw new FormatError(`${place()} must be a finite number of at most 34 digits`);
+    });
   }
 
   /** Returns the value with its keys in the order of the schema, and with `@xmlns` wherever the namespace changes. */

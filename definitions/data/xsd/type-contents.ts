@@ -50,14 +50,11 @@ const ONCE: Occurrence = { repeats: false, isOptional: false };
 
 export class TypeContents {
   readonly parts: SchemaParts;
-  /** Is false for a package of edition 3, where only `type` and `base` give a value its type. */
-  readonly isComplete: boolean;
   /** An included file can be a part of several namespaces, but one schema reads it only once. */
   readonly #contents = new Map<unknown, Content>();
 
-  constructor(parts: SchemaParts, isComplete: boolean) {
+  constructor(parts: SchemaParts) {
     this.parts = parts;
-    this.isComplete = isComplete;
   }
 
   of(type: Type): Content {
@@ -72,7 +69,6 @@ export class TypeContents {
       };
       if (typeof type === 'string') content.text = builtInType(type);
       else content.members = this.#collect(type, content, ONCE);
-      if (!this.isComplete && ['string', 'list', 'union'].includes(content.text.kind)) content.text = STRING;
       return content;
     });
   }
@@ -87,14 +83,14 @@ export class TypeContents {
       type: this.#typeOf(declaration),
       isList: repeats,
       isOptional: attributeOf(use.element, 'minOccurs') === '0',
-      needsNil: this.isComplete && !isOptional && isTrue(attributeOf(element, 'nillable')),
+      needsNil: !isOptional && isTrue(attributeOf(element, 'nillable')),
       preset:
         attributeOf(use.element, 'use') === 'prohibited' ? null : (presetOf(use) ?? presetOf(declaration)),
     };
   }
 
   #typeOf(declaration: Part): Type {
-    const head = this.isComplete ? this.parts.referredTo(declaration, 'substitutionGroup') : undefined;
+    const head = this.parts.referredTo(declaration, 'substitutionGroup');
     return this.parts.ownTypeOf(declaration) ?? (head === undefined ? 'anyType' : this.#typeOf(head));
   }
 
@@ -138,8 +134,8 @@ export class TypeContents {
   /** An element that a sequence names twice can repeat, unlike one that two branches of a choice name. */
   #joined(earlier: Member | undefined, member: Member, canBothOccur: boolean): Member {
     if (earlier === undefined) return member;
-    const isList = earlier.isList || member.isList || (canBothOccur && this.isComplete);
-    const twin = this.isComplete && earlier.namespace !== member.namespace ? earlier : earlier.twin;
+    const isList = earlier.isList || member.isList || canBothOccur;
+    const twin = earlier.namespace === member.namespace ? earlier.twin : earlier;
     return { ...member, isList, twin };
   }
 

@@ -1,6 +1,5 @@
 /** Reads messages by the XSD files of one folder. Each global element is a message type. */
 import { quoteText } from '../../../base/quote-text.ts';
-import { hasBehaviour, type Edition } from '../../edition.ts';
 import { FormatError } from '../formats/format-error.ts';
 import { elementValue, readXmlRoot, writeXmlValue } from '../formats/xml-value.ts';
 import type { PackageFile } from '../package-file.ts';
@@ -13,7 +12,7 @@ import { violationOf, type Violation } from './violations.ts';
 export interface MessageType {
   readonly name: string;
   readonly namespace: string;
-  readonly shape: (onInexact?: (place: string) => void) => ElementShape;
+  readonly shape: () => ElementShape;
   readonly check: XsdCheck;
 }
 
@@ -21,7 +20,6 @@ export interface MessageType {
 export interface XsdSource {
   readonly paths: readonly string[];
   readonly files: readonly PackageFile[];
-  readonly edition: Edition;
 }
 
 export interface XsdMessage {
@@ -31,8 +29,6 @@ export interface XsdMessage {
   /** The payload is the content of the root element. */
   readonly payload: Value;
   readonly violations: readonly Violation[];
-  /** Names the first number that has stayed text, because it is too long, `INF` or `NaN`. */
-  readonly inexactPlace?: string;
 }
 
 export class XsdCodec {
@@ -65,25 +61,12 @@ export class XsdCodec {
     const root = readXmlRoot(text);
     const { localName: messageType, namespace } = root;
     const type = this.#types.find((each) => each.name === messageType && each.namespace === namespace);
-    let inexactPlace: string | undefined;
-    const onInexact = (place: string): void => {
-      if (hasBehaviour(this.source, 'xsd-exact-numbers'))
-        throw new FormatError(`${place} must be a finite number of at most 34 digits`);
-      inexactPlace ??= place;
-    };
-    const payload = elementValue(root, type?.shape(onInexact) ?? ElementShape.unknown);
+    const payload = elementValue(root, type?.shape() ?? ElementShape.unknown);
     const violations = type
       ?.check(text.trimStart(), maxViolations)
       .map((problem) => violationOf(problem, root)) ?? [this.#unknownRoot(root)];
-    const qualifiedTypes =
-      type !== undefined && hasBehaviour(this.source, 'xsd-standards') ? qualifiedTypesOf(type) : [];
-    return {
-      messageType,
-      qualifiedTypes,
-      payload,
-      violations,
-      ...(inexactPlace !== undefined && { inexactPlace }),
-    };
+    const qualifiedTypes = type === undefined ? [] : qualifiedTypesOf(type);
+    return { messageType, qualifiedTypes, payload, violations };
   }
 
   /** Reads JSON or YAML as the equivalent XML. @throws FormatError */

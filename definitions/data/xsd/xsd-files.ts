@@ -3,7 +3,6 @@ import { posix } from 'node:path';
 import type { Finding, Place } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import type { Steps } from '../../../base/steps.ts';
-import { hasBehaviour, type Edition } from '../../edition.ts';
 import { FormatError } from '../formats/format-error.ts';
 import { escapeXml } from '../formats/xml-value.ts';
 import type { PackageFile } from '../package-file.ts';
@@ -26,13 +25,11 @@ export class XsdFiles {
   readonly findings: Finding[] = [];
   /** A file loses its DOCTYPE here when it is first read. */
   readonly #files: Map<string, PackageFile>;
-  readonly #edition: Edition;
   readonly #documents = new Map<string, XmlDocument | null>();
   #hasErrors = false;
 
-  constructor(files: readonly PackageFile[], edition: Edition) {
+  constructor(files: readonly PackageFile[]) {
     this.#files = new Map(files.map((file) => [file.path, file]));
-    this.#edition = edition;
   }
 
   isRead(path: string): boolean {
@@ -41,7 +38,6 @@ export class XsdFiles {
 
   /** A file that another one of the folder includes is compiled with that one. */
   *codecOf(paths: readonly string[]): Steps<XsdCodec> {
-    const edition = this.#edition;
     yield prepareXsd([...this.#files.values()]) ?? undefined;
     const closures = new Map<string, Closure>();
     for (const path of paths) closures.set(path, yield* this.#closureOf(path));
@@ -61,7 +57,7 @@ export class XsdFiles {
     }
     if (types.length === 0 && !this.#hasErrors)
       this.#note('No file of the folder has a global element.', { file: paths[0] ?? '' });
-    return new XsdCodec(types, { paths, edition, files: [...all.keys()].map((path) => this.#fileAt(path)) });
+    return new XsdCodec(types, { paths, files: [...all.keys()].map((path) => this.#fileAt(path)) });
   }
 
   #compile(path: string): XsdCheck | null {
@@ -105,7 +101,6 @@ export class XsdFiles {
 
   #typesOf(closure: Closure, check: XsdCheck): readonly MessageType[] {
     const files = [...closure.values()];
-    const holder = { edition: this.#edition };
     let contents: TypeContents | undefined;
     return files
       .filter(({ isIncluded }) => isIncluded)
@@ -115,9 +110,9 @@ export class XsdFiles {
         name: nameOf(part),
         namespace: part.file.namespace,
         check,
-        shape: (onInexact) => {
-          contents ??= new TypeContents(new SchemaParts(files), hasBehaviour(holder, 'xsd-types'));
-          return new ElementShape(contents.memberOf(part), { contents, onInexact });
+        shape: () => {
+          contents ??= new TypeContents(new SchemaParts(files));
+          return new ElementShape(contents.memberOf(part), contents);
         },
       }));
   }
@@ -156,8 +151,7 @@ export class XsdFiles {
 
   *#read(path: string): Steps<XmlDocument | null> {
     try {
-      if (hasBehaviour({ edition: this.#edition }, 'xsd-standards'))
-        this.#files.set(path, withoutDoctype(this.#fileAt(path)));
+      this.#files.set(path, withoutDoctype(this.#fileAt(path)));
     } catch (error) {
       if (!(error instanceof FormatError)) throw error;
       this.#note(`${error.message}.`, { file: path });

@@ -4,7 +4,6 @@ import type { XmlAttribute, XmlDocument, XmlElement } from '../../data/xml/docum
 import { attributeOf, findAttribute } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { compileExpression, type CompiledExpression, type FeelDialect, FeelSyntaxError } from '../../feel.ts';
-import { shortLimitError } from '../../feel/check-text.ts';
 import { ExpressionCount } from '../../feel/expression-count.ts';
 import type { ExpressionRole, ModelExpression } from '../../model/expression-use.ts';
 import { qElementRow } from './q-elements.ts';
@@ -51,7 +50,6 @@ export class Expressions {
   readonly #placed: ModelExpression[] = [];
   readonly #report: Report;
   readonly #dialect: FeelDialect;
-  readonly #allowsLong: boolean;
   readonly #required: RequiredVariables;
   /** This is the file's default language for BPMN's own expressions, or null if that is FEEL or not given. */
   readonly #otherLanguage: string | null;
@@ -62,9 +60,7 @@ export class Expressions {
     dialect: FeelDialect = 'standard',
     required = new RequiredVariables(),
     maxLength = Infinity,
-    allowsLong = true,
   ) {
-    this.#allowsLong = allowsLong;
     this.#count = new ExpressionCount(maxLength);
     this.#required = required;
     this.#dialect = dialect;
@@ -178,8 +174,6 @@ export class Expressions {
       return known;
     }
     try {
-      const tooLong = this.#allowsLong ? null : shortLimitError(text);
-      if (tooLong !== null) throw new FeelSyntaxError(tooLong, 1, 1);
       const compiled = sharedExpression(text, this.#dialect);
       this.#compiled.set(text, compiled);
       return compiled;

@@ -12,7 +12,7 @@ import {
 } from '../../model/model.ts';
 import { expressionsOf, namesWrittenBy } from '../../model/variables/reads-and-writes.ts';
 import type { GraphDraft } from './graph.ts';
-import { hasOrKeeps, qChild, type ReadContext } from './read/context.ts';
+import { qChild, type ReadContext } from './read/context.ts';
 
 /** An alias that gives null stands for the value that the instance has registered under its name. */
 const REGISTERED = compileExpression('null');
@@ -29,22 +29,16 @@ export function withImplied(
   );
   const [nodes, variables] = [new Map(process.nodes), new Map(process.variables)];
   for (const node of process.nodes.values()) {
-    const site = graph.nodes.get(node.id)?.element ?? element;
     if (node.kind === 'subProcess') {
       const shared = [...node.variables].filter(([name]) =>
         isShared(context, graph, process, node, name, declared.has(name)),
       );
-      if (
-        shared.length === 0 ||
-        !hasOrKeeps(context, site, 'declared-data-objects', 'its data objects are gone after it')
-      )
-        continue;
+      if (shared.length === 0) continue;
       for (const [name, declaration] of shared) variables.set(name, variables.get(name) ?? declaration);
       const own = [...node.variables].filter(([name]) => !shared.some(([other]) => other === name));
       nodes.set(node.id, Object.freeze({ ...node, variables: new Map(own) }));
     } else if (alias !== null && lacksAlias(process, node)) {
-      if (hasOrKeeps(context, site, 'start-aliases', 'the alias of the start event does not find this wait'))
-        nodes.set(node.id, Object.freeze(withAlias(node, alias)));
+      nodes.set(node.id, Object.freeze(withAlias(node, alias)));
     }
   }
   const messageVariables = messageVariablesOf(process, context.isOriginalFormat);

@@ -1,4 +1,4 @@
-/** The keys of a channel. A row has the key's kind, its sentence, and the transports, directions and editions that take it. */
+/** The keys of a channel. A row has the key's kind, its sentence, and the transports and directions that take it. */
 import { nearestHint } from '../../../base/nearest-name.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { checkExpression } from '../../feel/check/check-expression.ts';
@@ -6,14 +6,7 @@ import { anyType } from '../../feel/check/static-type.ts';
 import { messageNames } from '../../model/expression-use.ts';
 import type { ChannelDirection } from '../../model/package-model.ts';
 import { MAX_HTTP_TIMEOUT_MS } from '../../model/service-policy.ts';
-import {
-  optional,
-  required,
-  type Field,
-  type FieldHistory,
-  type Filled,
-  type PartialValues,
-} from '../yaml/forms.ts';
+import { optional, required, type Field, type Filled, type PartialValues } from '../yaml/forms.ts';
 import { checked, either, mapped, named, withSchema, type Kind } from '../yaml/kinds.ts';
 import { choice, expression, flag, integer, matching, placeInExpression, text } from '../yaml/scalars.ts';
 import type { YamlMapping } from '../yaml/value.ts';
@@ -125,7 +118,7 @@ const sessionTimeout = integer(1_000, MAX_SESSION_TIMEOUT_MS);
 const mechanism = choice(['PLAIN', 'SCRAM-SHA-256', 'SCRAM-SHA-512']);
 
 /** Says which channels take a key. Any other channel is refused. */
-interface KeyScope extends FieldHistory {
+interface KeyScope {
   readonly transports: readonly string[];
   /** A key for `consuming` is like one for `receiving`, but an HTTP channel ignores it, as in the original format. */
   readonly role?: 'sending' | 'receiving' | 'consuming';
@@ -138,8 +131,6 @@ function only<Value, Context>(scope: KeyScope, kind: Kind<Value, Context>, about
 }
 
 const BROKERS = ['rabbitmq', 'nats', 'mqtt', 'kafka'];
-const FORMATS = { since: 'declared-formats' } as const;
-const NEWER = { since: 'broker-keys' } as const;
 const CONSUMING = { role: 'consuming' } as const;
 
 const anyReceiver = { transports: TRANSPORTS, role: 'receiving' } as const;
@@ -150,7 +141,6 @@ const httpClient = { transports: ['http'], role: 'sending' } as const;
 const httpServer = { transports: ['http'], role: 'receiving' } as const;
 const broker = { transports: [...BROKERS, 'file'] };
 const rabbitMq = { transports: ['rabbitmq'] };
-const rabbitMqLogin = { ...rabbitMq, ...NEWER };
 const nats = { transports: ['nats'] };
 const mqtt = { transports: ['mqtt'] };
 const kafka = { transports: ['kafka'] };
@@ -165,8 +155,8 @@ export const channelFields = {
   codec: optional(codec, 'The format of messages. `urn:<folder>` validates against `schemas/<folder>/`.'),
   schema: optional(text, 'A folder under `schemas/` that validates the payload, with any codec.'),
   csv: optional(csv, 'The options of the codec `csv`.'),
-  charset: optional(charset, 'The charset of the text that the channel reads and writes.', FORMATS),
-  'cloudevents-mode': optional(eventMode, 'Which messages are CloudEvents. Default: `auto`.', FORMATS),
+  charset: optional(charset, 'The charset of the text that the channel reads and writes.'),
+  'cloudevents-mode': optional(eventMode, 'Which messages are CloudEvents. Default: `auto`.'),
   'ack-mode': optional(ackMode, 'When the sender is answered. Only `http` defaults to `on-complete`.'),
   'dedup-key': optional(
     inRole('dedupKey', dedupKey),
@@ -213,22 +203,22 @@ export const channelFields = {
   'reply-to': only(broker, address, 'where the answers arrive, with `direction: both`.'),
   create: only(broker, flag, 'whether missing queues, streams and folders are created. Default: true.'),
   prefetch: only({ ...broker, ...CONSUMING }, prefetch, "a replica's unacknowledged messages. Default: 64."),
-  'prefetch-count': only({ ...remote, ...CONSUMING, ...NEWER }, prefetch, 'another name for `prefetch`.'),
-  ordered: only({ ...broker, ...CONSUMING, ...NEWER }, flag, 'whether order is kept. Default: true.'),
-  singleton: only({ ...remote, ...CONSUMING, ...NEWER }, flag, 'whether one replica receives at a time.'),
+  'prefetch-count': only({ ...remote, ...CONSUMING }, prefetch, 'another name for `prefetch`.'),
+  ordered: only({ ...broker, ...CONSUMING }, flag, 'whether order is kept. Default: true.'),
+  singleton: only({ ...remote, ...CONSUMING }, flag, 'whether one replica receives at a time.'),
   consumer: only({ ...remote, ...CONSUMING }, address, '`exclusive` for `singleton`. On NATS it is a name.'),
 
   queue: only(rabbitMq, address, 'the queue.'),
   exchange: only(rabbitMq, address, 'the exchange to send to, or to bind the queue to.'),
   'routing-key': only(rabbitMq, address, 'the routing key, with `exchange`.'),
-  host: only(rabbitMqLogin, address, 'the host, in place of `bind`.'),
-  port: only(rabbitMqLogin, port, 'the port of `host`. Default: 5672, or 5671 with `tls`.'),
-  username: only(rabbitMqLogin, address, 'the user, in place of `auth`.'),
-  password: only(rabbitMqLogin, writtenSecret, 'its password, as a reference or as `${NAME}`.'),
+  host: only(rabbitMq, address, 'the host, in place of `bind`.'),
+  port: only(rabbitMq, port, 'the port of `host`. Default: 5672, or 5671 with `tls`.'),
+  username: only(rabbitMq, address, 'the user, in place of `auth`.'),
+  password: only(rabbitMq, writtenSecret, 'its password, as a reference or as `${NAME}`.'),
 
   subject: only(nats, address, 'the subject.'),
   stream: only(nats, address, 'the stream that keeps its messages.'),
-  'start-from': only({ ...nats, ...CONSUMING, ...NEWER }, startFrom, 'where a new consumer begins.'),
+  'start-from': only({ ...nats, ...CONSUMING }, startFrom, 'where a new consumer begins.'),
 
   topic: only({ transports: ['mqtt', 'kafka'] }, address, 'the topic.'),
   'require-subscriber': only(mqtt, flag, 'whether a send needs a subscriber. Default: true.'),

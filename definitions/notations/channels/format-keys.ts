@@ -4,7 +4,6 @@ import { nearestHint } from '../../../base/nearest-name.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { CSV_DELIMITERS, type CsvOptions } from '../../data/formats/read-csv.ts';
 import { Shape } from '../../data/formats/shape.ts';
-import { hasBehaviour } from '../../edition.ts';
 import type { Computed } from '../../model/connector.ts';
 import { schemaNameOf } from '../../model/messaging.ts';
 import type { ChannelDefinition, Codec } from '../../model/package-model.ts';
@@ -27,7 +26,7 @@ export const codec = mapped(
     if (builtIn !== undefined) return { codec: builtIn, schemaName: null };
     if (NOT_BUILT_IN.includes(name))
       return value.error('SUTRA.CHANNELS.CODEC_NOT_BUILT_IN', `the codec ${name} is not built in; use bytes`);
-    const isPath = written.startsWith('schemas/') && hasBehaviour(value.file, 'original-messages');
+    const isPath = written.startsWith('schemas/');
     const schemaName = schemaNameOf(
       isPath ? written.replace('schemas', 'urn').replaceAll('/', ':') : written,
     );
@@ -45,8 +44,8 @@ const noCharset = (label: string): string => `there is no charset ${quoteText(la
 
 export const charset = checked(text, (label) => (isCharset(label) ? null : noCharset(label)));
 
-const csvCharset = checked(text, (label, { file }) =>
-  isReadable(label) || (hasBehaviour(file, 'declared-formats') && isCharset(label)) ? null : noCharset(label),
+const csvCharset = checked(text, (label) =>
+  isReadable(label) || isCharset(label) ? null : noCharset(label),
 );
 
 function isReadable(label: string): boolean {
@@ -68,7 +67,7 @@ const csvForm = filledForm({
   header: optional(flag, 'Whether the first row names the columns. Default: true.'),
   charset: optional(csvCharset, 'The charset of the text.'),
   columns: optional(columns, 'The columns in their order, each with its type.'),
-  'per-row': optional(flag, 'Whether each row of a file is a message.', { since: 'declared-formats' }),
+  'per-row': optional(flag, 'Whether each row of a file is a message.'),
 });
 
 export const csv = mapped(csvForm, (entry): CsvOptions => {

@@ -1,7 +1,6 @@
 /** Reads the keys of a channel on a broker or a folder. See docs/reference/transports.md. */
 import { KAFKA_TOPIC, type BrokerAddress } from '../../../base/broker-address.ts';
 import { sha256 } from '../../../base/sha256.ts';
-import { hasBehaviour, keptMeaning } from '../../edition.ts';
 import { compileExpression } from '../../feel.ts';
 import type { ChannelDefinition, ComputedTarget, PackageIdentity } from '../../model/package-model.ts';
 import { choice, expression } from '../yaml/scalars.ts';
@@ -81,27 +80,24 @@ export function readBroker(
   channel: Bound,
   identity: PackageIdentity,
 ): Pick<ChannelDefinition, 'broker' | 'computedTarget'> {
-  const isCurrent = hasBehaviour(entry.file, 'broker-keys');
-  const consuming = readConsuming(entry, kind, isCurrent);
+  const consuming = readConsuming(entry, kind);
   if (kind === undefined) return {};
-  const computedTarget = readComputedTarget(entry, kind, channel.direction, isCurrent);
+  const computedTarget = readComputedTarget(entry, kind, channel.direction);
   const broker = {
     ...readAddress(entry, kind, channel, identity, computedTarget !== undefined),
     ...consuming,
     ...(computedTarget && { isComputed: true as const }),
-    ...(!isCurrent && { mayBeUnmarked: true as const }),
   };
   return { broker, ...(computedTarget && { computedTarget }) };
 }
 
 type Consuming = Pick<BrokerAddress, 'prefetch' | 'isSingleton' | 'isOrdered' | 'startFrom'>;
 
-function readConsuming(entry: ChannelEntry, kind: BrokerKind | undefined, isCurrent: boolean): Consuming {
+function readConsuming(entry: ChannelEntry, kind: BrokerKind | undefined): Consuming {
   const { values } = entry;
   // On NATS, `consumer` is a consumer's name and not a mode.
   const mode = kind?.place === 'subject' || values.consumer === null ? null : entry.get('consumer');
   const isExclusive = mode !== null && choice(['exclusive']).read(mode, null) !== null;
-  if (isExclusive && !isCurrent) entry.refuse('consumer', 'needs release 0.3.0', INVALID);
   if (entry.has('prefetch')) entry.refuse('prefetch-count', 'is another name for prefetch; remove one');
   const startFrom = values['start-from'] ?? 'first';
   return {
@@ -116,18 +112,12 @@ function readComputedTarget(
   entry: ChannelEntry,
   kind: BrokerKind,
   direction: Bound['direction'],
-  isCurrent: boolean,
 ): ComputedTarget | undefined {
   const { place } = kind;
   if (place === 'folder') return undefined;
   const key = place === 'queue' ? 'routing-key' : place;
   const value = entry.get(key);
   if (value === null || !isExpression(value)) return undefined;
-  if (!isCurrent) {
-    const { code, message } = keptMeaning(`the ${key} is no expression`);
-    value.warn(code, message);
-    return undefined;
-  }
   if (direction === 'inbound') value.error(NOT_APPLICABLE, `only a channel that sends computes its ${key}`);
   if (direction === 'both') entry.need('reply-to');
   if (direction === 'outbound')

@@ -65,7 +65,7 @@ export function readChannel(
     ...channel,
     ...client,
     ...(dropsExpired && !entry.has('dead-letters') && { dropsExpiredByDefault: true }),
-    ...(broker && { broker: { ...broker, ...kafka, ...brokerFormats(formats, entry.file.edition) } }),
+    ...(broker && { broker: { ...broker, ...kafka, ...brokerFormats(formats) } }),
     ...(computedTarget && { computedTarget }),
   };
 }
@@ -147,7 +147,7 @@ function checkWebhook(entry: ChannelEntry, { direction, auth, codec, handshake, 
     entry.refuse('query', 'must not have the echo of the handshake, because a POST with it is no message');
 }
 
-/** Warns of keys that have no effect on this channel. They are not errors, because release 0.1.0 accepted them. */
+/** Warns of keys that have no effect on this channel. They do no harm, so they are not errors. */
 function warnOfIdleKeys(
   entry: ChannelEntry,
   { name, canReply, hasWorkers, broker }: TransportKind,

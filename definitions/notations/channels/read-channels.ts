@@ -8,7 +8,6 @@
  */
 import type { Finding } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
-import { behaviours, editions, type Behaviour, type Edition } from '../../edition.ts';
 import type { ChannelExpression } from '../../model/expression-use.ts';
 import type {
   ChannelDefinition,
@@ -114,11 +113,9 @@ export function readChannels(
   file: PackageFile,
   identity: PackageIdentity,
   ceilings: TaskCeilings | null = null,
-  edition?: Edition,
   rules: PackageRules = {},
 ): ChannelsReading {
   const yaml = new YamlFile(file, format);
-  yaml.edition = edition;
   const { findings } = yaml;
   const channels = new Map<string, ChannelDefinition>();
   const expressions: ChannelExpression[] = [];
@@ -154,10 +151,6 @@ const builtInTransport = supported(
   'SUTRA.CHANNELS.TRANSPORT_NOT_BUILT_IN',
 );
 
-function tooNew(key: string, since: Behaviour): string {
-  return `${since === 'declared-formats' ? 'this ' : ''}${key} needs release ${editions[behaviours[since].since]}`;
-}
-
 /** Reads one channel, and adds it to the context unless its name is taken. */
 function addChannel(value: YamlValue, context: FileContext): ChannelDefinition | null {
   const { identity, rules, ceilings, channels, defaults } = context;
@@ -179,7 +172,7 @@ function addChannel(value: YamlValue, context: FileContext): ChannelDefinition |
   };
   const kind = transportKindOf({ transport: transport?.written?.text ?? '' });
   const hints = kind?.bindForm === 'address' ? HTTP_HINTS : {};
-  const entry = fillForm(mapping, { fields: channelFields, rules: { unsupported, tooNew, hints } }, own);
+  const entry = fillForm(mapping, { fields: channelFields, rules: { unsupported, hints } }, own);
   const written = readChannel(entry, identity, isOriginalFormat);
   if (written === null) return null;
   const hasOnlyDefaults = defaults !== undefined && kind?.hasWorkers === true && written.task === null;

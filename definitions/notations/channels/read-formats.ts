@@ -1,11 +1,10 @@
 /** Checks a channel's `csv`, `charset`, `cloudevents` and `cloudevents-mode` against each other and against its transport. */
 import type { BrokerAddress } from '../../../base/broker-address.ts';
 import { isCharset } from '../../../base/http/charset.ts';
-import { hasBehaviour, keptMeaning, type Edition } from '../../edition.ts';
 import type { ChannelDefinition, CloudEventDefinition, PackageIdentity } from '../../model/package-model.ts';
 import { withoutNulls } from '../yaml/forms.ts';
 import type { ChannelEntry } from './channel-keys.ts';
-import { INVALID, NOT_APPLICABLE } from './kinds.ts';
+import { NOT_APPLICABLE } from './kinds.ts';
 
 type Formats = Pick<ChannelDefinition, 'csv' | 'charset' | 'cloudEvent' | 'eventMode'>;
 
@@ -15,35 +14,23 @@ export function readFormats(
   identity: PackageIdentity,
 ): Formats {
   const { csv, codec, transport } = entry.values;
-  const isCurrent = hasBehaviour(entry.file, 'declared-formats');
   if (csv !== null && codec?.codec !== 'csv') entry.refuse('csv', 'needs codec: csv');
   if (csv?.isPerRow && (transport?.broker?.place !== 'folder' || direction !== 'inbound'))
     entry.errorAt('csv', NOT_APPLICABLE, 'per-row of csv is for an inbound file channel');
   if (csv?.charset) entry.get('charset')?.error(NOT_APPLICABLE, 'csv names a charset already');
-  const charset =
-    entry.values.charset ?? (isCurrent && csv?.charset && isCharset(csv.charset) ? csv.charset : null);
+  const charset = entry.values.charset ?? (csv?.charset && isCharset(csv.charset) ? csv.charset : null);
   const mode = entry.values['cloudevents-mode'] ?? 'auto';
   const isSent =
     (mode === 'binary' || mode === 'structured') && direction !== 'inbound' && transport?.isRemote === true;
   const cloudEvent = cloudEventOf(entry, identity, isSent ? mode : null);
   const isFixed = mode === 'none' || (mode !== 'auto' && direction === 'inbound');
-  if (!isCurrent) {
-    if (codec?.codec === 'form') entry.errorAt('codec', INVALID, 'this codec needs release 0.3.0');
-    if (cloudEvent?.mode === 'binary' && transport?.broker?.place === 'topic')
-      entry.get('cloudevents')?.invalid('this cloudevents needs release 0.3.0');
-    const { code, message } = keptMeaning('CSV is written in UTF-8');
-    if (csv?.charset && direction !== 'inbound') entry.get('csv')?.warn(code, message);
-  }
   return withoutNulls({ csv, charset, cloudEvent, eventMode: isFixed ? mode : null });
 }
 
 /** Picks the settings of a channel's formats that its transport must know. */
-export function brokerFormats(
-  { csv, charset, eventMode }: Formats,
-  edition: Edition | undefined,
-): Pick<BrokerAddress, 'rows' | 'events'> {
-  const isTyped = eventMode === 'binary' || !hasBehaviour({ edition }, 'declared-formats');
-  const events = eventMode === 'none' || eventMode === 'structured' ? eventMode : isTyped && 'typed';
+export function brokerFormats({ csv, charset, eventMode }: Formats): Pick<BrokerAddress, 'rows' | 'events'> {
+  const events =
+    eventMode === 'none' || eventMode === 'structured' ? eventMode : eventMode === 'binary' && 'typed';
   if (csv?.isPerRow !== true) return events ? { events } : {};
   const { delimiter, decimal, hasHeader, columns } = csv;
   return {

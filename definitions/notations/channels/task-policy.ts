@@ -218,7 +218,7 @@ function contractOf(entry: TaskEntry, context: ChannelContext): TaskContract {
     contradict('retries', 'and max-attempts of backoff both set the attempts');
   const attempts = entry.has('retries') || entry.has('retry') ? 0 : (values.backoff?.maxAttempts ?? 0);
   checkAttempts(entry.get('backoff'), attempts, `backoff of task has ${attempts} attempts`, context);
-  const { lostLock } = (isOnce ? undefined : editionTermsOf(entry.file)) ?? DEFAULT_TERMS;
+  const { lostLock } = (isOnce ? undefined : editionTermsOf({})) ?? DEFAULT_TERMS;
   return {
     terms: {
       effect: values.effect,
@@ -228,7 +228,7 @@ function contractOf(entry: TaskEntry, context: ChannelContext): TaskContract {
       onTerminal: values['on-terminal'] ?? DEFAULT_TERMS.onTerminal,
       backoff: values.retry === null ? values.backoff : completed(values.retry),
       ...(values.replay === 'forbidden' && { isReplayForbidden: true as const }),
-      ...probeTermsOf(entry.file),
+      ...probeTermsOf({}),
     },
     jobDefaults: {
       ...(entry.has('lost-lock') || isOnce ? {} : { lostLock: JOB_DEFAULTS.lostLock }),

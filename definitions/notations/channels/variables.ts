@@ -90,7 +90,7 @@ function* scalarsOf(path: string, node: ParsedNode | null): Generator<[string, S
     if (isScalar(key)) yield* scalarsOf(`${path}/${String(key.value)}`, value);
 }
 
-/** Returns the variables to substitute in one value. Any other `${NAME}` stays literal, as in earlier releases, with a warning. */
+/** Returns the variables to substitute in one value. Any other `${NAME}` stays literal, with a warning. */
 function variablesOf(
   { file }: YamlMapping,
   path: string,

@@ -75,8 +75,8 @@ type Print = (rendering: Rendering, value: Value) => void;
 
 export interface HandlebarsOptions {
   readonly format: TemplateFormat;
-  /** The original format escapes nothing, and edition 3 escapes a value alike wherever it stands. */
-  readonly escapes: 'nothing' | 'alike' | 'by-place';
+  /** The original format escapes nothing. */
+  readonly escapes: 'nothing' | 'by-place';
   /** Called for each tag whose value needs escaping, with the kind of position that the tag is in. */
   readonly onValue: (tag: Tag, kind: ValuePlace) => void;
 }
@@ -200,8 +200,7 @@ class Compiler {
     // In YAML, as in XML and CSV, `fixed` is there to write a number with its trailing zeros.
     if (escapes === 'nothing' || (format === 'yaml' && helper === helpers.get('fixed'))) return printRaw;
     if (format === 'yaml' || (format === 'json' && !isQuoted)) this.reads.mentions.add(ANY_PART);
-    if (!hasHole || escapes === 'alike')
-      return (rendering, value) => rendering.write(written(value, escaping, isQuoted));
+    if (!hasHole) return (rendering, value) => rendering.write(written(value, escaping, isQuoted));
     return (rendering, value) => {
       // This refuses a value that the format cannot hold, and charges its length to the budget before the hole is filled.
       rendering.meter.spendCharacters(written(value, escaping, false).length);

@@ -16,8 +16,6 @@ import { escapeJson, scalarText, written, type TemplateFormat } from './escaping
 export const HOLE = '\0';
 
 export interface ValuePlace {
-  /** Whether edition 3 escapes a value at this position differently. */
-  readonly isCorrected?: boolean;
   /** Describes the position if no escaping can guarantee that a value stays intact there. */
   readonly doubt?: string | undefined;
 }
@@ -29,7 +27,6 @@ type Take = (place: ValuePlace) => Value;
 export type Filler = (text: string, take: Take) => string;
 
 const PLAIN: ValuePlace = {};
-const CORRECTED: ValuePlace = { isCorrected: true };
 
 /** Returns null for a format whose values are escaped at once. @param outline the whole template with its holes */
 export function fillerOf(format: TemplateFormat, outline: string): Filler | null {
@@ -63,7 +60,7 @@ function fillMarkup(text: string, take: Take, isHtml: boolean): string {
         return escaped(part, 'in markup inside of a CDATA section');
       const doubt = /^\s*[[{][\s[{]*"/.test(content) ? 'in JSON inside of a CDATA section' : undefined;
       // A parser would turn a carriage return into a line feed, so it is written between two sections.
-      const marked = fill(content, take, { isCorrected: true, doubt }, (value) =>
+      const marked = fill(content, take, { doubt }, (value) =>
         requireXmlText(scalarText(value)).replaceAll('\r', HOLE),
       );
       return `<![CDATA[${marked.replaceAll(']]>', ']]]]><![CDATA[>').replaceAll(HOLE, ']]>&#13;<![CDATA[')}]]>`;
@@ -108,15 +105,10 @@ function csvFiller([delimiter = ',', other]: readonly string[]): Filler {
         );
       const own = isQuoted ? cell.slice(1, -1).replaceAll('""', '"') : cell;
       const strings: string[] = [];
-      const filled = fill(
-        own,
-        take,
-        { isCorrected: true, doubt: own.startsWith('=') ? 'in a formula' : doubt },
-        (value) => {
-          if (typeof value === 'string') strings.push(value);
-          return scalarText(value);
-        },
-      );
+      const filled = fill(own, take, { doubt: own.startsWith('=') ? 'in a formula' : doubt }, (value) => {
+        if (typeof value === 'string') strings.push(value);
+        return scalarText(value);
+      });
       const content =
         strings.length > 0 && own.trimStart().startsWith(HOLE) ? withoutFormula(filled) : filled;
       const needsQuotes =
@@ -140,7 +132,7 @@ function fillYaml(text: string, take: Take): string {
       const header = output[headerAt] ?? '';
       const doubt = /\d/.test(header) ? 'in a block whose header names its indentation' : undefined;
       const content = yamlContent(`${header.replace(/\d/, '')}\n${token}`);
-      output[headerAt] = yamlValue(fill(content, take, { isCorrected: true, doubt }));
+      output[headerAt] = yamlValue(fill(content, take, { doubt }));
     } else output.push(yamlToken(token, type, take));
     if (type === 'content') headerAt = null;
     if (type === 'block-scalar-header') headerAt = output.length - 1;
@@ -149,17 +141,17 @@ function fillYaml(text: string, take: Take): string {
 }
 
 function yamlToken(token: string, type: string | null, take: Take): string {
-  if (token === HOLE) return yamlValue(take(CORRECTED));
+  if (token === HOLE) return yamlValue(take(PLAIN));
   if (type === 'comment' || type === 'double-quoted-scalar')
-    return printable(fill(token, take, CORRECTED, escapeJson));
+    return printable(fill(token, take, PLAIN, escapeJson));
   if (type !== 'content' && type !== 'single-quoted-scalar')
-    return fill(token, take, { isCorrected: true, doubt: 'in a tag, anchor or directive' }, (value) =>
+    return fill(token, take, { doubt: 'in a tag, anchor or directive' }, (value) =>
       written(value, 'form', false),
     );
   const values: Value[] = [];
   const source = { type: type === 'content' ? 'scalar' : type, source: token, offset: 0, indent: 0 } as const;
   // Invalid YAML is ignored here and left for the receiver to report, as with the other formats.
-  const filled = fill(CST.resolveAsScalar(source, false, () => {}).value, take, CORRECTED, (value) => {
+  const filled = fill(CST.resolveAsScalar(source, false, () => {}).value, take, PLAIN, (value) => {
     values.push(value);
     return scalarText(value);
   });

@@ -3,7 +3,6 @@ import type { Finding, Place } from '../../../base/engine-error.ts';
 import { decodeFileText } from '../../../base/file-text.ts';
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import type { PackageFile } from '../../data/package-file.ts';
-import { hasBehaviour, keptMeaning, type Edition } from '../../edition.ts';
 import { compileExpression, type CompiledExpression } from '../../feel.ts';
 import { ESCAPED_AS } from './escaping.ts';
 import { compileHandlebars } from './handlebars.ts';
@@ -31,12 +30,10 @@ export class TemplateDirectory {
 
   readonly #files: ReadonlyMap<string, PackageFile> | null;
   readonly #isOriginalFormat: boolean;
-  readonly #knowsPlaces: boolean;
   readonly #compiled = new Map<string, Map<string | null, Template>>();
   readonly #findings = new Map<string, Finding>();
 
-  constructor(files: readonly PackageFile[] | null, isOriginalFormat: boolean, edition?: Edition) {
-    this.#knowsPlaces = hasBehaviour({ edition }, 'template-places');
+  constructor(files: readonly PackageFile[] | null, isOriginalFormat: boolean) {
     this.#files = files === null ? null : new Map(files.map((file) => [file.path, file]));
     this.#isOriginalFormat = isOriginalFormat;
   }
@@ -102,18 +99,10 @@ export class TemplateDirectory {
   }
 
   #escaped(path: string, text: string, named: string | null): Template {
-    const current = chooseFormat(path, text, named);
-    const { contentType, format } = this.#knowsPlaces ? current : chooseBasicFormat(path, text, named);
-    const keep = (effect: string, place: Place): void => {
-      const { code, severity, message } = keptMeaning(effect);
-      this.#findings.set(JSON.stringify([code, place]), { code, severity, message, place });
-    };
-    if (contentType !== current.contentType) keep(`the text is sent as ${contentType}`, { file: path });
-    const onValue = ({ name, place }: Tag, { isCorrected, doubt }: ValuePlace): void => {
-      if (!this.#knowsPlaces && (isCorrected === true || format !== (current.format ?? 'text')))
-        keep(`${name} is not escaped for its place`, place);
+    const { contentType, format } = chooseFormat(path, text, named);
+    const onValue = ({ name, place }: Tag, { doubt }: ValuePlace): void => {
       const problem =
-        current.format === null
+        format === null
           ? `is not escaped, because the format of ${named ?? 'the file'} is not known; end the file's name in that of a format, such as .json.hbs or .txt.hbs`
           : doubt &&
             `stands ${doubt}, where its value can be altered or can alter the text around it; move it`;
@@ -125,9 +114,8 @@ export class TemplateDirectory {
           place,
         );
     };
-    const escapes = this.#knowsPlaces ? 'by-place' : 'alike';
     return {
-      expression: compileHandlebars(path, text, { format: format ?? 'text', escapes, onValue }),
+      expression: compileHandlebars(path, text, { format: format ?? 'text', escapes: 'by-place', onValue }),
       contentType,
     };
   }

@@ -34,7 +34,7 @@ export function chooseFormat(path: string, text: string, named: string | null): 
   return { contentType, format: knownFormat(contentType) ?? knownFormat(byName ?? '') };
 }
 
-/** Chooses as edition 3 and the original format do, which know fewer endings and content types. */
+/** Chooses as the original format does, which knows fewer endings and content types. */
 export function chooseBasicFormat(path: string, text: string, named: string | null): FormatChoice {
   const ending = /\.(xml|html|json|csv|txt)\.hbs$/.exec(path)?.[1];
   const contentType = named ?? TYPES_BY_ENDING.get(ending ?? '') ?? typeByBeginning(text);

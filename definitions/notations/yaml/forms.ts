@@ -1,28 +1,23 @@
 /**
- * A form declares the keys of a mapping, each with its kind, its sentence and its edition. The checks, the JSON Schemas for editors
+ * A form declares the keys of a mapping, each with its kind and its sentence. The checks, the JSON Schemas for editors
  * and the tables of the reference all come from it.
  *
  * R1 Each key is read only by its field. An unknown key is refused, with its place or the closest known key as a suggestion.
  * R2 A form reports all its errors before it returns null.
  * R3 An invalid value reads as absent. It is never defaulted silently, because a file with an error is refused.
  */
-import { behaviours, hasBehaviour, type Behaviour } from '../../edition.ts';
 import type { Unsupported } from '../original-words.ts';
 import { placesUnder, type KeyPlace } from './key-places.ts';
 import { mapped, type Kind } from './kinds.ts';
 import { described, type Schema } from './schema.ts';
 import type { YamlMapping, YamlValue } from './value.ts';
 
-export interface FieldHistory {
-  /** Editions without this behaviour refuse the key. */
-  readonly since?: Behaviour;
-}
-
-export interface Field<Value, IsRequired extends boolean = boolean, Context = never> extends FieldHistory {
+export interface Field<Value, IsRequired extends boolean = boolean, Context = never> {
   readonly kind: Kind<Value, Context>;
   readonly isRequired: IsRequired;
   /** Editors and the reference show this sentence. */
   readonly about: string;
+  readonly isUnlisted?: true;
 }
 
 export type Fields<Context = never> = Readonly<Record<string, Field<unknown, boolean, Context>>>;
@@ -52,9 +47,13 @@ export function required<Value, Context>(
 export function optional<Value, Context>(
   kind: Kind<Value, Context>,
   about: string,
-  history: FieldHistory = {},
 ): Field<Value, false, Context> {
-  return { kind, isRequired: false, about, ...history };
+  return { kind, isRequired: false, about };
+}
+
+/** Declares a key that is accepted, but that no editor, reference page or error message offers. */
+export function unlisted<Value, Context>(kind: Kind<Value, Context>): Field<Value, false, Context> {
+  return { kind, isRequired: false, about: '', isUnlisted: true };
 }
 
 export interface FormRules {
@@ -72,8 +71,6 @@ export interface FormRules {
   readonly decidedBy?: string;
   /** Any other key is allowed, with a value of this schema. The form's user reads those keys. */
   readonly others?: Kind<unknown>['schema'];
-  /** Words the refusal of a later edition's key as an invalid value. Without this, such a key is unknown. */
-  readonly tooNew?: (key: string, since: Behaviour) => string;
   /** Names the mapping in messages. */
   readonly describe?: (value: YamlValue) => string;
 }
@@ -125,23 +122,19 @@ export function readForm<Context, const Of extends Fields<Context>>(
   return isWhole ? (values as FieldValues<Of>) : null;
 }
 
-/** Reports the keys that the form, or the package's edition, does not have. Returns the keys that were probably meant. */
+/** Reports the keys that the form does not have. Returns the keys that were probably meant. */
 function refuseUnknownKeys(
   mapping: YamlMapping,
   form: Form<Fields>,
   readElsewhere: readonly string[],
 ): ReadonlySet<string> {
   const { file } = mapping;
-  const { hints = {}, unsupported, others, tooNew } = form.rules;
+  const { hints = {}, unsupported, others } = form.rules;
   if (others !== undefined) return new Set();
   const advice = new Map(Object.entries(hints));
-  const known = Object.entries(form.fields).flatMap(([key, { since }]) => {
-    if (since === undefined || hasBehaviour(file, since)) return key;
-    advice.set(key, `it needs edition ${behaviours[since].since}`);
-    if (tooNew === undefined) return [];
-    mapping.get(key)?.invalid(tooNew(key, since));
-    return key;
-  });
+  const known = Object.entries(form.fields)
+    .filter(([key, { isUnlisted }]) => isUnlisted !== true || mapping.has(key))
+    .map(([key]) => key);
   return mapping.refuseUnknownKeys(
     [...known, ...readElsewhere],
     (key) => advice.get(key) ?? file.format.hintFor?.(key, known) ?? null,
@@ -223,12 +216,17 @@ export function formSchema({ fields, rules }: Form<Fields>): Schema {
     ...(anyOf.length === 0 ? [] : [{ anyOf: anyOf.map((key) => ({ required: [key] })) }]),
     ...exclusive.map((pair) => ({ not: { required: pair } })),
   ];
-  const properties = Object.entries(fields).map(
-    ([key, { kind, about }]) => [key, described(kind.schema, about)] as const,
-  );
+  const properties: Record<string, unknown> = {};
+  // Editors check the keys that match a pattern, but do not suggest them.
+  const patternProperties: Record<string, unknown> = {};
+  for (const [key, { kind, about, isUnlisted }] of Object.entries(fields)) {
+    if (isUnlisted) patternProperties[`^${key}$`] = kind.schema;
+    else properties[key] = described(kind.schema, about);
+  }
   return {
     type: 'object',
-    properties: Object.fromEntries(properties),
+    properties,
+    ...(Object.keys(patternProperties).length === 0 ? {} : { patternProperties }),
     ...(requiredKeys.length === 0 ? {} : { required: requiredKeys }),
     ...(oneOf.length === 0 ? {} : { oneOf: oneOf.map((key) => ({ required: [key] })) }),
     ...(all.length === 0 ? {} : { allOf: all }),

@@ -16,7 +16,6 @@ const PLACES_BY_FILE: Readonly<Record<FileKind, readonly KeyPlace[]>> = {
       'at the top of package.yaml',
       [
         'labels',
-        'edition',
         'dialect',
         'environment',
         'searchable',

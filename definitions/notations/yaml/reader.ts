@@ -4,7 +4,6 @@ import type { Finding, Place } from '../../../base/engine-error.ts';
 import { decodeFileText } from '../../../base/file-text.ts';
 import { composeYaml, type YamlLimits, type YamlText } from '../../data/yaml/document.ts';
 import { offsetInScalar } from '../../data/yaml/scalar-places.ts';
-import type { Edition } from '../../edition.ts';
 import type { PackageFile } from '../../model/package-model.ts';
 import type { FileKind, KeyPlace } from './key-places.ts';
 
@@ -42,8 +41,6 @@ export class YamlFile {
   readonly path: string;
   readonly format: YamlFormat;
   readonly findings: Finding[] = [];
-  /** The package's edition decides which keys exist. */
-  edition: Edition | undefined;
   /** This has the places of each form that is being read, the innermost first. */
   readonly #openForms: (() => readonly KeyPlace[])[] = [];
   #text: YamlText | null = null;

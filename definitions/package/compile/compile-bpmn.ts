@@ -1,4 +1,3 @@
-import type { Finding } from '../../../base/engine-error.ts';
 /**
  * Compiles BPMN 2.0 XML, and documents translated from other notations, to checked and immutable process models.
  *
@@ -6,20 +5,20 @@ import type { Finding } from '../../../base/engine-error.ts';
  * unless it is not XML. A file with an error yields no process, because a package is deployed whole or not at all. A file that
  * yields a process has no content that would be ignored (check/structure.ts, check/q.ts).
  */
+import type { Finding } from '../../../base/engine-error.ts';
 import { deepFreeze } from '../../../base/plain-data.ts';
 import { runAtOnce, type Steps } from '../../../base/steps.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../../data/xml/document.ts';
 import { comparePlaces } from '../../data/xml/file-report.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { DecisionDirectory } from '../../dmn/decision-directory.ts';
-import { CURRENT_EDITION, type Edition, hasBehaviour } from '../../edition.ts';
+import { CURRENT_EDITION } from '../../edition.ts';
 import type { FeelDialect } from '../../feel.ts';
 import type { ModelExpression } from '../../model/expression-use.ts';
 import type { FlowNode, ProcessDefinition, SequenceFlow } from '../../model/model.ts';
 import type { PackageFile } from '../../model/package-model.ts';
 import { rulesOf, type Rules } from '../../model/rules.ts';
 import type { TimerDialect } from '../../model/timer-definition.ts';
-import { canBeInterrupted, undoableCallsOf } from '../../model/undoable-calls.ts';
 import type { ChannelRequest } from '../../model/vendor-model.ts';
 import { checkGraph } from '../../notations/bpmn/check/graph.ts';
 import { isDocumentation, StructureCheck } from '../../notations/bpmn/check/structure.ts';
@@ -35,7 +34,6 @@ import {
   nameOf,
   placeOf,
   type ReadContext,
-  hasOrKeeps,
 } from '../../notations/bpmn/read/context.ts';
 import { readRoutes } from '../../notations/bpmn/read/coverage.ts';
 import { readScopeVariables } from '../../notations/bpmn/read/data.ts';
@@ -107,20 +105,16 @@ export function* bpmnSteps(
     listenerTasks,
     listenerJobs,
   } = translateDialects(xml.document, allowed);
-  const { edition = CURRENT_EDITION } = allowed;
-  const dialect = hasBehaviour(allowed, 'camunda-feel')
-    ? feelDialectOf(xml.document.root, edition, isOwn)
-    : 'standard';
+  const dialect = feelDialectOf(xml.document.root, CURRENT_EDITION, isOwn);
   yield;
   const result = yield* documentSteps(document, findings, {
     decisions,
-    edition,
     rules,
     dialect,
     timerDialect: timerDialectOf(xml.document.root, isOwn),
     required,
     isForeign: !isOwn && !hasOwnImplementation(xml.document.root),
-    isCamunda7: isCamunda7 && hasBehaviour(allowed, 'camunda7-readings'),
+    isCamunda7,
     maxExpressionLength,
     templates,
     isOriginalFormat,
@@ -140,15 +134,13 @@ export function compileDocument(
   document: XmlDocument,
   found: readonly Finding[],
   decisions: DecisionDirectory,
-  edition: Edition = CURRENT_EDITION,
   templates?: TemplateDirectory,
   timerDialect: TimerDialect | null = null,
-  rules: Rules = rulesOf(edition),
+  rules: Rules = rulesOf(CURRENT_EDITION),
 ): BpmnResult {
   const options = {
     timerDialect,
     decisions,
-    edition,
     rules,
     templates,
     dialect: 'standard',
@@ -159,7 +151,6 @@ export function compileDocument(
 
 interface DocumentOptions {
   readonly decisions: DecisionDirectory;
-  readonly edition: Edition;
   readonly rules: Rules;
   readonly dialect: FeelDialect;
   readonly timerDialect: TimerDialect | null;
@@ -184,14 +175,7 @@ function* documentSteps(
   }: DocumentOptions,
 ): Steps<BpmnResult> {
   const report = new Report(document);
-  const expressions = new Expressions(
-    document,
-    report,
-    dialect,
-    required,
-    maxExpressionLength,
-    hasBehaviour(options, 'long-expressions'),
-  );
+  const expressions = new Expressions(document, report, dialect, required, maxExpressionLength);
   const compiled = yield* compileRoot({
     document,
     report,
@@ -279,7 +263,6 @@ function* compileProcess(context: ReadContext, process: XmlElement): Steps<Proce
   const definition: ProcessDefinition = {
     id: graph.processId,
     name: nameOf(process),
-    edition: context.edition,
     rules: context.rules,
     ...(context.isForeign === true && { isForeign: true }),
     ...(versionTag === null ? {} : { versionTag }),
@@ -295,23 +278,7 @@ function* compileProcess(context: ReadContext, process: XmlElement): Steps<Proce
     ...(graph.isAudited === true ? { isAudited: true } : {}),
     ...(graph.isAudited === false ? { isUnaudited: true } : {}),
   };
-  warnOfInterruptedCalls(context, graph, definition);
   return Object.freeze(withImplied(context, process, graph, definition));
-}
-
-function warnOfInterruptedCalls(context: ReadContext, graph: GraphDraft, process: ProcessDefinition): void {
-  const behaviour = 'compensation-of-interrupted-calls';
-  if (hasBehaviour(context, behaviour)) return;
-  const calls = undoableCallsOf(process);
-  for (const { id, element } of graph.nodes.values()) {
-    if (calls.has(id) && canBeInterrupted(process, id))
-      hasOrKeeps(
-        context,
-        element,
-        behaviour,
-        'this call is not undone if it succeeds after an interruption (with the correction, a cancelled handler that undoes its own work must throw, or the work is undone twice)',
-      );
-  }
 }
 
 function* readFlows(context: ReadContext, graph: GraphDraft): Steps<ReadonlyMap<string, SequenceFlow>> {

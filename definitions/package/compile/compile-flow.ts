@@ -48,7 +48,7 @@ export function compileFlowTree(
   const findings = [...found];
   const document = buildDocument(flow, findings);
   const rules = rulesOf(CURRENT_EDITION, [], ofPackage);
-  const compiled = compileDocument(document, findings, decisions, CURRENT_EDITION, templates, null, rules);
+  const compiled = compileDocument(document, findings, decisions, templates, null, rules);
   const [process] = compiled.processes;
   const reworded = compiled.findings.map(inFlowWords);
   if (process === undefined) return { ...compiled, findings: reworded };

@@ -103,7 +103,7 @@ export function bpmnToFlows(file: PackageFile, allowed: TranslateOptions = {}): 
     findings: found,
   } = translateDialects(withoutAddedNames(xml.document), allowed);
   const timerDialect = timerDialectOf(xml.document.root, isOwn);
-  const compiled = compileDocument(document, found, ANY_DECISIONS, undefined, undefined, timerDialect);
+  const compiled = compileDocument(document, found, ANY_DECISIONS, undefined, timerDialect);
   if (hasError(compiled.findings)) return { flows: [], findings: compiled.findings };
   const isStrict = allowed.stopsAtNullConditions ?? true;
   const { flows, findings: noted } = readBpmn(document, isStrict);

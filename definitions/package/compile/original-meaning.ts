@@ -1,7 +1,6 @@
 /** Gives calls the meaning that they have in the original format, and reports the constructs whose meaning differs here. */
 import type { Finding, Place } from '../../../base/engine-error.ts';
 import { quoteText } from '../../../base/quote-text.ts';
-import { hasBehaviour, keptMeaning } from '../../edition.ts';
 import type { CompiledExpression } from '../../feel.ts';
 import { sendsOf } from '../../model/channel-uses.ts';
 import {
@@ -70,12 +69,7 @@ export function applyOriginalMeaning(
       findings.push(...unsupportedWrites(node), ...unsupportedKeys(node));
       if (node.kind !== 'serviceTask' || node.implementation.kind !== 'channel') continue;
       const call = originalCall(node, channels.get(node.implementation.channel), findings);
-      if (hasBehaviour(process, 'original-messages')) nodes.set(node.id, Object.freeze(call));
-      else if (call !== node)
-        findings.push({
-          ...keptMeaning('the request and the answer of this call are not those of the original format'),
-          place: node.place,
-        });
+      nodes.set(node.id, Object.freeze(call));
     }
     const readsEventFacts = checkFacts(process, channels, findings);
     findings.push(...missingReply(process, channels));
@@ -147,10 +141,8 @@ function checkFacts(
   let readsGiven = false;
   for (const part of [...process.nodes.values(), ...process.flows.values()])
     for (const [fact, ourWay] of factsReadBy(part)) {
-      if (!given.includes(fact))
-        findings.push(unsupported(`event.${fact}`, `it is null, so ${ourWay}`, part.place));
-      else if (hasBehaviour(process, 'original-messages')) readsGiven = true;
-      else findings.push({ ...keptMeaning(`event.${fact} is null`), place: part.place });
+      if (given.includes(fact)) readsGiven = true;
+      else findings.push(unsupported(`event.${fact}`, `it is null, so ${ourWay}`, part.place));
     }
   return readsGiven;
 }

@@ -6,7 +6,6 @@ import type { NewChannel } from '../../../base/operate/editor.ts';
 import { parseYaml } from '../../../base/parse-yaml.ts';
 import { quoteText } from '../../../base/quote-text.ts';
 import { withLineFeeds } from '../../data/xml/decode-bytes.ts';
-import { CURRENT_EDITION } from '../../edition.ts';
 import { schemaNameOf } from '../../model/messaging.ts';
 import type { ChannelDefinition, PackageFile } from '../../model/package-model.ts';
 import { readChannels } from '../../notations/channels/read-channels.ts';
@@ -60,13 +59,7 @@ function editChannels(
   if (labels.identity === null) throw refusal('package.yaml has an error');
   if (text === null) throw refusal(`${path} is neither UTF-8 nor UTF-16`);
   const file = { path, content: encodeLike(content, edit(withLineFeeds(text), labels.identity.module)) };
-  const { findings, channels } = readChannels(
-    file,
-    labels.identity,
-    undefined,
-    labels.namedEdition ?? CURRENT_EDITION,
-    labels,
-  );
+  const { findings, channels } = readChannels(file, labels.identity, undefined, labels);
   const error = findings.find(({ severity }) => severity === 'error');
   if (error !== undefined) throw refusal(error.message);
   return { file, channels };

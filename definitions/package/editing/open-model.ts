@@ -79,17 +79,14 @@ function openFlow(file: PackageFile): ShownModel {
 }
 
 /** One `q:` element would change the rules by which another engine's model runs, so such a model is only shown. */
-function otherModelerFor(
-  document: XmlDocument,
-  { allowed, namedEdition = CURRENT_EDITION }: IdentityReading,
-): string | null {
+function otherModelerFor(document: XmlDocument, { allowed }: IdentityReading): string | null {
   const { root } = document;
   const report: DialectContext['report'] = new Report(document);
-  if (hasOwnDefaults(root, namedEdition, allowed.dialect, report)) {
+  if (hasOwnDefaults(root, CURRENT_EDITION, allowed.dialect, report)) {
     const unstated =
       'This model has the marks of two engines. Set dialect in package.yaml to say whose it is.';
     // If conditions in `${…}` are the only marks, the author can correct them here.
-    const hasOtherMarks = markedDialects(withoutConditions(root), namedEdition).length > 0;
+    const hasOtherMarks = markedDialects(withoutConditions(root), CURRENT_EDITION).length > 0;
     return report.errorCount > 0 && hasOtherMarks ? unstated : null;
   }
   const advice = (engine: string, modeler: string): string =>

@@ -92,7 +92,7 @@ function lintDecisions(file: PackageFile, beside: readonly PackageFile[]): reado
 const unknownIdentity: PackageIdentity = { tenant: 'unknown', module: 'unknown', version: 'unknown' };
 
 function lintChannels(file: PackageFile): readonly Finding[] {
-  const { channels, expressions, findings } = readChannels(file, unknownIdentity, null, undefined, {
+  const { channels, expressions, findings } = readChannels(file, unknownIdentity, null, {
     environment: 'any',
   });
   // A written address contains the labels, which are not known here.

@@ -11,7 +11,6 @@ import { EngineError } from '../../../base/engine-error.ts';
 import { heapLimits } from '../../../base/heap-limits.ts';
 import { startThread } from '../../../base/threads/start-thread.ts';
 import type { ExactJsonResult } from '../../../definitions/data/values/exact-json.ts';
-import type { Edition } from '../../../definitions/edition.ts';
 import type { InboundMessage } from '../../core/state/inbound-message.ts';
 import type { InboundDelivery } from '../../ports/transport.ts';
 import type { CheckedChannel } from '../checked-message.ts';
@@ -60,7 +59,7 @@ export class DecoderThread {
   async decode(
     channel: CheckedChannel,
     given: InboundDelivery,
-    edition: Edition | undefined,
+    isValidated: boolean,
     limitMs: number,
   ): Promise<InboundMessage> {
     const { tenant, module, headers, contentType } = given;
@@ -69,7 +68,7 @@ export class DecoderThread {
     const delivery = { tenant, module, channel: given.channel, headers, contentType, body };
     const channelId = this.#channelIds.get(channel) ?? -1;
     return (await this.#read(
-      { kind: 'decode', channelId, delivery, edition },
+      { kind: 'decode', channelId, delivery, isValidated },
       body.buffer,
       limitMs,
     )) as InboundMessage;

@@ -11,14 +11,12 @@ import { piecesOf, type Piece } from './value-pieces.ts';
 const channels = new Map<number, CheckedChannel>();
 let pieces: Iterator<Piece, void> | null = null;
 
-function decode({ channelId, delivery, edition }: Extract<ToThread, { kind: 'decode' }>): FromThread {
+function decode({ channelId, delivery, isValidated }: Extract<ToThread, { kind: 'decode' }>): FromThread {
   const channel = channels.get(channelId);
   if (channel === undefined) throw new InvariantError('a message came to the thread before its channel');
   const schemas = new Map(channel.schemas && [[channel.schemaName ?? '', channel.schemas]]);
   try {
-    pieces = piecesOf(
-      checkedMessage(edition === undefined ? undefined : { schemas, edition }, channel, delivery),
-    );
+    pieces = piecesOf(checkedMessage(isValidated ? { schemas } : undefined, channel, delivery));
   } catch (error) {
     if (!(error instanceof EngineError)) throw error;
     return { kind: 'refused', code: error.code, message: error.message, attributes: error.attributes };

@@ -55,7 +55,7 @@ export class MessageReader {
     return this.#inThread(channel, delivery.body, (thread, limitMs) =>
       thread === null
         ? checkedMessage(model, channel, delivery)
-        : thread.decode(channel, delivery, model?.edition, limitMs),
+        : thread.decode(channel, delivery, model !== undefined, limitMs),
     );
   }
 

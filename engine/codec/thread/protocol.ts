@@ -8,7 +8,6 @@ import { Shape } from '../../../definitions/data/formats/shape.ts';
 import { toPlainJson } from '../../../definitions/data/values/plain-json.ts';
 import type { XsdSource } from '../../../definitions/data/xsd/xsd-codec.ts';
 import { XsdFiles } from '../../../definitions/data/xsd/xsd-files.ts';
-import type { Edition } from '../../../definitions/edition.ts';
 import type { CodecFolder } from '../../../definitions/model/package-model.ts';
 import type { InboundDelivery } from '../../ports/transport.ts';
 import type { CheckedChannel } from '../checked-message.ts';
@@ -26,8 +25,8 @@ export type ToThread =
       readonly kind: 'decode';
       readonly channelId: number;
       readonly delivery: InboundDelivery;
-      /** The edition by which the channel's JSON Schemas are checked, or undefined if they are not. */
-      readonly edition: Edition | undefined;
+      /** Whether the payload is checked against the channel's JSON Schemas. */
+      readonly isValidated: boolean;
     }
   | { readonly kind: 'json'; readonly body: Uint8Array; readonly limits: HeapLimits }
   | { readonly kind: 'next' };
@@ -55,8 +54,6 @@ export function channelData(channel: CheckedChannel): ChannelData {
     schemaName,
     charset,
     eventMode,
-    hasStrictEvents,
-    earlierEdition,
     auth,
     routesIssues,
     keepsText,
@@ -72,8 +69,6 @@ export function channelData(channel: CheckedChannel): ChannelData {
     schemaName,
     charset,
     eventMode,
-    hasStrictEvents,
-    earlierEdition,
     auth,
     routesIssues,
     keepsText,
@@ -89,7 +84,7 @@ export function channelData(channel: CheckedChannel): ChannelData {
 
 export async function channelOf({ plain, schemas, csv, folder }: ChannelData): Promise<CheckedChannel> {
   const source = folder?.xsd ?? null;
-  const xsd = source && (await runInSlices(new XsdFiles(source.files, source.edition).codecOf(source.paths)));
+  const xsd = source && (await runInSlices(new XsdFiles(source.files).codecOf(source.paths)));
   const columns = csv?.columns ? new Shape(csv.columns.root, undefined, csv.columns.names) : null;
   return {
     ...plain,

@@ -54,7 +54,7 @@ export function messageOn(
   if (channel?.cloudEvent !== undefined)
     message = {
       ...message,
-      headers: eventHeaders(author, channel.cloudEvent, given, channel.hasStrictEvents === true),
+      headers: eventHeaders(author, channel.cloudEvent, given),
     };
   if (channel?.connector !== undefined)
     message = connectorRequest(author, channel.connector, message, channel);
@@ -158,13 +158,12 @@ function targetOf(author: Author, { expression, problemWith }: ComputedTarget, b
 
 /**
  * Adds the channel's CloudEvent attributes as `ce-*` headers. A header that the step sets itself takes precedence.
- * @param isStrict whether the event must follow the specification @throws ElementFailure
+ * @throws ElementFailure if the event breaks the specification
  */
 function eventHeaders(
   author: Author,
   { attributes, typedConstants }: CloudEventDefinition,
   { headers, body }: OutgoingMessage,
-  isStrict: boolean,
 ): Record<string, string> {
   const compute = computeOver(author, body);
   const all = new Map(Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value]));
@@ -172,12 +171,11 @@ function eventHeaders(
   for (const [name, part] of attributes) {
     const value = all.get(`ce-${name}`) ?? typedConstants?.get(name) ?? compute(part);
     const isAbsent = value === null || value === '';
-    if (!isAbsent) all.set(`ce-${name}`, headerValue(`ce-${name}`, isStrict ? withOffsets(value) : value));
+    if (!isAbsent) all.set(`ce-${name}`, headerValue(`ce-${name}`, withOffsets(value)));
     else if (name === 'type' || name === 'source' || name === 'id')
       throw new ElementFailure('SUTRA.CORE.HEADER_VALUE_INVALID', `the ${name} of the CloudEvent is empty`);
     if (isExtension(name) && hasOwnType(value)) typedNames.push(name);
   }
-  if (!isStrict) return Object.fromEntries(all);
   for (const [header, text] of all) {
     const problem = header.startsWith('ce-') ? attributeProblem(header.slice(3), text) : null;
     if (problem !== null)

@@ -54,7 +54,7 @@ export function userTaskFacts(
   step: Step,
   site: Site,
   { name, details }: UserTask,
-  isLenient = details?.isLenient === true,
+  isLenient = false,
 ): UserTaskFacts {
   const facts: Record<string, unknown> = name === null ? {} : { title: name };
   if (details === undefined) return facts;

@@ -28,8 +28,6 @@ export interface MessageCheck {
   readonly issues?: readonly Issue[];
   /** The body could not be decoded, so the payload is null. */
   readonly isUnreadable?: true;
-  /** Names the first number of an XSD message that has stayed text. */
-  readonly inexactPlace?: string;
   /** The raw body, before it was parsed. */
   readonly text?: string;
 }

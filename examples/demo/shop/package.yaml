@@ -1,4 +1,3 @@
-edition: 6
 labels:
   tenant: acme
   module: shop

@@ -1,5 +1,4 @@
 # yaml-language-server: $schema=../node_modules/sutra-engine/docs/package.schema.json
-edition: 6
 labels:
   tenant: acme
   module: subscription

@@ -10,7 +10,6 @@
 import { EngineError } from '../../../base/engine-error.ts';
 import { withoutFields } from '../../../base/operate/form-fields.ts';
 import type { Context } from '../../../definitions/data/values/value.ts';
-import { CURRENT_EDITION } from '../../../definitions/edition.ts';
 import { earlierEntriesOf } from '../../../definitions/package/user-tasks/earlier-entries.ts';
 import { checkForm } from '../../../engine/codec/form-check.ts';
 import { MAX_FIELD_ERRORS } from '../../../engine/codec/form-components.ts';
@@ -324,7 +323,7 @@ export function checked(
   if (form === null) return submitted;
   const earlier = place ? earlierEntriesOf(place, form, data.shown).answers : [];
   const stored = withoutFields(data.stored, earlier);
-  const { variables, errors } = checkForm(form, submitted, { ...data, stored, origins }, CURRENT_EDITION);
+  const { variables, errors } = checkForm(form, submitted, { ...data, stored, origins });
   if (errors.length === 0) return variables;
   const named = errors
     .slice(0, 5)

@@ -19,15 +19,7 @@ import type { NodeDraft } from '../graph.ts';
 import { otherEngineHint } from '../other-engines.ts';
 import { channelNameProblem } from '../q-values.ts';
 import { allSemanticsOf, readJob, semanticsOf } from '../vendor-semantics.ts';
-import {
-  booleanOf,
-  bpmnChildren,
-  hasOrKeeps,
-  label,
-  qChildren,
-  type ReadContext,
-  resolveRoot,
-} from './context.ts';
+import { booleanOf, bpmnChildren, label, qChildren, type ReadContext, resolveRoot } from './context.ts';
 import { readCoverageTask } from './coverage.ts';
 import { DECISION_FILE, DECISION_PREFIX, readDecision } from './decision.ts';
 import {
@@ -248,8 +240,7 @@ export function readScriptTask(
   const file = bpmnChildren(element, 'script')
     .map(({ text }) => text.trim())
     .join(' ');
-  if (TEMPLATE_NAME.test(file) && hasOrKeeps(context, element, 'templates', 'the script is read as FEEL'))
-    return readTemplateScript(context, element, base, file);
+  if (TEMPLATE_NAME.test(file)) return readTemplateScript(context, element, base, file);
   const outputVariable = readOutputVariable(element);
   const reply = readReply(context, element);
   const format = findAttribute(element, 'scriptFormat');

@@ -5,7 +5,6 @@ import { attributeOf, findAttribute } from '../../../data/xml/document.ts';
 import { collapsed, readBoolean } from '../../../data/xml/schema-values.ts';
 import { shown } from '../../../data/xml/shown.ts';
 import type { DecisionDirectory } from '../../../dmn/decision-directory.ts';
-import { hasBehaviour, keptMeaning, type Behaviour, type Edition } from '../../../edition.ts';
 import type { Rules } from '../../../model/rules.ts';
 import type { TimerDialect } from '../../../model/timer-definition.ts';
 import type { TemplateDirectory } from '../../templates/template-directory.ts';
@@ -25,7 +24,6 @@ export interface ReadContext {
   /** Business rule tasks find the package's decisions here. */
   readonly decisions: DecisionDirectory;
   readonly templates: TemplateDirectory;
-  readonly edition: Edition;
   readonly rules: Rules;
   /** If this is set, the readers also accept the constructs that Camunda 7 allows beyond BPMN. */
   readonly isCamunda7?: boolean;
@@ -185,17 +183,4 @@ export function eventKind(definition: XmlElement): string {
 
 export function placeOf(context: ReadContext, element: XmlElement): Place {
   return context.report.placeOf(element);
-}
-
-/** Whether the edition has the behaviour. If not, it warns of `effect`. */
-export function hasOrKeeps(
-  context: ReadContext,
-  element: XmlElement,
-  behaviour: Behaviour,
-  effect: string,
-): boolean {
-  if (hasBehaviour(context, behaviour)) return true;
-  const { code, message } = keptMeaning(effect);
-  context.report.warning(code, element, message);
-  return false;
 }

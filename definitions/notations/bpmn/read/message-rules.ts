@@ -5,7 +5,7 @@ import { shown } from '../../../data/xml/shown.ts';
 import { allHitsOf } from '../../../dmn/file-decisions.ts';
 import type { MessageRules, SourceDefinition } from '../../../model/messaging.ts';
 import { Q_NAMESPACE } from '../namespaces.ts';
-import { hasOrKeeps, qChild, type ReadContext } from './context.ts';
+import { qChild, type ReadContext } from './context.ts';
 import { findDecisionFile, findTemplate } from './package-files.ts';
 
 const MODES = ['route', 'reject', 'error'] as const;
@@ -63,8 +63,6 @@ export function readTypePattern(
   if (!context.isOriginalFormat && !/[\\|([{+?^$]/.test(pattern)) return wildcard;
   try {
     const expression = RE2JS.compile(pattern);
-    if (!hasOrKeeps(context, source, 'type-expressions', 'the pattern is no regular expression'))
-      return wildcard;
     return {
       ...wildcard,
       matches: (type) => expression.matches(type),

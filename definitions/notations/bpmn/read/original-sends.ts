@@ -1,12 +1,11 @@
 /** Reads what `q:send` and `q:reply` mean in the original format: a destination is an address, and the body is a variable. */
 import { sha256 } from '../../../../base/sha256.ts';
 import { attributeOf, type XmlElement } from '../../../data/xml/document.ts';
-import { hasBehaviour } from '../../../edition.ts';
 import type { SendDefinition } from '../../../model/model.ts';
 import { replyBody, sendBody } from '../../../model/original-body.ts';
 import { urlProblem } from '../../channels/bind.ts';
 import { TEMPLATE_NAME } from '../../templates/template-directory.ts';
-import { hasOrKeeps, type ReadContext } from './context.ts';
+import type { ReadContext } from './context.ts';
 
 /** @param message the `q:send` or `q:reply` of the element `owner` */
 export function readBody(
@@ -17,10 +16,7 @@ export function readBody(
   const body = context.expressions.attribute(message, 'body');
   const isRendered = TEMPLATE_NAME.test(attributeOf(owner, 'implementation') ?? '');
   if (body !== null || isRendered || !context.isOriginalFormat) return { body };
-  const isSend = message.localName === 'send';
-  const effect = `the body is ${isSend ? 'all variables' : 'null'}, and not responseBody`;
-  if (!hasOrKeeps(context, message, 'original-messages', effect)) return { body };
-  return { body: isSend ? sendBody() : replyBody(), isVerbatim: true };
+  return { body: message.localName === 'send' ? sendBody() : replyBody(), isVerbatim: true };
 }
 
 export function readTarget(
@@ -34,7 +30,7 @@ export function readTarget(
       destination: context.expressions.attribute(send, 'destination'),
     };
   const isPlainHttp = /^https?:/.test(url) && !url.includes('${') && urlProblem(url) === null;
-  if (isPlainHttp && context.isOriginalFormat && hasBehaviour(context, 'original-messages')) {
+  if (isPlainHttp && context.isOriginalFormat) {
     // The channel is named by the URL's hash, because channel names are logged and a webhook's path is often its secret.
     return { channel: `url-${sha256(url).toString('hex', 0, 6)}`, destination: null, url };
   }

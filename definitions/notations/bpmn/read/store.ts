@@ -1,7 +1,6 @@
 /** `q:store` on a data store reference: one record of a data store. BPMN 2.0.2 §10.4.1, data store. */
 import { getOrAdd } from '../../../../base/get-or-add.ts';
 import { attributeOf, type XmlElement } from '../../../data/xml/document.ts';
-import { hasBehaviour, keptMeaning } from '../../../edition.ts';
 import type { StoreReference } from '../../../model/data-store.ts';
 import { REPORTED } from '../expressions.ts';
 import { MAX_NAME_LENGTH } from '../q-values.ts';
@@ -41,11 +40,7 @@ function readAnew(context: ReadContext, reference: XmlElement): StoreReference |
 }
 
 function readExpect(context: ReadContext, store: XmlElement): StoreReference['expect'] {
-  if (attributeOf(store, 'expect')?.trim().toLowerCase() === 'unchanged') {
-    if (hasBehaviour(context, 'expect-unchanged')) return 'unchanged';
-    const { code, message } = keptMeaning('expect="unchanged" names a variable');
-    context.report.warning(code, store, message);
-  }
+  if (attributeOf(store, 'expect')?.trim().toLowerCase() === 'unchanged') return 'unchanged';
   return context.expressions.attribute(store, 'expect');
 }
 

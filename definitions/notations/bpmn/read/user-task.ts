@@ -3,8 +3,7 @@ import { parseExactJsonText } from '../../../data/values/exact-json.ts';
 import type { Context } from '../../../data/values/value.ts';
 import { attributeOf, findAttribute, type XmlElement } from '../../../data/xml/document.ts';
 import { shown } from '../../../data/xml/shown.ts';
-import { hasBehaviour } from '../../../edition.ts';
-import { compileExpression, type CompiledExpression } from '../../../feel.ts';
+import type { CompiledExpression } from '../../../feel.ts';
 import {
   isSettingExpression,
   settingProblem,
@@ -46,7 +45,6 @@ export function readUserTaskDetails(
     ...(output !== null && { output }),
     inlineForm: schema?.ok === true ? (schema.value as Context) : null,
     description: description === '' ? null : description,
-    isLenient: !hasBehaviour(context, 'user-task-settings'),
   };
   return { details };
 }
@@ -85,11 +83,7 @@ function readSetting(
   const attribute = findAttribute(element, name);
   if (attribute === null) return null;
   const { value } = attribute;
-  // In older editions the expression bypasses the static checks, which could refuse a stored package. It is known to compile.
-  if (isSettingExpression(value))
-    return hasBehaviour(context, 'user-task-settings') || name === 'excludedUsers'
-      ? context.expressions.attribute(element, name)
-      : compileExpression(value, 'camunda');
+  if (isSettingExpression(value)) return context.expressions.attribute(element, name);
   const problem = settingProblem(name, value);
   if (problem !== null)
     context.report.attributeError(

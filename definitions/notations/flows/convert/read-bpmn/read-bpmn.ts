@@ -76,7 +76,6 @@ function contextOf(document: XmlDocument): ReadContext {
     roots: new Map(roots),
     decisions: DecisionDirectory.empty,
     templates: TemplateDirectory.unknown,
-    edition: CURRENT_EDITION,
     rules: rulesOf(CURRENT_EDITION),
     isOriginalFormat: false,
   };
