@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 
 export const claims = (module, { version = '1', last = 'archive' } = {}) => ({
-  'package.yaml': `edition: 5\nlabels: { tenant: acme, module: ${module}, version: "${version}" }\n`,
+  'package.yaml': `labels: { tenant: acme, module: ${module}, version: "${version}" }\n`,
   'channels.yaml': `channels:\n${['assess', 'book', 'ledger', 'archive'].map((name) => `  - { name: ${module}-${name}, transport: pull }\n`).join('')}`,
   'flows/claim.yaml': `
 name: Settle a claim

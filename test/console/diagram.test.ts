@@ -50,7 +50,7 @@ for (const target of hasBrowser ? anyDatabase() : []) {
       engine = await TestEngine.start({ database: await target.open() });
       sagaId = await engine.deploy(exampleFiles('saga'));
       deploymentId = await engine.deploy({
-        'package.yaml': 'edition: 5\nlabels: { tenant: acme, module: long, version: 1.0.0 }',
+        'package.yaml': 'labels: { tenant: acme, module: long, version: 1.0.0 }',
         'channels.yaml': 'channels: [{ name: slow, transport: pull }, { name: last, transport: pull }]',
         'flows/long.yaml': LONG_FLOW,
         'bpmn/drawn.bpmn': DRAWN,

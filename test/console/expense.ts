@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 
 export const expenses = {
-  'package.yaml': 'edition: 5\nlabels: { tenant: acme, module: expenses, version: "1" }\n',
+  'package.yaml': 'labels: { tenant: acme, module: expenses, version: "1" }\n',
   'channels.yaml': 'channels: []\n',
   'flows/expense.yaml':
     'steps:\n  - { user-task: File the expense, form: expense, candidate-groups: staff }\n',

@@ -84,7 +84,7 @@ for (const target of hasBrowser ? anyDatabase() : []) {
 
     it('marks the first call of a flow whose send fails, and says that its service is paused', async (test) => {
       await engine.deploy({
-        'package.yaml': `edition: 5\nlabels: { tenant: acme, module: twice, version: '1' }`,
+        'package.yaml': `labels: { tenant: acme, module: twice, version: '1' }`,
         'channels.yaml': `channels: [{ name: advice, transport: http, bind: "${bank.url}", service: bank }]`,
         'flows/twice.yaml': `steps:
   - { id: first, flow: announcement }

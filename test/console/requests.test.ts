@@ -9,7 +9,7 @@ import { exampleFiles, work } from './shop.ts';
 import { openTab } from './tab.ts';
 
 const ROOMS = {
-  'package.yaml': "edition: 6\nlabels: { tenant: acme, module: rooms, version: '1' }",
+  'package.yaml': "labels: { tenant: acme, module: rooms, version: '1' }",
   'flows/room.yaml':
     'variables: { pin: { transient: true } }\nsteps: [{ start: { form: room } }, { user-task: Check, assignee: ann }]',
   'forms/room.form': JSON.stringify({

@@ -17,7 +17,7 @@ const RULES = `<definitions xmlns="https://www.omg.org/spec/DMN/20191111/MODEL/"
 </decisionTable></decision></definitions>`;
 
 const returns = (module, keys) => ({
-  'package.yaml': `edition: 5\n${keys}\nlabels: { tenant: acme, module: ${module}, version: '1' }`,
+  'package.yaml': `${keys}\nlabels: { tenant: acme, module: ${module}, version: '1' }`,
   'channels.yaml': `channels: [{ name: ${module}, transport: pull }]`,
   'rules/size.dmn': RULES,
   'flows/return.yaml': `steps:

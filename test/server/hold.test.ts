@@ -12,7 +12,7 @@ import { collectingLog, TestEngine } from '../support/engine.ts';
 import { eventually } from '../support/eventually.ts';
 import { principalWith, startSecured } from '../support/principals.ts';
 
-const labels = (module) => `edition: 5\nlabels: { tenant: default, module: ${module}, version: '1' }`;
+const labels = (module) => `labels: { tenant: default, module: ${module}, version: '1' }`;
 const shop = (spool) => ({
   'package.yaml': labels('default'),
   'channels.yaml': `channels:

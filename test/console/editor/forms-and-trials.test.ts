@@ -42,10 +42,7 @@ if (hasBrowser)
     });
 
     async function openPurchase(name, model = modelOf(APPROVAL)) {
-      await dev.write(
-        `${name}/package.yaml`,
-        `labels: { tenant: main, module: ${name}, version: '1' }\nedition: 5\n`,
-      );
+      await dev.write(`${name}/package.yaml`, `labels: { tenant: main, module: ${name}, version: '1' }\n`);
       await dev.write(
         `${name}/channels.yaml`,
         'channels:\n  - { name: requests, transport: http, ack-mode: on-persist }\n',

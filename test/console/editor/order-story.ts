@@ -6,7 +6,7 @@ const object = (properties) =>
 
 /** This story is about the process, so the package begins with its schema, form and decision. */
 export const SHOP = {
-  'package.yaml': "edition: 5\nlabels: { tenant: main, module: shop, version: '1.0.0' }\n",
+  'package.yaml': "labels: { tenant: main, module: shop, version: '1.0.0' }\n",
   'schemas/order/default.json': object({
     id: { type: 'string' },
     amount: { type: 'number', examples: [250] },

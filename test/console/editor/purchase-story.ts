@@ -4,7 +4,7 @@ import { checkMessages, makeForm } from './field-author.ts';
 import { tableOf } from './table-author.ts';
 
 export const EMPTY_PACKAGE =
-  "edition: 5\nstrict-conditions: true\nlabels: { tenant: main, module: purchasing, version: '1.0.0' }\n";
+  "strict-conditions: true\nlabels: { tenant: main, module: purchasing, version: '1.0.0' }\n";
 
 async function newFile({ page, confirm }, noun, id) {
   await page

@@ -293,10 +293,7 @@ describe("the editor's routes", () => {
   });
 
   it('clear a failed instance, an open task and a buffered message for the next trial', async () => {
-    await dev.write(
-      'cleared/package.yaml',
-      "labels: { tenant: main, module: cleared, version: '1' }\nedition: 5\n",
-    );
+    await dev.write('cleared/package.yaml', "labels: { tenant: main, module: cleared, version: '1' }\n");
     await dev.write(
       'cleared/channels.yaml',
       `channels:
@@ -344,7 +341,7 @@ describe("the editor's routes", () => {
 
   it("clear the key that a person's request has taken", async () => {
     const files = {
-      'package.yaml': "labels: { tenant: main, module: asked, version: '1' }\nedition: 6\n",
+      'package.yaml': "labels: { tenant: main, module: asked, version: '1' }\n",
       'forms/ask.json': JSON.stringify({ properties: { id: { type: 'string' } } }),
       'channels.yaml':
         'channels: [{ name: asks, transport: http, ack-mode: on-persist, dedup-key: =payload.id }]',

@@ -17,7 +17,7 @@ import { decisionModel, inputData, table } from '../../support/decisions.ts';
 
 const moddle = new DmnModdle();
 const file = (text, path = 'rules/a.dmn') => ({ path, content: Buffer.from(text) });
-const PACKAGE = [file("edition: 5\nlabels: { tenant: main, module: a, version: '1.0.0' }\n", 'package.yaml')];
+const PACKAGE = [file("labels: { tenant: main, module: a, version: '1.0.0' }\n", 'package.yaml')];
 const APPROVAL = readFileSync(
   join(projectDir, 'examples/payment-message/rules/approval.dmn'),
   'utf8',
@@ -115,17 +115,11 @@ it('keeps an input that a cell, an unfinished column or another decision still r
   assert.deepEqual(tryTable(file(chained), PACKAGE, { decision: 1, values: [['total', '6000']] }).rules, [2]);
 });
 
-it('tries a table without a matching rule as a step of the package’s edition would', () => {
+it('tries a table without a matching rule as a step would', () => {
   const fee = file(decisionModel(inputData('amount') + table('Fee', ['> 5 -> 1'], { inputs: ['amount'] })));
-  const trialIn = (edition, amount) => {
-    const manifest = file(PACKAGE[0].content.toString().replace('5', edition), 'package.yaml');
-    return tryTable(fee, [manifest], { decision: 0, values: [['amount', amount]] });
-  };
-  assert.match(trialIn(6, '1').problem, /no rule matches, and the table has no default/);
-  assert.deepEqual(
-    [trialIn(6, '1').rules, trialIn(6, '9').result, trialIn(5, '1').result],
-    [[], '1', 'null'],
-  );
+  const trialOf = (amount) => tryTable(fee, PACKAGE, { decision: 0, values: [['amount', amount]] });
+  assert.match(trialOf('1').problem, /no rule matches, and the table has no default/);
+  assert.deepEqual([trialOf('1').rules, trialOf('9').result], [[], '1']);
 });
 
 it('locates findings at their cells, and takes no word without quotes for an input', async () => {

@@ -7,7 +7,7 @@ import { TestEngine } from '../../support/engine.ts';
 import { ok, start } from './people.ts';
 
 const SUBJECT = 'variables: { customerId: { subject-key: true } }';
-const manifest = (module) => `edition: 5\nlabels: { tenant: acme, module: ${module}, version: '1' }`;
+const manifest = (module) => `labels: { tenant: acme, module: ${module}, version: '1' }`;
 
 for (const target of anyDatabase()) {
   describe(`the subject key of a scope that ends, on ${target.name}`, () => {

@@ -8,7 +8,7 @@ const channels = `channels:
 `;
 
 export const CHAT = {
-  'package.yaml': 'labels: { tenant: test, module: main, version: 1.0.0 }\nedition: 5\n',
+  'package.yaml': 'labels: { tenant: test, module: main, version: 1.0.0 }\n',
   'channels.yaml': channels,
   'flows/chat.yaml': `steps:
   - call: ask

@@ -204,35 +204,33 @@ it('a follower and a publisher outlast a restart of the engine', async (t) => {
 });
 
 describe('the test engine', () => {
-  async function startEngine(t, edition, handler) {
+  async function startEngine(t, handler) {
     const folder = mkdtempSync(join(tmpdir(), 'sutra-events-'));
     t.after(() => rmSync(folder, { recursive: true }));
     mkdirSync(join(folder, 'flows'));
     for (const [path, text] of Object.entries({ ...CHAT, ...REGISTERED }))
-      writeFileSync(join(folder, path), text.replace('edition: 5', `edition: ${edition}`));
+      writeFileSync(join(folder, path), text);
     const registered = { speak: (_, task) => handler(task, task) };
     const engine = await createTestEngine({ packages: [folder], handlers: { ask: handler }, registered });
     t.after(() => engine.stop());
     return engine;
   }
 
-  for (const edition of [4, 5]) {
-    it(`has the events, and under edition ${edition} ${edition === 5 ? 'aborts' : 'does not abort'} a handler whose task is cancelled`, async (t) => {
-      const seen = [];
-      const engine = await startEngine(t, edition, async ({ instanceId }, { publish, signal }) => {
-        await publish('thinking');
-        for await (const { type } of client.follow(instanceId)) if (type === 'published') break;
-        await client.cancelInstance(instanceId);
-        seen.push(signal.reason?.why);
-      });
-      const { client } = engine;
-      for (const processId of ['once', 'local']) {
-        const events = await all(client.follow((await client.start(processId)).instanceId));
-        assert.deepEqual([valuesIn(events), events.at(-1).status], [['thinking'], 'terminated']);
-      }
-      assert.deepEqual(seen, Array(2).fill(edition === 5 ? 'cancelled' : undefined));
-      const open = all(client.follow((await client.start('helper')).instanceId));
-      await Promise.all([assert.rejects(open, /has stopped/), engine.stop()]);
+  it('has the events, and aborts a handler whose task is cancelled', async (t) => {
+    const seen = [];
+    const engine = await startEngine(t, async ({ instanceId }, { publish, signal }) => {
+      await publish('thinking');
+      for await (const { type } of client.follow(instanceId)) if (type === 'published') break;
+      await client.cancelInstance(instanceId);
+      seen.push(signal.reason?.why);
     });
-  }
+    const { client } = engine;
+    for (const processId of ['once', 'local']) {
+      const events = await all(client.follow((await client.start(processId)).instanceId));
+      assert.deepEqual([valuesIn(events), events.at(-1).status], [['thinking'], 'terminated']);
+    }
+    assert.deepEqual(seen, Array(2).fill('cancelled'));
+    const open = all(client.follow((await client.start('helper')).instanceId));
+    await Promise.all([assert.rejects(open, /has stopped/), engine.stop()]);
+  });
 });

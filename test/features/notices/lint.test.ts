@@ -23,7 +23,7 @@ const REFUSED = {
 };
 
 function compile(channel, flows = { order: [FAILS] }, ...others) {
-  const files = filesOf('a', { edition: 5, channels: [`{ ${channel} }`, ...others], flows });
+  const files = filesOf('a', { channels: [`{ ${channel} }`, ...others], flows });
   return compilePackage(Object.entries(files).map(([path, text]) => ({ path, content: Buffer.from(text) })));
 }
 
@@ -38,7 +38,7 @@ describe('the channel of on-incident', () => {
       assert.match(errors[0].message, reason);
     });
 
-  it('is accepted in any edition', () => {
+  it('is accepted on an HTTP channel', () => {
     assert.deepEqual(compile(`name: a-chat, ${HTTP}`).findings, []);
   });
 });

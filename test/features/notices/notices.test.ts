@@ -163,53 +163,50 @@ for (const target of testDatabases())
       assert.equal(await shop.announcedCount(), 2);
     });
 
-    for (const edition of [5, 6])
-      it(`starts a flow, and nothing that this flow causes sends another, in edition ${edition}`, async () => {
-        const tenant = `chain${edition}`;
-        const shop = shopOn(stage, tenant);
-        await shop.deploy({
-          edition,
-          module: 'other',
-          channels: [shop.chat(), '{ name: $-far, transport: pull }'],
-          flows: { called: ['{ call: $-far }'], signalled: ['{ start: { signal: alarm } }', FAILS] },
-        });
-        await shop.deploy({
-          edition,
-          notify: '$-alerts',
-          channels: [
-            ...['alerts', 'next'].map((name) => local(name)),
-            local('early', 'buffer: PT0.1S'),
-            WORK,
-            `{ name: $-bank, transport: http, bind: "${stage.chat.url}/refuses" }`,
-          ],
-          flows: {
-            order: [FAILS],
-            alert: [
-              '{ start: { channel: $-alerts, variable: notice } }',
-              '{ send: $-next }',
-              '{ send: $-work }',
-              '{ send: { channel: $-early, body: "={ key: 1 }" } }',
-              '{ signal: alarm }',
-              '{ flow: called }',
-            ],
-            next: ['{ start: $-next }', '{ send: $-bank }'],
-            worked: ['{ start: $-work }', FAILS],
-            waiting: [`{ wait: { channel: $-early }, variable: m, alias: { key: =m.key } }`],
-          },
-        });
-        const instanceId = await shop.start();
-        assert.equal(
-          (await report(stage.engine, `${tenant}-work`, 'complete', {})).body.notice.instanceId,
-          instanceId,
-        );
-        await failTask(stage.engine, `${tenant}-far`);
-        const failed = (await shop.incidents(6)).map(({ processId, kind }) => processId ?? kind);
-        assert.deepEqual(failed.sort(), ['called', 'dead-letter', 'next', 'order', 'signalled', 'worked']);
-        assert.equal(await shop.announcedCount(), 1);
-
-        await stage.engine.post(`/sutra/signals/alarm?tenant=${tenant}`, {});
-        assert.equal((await shop.told(1))[0].processId, 'signalled');
+    it('starts a flow, and nothing that this flow causes sends another', async () => {
+      const tenant = 'chain';
+      const shop = shopOn(stage, tenant);
+      await shop.deploy({
+        module: 'other',
+        channels: [shop.chat(), '{ name: $-far, transport: pull }'],
+        flows: { called: ['{ call: $-far }'], signalled: ['{ start: { signal: alarm } }', FAILS] },
       });
+      await shop.deploy({
+        notify: '$-alerts',
+        channels: [
+          ...['alerts', 'next'].map((name) => local(name)),
+          local('early', 'buffer: PT0.1S'),
+          WORK,
+          `{ name: $-bank, transport: http, bind: "${stage.chat.url}/refuses" }`,
+        ],
+        flows: {
+          order: [FAILS],
+          alert: [
+            '{ start: { channel: $-alerts, variable: notice } }',
+            '{ send: $-next }',
+            '{ send: $-work }',
+            '{ send: { channel: $-early, body: "={ key: 1 }" } }',
+            '{ signal: alarm }',
+            '{ flow: called }',
+          ],
+          next: ['{ start: $-next }', '{ send: $-bank }'],
+          worked: ['{ start: $-work }', FAILS],
+          waiting: [`{ wait: { channel: $-early }, variable: m, alias: { key: =m.key } }`],
+        },
+      });
+      const instanceId = await shop.start();
+      assert.equal(
+        (await report(stage.engine, `${tenant}-work`, 'complete', {})).body.notice.instanceId,
+        instanceId,
+      );
+      await failTask(stage.engine, `${tenant}-far`);
+      const failed = (await shop.incidents(6)).map(({ processId, kind }) => processId ?? kind);
+      assert.deepEqual(failed.sort(), ['called', 'dead-letter', 'next', 'order', 'signalled', 'worked']);
+      assert.equal(await shop.announcedCount(), 1);
+
+      await stage.engine.post(`/sutra/signals/alarm?tenant=${tenant}`, {});
+      assert.equal((await shop.told(1))[0].processId, 'signalled');
+    });
 
     it('is still sent for a running instance that its flow has woken', async () => {
       const shop = shopOn(stage, 'woken');
@@ -283,7 +280,6 @@ for (const target of postgresqlOnly())
       const shop = shopOn(stage, 'again');
       const alert = ['{ start: $-alerts }', '{ call: $-work }'];
       await shop.deploy({
-        edition: 5,
         notify: '$-alerts',
         channels: [local('alerts'), WORK],
         flows: { order: [FAILS], alert },

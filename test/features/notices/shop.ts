@@ -21,13 +21,10 @@ export async function startChat() {
 }
 
 /** In a file, `$` stands for the tenant. */
-export function filesOf(
-  tenant,
-  { notify = '$-chat', channels = [], flows, edition = 6, version = 1, module = 'shop' },
-) {
+export function filesOf(tenant, { notify = '$-chat', channels = [], flows, version = 1, module = 'shop' }) {
   const key = notify === null ? '' : `on-incident: ${notify}`;
   const files = {
-    'package.yaml': `edition: ${edition}\nlabels: { tenant: $, module: ${module}, version: "${version}" }\n${key}`,
+    'package.yaml': `labels: { tenant: $, module: ${module}, version: "${version}" }\n${key}`,
     'channels.yaml': `channels: [${channels.join(', ')}]`,
   };
   for (const [name, steps] of Object.entries(flows))

@@ -14,12 +14,12 @@ export function cardFlows() {
 
   async function begin(
     stepsOf,
-    { card = NUMBER, declared = {}, given = {}, edition = 6, channels = [], files = {} } = {},
+    { card = NUMBER, declared = {}, given = {}, channels = [], files = {} } = {},
   ) {
     const name = `sent-${(count += 1)}`;
     const variables = { card: { sensitive: true, transient: true }, ...declared };
     const steps = [...stepsOf(name), { 'user-task': 'Look' }];
-    await readers.deploy(name, { [name]: { variables, steps } }, 1, { edition, channels, files });
+    await readers.deploy(name, { [name]: { variables, steps } }, 1, { channels, files });
     return {
       name,
       id: await readers.start(name, { card, order: { id: 'ORD-2027-0042', amount: 250 }, ...given }),

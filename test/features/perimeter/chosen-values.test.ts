@@ -272,7 +272,7 @@ describe('a value that a secret has chosen', () => {
     test(`is withheld if JUEL has chosen it in ${v}`, async () => {
       const name = `juel${Buffer.from(v).toString('hex').slice(-24)}`;
       await readers.engine.deploy({
-        'package.yaml': `edition: 6\ndialect: camunda7\nlabels: { tenant: main, module: ${name}, version: '1' }`,
+        'package.yaml': `dialect: camunda7\nlabels: { tenant: main, module: ${name}, version: '1' }`,
         'bpmn/m.bpmn': `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:camunda="http://camunda.org/schema/1.0/bpmn" xmlns:q="urn:sutra:q:1.0" targetNamespace="x">
           <process id="${name}" isExecutable="true">
             <extensionElements><q:variables><q:variable name="card" sensitive="true"/></q:variables></extensionElements>
@@ -503,18 +503,5 @@ describe('a value that a secret has chosen', () => {
       const { name, id } = await start(stepsOf, options);
       await readers.answer(name, ECHO);
       assert.deepEqual(await paidOf(id), ECHO);
-    });
-
-  for (const edition of [5, 6])
-    test(`is ${edition === 5 ? 'shown, and the log names the call' : 'no cause for a warning'} in edition ${edition}`, async () => {
-      const { name, id } = await start((call) => [{ ...pay(call, IF), id: 'here' }], { edition });
-      await readers.answer(name, { echo: 'premium' });
-      const warnings = readers.engine.log.lines.filter(
-        (line) => line.includes('secret.computed') && line.includes(id),
-      );
-      assert.deepEqual(
-        [warnings.length, (await paidOf(id)).echo],
-        edition === 5 ? [1, 'premium'] : [0, WITHHELD],
-      );
     });
 });

@@ -54,7 +54,6 @@ describe('an earlier value of a secret', () => {
 
   const stories = {
     rendered: (name) => ({ before: first, after: [next, call(name)] }),
-    'edition-6': (name) => ({ before: first, after: [next, call(name)], edition: 6 }),
     xslt: (name) => ({ after: [{ render: 'next.xsl' }, call(name)] }),
     'all-variables': (name) => ({ after: [{ render: 'all.json.hbs' }, call(name)] }),
     escaped: (name) => ({

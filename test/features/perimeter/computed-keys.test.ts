@@ -14,9 +14,8 @@ let engine;
 before(async () => (engine = await TestEngine.start({ database: await anyDatabase()[0].open() })));
 after(() => engine.stop());
 
-function deploy(name, flows, version = '1', edition = 5) {
-  const files = flowPackage([`name: ${name}, transport: pull`], flows, name, version);
-  return engine.deploy({ ...files, 'package.yaml': `${files['package.yaml']}\nedition: ${edition}` });
+function deploy(name, flows, version = '1') {
+  return engine.deploy(flowPackage([`name: ${name}, transport: pull`], flows, name, version));
 }
 
 async function start(name) {
@@ -117,33 +116,28 @@ test('a key of under four characters is hidden, in a flow that has returned and 
   await check();
 });
 
-test('edition 6 withholds a title that is cut from a secret, and shows one from an open variable', async () => {
-  for (const [edition, expected] of [
-    [5, 'Card 1111'],
-    [6, '[withheld]'],
-  ]) {
-    const name = `titled${edition}`;
-    const task = (id, text) =>
-      `[{ user-task: ${id}, assignee: ann, title: '=${text}', description: '=${text}' }]`;
-    const flow = `variables: { card: { sensitive: true }, tail: { sensitive: false } }
+test('withholds a title that is cut from a secret, and shows one from an open variable', async () => {
+  const name = 'titled';
+  const task = (id, text) =>
+    `[{ user-task: ${id}, assignee: ann, title: '=${text}', description: '=${text}' }]`;
+  const flow = `variables: { card: { sensitive: true }, tail: { sensitive: false } }
 steps:
   - set: { tail: '=substring(card, 11)' }
   - parallel: [${task('cut', '"Card " + substring(card, 11)')}, ${task('open', '"Ends " + upper case(tail)')}]`;
-    await deploy(name, { [name]: flow }, '1', edition);
-    const { userTasks } = (await engine.get(`/sutra/user-tasks?instanceId=${await start(name)}`)).body;
-    const tasks = await Promise.all(
-      userTasks.map(async ({ id }) => (await engine.get(`/sutra/user-tasks/${id}`)).body),
-    );
-    assert.deepEqual(
-      new Set(tasks.flatMap((each) => [each.name, each.description])),
-      new Set([expected, 'Ends 1111']),
-    );
-  }
+  await deploy(name, { [name]: flow });
+  const { userTasks } = (await engine.get(`/sutra/user-tasks?instanceId=${await start(name)}`)).body;
+  const tasks = await Promise.all(
+    userTasks.map(async ({ id }) => (await engine.get(`/sutra/user-tasks/${id}`)).body),
+  );
+  assert.deepEqual(
+    new Set(tasks.flatMap((each) => [each.name, each.description])),
+    new Set(['[withheld]', 'Ends 1111']),
+  );
 });
 
-test('edition 6 shows no quotation when there are more than it can remember, and other data until then', async () => {
+test('shows no quotation when there are more than it can remember, and other data until then', async () => {
   const flow = `${SECRET}\nsteps: [{ set: { card: null } }, { call: many, input: {} }, { wait: { timer: P1D } }]`;
-  await deploy('many', { many: flow }, '1', 6);
+  await deploy('many', { many: flow });
   for (const [count, length, orderId] of [
     [500, 500, 'order-7'],
     [1, 300_000, 'order-7'],
@@ -160,13 +154,13 @@ test('edition 6 shows no quotation when there are more than it can remember, and
 });
 
 async function taskOf(name, steps, variables) {
-  await deploy(name, { [name]: `${SECRET}\nsteps: [${steps}]` }, '1', 6);
+  await deploy(name, { [name]: `${SECRET}\nsteps: [${steps}]` });
   const { instanceId } = (await engine.post(`/sutra/processes/${name}/start`, { variables })).body;
   const [{ id }] = (await engine.get(`/sutra/user-tasks?instanceId=${instanceId}`)).body.userTasks;
   return (await engine.get(`/sutra/user-tasks/${id}`)).body;
 }
 
-test('edition 6 withholds a title that adds to a secret, or quotes one that is too short for a search', async () => {
+test('withholds a title that adds to a secret, or quotes one that is too short for a search', async () => {
   const card = { number: '4111-1111', cvc: '737', limit: 52_000, isStolen: true };
   for (const [name, text, expected] of [
     ['sum', 'card.limit + 1', '[withheld]'],
@@ -189,9 +183,9 @@ test('a former secret of which only the start is remembered is hidden to its end
   assert.equal(task.description.slice(0, 30), 'was [withheld]');
 });
 
-test('edition 6 withholds a title that flattens an object with a short secret', async () => {
+test('withholds a title that flattens an object with a short secret', async () => {
   const flow = `${SECRET}\nsteps: [{ user-task: See, assignee: ann, title: =string(order) }]`;
-  await deploy('flat', { flat: flow }, '1', 6);
+  await deploy('flat', { flat: flow });
   for (const [order, expected] of [
     [{ card: '737' }, /^\[withheld\]$/],
     [{ room: '737' }, /737/],
@@ -202,7 +196,7 @@ test('edition 6 withholds a title that flattens an object with a short secret', 
   }
 });
 
-test('edition 6 withholds a title that cuts a text or object with a secret in it', async () => {
+test('withholds a title that cuts a text or object with a secret in it', async () => {
   const card = 'Visa-4539-1488-0343';
   const order = { id: 'a-1488', card };
   const note = `declined: ${card} is blocked`;
@@ -240,7 +234,7 @@ test('a former secret of which only the start is remembered is hidden to its end
   assert.equal(description.slice(0, 40), '{note: "was [withheld]');
 });
 
-test('edition 6 hides a variable, key or input that is cut from data with a secret in it', async () => {
+test('hides a variable, key or input that is cut from data with a secret in it', async () => {
   const card = 'Visa-4539-1488-0343';
   const variables = {
     order: { id: 'a-1488', card },
@@ -259,7 +253,7 @@ test('edition 6 hides a variable, key or input that is cut from data with a secr
   ]) {
     const id = `cut-${name}`;
     const steps = `{ set: { x: '=${text}' } }, { call: ${id}, input: { y: '=${text}' }, alias: { k: '=${text}' } }`;
-    await deploy(id, { [id]: `${SECRET}\nsteps: [${steps}, { user-task: last }]` }, '1', 6);
+    await deploy(id, { [id]: `${SECRET}\nsteps: [${steps}, { user-task: last }]` });
     const { instanceId } = (await engine.post(`/sutra/processes/${id}/start`, { variables })).body;
     const task = await engine.fetchTask(id);
     const viewsOf = (paths) => Promise.all(paths.map(async (path) => (await engine.get(path)).body));
@@ -280,7 +274,7 @@ test('edition 6 hides a variable, key or input that is cut from data with a secr
   }
 });
 
-test('edition 6 hides a cut that stands only in a request, or that a decision has made', async () => {
+test('hides a cut that stands only in a request, or that a decision has made', async () => {
   const variables = { card: 'Visa-4539-1488-0343', note: 'declined: Visa-4539-1488-0343' };
   const cut = (id, length) =>
     decisionModel(inputData('note') + literal(id, `substring(note, 1, ${length})`, { inputs: ['note'] }), id);
@@ -293,7 +287,6 @@ test('edition 6 hides a cut that stands only in a request, or that a decision ha
   );
   await engine.deploy({
     ...files,
-    'package.yaml': `${files['package.yaml']}\nedition: 6`,
     'rules/long.dmn': cut('long', 18),
     'rules/brief.dmn': cut('brief', 8),
   });
@@ -316,7 +309,7 @@ test('edition 6 hides a cut that stands only in a request, or that a decision ha
 test('a cut that its author has declared open is shown', async () => {
   const variables = 'variables: { card: { sensitive: true }, tail: { sensitive: false } }';
   const steps = `{ set: { tail: '=substring(order.card, 16)' } }, { user-task: last }`;
-  await deploy('open', { open: `${variables}\nsteps: [${steps}]` }, '1', 6);
+  await deploy('open', { open: `${variables}\nsteps: [${steps}]` });
   const order = { card: 'Visa-4539-1488-0343' };
   const { instanceId } = (await engine.post('/sutra/processes/open/start', { variables: { order } })).body;
   assert.equal((await engine.instance(instanceId)).variables.tail, '0343');
@@ -328,7 +321,7 @@ async function variablesAfter(name, steps, files = {}, given = NOTED) {
   const variables = 'variables: { card: { sensitive: true }, tail: { sensitive: false } }';
   const flows = { [name]: `${variables}\nsteps: [${steps}, { user-task: last }]` };
   const own = flowPackage([`name: ${name}, transport: pull`], flows, name);
-  await engine.deploy({ ...own, ...files, 'package.yaml': `${own['package.yaml']}\nedition: 6` });
+  await engine.deploy({ ...own, ...files });
   const { instanceId } = (await engine.post(`/sutra/processes/${name}/start`, { variables: given })).body;
   return (await engine.instance(instanceId)).variables;
 }
@@ -376,7 +369,7 @@ test('a decision shows neither a cut of an object with a secret, nor what it cal
   }
 });
 
-test("edition 6 hides what Camunda's FEEL encodes from a quotation, and what JUEL cuts from it", async () => {
+test("hides what Camunda's FEEL encodes from a quotation, and what JUEL cuts from it", async () => {
   const ofEight = [
     '<zeebe:output source="=to base64(note)" target="encoded"/>',
     '<zeebe:output source="=substring(to base64(note), 14, 16)" target="part"/>',
@@ -393,7 +386,7 @@ test("edition 6 hides what Camunda's FEEL encodes from a quotation, and what JUE
   ]) {
     const steps = element('intermediateThrowEvent', 'n', '', mappings) + last('last') + chain('n', 'last');
     await engine.deploy({
-      'package.yaml': `edition: 6\ndialect: camunda${fileOf === eight ? 8 : 7}\nlabels: { tenant: acme, module: ${name}, version: '1' }`,
+      'package.yaml': `dialect: camunda${fileOf === eight ? 8 : 7}\nlabels: { tenant: acme, module: ${name}, version: '1' }`,
       'bpmn/model.bpmn': fileOf(name, 'n', steps).replace(
         /<bpmn:process [^>]*>/,
         `$&<bpmn:extensionElements xmlns:q="urn:sutra:q:1.0">${secret}</bpmn:extensionElements>`,
@@ -404,7 +397,7 @@ test("edition 6 hides what Camunda's FEEL encodes from a quotation, and what JUE
   }
 });
 
-test('edition 6 hides a short secret as a word of a text, also after its variable has gone', async () => {
+test('hides a short secret as a word of a text, also after its variable has gone', async () => {
   const variables = 'variables: { cvc: { sensitive: true }, grade: { sensitive: true } }';
   const steps = `{ call: NAME, input: { code: =cvc } }, { user-task: decide },
     { set: { cvc: null, grade: null } }, { user-task: last }`;
@@ -416,25 +409,21 @@ test('edition 6 hides a short secret as a word of a text, also after its variabl
     b: 'B',
     other: 'plan A for ORD-737-1',
   };
-  for (const edition of [5, 6]) {
-    const name = `short-${edition}`;
-    await deploy(name, { [name]: `${variables}\nsteps: [${steps.replace('NAME', name)}]` }, '1', edition);
-    const start = { variables: { cvc: '737', grade: 'B' } };
-    const { instanceId } = (await engine.post(`/sutra/processes/${name}/start`, start)).body;
-    await engine.complete(await engine.fetchTask(name), {});
-    const [task] = (await engine.get(`/sutra/user-tasks?instanceId=${instanceId}`)).body.userTasks;
-    assert.ok(
-      (await engine.post(`/sutra/user-tasks/${task.id}/complete`, { variables: typed })).status < 300,
-    );
-    const shown = (await engine.instance(instanceId)).variables;
-    assert.deepEqual(shown, edition === 6 ? { other: typed.other } : typed);
-  }
+  const name = 'short-words';
+  await deploy(name, { [name]: `${variables}\nsteps: [${steps.replace('NAME', name)}]` });
+  const start = { variables: { cvc: '737', grade: 'B' } };
+  const { instanceId } = (await engine.post(`/sutra/processes/${name}/start`, start)).body;
+  await engine.complete(await engine.fetchTask(name), {});
+  const [task] = (await engine.get(`/sutra/user-tasks?instanceId=${instanceId}`)).body.userTasks;
+  assert.ok((await engine.post(`/sutra/user-tasks/${task.id}/complete`, { variables: typed })).status < 300);
+  const shown = (await engine.instance(instanceId)).variables;
+  assert.deepEqual(shown, { other: typed.other });
 });
 
 test('a short secret that the input quotes stays hidden, and short data beside a secret is shown', async () => {
   const steps = `{ set: { cur: =card.currency, req: '={card: card, amount: order.amount}' } },
     { call: beside, input: { req: =req } }, { set: { card: null, req: null } }, { user-task: last }`;
-  await deploy('beside', { beside: `variables: { card: { sensitive: true } }\nsteps: [${steps}]` }, '1', 6);
+  await deploy('beside', { beside: `variables: { card: { sensitive: true } }\nsteps: [${steps}]` });
   const order = { amount: 120, currency: 'EUR', text: 'costs 120 EUR' };
   const variables = { card: { cvc: '737', currency: 'EUR' }, order, why: 'my code is 737' };
   const { instanceId } = (await engine.post('/sutra/processes/beside/start', { variables })).body;
@@ -447,7 +436,7 @@ test('a short secret that the input quotes stays hidden, and short data beside a
   assert.equal((await engine.instance(instanceId)).variables.why, undefined);
 });
 
-test("edition 6 hides a part of a card's code, and a number that is calculated from it", async () => {
+test("hides a part of a card's code, and a number that is calculated from it", async () => {
   const steps = `{ set: { part: '=substring(note, 10)', next: '=number(substring(note, 9), null, null) + 111' } },
     { set: { beside: '=substring(note, 1, 2)' } }`;
   const given = { card: '737', note: 'my code 737' };

@@ -39,7 +39,7 @@ describe('what a flow of another package computes from a secret', () => {
           steps,
           result: { all: '=months' },
         };
-        await readers.deploy(far, { [far]: inner, deeper }, 1, { edition: 6, files });
+        await readers.deploy(far, { [far]: inner, deeper }, 1, { files });
         const call = { flow: far, input: { given, seats: '=3' }, output: 'got' };
         const deploy = (version, condition) => {
           const outer = [
@@ -49,7 +49,7 @@ describe('what a flow of another package computes from a secret', () => {
             { 'user-task': 'Look' },
           ];
           const flow = { audit: true, variables: { age: { sensitive: true } }, steps: outer };
-          return readers.deploy(own, { [own]: flow }, version, { edition: 6 });
+          return readers.deploy(own, { [own]: flow }, version);
         };
         await deploy(1, way === 'start' ? '=person != null' : '=person = null');
         const id = await readers.start(own, { person: { age: 47 } });
@@ -76,9 +76,9 @@ describe('what a flow of another package computes from a secret', () => {
         { set: { reference: '="P-1000"', seats: '=age / 4' } },
       ];
       const inner = { variables: { age: { sensitive: true } }, inputs: {}, steps, result };
-      await readers.deploy(far, { [far]: inner }, 1, { edition: 6 });
+      await readers.deploy(far, { [far]: inner });
       const outer = { audit: true, steps: [{ flow: far, ...taking }, { 'user-task': 'Look' }] };
-      await readers.deploy(own, { [own]: outer }, 1, { edition: 6 });
+      await readers.deploy(own, { [own]: outer });
       const id = await readers.start(own, { seats: 3000 });
       await readers.answer(far, 47);
       assert.doesNotMatch(await readers.read(id), AGE);
@@ -98,11 +98,11 @@ describe('what a flow of another package computes from a secret', () => {
     test(`is hidden in the flow's ${name}, and in what a worker says about it`, async () => {
       const [own, far] = [`own-${name}`, `far-${name}`];
       const inner = { audit: true, inputs: { given: 'Any' }, steps: stepsOf(far) };
-      await readers.deploy(far, { [far]: inner }, 1, { edition: 6 });
+      await readers.deploy(far, { [far]: inner });
       const call = { flow: far, input: { given: '=person' } };
       const steps = [call, ...(name === 'undo' ? [{ compensate: 'all' }] : []), { 'user-task': 'Look' }];
       const outer = { variables: { age: { sensitive: true } }, steps };
-      await readers.deploy(own, { [own]: outer }, 1, { edition: 6 });
+      await readers.deploy(own, { [own]: outer });
       const id = await readers.start(own, { person: { age: 47 } });
       if (name === 'undo') await readers.answer(far);
       // A message's body is withheld whole.
@@ -118,15 +118,15 @@ describe('what a flow of another package computes from a secret', () => {
       inputs: { given: 'string', label: 'string' },
       steps: [{ set: { card: `=${input}` } }],
     });
-    await readers.deploy('keep', { keep: keeping('given') }, 1, { edition: 6 });
+    await readers.deploy('keep', { keep: keeping('given') });
     await readers.engine.deploy({
-      'package.yaml': "edition: 6\nlabels: { tenant: stranger, module: keep, version: '1' }",
+      'package.yaml': "labels: { tenant: stranger, module: keep, version: '1' }",
       'flows/keep.yaml': JSON.stringify(keeping('label')),
     });
     const call = { flow: 'keep', input: { given: '=code', label: '=town' } };
     const steps = [{ start: { form: 'ask', 'started-by': 'who' } }, call, { set: { code: '=null' } }];
     const form = JSON.stringify({ properties: { code: { type: 'string' }, town: { type: 'string' } } });
-    await readers.deploy('ask', { ask: { steps } }, 1, { edition: 6, files: { 'forms/ask.json': form } });
+    await readers.deploy('ask', { ask: { steps } }, 1, { files: { 'forms/ask.json': form } });
     const variables = { code: '48291047', town: 'Lisbon' };
     const { instanceId } = await readers.post('/sutra/requests', {
       processId: 'ask',

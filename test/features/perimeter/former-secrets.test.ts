@@ -98,7 +98,7 @@ const TRANSFER_FLOWS = {
 };
 
 const packageOf = (module, channels, flows) => ({
-  'package.yaml': `edition: 5\nlabels: { tenant: main, module: ${module}, version: '1' }`,
+  'package.yaml': `labels: { tenant: main, module: ${module}, version: '1' }`,
   'channels.yaml': JSON.stringify({ channels }),
   ...Object.fromEntries(Object.entries(flows).map(([id, text]) => [`flows/${id}.yaml`, text])),
 });

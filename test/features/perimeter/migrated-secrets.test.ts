@@ -107,23 +107,6 @@ describe('a secret of an earlier version', () => {
     });
   }
 
-  for (const [from, to, variables, isRefused] of [
-    [6, 5, sensitive('cvv'), true],
-    [6, 5, {}, false],
-    [5, 6, sensitive('cvv'), false],
-    [5, 4, sensitive('cvv'), false],
-  ] as const)
-    test(`${isRefused ? 'refuses' : 'allows'} a move from edition ${from} to ${to} with ${JSON.stringify(variables)}`, async () => {
-      const name = `edition-${from}-${to}-${isRefused}`;
-      const flows = { [name]: { variables, steps: [{ call: name, input: { check: '=cvv' } }] } };
-      await readers.deploy(name, flows, 1, { edition: from });
-      const id = await readers.start(name, given);
-      const deploymentId = await readers.deploy(name, flows, 2, { edition: to });
-      const { status, body } = await readers.engine.post(`/admin/instances/${id}/migrate`, { deploymentId });
-      assert.equal(status >= 400, isRefused, JSON.stringify(body));
-      if (isRefused) assert.match(JSON.stringify(body), /MIGRATION_REFUSED.*the rule unrecognised-secrets/);
-    });
-
   test('is hidden in the runs of a loop, including those that begin later', async () => {
     const steps = [
       {

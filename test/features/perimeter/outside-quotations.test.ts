@@ -1,4 +1,4 @@
-/** In edition 6 no view shows a result, a message or a typed text that quotes a tiny secret. Other data is shown. */
+/** No view shows a result, a message or a typed text that quotes a tiny secret. Other data is shown. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import fc from 'fast-check';
@@ -11,12 +11,12 @@ describe('a value from outside, beside a tiny secret', () => {
   const readers = new Readers();
   let count = 0;
 
-  async function begin(stepsOf, given, { edition = 6, declared = {}, files = {} } = {}) {
+  async function begin(stepsOf, given, { declared = {}, files = {} } = {}) {
     const name = `case-${String.fromCodePoint(97 + (count % 26), 97 + Math.floor(count / 26))}`;
     count += 1;
     const variables = { age: { sensitive: true }, card: { sensitive: true }, ...declared };
     const steps = [...stepsOf(name), { 'user-task': 'Look' }];
-    await readers.deploy(name, { [name]: { variables, steps } }, 1, { edition, files });
+    await readers.deploy(name, { [name]: { variables, steps } }, 1, { files });
     return { name, id: await readers.start(name, given) };
   }
 
@@ -283,7 +283,6 @@ describe('a value from outside, beside a tiny secret', () => {
   for (const [when, input, options] of [
     ['the request has lacked the secret', { id: '=orderId' }, {}],
     ['its variable is declared open', { years: '=age' }, { declared: { answer: { sensitive: false } } }],
-    ['the package has edition 5', { years: '=age' }, { edition: 5 }],
   ] as const)
     test(`is shown if ${when}`, async () => {
       const id = await answered(asking(input), { age: 17, orderId: 'ORD-1' }, result, options);

@@ -1,4 +1,4 @@
-/** In edition 6 a transient secret stays hidden if a request encodes it, or passes on an answer that quotes it. */
+/** A transient secret stays hidden if a request encodes it, or passes on an answer that quotes it. */
 import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import { describe, test } from 'node:test';

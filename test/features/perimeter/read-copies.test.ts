@@ -169,13 +169,13 @@ describe('a copy of a secret in an answer', () => {
       assert.deepEqual(warnings, warned);
     });
 
-  test('names the element in edition 5 too if the answer is large, and the copy comes late in a loop', async () => {
+  test('names the element if the answer is large, and the copy comes late in a loop', async () => {
     const lines = Array.from({ length: 20 }, (_, at) => ({
       price: 84_300 + at,
       pdf: 'x'.repeat(70_000 * +(at === 17)),
     }));
     const loop = { 'for-each': 'line', in: '=paid.lines', steps: [compute('line.price + 1000')] };
-    const { warnings } = await run((call) => [pay(call), loop], [{ lines }], { edition: 5 });
+    const { warnings } = await run((call) => [pay(call), loop], [{ lines }]);
     assert.deepEqual(warnings, ['here']);
   });
 
@@ -245,7 +245,7 @@ describe('a copy of a secret in an answer', () => {
   test('keeps no copy of a long text that each run of a loop reads, which would fill the heap', async () => {
     const given = { doc: 'Row;450\n'.repeat(90_000), items: Array.from({ length: 9000 }, (_, at) => at) };
     const loop = { 'for-each': 'item', in: '=items', 'one-by-one': true, steps: [compute('doc != ""')] };
-    const { warnings } = await run(() => [loop], [], { given, edition: 5 });
+    const { warnings } = await run(() => [loop], [], { given });
     assert.deepEqual(warnings, []);
   });
 
@@ -282,19 +282,17 @@ describe('a copy of a secret in an answer', () => {
       assert.deepEqual(warnings, []);
     });
 
-  for (const edition of [3, 5, 6])
-    for (const [declared, result, warned] of [
-      [{}, 85_317, ['here']],
-      [{ out: { sensitive: true } }, undefined, []],
-      [{ out: { sensitive: false } }, 85_317, []],
-    ] as const)
-      test(`lets the author settle it with ${JSON.stringify(declared)} in edition ${edition}`, async () => {
-        const { variables, warnings } = await run((call) => [pay(call), compute('paid.fee + 1000')], [ECHO], {
-          declared: { ...KEPT, ...declared },
-          edition,
-        });
-        assert.deepEqual([variables.out, warnings], [result, warned]);
+  for (const [declared, result, warned] of [
+    [{}, 85_317, ['here']],
+    [{ out: { sensitive: true } }, undefined, []],
+    [{ out: { sensitive: false } }, 85_317, []],
+  ] as const)
+    test(`lets the author settle it with ${JSON.stringify(declared)}`, async () => {
+      const { variables, warnings } = await run((call) => [pay(call), compute('paid.fee + 1000')], [ECHO], {
+        declared: { ...KEPT, ...declared },
       });
+      assert.deepEqual([variables.out, warnings], [result, warned]);
+    });
 
   for (const [step, sensitive] of [
     [{ render: 'if.txt.hbs', output: 'out' }, true],
@@ -307,13 +305,12 @@ describe('a copy of a secret in an answer', () => {
       assert.deepEqual([warnings, /upper|85317/.test(await readers.read(id))], [[], !sensitive]);
     });
 
-  for (const edition of [3, 6])
-    test(`needs no warning for a template's look-up, whose text edition ${edition} hides`, async () => {
-      const steps = (call) => [pay(call), { render: 'lookup.txt.hbs', output: 'out' }];
-      const given = { prices: { premium: 700 } };
-      const { hiddenVariables, warnings } = await run(steps, [ECHO], { files, given, edition });
-      assert.deepEqual([hiddenVariables, warnings], [['card', 'responseBody', 'out'], []]);
-    });
+  test("needs no warning for a template's look-up, whose text is hidden", async () => {
+    const steps = (call) => [pay(call), { render: 'lookup.txt.hbs', output: 'out' }];
+    const given = { prices: { premium: 700 } };
+    const { hiddenVariables, warnings } = await run(steps, [ECHO], { files, given });
+    assert.deepEqual([hiddenVariables, warnings], [['card', 'responseBody', 'out'], []]);
+  });
 
   test('hides the result once its key is declared sensitive', async () => {
     const { hiddenVariables, warnings } = await run(
@@ -372,8 +369,8 @@ describe('a copy of a secret in an answer', () => {
         );
       });
 
-  test('is hidden in the name of a variable that somebody sets, also in edition 5', async () => {
-    const { id } = await run(() => [], [], { edition: 5 });
+  test('is hidden in the name of a variable that somebody sets', async () => {
+    const { id } = await run(() => [], []);
     await readers.post(`/sutra/instances/${id}/variables`, {
       variables: { [CARDS[0].number]: 300, ok: 'yes' },
     });
@@ -398,25 +395,24 @@ describe('a copy of a secret in an answer', () => {
     assert.deepEqual(warningsOf(id, 'secret.name-shown'), []);
   });
 
-  for (const [edition, card, name, outcome] of [
-    [5, 'email', 'email', 'warned of'],
-    [3, { role: 'customer' }, 'customerId', 'warned of'],
-    [6, 'Mark', 'remarks', 'warned of'],
-    [6, 'mortgage', 'mortgageOffers', 'warned of'],
-    [6, 'customer', 'customer', 'warned of'],
-    [6, 'Okafor', 'Okafor', 'hidden'],
-    [5, 'Okafor', 'limit', 'shown'],
+  for (const [card, name, outcome] of [
+    ['email', 'email', 'warned of'],
+    [{ role: 'customer' }, 'customerId', 'warned of'],
+    ['Mark', 'remarks', 'warned of'],
+    ['mortgage', 'mortgageOffers', 'warned of'],
+    ['customer', 'customer', 'warned of'],
+    ['Okafor', 'Okafor', 'hidden'],
+    ['Okafor', 'limit', 'shown'],
   ] as const)
-    test(`has the name ${name} ${outcome} beside ${JSON.stringify(card)} in edition ${edition}`, async () => {
+    test(`has the name ${name} ${outcome} beside ${JSON.stringify(card)}`, async () => {
       const merged = await run(
         (call) => [{ call, input: { card: '=card' }, merge: true }],
         [{ [name]: 300 }],
         {
           card,
-          edition,
         },
       );
-      const given = await run(() => [], [], { card, edition, given: { [name]: 300 } });
+      const given = await run(() => [], [], { card, given: { [name]: 300 } });
       for (const { id, variables } of [merged, given])
         assert.deepEqual(
           [variables[name], warningsOf(id, 'secret.name-shown').length],

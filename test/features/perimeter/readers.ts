@@ -23,10 +23,10 @@ export class Readers {
   }
 
   /** The package's first channel has the name of its module. */
-  deploy(module, flows, version = 1, { channels = [], edition = 5, files = {} } = {}) {
+  deploy(module, flows, version = 1, { channels = [], files = {} } = {}) {
     return this.engine.deploy({
       ...files,
-      'package.yaml': `edition: ${edition}\nlabels: { tenant: main, module: ${module}, version: '${version}' }`,
+      'package.yaml': `labels: { tenant: main, module: ${module}, version: '${version}' }`,
       'channels.yaml': JSON.stringify({ channels: [{ name: module, transport: 'pull' }, ...channels] }),
       ...Object.fromEntries(
         Object.entries(flows).map(([id, flow]) => [`flows/${id}.yaml`, JSON.stringify(flow)]),

@@ -188,17 +188,12 @@ describe('a short secret that a request has held', () => {
       const channels = [{ name: 'peer', transport: 'http', bind: `http://127.0.0.1:${port}/` }];
       await readers.deploy(far, { [far]: { inputs: { given: 'string' }, steps: [step] } }, 1, {
         channels,
-        edition: 6,
       });
       const calling = {
         try: [{ flow: far, input: { given: '=person.code' } }],
         'on-error': [{ steps: [clear] }],
       };
-      const id = await begin(
-        own,
-        { [own]: { variables, steps: [lookUp(own), calling, look] } },
-        { edition: 6 },
-      );
+      const id = await begin(own, { [own]: { variables, steps: [lookUp(own), calling, look] } });
       const { subjectId } = await eventually(
         async () => (await readers.get(`/sutra/incidents?instanceId=${id}`)).incidents[0],
       );
@@ -304,28 +299,26 @@ describe('a short secret that a request has held', () => {
     await assertHidden(id);
   });
 
-  for (const edition of [3, 5]) {
-    test(`is hidden if a caller has put it into a text, under edition ${edition}`, async () => {
-      const name = `caller-${edition}`;
-      const called = (call) => ({ steps: [{ call, input: { message: '=text + "!"' } }] });
-      await readers.deploy(`far-${edition}`, { [`far-${edition}`]: called(`far-${edition}`) });
-      const calls = ['near', 'far'].map((to) => ({
-        flow: `${to}-${edition}`,
-        input: { text: '="G-" + person.code' },
-        output: { done: '=true' },
-      }));
-      const flows = {
-        [name]: { variables, steps: [lookUp(name), ...calls, clear] },
-        [`near-${edition}`]: called(name),
-      };
-      const id = await begin(name, flows, { edition });
-      for (const channel of [name, `far-${edition}`]) {
-        await readers.retry(await readers.complain(channel, QUOTE));
-        await readers.answer(channel);
-      }
-      await assertHidden(id);
-    });
-  }
+  test('is hidden if a caller has put it into a text', async () => {
+    const name = 'caller-text';
+    const called = (call) => ({ steps: [{ call, input: { message: '=text + "!"' } }] });
+    await readers.deploy('far-text', { 'far-text': called('far-text') });
+    const calls = ['near', 'far'].map((to) => ({
+      flow: `${to}-text`,
+      input: { text: '="G-" + person.code' },
+      output: { done: '=true' },
+    }));
+    const flows = {
+      [name]: { variables, steps: [lookUp(name), ...calls, clear] },
+      'near-text': called(name),
+    };
+    const id = await begin(name, flows);
+    for (const channel of [name, 'far-text']) {
+      await readers.retry(await readers.complain(channel, QUOTE));
+      await readers.answer(channel);
+    }
+    await assertHidden(id);
+  });
 
   test('is hidden after a migration has dropped its variable', async () => {
     const steps = [lookUp('moved'), { call: 'moved', id: 'tell', input: { to: '=person' } }, clear, look];

@@ -1,4 +1,4 @@
-/** In edition 6 no view shows an answer that quotes a transient secret, and the instance does not keep that secret. Other data is shown. */
+/** No view shows an answer that quotes a transient secret, and the instance does not keep that secret. Other data is shown. */
 import assert from 'node:assert/strict';
 import { createServer } from 'node:http';
 import { describe, test } from 'node:test';
@@ -92,7 +92,7 @@ describe('the answer to a call that has got a transient secret', () => {
       assert.doesNotMatch(await stored(id), SECRET);
     });
 
-  test('has a request and errors that are withheld if a flow of edition 5 in another package calls', async () => {
+  test('has a request and errors that are withheld if a flow in another package calls', async () => {
     const steps = [{ call: 'far', input: { number: '=pan' } }];
     await readers.deploy('far', {
       far: { inputs: { pan: 'Any' }, variables: { pan: { transient: true } }, steps },
@@ -378,68 +378,5 @@ describe('the answer to a call that has got a transient secret', () => {
     assert.doesNotMatch(await stored(id), /PATTERN/);
     await readers.answer(name, lookalike);
     assert.deepEqual((await variablesOf(id)).later, lookalike);
-  });
-
-  const CLEAN = '=replace(card, " ", "")';
-  for (const [what, stepsOf, variables, edition = 5] of [
-    ['an input that is computed from a secret', (call) => [{ ...cleaned(call), id: 'here' }], ['card']],
-    [
-      'a cut from a text that quotes one',
-      () => [{ set: { cut: '=substring(note, 2, 9)' }, id: 'here' }],
-      ['card'],
-    ],
-    ['no copy', (call) => [cleaned(call, { t: '="pay " + card', id: '=order.id + "x"' })], []],
-    ['no value that a name hides', (call) => [{ set: { pan: CLEAN } }, cleaned(call, { t: '=pan' })], []],
-    ['no open value', (call) => [{ set: { end: CLEAN } }, cleaned(call, { t: '=end' })], []],
-    [
-      'a cut in a title',
-      () => [{ 'user-task': 'Check', title: '=substring(note, 2, 9)', id: 'here' }],
-      ['card'],
-    ],
-    [
-      'no cut from a large text, whose inspection would be slow',
-      () => [
-        { set: { large: '=note + string join(for i in 1..20000 return "word ")' } },
-        { set: { cut: '=substring(large, 2, 9)' } },
-      ],
-      [],
-    ],
-    ['no short open value', () => [{ set: { end: '=substring(card, 17)' } }], []],
-    [
-      'no late run of a wide loop, whose inspection would be slow',
-      () => [
-        {
-          'for-each': 'i',
-          in: '=for k in 1..30 return k',
-          steps: [{ set: { cut: '=if i = 30 then substring(note, 2, 9) else null' } }],
-          collect: { cuts: 'cut' },
-        },
-      ],
-      [],
-    ],
-    ['no body of a send, which has no answer', (send) => [{ send, body: CLEAN }], []],
-    ['nothing in edition 6', (call) => [cleaned(call)], [], 6],
-  ] as const)
-    test(`has a warning in edition 5 for ${what}`, async () => {
-      const declared = { ...KEPT, end: { sensitive: false } };
-      const { id } = await begin(stepsOf, { card: SPACED, declared, given: { note: `x${SPACED}` }, edition });
-      const lines = readers.engine.log.lines.filter(
-        (line) => line.includes('secret.computed') && line.includes(id),
-      );
-      assert.doesNotMatch(lines.join(), /4111 ?1111/);
-      assert.deepEqual(
-        lines
-          .map((line) => JSON.parse(line.slice(line.indexOf('{'))))
-          .map(({ elementId, variable }) => [elementId, variable]),
-        variables.map((variable) => ['here', variable]),
-      );
-    });
-
-  test('is shown in edition 5, whose log warns of that', async () => {
-    const warnings = () => readers.engine.log.lines.filter((line) => line.includes('secret.not-kept'));
-    assert.deepEqual(warnings(), []);
-    const id = await answered(lookalike, undefined, { edition: 5 });
-    assert.deepEqual((await variablesOf(id)).answer, lookalike);
-    assert.match(warnings().join(), /"variable":"card"/);
   });
 });

@@ -23,7 +23,7 @@ describe('a text that an end event computes for its error', () => {
     count += 1;
     const [own, far] = [`own-${count}`, `far-${count}`];
     const files = throwing(far, attributes);
-    if (isForeign) await readers.deploy(far, {}, 1, { edition: 6, files });
+    if (isForeign) await readers.deploy(far, {}, 1, { files });
     const handler = {
       'code-variable': 'what',
       'message-variable': 'why',
@@ -31,7 +31,7 @@ describe('a text that an end event computes for its error', () => {
     };
     const steps = [{ try: [{ flow: far, input: { given: '=person' } }], 'on-error': [handler] }];
     const flow = { audit: true, variables: { age: { sensitive: true }, pin: { sensitive: true } }, steps };
-    await readers.deploy(own, { [own]: flow }, 1, { edition: 6, files: isForeign ? {} : files });
+    await readers.deploy(own, { [own]: flow }, 1, { files: isForeign ? {} : files });
     return readers.read(await readers.start(own, { person: { age: 47, pin: '98765432', town: 'Lisbon' } }));
   }
 
@@ -59,7 +59,7 @@ describe('a text that an end event computes for its error', () => {
     const [own, far] = [`own-${(count += 1)}`, `far-${count}`];
     const steps = stepsAround([{ flow: far, input: { given: '=pin' } }], own);
     const flow = { variables: { pin: { sensitive: true, ...flags } }, steps };
-    await readers.deploy(own, { [own]: flow }, 1, { edition: 6, files: throwing(far, attributes) });
+    await readers.deploy(own, { [own]: flow }, 1, { files: throwing(far, attributes) });
     return { own, id: await readers.start(own, { pin: '98765432' }) };
   }
   const CUT = message('no ${given.substring(0, 6)} here');

@@ -40,7 +40,6 @@ describe('a copy of a tiny secret', () => {
     const steps = [asking, ...stepsOf(name), { 'user-task': 'Look' }];
     const deploy = (version) =>
       readers.deploy(name, { [name]: { audit: true, variables, steps }, ...flows }, version, {
-        edition: 6,
         files: { ...files, ...models },
       });
     await deploy(1);
@@ -172,7 +171,7 @@ describe('a copy of a tiny secret', () => {
       variables: { age: { sensitive: true } },
       steps: [{ flow: 'inner', input: { given: '=age' } }],
     };
-    await readers.deploy('inside', { inside: outer, inner }, 1, { edition: 6 });
+    await readers.deploy('inside', { inside: outer, inner });
     const id = await readers.start('inside', { age: 47 });
     await readers.answer('inside', { tries: 1 });
     assert.match(await readers.read(id), /"got":\{"tries":1\}/);
@@ -181,7 +180,7 @@ describe('a copy of a tiny secret', () => {
   test('is not unpacked from the input of the start, and other objects are', async () => {
     const set = { first: '=get entries(person)[1].value' };
     const flow = { variables: { smokes: { sensitive: true } }, steps: [{ set }, { 'user-task': 'Check' }] };
-    await readers.deploy('unpacked', { unpacked: flow }, 1, { edition: 6 });
+    await readers.deploy('unpacked', { unpacked: flow });
     const firstOf = async (person) =>
       (await readers.get(`/sutra/instances/${await readers.start('unpacked', { person })}`)).variables.first;
     assert.deepEqual([await firstOf({ smokes: true }), await firstOf({ swims: true })], [undefined, true]);
@@ -207,7 +206,6 @@ describe('a copy of a tiny secret', () => {
         { wait: `${name}-paid` },
       ];
       await readers.deploy(name, { [name]: { variables: { age: { sensitive: true } }, steps } }, 1, {
-        edition: 6,
         channels: [{ name: `${name}-paid`, transport: 'http' }],
       });
       const given = { reference: 'ORD-1000', order: { id: 'ORD-1000', qty: 2 } };
@@ -453,7 +451,6 @@ describe('a copy of a tiny secret', () => {
     const steps = [{ call: 'seats', input: { given: '=age' }, merge: true }, { wait: 'moved' }];
     const channels = [{ name: 'moved', transport: 'http' }];
     await readers.deploy('seats', { seats: { variables: { age: { sensitive: true } }, steps } }, 1, {
-      edition: 6,
       channels,
     });
     const book = async (age, hall = 'east') => {
@@ -487,7 +484,6 @@ describe('a copy of a tiny secret', () => {
         { flow: 'inner', input: { answer: '=person' } },
       ];
       return readers.deploy('entered', { entered: { variables, steps }, inner }, version, {
-        edition: 6,
         files,
       });
     };

@@ -262,15 +262,11 @@ describe('a tiny result of a secret', () => {
           assert.doesNotMatch(await stored(id), secret);
         });
 
-  for (const [edition, transient] of [
-    [5, false],
-    [6, false],
-    [6, true],
-  ] as const)
-    test(`hides a field whose key is also a value, in edition ${edition} with transient: ${transient}`, async () => {
+  for (const transient of [false, true])
+    test(`hides a field whose key is also a value, with transient: ${transient}`, async () => {
       const stepsOf = (call) => [pay(call, 'card'), { set: { card: null } }];
       const card = { kind: 'code', code: '4711' };
-      const paid = await shown(stepsOf, [{ note: 'refused CODE_4711' }], { card, edition, transient });
+      const paid = await shown(stepsOf, [{ note: 'refused CODE_4711' }], { card, transient });
       assert.deepEqual(paid, { note: WITHHELD });
     });
 
@@ -349,23 +345,4 @@ describe('a tiny result of a secret', () => {
         });
         assert.deepEqual(paid, { ...answer, note: WITHHELD });
       });
-
-  const warningsOf = (id) =>
-    readers.engine.log.lines
-      .filter((line) => line.includes('secret.computed') && line.includes(id))
-      .map((line) => JSON.parse(line.slice(line.indexOf('{'))))
-      .map(({ elementId, variable }) => [elementId, variable]);
-
-  test('is shown in edition 5, whose log names the call', async () => {
-    const stepsOf = (call) => [
-      { set: { big: '=card.limit > 50000' } },
-      { call, id: 'copy', input: { mm: '=card.month' } },
-      { ...pay(call, 'card.limit > 50000'), id: 'here' },
-    ];
-    const { name, id } = await begin(stepsOf, { card: CARD, declared: declaredAs(false), edition: 5 });
-    await readers.answer(name, {});
-    await readers.answer(name, SMALL);
-    assert.deepEqual(await paidOf(id), SMALL);
-    assert.deepEqual(warningsOf(id), [['here', 'card']]);
-  });
 });

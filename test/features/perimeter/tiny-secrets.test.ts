@@ -23,9 +23,8 @@ const files = {
 describe('a tiny secret', () => {
   const readers = new Readers();
 
-  async function begin(name, steps, given, edition = 6) {
+  async function begin(name, steps, given) {
     await readers.deploy(name, { [name]: { variables, steps: [...steps, { 'user-task': 'Look' }] } }, 1, {
-      edition,
       files,
     });
     return readers.start(name, given);
@@ -192,22 +191,18 @@ describe('a tiny secret', () => {
       await assertReport(name, id, text, expected);
     });
 
-  for (const [edition, expected] of [
-    [5, ['age', 'card']],
-    [6, ['age']],
-  ])
-    test(`is named once in the log, without its value or instance, in edition ${edition}`, async () => {
-      const name = `logged-${edition}`;
-      const lines = () =>
-        readers.engine.log.lines.filter((line) => line.includes('secret.too-short') && line.includes(name));
-      await begin(name, [], { age: 'seventeen', count: 1 }, edition);
-      assert.deepEqual(lines(), []);
-      for (const age of [17, 18]) await readers.start(name, { age, card: { code: 737 } });
-      const fields = lines().map((line) => JSON.parse(line.slice(line.indexOf('{'))));
-      assert.deepEqual(
-        fields.map(({ variable }) => variable),
-        expected,
-      );
-      assert.deepEqual(Object.keys(fields[0]), ['deploymentId', 'processId', 'variable', 'warning']);
-    });
+  test('is named once in the log, without its value or instance', async () => {
+    const name = 'logged';
+    const lines = () =>
+      readers.engine.log.lines.filter((line) => line.includes('secret.too-short') && line.includes(name));
+    await begin(name, [], { age: 'seventeen', count: 1 });
+    assert.deepEqual(lines(), []);
+    for (const age of [17, 18]) await readers.start(name, { age, card: { code: 737 } });
+    const fields = lines().map((line) => JSON.parse(line.slice(line.indexOf('{'))));
+    assert.deepEqual(
+      fields.map(({ variable }) => variable),
+      ['age'],
+    );
+    assert.deepEqual(Object.keys(fields[0]), ['deploymentId', 'processId', 'variable', 'warning']);
+  });
 });

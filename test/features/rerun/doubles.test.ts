@@ -92,7 +92,7 @@ for (const target of anyDatabase())
     it('tells apart two processes that have the same id in different modules', async () => {
       for (const module of ['billing', 'sales']) {
         await engine.deploy({
-          'package.yaml': `edition: 6\nlabels: { tenant: twins, module: ${module}, version: "1" }`,
+          'package.yaml': `labels: { tenant: twins, module: ${module}, version: "1" }`,
           'flows/main.yaml': `steps: [${NOTE}]`,
         });
         await engine.post(`/sutra/processes/main/start?tenant=twins&module=${module}`, {});
@@ -194,7 +194,7 @@ for (const target of anyDatabase())
     it('sees the effect: once of another module, from which a step has moved without it', async () => {
       const { deploy, start, finish, rerun } = shopOn(engine, 'taken');
       await engine.deploy({
-        'package.yaml': 'edition: 6\nlabels: { tenant: taken, module: bank, version: "1" }',
+        'package.yaml': 'labels: { tenant: taken, module: bank, version: "1" }',
         'channels.yaml': 'channels: [{ name: taken-bill, transport: pull, task: { effect: once } }]',
         'flows/bill.yaml': `steps: [${TRIGGERS.signal[1]}, { call: taken-bill }]`,
       });
@@ -202,7 +202,7 @@ for (const target of anyDatabase())
       const id = await start();
       await finish('bill');
       await engine.deploy({
-        'package.yaml': 'edition: 6\nlabels: { tenant: taken, module: shop, version: "2" }',
+        'package.yaml': 'labels: { tenant: taken, module: shop, version: "2" }',
         'channels.yaml': 'channels: [{ name: taken-bill, transport: pull }]',
         'flows/order.yaml': 'steps: [{ call: taken-bill }]',
       });
@@ -236,7 +236,7 @@ for (const target of anyDatabase())
     it('sees effect: once in a retired version of a called package, unless that had retired before', async () => {
       const { start, finish, rerun } = shopOn(engine, 'called');
       const labels = (module, version) =>
-        `edition: 6\nlabels: { tenant: called, module: ${module}, version: "${version}" }`;
+        `labels: { tenant: called, module: ${module}, version: "${version}" }`;
       const bank = (version, name, more) =>
         engine.deploy({
           'package.yaml': labels('bank', version),

@@ -51,7 +51,7 @@ for (const target of postgresqlOnly())
 
     const deployFlows = (tenant, module, flows, manifest = '') =>
       engine.deploy({
-        'package.yaml': `edition: 6\nlabels: { tenant: ${tenant}, module: ${module}, version: "9" }\n${manifest}`,
+        'package.yaml': `labels: { tenant: ${tenant}, module: ${module}, version: "9" }\n${manifest}`,
         ...Object.fromEntries(Object.entries(flows).map(([id, text]) => [`flows/${id}.yaml`, text])),
       });
 

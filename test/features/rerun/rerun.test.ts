@@ -157,7 +157,7 @@ for (const target of anyDatabase())
       let version = 0;
       const deploy = (flows) =>
         engine.deploy({
-          'package.yaml': `edition: 6\nlabels: { tenant: moved, module: shop, version: "${++version}" }`,
+          'package.yaml': `labels: { tenant: moved, module: shop, version: "${++version}" }`,
           'channels.yaml': 'channels: [{ name: moved-work, transport: pull }]',
           ...Object.fromEntries(
             Object.entries(flows).map(([id, steps]) => [
@@ -332,7 +332,7 @@ for (const target of anyDatabase())
       const extension = (body) => `<extensionElements>${body}</extensionElements>`;
       const deploy = (tag) =>
         engine.deploy({
-          'package.yaml': `edition: 6\nlabels: { tenant: bound, module: shop, version: "${tag}" }`,
+          'package.yaml': `labels: { tenant: bound, module: shop, version: "${tag}" }`,
           'channels.yaml': 'channels: [{ name: bound-pay, transport: pull, task: { effect: once } }]',
           'bpmn/order.bpmn': model(
             'order',
@@ -380,7 +380,7 @@ for (const target of anyDatabase())
     it('asks if a call has ended in doubt, or the history cannot tell', async () => {
       const { start, rerun, cancel } = shopOn(engine, 'doubt');
       await engine.deploy({
-        'package.yaml': 'edition: 6\nlabels: { tenant: doubt, module: shop, version: "1" }',
+        'package.yaml': 'labels: { tenant: doubt, module: shop, version: "1" }',
         'channels.yaml': `channels: [{ name: bank, transport: http, direction: outbound, bind: "${bankUrl}/" }]`,
         'flows/order.yaml': 'steps: [{ call: bank, id: charge, timeout: PT1H }]',
       });

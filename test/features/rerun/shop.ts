@@ -19,9 +19,9 @@ export function shopOn(engine, tenant) {
   - { name: $-next, transport: local }
   - { name: $-pay, transport: pull, task: { effect: once } }`;
   return {
-    deploy: (steps, { variables = '', inputs = '', review, edition = 6 } = {}) => {
+    deploy: (steps, { variables = '', inputs = '', review } = {}) => {
       const files = {
-        'package.yaml': `edition: ${edition}\nlabels: { tenant: $, module: shop, version: "${++version}" }`,
+        'package.yaml': `labels: { tenant: $, module: shop, version: "${++version}" }`,
         'channels.yaml': channels,
         'flows/order.yaml': `${inputs && `inputs: { ${inputs} }\n`}${variables && `variables: { ${variables} }`}\nsteps: [${steps.join(', ')}]`,
         ...(review && { 'flows/review.yaml': `steps: [${review.join(', ')}]` }),

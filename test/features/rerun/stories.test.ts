@@ -45,7 +45,7 @@ for (const target of postgresqlOnly())
     for (const [number, rounds] of stories.entries()) {
       const tenant = `story${number}`;
       const { deploy, start, list } = shopOn(engine, tenant);
-      const redeploy = () => deploy(STEPS, { edition: 5 + (number % 2) });
+      const redeploy = () => deploy(STEPS);
       await redeploy();
       const ids = [await start(), await start()];
       const acts = {

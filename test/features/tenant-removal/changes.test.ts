@@ -101,24 +101,6 @@ for (const target of postgresqlOnly()) {
         assert.equal(await checkedWrite(engine, { key }), 'completed', key);
     });
 
-    it('does not give a package that is deployed again the edition that it had before', async () => {
-      const first = await open();
-      const id = await first.deploy(extras('acme'));
-      await sql(first, 'UPDATE deployment SET edition = 3');
-      const [hearing, deaf] = [await open(), await open({ env: RARE_POLLS }, startDeaf)];
-      const editions = () =>
-        Promise.all(
-          [hearing, deaf].map(async (engine) => {
-            await poll(engine);
-            return (await ok(engine, 'GET', `/sutra/deployments/${id}`)).edition;
-          }),
-        );
-      assert.deepEqual(await editions(), [3, 3]);
-      await removeAndAdmit(first, 'acme');
-      assert.equal(await hearing.deploy(extras('acme')), id);
-      assert.deepEqual(await editions(), [3.5, 3.5]);
-    });
-
     it('does not keep a watched package from being deployed for the new tenant', async (t) => {
       const folder = await mkdtemp(join(tmpdir(), 'removal-'));
       t.after(() => rm(folder, { recursive: true }));

@@ -19,7 +19,7 @@ for (const target of anyDatabase()) {
 
     const deploy = (module, steps, { keys = 'audit: true', version = 1, ...more } = {}) =>
       engine.deploy({
-        'package.yaml': `edition: 5\n${keys}\nlabels: { tenant: t, module: ${module}, version: '${version}' }`,
+        'package.yaml': `${keys}\nlabels: { tenant: t, module: ${module}, version: '${version}' }`,
         'channels.yaml': `channels: [{ name: ${module}, transport: pull }]`,
         'flows/p.yaml': `steps:\n${steps}`,
         ...more,

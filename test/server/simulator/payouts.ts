@@ -20,7 +20,7 @@ const drawn = (id: string, extension: string) => `
 </definitions>`;
 
 export const PAYOUTS = {
-  'package.yaml': "edition: 4\nlabels: { tenant: acme, module: payouts, version: '1' }",
+  'package.yaml': "labels: { tenant: acme, module: payouts, version: '1' }",
   'channels.yaml': `channels:
   - { name: payouts, transport: http, bind: POST /payouts, ack-mode: on-persist }
   - { name: transfer, transport: pull }

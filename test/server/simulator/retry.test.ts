@@ -71,13 +71,5 @@ for (const step of [
   });
 }
 
-for (const [edition, seconds] of [
-  [5, 0],
-  [6, 10],
-]) {
-  it(`in edition ${edition}, a call returns ${seconds} seconds after a lost lock`, () => {
-    const files = filesOf('{ call: a }');
-    files['package.yaml'] += `\nedition: ${edition}`;
-    return assertCompletesAfter(seconds, files, 'a', '[{ lost-lock: true }, { result: {} }]');
-  });
-}
+it('a call returns at once after a lost lock', () =>
+  assertCompletesAfter(0, filesOf('{ call: a }'), 'a', '[{ lost-lock: true }, { result: {} }]'));

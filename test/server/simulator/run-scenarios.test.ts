@@ -47,7 +47,7 @@ const review = '- send: { channel: reviews, body: { id: A-1, ok: true } }';
 
 describe('webhooks in a scenario', () => {
   const hooks = {
-    'package.yaml': "{ edition: 6, labels: { tenant: t, module: hooks, version: '1' } }",
+    'package.yaml': "{ labels: { tenant: t, module: hooks, version: '1' } }",
     'channels.yaml': `channels:
   - { name: graph, transport: http, query: [id], idempotency-key-header: Idempotency-Key, auth: { kind: body-secret, reference: 'env:A', field: value.state } }
   - { name: shop, transport: http, dead-letters: true, idempotency-key-header: X-Sig, auth: { kind: hmac, reference: 'env:A', name: X-Sig, encoding: base64 } }`,

@@ -19,9 +19,9 @@ describe('a flow', () => {
       await fetch(new URL(path, engine.url), { method: 'POST', headers, body: JSON.stringify(body) })
     ).json();
   };
-  const deploy = async (edition, module, version, flow) => {
+  const deploy = async (module, version, flow) => {
     const texts = {
-      'package.yaml': `labels: { tenant: acme, module: ${module}, version: '${version}' }\nedition: ${edition}`,
+      'package.yaml': `labels: { tenant: acme, module: ${module}, version: '${version}' }`,
       'channels.yaml': 'channels: [{ name: tool, transport: pull }]',
       [`flows/${module}.yaml`]: flow,
     };
@@ -43,7 +43,7 @@ describe('a flow', () => {
   after(() => engine.stop());
 
   it('gets the code and the message of a caught failure, without sensitive values', async () => {
-    await deploy(5, 'agent', 1, AGENT);
+    await deploy('agent', 1, AGENT);
     const coded = await engine.client.start('agent', { kind: 'coded', card: CARD });
     const repeated = await engine.client.start('agent', { kind: 'plain', card: CARD });
     await engine.advance('PT1H');
@@ -57,35 +57,25 @@ describe('a flow', () => {
     assert.ok(history.includes('is blocked') && !(history + first.why).includes(CARD), history);
   });
 
-  it('gets a fixed code and sentence under edition 4', async () => {
-    await deploy(4, 'earlier', 1, AGENT);
-    const { code, why } = await variablesOf(
-      await engine.client.start('earlier', { kind: 'coded', card: CARD }),
-    );
-    assert.deepEqual([code, why], [TERMINAL, 'the task of the call has spent its budget']);
-  });
-
   it('gets who completed a user task, whatever that person submits', async () => {
-    await deploy(5, 'approval', 1, 'steps: [{ user-task: Approve, completed-by: approver }]');
+    await deploy('approval', 1, 'steps: [{ user-task: Approve, completed-by: approver }]');
     const started = await engine.client.start('approval');
     const { userTasks } = await engine.client.listUserTasks({ processId: 'approval' });
     await engine.client.completeUserTask(userTasks[0], { approver: 'director' }, { user: 'clerk' });
     assert.equal((await variablesOf(started)).approver, 'clerk');
   });
 
-  it('that is migrated under edition 4 has its missing variable named by the dry run and by the answer', async () => {
+  it('that would miss a variable is not migrated, and the refusal names the variable', async () => {
     const wait = '{ wait: { timer: P1D } }';
-    await deploy(4, 'shop', 1, `steps: [${wait}]`);
+    await deploy('shop', 1, `steps: [${wait}]`);
     const path = `/admin/instances/${(await engine.client.start('shop')).instanceId}/migrate`;
     const deploymentId = await deploy(
-      4,
       'shop',
       2,
       `steps: [{ set: { limit: 9 } }, ${wait}, { set: { most: =limit } }]`,
     );
-    const { preview } = await post(path, { deploymentId, dryRun: true });
-    const { missingVariables } = await post(path, { deploymentId });
-    const expected = [{ name: 'limit', elementId: 'set-most' }];
-    assert.deepEqual([preview.missingVariables, missingVariables], [expected, expected]);
+    const refusal = await post(path, { deploymentId });
+    assert.match(refusal.code, /MIGRATION_REFUSED/);
+    assert.match(refusal.detail, /limit/);
   });
 });

@@ -7,7 +7,7 @@ import { after, before, describe, it } from 'node:test';
 import { createTestEngine } from '../../../server/testing/index.ts';
 
 const files = {
-  'package.yaml': "labels: { tenant: acme, module: pay, version: '1' }\nedition: 4",
+  'package.yaml': "labels: { tenant: acme, module: pay, version: '1' }\nstrict-conditions: false",
   'flows/check.yaml': `steps:
   - { id: field, choose: [{ when: =risk.suspicous, steps: [end] }] }
   - { id: variable, choose: [{ when: =ordr.total > 5, steps: [end] }] }
@@ -18,7 +18,7 @@ const files = {
 steps: [{ set: { yearly: =salary * 12, band: =floor(salary / 1000) } }]`,
 };
 
-describe('a package of edition 4', () => {
+describe('a package with strict-conditions: false', () => {
   let folder, engine;
   const get = async (path) => (await fetch(new URL(path, engine.url))).json();
 

@@ -1,4 +1,4 @@
-/** The route that evaluates a decision fails where a step of the package's edition would. */
+/** The route that evaluates a decision fails where a step would. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { camundaDmn, labelled } from '../../../support/camunda-decisions.ts';
@@ -22,19 +22,18 @@ const CAMUNDA = camundaDmn(
 for (const target of anyDatabase()) {
   describe(`evaluating a decision on ${target.name}`, () => {
     let database, engine;
-    const evaluate = async (edition, id, variables) =>
-      (await engine.post(`/sutra/decisions/${id}/evaluate?tenant=t${edition}`, { variables })).body;
+    const evaluate = async (id, variables) =>
+      (await engine.post(`/sutra/decisions/${id}/evaluate?tenant=acme`, { variables })).body;
     before(async () => {
       database = await target.open();
       const env = { SUTRA_COMPAT_CAMUNDA7: 'true', SUTRA_COMPAT_CAMUNDA8: 'true' };
       engine = await TestEngine.start({ database, env });
-      for (const edition of [5, 6])
-        await engine.deploy({
-          'package.yaml': `edition: ${edition}\nlabels: { tenant: t${edition}, module: m, version: '1' }`,
-          'flows/p.yaml': 'steps: [{ decide: Fee, output: fee }]',
-          'rules/fee.dmn': OWN,
-          'rules/level.dmn': CAMUNDA,
-        });
+      await engine.deploy({
+        'package.yaml': `labels: { tenant: acme, module: m, version: '1' }`,
+        'flows/p.yaml': 'steps: [{ decide: Fee, output: fee }]',
+        'rules/fee.dmn': OWN,
+        'rules/level.dmn': CAMUNDA,
+      });
     });
     after(async () => {
       await engine.stop();
@@ -45,15 +44,14 @@ for (const target of anyDatabase()) {
       [{}, /there is no variable for the input "amount"/],
       [{ amount: 1 }, /no rule matches/],
     ] as const) {
-      it(`fails for ${JSON.stringify(variables)} in edition 6, but not in edition 5 or a Camunda API`, async () => {
-        const { code, detail } = await evaluate(6, 'Fee', variables);
+      it(`fails for ${JSON.stringify(variables)}, but not in a Camunda API`, async () => {
+        const { code, detail } = await evaluate('Fee', variables);
         assert.equal(code, CODE);
         assert.match(detail, cause);
-        assert.equal((await evaluate(5, 'Fee', variables)).value, null);
-        const v7 = await engine.post('/engine-rest/decision-definition/key/fee/tenant-id/t6/evaluate', {
+        const v7 = await engine.post('/engine-rest/decision-definition/key/fee/tenant-id/acme/evaluate', {
           variables: 'amount' in variables ? { amount: { value: variables.amount } } : {},
         });
-        const request = { decisionDefinitionId: 'fee', tenantId: 't6', variables };
+        const request = { decisionDefinitionId: 'fee', tenantId: 'acme', variables };
         const v8 = await engine.post('/v2/decision-definitions/evaluation', request);
         assert.deepEqual([v7.status, v7.body, v8.body.output], [200, [], 'null']);
         assert.ok(!v8.body.failureMessage, v8.body.failureMessage);
@@ -61,13 +59,12 @@ for (const target of anyDatabase()) {
     }
 
     it('gives the result of a rule that matches', async () => {
-      assert.equal((await evaluate(6, 'Fee', { amount: 9 })).value, 1);
+      assert.equal((await evaluate('Fee', { amount: 9 })).value, 1);
     });
 
-    it('keeps the null of a Camunda file, and checks what it aggregates only in edition 6', async () => {
-      assert.equal((await evaluate(6, 'level', { amount: 1 })).value, null);
-      assert.equal((await evaluate(6, 'most', { amount: 9 })).code, CODE);
-      assert.equal((await evaluate(5, 'most', { amount: 9 })).value, 'high');
+    it('keeps the null of a Camunda file, and checks what it aggregates', async () => {
+      assert.equal((await evaluate('level', { amount: 1 })).value, null);
+      assert.equal((await evaluate('most', { amount: 9 })).code, CODE);
     });
   });
 }

@@ -121,7 +121,7 @@ for (const target of testDatabases()) {
 
     it('counts and lists the callers that wait in a flow, also from a parallel loop or another module', async () => {
       await admin.deploy({
-        'package.yaml': 'edition: 5\nlabels: { tenant: acme, module: portal, version: "1" }\n',
+        'package.yaml': 'labels: { tenant: acme, module: portal, version: "1" }\n',
         'flows/ask.yaml': 'steps: [{ flow: approve, input: { how: ="checked" } }]',
       });
       await startPurchase(admin, 'portal', 'foreign', 'ask');

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 
 export const purchases = (module, { version = '1', tenant = 'acme', billed = 'billed' } = {}) => ({
-  'package.yaml': `edition: 5\nlabels: { tenant: ${tenant}, module: ${module}, version: "${version}" }\n`,
+  'package.yaml': `labels: { tenant: ${tenant}, module: ${module}, version: "${version}" }\n`,
   'channels.yaml': `channels:\n${['check', 'ship'].map((name) => `  - { name: ${module}-${name}, transport: pull }\n`).join('')}`,
   'flows/purchase.yaml': `
 steps:

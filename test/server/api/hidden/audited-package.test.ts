@@ -38,7 +38,7 @@ for (const target of anyDatabase()) {
 
     const start = async (flows, variables = {}) => {
       await admin.deploy({
-        'package.yaml': `edition: 5\naudit: true\nlabels: { tenant: acme, module: m, version: '${++version}' }`,
+        'package.yaml': `audit: true\nlabels: { tenant: acme, module: m, version: '${++version}' }`,
         'channels.yaml': 'channels: [{ name: bank, transport: pull }]',
         ...Object.fromEntries(Object.entries(flows).map(([id, text]) => [`flows/${id}.yaml`, text])),
       });

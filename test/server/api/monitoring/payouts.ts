@@ -10,7 +10,7 @@ export const IBAN = 'DE89370400440532013000';
 export const SLOW_RETRIES = { SUTRA_OUTBOX_RETRY_BASE_DELAY: 'PT1H', SUTRA_OUTBOX_RETRY_MAX_DELAY: 'PT1H' };
 
 export const payouts = (module, bankUrl, version = '1') => ({
-  'package.yaml': `edition: 5\nlabels: { tenant: acme, module: ${module}, version: "${version}" }\n`,
+  'package.yaml': `labels: { tenant: acme, module: ${module}, version: "${version}" }\n`,
   'channels.yaml': `channels:
   - { name: transfer, transport: http, bind: "${bankUrl}/transfers" }
   - { name: advice, transport: http, direction: outbound, bind: "${bankUrl}/advice" }
@@ -59,7 +59,7 @@ export async function failingPayout(engine, module) {
 export async function skipNight(engine, database, module, count) {
   await sql(database, `UPDATE start_timer SET due_at = now() WHERE process_id = 'payout'`);
   await engine.deploy({
-    'package.yaml': `edition: 5\nlabels: { tenant: acme, module: waker, version: "${module}${count}" }\n`,
+    'package.yaml': `labels: { tenant: acme, module: waker, version: "${module}${count}" }\n`,
     'flows/idle.yaml': 'steps: [{ start: { timer: 0 0 1 1 * } }]',
   });
   await eventually(async () => {

@@ -35,7 +35,7 @@ for (const target of testDatabases()) {
       engine = await TestEngine.start({ database: await target.open() });
       const channels = Object.entries(TASKS).map(([name, task]) => ({ name, transport: 'pull', task }));
       await engine.deploy({
-        'package.yaml': "edition: 5\nlabels: { tenant: default, module: default, version: '1' }",
+        'package.yaml': "labels: { tenant: default, module: default, version: '1' }",
         'channels.yaml': JSON.stringify({ channels, services }),
       });
       const jobs = Array.from('aaaaabbbbc', (account) => ({ input: { account }, retry: 3 }));

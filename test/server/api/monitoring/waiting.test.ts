@@ -128,7 +128,7 @@ for (const target of testDatabases()) {
   });
 
   describe(`other work that waits, on ${target.name}`, () => {
-    const LABELS = "edition: 5\nlabels: { tenant: default, module: default, version: '1' }";
+    const LABELS = "labels: { tenant: default, module: default, version: '1' }";
     async function start(t, files, options = {}) {
       const database = await target.open();
       const engine = await TestEngine.start({ database, ...options });

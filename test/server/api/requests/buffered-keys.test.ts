@@ -8,7 +8,7 @@ import { outcomeOf } from '../user-tasks/fixture.ts';
 
 const CONFLICT = 'SUTRA.PROCESS.REQUEST_CONFLICT';
 const FILES = {
-  'package.yaml': "edition: 6\nlabels: { tenant: acme, module: hr, version: '1' }",
+  'package.yaml': "labels: { tenant: acme, module: hr, version: '1' }",
   'forms/case.json': JSON.stringify({ properties: { id: { type: 'string' }, note: { type: 'string' } } }),
   'channels.yaml': `channels:
   - { name: cases, transport: http, bind: POST /cases, ack-mode: on-persist, dedup-key: =payload.id, buffer: PT1H }`,

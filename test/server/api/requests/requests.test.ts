@@ -14,7 +14,7 @@ const string = { type: 'string' };
 const ASKING = 'form: leave, candidate-groups: staff, started-by: requester';
 const APPROVE = `{ user-task: Approve, candidate-groups: staff, excluded-users: =requester, title: '="For " + internal' }`;
 const filesOf = (tenant, version = 1, more = {}) => ({
-  'package.yaml': `edition: 6\nlabels: { tenant: ${tenant}, module: hr, version: '${version}' }`,
+  'package.yaml': `labels: { tenant: ${tenant}, module: hr, version: '${version}' }`,
   'forms/leave.json': JSON.stringify({
     required: ['id'],
     properties: { id: string, note: string, pin: string, code: string },
@@ -123,7 +123,7 @@ for (const target of testDatabases()) {
 
     test('a field that the flow copies into a sensitive variable is not kept', async () => {
       await admin.deploy({
-        'package.yaml': "edition: 6\nlabels: { tenant: vault, module: hr, version: '1' }",
+        'package.yaml': "labels: { tenant: vault, module: hr, version: '1' }",
         'forms/leave.json': filesOf('acme')['forms/leave.json'],
         'flows/copy.yaml': `variables: { card: { sensitive: true } }
 steps: [{ start: { ${ASKING} } }, { set: { card: =code } }, { set: { card: null, code: null } }]`,
@@ -137,7 +137,7 @@ steps: [{ start: { ${ASKING} } }, { set: { card: =code } }, { set: { card: null,
 
     test('neither a field, a completion nor an operator replaces the requester', async () => {
       await admin.deploy({
-        'package.yaml': "edition: 6\nlabels: { tenant: acme, module: open, version: '1' }",
+        'package.yaml': "labels: { tenant: acme, module: open, version: '1' }",
         'forms/leave.json': JSON.stringify({ properties: { id: string }, additionalProperties: true }),
         'flows/open.yaml': filesOf('acme')['flows/leave.yaml'],
       });
@@ -219,7 +219,7 @@ steps: [{ start: { ${ASKING} } }, { set: { card: =code } }, { set: { card: null,
 
     test("a message for a waiting instance is not taken for the repeat of a person's request", async () => {
       await admin.deploy({
-        'package.yaml': "edition: 6\nlabels: { tenant: desk, module: hr, version: '1' }",
+        'package.yaml': "labels: { tenant: desk, module: hr, version: '1' }",
         'forms/leave.json': filesOf('desk')['forms/leave.json'],
         'channels.yaml': `channels:
   - { name: cases, transport: http, bind: POST /desk/cases, ack-mode: on-persist, dedup-key: =payload.id }`,
@@ -252,7 +252,7 @@ steps: [{ start: { ${ASKING} } }, { set: { card: =code } }, { set: { card: null,
 
     test("a CloudEvent's id is not taken for the key that a person has entered at a start", async () => {
       await admin.deploy({
-        'package.yaml': "edition: 6\nlabels: { tenant: hall, module: hr, version: '1' }",
+        'package.yaml': "labels: { tenant: hall, module: hr, version: '1' }",
         'forms/leave.json': filesOf('hall')['forms/leave.json'],
         'channels.yaml':
           'channels: [{ name: calls, transport: http, bind: POST /hall, ack-mode: on-persist }]',
@@ -269,7 +269,7 @@ steps: [{ start: { ${ASKING} } }, { set: { card: =code } }, { set: { card: null,
 
     test("a Camunda 8 message is not taken for the repeat of a person's request", async () => {
       await admin.deploy({
-        'package.yaml': "edition: 6\nlabels: { tenant: gate, module: hr, version: '1' }",
+        'package.yaml': "labels: { tenant: gate, module: hr, version: '1' }",
         'forms/leave.json': filesOf('gate')['forms/leave.json'],
         'channels.yaml': `channels:
   - { name: visits, transport: http, bind: POST /gate/visits, ack-mode: on-persist, dedup-key: =payload.id }`,

@@ -1,7 +1,6 @@
 /** A deployment reports what it means for the running system, and a dry run reports the same without storing anything. */
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import { findingCodes } from '../../../../definitions/package/report/finding-codes.ts';
 import { Client } from '../../../../worker/index.ts';
 import {
   booking,
@@ -171,19 +170,19 @@ for (const target of testDatabases()) {
       assert.match(JSON.stringify(body.attributes), /SHOP_HOST.*SHOP_TOKEN/);
     });
 
-    it('names a renamed key while an instance has it, and refuses it only in edition 6', async () => {
+    it('names a renamed key while an instance has it, and refuses it if the deployment is strict', async () => {
       const version = (key, more) => invoicing({ module: 'keys', key, ...more });
       await deploy(version('id'));
       assert.equal(await dryRun(version('no')), '');
       await engine.post('/channels/keys/invoices', { id: 'I-1' });
       assert.match(await dryRun(version('no')), /1 instance\).*"id" is gone \(there is "no" instead/);
-      assert.equal((await send(version('no', { edition: 6 }), '?strict=true')).status, 409);
-      assert.equal((await send(version('no'), '?strict=true')).status, 201);
+      assert.equal((await send(version('no'), '?strict=true')).status, 409);
+      assert.equal((await send(version('no'))).status, 201);
       assert.match(await dryRun(version('no', { version: '3' }), other), /"id" is gone/);
     });
 
     it('gives advice on a further key of unknown length, which a strict deployment passes', async () => {
-      const version = (alias) => invoicing({ module: 'lengths', edition: 6, start: { alias } });
+      const version = (alias) => invoicing({ module: 'lengths', start: { alias } });
       await deploy(version({ id: '=invoice.id' }));
       const { status, body } = await send(version({ id: '=invoice.id', no: '=invoice.no' }), '?strict=true');
       assert.equal(status, 201);
@@ -306,20 +305,6 @@ for (const target of testDatabases()) {
         (await send(frozen('cents'), '?dryRun=true')).body.code,
         'SUTRA.DEPLOYMENT.CONTRACT_CHANGED',
       );
-    });
-
-    it('lets a conflict that is new in this release refuse a strict deployment only in edition 6', async (t) => {
-      const row = findingCodes['SUTRA.CHANGE.CONTRACT_BROKEN'];
-      row.countsFrom = 6;
-      t.after(() => delete row.countsFrom);
-      await deploy(booking('amount', { module: 'novel' }));
-      await start('novel');
-      const strictly = (more) =>
-        send(booking('cents', { module: 'novel', version: '2', ...more }), '?strict=true');
-      assert.equal((await strictly({ edition: 6 })).body.code, 'SUTRA.DEPLOYMENT.UNSAFE');
-      const { status, body } = await strictly({ edition: 5 });
-      const { countsFrom } = body.warnings.find(({ code }) => code === 'SUTRA.CHANGE.CONTRACT_BROKEN');
-      assert.deepEqual([status, countsFrom], [201, 6]);
     });
   });
 }

@@ -10,7 +10,7 @@ import { anyDatabase } from '../../../support/database.ts';
 import { TestEngine } from '../../../support/engine.ts';
 
 const PACKAGE = {
-  'package.yaml': "edition: 5\nlabels: { tenant: acme, module: shop, version: '1' }",
+  'package.yaml': "labels: { tenant: acme, module: shop, version: '1' }",
   'channels.yaml': `channels:
   - { name: stored, transport: http, bind: POST /stored, ack-mode: on-persist }
   - { name: held, transport: http, bind: POST /held, ack-mode: on-complete }

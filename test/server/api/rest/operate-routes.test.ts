@@ -57,7 +57,6 @@ const model: PackageModel = {
       },
     ],
   ]),
-  edition: 3,
   processes: new Map([
     [
       'order',

@@ -264,15 +264,13 @@ for (const target of testDatabases()) {
 }
 
 describe('searchable in package.yaml', () => {
-  const codesOf = (line, options) => {
+  const codesOf = (line) => {
     const texts = { ...orders(), 'package.yaml': `${orders()['package.yaml']}${line}\n` };
     const files = Object.entries(texts).map(([path, text]) => ({ path, content: Buffer.from(text) }));
-    return compilePackage(files, options).findings.map(
-      ({ code, place }) => `${code} ${place.file}:${place.line}`,
-    );
+    return compilePackage(files).findings.map(({ code, place }) => `${code} ${place.file}:${place.line}`);
   };
 
-  it('is refused where it is no list of paths or is sensitive, and is taken under every edition', () => {
+  it('is refused where it is no list of paths or is sensitive', () => {
     assert.deepEqual(codesOf('searchable: [order.orderId, order.orderId, cards]'), []);
     const many = JSON.stringify(Array.from({ length: 21 }, (_, index) => `v${index}`));
     for (const value of ['order.orderId', '', '[7]', '[""]', '[a..b]', '["a[0]"]', '[{ a: b }]', many])
@@ -284,6 +282,5 @@ describe('searchable in package.yaml', () => {
     assert.deepEqual(codesOf('searchable: [order.card.number]'), [
       'SUTRA.PACKAGE.SEARCHABLE_SENSITIVE package.yaml:2',
     ]);
-    assert.deepEqual(codesOf('searchable: [a]', { edition: 2 }), []);
   });
 });

@@ -56,7 +56,7 @@ steps:
 steps: [{ flow: asking, output: got }, { set: { code: =got.spot } }, { set: { code: null, got: null } }]`,
 };
 const FAR = {
-  'package.yaml': "edition: 6\nlabels: { tenant: bank, module: far, version: '1' }",
+  'package.yaml': "labels: { tenant: bank, module: far, version: '1' }",
   'forms/spot.json': JSON.stringify(objectOf([], { approved: flag, spot: text })),
   'flows/far.yaml': `variables: { site: { sensitive: true } }
 inputs: { given: string }
@@ -71,14 +71,13 @@ for (const target of anyDatabase()) {
     before(async () => {
       database = await target.open();
       admin = await startSecured({ database, env: { SUTRA_INSTANCE_RETENTION_SWEEP_INTERVAL: 'PT0.2S' } });
-      for (const { files, edition, tenant } of [
-        { files: FILES, edition: 6, tenant: 'acme' },
-        { files: FILES, edition: 5, tenant: 'old' },
-        { files: SECRET, edition: 6, tenant: 'bank' },
+      for (const { files, tenant } of [
+        { files: FILES, tenant: 'acme' },
+        { files: SECRET, tenant: 'bank' },
       ])
         await admin.deploy({
           ...files,
-          'package.yaml': `edition: ${edition}\nlabels: { tenant: ${tenant}, module: cases, version: '1' }`,
+          'package.yaml': `labels: { tenant: ${tenant}, module: cases, version: '1' }`,
         });
       await admin.deploy(FAR);
       const clerk = (name) => principalWith(admin, [{ role: 'user' }], { name, groups: ['staff'] });
@@ -113,15 +112,10 @@ for (const target of anyDatabase()) {
       }
     });
 
-    it('fills no required answer of a row from the stored row in edition 6', async () => {
-      for (const [tenant, outcome] of [
-        ['acme', 'SUTRA.USER_TASK.FORM_INVALID'],
-        ['old', 200],
-      ]) {
-        const second = await answer(await open(admin, 'rows', {}, tenant), { lines: [YES] });
-        const body = { variables: { lines: [{}] }, rows: { lines: [0] } };
-        assert.equal(await outcomeOf(act(bob, second, 'complete', body)), outcome);
-      }
+    it('fills no required answer of a row from the stored row', async () => {
+      const second = await answer(await open(admin, 'rows', {}), { lines: [YES] });
+      const body = { variables: { lines: [{}] }, rows: { lines: [0] } };
+      assert.equal(await outcomeOf(act(bob, second, 'complete', body)), 'SUTRA.USER_TASK.FORM_INVALID');
     });
 
     it('keeps the case and the answer for their clerk, and not for a colleague', async () => {

@@ -9,7 +9,7 @@ import { act, idsOf, list, open, outcomeOf, TASKS } from './fixture.ts';
 
 const EXCLUDED = 'SUTRA.USER_TASK.USER_EXCLUDED';
 const FILES = {
-  'package.yaml': `edition: 5\nlabels: { tenant: acme, module: approvals, version: '1' }`,
+  'package.yaml': `labels: { tenant: acme, module: approvals, version: '1' }`,
   'forms/vote.json': JSON.stringify({
     properties: { approved: { type: 'boolean' } },
     required: ['approved'],

@@ -22,7 +22,7 @@ for (const target of testDatabases()) {
       admin = await startSecured({ database });
       await admin.deploy({
         ...FILES,
-        'package.yaml': "edition: 5\nlabels: { tenant: acme, module: cases, version: '1' }",
+        'package.yaml': "labels: { tenant: acme, module: cases, version: '1' }",
       });
       await admin.deploy(
         packageOf('cards', {
