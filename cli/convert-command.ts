@@ -8,7 +8,7 @@ import { bpmnToFlows, flowToDrawnBpmn } from '../definitions/package/compile/con
 import { formatFindings } from '../definitions/package/report/format.ts';
 import type { CliCode } from './codes.ts';
 import { readInputFile } from './decision-files.ts';
-import { rulesAround } from './package-edition.ts';
+import { rulesAround } from './package-rules.ts';
 
 interface ConvertOptions {
   readonly output?: string;

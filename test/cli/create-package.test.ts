@@ -155,7 +155,6 @@ describe('a package that is created', () => {
       await schemasOf({ folder, paths }),
       names.map((name) => join(installed, name)),
     );
-    assert.equal((await modelOf(folder)).edition, 6);
   });
 
   it('is the same process in both notations', async () => {

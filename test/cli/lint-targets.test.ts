@@ -66,13 +66,6 @@ describe('what lint is given', () => {
     assert.deepEqual(await found('empty'), ['empty SUTRA.PACKAGE.MODEL_MISSING']);
   });
 
-  it('must be a package for --to-edition', async () => {
-    const [{ severity, message }] = await lintTargets([`${root}/good/channels.yaml`], {
-      toEdition: 5,
-    });
-    assert.match(`${severity}: ${message}`, /^error: .*--to-edition needs its folder/);
-  });
-
   it('is a file of a package, by itself', async () => {
     assert.deepEqual(await found('bad/channels.yaml'), ofBadChannels);
     assert.deepEqual(await found('bad/bpmn/order.bpmn'), []);

@@ -81,7 +81,9 @@ export function* conflictsOfChannels(before: PackageModel, after: PackageModel):
       yield;
       const misread = change.ofNewMessages(wait);
       add('message', wait, misread);
-      if (misread.length === 0) add('refused-message', wait, change.ofOldMessages(wait));
+      // A moved field is lost in new messages, which does not say that the old ones are refused.
+      if (misread.every(({ kind }) => kind === 'moved'))
+        add('refused-message', wait, change.ofOldMessages(wait));
     }
   }
   return conflicts;

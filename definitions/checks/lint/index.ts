@@ -92,7 +92,6 @@ const packageChecks: readonly LintCheck[] = [
   checkUnusedBuffers,
   checkIdleKeys,
   checkBudgets,
-  checkPaths,
   checkErrorCodes,
   checkLaterResponses,
   checkMissingInputs,
@@ -121,8 +120,10 @@ export function lintModel(model: PackageModel, context: LintContext): readonly F
     ...checkZonedStoreKeys(model, context),
   ];
   const { samples = [], reported = [] } = context;
+  // The advice on paths shows only the effect of a misspelt name, so it does not replace the finding with the right spelling.
+  const ofPaths = checkPaths(model, context).map(inFlowWords);
   const ofNames = checkNames(model, samples, [...reported, ...findings]).map(inFlowWords);
-  return [...findings, ...ofNames, ...spentBudgetsOf(model)];
+  return [...findings, ...ofPaths, ...ofNames, ...spentBudgetsOf(model)];
 }
 
 function spentBudgetsOf(model: PackageModel): readonly Finding[] {

@@ -21,7 +21,7 @@ for (const target of anyDatabase())
     const run = (line) => sutra([...line.split(' ').slice(1), '--url', api.url]);
     const deploy = (module, version, steps, files) =>
       api.deploy({
-        'package.yaml': JSON.stringify({ labels: { tenant: 'test', module, version }, edition: 6 }),
+        'package.yaml': JSON.stringify({ labels: { tenant: 'test', module, version } }),
         'channels.yaml': `channels: [{ name: ${module}-work, transport: pull }]`,
         [`flows/${module}.yaml`]: JSON.stringify({ variables: { group: { sensitive: true } }, steps }),
         ...files,

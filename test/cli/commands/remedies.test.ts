@@ -6,7 +6,7 @@ import { anyDatabase } from '../../support/database.ts';
 import { TestEngine } from '../../support/engine.ts';
 
 const FILES = {
-  'package.yaml': "edition: 5\nstrict-conditions: true\nlabels: { tenant: test, module: main, version: '1' }",
+  'package.yaml': "labels: { tenant: test, module: main, version: '1' }",
   'channels.yaml': 'channels: [{ name: mail, transport: pull }, { name: ship, transport: pull }]',
   'flows/bill.yaml': `steps:
     - set: { bill: '={parts: [{due: date("2999-01-01")}]}' }

@@ -13,8 +13,8 @@ const ask = (id) => `{ user-task: Look, id: ${id} }`;
 const TWICE = '{ parallel: [[{ flow: review, id: left }], [{ flow: review, id: right }]] }';
 const IN_TURN = '{ flow: review, id: first }, { flow: review, id: second }';
 
-const packageOf = (tenant, flows, { module = 'shop', version = 1, edition = 5 } = {}) => ({
-  'package.yaml': `edition: ${edition}\nlabels: { tenant: ${tenant}, module: ${module}, version: "${version}" }`,
+const packageOf = (tenant, flows, { module = 'shop', version = 1 } = {}) => ({
+  'package.yaml': `labels: { tenant: ${tenant}, module: ${module}, version: "${version}" }`,
   'channels.yaml': `channels: [{ name: ${tenant}-${module}, transport: pull }]`,
   ...Object.fromEntries(
     Object.entries(flows).map(([id, steps]) => [`flows/${id}.yaml`, `steps: [${steps}]`]),
@@ -182,7 +182,7 @@ for (const target of anyDatabase())
     it('tells the tasks, incidents and failures of two calls apart', async () => {
       const review =
         '{ call: stuck-shop, id: book, input: {}, output: paid }, { id: sum, set: { total: =paid.a * 2 } }';
-      const { start } = await shop('stuck', { order: TWICE, review }, { edition: 6 });
+      const { start } = await shop('stuck', { order: TWICE, review });
       const instanceId = await start();
       const { tasks } = await list('external-tasks', { elementId: 'left > book' });
       assert.equal(tasks.length, 1);

@@ -97,10 +97,10 @@ export class Judge {
     };
   }
 
-  #packagesOf({ before, after, editions }, tenant) {
+  #packagesOf({ before, after }, tenant) {
     const bankUrl = `http://127.0.0.1:${this.#bank.address().port}`;
     return [before, after].map((choices, index) =>
-      filesOf(versionOf(choices), { tenant, bankUrl, label: `v${index + 1}`, edition: editions[index] }),
+      filesOf(versionOf(choices), { tenant, bankUrl, label: `v${index + 1}` }),
     );
   }
 
@@ -146,12 +146,7 @@ export class Judge {
   /** Plays the story without a second deployment, once for all trials that begin alike. */
   #control(trial) {
     const isIdle = trial.course === 'idle';
-    const key = JSON.stringify([
-      versionOf(trial.before),
-      trial.editions[0],
-      hasUnusualSenders(trial.title),
-      isIdle,
-    ]);
+    const key = JSON.stringify([versionOf(trial.before), hasUnusualSenders(trial.title), isIdle]);
     const play = async () => {
       const { shop, held, oldId } = await this.#begin(trial);
       assert.equal(shop.seen.get('order ended'), STARTED);

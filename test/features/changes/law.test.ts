@@ -49,7 +49,7 @@ for (const target of anyDatabase()) {
         ['quoteBody: usual > renamed', {}],
         ['quoteStep: none > computes', {}],
         ['holdStep: none > waits', {}],
-      ].map(([title, others]) => plainTrial(changeOf(title), 'idle', [6, 6], others));
+      ].map(([title, others]) => plainTrial(changeOf(title), 'idle', others));
       const { counts, reports } = await campaign(judge, trials);
       assert.deepEqual(reports, []);
       assert.deepEqual(counts, { 'reported and harmful': 6, 'silent and harmless': 1 });

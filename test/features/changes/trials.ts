@@ -5,19 +5,13 @@ import { CHANGES, TRAITS } from './versions.ts';
 
 /** A trial spends much of its time waiting for a version to retire. */
 const AT_ONCE = 6;
-const EDITIONS = [
-  [5, 5],
-  [6, 6],
-  [5, 6],
-];
 
 /** Returns the trial of one change to a package that has the usual value of every trait that `others` does not name. */
-export function plainTrial({ name, from, to, title, isSafe }, course, editions = [6, 6], others = {}) {
+export function plainTrial({ name, from, to, title, isSafe }, course, others = {}) {
   return {
     title,
     isSafe,
     course,
-    editions,
     before: { ...others, [name]: from },
     after: { ...others, [name]: to },
   };
@@ -30,7 +24,7 @@ export function randomTrial(seed, index, changes = CHANGES) {
     const name = random.pick([...new Set(list.map((change) => change.name))]);
     return random.pick(list.filter((change) => change.name === name));
   };
-  const trial = plainTrial(pickFrom(changes), random.pick(COURSES), random.pick(EDITIONS));
+  const trial = plainTrial(pickFrom(changes), random.pick(COURSES));
   const add = ({ name, from, to }) => {
     trial.before[name] ??= from;
     trial.after[name] ??= to;
@@ -41,9 +35,6 @@ export function randomTrial(seed, index, changes = CHANGES) {
     const value = random.pick(Object.keys(values));
     if (random.chance(0.2)) add({ name, from: value, to: value });
   }
-  // Edition 6 stops at the missing count, so the change of the edition is not safe.
-  if (trial.editions[0] !== trial.editions[1] && ['computes', 'chooses'].includes(trial.after.quoteStep))
-    trial.isSafe = false;
   return trial;
 }
 

@@ -444,7 +444,7 @@ function refundCallerOf({ refundCaller, refundProcess, refundInputs = {} }) {
 }
 
 /** Returns the text of each file by its path. */
-export function filesOf(version, { tenant, bankUrl, label, edition }) {
+export function filesOf(version, { tenant, bankUrl, label }) {
   const textOf = (value) =>
     stringify(value, { aliasDuplicateObjects: false })
       .replaceAll('TENANT', tenant)
@@ -452,7 +452,6 @@ export function filesOf(version, { tenant, bankUrl, label, edition }) {
   const files = {
     'package.yaml': textOf({
       labels: { tenant, module: 'shop', version: label },
-      edition,
       'on-incident': version.notices,
     }),
     'channels.yaml': textOf({ channels: channelsOf(version) }),

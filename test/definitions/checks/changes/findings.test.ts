@@ -524,12 +524,12 @@ const invoiceChanges = {
     null,
   ],
   'a request that is now sent once': [connector(), connector({ effect: 'once' }), /still repeat.*once/],
-  'a first key-lifetime': [connector(), connector({ 'key-lifetime': 'P2D' }), /shorter key-lifetime/],
-  'a key-lifetime above the default': [
-    { ...connector(), edition: 6 },
-    connector({ 'key-lifetime': 'P2D' }),
-    null,
+  'a key-lifetime below the default': [
+    connector(),
+    connector({ 'key-lifetime': 'PT1H' }),
+    /shorter key-lifetime/,
   ],
+  'a key-lifetime above the default': [connector(), connector({ 'key-lifetime': 'P2D' }), null],
   'a request that may now be repeated': [
     connector({ effect: 'once' }),
     connector({ 'key-lifetime': 'PT1H' }),
@@ -555,10 +555,9 @@ const invoiceChanges = {
 };
 
 for (const [name, [before, after, expected]] of Object.entries(invoiceChanges)) {
-  test(`${name} ${expected === null ? 'is safe' : 'is reported, and counts from edition 6'}`, () => {
+  test(`${name} ${expected === null ? 'is safe' : 'is reported'}`, () => {
     const findings = changeFindings(modelOf(invoicing(before)), modelOf(invoicing(after)));
     assert.match(findings.map(({ code, message }) => `${code} ${message}`).join('\n'), expected ?? /^$/);
-    assert.ok(findings.every(({ countsFrom }) => countsFrom === 6));
   });
 }
 
@@ -568,32 +567,9 @@ test('the form by which an engine skips a comparison has only the inputs that ar
   assert.equal(formOf(withId), formOf(collect('=invoice.id', 'collect', { n: 1 })));
 });
 
-test('new conflicts with an older code count from their edition, and neither hide nor crowd out an older one', () => {
-  const conflict = (name, more) => ({
-    kind: 'channel-gone',
-    name,
-    mismatches: [],
-    place: {},
-    version: 'version 1',
-    ...more,
-  });
-  const novel = Array.from({ length: 60 }, (_, index) => conflict(`c${index}`, { countsFrom: 6 }));
-  const countedIn = (edition) =>
-    conflictFindings([...novel, conflict('c59')], modelOf({ edition })).filter(
-      ({ countsFrom }) => countsFrom === undefined,
-    );
-  assert.match(
-    countedIn(5)
-      .map(({ message }) => message)
-      .join('\n'),
-    /^Channel "c59"[^\n]*$/,
-  );
-  assert.equal(countedIn(6).length, 51);
-});
-
 test('advice does not crowd out a warning', () => {
   const conflict = (kind, name) => ({ kind, name, mismatches: [], place: {}, version: 'version 1' });
   const advice = Array.from({ length: 60 }, (_, index) => conflict('key-length', `p${index}`));
-  const [first] = conflictFindings([...advice, conflict('job', 'book')], modelOf({ edition: 6 }));
-  assert.equal(first.code, 'SUTRA.CHANGE.SENDER_BROKEN');
+  const findings = conflictFindings([...advice, conflict('job', 'book')]);
+  assert.deepEqual([findings[0].code, findings.length], ['SUTRA.CHANGE.SENDER_BROKEN', 51]);
 });

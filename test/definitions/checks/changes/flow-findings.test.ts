@@ -5,7 +5,6 @@ import { modelOf, number, object, pause, string } from './versions.ts';
 
 const inbound = { name: 'in', transport: 'http' };
 const flow = (...steps) => ({
-  edition: 6,
   channels: [inbound, { name: 'more', transport: 'http' }],
   steps: [{ start: 'in', variable: 'o', alias: { id: '=o.id' } }, ...steps],
 });
@@ -27,7 +26,6 @@ const checkedTemplate = (schema) => ({
 const group = (key, more) => ({ type: 'group', components: [{ type: 'number', key }], ...more });
 const grouped = (...components) => asking({ components });
 const asking = (form, groups = 'staff') => ({
-  edition: 6,
   steps: [{ start: 'in', variable: 'o', form: 'ask', 'candidate-groups': groups }, note],
   channels: [inbound],
   files: form.components
@@ -64,8 +62,8 @@ const NEEDS_A = /^SUTRA.CHANGE.NOT_COMPARABLE .*may lack "a", which a step now n
 const sum = (name) => ({ set: { [name]: '=o.a + 1' } });
 const ifKind = (kind, ...steps) => when(`=o.kind = ${kind}`, ...steps);
 const [stop, halt] = [{ end: 'early' }, { end: 'other' }];
-const byId = (x, inputs) => ({ edition: 6, flow: { inputs }, steps: [{ set: { x } }] });
-const jobs = (input) => ({ edition: 6, input, steps: [{ call: 'book', input: { a: 1 } }] });
+const byId = (x, inputs) => ({ flow: { inputs }, steps: [{ set: { x } }] });
+const jobs = (input) => ({ input, steps: [{ call: 'book', input: { a: 1 } }] });
 const taking = (inputs, start = { variable: 'o' }) => ({
   ...plain,
   flow: { inputs },
@@ -502,14 +500,8 @@ const changes = {
   'another template': [rendered('a {{o.a}}'), rendered('b {{o.a}}'), /another template/],
   'another field in a template': [rendered('a {{o.a}}'), rendered('a {{o.b}}'), /another template/],
   'a field in a sum': [plain, setting('={total: o.a + 1}'), NEEDS_A],
-  'a field in a sum that gives null': [
-    { ...plain, edition: 5 },
-    { ...setting('=o.a + 1'), edition: 5 },
-    null,
-  ],
   'a field that was needed before': [setting('=o.a * 2'), setting('=o.a + 1'), null],
   'a field that was only copied': [setting('=o.a'), setting('=o.a + 1'), NEEDS_A],
-  'an edition in which a sum fails': [{ ...setting('=o.a + 1'), edition: 5 }, setting('=o.a + 1'), NEEDS_A],
   'a copied field': [plain, setting('=o.a'), null],
   'a field with a default': [plain, setting('=(if o.a = null then 0 else o.a) + 1'), null],
   'a field that "and" guards': [plain, setting('=o.a != null and o.a > 1'), null],
@@ -540,7 +532,5 @@ for (const [name, [before, after, expected]] of Object.entries(changes)) {
     const findings = changeFindings(modelOf(before), modelOf(after));
     assert.match(findings.map(({ code, message }) => `${code} ${message}`).join('\n'), expected ?? /^$/);
     assert.deepEqual(changeFindings(modelOf(after), modelOf(after)), []);
-    const inEdition5 = changeFindings(modelOf(before), { ...modelOf(after), edition: 5 });
-    assert.ok(inEdition5.every(({ countsFrom }) => countsFrom === 6));
   });
 }

@@ -1,15 +1,14 @@
-/** Changes of schemas that release 0.7.0 did not report are shown in every edition, and count from edition 6. */
+/** The changes of schemas that show only when all their keywords are applied together. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isCounted } from '../../../../definitions/new-findings.ts';
 import { compilePackage } from '../../../../definitions/package/package.ts';
 import { changeFindings } from '../../../../definitions/package/report/changes.ts';
 import { DRAFTS } from './generated-schemas.ts';
 import { filesOf, number, object, pause, string } from './versions.ts';
 
-function findingsOf(before, change, edition) {
+function findingsOf(before, change) {
   const [old, next] = [before, { ...before, ...change }].map((version) => {
-    const files = Object.entries(filesOf({ ...version, edition }));
+    const files = Object.entries(filesOf(version));
     const { model, findings } = compilePackage(
       files.map(([path, text]) => ({ path, content: Buffer.from(text) })),
     );
@@ -138,27 +137,22 @@ const changes = {
 };
 
 for (const [name, [before, change, expected, count = 1]] of Object.entries(changes)) {
-  test(`${name} has ${expected === null ? 'no finding' : 'a finding that counts from edition 6'}`, () => {
-    for (const edition of [5, 6]) {
-      const findings = findingsOf(before, change, edition);
-      const text = findings.map(({ code, message }) => `${code} ${message}`).join('\n');
-      assert.match(text, expected ?? /^$/);
-      assert.deepEqual(
-        findings.map(isCounted),
-        expected === null ? [] : Array.from({ length: count }, () => edition === 6),
-        text,
-      );
-    }
+  test(`${name} has ${expected === null ? 'no finding' : 'a finding'}`, () => {
+    const findings = findingsOf(before, change);
+    const text = findings.map(({ code, message }) => `${code} ${message}`).join('\n');
+    assert.match(text, expected ?? /^$/);
+    assert.equal(findings.length, expected === null ? 0 : count, text);
   });
 }
 
-test('an older mismatch still counts beside a new one', () => {
+test('two mismatches of one schema make one finding', () => {
   const [before, change] = jobs(patterned, { unevaluatedProperties: false, required: ['n'] });
-  assert.deepEqual(findingsOf(before, change, 5).map(isCounted), [true]);
+  assert.equal(findingsOf(before, change).length, 1);
 });
 
 test('a moved field of an awaited message does not hide that old messages are refused', () => {
   const steps = [pause, { wait: 'paid', variable: 'paid' }, { set: { seen: '=paid' } }];
-  const findings = findingsOf({ steps, message: noted }, { message: object({ details: noted }) }, 5);
-  assert.deepEqual(findings.map(isCounted), [true, false]);
+  const findings = findingsOf({ steps, message: noted }, { message: object({ details: noted }) });
+  assert.equal(findings.length, 2);
+  assert.match(findings[1].message, /the new schema may refuse/);
 });

@@ -31,7 +31,7 @@ function versionOf(root, values) {
   const schema = structuredClone(root);
   let accepted;
   const validateAll = () => {
-    const validate = runAtOnce(compileValidator(schema, { edition: 6 }));
+    const validate = runAtOnce(compileValidator(schema, {}));
     return new Set(values.filter((value) => validate(value, 0) === null));
   };
   return { schema, accepted: () => (accepted ??= validateAll()) };

@@ -24,7 +24,6 @@ export function filesOf({
   tenant = 't',
   module = 'm',
   version = '1',
-  edition = 5,
   input,
   answer,
   message,
@@ -40,7 +39,7 @@ export function filesOf({
   };
   const paid = { name: 'paid', transport: 'http', codec: 'urn:message' };
   const files = {
-    'package.yaml': { labels: { tenant, module, version }, edition, environment: more.environment },
+    'package.yaml': { labels: { tenant, module, version }, environment: more.environment },
     'channels.yaml': { channels: more.channels ?? [book, ...(message ? [paid] : [])] },
     [`flows/${module}.yaml`]: { steps: steps ?? [pause], ...more.flow },
     'schemas/input/default.json': input,

@@ -3,15 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { packageTypes } from '../../../../cli/dev/package-types.ts';
 import { prepareXsd } from '../../../../definitions/data/xsd/libxml.ts';
-import { compilePackage as compileWhole } from '../../../../definitions/package/package.ts';
+import { compilePackage } from '../../../../definitions/package/package.ts';
 import { lintFiles } from '../../../../definitions/package/report/lint.ts';
 import { STORING, typedPackage, WITH_XSD } from './typed-flow.ts';
-
-/** The flows here have ends and races that get the advice to move to edition 5, which is no finding about types. */
-function compilePackage(files) {
-  const { model, findings } = compileWhole(files);
-  return { model, findings: findings.filter(({ code }) => code !== 'SUTRA.DIALECT.EARLIER_EDITION') };
-}
 
 const when = (condition) => ({ choose: [{ when: `=${condition}`, steps: ['end'] }] });
 const assess = { call: 'assess', output: 'risk' };
@@ -203,39 +197,17 @@ for (const [title, steps, message, more = {}] of rows) {
   test(`lint knows the type of ${title}`, () => {
     const findingsOf = (choice) => {
       const [chosen, files] = JSON.parse(JSON.stringify([steps, more]).replace(/«(.*?)\|(.*?)»/, choice));
-      return compilePackage(typedPackage(chosen, files, {})).findings;
+      return compilePackage(typedPackage(chosen, files)).findings;
     };
     assert.deepEqual(findingsOf('$1'), []);
-    // Release 0.3.0 reported none of these, so they are advice in a package that names no edition.
     const found = findingsOf('$2');
     assert.deepEqual(
       found.map(({ severity, isAdvice }) => [severity, isAdvice]),
-      [['warning', true]],
+      [['warning', undefined]],
     );
     assert.match(found[0].message, message);
   });
 }
-
-test('under edition 4 these findings count', () => {
-  const { findings } = compilePackage(
-    typedPackage([assess, when('risk.suspicous'), transfer({ iban: '=1' })]),
-  );
-  assert.deepEqual(
-    findings.map(({ code, isAdvice }) => [code, isAdvice]),
-    [
-      ['SUTRA.FEEL.PATH_UNKNOWN', undefined],
-      ['SUTRA.PACKAGE.INPUT_MISMATCH', undefined],
-    ],
-  );
-});
-
-test('a finding that release 0.3.0 reported counts in every edition', () => {
-  const { findings } = compilePackage(typedPackage([when('payout.amout > 1')], {}, {}));
-  assert.deepEqual(
-    findings.map(({ code, isAdvice }) => [code, isAdvice]),
-    [['SUTRA.FEEL.PATH_UNKNOWN', undefined]],
-  );
-});
 
 test('a worker without a schema may replace a first value, add a field, and set a similar name', () => {
   const steps = [

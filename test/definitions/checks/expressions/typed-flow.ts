@@ -79,10 +79,10 @@ export const STORING = `<definitions xmlns="http://www.omg.org/spec/BPMN/2010052
 </serviceTask></process></definitions>`;
 
 /** The steps follow a start message in the variable `payout`. JSON is YAML too, so every file can be given as a value. */
-export function typedPackage(steps, more = {}, settings: object = { edition: 4 }): PackageFile[] {
+export function typedPackage(steps, more = {}): PackageFile[] {
   const files = {
     ...fixed,
-    'package.yaml': { labels: { tenant: 'acme', module: 'pay', version: '1' }, ...settings },
+    'package.yaml': { labels: { tenant: 'acme', module: 'pay', version: '1' } },
     'flows/pay.yaml': { steps: [{ start: 'payouts', variable: 'payout' }, ...steps] },
     ...more,
   };

@@ -168,11 +168,8 @@ test('a table with 2^40 regions is given up with a note and no false alarm, and 
   // The last rule wins only where no other column is below 1, which the search reaches last.
   const all = numbered([...rows, row((column) => column === 40 && '< 1')]);
   assert.deepEqual(
-    lintFile(fileOf(all, { inputs, ...FIRST, otherwise: '0' })).map(({ code, countsFrom }) => [
-      code,
-      countsFrom,
-    ]),
-    [['SUTRA.PACKAGE.TYPES_NOT_FOLLOWED', 6]],
+    lintFile(fileOf(all, { inputs, ...FIRST, otherwise: '0' })).map(({ code }) => code),
+    ['SUTRA.PACKAGE.TYPES_NOT_FOLLOWED'],
   );
   assert.equal(lintFile(fileOf(all, { inputs })).length, 20);
 });

@@ -3,9 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { lintFiles } from '../../../../definitions/package/report/lint.ts';
 
-function lint(steps, { edition = 5, errors = '[DECLINED]', called = '[{ fail: SOLD_OUT }]' } = {}) {
+function lint(steps, { errors = '[DECLINED]', called = '[{ fail: SOLD_OUT }]' } = {}) {
   const texts = {
-    'package.yaml': `labels: { tenant: a, module: b, version: c }\nedition: ${edition}`,
+    'package.yaml': 'labels: { tenant: a, module: b, version: c }',
     'channels.yaml': `channels: [{ name: charge, transport: pull, task: { errors: ${errors} } }, { name: any, transport: pull },
       { name: api, transport: http, bind: 'https://bank.invalid/', service: bank }]`,
     'flows/p.yaml': `steps: [${steps}]`,
@@ -15,7 +15,7 @@ function lint(steps, { edition = 5, errors = '[DECLINED]', called = '[{ fail: SO
     path,
     content: new TextEncoder().encode(text),
   }));
-  return lintFiles(files).filter(({ code }) => !/CHANNEL_UNUSED|EARLIER_EDITION/.test(code));
+  return lintFiles(files).filter(({ code }) => code !== 'SUTRA.LINT.CHANNEL_UNUSED');
 }
 
 const tried = (steps, code) =>
@@ -87,16 +87,13 @@ for (const [name, steps, expected] of [
   });
 }
 
-test('a finding about an error code names the near miss, and is advice below edition 5', () => {
+test('a finding about an error code names the near miss, and is no mere advice', () => {
   const steps = tried('{ call: charge }', 'DECLIND');
   const findings = lint(steps);
   assert.match(findings.map(({ message }) => message).join(), /throws "DECLIND"; the nearest is "DECLINED"/);
   assert.deepEqual(
-    [findings, lint(steps, { edition: 4 })].map((each) => each.map(({ isAdvice }) => isAdvice === true)),
-    [
-      [false, false],
-      [true, true],
-    ],
+    findings.map(({ isAdvice }) => isAdvice === true),
+    [false, false],
   );
 });
 

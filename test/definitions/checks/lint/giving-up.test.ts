@@ -1,7 +1,6 @@
-/** A check that spends its budget says so at that place, and fails no package of an earlier edition. */
+/** A check that spends its budget says so at that place, as advice. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { checkOvertakingCalls } from '../../../../definitions/checks/calls/overtaking-calls.ts';
 import { checkScopeSizes } from '../../../../definitions/checks/lint/concurrency.ts';
 import { lintModel } from '../../../../definitions/checks/lint/index.ts';
 import { checkMissingDefaults } from '../../../../definitions/checks/lint/missing-defaults.ts';
@@ -15,7 +14,6 @@ import { exclusive, parallel, start, task } from '../../../support/model-builder
 import { processModel } from '../../../support/process-model.ts';
 import { filesOf, lint, modelOf } from '../../notations/flows/flow-package.ts';
 import { file } from '../../notations/flows/program-steps.ts';
-import { packageOf } from './lint-outline.ts';
 import { tableFile } from './table-file.ts';
 
 const times = (length, make) => Array.from({ length }, (_, index) => make(index));
@@ -33,8 +31,8 @@ function processOf(flows) {
 function assertGivesUp(findings, words) {
   const notes = findings.filter(({ message }) => words.test(message));
   assert.deepEqual(
-    notes.map(({ code, isAdvice, countsFrom }) => [code, isAdvice, countsFrom]),
-    [['SUTRA.PACKAGE.TYPES_NOT_FOLLOWED', true, 6]],
+    notes.map(({ code, isAdvice }) => [code, isAdvice]),
+    [['SUTRA.PACKAGE.TYPES_NOT_FOLLOWED', true]],
   );
   return notes[0];
 }
@@ -50,11 +48,6 @@ test('lint has nothing to miss in a long sequence', () =>
 test('lint says when there are too many branches to find those that are not joined', () => {
   const flows = times(150, (n) => [`f${n} -> t${n} -> x${n}`, `f${n} -> x${n} -> f${n + 1}`]).flat();
   assertGivesUp(checkUnjoinedBranches(processOf(['s -> f0', ...flows])), /an exclusive gateway joins/);
-});
-
-test('lint says when there are too many branches to find calls that overtake each other', () => {
-  const process = processOf(['s -> f', ...times(1_001, (n) => `f -> t${n}`)]);
-  assertGivesUp(checkOvertakingCalls(packageOf([process], [])), /add stable-keys/);
 });
 
 test('lint says when a gateway has too many conditions to tell whether it needs a default', () => {

@@ -30,11 +30,11 @@ function adviceFor(files) {
 }
 
 for (const [name, start, wait, expected] of CASES) {
-  it(`a wait after ${name} gets ${expected ? 'advice that does not count in edition 5' : 'no advice'}`, () => {
+  it(`a wait after ${name} gets ${expected ? 'advice' : 'no advice'}`, () => {
     const found = adviceFor({ 'flows/p.yaml': `steps: [{ start: ${start} }, { wait: ${wait} }]` });
     assert.deepEqual(
-      found.map(({ countsFrom }) => countsFrom),
-      expected ? [6] : [],
+      found.map(({ isAdvice }) => isAdvice),
+      expected ? [true] : [],
     );
     if (expected) assert.match(found[0].message, expected);
   });

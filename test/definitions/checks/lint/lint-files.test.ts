@@ -123,9 +123,9 @@ steps: [{ choose: [{ when: =by = "a", steps: [{ call: work, id: b }] }, { when: 
   return Object.entries(texts).map(([path, text]) => ({ path, content: new TextEncoder().encode(text) }));
 }
 
-/** Only edition 6 has these findings. */
-const NEWEST = filesOf({
-  'package.yaml': "edition: 6\nlabels: { tenant: acme, module: pay, version: '1' }",
+/** These findings need a package of their own. */
+const SECOND = filesOf({
+  'package.yaml': "labels: { tenant: acme, module: pay, version: '1' }",
   'channels.yaml':
     "channels: [{ name: pay, transport: http, bind: 'https://bank.invalid' }, { name: a, transport: pull }, { name: b, transport: pull }]",
   ...zonedStore(),
@@ -138,7 +138,7 @@ function codesOf(findings: ReturnType<typeof lintFiles>): readonly string[] {
 
 describe('the checks of lint', () => {
   it('all run, and each finding has its place and its remedy', () => {
-    const findings = [...lintFiles(files(), { operator }), ...lintFiles(NEWEST)];
+    const findings = [...lintFiles(files(), { operator }), ...lintFiles(SECOND)];
     assert.deepEqual(
       codesOf(findings).toSorted(),
       Object.keys(lintCodes).toSorted(),

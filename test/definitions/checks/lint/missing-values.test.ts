@@ -25,9 +25,9 @@ const properties = {
 };
 const FORM = { id: 'f', components: [{ type: 'radio', key: 'verdict', values: ['pay', 'hold', 'refuse'] }] };
 
-function packageOf(steps, more, edition) {
+function packageOf(steps, more) {
   return filesOf({
-    'package.yaml': `edition: ${edition}\nlabels: { tenant: acme, module: claims, version: '1' }`,
+    'package.yaml': "labels: { tenant: acme, module: claims, version: '1' }",
     'channels.yaml': `channels:
   - { name: claims, transport: http, codec: 'urn:claim' }
   - { name: work, transport: pull }`,
@@ -37,20 +37,18 @@ function packageOf(steps, more, edition) {
   });
 }
 
-/** Lints the steps as a flow and as BPMN. Under edition 5 none of the findings may count. */
+/** Lints the steps as a flow and as BPMN. */
 function assertFindings(expected, steps, more = {}) {
-  const files = packageOf(steps, more, 6);
+  const files = packageOf(steps, more);
   const asBpmn = (file) =>
     file.path === 'flows/p.yaml'
-      ? { path: 'bpmn/p.bpmn', content: Buffer.from(flowToBpmn(file, 6).text) }
+      ? { path: 'bpmn/p.bpmn', content: Buffer.from(flowToBpmn(file).text) }
       : file;
   for (const each of expected.length > 0 || isFullRun ? [files, files.map(asBpmn)] : [files]) {
     const messages = lintFiles(each).map(({ message }) => message);
     assert.equal(messages.length, expected.length, messages.join('\n'));
     for (const [index, pattern] of expected.entries()) assert.match(messages[index], pattern);
   }
-  if (expected.length > 0)
-    for (const { countsFrom } of lintFiles(packageOf(steps, more, 5))) assert.equal(countsFrom, 6);
 }
 
 // --- choices
@@ -128,14 +126,14 @@ test('a value that an earlier choice has taken is not missed', () =>
 
 test('an empty else is kept by a conversion to BPMN and back', () => {
   const flow = packageOf(choose(KINDS, ', { else: [] }'), {}, 6).find(({ path }) => path === 'flows/p.yaml');
-  const { flows, findings } = bpmnToFlows(filesOf({ 'p.bpmn': flowToBpmn(flow, 6).text })[0]);
+  const { flows, findings } = bpmnToFlows(filesOf({ 'p.bpmn': flowToBpmn(flow).text })[0]);
   assert.match(flows[0].text, /- else: \[\]/);
   assert.doesNotMatch(findings.map(({ message }) => message).join(), /else/);
 });
 
 test('a conversion misses the name "else" only on a flow that is no default', () => {
   const text = `steps: [{ choose: [{ when: '=a = 1', steps: [{ end: one }] }, { else: [] }] }, { end: two }]`;
-  const converted = flowToBpmn(filesOf({ 'p.yaml': text })[0], 6).text;
+  const converted = flowToBpmn(filesOf({ 'p.yaml': text })[0]).text;
   const notesOf = (xml) => bpmnToFlows(filesOf({ 'p.bpmn': xml })[0]).findings.map(({ message }) => message);
   assert.deepEqual(notesOf(converted), []);
   assert.match(notesOf(converted.replace('sequenceFlow ', 'sequenceFlow name="else" ')).join(), /"else"/);
@@ -310,7 +308,7 @@ test('a cycle that cancels its activity gets the same code in BPMN as in a flow,
     lintFiles([...files.filter((file) => file !== flow), ...filesOf({ 'bpmn/p.bpmn': text })]).map(
       ({ code }) => code,
     );
-  const { text } = flowToBpmn(flow, 6);
+  const { text } = flowToBpmn(flow);
   assert.deepEqual(codesOf(text), ['SUTRA.FLOWS.KEY_MISLEADING']);
   assert.deepEqual(
     codesOf(text),

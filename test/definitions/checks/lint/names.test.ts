@@ -11,7 +11,7 @@ function findingsInBoth(steps, more = {}) {
   const files = filesOf({ 'flows/p.yaml': flow, channels: ['{ name: in, transport: http }'], ...more });
   const converted = files.map((file) =>
     file.path === 'flows/p.yaml'
-      ? { path: 'bpmn/p.bpmn', content: Buffer.from(flowToBpmn(file, 5).text) }
+      ? { path: 'bpmn/p.bpmn', content: Buffer.from(flowToBpmn(file).text) }
       : file,
   );
   return [lintFiles(files), lintFiles(converted)];
@@ -188,11 +188,11 @@ test('real words that are one letter apart are no typos', () => {
     assert.equal(isLikelyTypo(...pair.split(' ')), false, pair);
 });
 
-test('a finding that does not count yet hides no misspelt name, which a strict lint counts', () => {
+test('the advice on an unused item does not hide its misspelt name', () => {
   const steps = '[{ for-each: lnie, in: =o.lines, steps: [{ call: a, input: { id: =line.id } }] }]';
-  const counted = lintTexts({ 'flows/p.yaml': `steps: ${steps}` }).filter(({ countsFrom }) => !countsFrom);
+  const findings = lintTexts({ 'flows/p.yaml': `steps: ${steps}` });
   assert.deepEqual(
-    counted.map(({ code }) => code),
-    ['SUTRA.LINT.NAME_MISSPELT', 'SUTRA.FEEL.NAME_UNKNOWN'],
+    findings.map(({ code }) => code),
+    ['SUTRA.LINT.ITEM_UNUSED', 'SUTRA.LINT.NAME_MISSPELT', 'SUTRA.FEEL.NAME_UNKNOWN'],
   );
 });

@@ -16,7 +16,7 @@ function judge(code, rows, files = {}) {
     it(`${advice === null ? 'accepts' : 'reports'} ${step} after ${before || 'a start by id'}`, () => {
       const flow = `steps: [${before}${before && ','}\n  { id: it, ${step} }]`;
       const channels = ['in', 'later'].map((name) => `{ name: ${name}, transport: http }`);
-      const { text, findings } = flowToBpmn(file(flow, 'flows/p.yaml'), 5);
+      const { text, findings } = flowToBpmn(file(flow, 'flows/p.yaml'));
       assert.ok(text, JSON.stringify(findings));
       const [ofFlow, ofBpmn] = [{ 'flows/p.yaml': flow }, { 'bpmn/p.bpmn': text }].map((model) =>
         lint({ channels, ...files, ...model }).filter(
@@ -138,19 +138,17 @@ describe('a correlation key', () => {
 });
 
 describe('a store key with a time in a zone', () => {
-  const inEdition = (edition, key) => ({ ...zonedStore(key), 'package.yaml': PACKAGE.replace('5', edition) });
   const advisedIn = (files) => lint(files).filter(({ code }) => code.endsWith('STORE_KEY_HAS_ZONE')).length;
 
-  for (const [edition, key, isFound] of [
-    [6, '=answer.due', false],
-    [6, '=string(due)', true],
-    [5, '=answer.due', true],
+  for (const [key, isFound] of [
+    ['=answer.due', false],
+    ['=string(due)', true],
   ]) {
-    it(`${isFound ? 'is found' : 'gets advice, because it is not found'} by ${key} in edition ${edition}`, () => {
-      const instance = instanceOf(inEdition(edition, key)).start();
+    it(`${isFound ? 'is found' : 'gets advice, because it is not found'} by ${key}`, () => {
+      const instance = instanceOf(zonedStore(key)).start();
       instance.answer('a', JSON.parse(toPlainJson(instance.sends[0].body)));
       assert.deepEqual(
-        [instance.sends[1].body.slot, advisedIn(inEdition(edition, key))],
+        [instance.sends[1].body.slot, advisedIn(zonedStore(key))],
         isFound ? [7, 0] : [null, 1],
       );
     });
@@ -160,14 +158,14 @@ describe('a store key with a time in a zone', () => {
 
   it('gets advice only if the other key can begin with the same text', () => {
     const prefixed = (start) =>
-      edited(inEdition(6, `=&quot;${start}&quot; + answer.due`), (text) =>
+      edited(zonedStore(`=&quot;${start}&quot; + answer.due`), (text) =>
         text.replace('=string(due)', '=&quot;slot-&quot; + string(due)'),
       );
     assert.deepEqual(['slot-', 's', 'customer-'].map(prefixed).map(advisedIn), [1, 1, 0]);
   });
 
   it('agrees with such a key of another process, which also sends it', () => {
-    const files = inEdition(6, '=string(due)');
+    const files = zonedStore('=string(due)');
     const other = files['bpmn/p.bpmn']
       .replace('id="p"', 'id="q"')
       .replace('expression="due"', 'expression="string(due)"');
@@ -251,10 +249,10 @@ describe('a deadline', () => {
   );
 });
 
-it('a model of another tool needs no edition, no kinds of tasks and no assignees', () => {
+it('a model of another tool needs no kinds of tasks and no assignees', () => {
   const model = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" targetNamespace="urn:t">
     <process id="p" isExecutable="true"><task id="a"/><userTask id="b"/></process></definitions>`;
-  assert.deepEqual(lint({ 'package.yaml': PACKAGE.replace('edition: 5', ''), 'bpmn/p.bpmn': model }), []);
+  assert.deepEqual(lint({ 'bpmn/p.bpmn': model }), []);
 });
 
 it('reports a parameter of a request that names an input without its =', () => {

@@ -104,8 +104,8 @@ for (const [name, [flows, ...expected]] of Object.entries(rows)) {
 
 test('lint says when a process has too many branches to follow', () => {
   const forks = Array.from({ length: 750 }, (_, n) => `f_${n} -> e_${n}, f_${n} -> f_${n + 1}`);
-  const [{ code, countsFrom }, ...others] = checkMeetingPaths(processOf(`s -> f_0, ${forks.join(', ')}`));
-  assert.deepEqual([code, countsFrom, others], ['SUTRA.PACKAGE.TYPES_NOT_FOLLOWED', 6, []]);
+  const [{ code, isAdvice }, ...others] = checkMeetingPaths(processOf(`s -> f_0, ${forks.join(', ')}`));
+  assert.deepEqual([code, isAdvice, others], ['SUTRA.PACKAGE.TYPES_NOT_FOLLOWED', true, []]);
 });
 
 test('some run of a generated process comes twice to each node that is reported', () => {

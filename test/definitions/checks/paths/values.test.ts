@@ -406,9 +406,9 @@ if (isFullRun) {
 
   test('lint says when a process has too many paths to follow', () => {
     const steps = `${choose('o', GET)}, ${choose('o = true', readers(1_200))}`;
-    const { message, countsFrom } = lintModel(modelOf(flow(steps)), { operator: null }).at(-1);
+    const { message, isAdvice } = lintModel(modelOf(flow(steps)), { operator: null }).at(-1);
     assert.match(message, /may miss a value that is lost or not set/);
-    assert.equal(countsFrom, 6);
+    assert.equal(isAdvice, true);
   });
 }
 

@@ -1,7 +1,7 @@
 /** Applies the remedies for flows that call each other. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { callsOf, instanceOf, lint, STABLE } from '../../../notations/flows/flow-package.ts';
+import { callsOf, instanceOf, lint } from '../../../notations/flows/flow-package.ts';
 import { calls, flow, IN, receive, remedy, sends, start } from './remedy.ts';
 
 const BOOK = '{ call: book, compensate: [{ call: unbook }] }';
@@ -96,7 +96,7 @@ test('no undo step is left behind if the flow undoes its own failure, and its ca
     `{ try: [${BOOK}, { call: pay }], on-error: { ${UNDO} } }, { flow: q }`,
     '{ try: [{ flow: q }], on-timeout: { after: P1D, continue: true, steps: [{ call: remind }] } }',
   ])
-    assert.deepEqual(lint(flow(steps, { ...called, ...STABLE })), []);
+    assert.deepEqual(lint(flow(steps, called)), []);
 });
 
 const ALL = '{ compensate: all }';

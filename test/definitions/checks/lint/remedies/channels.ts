@@ -194,7 +194,7 @@ for (const [advice, options, effect] of [
 }
 
 const DRAFT_07 = 'http://json-schema.org/draft-07/schema';
-const counting = (target, definitions = {}) =>
+const counting = (target) =>
   flow('{ start: in, variable: o }', {
     'package.yaml': PACKAGE,
     channels: ['{ name: in, transport: http, codec: xml, schema: order }'],
@@ -202,7 +202,7 @@ const counting = (target, definitions = {}) =>
       $schema: `${DRAFT_07}#`,
       type: 'object',
       properties: { count: { $ref: target } },
-      definitions: { nonNegativeInteger: { type: 'integer', ...definitions } },
+      definitions: { nonNegativeInteger: { type: 'integer' } },
     }),
   });
 const readsCount = (_, model) => {
@@ -215,7 +215,6 @@ remedy(
   [`${DRAFT_07}#/`, '#/'],
   readsCount,
 );
-remedy('--to-edition 6', counting('#n', { $id: '#n' }), ['edition: 5', 'edition: 6'], readsCount);
 
 remedy(
   'add it to query of the channel',

@@ -3,10 +3,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { declaredSensitiveNames } from '../../../../../definitions/package/sensitive-names.ts';
 import { decodeBody } from '../../../../../engine/codec/codec.ts';
-import { instanceOf, lint, PACKAGE, STABLE } from '../../../notations/flows/flow-package.ts';
+import { instanceOf, lint, PACKAGE } from '../../../notations/flows/flow-package.ts';
 import { calls, flow, IN, KEY, LATER, receive, remedy, sends, start } from './remedy.ts';
 
-const EDITION_4 = { 'package.yaml': PACKAGE.replace('5', '4') };
 const caught = (steps, code) =>
   flow(`{ try: [${steps}], on-error: { code: '${code}', steps: [{ call: handle }] } }`);
 
@@ -18,20 +17,9 @@ remedy(
   ['{}', 'none'],
   sends((p) => start(p, { account: 1 }), {}),
 );
-for (const [edit, body] of [
-  [['merge: false', 'output: r'], { r: { x: 1 } }],
-  [['edition: 4', 'edition: 5'], {}],
-]) {
-  remedy(
-    'name an output instead, or give the package edition: 5',
-    flow('{ call: a, merge: false }, { call: b }', EDITION_4),
-    edit,
-    sends((p) => start(p).answer('call-a', { x: 1 }), body),
-  );
-}
 remedy(
   'remove the end',
-  flow('{ parallel: [[{ call: a }, { end: done, terminate: false }], [{ call: b }, { call: c }]] }', STABLE),
+  flow('{ parallel: [[{ call: a }, { end: done, terminate: false }], [{ call: b }, { call: c }]] }'),
   [', { end: done, terminate: false }', ''],
   calls((p) => start(p).answer('call-a').answer('call-b'), 'a b c'),
 );
@@ -155,7 +143,7 @@ remedy(
   'has a retry with attempts; remove it',
   {
     ...caught('{ call: a }', 'SUTRA.EXTERNAL_TASK.TERMINAL'),
-    channels: ["{ name: a, transport: http, bind: 'https://shop.example/a', key-lifetime: PT24H }"],
+    channels: ["{ name: a, transport: http, bind: 'https://shop.example/a' }"],
   },
   WITHOUT_HANDLER,
   calls(start, 'a'),
@@ -164,7 +152,6 @@ remedy(
   'remove the handler or give the call undo steps',
   {
     ...caught('{ call: a, retry: 3 }', 'SUTRA.EXTERNAL_TASK.TERMINAL'),
-    'package.yaml': "edition: 6\nlabels: { tenant: acme, module: shop, version: '1' }",
     channels: ["{ name: a, transport: http, bind: 'https://shop.example/a' }"],
   },
   WITHOUT_HANDLER,
@@ -179,7 +166,7 @@ for (const [step, response, mended] of [
   ],
   ['{ call: a, merge: true }, { call: b, input: { id: =customerId } }', '', "transport: http, codec: 'json'"],
 ]) {
-  const channel = `{ name: a, transport: http, bind: 'https://shop.example/a', key-lifetime: PT24H${response} }`;
+  const channel = `{ name: a, transport: http, bind: 'https://shop.example/a'${response} }`;
   remedy(
     'give the channel codec: json',
     flow(step, { channels: [channel] }),
@@ -195,7 +182,7 @@ remedy(
   'map the status to accept',
   flow('{ call: a }', {
     channels: [
-      "{ name: a, transport: http, bind: 'https://shop.example/a', key-lifetime: PT24H, response: { statuses: { 202: wait } } }",
+      "{ name: a, transport: http, bind: 'https://shop.example/a', response: { statuses: { 202: wait } } }",
     ],
   }),
   ['202: wait', '202: accept'],
@@ -297,14 +284,12 @@ test('a reply is idle only if no request before it waits', () => {
   }
 });
 
-test('before edition 5, the reply of a timer is not idle, because it answers the branch that loses', () => {
+test('the reply of a timer is idle, because it does not answer the branch that loses', () => {
   const branches = `[{ wait: later${KEY} }, { call: a }], [{ wait: { timer: PT1S } }, { reply: =1 }]`;
   const files = flow(`{ start: in, variable: o }, { parallel: { any: [${branches}] } }`, {
     channels: [STORED, LATER.channels[1]],
   });
-  const isIdle = (more) =>
-    lint({ ...files, ...more }).some(({ message }) => message.includes('reply has no effect'));
-  assert.deepEqual([isIdle(EDITION_4), isIdle({})], [false, true]);
+  assert.ok(lint(files).some(({ message }) => message.includes('reply has no effect')));
 });
 
 // --- variables
@@ -397,27 +382,9 @@ remedy(
   ['c.paid', '(if c.paid = null then 0 else c.paid)'],
   calls(receive, 'remind'),
 );
-for (const [edit, hidden] of [
-  [
-    ['x: {}', 'x: { sensitive: true }'],
-    ['pin', 'x'],
-  ],
-  [['x: {}', 'x: { sensitive: false }'], ['pin']],
-  [
-    ['edition: 3', 'edition: 4'],
-    ['pin', 'x'],
-  ],
-]) {
-  remedy(
-    'declare it with sensitive: true or sensitive: false, or write edition: 4',
-    {
-      ...declaring('pin: { sensitive: true }, x: {}', `{ set: { x: =pin + 1 } }, ${USE}`),
-      'package.yaml': PACKAGE.replace('5', '3'),
-    },
-    edit,
-    (p) => {
-      assert.deepEqual(declaredSensitiveNames([p.process]), hidden);
-      assert.deepEqual(start(p, { pin: 1 }).sends[0].body, { x: 2 });
-    },
-  );
-}
+remedy(
+  'put its result into one variable',
+  declaring('pin: { sensitive: true }', `{ set: '=context put({}, string(today()), pin)' }, { call: a }`),
+  [/set: '(.*?)'/, "set: { x: '$1' }"],
+  (p) => assert.deepEqual(declaredSensitiveNames([p.process]), ['pin', 'x']),
+);

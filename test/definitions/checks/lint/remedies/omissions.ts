@@ -110,10 +110,3 @@ for (const keeps of [true, false]) {
     assert.equal(channels.get('later').keepsDeadLetters, keeps),
   );
 }
-
-const unnamed = flow('{ call: a }', { 'package.yaml': PACKAGE.replace('edition: 5', '') });
-for (const edition of [5, 3.5]) {
-  remedy(`edition: ${edition}`, unnamed, ['labels', `edition: ${edition}\nlabels`], (_, model) =>
-    assert.equal(model.edition, edition),
-  );
-}

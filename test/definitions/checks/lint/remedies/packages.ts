@@ -1,4 +1,4 @@
-/** Applies the remedies for a package's files, templates and edition. */
+/** Applies the remedies for a package's files and templates. */
 import assert from 'node:assert/strict';
 import { PACKAGE } from '../../../notations/flows/flow-package.ts';
 import { bpmn, path, START } from './bpmn-parts.ts';
@@ -72,7 +72,7 @@ remedy(
   isEscaped,
 );
 
-// --- the original format, and editions
+// --- the original format
 
 const ORIGINAL = { 'package.yaml': `${PACKAGE}engine: { minContract: 1 }` };
 remedy('use escapeXml', { ...rendering('t.xml.hbs', XML), ...ORIGINAL }, ['{{x', '{{escapeXml x'], isEscaped);
@@ -90,24 +90,6 @@ remedy(
   (p) => assert.equal(start(p).variables.isKnown, true),
 );
 
-const edition = (number) => ({ 'package.yaml': PACKAGE.replace('5', number) });
-remedy(
-  'then write that `edition`',
-  flow(
-    '{ try: [{ call: book, compensate: [{ call: unbook }] }, { call: pay }], on-timeout: { after: P1D, steps: [{ compensate: all }] } }',
-    edition(3),
-  ),
-  edition(5),
-  (p) => assert.ok(p.process.rules.undoesInterruptedCalls),
-);
-remedy(
-  'merge: true',
-  flow(`${CALL}, { call: b, input: { x: =x }, output: r }`, edition(4)),
-  ['call: a', '$&, merge: true', 'edition: 4', 'edition: 5'],
-  sends((p) => start(p).answer('call-a', { x: 1 }), { x: 1 }),
-  { toEdition: 5 },
-);
-
 remedy(
   'add audit: true',
   {
@@ -116,13 +98,4 @@ remedy(
   },
   { 'package.yaml': `${PACKAGE}audit: true` },
   (_, model) => assert.ok(model.processes.get('inner').isAudited),
-);
-
-remedy(
-  'add stable-keys: true',
-  flow(
-    '{ parallel: [[{ call: pack, input: none, output: box }, { call: pay, input: { box: =box }, output: paid }], [{ call: book, input: none, output: slot }]] }',
-  ),
-  { 'package.yaml': `${PACKAGE}stable-keys: true` },
-  (_, model) => assert.ok(model.processes.get('p').rules.hasStableKeys),
 );

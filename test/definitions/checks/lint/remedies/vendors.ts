@@ -139,19 +139,6 @@ remedy(
   ['<zeebe:', '<zeebe:userTask/>$&'],
   isAssigned,
 );
-for (const [edition, isCamunda] of [
-  [5, true],
-  [3.5, true],
-  [3, false],
-]) {
-  remedy(
-    'name edition 5 or 3.5 to confirm that, or edition 3',
-    seven(element('userTask', ''), { 'package.yaml': PACKAGE.replace('edition: 5', '') }),
-    ['labels', `edition: ${edition}\n$&`],
-    (p) => assert.equal(p.process.rules.runsDepthFirst, isCamunda),
-    isCamunda ? {} : { accepted: 'SUTRA.DIALECT.EARLIER_EDITION' },
-  );
-}
 
 const CALLED = { 'flows/q.yaml': 'steps: [{ call: inner, output: r }]' };
 remedy(
@@ -180,24 +167,6 @@ remedy(
   ),
   ['"dd"', '"d"'],
   (p) => assert.equal(start(p, { a: 1 }).variables.r, 2),
-);
-remedy(
-  'write `edition: 5` in package.yaml, or',
-  seven(
-    [
-      element(
-        'businessRuleTask',
-        'camunda:decisionRef="d" camunda:resultVariable="r" camunda:mapDecisionResult="singleResult"',
-      ),
-      THEN_B,
-    ],
-    {
-      'rules/d.dmn': tableFile(['1|2'], { dialect: 'standard' }).replace('<output>', '<output name="n">'),
-      'package.yaml': PACKAGE.replace('5', '1'),
-    },
-  ),
-  ['edition: 1', 'edition: 5'],
-  (p) => assert.deepEqual(start(p, { a: 1 }).variables.r, { n: 2 }),
 );
 
 // --- their settings beside ours
