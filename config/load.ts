@@ -254,9 +254,9 @@ class Loader {
     }
   }
 
-  #checkRetired({ value, reason }: RetiredSetting, text: string, name: string, place: Place): void {
-    if (text.trim().toLowerCase() === value) return;
-    const message = `${name} is retired, and is always ${value}. ${reason} Delete the line that sets it`;
+  #checkRetired({ values, reason }: RetiredSetting, text: string, name: string, place: Place): void {
+    if (values.includes(text.trim().toLowerCase())) return;
+    const message = `${name} is retired, and can only be ${values.join(' or ')}. ${reason} Delete the line that sets it`;
     this.#addError('SUTRA.CONFIG.SETTING_RETIRED', message, place);
   }
 

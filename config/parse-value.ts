@@ -65,8 +65,6 @@ export function parseValue(row: SettingRow, written: string): ParsedValue {
 }
 
 function parseInteger(row: SettingRow & { readonly kind: 'integer' }, text: string): ParsedValue {
-  if (row.orExactly !== undefined && text === String(row.orExactly))
-    return { ok: true, value: row.orExactly, shown: text };
   const value = /^-?(?:0|[1-9]\d{0,15})$/.test(text) ? Number(text) : NaN;
   if (!Number.isSafeInteger(value)) {
     return refuse(

@@ -39,12 +39,6 @@ export const recommendations: readonly Recommendation[] = [
     risk: "A job that names the wrong tenant or module runs without its channel's rules.",
   },
   {
-    key: 'sutra.compat.edition',
-    value: '5',
-    purpose: "Models that are uploaded through a Camunda API run by Camunda's rules.",
-    risk: 'A model that is uploaded through a Camunda API can give other results than in Camunda.',
-  },
-  {
     key: 'sutra.auth.oidc.outage-tolerance',
     value: 'PT1H',
     purpose: 'With single sign-on, valid tokens still work while the provider is down.',

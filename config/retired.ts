@@ -8,8 +8,8 @@
 export interface RetiredSetting {
   readonly kind: 'setting';
   readonly name: string;
-  /** The value that always holds, in lower case. */
-  readonly value: string;
+  /** The values that ask for what always holds, in lower case. */
+  readonly values: readonly string[];
   /** One sentence, for the refusal and the reference. */
   readonly reason: string;
 }
@@ -27,8 +27,15 @@ const retired: readonly (RetiredSetting | RetiredFlag)[] = [
   {
     kind: 'setting',
     name: 'sutra.datasource.raise-format',
-    value: 'on-use',
+    values: ['on-use'],
     reason: 'The upgrade gives the database the newest format, so no feature waits for a command.',
+  },
+  {
+    kind: 'setting',
+    name: 'sutra.compat.edition',
+    values: ['5', '6'],
+    reason:
+      'Every upload has the rules of its engine, and `sutra db migrate --dry-run` lists what the upgrade does to stored models.',
   },
   {
     kind: 'flag',

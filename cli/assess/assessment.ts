@@ -1,7 +1,6 @@
 /** Finds out what a project's models need in order to run here. Each is compiled as a package of its own, and nothing is run. */
 import type { Finding } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
-import { VENDOR_EDITION } from '../../definitions/edition.ts';
 import type { FlowNode } from '../../definitions/model/model.ts';
 import type { PackageFile, PackageModel } from '../../definitions/model/package-model.ts';
 import type { CodeFacts, CodeWork } from '../../definitions/model/vendor-model.ts';
@@ -21,12 +20,11 @@ export const CODE_CHANNEL = 'camunda-code';
 /** Keys of `package.yaml`, each with the setting for uploads that has the same effect. */
 type Options = readonly (readonly [
   key: string,
-  value: string | number,
+  value: string,
   setting: string,
-  settingValue: string | number | true,
+  settingValue: string | true,
 ])[];
 
-const FOR_ALL: Options = [['edition', VENDOR_EDITION, 'sutra.compat.edition', VENDOR_EDITION]];
 const FOR_CODE: Options = [
   ['unbound-tasks', 'external-task', 'sutra.compat.code-as-tasks', true],
   ['code-channel', CODE_CHANNEL, 'sutra.compat.code-topic', CODE_CHANNEL],
@@ -74,8 +72,8 @@ export interface Handler {
 export interface Assessment {
   readonly summary: Readonly<Record<AssessedModel['status'], number>>;
   readonly settings: {
-    readonly package: Record<string, string | number>;
-    readonly engine: Record<string, string | number | true>;
+    readonly package: Record<string, string>;
+    readonly engine: Record<string, string | true>;
   };
   readonly models: readonly AssessedModel[];
   /** The user must write these handlers. */
@@ -168,8 +166,7 @@ export function assess(files: readonly PackageFile[]): Assessment {
   };
 }
 
-function settingsOf(needed: Options): Assessment['settings'] {
-  const options = [...FOR_ALL, ...needed];
+function settingsOf(options: Options): Assessment['settings'] {
   return {
     package: Object.fromEntries(options.map(([key, value]) => [key, value])),
     engine: Object.fromEntries(options.map(([, , setting, value]) => [setting, value])),

@@ -1,5 +1,4 @@
 /** Formats an assessment as text or as a web page. Both show the same outline, and treat a model's strings as plain text. */
-import { VENDOR_EDITION } from '../../definitions/edition.ts';
 import type { AssessedModel, Assessment, Handler, Note, Use } from './assessment.ts';
 
 interface Item {
@@ -29,12 +28,11 @@ function outline({
     models.flatMap((model) =>
       model[kind].length === 0 ? [] : { text: model.file, details: model[kind].flatMap(noteLines) },
     );
-  const keys = (text: string, values: object): Item => ({
-    text,
-    details: Object.entries(values).map(([key, value]) => `${key}: ${String(value)}`),
-  });
+  const keys = (text: string, values: object): readonly Item[] => {
+    const details = Object.entries(values).map(([key, value]) => `${key}: ${String(value)}`);
+    return details.length === 0 ? [] : [{ text, details }];
+  };
   const counts = [
-    `Set sutra.compat.edition: ${VENDOR_EDITION} first. This report assumes it, and without it results can differ from Camunda's.`,
     `Files: ${models.length}`,
     `Run as they are: ${summary.runs}`,
     `Run with the settings and handlers below: ${summary['needs-settings']}`,
@@ -46,8 +44,8 @@ function outline({
     {
       title: 'Settings to use',
       items: [
-        keys('Of the engine, for uploads through the Camunda API', settings.engine),
-        keys('Or in package.yaml', settings.package),
+        ...keys('Of the engine, for uploads through the Camunda API', settings.engine),
+        ...keys('Or in package.yaml', settings.package),
       ],
     },
     { title: 'Refused', items: notes('errors') },

@@ -36,7 +36,7 @@ export const apiRows = {
     check: (text) => (text === '8.8' || text === '8.9' ? null : 'must be 8.8 or 8.9'),
     default: null,
     meaning:
-      'The version of Camunda whose answers `/v2` gives. By default it is 8.8, but with `sutra.compat.edition` of 5 or more every caller except Node.js gets 8.9.',
+      'The version of Camunda whose answers `/v2` gives. By default Node.js gets 8.8, and every other caller 8.9.',
   },
   'sutra.compat.weave': {
     field: 'compat.weave',
@@ -89,16 +89,6 @@ export const apiRows = {
     default: 'false',
     meaning:
       'With `code-as-tasks`, the engine still sends the requests of HTTP connectors itself, as with `connectors: translate` in a package.',
-  },
-  'sutra.compat.edition': {
-    field: 'compat.edition',
-    kind: 'integer',
-    default: null,
-    min: 3,
-    max: 6,
-    orExactly: 3.5,
-    meaning:
-      'The edition of new uploads through a Camunda API, as with `edition` in a package. It may also be 3.5, which is what uploads get without it. Models that are deployed already keep theirs. We recommend 5. From 5 on, all keys of the Camunda 8 API fit 64 bits.',
   },
   'sutra.compat.code-topic': {
     field: 'compat.codeTopic',

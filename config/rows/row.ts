@@ -15,12 +15,10 @@ interface RowBase {
 }
 
 export type SettingRow =
-  /** `orExactly` is one more value, which is not whole. */
   | (RowBase & {
       readonly kind: 'integer';
       readonly min: number;
       readonly max: number;
-      readonly orExactly?: number;
     })
   | (RowBase & { readonly kind: 'duration'; readonly minMs: number; readonly maxMs: number })
   | (RowBase & { readonly kind: 'boolean' })

@@ -14,7 +14,6 @@
 import type { Finding, Place } from '../../base/engine-error.ts';
 import { runAtOnce, type Steps } from '../../base/steps.ts';
 import type { PackageFile } from '../data/package-file.ts';
-import { CURRENT_EDITION, type Edition, hasBehaviour } from '../edition.ts';
 import { Meter, type TurnBudget } from '../feel/budget.ts';
 import { deserialised } from '../feel/camunda/object-values.ts';
 import type { FeelType } from '../feel/compile/conformance.ts';
@@ -89,31 +88,21 @@ export interface DecisionResult {
 }
 
 /** Compiles a package's decision models, which may import each other by namespace. Errors in them are findings, and never throw. */
-export function compileDecisions(
-  files: readonly PackageFile[],
-  edition: Edition = CURRENT_EDITION,
-): CompiledDecisions {
-  const { models, findings } = runAtOnce(decisionSteps(files, edition, Infinity));
+export function compileDecisions(files: readonly PackageFile[]): CompiledDecisions {
+  const { models, findings } = runAtOnce(decisionSteps(files, Infinity));
   return { models, findings };
 }
 
 /** Compiles decision models in steps that can be paused. `maxExpressionLength` limits the total length of a file's expressions. */
 export function* decisionSteps(
   files: readonly PackageFile[],
-  edition: Edition,
   maxExpressionLength: number,
   isOpen = false,
 ): Steps<CompiledDecisions> {
-  const byDialect = yield* compileFiles(
-    files,
-    hasBehaviour({ edition }, 'camunda-feel'),
-    maxExpressionLength,
-    hasBehaviour({ edition }, 'long-expressions'),
-    isOpen,
-  );
+  const byDialect = yield* compileFiles(files, true, maxExpressionLength, isOpen);
   const marked = byDialect.sources.filter(({ dialect }) => dialect !== 'standard');
   if (marked.length === 0) return { models: byDialect.models, findings: byDialect.findings };
-  const byStandard = yield* compileFiles(files, false, maxExpressionLength, true, isOpen);
+  const byStandard = yield* compileFiles(files, false, maxExpressionLength, isOpen);
   const invalidFiles = new Set(byStandard.findings.filter(isError).map(({ place }) => place.file));
   // An error in an imported file also makes the importing file invalid.
   const valid = marked.filter(({ file, imports }) =>
@@ -136,20 +125,12 @@ export function* decisionSteps(
 /** Reads the files without compiling their expressions. Returns null if any has an error. */
 export function* readDecisionFiles(
   files: readonly PackageFile[],
-  edition: Edition,
   isOpen: boolean,
 ): Steps<readonly DmnModel[] | null> {
   const sources: DmnModel[] = [];
   for (const { path, content } of files) {
     yield;
-    const { model, findings } = readDmn(
-      path,
-      content,
-      hasBehaviour({ edition }, 'camunda-feel'),
-      Infinity,
-      true,
-      isOpen,
-    );
+    const { model, findings } = readDmn(path, content, true, Infinity, isOpen);
     if (model === null || findings.some(isError)) return null;
     sources.push(model);
   }
@@ -173,14 +154,13 @@ function* compileFiles(
   files: readonly PackageFile[],
   allowsDialects: boolean,
   maxExpressionLength: number,
-  allowsLong = true,
-  isOpen = false,
+  isOpen: boolean,
 ): Steps<CompiledDecisions & { readonly sources: readonly DmnModel[] }> {
   const findings: Finding[] = [];
   const sources: DmnModel[] = [];
   for (const { path, content } of files) {
     yield;
-    const reading = readDmn(path, content, allowsDialects, maxExpressionLength, allowsLong, isOpen);
+    const reading = readDmn(path, content, allowsDialects, maxExpressionLength, isOpen);
     findings.push(...reading.findings);
     if (reading.model !== null) sources.push(reading.model);
   }

@@ -65,8 +65,6 @@ export class TurnBudget {
   readonly limits: CostLimits;
   readonly #time: number | { readonly nowMs: number };
   readonly seeds: SeedSource | null;
-  /** Whether `Meter.limitList` applies. It follows the edition of the process that is running. */
-  limitsEveryList = false;
   #unitsLeft: number;
   #objectContents: Map<object, Value> | null = null;
 
@@ -189,16 +187,12 @@ export class Meter {
 
   /** Charges for adding `count` elements to a list that has `madeCount`. It throws if the budget or the list size is exceeded. */
   makeElements(count: number, madeCount = 0): void {
-    this.#limit(madeCount + count);
+    this.limitList(madeCount + count);
     this.spend(count * MADE_ELEMENT_UNITS);
   }
 
-  /** Throws if a new list is too long. Use it where editions before 5 let such a list pass. */
+  /** Throws if a new list is too long. */
   limitList(length: number): void {
-    if (this.#turn.limitsEveryList) this.#limit(length);
-  }
-
-  #limit(length: number): void {
     const { listSize } = this.limits;
     if (length > listSize)
       throw new FeelEvaluationError(`the expression makes a list of more than ${listSize} elements`);

@@ -105,18 +105,3 @@ export function checkText(text: string, isLong = false, hasManyTokens = isLong):
     }
   }
 }
-
-/** Returns the error message for an expression that fits the raised size limits but not the standard ones, and otherwise null. */
-export function shortLimitError(text: string): string | null {
-  const errorMessage = (isLong: boolean): string | null => {
-    try {
-      checkText(text.replace(/^\s*=?\s*/, '').trimEnd(), isLong);
-      return null;
-    } catch (error) {
-      if (error instanceof ParseError) return error.message;
-      throw error;
-    }
-  };
-  const message = errorMessage(false);
-  return message !== null && errorMessage(true) === null ? message : null;
-}

@@ -292,7 +292,6 @@ const editionRules = {
   doubtsUnansweredAttempts: 'unanswered-attempts',
   keepsDeadlinesOfFailures: 'deadlines-outlive-failures',
   keepsKeysInDoubt: 'doubt-of-requests',
-  limitsEveryList: 'every-list-limited',
   pairsNestedReplies: 'nested-replies',
   passesOnWorkerFailures: 'failures-of-workers',
   recordsDecisionValues: 'decision-values',
@@ -307,9 +306,12 @@ const editionRules = {
   undoesResultsAfterStop: 'results-after-a-stop',
 } as const satisfies Record<string, Behaviour>;
 
-/** A key of `package.yaml` turns each of these rules on or off, for every dialect. The edition gives its default. */
+/** A key of `package.yaml` turns each of these rules on or off, for every dialect. */
 export interface PackageRules {
-  /** `strict-conditions`: every condition that gives null fails the instance, unless an event waits for it. */
+  /**
+   * `strict-conditions`: every condition that gives null fails the instance, unless an event waits for it.
+   * Default: on, except in the files of other engines, whose dialect says which conditions are strict.
+   */
   readonly stopsAtNullConditions?: boolean;
   /** `stable-keys`: an idempotency key follows from the place of its step, and not from the order of answers. */
   readonly hasStableKeys?: boolean;
@@ -336,8 +338,8 @@ export function rulesOf(
   edition: Edition,
   dialects: readonly RuleDialect[] = [],
   {
-    stopsAtNullConditions = hasBehaviour({ edition }, 'default-strict-conditions'),
-    hasStableKeys = hasBehaviour({ edition }, 'default-stable-keys'),
+    stopsAtNullConditions = dialects.length === 0,
+    hasStableKeys = true,
     auditsPackage = false,
   }: PackageRules = {},
 ): Rules {

@@ -28,10 +28,10 @@ export function* decisionsOf(
   terms: Terms,
   parts: PackageParts | undefined,
 ): Steps<CompiledDecisions> {
-  const { edition, isOriginalFormat, maxExpressionLength } = terms;
-  if (parts === undefined) return yield* decisionSteps(given, edition, maxExpressionLength, isOriginalFormat);
+  const { isOriginalFormat, maxExpressionLength } = terms;
+  if (parts === undefined) return yield* decisionSteps(given, maxExpressionLength, isOriginalFormat);
   const files = given.map((file) => parts.shareFile(file));
-  const source = { kind: 'decisions', files, terms: [edition, isOriginalFormat] } as const;
+  const source = { kind: 'decisions', files, terms: [isOriginalFormat] } as const;
   const decisions = yield* parts.share(source, () => lazyDecisions(files, terms, parts.isStored));
   if (!(decisions instanceof LazyDecisions)) return decisions;
   return { models: decisions.models, findings: parts.isStored ? [] : (yield* decisions.load()).findings };
@@ -40,11 +40,11 @@ export function* decisionsOf(
 /** Files with an error give plain decisions, with their findings. */
 function* lazyDecisions(
   files: readonly PackageFile[],
-  { edition, isOriginalFormat, maxExpressionLength }: Terms,
+  { isOriginalFormat, maxExpressionLength }: Terms,
   isStored: boolean,
 ): Steps<LazyDecisions | CompiledDecisions> {
-  const compile = (limit = Infinity) => decisionSteps(files, edition, limit, isOriginalFormat);
-  const sources = isStored ? yield* readDecisionFiles(files, edition, isOriginalFormat) : null;
+  const compile = (limit = Infinity) => decisionSteps(files, limit, isOriginalFormat);
+  const sources = isStored ? yield* readDecisionFiles(files, isOriginalFormat) : null;
   if (sources !== null) return new LazyDecisions(sources, compile, null);
   const compiled = yield* compile(maxExpressionLength);
   if (compiled.findings.some(({ severity }) => severity === 'error')) return compiled;

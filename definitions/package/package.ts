@@ -27,7 +27,6 @@ import { inFlowWords } from '../notations/flows/flow-words.ts';
 import type { Flow } from '../notations/flows/flow.ts';
 import { checkForms } from '../notations/forms/read-forms.ts';
 import { TemplateDirectory } from '../notations/templates/template-directory.ts';
-import { changedRulesAdvice } from '../vendors/camunda7/execution/with-execution.ts';
 import { withOrigins } from './calls.ts';
 import { keepQueries, withReaders } from './channel-readers.ts';
 import { readCodecFolders } from './codec-folders.ts';
@@ -392,10 +391,4 @@ function* compileModels(
   linkCoverageTasks(processes, findings);
   linkCalls(processes);
   return processes;
-}
-
-/** The advice for a package that names no edition, and that an earlier release ran by other rules. */
-export function unnamedEditionAdvice({ processes, files }: PackageModel): readonly Finding[] {
-  const advice = changedRulesAdvice(processes.values());
-  return advice.length > 0 && readIdentity(files, undefined).namedEdition === undefined ? advice : [];
 }

@@ -6,9 +6,8 @@
 import { attributeOf, type XmlElement } from '../data/xml/document.ts';
 import { shown } from '../data/xml/shown.ts';
 import { filled, part, stringLiteral, trimmed, type Written } from '../data/xml/source-text.ts';
-import { hasBehaviour } from '../edition.ts';
 import { camunda7 } from './camunda7/registry.ts';
-import { type DialectContext, isCorrected, textAt, ofSetting, refuse } from './dialect-context.ts';
+import { type DialectContext, textAt, ofSetting, refuse } from './dialect-context.ts';
 import { feelOfValue } from './juel/written.ts';
 import { camundaAttribute, ownAttribute, zeebeElement } from './vendor-settings.ts';
 
@@ -66,8 +65,6 @@ export function camunda7Binding(
 export function zeebeBinding(context: DialectContext, called: XmlElement): BindingAttributes {
   const binding = filled(ownAttribute(context, called, 'bindingType'));
   if (binding === null) return latestByDefault(context, called);
-  // Edition 1 took any other word for the caller's own deployment.
-  if (!hasBehaviour(context, 'call-bindings') && binding.text !== 'latest') return {};
   if (binding.text !== 'versionTag') return plainBinding(context, binding);
   const written = filled(ownAttribute(context, called, 'versionTag'));
   const tag = written === null ? null : trimmed(written);
@@ -78,10 +75,7 @@ export function zeebeBinding(context: DialectContext, called: XmlElement): Bindi
 }
 
 function latestByDefault(context: DialectContext, element: XmlElement): BindingAttributes {
-  const binding = textAt(context, element, 'latest');
-  return isCorrected(context, 'call-bindings', binding, 'this call takes the version of its own package')
-    ? { binding }
-    : {};
+  return { binding: textAt(context, element, 'latest') };
 }
 
 function plainBinding(context: DialectContext, binding: Written): BindingAttributes {

@@ -1,11 +1,9 @@
 /** Reports extensions of known vendors that have no meaning, or one that is refused. */
 import { attributeOf, type XmlAttribute, type XmlElement } from '../data/xml/document.ts';
 import { shown } from '../data/xml/shown.ts';
-import { writtenAttribute } from '../data/xml/source-text.ts';
-import { hasBehaviour } from '../edition.ts';
 import { BPMN_NAMESPACE } from '../notations/bpmn/namespaces.ts';
 import { camunda7 } from './camunda7/registry.ts';
-import { type DialectContext, isCorrected, textAt } from './dialect-context.ts';
+import type { DialectContext } from './dialect-context.ts';
 import { jbpm } from './jbpm/registry.ts';
 import { becomesTask } from './listener-tasks.ts';
 import { type DialectRegistry, type ExtensionRow, findRow } from './registry.ts';
@@ -55,7 +53,7 @@ function checkAttribute(context: DialectContext, element: XmlElement, attribute:
       attribute,
       unread(context, registry, attribute.name, attribute.localName, element.localName, row, known),
     );
-  } else if (row.status === 'refused' && isRefused(context, element, attribute, row)) {
+  } else if (row.status === 'refused' && isRefused(attribute, row)) {
     report.attributeError(
       'SUTRA.DIALECT.EXTENSION_REFUSED',
       element,
@@ -65,20 +63,9 @@ function checkAttribute(context: DialectContext, element: XmlElement, attribute:
   }
 }
 
-function isRefused(
-  context: DialectContext,
-  element: XmlElement,
-  attribute: XmlAttribute,
-  row: ExtensionRow,
-): boolean {
+function isRefused(attribute: XmlAttribute, row: ExtensionRow): boolean {
   const value = attribute.value.trim();
-  if (value === '' || row.harmless?.includes(value) === true) return false;
-  return isCorrected(
-    context,
-    'vendor-settings',
-    writtenAttribute(context.document, element, attribute),
-    `${attribute.name} is left out`,
-  );
+  return value !== '' && row.harmless?.includes(value) !== true;
 }
 
 function checkElement(context: DialectContext, element: XmlElement, owner: string): boolean {
@@ -111,13 +98,6 @@ function reportRefused(context: DialectContext, element: XmlElement, row: Extens
   // Modelers leave the list behind when its last entry is deleted.
   if (/(?:Listener|Resource)s$/.test(element.localName) && element.children.length === 0) return;
   if (isListener && listeners !== 'refuse') {
-    if (element.localName === 'executionListener' && hasBehaviour(context, 'listeners'))
-      isCorrected(
-        context,
-        'kept-listeners',
-        textAt(context, element, ''),
-        'this listener is left out even if it could run',
-      );
     const code = ['class', 'delegateExpression', 'expression'].flatMap(
       (name) => attributeOf(element, name) ?? [],
     );
@@ -125,8 +105,6 @@ function reportRefused(context: DialectContext, element: XmlElement, row: Extens
     report.warning('SUTRA.DIALECT.LISTENER_IGNORED', element, message);
     return;
   }
-  if (!isCorrected(context, 'vendor-settings', textAt(context, element, ''), `${element.name} is left out`))
-    return;
   const remedy = isListener ? '; or say listeners: ignore-unsupported in package.yaml' : '';
   const code = isListener ? 'SUTRA.DIALECT.CODE_NOT_EXECUTED' : 'SUTRA.DIALECT.EXTENSION_REFUSED';
   report.error(code, element, `${refused(element.name, row)}${remedy}`);

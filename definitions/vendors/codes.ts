@@ -43,10 +43,6 @@ export const dialectCodes = {
     'A listener of another engine is left out, because `listeners` in package.yaml or `sutra.compat.ignore-listeners` allows that (a warning).',
     'If the process depends on the listener, make it a task. Otherwise remove it.',
   ),
-  'SUTRA.DIALECT.RESULT_DIFFERS': warning(
-    'A package of edition 1 gives the result of a decision in another form than Camunda 7 does (a warning).',
-    'For Camunda’s form, write `edition: 5` in package.yaml, or deploy a package that names no edition under a new version.',
-  ),
   'SUTRA.DIALECT.VERSION_NUMBER': warning(
     'A call is bound to a version number, which may mean another version here than in the other engine (a warning).',
     'Compare it with the number that the Camunda API lists, or bind the call by versionTag.',
@@ -74,10 +70,6 @@ export const dialectCodes = {
   'SUTRA.DIALECT.EARLIER_EDITION': warning(
     'Advice: the edition of the package gives a result here that its author is unlikely to have meant.',
     'If you meant it, change nothing. Otherwise change this place, or check the package with `sutra lint --to-edition` for the edition that the message names, and then write that `edition` in package.yaml. For an upload, set `sutra.compat.edition` and change a file.',
-  ),
-  'SUTRA.DIALECT.EDITION_CHANGE': warning(
-    'Advice of `sutra lint --to-edition`: the meaning of this place may change under that edition.',
-    'Check whether you want the new meaning. If you do not, and the message names an edit, make it. Run the command again before you change `edition`, because an edit can reveal another place.',
   ),
   'SUTRA.DIALECT.EXPRESSION_REFUSED': refusal(
     'An expression in the language of another engine has no translation into FEEL.',

@@ -1,10 +1,8 @@
 /** Holds the state and the helpers that all translators of one file share. */
-import type { Finding, Place } from '../../base/engine-error.ts';
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../data/xml/document.ts';
 import { shown } from '../data/xml/shown.ts';
 import { madeFor, type Written } from '../data/xml/source-text.ts';
-import { type Edition, type Behaviour, hasBehaviour, keptMeaning } from '../edition.ts';
 import type { ListenerTask } from '../model/element-marks.ts';
 import type { Rules } from '../model/rules.ts';
 import type { CodeFacts, ChannelRequest } from '../model/vendor-model.ts';
@@ -51,8 +49,6 @@ export interface DialectContext {
   /** All places refer to this document, which is the file as its author wrote it. */
   readonly document: XmlDocument;
   readonly report: Report<DialectCode>;
-  /** Findings that do not count against a package unless it names the newest edition. */
-  readonly advice: Finding[];
   readonly make: ElementMaker;
   readonly unboundTasks: UnboundTasks;
   readonly listeners: Listeners;
@@ -69,7 +65,6 @@ export interface DialectContext {
   readonly listener?: Pick<CodeFacts, 'event' | 'element' | 'listener'>;
   /** `execution.currentActivityId` gives this id, where an added task or sub-process evaluates it for the author's element. */
   readonly activityId?: string;
-  readonly edition: Edition;
   readonly rules: Rules;
   /** The file's top-level elements as written, by id. */
   readonly roots: ReadonlyMap<string, XmlElement>;
@@ -113,7 +108,7 @@ const unreadReports = new WeakMap<XmlDocument, Report<DialectCode>>();
 /** Returns a context for trying a translation, in which nothing is reported and nothing is left to a worker. */
 export function quietly(context: DialectContext): DialectContext {
   const report = getOrAdd(unreadReports, context.document, () => new Report<DialectCode>(context.document));
-  return { ...context, report, advice: [], site: null, unboundTasks: 'refuse', channelRequests: [] };
+  return { ...context, report, site: null, unboundTasks: 'refuse', channelRequests: [] };
 }
 
 /** Returns a context for one of the node's settings, which a task before the node may compute. */
@@ -132,23 +127,12 @@ export function leaveToWorker(
   isResource = false,
 ): Written | null | undefined {
   const { site = null, workerValues } = context;
-  const isAllowed = context.unboundTasks === 'external-task' && hasBehaviour(context, 'code-as-work');
-  if (site === null || !isAllowed || !context.isCamunda7) return undefined;
+  if (site === null || context.unboundTasks !== 'external-task' || !context.isCamunda7) return undefined;
   const output = site.parameter?.localName === 'outputParameter' ? attributeOf(site.parameter, 'name') : null;
   const number = workerValues.filter((value) => value.site.node === site.node).length + 1;
   const variable = output ?? `value${number}_${(attributeOf(site.node, 'id') ?? '').replaceAll(/\W/g, '_')}`;
   workerValues.push({ site, code, format, isResource, variable, isOwn: output === null });
   return output === null ? { ...code, text: variable, inside: code.place } : null;
-}
-
-/** Whether a file is Camunda 7's, and its edition accepts what that engine accepts. */
-export function readsAsCamunda7(context: DialectContext): boolean {
-  return context.isCamunda7 && hasBehaviour(context, 'camunda7-readings');
-}
-
-/** Whether the file's processes get Camunda 7's rules of execution (camunda7/execution). */
-export function runsAsCamunda7(context: DialectContext): boolean {
-  return context.isCamunda7Proper && hasBehaviour(context, 'camunda7-execution');
 }
 
 /** Gives a generated text the place of `element`, so that findings about it point into the author's file. */
@@ -164,27 +148,6 @@ export function refuse({ report }: DialectContext, code: DialectCode, at: Writte
 
 export function warnOfDifference({ report }: DialectContext, at: Written, message: string): void {
   report.warningAt('SUTRA.DIALECT.BEHAVIOUR_DIFFERS', at.place(), message);
-}
-
-/** Warns of a difference that release 0.3.0 did not report, in a way that fails no pipeline. */
-export function adviseOfDifference(context: DialectContext, place: Place, message: string): void {
-  context.advice.push({ code: 'SUTRA.DIALECT.BEHAVIOUR_DIFFERS', severity: 'warning', message, place });
-}
-
-/**
- * Tells whether the file's edition has the behaviour, and warns at the place if it does not.
- * @param effect describes the earlier edition's meaning, as a sentence without its full stop
- */
-export function isCorrected(
-  context: DialectContext,
-  behaviour: Behaviour,
-  at: Written,
-  effect: string,
-): boolean {
-  if (hasBehaviour(context, behaviour)) return true;
-  const { code, message } = keptMeaning(effect);
-  context.report.warningAt(code, at.place(), message);
-  return false;
 }
 
 /** Records that the file needs a channel, and returns its name. It reports an invalid name and returns null. */

@@ -5,14 +5,7 @@ import { filled, joined, type Written, writtenAttribute } from '../data/xml/sour
 import { compileExpression } from '../feel.ts';
 import { contextParts } from '../feel/camunda/juel/feel-text.ts';
 import { callMapping } from './camunda7/activities.ts';
-import {
-  type DialectContext,
-  isCorrected,
-  labelOf,
-  textAt,
-  refuse,
-  runsAsCamunda7,
-} from './dialect-context.ts';
+import { type DialectContext, labelOf, textAt, refuse } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 import { feelOfJuel, feelOfValue, isJuel } from './juel/written.ts';
 import { camundaAttribute, camundaElements, ownAttribute, zeebeElement } from './vendor-settings.ts';
@@ -27,10 +20,7 @@ export function mapSignal(context: DialectContext, draft: ElementDraft, around: 
     event !== undefined && !(event.localName === 'startEvent' && scope?.localName === 'process');
   if (mayCompute) addComputedName(context, draft, rootAttribute(context, signal, 'name'), context.isCamunda7);
   const reach = signal === null ? null : camundaAttribute(context, signal, 'scope');
-  if (
-    reach?.text === 'processInstance' &&
-    isCorrected(context, 'vendor-settings', reach, 'this signal reaches all instances')
-  ) {
+  if (reach?.text === 'processInstance') {
     draft.addExtension(context.make.semantics('signalInInstance', reach));
   }
   addSignalPayload(context, draft);
@@ -40,8 +30,7 @@ export function mapSignal(context: DialectContext, draft: ElementDraft, around: 
 function addSignalPayload(context: DialectContext, draft: ElementDraft): void {
   const elements = camundaElements(draft.base, 'in');
   const at = textAt(context, elements[0] ?? draft.base, '');
-  if (elements.length === 0 || !isCorrected(context, 'vendor-settings', at, 'this signal has no payload'))
-    return;
+  if (elements.length === 0) return;
   const entries = new Map<string, Written>();
   for (const element of elements) {
     const key = ownAttribute(context, element, 'businessKey');
@@ -80,8 +69,7 @@ export function mapThrownCode(
   const root = rootOf(context, draft, `${kind}Ref`);
   addComputedName(context, draft, rootAttribute(context, root, `${kind}Code`), false);
   const message = root === null ? null : filled(camundaAttribute(context, root, 'errorMessage'));
-  if (message === null || !isCorrected(context, 'vendor-settings', message, 'this error message is not used'))
-    return;
+  if (message === null) return;
   const expression = feelOfValue(context, message);
   if (expression !== null)
     draft.addExtension(context.make.semantics('errorMessage', message, { expression }));
@@ -102,10 +90,7 @@ function addComputedName(
 
 export function mapTerminate(context: DialectContext, draft: ElementDraft): void {
   const all = camundaAttribute(context, draft.base, 'terminateAll');
-  if (
-    all?.text === 'true' &&
-    isCorrected(context, 'vendor-settings', all, 'this event ends only its own scope')
-  ) {
+  if (all?.text === 'true') {
     draft.addExtension(context.make.semantics('terminateAll', all));
   }
 }
@@ -125,7 +110,7 @@ export function checkConditionFilter(context: DialectContext, draft: ElementDraf
   const [names, events] = [read('variableNames', 'variableName'), read('variableEvents', 'variableEvents')];
   // Camunda's rules of execution apply the filter, but no variable is ever deleted here.
   if (
-    (runsAsCamunda7(context) || context.rules.checksConditionsAtEachUpdate) &&
+    (context.isCamunda7Proper || context.rules.checksConditionsAtEachUpdate) &&
     (events?.text.split(',') ?? []).every((kind) => /^\s*(?:create|update)\s*$/.test(kind))
   )
     return;
@@ -135,8 +120,7 @@ export function checkConditionFilter(context: DialectContext, draft: ElementDraf
   };
   const narrow =
     leavesOut(names, namesIn(draft.bpmn('condition')[0])) ?? leavesOut(events, ['create', 'update']);
-  if (narrow === null || !isCorrected(context, 'vendor-settings', narrow, 'this filter is not applied'))
-    return;
+  if (narrow === null) return;
   const attribute =
     narrow === names ? (filter === null ? 'variableName' : 'variableNames') : 'variableEvents';
   const message = `${attribute} ${shown(narrow.text)} of ${labelOf(draft.base)} is not executed: the condition is evaluated whenever one of its variables is created or updated; remove the filter, or express it in the condition`;

@@ -1,6 +1,5 @@
 /** Decides which dialect of FEEL a BPMN file uses. */
 import type { XmlElement } from '../data/xml/document.ts';
-import { type Edition, hasBehaviour } from '../edition.ts';
 import type { FeelDialect } from '../feel.ts';
 import { camunda7 } from './camunda7/registry.ts';
 import { declaresQ, isOfCamunda7Modeler } from './made-for.ts';
@@ -10,7 +9,7 @@ import { zeebe } from './zeebe/registry.ts';
  * Returns Camunda's dialect for a file that uses a Zeebe element, or that declares a namespace of Camunda and is not our own.
  * The Modeler declares its namespaces in every file that it saves, so they do not count in a native file.
  */
-export function feelDialectOf(root: XmlElement, edition: Edition, isOwn = declaresQ(root)): FeelDialect {
+export function feelDialectOf(root: XmlElement, isOwn = declaresQ(root)): FeelDialect {
   const declared = new Set<string>();
   let usesZeebe = false;
   const pending = [root];
@@ -23,6 +22,6 @@ export function feelDialectOf(root: XmlElement, edition: Edition, isOwn = declar
     declared.has(namespace),
   );
   // The Modeler drops the namespace from a file that uses nothing of it.
-  if (hasBehaviour({ edition }, 'variable-names') && isOfCamunda7Modeler(root, isOwn)) return 'camunda';
+  if (isOfCamunda7Modeler(root, isOwn)) return 'camunda';
   return usesZeebe || (declaresCamunda && !isOwn) ? 'camunda' : 'standard';
 }

@@ -2,7 +2,6 @@
 import { attributeOf, type XmlElement } from '../data/xml/document.ts';
 import { shown } from '../data/xml/shown.ts';
 import type { Written } from '../data/xml/source-text.ts';
-import { hasBehaviour } from '../edition.ts';
 import { parseForm } from '../notations/forms/parse-form.ts';
 import { type DialectContext, labelOf, textAt, warnOfDifference } from './dialect-context.ts';
 import { isJuel } from './juel/written.ts';
@@ -49,7 +48,7 @@ function componentOf(context: DialectContext, field: XmlElement): object {
       .flatMap(({ children }) => children)
       .map((constraint) => [attributeOf(constraint, 'name'), attributeOf(constraint, 'config') ?? '']),
   );
-  if (constraints.has('validator') && hasBehaviour(context, 'difference-warnings'))
+  if (constraints.has('validator'))
     warnOfDifference(
       context,
       textAt(context, field, ''),

@@ -2,16 +2,8 @@
 import { attributeOf, type XmlElement } from '../data/xml/document.ts';
 import { shown } from '../data/xml/shown.ts';
 import { filled, type Written } from '../data/xml/source-text.ts';
-import { hasBehaviour } from '../edition.ts';
 import { bpmnChildren } from '../notations/bpmn/read/context.ts';
-import {
-  adviseOfDifference,
-  type DialectContext,
-  labelOf,
-  textAt,
-  warnOfDifference,
-  runsAsCamunda7,
-} from './dialect-context.ts';
+import { warnOfDifference, type DialectContext, labelOf, textAt } from './dialect-context.ts';
 import { isJuel } from './juel/written.ts';
 import {
   camundaAttribute,
@@ -24,24 +16,10 @@ import {
 type Difference = readonly [at: Written | null, message: string];
 type Check = (context: DialectContext, element: XmlElement) => readonly Difference[];
 
-const CAMUNDA7: readonly Check[] = [
-  formValues,
-  repeatedCondition,
-  dottedParameters,
-  returnedBusinessKey,
-  cycleEnd,
-];
-const CAMUNDA8: readonly Check[] = [
-  earlyOutputCollection,
-  adHocVariables,
-  noRetries,
-  inboundConnector,
-  userTaskJob,
-];
+const CAMUNDA7: readonly Check[] = [formValues, repeatedCondition, dottedParameters, cycleEnd];
+const CAMUNDA8: readonly Check[] = [adHocVariables, noRetries, inboundConnector, userTaskJob];
 
 export function warnOfKnownDifferences(context: DialectContext, element: XmlElement): void {
-  if (!hasBehaviour(context, 'difference-warnings')) return;
-
   for (const check of [...(context.isCamunda7 ? CAMUNDA7 : []), ...(context.isCamunda8 ? CAMUNDA8 : [])]) {
     for (const [at, message] of check(context, element)) {
       if (at !== null) warnOfDifference(context, at, message);
@@ -50,7 +28,7 @@ export function warnOfKnownDifferences(context: DialectContext, element: XmlElem
   const priority = context.isCamunda7 ? camundaAttribute(context, element, 'jobPriority') : null;
   if (priority === null || !isJuel(priority.text)) return;
   const message = `the jobPriority of ${labelOf(element)} is not evaluated; Camunda 7 fails to create a job if it gives no whole number`;
-  adviseOfDifference(context, priority.place(), message);
+  warnOfDifference(context, priority, message);
 }
 
 /** Camunda 7 sets these variables when a form is submitted or a user starts the process. */
@@ -73,7 +51,7 @@ function formValues(context: DialectContext, element: XmlElement): readonly Diff
 }
 
 function repeatedCondition(context: DialectContext, element: XmlElement): readonly Difference[] {
-  if (runsAsCamunda7(context) || context.rules.checksConditionsAtEachUpdate) return [];
+  if (context.isCamunda7Proper || context.rules.checksConditionsAtEachUpdate) return [];
   if (!['cancelActivity', 'isInterrupting'].some((name) => attributeOf(element, name) === 'false')) return [];
   return bpmnChildren(element, 'conditionalEventDefinition').map((definition) => [
     textAt(context, definition, ''),
@@ -98,36 +76,6 @@ function dottedParameters(context: DialectContext, element: XmlElement): readonl
       name,
       `${shown(name.text)} sets a property of a variable; Camunda 7 sets a variable with the dot in its name`,
     ]);
-}
-
-function returnedBusinessKey(context: DialectContext, element: XmlElement): readonly Difference[] {
-  const returnsAll = camundaElements(element, 'out').some(
-    (mapping) => ownAttribute(context, mapping, 'variables')?.text === 'all',
-  );
-  if (!returnsAll || hasBehaviour(context, 'called-instances')) return [];
-  return camundaElements(element, 'in')
-    .flatMap((mapping) => filled(ownAttribute(context, mapping, 'businessKey')) ?? [])
-    .filter(({ text }) => !/^\s*[$#]\{\s*execution\.(?:processB|b)usinessKey\s*\}\s*$/.test(text))
-    .map((key) => [
-      key,
-      `${labelOf(element)} copies all variables back, so this key replaces the caller's business key; name the variables that come back`,
-    ]);
-}
-
-function earlyOutputCollection(context: DialectContext, element: XmlElement): readonly Difference[] {
-  const [loop] = bpmnChildren(element, 'multiInstanceLoopCharacteristics');
-  const settings = loop === undefined ? null : zeebeElement(loop, 'loopCharacteristics');
-  const name = settings === null ? null : filled(ownAttribute(context, settings, 'outputCollection'));
-  if (name === null || context.rules.showsOutputsInLoop) return [];
-  const reads = (text: string): boolean =>
-    /^\s*=/.test(text) && text.split(/[^\p{L}\p{N}_.]+/u).some((path) => path.split('.')[0] === name.text);
-  // The input collection is evaluated before the output collection exists.
-  const isReadIn = ({ text, attributes, children }: XmlElement): boolean =>
-    reads(text) ||
-    attributes.some(({ localName, value }) => localName !== 'inputCollection' && reads(value)) ||
-    children.some(isReadIn);
-  const message = `an expression in ${labelOf(element)} reads ${shown(name.text)}, which is set only when the loop ends; Camunda 8 fills it as the instances complete`;
-  return isReadIn(element) ? [[name, message]] : [];
 }
 
 function adHocVariables(context: DialectContext, element: XmlElement): readonly Difference[] {

@@ -8,7 +8,6 @@ import { getOrAdd } from '../../base/get-or-add.ts';
 import { attributeOf, type XmlElement } from '../data/xml/document.ts';
 import { shown } from '../data/xml/shown.ts';
 import { trimmed, writtenText } from '../data/xml/source-text.ts';
-import { hasBehaviour } from '../edition.ts';
 import { FLOW_NODES } from '../notations/bpmn/elements.ts';
 import { BPMN_NAMESPACE } from '../notations/bpmn/namespaces.ts';
 import { bpmnChildren } from '../notations/bpmn/read/context.ts';
@@ -25,16 +24,7 @@ import {
 import { camunda7 } from './camunda7/registry.ts';
 import { bindScript } from './camunda7/scripts.ts';
 import { bindCode } from './camunda7/tasks.ts';
-import {
-  type DialectContext,
-  isCorrected,
-  labelOf,
-  textAt,
-  quietly,
-  readsAsCamunda7,
-  warnOfDifference,
-  runsAsCamunda7,
-} from './dialect-context.ts';
+import { type DialectContext, labelOf, textAt, quietly, warnOfDifference } from './dialect-context.ts';
 import { ElementDraft } from './element-draft.ts';
 import { bindPlaceholder } from './task-drafts.ts';
 import { camundaElements, ownAttribute, ownChildren, zeebeElement } from './vendor-settings.ts';
@@ -51,10 +41,7 @@ export function becomesTask(context: DialectContext, listener: XmlElement): bool
   const isRead =
     listener.localName === 'taskListener'
       ? runsAllListeners(context) && unboundTasks === 'external-task' && listeners !== 'ignore'
-      : listener.localName === 'executionListener' &&
-        hasBehaviour(context, 'listeners') &&
-        context.isCamunda7 &&
-        (listeners === 'refuse' || hasBehaviour(context, 'kept-listeners'));
+      : listener.localName === 'executionListener' && context.isCamunda7;
   return (
     isRead &&
     isOfCamunda7(listener) &&
@@ -155,7 +142,7 @@ function addDetachedTask(
 /** An error end event ends only when its error has been caught, so its end listeners see the error's variables. */
 function runsAfterThrow(context: DialectContext, node: XmlElement, listener: XmlElement): boolean {
   return (
-    runsAsCamunda7(context) &&
+    context.isCamunda7Proper &&
     node.localName === 'endEvent' &&
     bpmnChildren(node, 'errorEventDefinition').length > 0 &&
     eventTypeOf(context, listener) === 'end'
@@ -212,7 +199,7 @@ function addTasksOf(
   const inner: Record<Side, XmlElement[]> = { before: [], after: [] };
   // Start and end listeners may stand on the same side of the node. The start listeners then come first.
   const rankOf = (listener: XmlElement): number =>
-    Number(readsAsCamunda7(context) && eventTypeOf(context, listener) === 'end');
+    Number(context.isCamunda7 && eventTypeOf(context, listener) === 'end');
   const listeners = listenersOf(context, node, (listener) => !runsInside(context, node, listener));
   for (const [index, listener] of listeners.toSorted((one, other) => rankOf(one) - rankOf(other)).entries()) {
     const placing = placingOf(context, scope, node, listener);
@@ -281,20 +268,8 @@ function addTasksOnFlow(
   if (tasks.length === 0) return;
   const byId = (wanted: string | null): XmlElement | undefined =>
     scope.children.find((child) => attributeOf(child, 'id') === wanted);
-  const [written, current] = [flow, byId(id) ?? flow].map((each) => attributeOf(each, 'targetRef'));
-  const writtenAt = (wanted: string | null | undefined): number =>
-    scope.base.children.findIndex((child) => attributeOf(child, 'id') === wanted);
-  // Release 0.2.0 lost the flow if its target came first in the file and had a start listener.
-  const isLost =
-    written !== current &&
-    writtenAt(written) < writtenAt(id) &&
-    !isCorrected(
-      context,
-      'camunda7-readings',
-      textAt(context, flow, ''),
-      'the listeners of this flow do not run',
-    );
-  const node = byId((isLost ? written : current) ?? '');
+  // A start listener of the target may have redirected the flow already.
+  const node = byId(attributeOf(byId(id) ?? flow, 'targetRef') ?? '');
   if (node !== undefined) insertTasks(context, scope, node, 'before', tasks, id);
 }
 
@@ -467,7 +442,7 @@ function taskOf(
     const activityId = attributeOf(node, 'sourceRef') ?? facts.element;
     bindListener({ ...context, listener: facts, activityId: writtenIdOf(activityId) }, task, listener);
     const isRefused = task.localName === 'serviceTask' && context.unboundTasks === 'refuse';
-    if (isRefused || runsAsCamunda7(context)) return task.build(context.make, at);
+    if (isRefused || context.isCamunda7Proper) return task.build(context.make, at);
     const uncovered = isEnclosed ? '' : ", and the element's boundary events do not cover it";
     const message = `this listener of ${labelOf(node)} runs as the task ${shown(id)}; it does not run when the element is cancelled${uncovered}`;
     warnOfDifference(context, at, message);
@@ -477,8 +452,7 @@ function taskOf(
   const more = isEnclosed
     ? "it sees the element's inputs and mapped outputs but not its other local variables"
     : "the element's boundary events do not interrupt it";
-  const holder = hasBehaviour(context, 'camunda8-execution') ? 'incident' : 'job';
-  const message = `this listener of ${labelOf(node)} runs as the service task ${shown(id)}: its ${holder} has that element id, the variables that it returns are not local to the element, and ${more}`;
+  const message = `this listener of ${labelOf(node)} runs as the service task ${shown(id)}: its incident has that element id, the variables that it returns are not local to the element, and ${more}`;
   warnOfDifference(context, at, message);
   return task.build(context.make, at);
 }

@@ -7,7 +7,6 @@
  * A file that was converted to Camunda 8 may keep that namespace and name no platform. Its Zeebe jobs identify it.
  */
 import { attributeOf, type XmlElement } from '../data/xml/document.ts';
-import { CURRENT_EDITION, type Edition, hasBehaviour } from '../edition.ts';
 import type { TimerDialect } from '../model/timer-definition.ts';
 import { BPMN_NAMESPACE, Q_NAMESPACE } from '../notations/bpmn/namespaces.ts';
 import { camunda7 } from './camunda7/registry.ts';
@@ -36,14 +35,12 @@ export function hasOwnImplementation(element: XmlElement): boolean {
   );
 }
 
-export function isMadeForCamunda7(root: XmlElement, edition: Edition, isOwn: boolean): boolean {
-  if (isOwn || (hasBehaviour({ edition }, 'file-origin') && isOnlyForCamunda8(root))) return false;
+export function isMadeForCamunda7(root: XmlElement, isOwn: boolean): boolean {
+  if (isOwn || isOnlyForCamunda8(root)) return false;
   if (declares(root, camunda7.namespaces)) return true;
   const target = attributeOf(root, 'targetNamespace') ?? '';
   const saysSo =
-    platformOf(root) === 'Camunda Platform' ||
-    THEIR_TARGET.test(target) ||
-    (hasBehaviour({ edition }, 'file-origin') && CAMUNDA_TARGET.test(target));
+    platformOf(root) === 'Camunda Platform' || THEIR_TARGET.test(target) || CAMUNDA_TARGET.test(target);
   return !declares(root, zeebe.namespaces) && (saysSo || hasJuel(root));
 }
 
@@ -66,7 +63,7 @@ export function isOfActivitiOrFlowable(root: XmlElement): boolean {
 export function isOfCamunda7Modeler(root: XmlElement, isOwn: boolean): boolean {
   const saysSo =
     /^camunda modeler$/i.test(attributeOf(root, 'exporter') ?? '') || platformOf(root) === 'Camunda Platform';
-  return saysSo && isMadeForCamunda7(root, CURRENT_EDITION, isOwn);
+  return saysSo && isMadeForCamunda7(root, isOwn);
 }
 
 /** Whether the file names Camunda 8 as its platform, or names none and has Zeebe jobs but no JUEL conditions. */
@@ -101,8 +98,7 @@ export function timerDialectOf(root: XmlElement, isOwn: boolean): TimerDialect |
   if (isOwn) return null;
   // A diagram that was converted from Camunda 7 keeps that namespace.
   if (platform === 'Camunda Cloud') return 'camunda8';
-  if (!isMadeForCamunda7(root, CURRENT_EDITION, isOwn))
-    return declares(root, zeebe.namespaces) ? 'camunda8' : null;
+  if (!isMadeForCamunda7(root, isOwn)) return declares(root, zeebe.namespaces) ? 'camunda8' : null;
   return platform === 'Camunda Platform' || !declares(root, zeebe.namespaces) ? 'camunda7' : null;
 }
 

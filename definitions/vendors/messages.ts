@@ -8,7 +8,7 @@ import { attributeOf, findAttribute, type XmlElement } from '../data/xml/documen
 import { shown } from '../data/xml/shown.ts';
 import { type Written, writtenAttribute } from '../data/xml/source-text.ts';
 import { ANY_MESSAGE, channelOfMessage, keyExpression } from '../model/vendor-model.ts';
-import { type DialectContext, isCorrected, textAt, refuse, requestChannel } from './dialect-context.ts';
+import { type DialectContext, textAt, refuse, requestChannel } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 import { feelOfJuel, isJuel } from './juel/written.ts';
 import { ownAttribute, zeebeElement } from './vendor-settings.ts';
@@ -27,13 +27,9 @@ function nameOf(context: DialectContext, message: XmlElement): Written | null {
 }
 
 /** Returns null if the message's name depends on variables. */
-function constantName(context: DialectContext, name: Written): string | null {
+function constantName(name: Written): string | null {
   const isExpression = isZeebeExpression(name) || isJuel(name.text);
-  if (
-    !isExpression ||
-    !isCorrected(context, 'computed-messages', name, 'this expression is taken for the name itself')
-  )
-    return name.text.trim();
+  if (!isExpression) return name.text.trim();
   return isZeebeExpression(name) ? (constantText(name)?.text.trim() ?? null) : null;
 }
 
@@ -46,7 +42,7 @@ function channelOf(
 ): Written | null {
   const written = nameOf(context, message);
   if (written === null) return null;
-  const name = constantName(context, written);
+  const name = constantName(written);
   if (name !== null) {
     const text = channelOfMessage(name);
     return requestChannel(context, { ...written, text }, use, text === name ? undefined : name);
@@ -113,17 +109,10 @@ function keyOf(
       }
     : {
         name: channel,
-        expression: isPath(context, key) ? key : feelOfZeebe(key),
+        // Camunda 8 refuses a key without `=`. Before version 0.23 Zeebe read it as the path of a variable.
+        expression: isZeebeExpression(key) ? feelOfZeebe(key) : key,
         message: textAt(context, draft.base, keyExpression('correlation-key')),
       };
-}
-
-/** Camunda 8 refuses a key without `=`. Before version 0.23 Zeebe read it as the path of a variable. */
-function isPath(context: DialectContext, key: Written): boolean {
-  return (
-    !isZeebeExpression(key) &&
-    isCorrected(context, 'computed-messages', key, 'this correlation key is a fixed text')
-  );
 }
 
 /** Lets the holder (a definition or a send task) send its message on the channel of its name. */

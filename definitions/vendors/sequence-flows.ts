@@ -9,10 +9,9 @@
  */
 import { getOrAdd } from '../../base/get-or-add.ts';
 import { attributeOf, type XmlElement } from '../data/xml/document.ts';
-import { hasBehaviour } from '../edition.ts';
 import { BPMN_NAMESPACE } from '../notations/bpmn/namespaces.ts';
 import { bpmnChildren } from '../notations/bpmn/read/context.ts';
-import { type DialectContext, labelOf, textAt, warnOfDifference, isCorrected } from './dialect-context.ts';
+import { type DialectContext, labelOf, textAt, warnOfDifference } from './dialect-context.ts';
 
 const SCOPES: ReadonlySet<string> = new Set(['process', 'subProcess', 'transaction', 'adHocSubProcess']);
 
@@ -75,7 +74,6 @@ function flowAsRead(
   }
   if (
     context.isCamunda7 &&
-    hasBehaviour(context, 'strict-conditions') &&
     condition.text.trim() === '' &&
     condition.attributes.every(({ localName }) => localName === 'type')
   ) {
@@ -120,15 +118,6 @@ function hidesLaterFlows(
   flows: readonly XmlElement[],
 ): boolean {
   if (!context.isCamunda7Proper || flow === flows.at(-1)) return false;
-  if (
-    !isCorrected(
-      context,
-      'camunda7-ignored-marks',
-      textAt(context, flow, ''),
-      'this flow is taken only when no condition holds',
-    )
-  )
-    return false;
   const message = `${labelOf(flow)} leaves ${labelOf(node)} without a condition, so the flows that follow it in the file are never taken, as in Camunda 7`;
   context.report.warning('SUTRA.DIALECT.DEFAULT_FLOW_ASSUMED', flow, message);
   return true;

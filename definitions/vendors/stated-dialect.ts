@@ -3,7 +3,6 @@
  * model with one `q:` element, or ours from that engine's modeler, and the two run differently. So its author has to say.
  */
 import { attributeOf, type XmlElement } from '../data/xml/document.ts';
-import { hasBehaviour, keptMeaning, type Edition } from '../edition.ts';
 import { FLOW_NAMESPACE_PREFIX, Q_NAMESPACE } from '../notations/bpmn/namespaces.ts';
 import type { DialectContext } from './dialect-context.ts';
 import { declaresQ, isMadeForCamunda7, isMadeForCamunda8, isMadeForJbpm } from './made-for.ts';
@@ -14,13 +13,12 @@ export type Dialect = (typeof DIALECTS)[number];
 /** Tells whether the file has Sutra's defaults, whatever marks it has. @param ofPackage `dialect` of `package.yaml` */
 export function hasOwnDefaults(
   root: XmlElement,
-  edition: Edition,
   ofPackage: Dialect | undefined,
   report: DialectContext['report'],
 ): boolean {
   if (!declaresQ(root)) return false;
   const inFile = statedIn(root, report);
-  const marked = markedDialects(root, edition);
+  const marked = markedDialects(root);
   const [other] = marked;
   const stated = inFile ?? (other === undefined ? 'sutra' : ofPackage);
   if (stated === 'sutra') return true;
@@ -31,22 +29,15 @@ export function hasOwnDefaults(
     return false;
   }
   const remedy = `write q:dialect="${other ?? ''}" or q:dialect="sutra" on its definitions, or dialect in package.yaml`;
-  if (hasBehaviour({ edition }, 'stated-dialects')) {
-    const message = `the file has the q: namespace and the marks of ${other ?? ''}, whose rules differ from ours; ${remedy}`;
-    report.error('SUTRA.DIALECT.UNSTATED', root, message);
-  } else {
-    const { code, message } = keptMeaning(
-      `the q: namespace turns off the rules of ${other ?? ''} in this file (to choose, ${remedy})`,
-    );
-    report.warning(code, root, message);
-  }
+  const message = `the file has the q: namespace and the marks of ${other ?? ''}, whose rules differ from ours; ${remedy}`;
+  report.error('SUTRA.DIALECT.UNSTATED', root, message);
   return true;
 }
 
 /** Lists the other engines whose marks the file has. */
-export function markedDialects(root: XmlElement, edition: Edition): readonly Dialect[] {
+export function markedDialects(root: XmlElement): readonly Dialect[] {
   const marked: Dialect[] = [];
-  if (isMadeForCamunda7(root, edition, false)) marked.push('camunda7');
+  if (isMadeForCamunda7(root, false)) marked.push('camunda7');
   if (isMadeForCamunda8(root, false)) marked.push('camunda8');
   if (isMadeForJbpm(root, false)) marked.push('jbpm');
   return marked;

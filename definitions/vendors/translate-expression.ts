@@ -1,7 +1,6 @@
 /** Translates BPMN's expression elements from JUEL or a script language into FEEL. */
 import { attributeOf, type XmlElement } from '../data/xml/document.ts';
 import { joined, trimmed, writtenText } from '../data/xml/source-text.ts';
-import { hasBehaviour } from '../edition.ts';
 import { isFeelLanguage } from '../notations/bpmn/expressions.ts';
 import { feelOfScript } from './camunda7/values.ts';
 import { type DialectContext, textAt, type ValueSite } from './dialect-context.ts';
@@ -60,8 +59,7 @@ function translateCondition(placed: () => DialectContext, element: XmlElement): 
   if (!element.localName.startsWith('condition') || isFeelLanguage(language) || /xpath/i.test(language))
     return null;
   const context = placed();
-  if (!context.isCamunda7 || !hasBehaviour(context, 'code-as-work') || element.text.trim() === '')
-    return null;
+  if (!context.isCamunda7 || element.text.trim() === '') return null;
   const script = trimmed(writtenText(context.document, element));
   const feel = feelOfScript(context, language, script, element.localName === 'condition' ? 'event' : 'value');
   return context.make.feel(element, feel ?? textAt(context, element, 'null'));

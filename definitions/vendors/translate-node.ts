@@ -2,7 +2,6 @@
 import { attributeOf, type XmlElement } from '../data/xml/document.ts';
 import { shown } from '../data/xml/shown.ts';
 import { filled, writtenAttribute } from '../data/xml/source-text.ts';
-import { hasBehaviour } from '../edition.ts';
 import { BPMN_NAMESPACE, Q_NAMESPACE } from '../notations/bpmn/namespaces.ts';
 import {
   addIndexVariable,
@@ -22,14 +21,7 @@ import { bindScriptTask } from './camunda7/scripts.ts';
 import { mapCodeListeners } from './camunda7/task-listeners.ts';
 import { bindCamundaWork, hasEventDefinition, isBound } from './camunda7/tasks.ts';
 import { addValueTasks } from './camunda7/worker-values.ts';
-import {
-  adviseOfDifference,
-  type DialectContext,
-  runsAsCamunda7,
-  labelOf,
-  textAt,
-  warnOfDifference,
-} from './dialect-context.ts';
+import { warnOfDifference, type DialectContext, labelOf, textAt } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
 import { checkConditionFilter, mapSignal, mapTerminate, mapThrownCode } from './event-definitions.ts';
 import { readConstants } from './jbpm/constants.ts';
@@ -41,7 +33,7 @@ import { becomeTask } from './task-drafts.ts';
 import { bindUnbound } from './unbound-work.ts';
 import { mapUserTask } from './user-tasks.ts';
 import { camundaAttribute, zeebeElement } from './vendor-settings.ts';
-import { addFirstEditionOutput, mapAdHoc, mapIo, mapZeebeLoop } from './zeebe/data.ts';
+import { mapAdHoc, mapIo, mapZeebeLoop } from './zeebe/data.ts';
 import { bindZeebeWork, mapZeebeCall, mapZeebeScript } from './zeebe/nodes.ts';
 import { mapTaskListeners } from './zeebe/task-listeners.ts';
 
@@ -112,7 +104,6 @@ export function translateNode(
   dropLoopMarker(context, draft);
   mapIo(context, draft);
   mapInputOutput(context, draft, around.at(-1));
-  addFirstEditionOutput(context, draft);
   warnOfKnownDifferences(context, draft.base);
 }
 
@@ -127,8 +118,7 @@ function mapScope(context: DialectContext, draft: ElementDraft): void {
 function callAsInstance(context: DialectContext, draft: ElementDraft): void {
   if (!context.isCamunda7 && !context.isCamunda8) return;
   const at = textAt(context, draft.base, '');
-  if (hasBehaviour(context, 'called-instances'))
-    draft.addExtension(context.make.semantics('calledInstance', at));
+  draft.addExtension(context.make.semantics('calledInstance', at));
 }
 
 /** Binds a task to the work that a vendor's setting, BPMN's `implementation` or its message names. */
@@ -170,8 +160,7 @@ function receive(context: DialectContext, draft: ElementDraft): void {
   } else if (isOpen && draft.attribute('messageRef') === null && draft.attribute('instantiate') === null) {
     becomeTask(draft, 'userTask');
     const difference = `${labelOf(draft.base)} has no message, so it is listed and completed as a user task; Camunda 7 lists no task, and waits for a signal to its execution`;
-    if (runsAsCamunda7(context))
-      adviseOfDifference(context, textAt(context, draft.base, '').place(), difference);
+    if (context.isCamunda7Proper) warnOfDifference(context, textAt(context, draft.base, ''), difference);
   }
 }
 
@@ -193,7 +182,7 @@ function throwMessage(context: DialectContext, draft: ElementDraft): void {
   const message = messageOf(context, definition);
   if (message !== null) {
     sendOnChannel(context, draft, message);
-    if (context.isCamunda7 && hasBehaviour(context, 'difference-warnings')) {
+    if (context.isCamunda7) {
       const text = `${labelOf(draft.base)} has no implementation and sends its message on a channel; in Camunda 7 it does nothing`;
       warnOfDifference(context, textAt(context, definition, ''), text);
     }

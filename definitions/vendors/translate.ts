@@ -7,7 +7,7 @@
 import type { Finding } from '../../base/engine-error.ts';
 import { attributeOf, type XmlDocument, type XmlElement } from '../data/xml/document.ts';
 import { Origins, TranslatedDocument } from '../data/xml/translated-document.ts';
-import { CURRENT_EDITION, type Edition, hasBehaviour } from '../edition.ts';
+import { CURRENT_EDITION } from '../edition.ts';
 import type { ListenerTask } from '../model/element-marks.ts';
 import { rulesOf, type RuleDialect, type Rules } from '../model/rules.ts';
 import type { ChannelRequest } from '../model/vendor-model.ts';
@@ -62,7 +62,7 @@ export interface TranslateOptions {
   readonly dialect?: Dialect | undefined;
   /** Whether a process's `historyTimeToLive` sets its retention. */
   readonly usesTimeToLive?: boolean;
-  /** Scripts and connectors default to `worker` if `unboundTasks` allows one, as in the releases that did not translate them. */
+  /** Scripts and connectors default to `worker` if `unboundTasks` allows one. */
   readonly scripts?: Runner | undefined;
   readonly connectors?: Runner | undefined;
   readonly codeChannel?: string | undefined;
@@ -72,8 +72,6 @@ export interface TranslateOptions {
   readonly hasStableKeys?: boolean;
   /** This is the package's `audit`, if it names that key. */
   readonly auditsPackage?: boolean;
-  /** Default: the current edition. */
-  readonly edition?: Edition;
 }
 
 function contextOf(
@@ -81,15 +79,10 @@ function contextOf(
   origins: Origins,
   options: TranslateOptions,
 ): DialectContext & Pick<Translation, 'isOwn'> {
-  const {
-    unboundTasks = 'refuse',
-    listeners = 'refuse',
-    edition = CURRENT_EDITION,
-    codeChannel = null,
-  } = options;
+  const { unboundTasks = 'refuse', listeners = 'refuse', codeChannel = null } = options;
   const report = new Report<DialectCode>(base);
-  const isOwn = hasOwnDefaults(base.root, edition, options.dialect, report);
-  const isCamunda7 = isMadeForCamunda7(base.root, edition, isOwn);
+  const isOwn = hasOwnDefaults(base.root, options.dialect, report);
+  const isCamunda7 = isMadeForCamunda7(base.root, isOwn);
   const [isCamunda8, isJbpm] = [isMadeForCamunda8(base.root, isOwn), isMadeForJbpm(base.root, isOwn)];
   const dialects: RuleDialect[] = isCamunda8 ? ['camunda8'] : [];
   if (isCamunda7)
@@ -97,15 +90,13 @@ function contextOf(
       isCamunda8 || isJbpm ? 'mixed' : isOfActivitiOrFlowable(base.root) ? 'flowable' : 'camunda7',
     );
   if (isJbpm) dialects.push('jbpm');
-  const isExactJuel =
-    hasBehaviour({ edition }, 'exact-juel') && feelDialectOf(base.root, edition, isOwn) === 'camunda';
+  const isExactJuel = feelDialectOf(base.root, isOwn) === 'camunda';
   const translates = (runner: Runner = unboundTasks === 'refuse' ? 'translate' : 'worker'): boolean =>
-    runner === 'translate' && isCamunda7 && isExactJuel && hasBehaviour({ edition }, 'code-as-work');
+    runner === 'translate' && isCamunda7 && isExactJuel;
   return {
     document: base,
     report,
     isOwn,
-    advice: [],
     make: new ElementMaker(origins),
     unboundTasks,
     listeners,
@@ -113,15 +104,14 @@ function contextOf(
     translatesConnectors: translates(options.connectors),
     codeChannel,
     workerValues: [],
-    edition,
     roots: rootsById(base.root),
     addedRoots: [],
     addedErrors: new AddedErrors(base.root),
     channelRequests: [],
-    required: new RequiredVariables(hasBehaviour({ edition }, 'variable-names')),
+    required: new RequiredVariables(),
     isCamunda7,
     isCamunda7Proper: dialects.includes('camunda7'),
-    rules: rulesOf(edition, dialects, options),
+    rules: rulesOf(CURRENT_EDITION, dialects, options),
     listenerTasks: new Map(),
     isExactJuel,
     isCamunda8,
@@ -153,7 +143,7 @@ export function translateDialects(base: XmlDocument, options: TranslateOptions):
   const document = root === base.root ? base : new TranslatedDocument(base, root, origins);
   return {
     document,
-    findings: [...report.findings, ...context.advice, ...checkMixedSettings(context, context.isOwn)],
+    findings: [...report.findings, ...checkMixedSettings(context, context.isOwn)],
     channelRequests: context.channelRequests,
     isCamunda7: context.isCamunda7,
     rules: context.rules,
@@ -178,7 +168,7 @@ function withPoolsMarked(context: DialectContext, root: XmlElement): XmlElement 
   const unmarked = processes.filter(
     (process) => attributeOf(process, 'isExecutable') === null && pools.has(attributeOf(process, 'id')),
   );
-  const isCamunda = hasBehaviour(context, 'unmarked-pools') && (context.isCamunda7 || context.isCamunda8);
+  const isCamunda = context.isCamunda7 || context.isCamunda8;
   // Activiti and Flowable execute pools that lack `isExecutable`.
   const isFork = [...root.prefixes.values()].some((namespace) => /activiti|flowable/.test(namespace));
   if (!isCamunda || isFork || unmarked.length === 0) return root;

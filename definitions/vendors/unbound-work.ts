@@ -1,7 +1,6 @@
 /** Handles tasks with no implementation, or with another engine's code. They are refused unless package.yaml makes them external. */
 import { shown } from '../data/xml/shown.ts';
 import { type Written, part, trimmed } from '../data/xml/source-text.ts';
-import { hasBehaviour } from '../edition.ts';
 import { describeCode, type WrittenCode } from './camunda7/code-work.ts';
 import { type DialectContext, labelOf, textAt } from './dialect-context.ts';
 import type { ElementDraft } from './element-draft.ts';
@@ -40,7 +39,7 @@ export function bindUnbound(context: DialectContext, draft: ElementDraft, work: 
   makeCall(context, draft, channel);
   const { at, result = null } = work;
   const isDescribed = shared !== null || (context.isCamunda7 && work.code !== undefined);
-  if (isDescribed && hasBehaviour(context, 'code-as-work')) {
+  if (isDescribed) {
     const { facts, operands }: WrittenCode = work.code?.() ?? { facts: { kind: 'other' }, operands: [] };
     const more = { ...(result && { resultVariable: result.text }), ...context.listener };
     describeCode(context, draft, at, { facts: { ...facts, ...more }, operands });

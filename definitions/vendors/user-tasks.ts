@@ -1,7 +1,7 @@
 /**
  * The settings of a user task in Camunda 7 and 8, jBPM and BPMN itself, as `q:userTask`.
  *
- * U1 A setting that cannot be read is left out with a warning. Release 0.1.0 read none, and its files must still deploy.
+ * U1 A setting that cannot be read is left out with a warning.
  * U2 Candidates from several places are added up. Of other settings, those of the file's own engine come first.
  */
 import { attributeOf, type XmlElement } from '../data/xml/document.ts';

@@ -88,7 +88,6 @@ export function runToQuiescence(step: Step, isFresh = false): void {
       }
       executedCount += 1;
       step.budget.spend(NODE_UNITS);
-      step.budget.limitsEveryList = token.scope.graph.rules.limitsEveryList;
       step.running = token;
       const { end } = step.queue;
       const wasAtEdge = passesFlowEdge(token);

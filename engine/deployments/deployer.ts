@@ -21,7 +21,6 @@ import { VARIABLE_UNSET } from '../../definitions/notations/channels/variables.t
 import { ceilingFindings } from '../../definitions/package/over-ceilings.ts';
 import type { PackageParts } from '../../definitions/package/package-parts.ts';
 import {
-  unnamedEditionAdvice,
   packageIdOf,
   packageSteps,
   type CompiledPackage,
@@ -130,8 +129,7 @@ export class Deployer {
       await requireCurrent(connection, 'a new package');
       await alongside(connection);
     });
-    if (isNew) warnings.push(...unnamedEditionAdvice(model));
-    else await activateDeployment(database, model.deploymentId, triggersAt, succession, alongside);
+    if (!isNew) await activateDeployment(database, model.deploymentId, triggersAt, succession, alongside);
     // The registry builds its own model from these parts, by the stored row, which another replica may have written just now.
     if (registry.loadedModel(model.deploymentId) === undefined) registry.heap.add(model.deploymentId, parts);
     this.#options.activated();
@@ -189,7 +187,6 @@ export class Deployer {
     if (!this.#isActive(model)) startTriggersOf(model)(databaseNowMs());
     await checkContracts(database, model);
     const isNew = !(await isDeploymentKnown(database, model.deploymentId));
-    if (isNew) warnings.push(...unnamedEditionAdvice(model));
     return { deploymentId: model.deploymentId, ...model.identity, isNew, warnings };
   }
 

@@ -347,6 +347,19 @@ ORDER BY path`,
 export const readDeploymentFiles = returningRows<DeploymentFile, [id: string]>(READ_DEPLOYMENT_FILES);
 
 /** Uses the primary key. */
+export const READ_ORIGINAL_FILES: Statement = {
+  name: 'read_original_files',
+  text: `
+SELECT path, content
+FROM deployment_file
+WHERE deployment_id = $1::text
+ORDER BY path COLLATE "C"`,
+};
+
+/** Returns the files as they were deployed, whose hash is the deployment's id. */
+export const readOriginalFiles = returningRows<DeploymentFile, [id: string]>(READ_ORIGINAL_FILES);
+
+/** Uses the primary key. */
 export const READ_DEPLOYMENT_SUMMARY: Statement = {
   name: 'read_deployment_summary',
   text: `

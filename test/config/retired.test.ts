@@ -18,8 +18,10 @@ function load(yaml, env = {}) {
   return { settings, entries, warnings };
 }
 
-for (const { name, value, reason } of retiredSettings) {
-  describe(`the retired setting ${name}`, () => {
+const rows = retiredSettings.flatMap((row) => row.values.map((value) => ({ ...row, value })));
+
+for (const { name, value, reason } of rows) {
+  describe(`the retired setting ${name}: ${value}`, () => {
     const variable = environmentName(name);
     const nested = name.split('.').reduceRight((inner, part) => `{ ${part}: ${inner} }`, value);
 
@@ -66,5 +68,13 @@ for (const { name, value, reason } of retiredSettings) {
 }
 
 it('refuses to leave the raising of the format to a command', () => {
-  assert.throws(() => load('sutra.datasource.raise-format: by-command'), /is retired, and is always on-use/);
+  assert.throws(
+    () => load('sutra.datasource.raise-format: by-command'),
+    /is retired, and can only be on-use/,
+  );
+});
+
+it('refuses the rules of an earlier release for uploads, and names the step of the upgrade', () => {
+  for (const number of [3, 3.5, 4])
+    assert.throws(() => load(`sutra.compat.edition: ${number}`), /can only be 5 or 6.*sutra db migrate/);
 });

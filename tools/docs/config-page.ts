@@ -73,7 +73,10 @@ function retiredTable(): string {
   return table(
     ['what always holds', 'why'],
     [
-      ...retiredSettings.map(({ name, value, reason }) => [`\`${name}: ${value}\``, reason]),
+      ...retiredSettings.map(({ name, values, reason }) => [
+        values.map((value) => `\`${name}: ${value}\``).join(' or '),
+        reason,
+      ]),
       ...retiredFlags.map(({ command, name, reason }) => [`\`sutra ${command} ${name}\``, reason]),
     ],
   );

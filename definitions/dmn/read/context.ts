@@ -4,7 +4,6 @@ import type { XmlAttribute, XmlElement } from '../../data/xml/document.ts';
 import { attributeOf, findAttribute } from '../../data/xml/document.ts';
 import { readBoolean } from '../../data/xml/schema-values.ts';
 import { shown } from '../../data/xml/shown.ts';
-import { shortLimitError } from '../../feel/check-text.ts';
 import { ExpressionCount } from '../../feel/expression-count.ts';
 import { collapse } from '../../feel/parse-names.ts';
 import { feelOfJuel, isOnlyJuel } from '../camunda/juel-text.ts';
@@ -20,21 +19,13 @@ export class ReadContext {
   /** This is the file's default language for expressions, or null if that is FEEL or not given. */
   readonly #otherLanguage: string | null;
   readonly #expressions: ExpressionCount;
-  readonly #allowsLong: boolean;
 
   /** Whether the file has more expressions than may be compiled. The error has then been reported. */
   get hasTooManyExpressions(): boolean {
     return this.#expressions.isOverLimit;
   }
 
-  constructor(
-    root: XmlElement,
-    report: Report,
-    dialect: DmnDialect,
-    maxExpressionLength: number,
-    allowsLong: boolean,
-  ) {
-    this.#allowsLong = allowsLong;
+  constructor(root: XmlElement, report: Report, dialect: DmnDialect, maxExpressionLength: number) {
     this.#expressions = new ExpressionCount(maxExpressionLength);
     this.dialect = dialect;
     this.report = report;
@@ -86,12 +77,9 @@ export class ReadContext {
     // `${…}` is JUEL also in a file that was migrated to a later DMN.
     const isMarked = this.dialect === 'camunda7' && /^\s*[$#]\{/.test(source.text);
     const mayBeJuel = language === null && !isInputEntry && (this.#isOfEarlyCamunda || isMarked);
-    const feel =
-      isJuel || (mayBeJuel && isOnlyJuel(source)) ? feelOfJuel(source, isInputEntry, this.report) : source;
-    const tooLong = feel === null || this.#allowsLong ? null : shortLimitError(feel.text);
-    if (tooLong === null) return feel;
-    this.report.error('SUTRA.DMN.TOO_MANY_EXPRESSIONS', element, tooLong);
-    return null;
+    return isJuel || (mayBeJuel && isOnlyJuel(source))
+      ? feelOfJuel(source, isInputEntry, this.report)
+      : source;
   }
 
   /** Reads the FEEL text of the child element with this name, or returns null if there is none. */

@@ -41,14 +41,13 @@ export function readDmn(
   content: Uint8Array,
   allowsDialects = true,
   maxExpressionLength = Infinity,
-  allowsLong = true,
   isOpen = false,
 ): DmnResult {
   const { document, findings } = readXml({ path: file, content });
   if (document === null) return { model: null, findings };
   const report = new Report(document);
   const dialect = allowsDialects ? dialectOf(document.root) : 'standard';
-  const model = readDefinitions(document, report, dialect, maxExpressionLength, allowsLong, isOpen);
+  const model = readDefinitions(document, report, dialect, maxExpressionLength, isOpen);
   return { model, findings: report.findings };
 }
 
@@ -57,7 +56,6 @@ function readDefinitions(
   report: Report,
   dialect: DmnDialect,
   maxExpressionLength: number,
-  allowsLong: boolean,
   isOpen: boolean,
 ): DmnModel | null {
   if (!isDmnNamespace(root.namespace) || root.localName !== 'definitions') {
@@ -66,7 +64,7 @@ function readDefinitions(
     return null;
   }
   checkStructure(root, report);
-  const context = new ReadContext(root, report, dialect, maxExpressionLength, allowsLong);
+  const context = new ReadContext(root, report, dialect, maxExpressionLength);
   const typeLanguage = findAttribute(root, 'typeLanguage');
   if (typeLanguage !== null && typeLanguage.value.trim() !== '') context.checkLanguage(root, typeLanguage);
   const namespace = readNamespace(context, root);

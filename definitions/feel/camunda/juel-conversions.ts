@@ -2,7 +2,7 @@
  * JUEL's type conversions, as functions that translated JUEL calls (juel/operators.ts).
  *
  * Where JUEL has a result, they give it. Where JUEL throws, the strict functions fail the element. The lenient ones leave
- * the value to FEEL's operators, because release 0.1.0 did so and its deployments must keep running.
+ * the value to FEEL's operators. They serve the files that have standard FEEL, such as those of jBPM.
  *
  * Source: Jakarta Expression Language 4.0, sections 1.7 to 1.10 and 1.23, as Camunda 7's JUEL implements them.
  */

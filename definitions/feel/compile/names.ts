@@ -76,8 +76,8 @@ export function compilePath(node: Path, scope: Scope): Code {
 }
 
 /**
- * Release 0.1.0 showed a Camunda 7 `Object` as it is stored, so its models may read `x.value` and `x.valueInfo`. They
- * still can, unless the content has a property of that name.
+ * A model may read `x.value` and `x.valueInfo` of a Camunda 7 `Object` as it is stored, unless the content has a property of
+ * that name.
  */
 function storedField({ source, property: { name } }: Path, scope: Scope): Read | null {
   if (source.kind !== 'name' || (name !== 'value' && name !== 'valueInfo')) return null;

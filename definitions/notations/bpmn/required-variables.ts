@@ -12,15 +12,9 @@ export type WhenMissing = 'fails' | 'false' | 'null' | 'asked';
 
 class MissingVariable extends FeelEvaluationError {}
 
+/** The added names refer only to variables, and never to a function, message or loop count. */
 export class RequiredVariables {
   readonly #places = new Map<string, WhenMissing>();
-
-  readonly #isVariableOnly: boolean;
-
-  /** @param isVariableOnly whether the added names refer only to variables, and never to a function, message or loop count */
-  constructor(isVariableOnly = false) {
-    this.#isVariableOnly = isVariableOnly;
-  }
 
   add(place: Place, whenMissing: WhenMissing): void {
     this.#places.set(keyOf(place), whenMissing);
@@ -30,12 +24,12 @@ export class RequiredVariables {
   enforce(expression: CompiledExpression, placeAt: (offset: number) => Place): CompiledExpression {
     if (this.#places.size === 0) return expression;
     const required = new Set(expression.names);
-    const variables = new Set(this.#isVariableOnly ? expression.names : []);
+    const variables = new Set(expression.names);
     const asked = new Set<string>();
     let isCondition = false;
     for (const { name, from, isCalled } of freeNamesOf(expression.tree)) {
       // The translation may call a function of the same name.
-      if ((isCalled && this.#isVariableOnly) || !(required.has(name) || variables.has(name))) continue;
+      if (isCalled || !(required.has(name) || variables.has(name))) continue;
       const whenMissing = this.#places.get(keyOf(placeAt(from)));
       if (whenMissing !== 'fails' && whenMissing !== 'false') required.delete(name);
       if (whenMissing === undefined) variables.delete(name);

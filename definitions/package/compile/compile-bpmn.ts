@@ -105,7 +105,7 @@ export function* bpmnSteps(
     listenerTasks,
     listenerJobs,
   } = translateDialects(xml.document, allowed);
-  const dialect = feelDialectOf(xml.document.root, CURRENT_EDITION, isOwn);
+  const dialect = feelDialectOf(xml.document.root, isOwn);
   yield;
   const result = yield* documentSteps(document, findings, {
     decisions,

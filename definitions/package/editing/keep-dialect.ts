@@ -5,7 +5,6 @@
  * and the editor would only show it. So the file gets `q:dialect="sutra"` together with its first such mark.
  */
 import type { XmlElement } from '../../data/xml/document.ts';
-import { NEWEST_EDITION } from '../../edition.ts';
 import { Q_NAMESPACE } from '../../notations/bpmn/namespaces.ts';
 import { markedDialects } from '../../vendors/stated-dialect.ts';
 import { encodeLike } from './encode-like.ts';
@@ -26,5 +25,5 @@ export function keepDialect(original: Buffer, edited: Buffer): Buffer {
 }
 
 function isMarked(root: XmlElement): boolean {
-  return markedDialects(root, NEWEST_EDITION).length > 0;
+  return markedDialects(root).length > 0;
 }

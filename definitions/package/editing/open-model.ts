@@ -2,7 +2,6 @@
 import type { EditableModel, ShownModel } from '../../../base/operate/editor.ts';
 import { decodeXmlBytes } from '../../data/xml/decode-bytes.ts';
 import type { XmlDocument, XmlElement } from '../../data/xml/document.ts';
-import { CURRENT_EDITION, NEWEST_EDITION } from '../../edition.ts';
 import type { PackageFile } from '../../model/package-model.ts';
 import { FLOW_NODES } from '../../notations/bpmn/elements.ts';
 import { BPMN_NAMESPACE, Q_NAMESPACE } from '../../notations/bpmn/namespaces.ts';
@@ -82,18 +81,18 @@ function openFlow(file: PackageFile): ShownModel {
 function otherModelerFor(document: XmlDocument, { allowed }: IdentityReading): string | null {
   const { root } = document;
   const report: DialectContext['report'] = new Report(document);
-  if (hasOwnDefaults(root, CURRENT_EDITION, allowed.dialect, report)) {
+  if (hasOwnDefaults(root, allowed.dialect, report)) {
     const unstated =
       'This model has the marks of two engines. Set dialect in package.yaml to say whose it is.';
     // If conditions in `${…}` are the only marks, the author can correct them here.
-    const hasOtherMarks = markedDialects(withoutConditions(root), CURRENT_EDITION).length > 0;
+    const hasOtherMarks = markedDialects(withoutConditions(root)).length > 0;
     return report.errorCount > 0 && hasOtherMarks ? unstated : null;
   }
   const advice = (engine: string, modeler: string): string =>
     `This is a model of ${engine}. Edit it in ${modeler}; the picture follows each save.`;
   if (isMadeForCamunda8(root, false)) return advice('Camunda 8', 'the Camunda Modeler');
   if (isMadeForJbpm(root, false)) return advice('jBPM', 'the BPMN editor of Apache KIE');
-  if (!isMadeForCamunda7(root, NEWEST_EDITION, false)) return null;
+  if (!isMadeForCamunda7(root, false)) return null;
   return isOfActivitiOrFlowable(root)
     ? advice('Flowable or Activiti', 'Flowable Design or the Activiti Modeler')
     : advice('Camunda 7', 'the Camunda Modeler');

@@ -10,22 +10,18 @@ import {
   writtenAttribute,
   writtenText,
 } from '../../data/xml/source-text.ts';
-import { hasBehaviour } from '../../edition.ts';
 import { isFeelName } from '../../feel/camunda/juel/feel-text.ts';
 import { BPMN_NAMESPACE } from '../../notations/bpmn/namespaces.ts';
 import { isCamundaName, isVariableName } from '../../notations/bpmn/q-values.ts';
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
 import { camunda7Binding } from '../called-versions.ts';
 import {
-  adviseOfDifference,
+  warnOfDifference,
   type DialectContext,
-  isCorrected,
   labelOf,
   textAt,
   ofSetting,
-  readsAsCamunda7,
   refuse,
-  warnOfDifference,
 } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
 import { noteRead, variablesOfJuel } from '../juel/variables.ts';
@@ -53,10 +49,6 @@ export function mapInputOutput(context: DialectContext, draft: ElementDraft, sco
   const inputs = parameters(before, inputOutput, 'inputParameter', draft.base);
   const after = { ...before, hasDecisionResult: hasDecisionResult(context, draft) };
   const outputs = parameters(after, inputOutput, 'outputParameter', draft.base);
-  for (const { target } of inputs) {
-    if (context.isCamunda7 && !isVariableName(target.text.trim().split('.')[0] ?? ''))
-      isCorrected(context, 'camunda7-readings', target, 'this input is a variable of the process');
-  }
   const left = takeEventInputs(context, draft, scope, { inputs, outputs });
   if (isEvent(draft) && mapEventData(context, draft, inputOutput, left, outputs)) return;
   addInputs(context, draft, inputs);
@@ -111,8 +103,6 @@ export function mapCall(context: DialectContext, draft: ElementDraft): void {
 export function mapCallBinding(context: DialectContext, draft: ElementDraft): void {
   const written = filled(camundaAttribute(context, draft.base, 'calledElementBinding'));
   if (written === null || draft.hasQ('call')) return;
-  if (!isCorrected(context, 'call-bindings', written, 'this call takes the version of its own package'))
-    return;
   draft.addExtension(context.make.q('call', written, camunda7Binding(context, draft.base, 'calledElement')));
 }
 
@@ -159,19 +149,7 @@ function mapDirection(
     return 'all';
   }
   const at = textAt(context, draft.base, '');
-  if (
-    hasAll &&
-    !isCorrected(
-      context,
-      'camunda7-readings',
-      at,
-      'the mappings beside variables="all" set variables of the call activity',
-    )
-  ) {
-    (direction === 'in' ? addInputs : addOutputs)(context, draft, given);
-    return 'all';
-  }
-  const mappings = lastOfEach(context, given);
+  const mappings = lastOfEach(given);
   const locals = passesLocals ? localNames(context, draft, mappings) : [];
   passInputs(context, draft, locals);
   if (hasAll) {
@@ -209,17 +187,12 @@ function addNamed(
 }
 
 /** Camunda 7 puts the mappings into one map, so the last with a target counts. */
-function lastOfEach(
-  context: DialectContext,
-  mappings: readonly VariableMapping[],
-): readonly VariableMapping[] {
-  if (!hasBehaviour(context, 'camunda7-readings')) return mappings;
+function lastOfEach(mappings: readonly VariableMapping[]): readonly VariableMapping[] {
   return [...new Map(mappings.map((mapping) => [mapping.target.text, mapping])).values()];
 }
 
 function isLocal(context: DialectContext, mapping: XmlElement): boolean {
-  const local = ownAttribute(context, mapping, 'local');
-  return local?.text === 'true' && isCorrected(context, 'vendor-settings', local, 'local is not read');
+  return ownAttribute(context, mapping, 'local')?.text === 'true';
 }
 
 /** In Camunda 7, a `camunda:in` with `local` sees only the variables of the call activity itself. */
@@ -234,7 +207,7 @@ function warnOfOuterRead(context: DialectContext, draft: ElementDraft, mapping: 
   const name = names.find((each) => !locals.includes(each));
   if (name === undefined) return;
   const message = `${labelOf(draft.base)} reads ${shown(name)}, which is none of its input parameters; with local="true", Camunda 7 passes null for such a variable, and fails in an expression`;
-  adviseOfDifference(context, source.place(), message);
+  warnOfDifference(context, source, message);
 }
 
 /** Lists the call activity's local variables, except those that a mapping sets. */
@@ -277,17 +250,13 @@ function refuseLocal(context: DialectContext, { base }: ElementDraft): void {
 
 /** Whether a call activity has the named flag of Activiti or Flowable. */
 function isSet(context: DialectContext, { base }: ElementDraft, name: string): boolean {
-  const flag = camundaAttribute(context, base, name);
-  return flag?.text === 'true' && isCorrected(context, 'vendor-settings', flag, `${name} is not read`);
+  return camundaAttribute(context, base, name)?.text === 'true';
 }
 
 function inheritedKey(context: DialectContext, draft: ElementDraft): readonly VariableMapping[] {
   const target = textAt(context, draft.base, 'businessKey');
   const key = filled(camundaAttribute(context, draft.base, 'businessKey'));
-  const own =
-    key !== null && isCorrected(context, 'vendor-settings', key, 'businessKey is not read')
-      ? feelOfValue(context, key)
-      : null;
+  const own = key === null ? null : feelOfValue(context, key);
   const source = own ?? (isSet(context, draft, 'inheritBusinessKey') ? target : null);
   return source === null ? [] : [{ target, source, element: draft.base }];
 }
@@ -296,39 +265,29 @@ function inheritedKey(context: DialectContext, draft: ElementDraft): readonly Va
 export function callMapping(context: DialectContext, element: XmlElement): VariableMapping | null {
   const key = ownAttribute(context, element, 'businessKey');
   if (key !== null) {
-    const isRead =
-      isJuel(key.text) ||
-      (key.text !== '' && isCorrected(context, 'vendor-settings', key, 'this key is not passed on'));
-    const source = isRead ? feelOfValue(context, key) : null;
+    const source = key.text === '' ? null : feelOfValue(context, key);
     return source === null ? null : { target: textAt(context, element, 'businessKey'), source, element };
   }
   const target = ownAttribute(context, element, 'target');
   const name = ownAttribute(context, element, 'source');
   const expression = ownAttribute(context, element, 'sourceExpression') ?? name;
   if (target === null || expression === null || expression.text.trim() === '') return null;
-  const isText =
-    expression !== name &&
-    !isJuel(expression.text) &&
-    isCorrected(context, 'vendor-settings', expression, 'this text is taken for a variable');
+  const isText = expression !== name && !isJuel(expression.text);
   if (isText) return { target, source: stringLiteral(expression), element };
   const source = isJuel(expression.text)
     ? feelOfJuel(context, expression)
     : variableOf(context, trimmed(expression));
   if (source === null) return null;
   // The engine keeps the counter from 1, also in a called process.
-  const isCounter =
-    target.text === 'loopCounter' &&
-    element.localName === 'in' &&
-    hasBehaviour(context, 'camunda7-loop-counter');
+  const isCounter = target.text === 'loopCounter' && element.localName === 'in';
   return { target, source: isCounter ? joined(source, ['juelNumber(', source, ') + 1']) : source, element };
 }
 
 function variableOf(context: DialectContext, name: Written): Written | null {
-  if (name.text === 'loopCounter' && hasBehaviour(context, 'camunda7-loop-counter'))
-    return feelOfJuel(context, { ...name, text: '${loopCounter}' });
+  if (name.text === 'loopCounter') return feelOfJuel(context, { ...name, text: '${loopCounter}' });
   if (context.isCamunda7) noteRead(context, name, { kind: 'name', name: name.text, offset: 0 }, 'null');
   if (isFeelName(name.text) || (!context.isExactJuel && isVariableName(name.text))) return name;
-  const parts = readsAsCamunda7(context) ? name.text.split('.') : [name.text];
+  const parts = context.isCamunda7 ? name.text.split('.') : [name.text];
   if (context.isExactJuel && parts.every(isCamundaName)) return joined(name, ['`', name, '`']);
   const message = `${shown(name.text)} is no name of a variable: letters, digits and _`;
   return refuse(context, 'SUTRA.DIALECT.VALUE_INVALID', name, message);
@@ -363,7 +322,7 @@ export function mapLoop(context: DialectContext, draft: ElementDraft, node: XmlE
 /** Camunda does not read the loop marker, and its Modeler draws one without a condition. */
 export function dropLoopMarker(context: DialectContext, draft: ElementDraft): void {
   const [marker] = draft.bpmn('standardLoopCharacteristics');
-  if (marker === undefined || !(readsAsCamunda7(context) || context.rules.ignoresLoopMarkers)) return;
+  if (marker === undefined || !(context.isCamunda7 || context.rules.ignoresLoopMarkers)) return;
   const engine = context.isCamunda7 ? 'Camunda 7' : 'Camunda 8';
   const at = textAt(context, marker, '');
   const label = labelOf(draft.base);
@@ -373,11 +332,7 @@ export function dropLoopMarker(context: DialectContext, draft: ElementDraft): vo
       at,
       `${label} has a loop marker without a condition, and runs once, as in ${engine}`,
     );
-  else if (
-    context.rules.ignoresLoopMarkers ||
-    (context.isCamunda7Proper &&
-      isCorrected(context, 'camunda7-ignored-marks', at, 'this loop marker repeats its activity'))
-  )
+  else if (context.rules.ignoresLoopMarkers)
     context.report.warningAt(
       'SUTRA.DIALECT.LOOP_IGNORED',
       at.place(),
@@ -392,7 +347,6 @@ export function addIndexVariable(context: DialectContext, draft: ElementDraft): 
   for (const element of bpmnChildren(draft.base, 'multiInstanceLoopCharacteristics')) {
     const target = filled(camundaAttribute(context, element, 'elementIndexVariable'));
     if (target === null || target.text === 'loopCounter') continue;
-    if (!isCorrected(context, 'vendor-settings', target, 'this variable is not set')) continue;
     const source = feelOfJuel(context, { ...target, text: '${loopCounter}' });
     if (source !== null) addInputs(context, draft, [{ target, source, element }]);
   }

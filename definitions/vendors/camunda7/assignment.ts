@@ -1,6 +1,5 @@
 /** Translates expressions and scripts that only set variables into FEEL script tasks. */
 import { joined, part, stringLiteral, type Written } from '../../data/xml/source-text.ts';
-import { hasBehaviour } from '../../edition.ts';
 import type { DialectContext } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
 import { tryJuel } from '../juel/written.ts';
@@ -13,8 +12,6 @@ const START = /^\s*[$#]\{\s*execution\.(?:setVariable\(\s*(['"])([^'"`\\]+)\1\s*
 export function bindAssignment(context: DialectContext, draft: ElementDraft, expression: Written): boolean {
   const [start, , name = 'businessKey'] = START.exec(expression.text) ?? [];
   const end = expression.text.lastIndexOf(')');
-  // With `unbound-tasks: external-task`, release 0.1.0 gave such a task to a worker.
-  if (!hasBehaviour(context, 'camunda7-assignments')) return false;
   if (start === undefined) return context.translatesScripts && bindComputedName(context, draft, expression);
   const value = part(expression, start.length, end);
   if (expression.text.slice(end + 1).trim() !== '}' || /[$#]\{/.test(value.text)) return false;
@@ -47,12 +44,7 @@ export function bindLiteralScript(
   format: string,
   script: Written,
 ): boolean {
-  if (
-    !context.isCamunda7 ||
-    !hasBehaviour(context, 'camunda7-assignments') ||
-    !/^(?:groovy|javascript|js|ecmascript)$/i.test(format.trim())
-  )
-    return false;
+  if (!context.isCamunda7 || !/^(?:groovy|javascript|js|ecmascript)$/i.test(format.trim())) return false;
   const statements = [...script.text.matchAll(STATEMENT)];
   const length = statements.reduce((sum, [text]) => sum + text.length, 0);
   if (statements.length === 0 || script.text.slice(length).trim() !== '') return false;

@@ -2,10 +2,9 @@
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { joined, stringLiteral, trimmed, type Written, writtenText } from '../../data/xml/source-text.ts';
-import { hasBehaviour } from '../../edition.ts';
 import { builtinsOf } from '../../feel/dialect.ts';
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
-import { type DialectContext, isCorrected, labelOf, textAt, refuse } from '../dialect-context.ts';
+import { type DialectContext, labelOf, textAt, refuse } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
 import { addInputs, addOutputs, type VariableMapping } from '../task-drafts.ts';
 import { camundaElements } from '../vendor-settings.ts';
@@ -23,12 +22,7 @@ const LITERALS: ReadonlyMap<string, RegExp> = new Map([
 /** Translates the initial values of data objects. A sub-process gets them as inputs, and a process from its start events. */
 export function mapDataObjects(context: DialectContext, draft: ElementDraft): void {
   const values = initialValues(context, draft.base);
-  const [first] = values;
-  if (
-    first === undefined ||
-    !isCorrected(context, 'data-object-values', first.source, 'data objects have no initial values')
-  )
-    return;
+  if (values.length === 0) return;
   const isProcess = draft.localName === 'process';
   const canBeSet = isProcess
     ? draft.bpmn('startEvent').length > 0
@@ -46,14 +40,9 @@ export function mapDataObjects(context: DialectContext, draft: ElementDraft): vo
 
 /** Lets a start event set the process's data objects. A variable that the instance is started with wins over the initial value. */
 export function setInitialValues(context: DialectContext, draft: ElementDraft, process: XmlElement): void {
-  if (!hasBehaviour(context, 'data-object-values')) return;
   const values = initialValues(context, process).filter(({ source }) => source.text !== '');
   for (const { target } of values) {
-    if (
-      builtinsOf.camunda.has(target.text) &&
-      isCorrected(context, 'exact-translation', target, `${target.text} stands for a function of FEEL`)
-    )
-      context.required.add(target.inside(0), 'null');
+    if (builtinsOf.camunda.has(target.text)) context.required.add(target.inside(0), 'null');
   }
   addOutputs(
     context,

@@ -4,13 +4,13 @@ import { shown } from '../../data/xml/shown.ts';
 import { filled, type Written } from '../../data/xml/source-text.ts';
 import { DECISION_RESULT, FORMS_OF_ROWS } from '../../feel/camunda/juel/decision-result.ts';
 import { RESULT_FORMS } from '../../feel/camunda/names.ts';
-import { type DialectContext, textAt, readsAsCamunda7, refuse } from '../dialect-context.ts';
+import { type DialectContext, textAt, refuse } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
 import { addInputs, addOutputs } from '../task-drafts.ts';
 import { camundaAttribute, camundaElements, ownChildren } from '../vendor-settings.ts';
 
 export function hasDecisionResult(context: DialectContext, { base }: ElementDraft): boolean {
-  const isRead = readsAsCamunda7(context) && context.isExactJuel;
+  const isRead = context.isCamunda7 && context.isExactJuel;
   if (!isRead || filled(camundaAttribute(context, base, 'decisionRef')) === null) return false;
   const reads = ({ text, children }: XmlElement): boolean =>
     /(?<![\w.])decisionResult\b/.test(text) || children.some(reads);

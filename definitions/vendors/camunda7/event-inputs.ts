@@ -1,13 +1,7 @@
 /** Translates the input parameters of events, which Camunda 7 makes local variables of the event. */
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
-import {
-  type DialectContext,
-  labelOf,
-  textAt,
-  readsAsCamunda7,
-  warnOfDifference,
-} from '../dialect-context.ts';
+import { type DialectContext, labelOf, textAt, warnOfDifference } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
 import { addInputs, type VariableMapping } from '../task-drafts.ts';
 import { enclose } from '../zeebe/listener-scope.ts';
@@ -20,10 +14,14 @@ export function takeEventInputs(
   { inputs, outputs }: Readonly<Record<'inputs' | 'outputs', readonly VariableMapping[]>>,
 ): readonly VariableMapping[] {
   const has = (kind: string): boolean => draft.bpmn(`${kind}EventDefinition`).length > 0;
-  const isRead = readsAsCamunda7(context);
   const isDefined = draft.children.some(({ localName }) => localName.endsWith('EventDefinition'));
   const isIntermediate = draft.localName.startsWith('intermediate');
-  if (!isRead || !isDefined || inputs.length === 0 || !(isIntermediate || draft.localName === 'endEvent'))
+  if (
+    !context.isCamunda7 ||
+    !isDefined ||
+    inputs.length === 0 ||
+    !(isIntermediate || draft.localName === 'endEvent')
+  )
     return inputs;
   const names = inputs.map(({ target }) => target.text.trim());
   const code = codeIn(context, draft.base);

@@ -1,20 +1,13 @@
 /** Translates the timers and compensation events that Camunda 7 reads differently from BPMN. */
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
-import {
-  type DialectContext,
-  labelOf,
-  textAt,
-  readsAsCamunda7,
-  refuse,
-  warnOfDifference,
-} from '../dialect-context.ts';
+import { type DialectContext, labelOf, textAt, refuse, warnOfDifference } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
 import { namesIn } from '../event-definitions.ts';
 
 /** Applies Camunda 7's reading of a timer definition. @param around its ancestors, outermost first */
 export function mapTimer(context: DialectContext, draft: ElementDraft, around: readonly XmlElement[]): void {
-  if (!readsAsCamunda7(context)) return;
+  if (!context.isCamunda7) return;
   draft.changeChildren((time) => {
     const [, period] = /^\s*R\d*\/(P[\w.]+)\s*$/.exec(time.text) ?? [];
     if (time.localName !== 'timeDuration' || period === undefined) return time;
@@ -37,6 +30,6 @@ export function mapTimer(context: DialectContext, draft: ElementDraft, around: r
 
 /** Camunda 7 accepts a compensation boundary event without a handler, and undoes nothing for it. */
 export function allowIdleCompensation(context: DialectContext, event: ElementDraft): void {
-  if (readsAsCamunda7(context) && event.bpmn('compensateEventDefinition').length > 0)
+  if (context.isCamunda7 && event.bpmn('compensateEventDefinition').length > 0)
     event.addExtension(context.make.semantics('optionalHandler', textAt(context, event.base, '')));
 }

@@ -1,8 +1,7 @@
 /** Finds a place for an execution listener of Camunda 7 when no task can stand directly beside its element. */
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
-import { hasBehaviour } from '../../edition.ts';
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
-import { type DialectContext, readsAsCamunda7, runsAsCamunda7 } from '../dialect-context.ts';
+import type { DialectContext } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
 
 export type Side = 'before' | 'after';
@@ -11,22 +10,18 @@ export type Side = 'before' | 'after';
 export type ListenerPlace = Side | 'incoming' | 'outgoing';
 
 /**
- * Whether task listeners, and execution listeners in these places, run. Release 0.2.0 left them out of an upload with
- * `code-as-tasks` and `ignore-listeners`, so nobody has a worker for them there until a `code-channel` is named.
+ * Whether task listeners, and execution listeners in these places, run. A package that gives code to workers and may leave out
+ * listeners has workers for them only if it names a `code-channel`.
  */
 export function runsAllListeners(context: DialectContext): boolean {
   const { listeners, unboundTasks, codeChannel } = context;
-  const isAsBefore = listeners !== 'refuse' && unboundTasks === 'external-task' && codeChannel === null;
-  return readsAsCamunda7(context) && !isAsBefore;
+  const hasNoWorker = listeners !== 'refuse' && unboundTasks === 'external-task' && codeChannel === null;
+  return context.isCamunda7 && !hasNoWorker;
 }
 
-/**
- * Whether listeners run at the end of a scope, and among the mappings of a compensated activity. Release 0.3.0 left them out
- * where the package allowed that, so the workers of such a package may not know their code.
- */
+/** Whether listeners run at the end of a scope, and among the mappings of a compensated activity. */
 export function runsScopeListeners(context: DialectContext): boolean {
-  const isWanted = context.listeners === 'refuse' || hasBehaviour(context, 'camunda7-scope-listeners');
-  return isWanted && runsAsCamunda7(context) && runsAllListeners(context);
+  return context.isCamunda7Proper && runsAllListeners(context);
 }
 
 export function flowsAt(

@@ -9,14 +9,7 @@ import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { ACTIVITIES } from '../../notations/bpmn/elements.ts';
 import { BPMN_NAMESPACE } from '../../notations/bpmn/namespaces.ts';
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
-import {
-  type DialectContext,
-  labelOf,
-  textAt,
-  quietly,
-  warnOfDifference,
-  runsAsCamunda7,
-} from '../dialect-context.ts';
+import { type DialectContext, labelOf, textAt, quietly, warnOfDifference } from '../dialect-context.ts';
 import { ElementDraft } from '../element-draft.ts';
 import { isApartFromMappings, listenersOf, obstacleOf } from '../listener-tasks.ts';
 import { camundaElements, ownChildren } from '../vendor-settings.ts';
@@ -60,7 +53,6 @@ function encloseIfNeeded(context: DialectContext, scope: ElementDraft, node: Xml
   const hasOutputCode = outputs.some((output) => isCodeOver(context, output, inputs));
   const kept = hasOutputCode || hasLocalResult(context, node) ? outputs : [];
   const isNeeded = hasOutputCode || (needsInside ? listeners : atEnd).length > 0;
-  // An output that hides an input kept release 0.3.0 from running these listeners.
   const checked = !runsScopeListeners(context) && HAS_LOCAL_RESULT.test(node.localName) ? outputs : kept;
   if (!isNeeded || !canEnclose(context, scope, node, inputs, checked)) return;
   for (const listener of kept.length > 0 ? atEnd : []) {
@@ -81,7 +73,7 @@ function encloseIfNeeded(context: DialectContext, scope: ElementDraft, node: Xml
   };
   const isCompensated = node.localName === 'subProcess' || scopeObstacleOf(scope, node) !== null;
   enclose(context, scope, inner.build(context.make, textAt(context, node, '')), fill, [LOOP]);
-  if (isCompensated && runsAsCamunda7(context))
+  if (isCompensated && context.isCamunda7Proper)
     scope.changeChildren((child) => withCompensatedScope(context, child, inner.id));
 }
 
@@ -100,7 +92,7 @@ function isCodeOver(context: DialectContext, output: XmlElement, inputs: readonl
  * variables.
  */
 function hasLocalResult(context: DialectContext, node: XmlElement): boolean {
-  if (!runsAsCamunda7(context)) return HAS_LOCAL_RESULT.test(node.localName);
+  if (!context.isCamunda7Proper) return HAS_LOCAL_RESULT.test(node.localName);
   return camundaElements(node, 'connector').length > 0 || mentions(textContent(node), 'decisionResult');
 }
 

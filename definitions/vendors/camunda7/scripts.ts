@@ -1,9 +1,8 @@
 /** Binds the scripts of tasks and listeners. The engine evaluates translated scripts, and a worker runs the others. */
 import { shown } from '../../data/xml/shown.ts';
 import { trimmed, type Written, writtenAttribute, writtenText } from '../../data/xml/source-text.ts';
-import { hasBehaviour } from '../../edition.ts';
 import { isFeelLanguage } from '../../notations/bpmn/expressions.ts';
-import { type DialectContext, isCorrected, labelOf, textAt, warnOfDifference } from '../dialect-context.ts';
+import { type DialectContext, labelOf, textAt, warnOfDifference } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
 import { feelOfValue, isJuel, tryJuel } from '../juel/written.ts';
 import { tryScript } from '../script/translate.ts';
@@ -48,7 +47,6 @@ export function bindScriptTask(context: DialectContext, draft: ElementDraft): vo
 /** Whether a script without a language is JUEL. A leading `=` marks FEEL. Source: ScriptingEngines.DEFAULT_SCRIPTING_LANGUAGE. */
 function isDefaultJuel(context: DialectContext, draft: ElementDraft, script: Written): boolean {
   if (!context.isCamunda7 || script.text.startsWith('=') || draft.bpmn('script').length === 0) return false;
-  if (!isCorrected(context, 'camunda7-readings', script, 'this script is read as FEEL')) return false;
   const message = `${labelOf(draft.base)} names no scriptFormat, so its script is JUEL, and without \${…} only a text, as in Camunda 7`;
   if (!isJuel(script.text)) warnOfDifference(context, script, message);
   return true;
@@ -58,8 +56,7 @@ export function bindScript(context: DialectContext, draft: ElementDraft, script:
   const { format, text, at, resource, result } = script;
   if (resource !== null) {
     const work = { what: `the script in ${shown(resource.text)}`, at: resource, channel: null };
-    const kept = hasBehaviour(context, 'code-as-work') ? result : null;
-    bindUnbound(context, draft, { ...work, code: () => codeOfResource(format, resource), result: kept });
+    bindUnbound(context, draft, { ...work, code: () => codeOfResource(format, resource), result });
     return;
   }
   const isJuelScript = JUEL_SCRIPT.test(format);
@@ -68,13 +65,10 @@ export function bindScript(context: DialectContext, draft: ElementDraft, script:
     (isJuelScript ? bindAssignment(context, draft, text) : bindLiteralScript(context, draft, format, text))
   )
     return;
-  // Earlier releases gave a worker the JUEL script of a listener, and refused a bean in that of a task.
+  // The JUEL script of a listener is left to a worker, unless scripts are translated.
   const isOfTask = draft.bpmn('script').length > 0;
   if (isJuelScript && (isOfTask || (context.translatesScripts && text.text !== ''))) {
-    const isCode =
-      context.isCamunda7 &&
-      hasBehaviour(context, 'code-as-work') &&
-      typeof tryJuel(context, text) === 'string';
+    const isCode = context.isCamunda7 && typeof tryJuel(context, text) === 'string';
     if (isCode) bindExpression(context, draft, text, result);
     else makeValue(context, draft, feelOfValue(context, text) ?? { ...text, text: 'null' }, result);
     return;

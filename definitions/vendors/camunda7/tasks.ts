@@ -9,7 +9,6 @@ import {
   type Written,
   writtenText,
 } from '../../data/xml/source-text.ts';
-import { hasBehaviour } from '../../edition.ts';
 import { ALL_VARIABLES } from '../../feel/camunda/names.ts';
 import { ANY_JOB_TYPE, type CodeFacts } from '../../model/vendor-model.ts';
 import { isEventDefinition } from '../../notations/bpmn/elements.ts';
@@ -17,7 +16,6 @@ import { BPMN_NAMESPACE } from '../../notations/bpmn/namespaces.ts';
 import { camunda7Binding } from '../called-versions.ts';
 import {
   type DialectContext,
-  isCorrected,
   labelOf,
   textAt,
   ofSetting,
@@ -49,15 +47,9 @@ import { feelOfHolder } from './values.ts';
 /** Binds a service, send or business rule task, or a message throw event, to its implementation. It returns whether it did. */
 export function bindCamundaWork(context: DialectContext, draft: ElementDraft): boolean {
   const holder = workHolder(draft);
-  const type = unlessBlank(context, camundaAttribute(context, holder, 'type'));
-  const isExternal =
-    type !== null &&
-    (/^external(?:-worker)?$/.test(type.text) ||
-      (/^external$/i.test(type.text) &&
-        isCorrected(context, 'camunda7-readings', type, 'this is no external task')));
-  if (isExternal) {
+  const type = unlessBlank(camundaAttribute(context, holder, 'type'));
+  if (type !== null && (/^external$/i.test(type.text) || type.text === 'external-worker'))
     return bindExternal(context, draft, holder, type);
-  }
   if (type !== null) {
     const work = { what: `${labelOf(holder)} of the type ${shown(type.text)}`, at: type, channel: null };
     const code = (): WrittenCode => ({
@@ -66,17 +58,14 @@ export function bindCamundaWork(context: DialectContext, draft: ElementDraft): b
     });
     return bindUnbound(context, draft, { ...work, code });
   }
-  const decision = unlessBlank(context, camundaAttribute(context, holder, 'decisionRef'));
+  const decision = unlessBlank(camundaAttribute(context, holder, 'decisionRef'));
   if (decision !== null) return bindDecision(context, draft, decision);
   return bindCode(context, draft, holder);
 }
 
 /** Treats a blank attribute as missing. Modelers leave one when the kind of implementation is changed. */
-function unlessBlank(context: DialectContext, attribute: Written | null): Written | null {
-  const isBlank = attribute !== null && attribute.text.trim() === '';
-  return isBlank && isCorrected(context, 'camunda7-readings', attribute, 'this blank attribute counts')
-    ? null
-    : attribute;
+function unlessBlank(attribute: Written | null): Written | null {
+  return attribute?.text.trim() === '' ? null : attribute;
 }
 
 /** A throwing event has the settings of its work on its message definition. */
@@ -150,8 +139,7 @@ function addFields(
   holder: XmlElement,
   isUnbound: boolean,
 ): void {
-  const all = [...camundaElements(holder, 'field'), ...ownChildren(holder, 'field')];
-  for (const field of hasBehaviour(context, 'camunda7-readings') ? fieldsOf(holder).values() : all) {
+  for (const field of fieldsOf(holder).values()) {
     const name = ownAttribute(context, field, 'name');
     if (name === null) continue;
     const text = ownAttribute(context, field, 'stringValue') ?? ownAttribute(context, field, 'expression');
@@ -217,19 +205,6 @@ function bindDecision(context: DialectContext, draft: ElementDraft, decision: Wr
   const hasRows = hasDecisionResult(context, draft);
   if (hasRows) keepRows(context, draft, resultVariable(context, draft.base), mapping);
   else addResult(context, draft, draft.base);
-  if (
-    !isCorrected(
-      context,
-      'call-bindings',
-      decision,
-      'this decision is that of its own package, and follows the standard',
-    )
-  ) {
-    if (mapping?.text !== 'singleResult') return true;
-    const message = `${labelOf(draft.base)}: the result of a decision with one output is its value, not a map with it`;
-    context.report.warningAt('SUTRA.DIALECT.RESULT_DIFFERS', mapping.place(), message);
-    return true;
-  }
   if (!hasRows) refuseDecisionResult(context, draft);
   if (draft.hasQ('call')) return true;
   const result = (hasRows ? null : mapping) ?? textAt(context, draft.base, 'resultList');
@@ -277,10 +252,10 @@ export function bindCode(
   const expression = attribute(context, holder, 'expression');
   const [connector] = camundaElements(holder, 'connector');
   const others = ['class', 'delegateExpression'].map(
-    (name) => [name, unlessBlank(context, attribute(context, holder, name))] as const,
+    (name) => [name, unlessBlank(attribute(context, holder, name))] as const,
   );
   const isAlone = connector === undefined && others.every(([, written]) => written === null);
-  if (expression !== null && (isAlone || unlessBlank(context, expression) !== null)) {
+  if (expression !== null && (isAlone || unlessBlank(expression) !== null)) {
     bindExpression(context, draft, expression, result);
     return true;
   }
@@ -318,12 +293,10 @@ export function bindExpression(
 ): void {
   if (result === null && bindAssignment(context, draft, expression)) return;
   // A method call that is a task's whole work is taken for a call of a bean, even if strings have such a method too.
-  const callsBean =
-    hasBehaviour(context, 'camunda7-assignments') &&
-    (result === null ? BEAN_CALL : GETTER_CALL).test(expression.text);
+  const callsBean = (result === null ? BEAN_CALL : GETTER_CALL).test(expression.text);
   const juel = callsBean || readsBean(context, expression.text) ? 'there are no beans here' : null;
   const feel = isJuel(expression.text) ? (juel ?? tryJuel(context, expression)) : stringLiteral(expression);
-  // A computed variable name is translated only if scripts are, because earlier releases left both to a worker.
+  // A computed variable name is translated only if scripts are.
   if (
     typeof feel !== 'string' &&
     (context.translatesScripts || !feel.text.includes(`\`${ALL_VARIABLES}\``))
@@ -350,8 +323,7 @@ export function makeValue(
 ): void {
   const mayBeContext =
     result === null && context.isCamunda7 && !/^(?:true|false|null|[\d.]+|"[^"]*")$/.test(feel.text);
-  const isDropped = mayBeContext && hasBehaviour(context, 'camunda7-readings');
-  makeScript(context, draft, isDropped ? joined(feel, ['[', feel, ']']) : feel, result);
+  makeScript(context, draft, mayBeContext ? joined(feel, ['[', feel, ']']) : feel, result);
 }
 
 /** Tells whether BPMN's own `implementation` attribute names the task's work. */

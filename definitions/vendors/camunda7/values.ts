@@ -9,17 +9,15 @@ import {
   writtenText,
   stringLiteral,
 } from '../../data/xml/source-text.ts';
-import { hasBehaviour } from '../../edition.ts';
-import { contextParts, hidesName, quoted } from '../../feel/camunda/juel/feel-text.ts';
+import { contextParts } from '../../feel/camunda/juel/feel-text.ts';
 import { isFeelLanguage } from '../../notations/bpmn/expressions.ts';
 import {
   type DialectContext,
-  isCorrected,
   labelOf,
   leaveToWorker,
   textAt,
   refuse,
-  adviseOfDifference,
+  warnOfDifference,
   inElement,
 } from '../dialect-context.ts';
 import { feelOfValue, isJuel, tryJuel } from '../juel/written.ts';
@@ -72,8 +70,7 @@ export function feelOfScript(
   // The line break ends a comment on the last line.
   if (isFeelLanguage(format)) return joined(script, [script, '\n']);
   if (format.toLowerCase() === 'juel') return feelOfValue(context, script);
-  const isRead = context.isCamunda7 && hasBehaviour(context, 'code-as-work');
-  const feel = isRead ? tryScript(context, format, script, use) : 'it has no translation';
+  const feel = context.isCamunda7 ? tryScript(context, format, script, use) : 'it has no translation';
   if (typeof feel !== 'string') return feel;
   const variable = leaveToWorker(context, script, format);
   if (variable !== undefined) return variable;
@@ -112,38 +109,21 @@ function feelOfMap(context: DialectContext, map: XmlElement): Written | null {
     ]);
     return joined(at, ['context put('.repeat(entries.length), '{}', ...puts]);
   }
-  const feelSource = ({ text }: Written): string => text;
-  const byKey = new Map(entries);
-  const isPlain = byKey.size === entries.length && !hidesName(entries, feelSource);
-  if (
-    isPlain ||
-    isCorrected(context, 'variable-names', at, 'an entry of this map hides the variable or entry of its name')
-  )
-    return joined(at, contextParts(byKey, feelSource));
-  const listed = entries.flatMap(([key, value], index) => [
-    index === 0 ? '' : ', ',
-    `${quoted(key)}: `,
-    value,
-  ]);
-  return joined(at, ['{', ...listed, '}']);
+  const parts = contextParts(new Map(entries), ({ text }) => text);
+  return joined(at, parts);
 }
 
 /** The keys of a map as FEEL, if any of them is an expression. A key that only a worker could compute stays text. */
 function computedKeys(context: DialectContext, map: XmlElement): readonly Written[] | null {
   const keys = map.children.flatMap((entry) => ownAttribute(context, entry, 'key') ?? []);
   const computed = keys.find(({ text }) => isJuel(text));
-  if (
-    computed === undefined ||
-    !context.isExactJuel ||
-    !isCorrected(context, 'exact-translation', computed, 'this key is fixed text')
-  )
-    return null;
+  if (computed === undefined || !context.isExactJuel) return null;
   return keys.map((key) => {
     const feel = isJuel(key.text) ? tryJuel(context, key) : stringLiteral(key);
     if (typeof feel !== 'string') return feel;
-    adviseOfDifference(
+    warnOfDifference(
       context,
-      key.place(),
+      key,
       inElement(context, `this key stays the text of its expression, because ${feel}`),
     );
     return stringLiteral(key);

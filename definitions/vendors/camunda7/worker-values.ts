@@ -6,7 +6,6 @@
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import type { Written } from '../../data/xml/source-text.ts';
-import { hasBehaviour } from '../../edition.ts';
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
 import {
   type DialectContext,
@@ -54,7 +53,6 @@ export function siteOfExpression(element: XmlElement, around: readonly XmlElemen
 
 /** Adds the tasks for the values of the scope's elements. */
 export function addValueTasks(context: DialectContext, scope: ElementDraft): void {
-  if (!hasBehaviour(context, 'code-as-work')) return;
   for (const id of new Set(scope.base.children.map((child) => attributeOf(child, 'id')))) {
     const values = context.workerValues.filter(({ site }) => attributeOf(site.node, 'id') === id);
     if (values.length === 0) continue;

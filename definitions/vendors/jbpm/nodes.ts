@@ -3,7 +3,7 @@ import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { filled, type Written, writtenAttribute } from '../../data/xml/source-text.ts';
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
-import { type DialectContext, isCorrected, labelOf, refuse } from '../dialect-context.ts';
+import { type DialectContext, labelOf, refuse } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
 import { bindUnbound, channelOfCode } from '../unbound-work.ts';
 import { JBPM_NAMESPACE } from './constants.ts';
@@ -11,7 +11,7 @@ import { JBPM_NAMESPACE } from './constants.ts';
 /** A plain task with a `taskName` is done by the work item handler of that name. */
 export function bindWorkItem(context: DialectContext, draft: ElementDraft): void {
   const name = jbpmAttribute(context, draft.base, 'taskName');
-  if (name === null || !isCorrected(context, 'vendor-settings', name, 'this task does nothing')) return;
+  if (name === null) return;
   bindUnbound(context, draft, {
     what: `the work item ${shown(name.text)}`,
     at: name,
@@ -31,7 +31,7 @@ export function checkFlowPriorities(context: DialectContext, { base }: ElementDr
     const before = highest.get(sourceId);
     if (priority === null || before === undefined) continue;
     if (Number(priority.text) >= before) highest.set(sourceId, Number(priority.text));
-    else if (isCorrected(context, 'vendor-settings', priority, 'this priority is not read')) {
+    else {
       const message = `the priority of ${labelOf(flow)} is not executed: flows are tried in the order of the file; put them in the order of their priorities`;
       refuse(context, 'SUTRA.DIALECT.EXTENSION_REFUSED', priority, message);
     }

@@ -10,7 +10,6 @@
 import { getOrAdd } from '../../../base/get-or-add.ts';
 import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
 import type { Written } from '../../data/xml/source-text.ts';
-import { hasBehaviour } from '../../edition.ts';
 import { DECISION_RESULT } from '../../feel/camunda/juel/decision-result.ts';
 import { getterOf } from '../../feel/camunda/juel/exact.ts';
 import { parseJuel } from '../../feel/camunda/juel/parse.ts';
@@ -18,7 +17,7 @@ import { translateJuel } from '../../feel/camunda/juel/translate.ts';
 import type { JuelNode } from '../../feel/camunda/juel/tree.ts';
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
 import type { WhenMissing } from '../../notations/bpmn/required-variables.ts';
-import { type DialectContext, adviseOfDifference, inElement } from '../dialect-context.ts';
+import { type DialectContext, inElement } from '../dialect-context.ts';
 import { camundaAttribute } from '../vendor-settings.ts';
 
 /** Camunda 7's built-in names that are null here. `task` is not listed: outside task listeners it is an ordinary variable. */
@@ -48,7 +47,7 @@ function isOfExecution(member: string): boolean {
 
 /** @param juel an expression that has a translation */
 export function noteVariables(context: DialectContext, juel: Written, whenMissing: WhenMissing): void {
-  if (!hasBehaviour(context, 'exact-juel') || !context.isCamunda7) return;
+  if (!context.isCamunda7) return;
   const reported = new Set<string>();
   const warnOnce = (offset: number, message: string | null): void => {
     if (message === null || reported.has(message)) return;
@@ -65,7 +64,12 @@ export function noteVariables(context: DialectContext, juel: Written, whenMissin
   const visit = (node: JuelNode): void => {
     warnOnce(node.offset, differenceOf(node));
     const ofTypes = context.isExactJuel ? typeDifferenceOf(node) : null;
-    if (ofTypes !== null) adviseOfDifference(context, juel.inside(node.offset), inElement(context, ofTypes));
+    if (ofTypes !== null)
+      context.report.warningAt(
+        'SUTRA.DIALECT.BEHAVIOUR_DIFFERS',
+        juel.inside(node.offset),
+        inElement(context, ofTypes),
+      );
     const member = node.kind === 'property' ? node.name : node.kind === 'method' ? node.method : null;
     if (member !== null && 'base' in node && node.base.kind === 'name' && node.base.name === 'execution') {
       if (!isOfExecution(member)) warn(node.offset, `execution.${member}`);
@@ -86,8 +90,8 @@ export function noteVariables(context: DialectContext, juel: Written, whenMissin
     const { node } = part;
     visit(node);
     if (parts.length > 1 && node.kind === 'number' && /\.0+$|e/i.test(node.text) && context.isExactJuel)
-      adviseOfDifference(
-        context,
+      context.report.warningAt(
+        'SUTRA.DIALECT.BEHAVIOUR_DIFFERS',
         juel.inside(node.offset),
         inElement(
           context,

@@ -1,7 +1,6 @@
 /** Translates the JUEL of a model into FEEL, and keeps its source positions for error messages. */
 import { shown } from '../../data/xml/shown.ts';
 import { rewritten, stringLiteral, type Written } from '../../data/xml/source-text.ts';
-import { hasBehaviour } from '../../edition.ts';
 import { DECISION_RESULT } from '../../feel/camunda/juel/decision-result.ts';
 import { quoted } from '../../feel/camunda/juel/feel-text.ts';
 import type { Replacements } from '../../feel/camunda/juel/paths.ts';
@@ -36,13 +35,13 @@ const AFTER_DECISION: Replacements = new Map([...OF_CAMUNDA7, [DECISION_RESULT, 
 
 export function replacementsOf(context: DialectContext): Replacements {
   if (context.hasDecisionResult === true) return AFTER_DECISION;
-  if (!context.isCamunda7 || !hasBehaviour(context, 'variable-names')) return WITH_BPMN_COUNTS;
+  if (!context.isCamunda7) return WITH_BPMN_COUNTS;
   if (context.activityId === undefined) return OF_CAMUNDA7;
   return new Map([...OF_CAMUNDA7, ['execution.currentActivityId', quoted(context.activityId)]]);
 }
 
 function optionsOf(context: DialectContext): JuelOptions {
-  return { replacements: replacementsOf(context), edition: context.edition, isExact: context.isExactJuel };
+  return { replacements: replacementsOf(context), isExact: context.isExactJuel };
 }
 
 /** Translates `${…}` into FEEL. It returns null after reporting an error, or if a worker sets the output instead. */
@@ -74,9 +73,8 @@ export function tryJuel(
   const translation = translateJuel(juel.text, optionsOf(context));
   if (translation.kind === 'refused') return translation.message;
   noteVariables(context, juel, whenMissing);
-  // The first translation decides what is refused or left to a worker, so that this stays the same in every edition.
-  const hasJavaCalls =
-    context.isExactJuel && hasBehaviour(context, 'exact-translation') && /[([]/.test(juel.text);
+  // The first translation decides what is refused or left to a worker. The one with Java's calls covers fewer expressions.
+  const hasJavaCalls = context.isExactJuel && /[([]/.test(juel.text);
   const exact = hasJavaCalls
     ? translateJuel(juel.text, { hasJavaCalls, ...optionsOf(context) })
     : translation;

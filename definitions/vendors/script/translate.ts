@@ -5,13 +5,12 @@
  * between the rest of the script after each branch. The variables that the script sets become a context.
  */
 import { rewritten, type Written } from '../../data/xml/source-text.ts';
-import { hasBehaviour } from '../../edition.ts';
 import { asValue, called, type FeelText, written } from '../../feel/camunda/juel/feel-text.ts';
 import { JuelError } from '../../feel/camunda/juel/juel-error.ts';
 import { conditional } from '../../feel/camunda/juel/operators.ts';
 import { compiled } from '../../feel/camunda/juel/translate.ts';
 import type { JuelNode } from '../../feel/camunda/juel/tree.ts';
-import { type DialectContext, warnOfDifference, adviseOfDifference, inElement } from '../dialect-context.ts';
+import { type DialectContext, warnOfDifference, inElement } from '../dialect-context.ts';
 import { noteRead, operandsOf } from '../juel/variables.ts';
 import { replacementsOf } from '../juel/written.ts';
 import {
@@ -41,7 +40,7 @@ export function tryScript(
   const language = scriptLanguageOf(format);
   if (language === null || !context.isExactJuel)
     return 'only simple Groovy and JavaScript of Camunda 7 is translated';
-  // The plain translation decides what is refused or left to a worker, so that this stays the same in every edition.
+  // The plain translation decides what is refused or left to a worker. The exact one covers fewer scripts.
   const plain = translated(script.text, use, {
     language,
     replacements: replacementsOf(context),
@@ -53,15 +52,14 @@ export function tryScript(
     replacements: replacementsOf(context),
     isExact: true,
   });
-  const isExact =
-    typeof exact !== 'string' && (exact.text === plain.text || hasBehaviour(context, 'exact-translation'));
+  const isExact = typeof exact !== 'string';
   const { text, offsets, read, differences } = isExact ? exact : plain;
   for (const node of read) noteRead(context, script, node, use === 'event' ? 'false' : 'fails');
   if (typeof exact === 'string')
     differences.add(
       `the methods, indexes, operators or blocks of this script can give another result than in its language, because ${exact}`,
     );
-  for (const why of differences) adviseOfDifference(context, script.place(), inElement(context, why));
+  for (const why of differences) warnOfDifference(context, script, inElement(context, why));
   if (!isExact && language === 'javascript' && /juelDivisor|\d\.\d| \* /.test(text))
     warnOfDifference(
       context,

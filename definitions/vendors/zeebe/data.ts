@@ -1,11 +1,9 @@
 /** Translates Zeebe's variable mappings and loops. They run by the rules in engine/core/data/ordered-mappings.ts. */
-import { attributeOf, type XmlElement } from '../../data/xml/document.ts';
+import type { XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { filled, joined, stringLiteral, type Written } from '../../data/xml/source-text.ts';
-import { hasBehaviour } from '../../edition.ts';
 import { isVariableName } from '../../notations/bpmn/q-values.ts';
-import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
-import { type DialectContext, labelOf, textAt, refuse } from '../dialect-context.ts';
+import { type DialectContext, textAt, refuse } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
 import { addInputs, addOutputs, isEvent, mapEventData, type VariableMapping } from '../task-drafts.ts';
 import { ownAttribute, ownChildren, zeebeElement } from '../vendor-settings.ts';
@@ -19,7 +17,6 @@ export function mapIo(context: DialectContext, draft: ElementDraft): void {
   const io = zeebeElement(draft.base, 'ioMapping');
   if (io === null) return;
   const at = textAt(context, io, '');
-  const isCurrent = hasBehaviour(context, 'camunda8-variables');
   let inputs = zeebeMappings(context, io, 'input');
   const outputs = zeebeMappings(context, io, 'output');
   if (inputs.length > 0 && outputs.length === 0 && throwsSignal(draft)) {
@@ -27,12 +24,6 @@ export function mapIo(context: DialectContext, draft: ElementDraft): void {
     inputs = [];
   }
   if (isEvent(draft) && mapEventData(context, draft, io, inputs, outputs)) return;
-  const isEventSubProcess = attributeOf(draft.base, 'triggeredByEvent') === 'true';
-  const hasBoth = isEventSubProcess && inputs.length > 0 && outputs.length > 0;
-  if (isCurrent && hasBoth && !context.rules.mapsEventSubProcessOutputs) {
-    const message = `${labelOf(draft.base)} is an event sub-process with input and output mappings, which is not executed; move the output mappings to its end events`;
-    refuse(context, 'SUTRA.DIALECT.EXTENSION_REFUSED', at, message);
-  }
   addInputs(context, draft, inputs);
   addOutputs(context, draft, outputs);
   if (outputs.length > 0 && !/^(?:subProcess|transaction|adHocSubProcess)$/.test(draft.localName)) {
@@ -49,8 +40,8 @@ export function zeebeMappings(
   return ownChildren(io, kind).flatMap((element) => {
     const source = ownAttribute(context, element, 'source');
     const target = ownAttribute(context, element, 'target');
-    if (target === null || (source === null && !hasBehaviour(context, 'camunda8-variables'))) return [];
-    const isEmpty = source === null || (source.text === '' && hasBehaviour(context, 'camunda8-variables'));
+    if (target === null) return [];
+    const isEmpty = source === null || source.text === '';
     return [{ source: isEmpty ? textAt(context, element, 'null') : feelOfZeebe(source), target, element }];
   });
 }
@@ -84,17 +75,18 @@ export function mapZeebeLoop(context: DialectContext, draft: ElementDraft): void
   const item = filled(ownAttribute(context, loop, 'inputElement'));
   const output = filled(ownAttribute(context, loop, 'outputCollection'));
   const element = ownAttribute(context, loop, 'outputElement');
+  const collected = element === null ? null : feelOfZeebe(element);
   // `q:loop` can collect a whole variable, but would hide `loopCounter` behind a null.
-  const name = element === null ? '' : feelOfZeebe(element).text.trim();
+  const name = collected?.text.trim() ?? '';
   const isWhole = isVariableName(name) && !NO_LOCALS.includes(name);
-  const isComputed =
-    output !== null && element !== null && !isWhole && hasBehaviour(context, 'camunda8-variables');
-  if (isComputed) addLoopOutput(context, draft, output, feelOfZeebe(element), item);
+  const isComputed = output !== null && collected !== null && !isWhole;
+  if (isComputed) addLoopOutput(context, draft, output, collected, item);
+  const outputItem = collected === null ? null : { ...collected, text: name };
   draft.addExtension(
     context.make.q('loop', at, {
       collection: collection === null ? null : feelOfZeebe(collection),
       item,
-      ...(isComputed || output === null ? {} : { output, outputItem: collectedVariable(context, loop) }),
+      ...(isComputed || output === null ? {} : { output, outputItem }),
     }),
   );
 }
@@ -119,30 +111,6 @@ function addLoopOutput(
   const isLocal = path.every(isVariableName) && ![item?.text, ...NO_LOCALS].includes(root);
   const local = isLocal ? { ...expression, text: root } : null;
   draft.addExtension(context.make.semantics('loopOutput', expression, { expression, collection, local }));
-}
-
-const MADE_ITEM = 'outputElement';
-
-/** Returns the variable that `outputElement` names, or a generated name if it is another kind of expression. */
-function collectedVariable(context: DialectContext, loop: XmlElement): Written | null {
-  const element = ownAttribute(context, loop, 'outputElement');
-  if (element === null) return null;
-  const feel = feelOfZeebe(element);
-  const name = feel.text.trim();
-  return isVariableName(name) ? { ...feel, text: name } : textAt(context, loop, MADE_ITEM);
-}
-
-/** In edition 1, sets the generated variable of an `outputElement`. `draft` is the activity that has the loop. */
-export function addFirstEditionOutput(context: DialectContext, draft: ElementDraft): void {
-  if (hasBehaviour(context, 'camunda8-variables')) return;
-  for (const loop of bpmnChildren(draft.base, 'multiInstanceLoopCharacteristics')) {
-    const characteristics = zeebeElement(loop, 'loopCharacteristics');
-    if (characteristics === null) continue;
-    const element = ownAttribute(context, characteristics, 'outputElement');
-    const item = collectedVariable(context, characteristics);
-    if (element === null || item?.text !== MADE_ITEM) continue;
-    addOutputs(context, draft, [{ source: feelOfZeebe(element), target: item, element: characteristics }]);
-  }
 }
 
 export function mapAdHoc(context: DialectContext, draft: ElementDraft): void {

@@ -2,10 +2,9 @@
 import type { XmlElement } from '../../data/xml/document.ts';
 import { shown } from '../../data/xml/shown.ts';
 import { filled, stringLiteral, trimmed, type Written } from '../../data/xml/source-text.ts';
-import { hasBehaviour } from '../../edition.ts';
 import { ANY_JOB_TYPE } from '../../model/vendor-model.ts';
 import { valueProblem } from '../../notations/bpmn/q-values.ts';
-import { type DialectContext, isCorrected, labelOf, textAt, refuse } from '../dialect-context.ts';
+import { type DialectContext, labelOf, textAt, refuse } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
 import { makeCall, makeComputedCall, bindPlaceholder } from '../task-drafts.ts';
 import { ownAttribute, ownChildren, zeebeElement } from '../vendor-settings.ts';
@@ -41,11 +40,7 @@ export function bindJob(
 }
 
 function addRetries(context: DialectContext, draft: ElementDraft, retries: Written | null): void {
-  if (
-    retries === null ||
-    !isCorrected(context, 'camunda8-job-settings', retries, 'the retries of this task are not read')
-  )
-    return;
+  if (retries === null) return;
   if (!isZeebeExpression(retries) && !/^\s*\d{1,9}\s*$/.test(retries.text)) {
     const message = `the retries ${shown(retries.text)} of ${labelOf(draft.base)} must be a whole number, or FEEL after =`;
     refuse(context, 'SUTRA.DIALECT.VALUE_INVALID', retries, message);
@@ -66,18 +61,14 @@ function addHeaders(
     const name = filled(ownAttribute(context, header, 'key'));
     const value = ownAttribute(context, header, 'value');
     // Camunda leaves out a header whose value is empty. Source: TaskHeadersTransformer.
-    if (value?.text === '' && hasBehaviour(context, 'camunda8-execution')) continue;
+    if (value?.text === '') continue;
     if (name !== null && value !== null) headers.set(name.text, { name, value });
   }
   const plainNames = new Set<string>();
-  for (const { name, value: written } of headers.values()) {
-    const hasBreaks = /[\t\n\r]/.test(written.text);
-    const isExact =
-      hasBreaks &&
-      isCorrected(context, 'camunda8-job-settings', written, 'the line breaks of this header are spaces');
-    const value = isExact ? written : { ...written, text: written.text.replace(/[\t\n\r]/g, ' ') };
+  for (const { name, value } of headers.values()) {
+    const hasBreaks = /[\t\n\r]/.test(value.text);
     const key = name.text.toLowerCase();
-    const isPlain = !isExact && valueProblem('header-name', name.text) === null && !plainNames.has(key);
+    const isPlain = !hasBreaks && valueProblem('header-name', name.text) === null && !plainNames.has(key);
     // A reserved name becomes a `q:header` too, so that it is reported and left out like any other reserved header.
     if (isPlain || key.startsWith('sutra-park-')) {
       plainNames.add(key);

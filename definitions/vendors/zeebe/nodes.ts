@@ -1,10 +1,9 @@
 /** Translates the jobs, scripts and calls of a Camunda 8 file. */
 import type { XmlElement } from '../../data/xml/document.ts';
 import { joined, trimmed, type Written } from '../../data/xml/source-text.ts';
-import { hasBehaviour } from '../../edition.ts';
 import { BPMN_NAMESPACE } from '../../notations/bpmn/namespaces.ts';
 import { zeebeBinding } from '../called-versions.ts';
-import { type DialectContext, isCorrected, textAt } from '../dialect-context.ts';
+import { type DialectContext, textAt } from '../dialect-context.ts';
 import type { ElementDraft } from '../element-draft.ts';
 import { makeScript, passInputs } from '../task-drafts.ts';
 import { ownAttribute, ownChildren, zeebeElement } from '../vendor-settings.ts';
@@ -35,13 +34,7 @@ function bindDecision(context: DialectContext, draft: ElementDraft, decision: Xm
   if (id === null) return false;
   const name = trimmed(constantText(id) ?? id);
   draft.set(context.make.attribute('implementation', joined(name, ['decision:', name])));
-  const isCalled = isCorrected(
-    context,
-    'call-bindings',
-    id,
-    'this decision is that of its own package, and follows the standard',
-  );
-  if (isCalled && !draft.hasQ('call')) {
+  if (!draft.hasQ('call')) {
     draft.addExtension(
       context.make.q('call', textAt(context, decision, ''), zeebeBinding(context, decision)),
     );
@@ -76,15 +69,8 @@ export function mapZeebeCall(context: DialectContext, draft: ElementDraft): void
   const givesNothing = isFalse('propagateAllParentVariables');
   const io = zeebeElement(draft.base, 'ioMapping');
   const inputs = givesNothing && io !== null ? zeebeMappings(context, io, 'input') : [];
-  if (hasBehaviour(context, 'camunda8-variables'))
-    passInputs(
-      context,
-      draft,
-      inputs.map(({ target }) => target),
-    );
-  for (const { target, source, element } of hasBehaviour(context, 'camunda8-variables') ? [] : inputs) {
-    draft.addExtension(make.q('param', textAt(context, element, ''), { name: target, expression: source }));
-  }
+  const targets = inputs.map(({ target }) => target);
+  passInputs(context, draft, targets);
   draft.addExtension(
     make.q('call', textAt(context, called, ''), {
       ...zeebeBinding(context, called),

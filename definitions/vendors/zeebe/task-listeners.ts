@@ -4,7 +4,7 @@ import { shown } from '../../data/xml/shown.ts';
 import type { Written } from '../../data/xml/source-text.ts';
 import { TASK_LISTENER_EVENTS, type TaskListenerEvent } from '../../model/user-task.ts';
 import { bpmnChildren } from '../../notations/bpmn/read/context.ts';
-import { type DialectContext, isCorrected, labelOf, textAt, warnOfDifference } from '../dialect-context.ts';
+import { type DialectContext, labelOf, textAt, warnOfDifference } from '../dialect-context.ts';
 import { ElementDraft } from '../element-draft.ts';
 import { refuseListener } from '../listener-tasks.ts';
 import { ownAttribute, ownChildren, zeebeElement } from '../vendor-settings.ts';
@@ -38,7 +38,6 @@ export function mapTaskListeners(
   const list = context.listeners === 'ignore' ? null : zeebeElement(draft.base, 'taskListeners');
   for (const listener of list === null ? [] : ownChildren(list, 'taskListener')) {
     const at = textAt(context, listener, '');
-    if (!isCorrected(context, 'listeners', at, `${listener.name} is left out`)) continue;
     const written = attributeOf(listener, 'eventType') ?? '';
     const event = TASK_LISTENER_EVENTS.find((each) => each === written) ?? EARLIER_NAMES.get(written);
     const obstacle =

@@ -177,7 +177,6 @@ export class Step {
     if ((snapshot.quotedValues ?? snapshot.formerNames) !== undefined || hasSensitiveScope(scopes.values()))
       this.#expectSecrets();
     root.isCancelling = snapshot.isCancelling === true;
-    this.budget.limitsEveryList = root.graph.rules.limitsEveryList;
   }
 
   #expectSecrets(): void {

@@ -39,7 +39,7 @@ export function tryTable(
   );
   const others = saved.filter(({ path }) => path !== file.path && fileKindOf(path) === 'table');
   const { models, findings } = runAtOnce(
-    decisionSteps([...others, file], namedEdition, heapLimits.expressionLength, isOriginalFormat),
+    decisionSteps([...others, file], heapLimits.expressionLength, isOriginalFormat),
   );
   const { document } = readXml(file);
   const model = models.find((each) => each.file === file.path);

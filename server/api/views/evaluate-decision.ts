@@ -39,7 +39,6 @@ export async function evaluateDecision(
 ): Promise<Evaluation> {
   const [{ nowMs } = { nowMs: 0 }] = await database.run<{ nowMs: number }>(READ_TURN_TIME, []);
   const budget = new TurnBudget(nowMs, settings.feel, { nextSeed: randomUUID });
-  budget.limitsEveryList = true;
   const steps: DecisionStep[] = [];
   const rules = rulesOfDecision(owner.edition, decision);
   try {

@@ -30,8 +30,9 @@ function schemaAt(path: string): NamedSchema {
   return new NamedSchema(path, isGroupToo ? { anyOf: [setting, group] } : setting);
 }
 
-function retiredSchema({ value, reason }: RetiredSetting): Schema {
-  return { description: `Retired: delete this line. ${reason}`, enum: [value] };
+function retiredSchema({ values, reason }: RetiredSetting): Schema {
+  const numbers = values.map(Number).filter(Number.isFinite);
+  return { description: `Retired: delete this line. ${reason}`, enum: [...values, ...numbers] };
 }
 
 function settingSchema(key: SettingKey): Schema {
@@ -45,9 +46,8 @@ function valueSchema(row: SettingRow): Schema {
   const scalars = ['string', 'number', 'boolean'];
   switch (row.kind) {
     case 'integer': {
-      const exactly = row.orExactly === undefined ? [] : [{ enum: [row.orExactly, String(row.orExactly)] }];
       const digits = { type: 'string', pattern: '^-?\\d+\\s*$' };
-      return { anyOf: [{ type: 'integer', minimum: row.min, maximum: row.max }, digits, ...exactly] };
+      return { anyOf: [{ type: 'integer', minimum: row.min, maximum: row.max }, digits] };
     }
     case 'boolean':
       return { type: ['boolean', 'string'], pattern: '^([Tt][Rr][Uu][Ee]|[Ff][Aa][Ll][Ss][Ee])\\s*$' };

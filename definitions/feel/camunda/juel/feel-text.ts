@@ -22,10 +22,6 @@ export interface FeelPiece {
   readonly text: string;
   /** The offset in the JUEL source that this piece was translated from. */
   readonly offset: number;
-  /** Stands for `text` in a translation without JUEL's conversions. Default: `text`. */
-  readonly unconverted?: string;
-  /** Set if the piece converts a value whose type is evident in the JUEL source. Release 0.1.0 refused to translate that. */
-  readonly convertsLiteral?: true;
 }
 
 export interface FeelText {
@@ -93,21 +89,7 @@ export function called(
 
 /** Wraps the operand in a call of one of JUEL's type conversions (feel/camunda/juel-conversions.ts). */
 export function converted(name: string, operand: FeelText, facts: ExpressionFacts = {}): FeelText {
-  const { offset, pieces, level, isPlain } = operand;
-  const [open, close] = level === levels.primary ? ['', ''] : ['(', ')'];
-  return {
-    ...written(offset, [], { isPlain, ...facts }),
-    pieces: [
-      { text: `${name}(`, unconverted: open, offset },
-      ...pieces,
-      { text: ')', unconverted: close, offset },
-    ],
-  };
-}
-
-/** Marks the text as one that converts a literal. */
-export function ofLiteral(text: FeelText): FeelText {
-  return { ...text, pieces: [...text.pieces, { text: '', offset: text.offset, convertsLiteral: true }] };
+  return called(operand.offset, name, [operand], { isPlain: operand.isPlain, ...facts });
 }
 
 /**
@@ -166,7 +148,7 @@ export function contextParts<Text>(
   return isHidden ? ['context([', ...listed, '])'] : ['{', ...listed, '}'];
 }
 
-export function hidesName<Text>(
+function hidesName<Text>(
   entries: Iterable<readonly [string, Text]>,
   sourceOf: (value: Text) => string,
 ): boolean {

@@ -14,7 +14,6 @@ import {
   called,
   converted,
   levels,
-  ofLiteral,
   withOperands,
   written,
   type FeelText,
@@ -142,11 +141,7 @@ function ordering(sign: string, left: FeelText, right: FeelText, offset: number)
       throw new JuelError('coercion', message, at);
     }
   }
-  const text = comparison(sign, left, right, offset);
-  const hasQuotedNumber = [left, right].some(
-    ({ kind, literal }) => kind === 'string' && /^-?(?:0|[1-9]\d{0,17})(?:\.\d{1,15})?$/.test(literal ?? ''),
-  );
-  return hasQuotedNumber ? ofLiteral(text) : text;
+  return comparison(sign, left, right, offset);
 }
 
 function equality(sign: '=' | '!=', left: FeelText, right: FeelText, offset: number): FeelText {
@@ -162,15 +157,8 @@ function comparison(sign: string, left: FeelText, right: FeelText, offset: numbe
     const message = `this compares ${kindNames[left.kind]} with ${kindNames[right.kind]}, and JUEL cannot convert it; write both as one type`;
     throw new JuelError('coercion', message, right.offset);
   }
-  const pieces = [
-    { text: 'juelCompare(', unconverted: '(', offset },
-    ...atLeast(levels.sum, left).pieces,
-    { text: `, "${sign}", `, unconverted: ` ${sign} `, offset },
-    ...atLeast(levels.sum, right).pieces,
-    { text: ')', offset },
-  ];
-  const text = { ...written(offset, [], { kind: 'boolean', isTotal: true }), pieces };
-  return isMixed ? ofLiteral(text) : text;
+  const operands = [atLeast(levels.sum, left), `"${sign}"`, atLeast(levels.sum, right)];
+  return called(offset, 'juelCompare', operands, { kind: 'boolean', isTotal: true });
 }
 
 /** Writes FEEL's plain `=` or `!=`, without JUEL's type conversions. */
@@ -201,9 +189,8 @@ function asBoolean(operand: FeelText): FeelText {
     const message = 'a number is neither true nor false; write true, false or a comparison';
     throw new JuelError('coercion', message, offset);
   }
-  // The result is not marked as non-null, because a translation that leaves out the conversion may give null.
-  const text = converted('juelBoolean', operand, { kind: 'boolean' });
-  return kind === 'string' ? ofLiteral(text) : text;
+  // The result is not marked as non-null, because the lenient conversion may give null.
+  return converted('juelBoolean', operand, { kind: 'boolean' });
 }
 
 function mayBeNumber({ kind, literal }: FeelText): boolean {
@@ -220,6 +207,5 @@ export function asNumber(operand: FeelText): FeelText {
         : 'JUEL calculates with numbers only; write a number, and join texts as Order ${id}';
     throw new JuelError('coercion', message, offset);
   }
-  const text = converted('juelNumber', operand, { kind: 'number' });
-  return kind === 'unknown' ? text : ofLiteral(text);
+  return converted('juelNumber', operand, { kind: 'number' });
 }

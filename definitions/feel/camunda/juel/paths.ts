@@ -13,7 +13,6 @@ import {
   type FeelText,
   isFeelName,
   levels,
-  ofLiteral,
   quoted,
   written,
 } from './feel-text.ts';
@@ -74,7 +73,6 @@ export function element(
   }
   if (literal === null) return computedElement(base, index, offset);
   if (kind === 'string') {
-    if (/^\d+$/.test(literal)) return ofLiteral(computedElement(base, index, offset));
     // Whether `'0.5'` is a key or a wrong position depends on the data.
     if (/^[+-]?[\d.]+$/.test(literal)) return computedElement(base, index, offset);
     return property(base, literal, index.offset, replacements);

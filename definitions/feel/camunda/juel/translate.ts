@@ -8,9 +8,8 @@
  *
  * Source: JSR 245, Expression Language 2.2, and JUEL 2.2 where that says nothing: methods, escapes, null properties.
  */
-import { CURRENT_EDITION, type Edition, hasBehaviour } from '../../../edition.ts';
 import { compileExpression, FeelSyntaxError, type FeelDialect } from '../../../feel.ts';
-import { LONG_FACTOR, shortLimitError } from '../../check-text.ts';
+import { LONG_FACTOR } from '../../check-text.ts';
 import { exactly, exactText } from './exact.ts';
 import { asValue, called, type FeelPiece, type FeelText, quoted, written } from './feel-text.ts';
 import { functionCall } from './functions.ts';
@@ -44,8 +43,6 @@ export interface JuelOptions {
    * `['execution.processBusinessKey', 'businessKey']`. Default: none; names stay as they are.
    */
   readonly replacements?: Replacements;
-  /** The package edition whose translation rules apply. Default: the current edition. */
-  readonly edition?: Edition;
   /** Whether the JUEL is from a Camunda 7 file, so that its translation is evaluated as Camunda's FEEL. Default: false. */
   readonly isExact?: boolean;
   /** Whether methods and indexes fail where Java throws, instead of giving null (java-calls.ts). Default: false. */
@@ -61,25 +58,15 @@ const MAX_LENGTH = 10_000;
  */
 export function translateJuel(
   text: string,
-  {
-    replacements = new Map(),
-    edition = CURRENT_EDITION,
-    isExact = false,
-    hasJavaCalls = false,
-  }: JuelOptions = {},
+  { replacements = new Map(), isExact = false, hasJavaCalls = false }: JuelOptions = {},
 ): JuelTranslation {
   try {
-    const isLong = isExact && hasBehaviour({ edition }, 'long-expressions');
     const { pieces } = translation(
       text,
       { replacements, isExact, hasJavaCalls },
-      MAX_LENGTH * (isLong ? LONG_FACTOR : 1),
+      MAX_LENGTH * (isExact ? LONG_FACTOR : 1),
     );
-    const tooLong = isExact && !isLong ? shortLimitError(pieces.map((piece) => piece.text).join('')) : null;
-    if (tooLong !== null) throw new JuelError('size', `in FEEL ${tooLong}`, 0);
-    return hasBehaviour({ edition }, 'exact-juel')
-      ? compiled(pieces, isExact ? 'camunda' : 'standard')
-      : compiledAsStored(pieces);
+    return compiled(pieces, isExact ? 'camunda' : 'standard');
   } catch (error) {
     if (!(error instanceof JuelError)) throw error;
     const { reason, message, offset } = error;
@@ -89,7 +76,7 @@ export function translateJuel(
 
 function translation(
   text: string,
-  { replacements, isExact, hasJavaCalls }: Required<Omit<JuelOptions, 'edition'>>,
+  { replacements, isExact, hasJavaCalls }: Required<JuelOptions>,
   maxLength: number,
 ): FeelText {
   if (text.length > maxLength) {
@@ -113,27 +100,6 @@ export function translateExactly(
   replacements: Replacements,
 ): FeelText {
   return exactly(node, of, replacements) ?? translated(node, of, replacements);
-}
-
-/**
- * A package of edition 1 must keep its model. An expression that had no translation may be a worker's task there, and
- * one that only fits FEEL's limits without the conversions must still load.
- */
-function compiledAsStored(pieces: readonly FeelPiece[]): JuelTranslation {
-  const literal = pieces.find(({ convertsLiteral }) => convertsLiteral);
-  if (literal !== undefined) {
-    throw new JuelError(
-      'coercion',
-      'this literal has to be converted; write it in the type that is needed',
-      literal.offset,
-    );
-  }
-  try {
-    return compiled(pieces);
-  } catch (error) {
-    if (!(error instanceof JuelError)) throw error;
-    return compiled(pieces.map(({ text, unconverted = text, offset }) => ({ text: unconverted, offset })));
-  }
 }
 
 /** Joins the translated pieces and checks that they compile. @throws JuelError if the FEEL is too long or too deeply nested */

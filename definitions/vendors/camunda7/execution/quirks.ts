@@ -3,7 +3,6 @@ import type { Finding } from '../../../../base/engine-error.ts';
 import { TYPE_TAG } from '../../../data/values/java-object.ts';
 import { attributeOf } from '../../../data/xml/document.ts';
 import { shown } from '../../../data/xml/shown.ts';
-import { keptMeaning } from '../../../edition.ts';
 import { builtinsOf } from '../../../feel/dialect.ts';
 import type { ElementMarks } from '../../../model/element-marks.ts';
 import { isActivity, type FlowNode, type ProcessDefinition } from '../../../model/model.ts';
@@ -76,10 +75,6 @@ export function quirkFindings(
 export function forkFindings(process: ProcessDefinition, { inlineIds }: ElementMarks): readonly Finding[] {
   const isInline = ({ id }: FlowNode): boolean => inlineIds.has(id);
   return [...process.nodes.values()].flatMap((node): readonly Finding[] => {
-    if (!process.rules.runsDepthFirst) {
-      const effect = `${shown(writtenIdOf(node.id))} hands out code together, so one task can overwrite the result of another`;
-      return runsTogether(process, node, isInline) ? [{ ...keptMeaning(effect), place: node.place }] : [];
-    }
     if (throws(node, 'compensation', 'cancel')) return [differenceAt(node, COMPENSATION_OF_FORKS)];
     return runsTogether(process, node, (each) => isCode(each) && !isInline(each))
       ? [differenceAt(node, ASYNCHRONOUS_CODE_OF_FORKS)]

@@ -6,16 +6,15 @@
  * L3 The module of shared forms has the latest version of each of its forms, even of one that came with a model.
  */
 import { EngineError } from '../../../../base/engine-error.ts';
-import { hasBehaviour } from '../../../../definitions/edition.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import { SHARED_FORMS_MODULE } from '../../../../definitions/model/user-task.ts';
 import { dialectCodes } from '../../../../definitions/vendors/codes.ts';
 import type { Deployed } from '../../../../engine/deployments/deployer.ts';
 import { requireWholeTenant } from '../../../../engine/deployments/scope-checks.ts';
 import type { Scope } from '../../../../engine/ports/scope.ts';
-import { listLiveDeployments } from '../../../../engine/store/deployments.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import type { Services } from '../../services.ts';
+import { activePackagesOf, originalFilesOf } from './active-packages.ts';
 import { filesWithout, jointPackage, type Numbering } from './joint-package.ts';
 import { packageOfFiles, type PackageRequest } from './package-of-files.ts';
 
@@ -30,16 +29,11 @@ export interface DeployedUpload {
 
 type DeployServices = Pick<Services, 'database' | 'deployments' | 'log' | 'settings'>;
 
-/** Chooses the versions of an upload, given its tenant's active packages. With null, the package records none. */
-type NumberUpload = (upload: PackageModel, active: readonly PackageModel[]) => Promise<Numbering | null>;
+/** Chooses the versions of an upload, given its tenant's active packages. Without this function, the package records none. */
+type NumberUpload = (upload: PackageModel, active: readonly PackageModel[]) => Promise<Numbering>;
 
 /** The limit on attempts when another replica or API deploys concurrently with an upload. The number is a guess. */
 const MAX_ATTEMPTS = 20;
-
-const EARLIER_EDITION =
-  'These models do not run by all of Camunda 8’s rules, so a result can differ without an incident. Edition 5 corrects ' +
-  'the variables of jobs, compensation, the scopes of events, loops, stored dates, messages, versions and the size of keys. ' +
-  'To choose it, set sutra.compat.edition: 5 and upload a changed file.';
 
 /** The latest upload of each server. A server runs its uploads one at a time, so that they do not conflict. */
 const lastUploads = new WeakMap<object, Promise<unknown>>();
@@ -53,7 +47,7 @@ export async function deployUpload(
 ): Promise<DeployedUpload> {
   // An upload may replace any package of its tenant.
   requireWholeTenant(scope, request.tenant);
-  const { active } = await activeIn(services, request.tenant);
+  const active = await activePackagesOf(services, request.tenant);
   const {
     files,
     folderName,
@@ -72,21 +66,10 @@ export async function deployUpload(
   const model = await afterCommit(services.deployments.model(deployed.deploymentId));
   if (model === null)
     throw new Error(`the deployment ${deployed.deploymentId} was stored and cannot be read`);
-  const forms = sharedFormsIn(upload, active);
+  const forms = sharedFormsIn(upload, active.models);
   if (forms.length > 0)
     await afterCommit(deployUpload(services, { ...request, files: forms }, scope, number));
   const notes = leftOut.map(({ fileName, reason }) => `${fileName} ${reason}; it was left out`);
-  if (
-    request.dialect === 'camunda8' &&
-    model.processes.size > 0 &&
-    !hasBehaviour(model, 'camunda8-execution')
-  ) {
-    notes.unshift(EARLIER_EDITION);
-    services.log.warn('compat.upload-differs', {
-      deploymentId: deployed.deploymentId,
-      warning: EARLIER_EDITION,
-    });
-  }
   return {
     deployed,
     model,
@@ -117,32 +100,17 @@ export async function removeFile(
   numbering: Numbering,
 ): Promise<void> {
   const content = Buffer.from(files.find((file) => file.path === path)?.content ?? []);
-  const { seenIds, active } = await activeIn(services, identity.tenant);
-  for (const model of active) {
+  const active = await activePackagesOf(services, identity.tenant);
+  const { seenIds, models } = active;
+  for (const model of models) {
     const own = model.files.find((file) => content.equals(file.content));
     if (own === undefined || model.identity.module !== identity.module) continue;
     // A later version can have the same bytes.
     if (model.versions !== undefined && model.deploymentId !== deploymentId) continue;
-    const rest = filesWithout(model, own.path, model.versions === undefined ? null : numbering);
+    const rest = filesWithout(active, model, own.path, model.versions === undefined ? null : numbering);
     if (rest === null) await services.deployments.drain(model.deploymentId);
     else await services.deployments.deploy(rest, null, { seenIds, supersededIds: [] }, scope);
   }
-}
-
-/** Reads the tenant's active packages. @throws EngineError SUTRA.DEPLOYMENT.EDITION_UNKNOWN, as that package may overlap */
-async function activeIn(
-  { database, deployments }: DeployServices,
-  tenant: string,
-): Promise<{ readonly seenIds: readonly string[]; readonly active: readonly PackageModel[] }> {
-  const seenIds = (await listLiveDeployments(database))
-    .filter((row) => row.state === 'active' && row.tenant === tenant)
-    .map(({ id }) => id);
-  const active: PackageModel[] = [];
-  for (const id of seenIds) {
-    const model = await deployments.modelToRun(id);
-    if (model !== null) active.push(model);
-  }
-  return { seenIds, active };
 }
 
 async function deployJoined(
@@ -153,12 +121,11 @@ async function deployJoined(
   attempt: number,
 ): Promise<Pick<DeployedUpload, 'deployed' | 'warnings'>> {
   const { deployments, log } = services;
-  const { seenIds, active } = await activeIn(services, upload.identity.tenant);
-  const { files, supersededIds, warnings } = await jointPackage(
-    upload,
-    active,
-    await number?.(upload, active),
-  );
+  const active = await activePackagesOf(services, upload.identity.tenant);
+  const { seenIds, models } = active;
+  const joint = await jointPackage(upload, active, await number?.(upload, models));
+  const { same, supersededIds, warnings } = joint;
+  const files = same === undefined ? joint.files : await originalFilesOf(services, same);
   try {
     const deployed = await deployments.deploy(files, null, { seenIds, supersededIds }, scope);
     for (const deploymentId of supersededIds)
@@ -173,9 +140,9 @@ async function deployJoined(
   }
 }
 
-/** Returns the warnings that a model runs differently than in Camunda, or than before. Few clients show them, so they are logged too. */
+/** Returns the warnings that a model runs differently than in Camunda. Few clients show them, so they are logged too. */
 export function differencesOf({ warnings }: Deployed): readonly string[] {
   return warnings
-    .filter(({ code }) => Object.hasOwn(dialectCodes, code) || code === 'SUTRA.PACKAGE.MEANING_CHANGED')
+    .filter(({ code }) => Object.hasOwn(dialectCodes, code))
     .map(({ place: { file = '', line = 0 }, message }) => `${file}:${line}: ${message}`);
 }

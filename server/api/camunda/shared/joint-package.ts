@@ -10,17 +10,19 @@
 import { EngineError } from '../../../../base/engine-error.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import { runInSlices } from '../../../../base/steps.ts';
-import { haveSameEdition } from '../../../../definitions/edition.ts';
 import type { PackageFile, PackageModel } from '../../../../definitions/model/package-model.ts';
 import { SHARED_FORMS_MODULE } from '../../../../definitions/model/user-task.ts';
 import { callsOf, decisionsIn } from '../../../../definitions/package/calls.ts';
-import { PACKAGE_FILE, readIdentity } from '../../../../definitions/package/identity.ts';
+import { PACKAGE_FILE } from '../../../../definitions/package/identity.ts';
 import { packageSteps } from '../../../../definitions/package/package.ts';
-import { manifestOf, versionOf } from './package-of-files.ts';
+import { modelFilesOf, versionOf, type ActivePackages } from './active-packages.ts';
+import { manifestOf, optionsOf } from './package-of-files.ts';
 
 export interface JointPackage {
   /** The files include a `package.yaml`. */
   readonly files: readonly PackageFile[];
+  /** This is set if the files are those of the upload or of an active package, and nothing is added to them. */
+  readonly same?: PackageModel;
   /** The replaced deployments of other modules. */
   readonly supersededIds: readonly string[];
   readonly warnings: readonly string[];
@@ -48,20 +50,21 @@ interface Definition {
 /** An active package that the upload replaces. */
 interface Overlap {
   readonly model: PackageModel;
+  readonly isUpload: boolean;
   readonly carried: readonly PackageFile[];
   readonly shared: readonly Definition[];
   /** These definitions would be neither uploaded nor carried over. */
   readonly lost: readonly Definition[];
 }
 
-/** @param active the tenant's active packages, the oldest first. @throws EngineError SUTRA.COMPAT.PROCESS_SHARED */
+/** @throws EngineError SUTRA.COMPAT.PROCESS_SHARED */
 export async function jointPackage(
   upload: PackageModel,
-  active: readonly PackageModel[],
+  { models, uploads }: ActivePackages,
   numbering: Numbering | null = null,
 ): Promise<JointPackage> {
-  const overlaps = active
-    .map((model) => overlapOf(upload, model))
+  const overlaps = models
+    .map((model) => overlapOf(upload, model, uploads.has(model)))
     .filter(({ model, shared }) => shared.length > 0 || model.identity.module === upload.identity.module);
   const needed = overlaps.filter((overlap) => !mayStay(upload, overlap));
   const refused = needed.find((overlap) => !isReplaceable(upload, overlap));
@@ -78,27 +81,19 @@ export async function jointPackage(
       ? []
       : [`the module ${module} had ${listOf(overlap.lost)}, which the upload removes`];
   });
-  const joint = joined(upload, replaced, numbering);
-  // A package has one edition, so the files that are carried over get the upload's.
-  for (const { model, carried } of replaced) {
-    if (carried.length === 0 || haveSameEdition(model, upload) || model.files === joint.files) continue;
-    const paths = carried.map(({ path }) => path).join(', ');
-    warnings.push(
-      `${paths} moved with the upload from edition ${model.edition} to edition ${upload.edition}`,
-    );
-  }
-  return { ...joint, warnings };
+  return { ...joined(upload, replaced, numbering), warnings };
 }
 
 /** Returns the files of an uploaded package without one of them, or null if it has no other process, decision or shared form. */
 export function filesWithout(
+  { uploads }: ActivePackages,
   model: PackageModel,
   path: string,
   numbering: Numbering | null,
 ): readonly PackageFile[] | null {
   const keepsForms = model.identity.module === SHARED_FORMS_MODULE && model.forms.size > 1;
   if (!keepsForms && definitionsOf(model).every(({ file }) => file === path)) return null;
-  if (model.identity.version !== versionOf(modelFilesOf(model))) {
+  if (!uploads.has(model)) {
     const message = `The module ${quoteText(model.identity.module)} was not uploaded through a Camunda API; deploy it again without ${path}.`;
     throw new EngineError('SUTRA.COMPAT.RESOURCE_IN_USE', message);
   }
@@ -108,22 +103,19 @@ export function filesWithout(
     files: model.files.filter((file) => file.path === PACKAGE_FILE),
     forms: new Map(),
   };
-  return joined(nothing, [{ model, carried, shared: [], lost: [] }], numbering).files;
+  return joined(nothing, [{ model, isUpload: true, carried, shared: [], lost: [] }], numbering).files;
 }
 
-function overlapOf(upload: PackageModel, model: PackageModel): Overlap {
+function overlapOf(upload: PackageModel, model: PackageModel, isUpload: boolean): Overlap {
   const uploaded = new Set(definitionsOf(upload).map(({ name }) => name));
   const definitions = definitionsOf(model);
   const shared = definitions.filter(({ name }) => uploaded.has(name));
   const files = modelFilesOf(model);
-  const carried =
-    model.identity.version === versionOf(files)
-      ? files.filter(({ path }) => !shared.some(({ file }) => file === path))
-      : [];
+  const carried = isUpload ? files.filter(({ path }) => !shared.some(({ file }) => file === path)) : [];
   const lost = definitions.filter(
     ({ name, file }) => !uploaded.has(name) && !carried.some(({ path }) => path === file),
   );
-  return { model, carried, shared, lost };
+  return { model, isUpload, carried, shared, lost };
 }
 
 /** Whether an overlapping package may stay active next to the upload, because they share only decisions (J4). */
@@ -134,12 +126,11 @@ function mayStay(upload: PackageModel, { model }: Overlap): boolean {
 
 /** Whether the upload may replace the package: no definition would be lost, except those that the uploader evidently removed. */
 function isReplaceable(upload: PackageModel, overlap: Overlap): boolean {
-  const { model, lost } = overlap;
+  const { model, isUpload, lost } = overlap;
   if (upload.processes.size > 0 && !mayStay(upload, overlap)) {
     const hasAllProcesses = [...model.processes.keys()].every((id) => upload.processes.has(id));
     if (hasAllProcesses || model.identity.module === upload.identity.module) return true;
   }
-  const isUpload = model.identity.version === versionOf(modelFilesOf(model));
   return isUpload && lost.every(({ file }) => upload.files.some(({ path }) => path === file));
 }
 
@@ -174,18 +165,18 @@ function joined(
     model.identity.module === module ? [] : [model.deploymentId],
   );
   // The upload changes nothing, or else nothing is carried over or numbered.
-  const same = (numbering === null ? [home] : replaced.map(({ model }) => model)).find(
-    ({ identity }) => identity.module === module && identity.version === version,
+  const uploads = replaced.flatMap(({ model, isUpload }) => (isUpload ? [model] : []));
+  const same = (numbering === null ? [home] : uploads).find(
+    (model) => model.identity.module === module && versionOf(modelFilesOf(model)) === version,
   );
-  if (same !== undefined) return { files: same.files, supersededIds };
+  if (same !== undefined) return { files: same.files, same, supersededIds };
   const keys = {
     labels: { tenant, module, version },
-    edition: readIdentity(upload.files, undefined).namedEdition,
     'deployed-with': Object.fromEntries(deployedWith),
     versions: numbering === null ? undefined : versionsOf(numbered),
   };
   const sources = [upload, ...replaced.flatMap(({ model, carried }) => (carried.length > 0 ? [model] : []))];
-  const options = sources.map((source) => readIdentity(source.files, undefined).allowed);
+  const options = sources.map((source) => optionsOf(source.files));
   return { files: [...files, manifestOf(keys, options)], supersededIds };
 }
 
@@ -208,10 +199,6 @@ function originOf({ processes, deploymentId }: PackageModel, path: string): stri
       return binding.value;
   }
   return null;
-}
-
-function modelFilesOf({ files }: PackageModel): readonly PackageFile[] {
-  return files.filter(({ path }) => path !== PACKAGE_FILE);
 }
 
 function definitionsOf(model: PackageModel): readonly Definition[] {

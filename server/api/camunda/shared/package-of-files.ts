@@ -8,13 +8,15 @@
  *    Forms without a model go to the tenant's module of shared forms.
  * U3 A file that no package can use is left out with a note, or refused if leaving it out would change what runs.
  * U4 Of the package options that the operator allows, an upload gets the fewest with which it compiles.
+ * U5 Applications upload their models at every start. Files that are active already stay the deployment that they are,
+ *    unless the operator's settings give them other options. A package that states no dialect always stays.
  */
 import { createHash } from 'node:crypto';
+import { isDeepStrictEqual } from 'node:util';
 import { EngineError } from '../../../../base/engine-error.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
 import { runInSlices } from '../../../../base/steps.ts';
 import type { Settings } from '../../../../config/settings.ts';
-import { asNamedEdition, hasBehaviour, type Edition } from '../../../../definitions/edition.ts';
 import type { PackageFile, PackageModel } from '../../../../definitions/model/package-model.ts';
 import { SHARED_FORMS_MODULE } from '../../../../definitions/model/user-task.ts';
 import { parseForm } from '../../../../definitions/notations/forms/parse-form.ts';
@@ -25,10 +27,10 @@ import {
   readIdentity,
 } from '../../../../definitions/package/identity.ts';
 import { pathProblem } from '../../../../definitions/package/layout.ts';
-import type { CompileOptions } from '../../../../definitions/package/package.ts';
 import { savedPackageSteps } from '../../../../definitions/package/standard-names.ts';
 import type { Runner } from '../../../../definitions/vendors/dialect-context.ts';
 import type { TranslateOptions } from '../../../../definitions/vendors/translate.ts';
+import { asRunning, modelFilesOf, versionOf, type ActivePackages } from './active-packages.ts';
 
 export interface UploadedFile {
   /** The name that the client gave, which may include folders. */
@@ -89,11 +91,11 @@ const LEFT_OUT: Readonly<Record<string, string>> = {
   rb: 'is a script, and scripts are not run here: a model that needs it is refused at its place',
 };
 
-/** @param active the tenant's active packages. @throws EngineError SUTRA.COMPAT.UPLOAD_REFUSED */
+/** @throws EngineError SUTRA.COMPAT.UPLOAD_REFUSED */
 export async function packageOfFiles(
   { files, ...request }: PackageRequest,
   compat: Settings['compat'],
-  active: readonly PackageModel[],
+  active: ActivePackages,
 ): Promise<PackageOfFiles> {
   const taken: PackageFile[] = [];
   const leftOut: LeftOutFile[] = [];
@@ -104,56 +106,50 @@ export async function packageOfFiles(
     else if (typeof form === 'string')
       leftOut.push({ fileName, reason: `is a form that cannot be read (${form})` });
     else if (taken.some((other) => other.path === path)) throw refused(fileName, 'is in the upload twice');
-    else taken.push({ path, content });
+    else taken.push(asRunning(active, { path, content }));
   }
-  const models = taken.filter(({ path }) => !path.startsWith('forms/'));
   if (taken.length === 0) {
     const why = leftOut.map((file) => ` ${quoteText(file.fileName)} ${file.reason}.`).join('');
     throw uploadRefused(`the upload has no BPMN model (.bpmn or .bpmn20.xml) and no DMN model (.dmn).${why}`);
   }
-  // Applications upload their models at every start. That must not move a deployment to the current edition.
-  const same = active.find((model) => isEarlierUpload(model, taken, models));
-  if (same !== undefined) {
-    const reason = 'is a form, which the release that first stored these models did not keep';
-    for (const { path } of taken)
-      if (path.startsWith('forms/') && !hasBehaviour(same, 'uploaded-forms'))
-        leftOut.push({ fileName: path.slice('forms/'.length), reason });
-    return {
-      files: same.files,
-      folderName: folderNameOf(request.tenant, same.identity.module, same.identity.version),
-      model: same,
-      leftOut,
-    };
-  }
-  return { ...(await compileUpload(taken, request, compat, active)), leftOut };
+  const version = versionOf(taken);
+  const same = [...active.uploads.keys()].find((model) => versionOf(modelFilesOf(model)) === version);
+  if (same === undefined) return { ...(await compileUpload(taken, request, compat)), leftOut };
+  const { module, version: storedVersion } = same.identity;
+  const folderName = folderNameOf(request.tenant, module, storedVersion);
+  const stored = { files: same.files, folderName, model: same, leftOut };
+  const options = optionsOf(same.files);
+  if (options.dialect === undefined) return stored;
+  // The retention applies only to models that are new.
+  const usesTimeToLive = options.usesTimeToLive === true;
+  const upload = await compileUpload(taken, request, { ...compat, usesTimeToLive });
+  const isSame = upload.folderName === folderName && isDeepStrictEqual(optionsOf(upload.files), options);
+  return isSame ? stored : { ...upload, leftOut };
+}
+
+/** Returns what the `package.yaml` among the files allows. */
+export function optionsOf(files: readonly PackageFile[]): TranslateOptions {
+  return readIdentity(files, undefined).allowed;
 }
 
 async function compileUpload(
   taken: readonly PackageFile[],
   { tenant, deploymentName, dialect }: Omit<PackageRequest, 'files'>,
   compat: Settings['compat'],
-  active: readonly PackageModel[],
 ): Promise<Omit<PackageOfFiles, 'leftOut'>> {
   const version = versionOf(taken);
-  const same = active.find(({ identity }) => identity.version === version);
-  const { edition, usesTimeToLive, stored } = termsOfUpload(compat, same);
   const compile = async (
     module: string,
     options: TranslateOptions,
   ): Promise<Omit<PackageOfFiles, 'leftOut'>> => {
     const folderName = folderNameOf(tenant, module, version);
-    const isPlain = Object.keys(options).length === 0 && edition === undefined;
-    const all = isPlain
-      ? taken
-      : [...taken, manifestOf({ labels: { tenant, module, version }, edition }, [options])];
-    const { model } = await runInSlices(savedPackageSteps(all, { folderName, ...stored }));
+    const isPlain = Object.keys(options).length === 0;
+    const all = isPlain ? taken : [...taken, manifestOf({ labels: { tenant, module, version } }, [options])];
+    const { model } = await runInSlices(savedPackageSteps(all, { folderName }));
     return { files: all, folderName, model };
   };
   if (taken.every(({ path }) => path.startsWith('forms/'))) return compile(SHARED_FORMS_MODULE, {});
-  let options: TranslateOptions = {
-    ...(usesTimeToLive && { usesTimeToLive }),
-    ...(hasBehaviour({ edition }, 'stated-dialects') && { dialect }),
-  };
+  let options: TranslateOptions = { dialect, ...(compat.usesTimeToLive && { usesTimeToLive: true }) };
   let probe = await compile('probe', { ...options, ...leftToWorkers(compat) });
   for (const more of allowedOptions(compat)) {
     if (probe.model !== null) break;
@@ -161,40 +157,6 @@ async function compileUpload(
     probe = await compile('probe', options);
   }
   return compile(moduleOf(probe.model, deploymentName), options);
-}
-
-/**
- * Applications upload their models at every start. Models that are active already stay the deployment that they are,
- * whatever these two settings have become, and their options are chosen by the rules of the edition that stored them.
- */
-function termsOfUpload(
-  compat: Settings['compat'],
-  same: PackageModel | undefined,
-): {
-  readonly edition: Edition | undefined;
-  readonly usesTimeToLive: boolean;
-  readonly stored: CompileOptions;
-} {
-  if (same === undefined)
-    return {
-      edition: asNamedEdition(compat.edition),
-      usesTimeToLive: compat.usesTimeToLive,
-      stored: {},
-    };
-  const { namedEdition, allowed } = readIdentity(same.files, undefined);
-  const stored = namedEdition === undefined ? { edition: same.edition } : {};
-  return { edition: namedEdition, usesTimeToLive: allowed.usesTimeToLive === true, stored };
-}
-
-function isEarlierUpload(
-  model: PackageModel,
-  all: readonly PackageFile[],
-  models: readonly PackageFile[],
-): boolean {
-  return (
-    !hasBehaviour(model, 'code-as-work') &&
-    model.identity.version === versionOf(hasBehaviour(model, 'uploaded-forms') ? all : models)
-  );
 }
 
 /** If `runsCodeAsTasks` is on, workers run scripts and connectors, unless the operator has switched on their translation. */
@@ -212,7 +174,7 @@ function allowedOptions(compat: Settings['compat']): readonly TranslateOptions[]
     codeChannel: compat.codeTopic ?? undefined,
   };
   const ignoring: TranslateOptions = compat.ignoresListeners ? { listeners: 'ignore-unsupported' } : {};
-  // Without a topic for code, both options are tried together, so that listeners that release 0.2.0 ignored stay ignored.
+  // Without a topic for code, both options are tried together, so that listeners do not each need a worker of their own.
   const first = codeAsTasks.codeChannel === undefined ? { ...codeAsTasks, ...ignoring } : codeAsTasks;
   return [...(compat.runsCodeAsTasks ? [first] : []), ...(compat.ignoresListeners ? [ignoring] : [])];
 }
@@ -253,15 +215,6 @@ function reasonFor(fileName: string): string {
   const refusal = ending(REFUSED);
   if (refusal !== undefined) throw refused(fileName, refusal);
   return ending(LEFT_OUT) ?? 'is no model of BPMN or DMN';
-}
-
-/** Hashes the files to a version label. 48 bits make a collision unlikely, and are short enough for a person to compare. */
-export function versionOf(files: readonly PackageFile[]): string {
-  const whole = createHash('sha256');
-  for (const { path, content } of [...files].sort((one, other) => (one.path < other.path ? -1 : 1))) {
-    whole.update(`${path}\n${createHash('sha256').update(content).digest('hex')}\n`);
-  }
-  return whole.digest('hex').slice(0, 12);
 }
 
 function moduleOf(model: PackageModel | null, deploymentName: string | null): string {

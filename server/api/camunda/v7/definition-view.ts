@@ -1,6 +1,5 @@
 /** Process and decision definitions as Camunda shows them. */
-import { hasBehaviour } from '../../../../definitions/edition.ts';
-import { firstNodesOf, type ProcessDefinition } from '../../../../definitions/model/model.ts';
+import { firstNodesOf } from '../../../../definitions/model/model.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import { decisionsIn, type CallableDecision } from '../../../../definitions/package/calls.ts';
 import type { LiveDefinition } from '../shared/live-definitions.ts';
@@ -31,15 +30,10 @@ export function definitionView({
     diagram: null,
     suspended: false,
     tenantId: tenantIdOf(deployment.tenant),
-    versionTag: shownVersionTag(process) ?? model.identity.version,
+    versionTag: process.versionTag ?? model.identity.version,
     historyTimeToLive: retentionMs === undefined ? null : Math.ceil(retentionMs / 86_400_000),
     startableInTasklist: firstNodesOf(process).length > 0,
   };
-}
-
-/** Returns undefined if the package's version label is to be shown instead. */
-export function shownVersionTag(process: ProcessDefinition | undefined): string | undefined {
-  return hasBehaviour(process, 'camunda7-version-tag') ? process?.versionTag : undefined;
 }
 
 /** The decisions in these files of the package. */

@@ -23,7 +23,7 @@ import {
 import { instructionsOf, startingAt } from '../shared/start-instructions.ts';
 import { BUSINESS_KEY, businessKeyOf, withBusinessKey } from './business-key.ts';
 import { bodyFields, CamundaFields } from './camunda-request.ts';
-import { definitionView, shownVersionTag } from './definition-view.ts';
+import { definitionView } from './definition-view.ts';
 import { definitionIdOf, hrefOf, NO_TENANT, parseDefinitionId, type DefinitionKey } from './engine-ids.ts';
 import { tenantsOf, TENANT_PARAMETERS, listRoutes, type SortKeys } from './engine-queries.ts';
 import { instanceView } from './instance-view.ts';
@@ -159,7 +159,7 @@ const SORT_KEYS: SortKeys<LiveDefinition> = {
   key: ({ process }) => process.id,
   name: ({ process }) => process.name ?? '',
   version: ({ versionNumber }) => versionNumber,
-  versionTag: ({ process, deployment }) => shownVersionTag(process) ?? deployment.version,
+  versionTag: ({ process, deployment }) => process.versionTag ?? deployment.version,
   deploymentId: ({ deployment }) => deployment.id,
   deployTime: ({ deployment }) => deployment.deployedAt.getTime(),
   tenantId: ({ deployment }) => deployment.tenant,
@@ -265,7 +265,7 @@ export function elementOf(
 
 /**
  * Returns the first and the last node that stand for an activity, whose listeners are tasks before and after it.
- * Deployments of earlier editions keep starting at the activity itself.
+ * A process of another dialect starts at the activity itself.
  */
 function spanWithListeners(
   { nodes, marks }: ProcessDefinition,
@@ -278,7 +278,7 @@ function spanWithListeners(
   return { first: nodes.has(`${outer}.before.1`) ? `${outer}.before.1` : outer, last };
 }
 
-/** Matches the id of a task that stands for an execution listener (definitions/vendors/listener-tasks.ts), in any edition. */
+/** Matches the id of a task that stands for an execution listener (definitions/vendors/listener-tasks.ts). */
 const LISTENER_TASK_ID = /\.(?:before|after|take)\.\d+$/;
 
 /** Logs that `skipCustomListeners` was not honoured, if the process has listeners. The flag is not refused, so that Camunda's programs keep working. */

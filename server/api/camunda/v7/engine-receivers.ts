@@ -79,7 +79,7 @@ function waitsOn({ model }: LiveModel, channel: string): boolean {
 /**
  * Returns one entry for each matching wait. A correlation key that is sensitive never matches, or a sender could guess its value.
  * If no other wait matches, such a message is refused, so that it is neither dropped nor starts a second instance.
- * In edition 6 so is a message for all, because a result can make a variable sensitive in some instances only.
+ * So is a message for all, because a result can make a variable sensitive in some instances only.
  * @throws EngineError SUTRA.COMPAT.SEARCH_TOO_WIDE, SUTRA.COMPAT.REQUEST_INVALID
  */
 export async function findWaits(

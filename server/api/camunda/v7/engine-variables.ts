@@ -8,7 +8,6 @@
  */
 import { decodeField, type FormPart } from '../../../../base/http/multipart.ts';
 import { ownProperty, type Context } from '../../../../definitions/data/values/value.ts';
-import { hasBehaviour } from '../../../../definitions/edition.ts';
 import { bytesAnswer, jsonAnswer, type Answer } from '../../http/answer.ts';
 import type { Services } from '../../services.ts';
 import { countsFromZero, shiftLoopCounter } from '../../views/loop-variables.ts';
@@ -57,18 +56,14 @@ async function getAll(services: Services, { params: { id = '' }, query }: ReadCa
   const deserialises = query.flag('deserializeValues') === true;
   const reading = await requireLive(services, id, 'Execution');
   const variables = reading.withoutCopies(ofProcess(reading));
-  return jsonAnswer(200, writeVariables(variables, null, deserialises && canDeserialise(reading)));
+  return jsonAnswer(200, writeVariables(variables, null, deserialises));
 }
 
 async function getOne(services: Services, { params, query }: ReadCall): Promise<Answer> {
   const deserialises = query.flag('deserializeValue') === true;
-  const { name, variables, reading } = await requireVariable(services, params);
-  const written = writeVariables(variables, new Set([name]), deserialises && canDeserialise(reading));
+  const { name, variables } = await requireVariable(services, params);
+  const written = writeVariables(variables, new Set([name]), deserialises);
   return jsonAnswer(200, written[name] ?? null);
-}
-
-function canDeserialise({ process }: InstanceReading): boolean {
-  return hasBehaviour(process, 'camunda7-deserialised-values');
 }
 
 async function getData(services: Services, call: CamundaCall): Promise<Answer> {

@@ -9,7 +9,6 @@ import { simplifyTerms } from '../../../../channels/pull/dispatch/channel-terms.
 import type { LockedTask } from '../../../../channels/pull/dispatch/claim-plan.ts';
 import { parseExactJson } from '../../../../definitions/data/values/exact-json.ts';
 import { isContext, type Context, type Value } from '../../../../definitions/data/values/value.ts';
-import { hasBehaviour } from '../../../../definitions/edition.ts';
 import { CODE_HEADER } from '../../../../definitions/model/vendor-model.ts';
 import { requireChannel } from '../../../../engine/deployments/scope-checks.ts';
 import { businessKeysOf } from '../../../../engine/store/camunda/instances.ts';
@@ -131,8 +130,7 @@ async function lockedViews(
       topic?.wantsLocalVariables === true ? localVariablesOf(model, task.elementId, all) : all;
     const properties = topic?.wantsProperties === true ? model.process?.extensionProperties : undefined;
     const code = task.headers[CODE_HEADER];
-    const deserialises =
-      topic?.wantsDeserialised === true && hasBehaviour(model.process, 'camunda7-deserialised-values');
+    const deserialises = topic?.wantsDeserialised === true;
     return {
       ...taskView({ ...task, ...locked }, model, keys.get(clientIdOfTask(task))),
       errorDetails: lastErrorDetails,

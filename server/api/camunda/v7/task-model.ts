@@ -1,6 +1,5 @@
 /** Reads the facts that a Camunda 7 client needs from the model of an external task, because the task's row lacks them. */
 import type { Context } from '../../../../definitions/data/values/value.ts';
-import { hasBehaviour } from '../../../../definitions/edition.ts';
 import { isActivity, type ProcessDefinition } from '../../../../definitions/model/model.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import { SCOPE_SUFFIX } from '../../../../definitions/vendors/zeebe/listener-scope.ts';
@@ -14,7 +13,7 @@ type TaskPlace = Pick<CompatTask, 'deploymentId' | 'processId' | 'channel'>;
 export interface TaskModel {
   /** The task's process, or undefined if this replica cannot read the deployment. */
   readonly process: ProcessDefinition | undefined;
-  /** The default retry count, which is hidden from clients. Null if the channel declares retries or the edition shows them. */
+  /** The default retry count, which is hidden from clients. Null if the channel declares retries. */
   readonly defaultRetries: number | null;
 }
 
@@ -32,10 +31,7 @@ export async function taskModels(
     const declared = model?.channels.get(channel)?.task?.retries ?? null;
     return {
       process: model?.processes.get(processId),
-      defaultRetries:
-        declared === null && hasBehaviour(model, 'camunda7-null-retries')
-          ? settings.externalTask.retries
-          : null,
+      defaultRetries: declared === null ? settings.externalTask.retries : null,
     };
   };
 }

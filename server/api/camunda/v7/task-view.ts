@@ -1,7 +1,6 @@
 /** An external task as clients of Camunda 7 read it. */
 import type { CompatTask } from '../../../../engine/store/camunda/tasks.ts';
 import { clientIdOfTask } from '../shared/instance-ids.ts';
-import { shownVersionTag } from './definition-view.ts';
 import { camundaDate, definitionIdOf, tenantIdOf } from './engine-ids.ts';
 import type { TaskModel } from './task-model.ts';
 
@@ -24,7 +23,7 @@ export function taskView(
     activityInstanceId: `${task.elementId}:${task.id}`,
     processDefinitionId: definitionIdOf(task, task),
     processDefinitionKey: task.processId,
-    processDefinitionVersionTag: shownVersionTag(process) ?? task.version,
+    processDefinitionVersionTag: process?.versionTag ?? task.version,
     tenantId: tenantIdOf(task.tenant),
     businessKey,
     // Camunda 7 workers recognise a first attempt by `retries: null`, and then choose their own retry count.

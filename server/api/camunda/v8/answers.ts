@@ -1,11 +1,9 @@
 /**
  * Finishes the views of the Camunda 8 API for one caller.
  *
- * A1 A view has long keys, in fields whose names end in `Key`. Under edition 5 they are replaced by short ones.
+ * A1 A view has long keys, in fields whose names end in `Key`. An answer has short ones in their place.
  * A2 A view has `undefined` in a field without a value. Camunda 8.9 requires null there, and 8.8 forbids it.
  */
-import type { Settings } from '../../../../config/settings.ts';
-import { asNamedEdition, hasBehaviour } from '../../../../definitions/edition.ts';
 import { jsonAnswer, type Answer } from '../../http/answer.ts';
 import { isJsonObject } from '../../http/parse-request.ts';
 import type { Services } from '../../services.ts';
@@ -25,27 +23,13 @@ type View = Readonly<Record<string, unknown>>;
 /** These fields hold users' data, in which a name means nothing to us. */
 const USERS_FIELDS = new Set(['variables', 'customHeaders', 'schema']);
 
-/** Whether the operator has put the whole API under edition 5, whatever the editions of its deployments. */
-export function servesAllClients({ compat }: Pick<Settings, 'compat'>): boolean {
-  return hasBehaviour({ edition: asNamedEdition(compat.edition) }, 'camunda8-clients');
-}
-
 /**
  * Returns the version of Camunda's API whose answers the caller gets. No request says which one it expects. The Python SDK exists
  * only for 8.9, and the JavaScript client is the only one that can refuse such an answer, so by default it gets those of 8.8.
  */
 export function versionFor({ settings }: Services, { headers }: Asker): string {
   const isNode = /^(?:node|undici)\b/.test(headers['user-agent'] ?? '');
-  return settings.compat.camunda8Version ?? (servesAllClients(settings) && !isNode ? '8.9' : '8.8');
-}
-
-export async function hasShortKeys(
-  { settings, deployments }: Services,
-  deploymentId: string,
-): Promise<boolean> {
-  return (
-    servesAllClients(settings) || hasBehaviour(await deployments.model(deploymentId), 'camunda8-clients')
-  );
+  return settings.compat.camunda8Version ?? (isNode ? '8.8' : '8.9');
 }
 
 /** Finishes the views with at most one statement, unless a short key is taken. */
@@ -55,15 +39,13 @@ export async function present(
   views: readonly (readonly [Owner | null, object])[],
 ): Promise<readonly View[]> {
   const owners = new Map<string, string | null>();
-  const shortened = new Set<object>();
   for (const [owner, view] of views) {
-    if (owner === null || !(await hasShortKeys(services, owner.deploymentId))) continue;
-    shortened.add(view);
+    if (owner === null) continue;
     finished(view, undefined, (key) => void owners.set(key, owner.rootId));
   }
   const keys = await shortKeysOf(services.database, owners);
   const unset = versionFor(services, asker) === '8.8' ? undefined : null;
-  return views.map(([, view]) => finished(view, unset, (key) => (shortened.has(view) ? keys.get(key) : key)));
+  return views.map(([owner, view]) => finished(view, unset, (key) => (owner === null ? key : keys.get(key))));
 }
 
 export async function answerOf(

@@ -17,7 +17,7 @@ import {
   logicOf,
   type DeployedDecision,
 } from '../shared/live-decisions.ts';
-import { answerOf, hasShortKeys, versionFor } from './answers.ts';
+import { answerOf, versionFor } from './answers.ts';
 import { resourcesOf, type KeyedResource } from './definitions.ts';
 import { definitionPlaceOf } from './keys.ts';
 import { route } from './protocol.ts';
@@ -43,12 +43,11 @@ async function evaluate(services: Services, call: CamundaCall<RequestBody>): Pro
   const { deploymentId } = owner;
   const resources = resourcesOf(owner, found.versionNumber).filter(({ kind }) => kind !== 'process');
   const [key, is88] = [newKey(), versionFor(services, call) === '8.8'];
-  // The description of 8.8 has a plain key for each step, and that of 8.9 a numbered one.
-  const hasPlainKeys = is88 && (await hasShortKeys(services, deploymentId));
   const evaluatedDecisions = steps.flatMap((step, place) => {
     const stepLogic = logics.get(step.key);
     if (stepLogic === undefined) return [];
-    const decisionEvaluationInstanceKey = hasPlainKeys ? newKey() : `${key}-${place + 1}`;
+    // The description of 8.8 has a plain key for each step, and that of 8.9 a numbered one.
+    const decisionEvaluationInstanceKey = is88 ? newKey() : `${key}-${place + 1}`;
     return [
       {
         ...definitionOf(stepLogic, resources),

@@ -2,8 +2,8 @@
  * Process definitions as Camunda 8 identifies them: each process of a package has a key and an integer version.
  *
  * D1 A package never changes, so a process's position in the sorted list of its package's processes is stable.
- * D2 A package records its versions under edition 5 (`versions.ts`). Otherwise all its definitions have the deployment's number,
- *    which may be some seconds out of date.
+ * D2 An upload through this API records its versions (`versions.ts`). In a package that records none, all definitions have the
+ *    deployment's number, which may be some seconds out of date.
  */
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import { decisionsIn } from '../../../../definitions/package/calls.ts';

@@ -2,9 +2,7 @@
 import { EngineError } from '../../../../base/engine-error.ts';
 import { decodeField, type FormPart } from '../../../../base/http/multipart.ts';
 import { quoteText } from '../../../../base/quote-text.ts';
-import { hasBehaviour } from '../../../../definitions/edition.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
-import { SHARED_FORMS_MODULE } from '../../../../definitions/model/user-task.ts';
 import { decisionsIn } from '../../../../definitions/package/calls.ts';
 import { afterCommit } from '../../../../engine/store/driver/connection-errors.ts';
 import type { Answer } from '../../http/answer.ts';
@@ -54,7 +52,7 @@ async function deploy(services: Services, call: CamundaCall<readonly FormPart[]>
   const { deploymentId } = deployed;
   const answer = { deploymentKey: deploymentKeyOf(deploymentId), tenantId: tenantIdOf(tenant), deployments };
   const warnings = [...upload.warnings, ...differencesOf(deployed)];
-  // Camunda 8 refuses models without an executable process. Release 0.1.0 accepted them, so this is only a warning.
+  // Camunda 8 refuses models without an executable process. Storing them does no harm, so this is only a warning.
   if (processes.length === 0 && [...byPath.keys()].some((path) => path?.endsWith('.bpmn')))
     warnings.push('The upload has no executable process, so none can be started; set isExecutable="true".');
   const view = warnings.length === 0 ? answer : { ...answer, warnings };
@@ -66,7 +64,6 @@ function formViews(
   byPath: ReadonlyMap<string | null, string>,
   commonVersion: number,
 ): readonly object[] {
-  if (!hasBehaviour(model, 'camunda8-clients') && model.identity.module !== SHARED_FORMS_MODULE) return [];
   const tenantId = tenantIdOf(model.identity.tenant);
   return [...model.forms.values()].flatMap(({ id, path }) => {
     const resourceName = byPath.get(path);

@@ -9,7 +9,7 @@
  * | process definition, form… | as the deployment's, ending in the id's position in the sorted list, from 1 |
  *
  * K1 Every id has one key, and `idOf(keyOf(id)) === id`. A string that no id produces is not a key.
- * K2 A key has up to 39 digits, or 58 inside an instance. Most clients cannot read that, and get `short-keys.ts`.
+ * K2 A key has up to 39 digits, or 58 inside an instance. Most clients cannot read that, so answers have `short-keys.ts`.
  */
 const UUID_BITS = 128n;
 const INNER_BITS = 64n;

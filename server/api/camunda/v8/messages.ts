@@ -4,7 +4,7 @@
  * M1 Camunda 8 models get it by Camunda's rules, all in one commit (engine/commit/apply/publication.ts). Each other
  *    module gets it first, by the rules of its channel.
  * M2 A publication with a `timeToLive` is delivered, kept or refused. One without is dropped if nobody waits, as in Camunda.
- * M3 `messageId` is the dedup key: while the message is buffered, and before edition 5 for `sutra.inbox.retention` once it is received.
+ * M3 `messageId` is the dedup key while the message is buffered.
  * M4 The correlation key travels as a header beside the variables (definitions/vendors/messages.ts).
  * M5 The request needs the credentials of every receiver's channel that has `auth`, before anything is delivered.
  */

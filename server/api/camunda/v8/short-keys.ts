@@ -2,7 +2,7 @@
  * Short keys fit a signed 64-bit integer, as Camunda's clients demand. Each stands for a long key (`keys.ts`).
  *
  * S1 A long key gets its short one when an answer first shows it. The pair is committed before that answer, and never changes.
- * S2 A request may use either form, whatever the settings. A long key is always above 2^63, so the size tells them apart.
+ * S2 A request may use either form. A long key is always above 2^63, so the size tells them apart.
  * S3 A short key grants nothing. It is turned into the long one first, to which the caller's scope applies as before.
  */
 import { InvariantError } from '../../../../base/invariant-error.ts';

@@ -19,10 +19,10 @@ import { findTaskForm } from '../../user-tasks/task-form.ts';
 import type { TaskReading } from '../../user-tasks/task-reading.ts';
 import { taskNotFound, UserTasks } from '../../user-tasks/user-tasks.ts';
 import { activeElementsOf } from '../shared/active-elements.ts';
-import { isUnset, type CamundaCall } from '../shared/camunda-route.ts';
+import { type CamundaCall } from '../shared/camunda-route.ts';
 import { clientIdOf, resolveInstance } from '../shared/instance-ids.ts';
 import { idOfVariable } from '../shared/lists/variables.ts';
-import { answerOf, hasShortKeys, pageAnswer, servesAllClients, versionFor, type Owner } from './answers.ts';
+import { answerOf, pageAnswer, versionFor, type Owner } from './answers.ts';
 import { commonVersionOf, definitionOf, formVersionOf, processOfKey } from './definitions.ts';
 import { keyOf } from './keys.ts';
 import { idOfToken } from './operations/active-element-instances.ts';
@@ -80,10 +80,7 @@ export const userTaskRoutes = [
 
 async function getTask(services: Services, call: CamundaCall): Promise<Answer> {
   const [tasks, id] = [new UserTasks(services, call), await taskIdOf(services, call)];
-  const filter = {
-    ids: [id],
-    outcomes: servesAllClients(services.settings) ? Object.values(OUTCOMES) : null,
-  };
+  const filter = { ids: [id], outcomes: Object.values(OUTCOMES) };
   const [task] = (await tasks.list(filter, { order: 'created', limit: 1, cursor: null })).rows;
   if (task === undefined) throw taskNotFound(id);
   return answerOf(services, call, ownerOf(task), await taskView(services, task));
@@ -104,8 +101,8 @@ async function getForm(services: Services, call: CamundaCall): Promise<Answer> {
   const model =
     (await findTaskForm(services, task))?.model ?? (await services.deployments.model(task.deploymentId));
   if (form === null || model === null) return noContent;
-  // The schema is an object in the description of 8.8, and text in that of 8.9 and under earlier editions.
-  const isObject = versionFor(services, call) === '8.8' && (await hasShortKeys(services, task.deploymentId));
+  // The schema is an object in the description of 8.8, and text in that of 8.9.
+  const isObject = versionFor(services, call) === '8.8';
   const { key, version } = formVersionOf(model, form.id, await commonVersionOf(services, model));
   return answerOf(services, call, ownerOf(task), {
     tenantId: tenantIdOf(task.tenant),
@@ -256,7 +253,7 @@ async function readFilter(services: Services, scope: Scope, filter: RequestBody)
   const due = operators('dueDate', ['$gt', '$gte', '$lt', '$lte']);
   return {
     ids: listed(id),
-    outcomes: outcomesOf(services, filter),
+    outcomes: outcomesOf(filter),
     ...instance,
     deploymentIds: definition?.deploymentIds ?? null,
     processIds: isOtherProcess || instance === null ? [] : listed(definition?.processId ?? processId),
@@ -271,8 +268,7 @@ async function readFilter(services: Services, scope: Scope, filter: RequestBody)
   };
 }
 
-function outcomesOf({ settings }: Services, filter: RequestBody): readonly UserTaskOutcome[] {
-  if (isUnset(filter.raw('state')) && !servesAllClients(settings)) return ['open'];
+function outcomesOf(filter: RequestBody): readonly UserTaskOutcome[] {
   const isWanted = textTest(filter, 'state');
   return Object.entries(OUTCOMES).flatMap(([state, outcome]) => (isWanted(state) ? [outcome] : []));
 }

@@ -1,12 +1,11 @@
 /**
- * Numbers the definitions of an upload under edition 5. Source: BpmnResourceTransformer of Camunda 8.6 and later.
+ * Numbers the definitions of an upload. Source: BpmnResourceTransformer of Camunda 8.6 and later.
  *
  * V1 Each definition has its own versions in its tenant. A number is never given twice, even after a deletion.
  * V2 An upload gives a new version to everything in it, unless each file has the name and the bytes of the latest version.
  * V3 The numbers are written into the package. So models that are uploaded again after others make a new deployment, with new keys.
  * V4 A file that is carried over keeps its number and its key, so several deployments can have one version.
  */
-import { hasBehaviour } from '../../../../definitions/edition.ts';
 import type { PackageModel } from '../../../../definitions/model/package-model.ts';
 import { listDefinitionVersions } from '../../../../engine/store/camunda/versions.ts';
 import type { Services } from '../../services.ts';
@@ -21,13 +20,12 @@ export async function numberingOf(services: Services, models: readonly PackageMo
   return numbering;
 }
 
-/** Returns the versions of the upload and of its tenant's active packages, or null under an earlier edition. */
+/** Returns the versions of the upload and of its tenant's active packages. */
 export async function numberUpload(
   services: Services,
   upload: PackageModel,
   active: readonly PackageModel[],
-): Promise<Numbering | null> {
-  if (!hasBehaviour(upload, 'camunda8-execution')) return null;
+): Promise<Numbering> {
   const numbering = await numberingOf(services, active);
   const current = [...numbering]
     .flatMap(([model, all]) => all.map((each) => ({ model, ...each })))

@@ -146,8 +146,8 @@ test('the schema of flows agrees with its reader on the flow of a new package', 
 });
 
 test('the schema of sutra.yaml takes only the value that always holds for a retired setting', () => {
-  for (const { name, value } of retiredSettings) {
-    assert.ok(validators.sutra(parse(`${name}: ${value}`)), name);
+  for (const { name, values } of retiredSettings) {
+    for (const value of values) assert.ok(validators.sutra(parse(`${name}: ${value}`)), name);
     assert.ok(!validators.sutra({ [name]: 'other' }), name);
   }
 });

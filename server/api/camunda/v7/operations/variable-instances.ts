@@ -1,6 +1,5 @@
 /** `variable-instance` for live instances, and `history/variable-instance` for ended ones too. Both have the last values. */
 import type { Value } from '../../../../../definitions/data/values/value.ts';
-import { hasBehaviour } from '../../../../../definitions/edition.ts';
 import type { Services } from '../../../services.ts';
 import { exists } from '../../shared/lists/listing.ts';
 import { variables, type FoundVariable } from '../../shared/lists/variables.ts';
@@ -72,15 +71,12 @@ export const variableInstanceRoutes = [
 
 async function variableView(row: FoundVariable, services: Services, query: CamundaFields): Promise<object> {
   const { id, name, value, note = null, activityInstanceId } = row;
-  const process = (await services.deployments.model(row.deploymentId))?.processes.get(row.processId);
   const shown = { [name]: value, [noteOf(name)]: note };
   const isRequested = (query.flag('deserializeValues') ?? query.flag('deserializeValue')) === true;
   return {
     id,
     name,
-    ...writeVariables(shown, null, isRequested && hasBehaviour(process, 'camunda7-deserialised-values'))[
-      name
-    ],
+    ...writeVariables(shown, null, isRequested)[name],
     ...(await placeOf(services, row)),
     activityInstanceId,
     caseInstanceId: null,
