@@ -20,7 +20,7 @@ function places(retry) {
 
 function filesOf({ step = [], task = '', service = '' }) {
   return [
-    file('package.yaml', 'edition: 3.5\nlabels: { tenant: t, module: m, version: "1" }'),
+    file('package.yaml', 'labels: { tenant: t, module: m, version: "1" }'),
     file(
       'channels.yaml',
       `channels: [{ name: a, transport: pull, task: { ${task} } }]\nservices: { a: { ${service} } }`,
@@ -41,11 +41,8 @@ describe('a retry', () => {
     '{ max-delay: PT1S }',
     '{ preset: aggressive, jitter: 0.5 }',
   ]) {
-    it(`of ${retry} is taken everywhere, and under every edition`, () => {
-      for (const files of places(retry)) {
-        assert.deepEqual(lintFiles(files), []);
-        assert.deepEqual(errorsOf(files, { edition: 2 }), []);
-      }
+    it(`of ${retry} is taken everywhere`, () => {
+      for (const files of places(retry)) assert.deepEqual(lintFiles(files), []);
     });
   }
 

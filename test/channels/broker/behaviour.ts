@@ -298,7 +298,7 @@ function brokerRules(stage: Stage): void {
       { reply: '=payload.id' },
     ];
     const files = filesOf('ask', { in: { ...end.channel('ask-in', 'inbound'), ...keys } }, steps);
-    await stage.engine.deploy(withKeys(files, 'ask', { edition: 6 }));
+    await stage.engine.deploy(files);
     await stage.until('ask', 'up');
     const replies = await stage.listen('ask-replies');
     const request = { 'message-type': 'asked', 'reply-to': 'ask-replies' };
@@ -321,7 +321,7 @@ function brokerRules(stage: Stage): void {
       { reply: '=payload.id' },
     ];
     const files = filesOf('again', { in: { ...end.channel('again-in', 'inbound'), ...keys } }, steps);
-    await first.deploy(withKeys(files, 'again', { edition: 6 }));
+    await first.deploy(files);
     await eventually(async () => (await first.get('/sutra/connections')).body.connections[0]?.state === 'up');
     const replies = await stage.listen('again-replies');
     const ask = (id) => stage.send('again', { id: 'A', key: 'k' }, id, { 'reply-to': 'again-replies' });

@@ -23,31 +23,27 @@ describe('CloudEvents', () => {
     service.server.close().closeAllConnections();
   });
 
-  function packageOf(edition, channel, flow) {
-    const files = flowPackage([channel], { flow }, 'shop', String((version += 1)));
-    return { ...files, 'package.yaml': `${files['package.yaml']}\nedition: ${edition}` };
+  function packageOf(channel, flow) {
+    return flowPackage([channel], { flow }, 'shop', String((version += 1)));
   }
-  const receive = (edition, keys = '') =>
+  const receive = (keys = '') =>
     engine.deploy(
       packageOf(
-        edition,
         `name: in, transport: http, bind: POST /in, ack-mode: on-persist, ${keys}`,
         'steps: [{ start: in }]',
       ),
     );
-  const sender = (edition, attributes) =>
+  const sender = (attributes) =>
     packageOf(
-      edition,
       `name: out, transport: http, bind: '${service.url}', cloudevents: { type: paid, ${attributes} }`,
       'steps: [{ send: out, body: "={n: 7}" }]',
     );
-  async function start(edition, attributes) {
-    await engine.deploy(sender(edition, attributes));
+  async function start(attributes) {
+    await engine.deploy(sender(attributes));
     service.seen = [];
     return (await engine.post('/sutra/processes/flow/start', {})).body;
   }
-  const send = (edition, attributes) =>
-    start(edition, attributes).then(() => eventually(() => service.seen[0]));
+  const send = (attributes) => start(attributes).then(() => eventually(() => service.seen[0]));
   const structured = (more) =>
     engine.post('/in', { ...EVENT, ...more }, { 'content-type': 'application/cloudevents+json' });
   const binary = (more) =>
@@ -57,13 +53,7 @@ describe('CloudEvents', () => {
       Object.fromEntries(Object.entries({ ...EVENT, ...more }).map(([name, text]) => [`ce-${name}`, text])),
     );
 
-  it('an empty id makes no event a duplicate, under any edition', async () => {
-    await receive(4);
-    for (const post of [binary, binary, structured, structured])
-      assert.equal((await post({ id: '' })).body.duplicate, false);
-  });
-
-  it('an invalid event is refused with its attribute, from edition 5 on', async () => {
+  it('an invalid event is refused with its attribute', async () => {
     const faults = [
       [{ id: '' }, /id must be text/],
       [{ specversion: '2.0' }, /specversion must be 1\.0/],
@@ -71,9 +61,7 @@ describe('CloudEvents', () => {
       [{ time: '2026-02-30T10:00:00Z' }, /time must be .* RFC 3339/],
     ].flatMap(([more, reason]) => [binary, structured].map((post) => [post, more, reason]));
     faults.push([structured, { data: 1, data_base64: 'AA==' }, /both data and data_base64/]);
-    await receive(4);
-    for (const [post, more] of faults) assert.equal((await post(more)).status, 202);
-    await receive(5);
+    await receive();
     for (const [post, more, reason] of faults) {
       const { status, body } = await post(more);
       assert.deepEqual([status, body.code], [400, 'SUTRA.CODEC.PAYLOAD_INVALID']);
@@ -82,7 +70,7 @@ describe('CloudEvents', () => {
   });
 
   it("the library's events are accepted in both modes", async () => {
-    await receive(5);
+    await receive();
     for (const source of ['https://a.example:8/b%20c?d#e', 'urn:uuid:1', '../a', 'http://[::1]/'])
       for (const data of [{ n: 1 }, Uint8Array.of(49)])
         for (const write of [HTTP.binary, HTTP.structured]) {
@@ -97,7 +85,7 @@ describe('CloudEvents', () => {
 
   it('the library reads what leaves, with the types of its extensions', async () => {
     for (const mode of ['binary', 'structured']) {
-      const { headers, body } = await send(5, `mode: ${mode}, ${ATTRIBUTES}`);
+      const { headers, body } = await send(`mode: ${mode}, ${ATTRIBUTES}`);
       assert.equal(HTTP.toEvent({ headers, body }).validate(), true);
       const sent = mode === 'binary' ? { time: headers['ce-time'] } : JSON.parse(body);
       assert.equal(sent.time, '2026-07-01T10:00:00.5+02:00');
@@ -110,28 +98,22 @@ describe('CloudEvents', () => {
     }
   });
 
-  it('an earlier edition sends every attribute as its text', async () => {
-    const { time, count, rank } = JSON.parse((await send(4, `mode: structured, ${ATTRIBUTES}`)).body);
-    assert.deepEqual([time, count, rank], ['2026-07-01T10:00:00.5@Europe/Paris', '7', '3']);
-  });
-
   it('an invalid attribute fails the step, or the deployment if it is constant', async () => {
     for (const [attribute, reason] of [
       ['time: =today()', /time must be a date and time with an offset/],
       [`source: '="my shop"'`, /source must be a URI reference/],
     ])
-      assert.match(JSON.stringify(await engine.instance((await start(5, attribute)).instanceId)), reason);
-    const findingsOf = (edition) =>
-      compilePackage(
-        Object.entries(sender(edition, 'source: my shop')).map(([path, text]) => ({
-          path,
-          content: Buffer.from(text),
-        })),
-      ).findings.map(({ code }) => code);
-    assert.deepEqual([4, 5].map(findingsOf), [
-      ['SUTRA.DIALECT.EARLIER_EDITION'],
+      assert.match(JSON.stringify(await engine.instance((await start(attribute)).instanceId)), reason);
+    const { findings } = compilePackage(
+      Object.entries(sender('source: my shop')).map(([path, text]) => ({
+        path,
+        content: Buffer.from(text),
+      })),
+    );
+    assert.deepEqual(
+      findings.map(({ code }) => code),
       ['SUTRA.CHANNELS.VALUE_INVALID'],
-    ]);
+    );
   });
 
   it("a channel that reads events consents in a webhook's handshake", async () => {
@@ -141,11 +123,11 @@ describe('CloudEvents', () => {
       const names = ['allow', 'webhook-allowed-origin', 'webhook-allowed-rate'];
       return [response.status, ...names.map((name) => response.headers.get(name))];
     };
-    await receive(4);
+    await receive();
     assert.deepEqual(await ask('/in'), [200, 'POST', 'events.example', '*']);
     assert.deepEqual(await ask('/in', {}), [405, 'POST', null, null]);
     assert.deepEqual(await ask('/nowhere'), [404, null, null, null]);
-    await receive(5, 'cloudevents-mode: none');
+    await receive('cloudevents-mode: none');
     assert.deepEqual(await ask('/in'), [405, 'POST', null, null]);
   });
 });

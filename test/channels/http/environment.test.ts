@@ -18,10 +18,8 @@ function packageOf(declaration, channels, flows = { step: 'steps: [{ end: done }
   return { ...files, 'package.yaml': `${files['package.yaml']}\n${declaration}` };
 }
 
-function read(declaration, channel, env, edition?) {
-  const { model, findings } = compilePackage(filesOf(packageOf(declaration, [`name: a, ${channel}`])), {
-    edition,
-  });
+function read(declaration, channel, env) {
+  const { model, findings } = compilePackage(filesOf(packageOf(declaration, [`name: a, ${channel}`])));
   const variable = (_, name) =>
     name in env ? { ok: true, secret: env[name] } : { ok: false, isForbidden: false, message: 'not set' };
   const here = model && withEnvironment(model, env && variable);
@@ -59,13 +57,11 @@ describe('variables in channels.yaml', () => {
       assert.deepEqual([without.channel.direction, without.notes], [found.direction, '']);
     });
 
-  it('leaves a name that is not listed as it stands, in every edition, unless the format is the original', () => {
+  it('leaves a name that is not listed as it stands, unless the format is the original', () => {
     const channel = "transport: rabbitmq, direction: inbound, bind: 'amqp://mq', queue: '${STAGE}'";
-    for (const edition of [2, 3]) {
-      const found = read('', channel, env, edition);
-      assert.equal(found.channel.broker.source, '${STAGE}');
-      assert.match(found.notes, /^warning .*VARIABLE_NOT_READ .*list STAGE under environment/);
-    }
+    const found = read('', channel, env);
+    assert.equal(found.channel.broker.source, '${STAGE}');
+    assert.match(found.notes, /^warning .*VARIABLE_NOT_READ .*list STAGE under environment/);
     assert.equal(read(ORIGINAL, channel, env).channel.broker.source, 'live');
   });
 
@@ -112,13 +108,13 @@ describe('the spellings of the original format', () => {
       assert.doesNotMatch(notes, /hunter2/);
     });
 
-  it('are taken under every edition', () => {
+  it('are taken without a finding', () => {
     for (const channel of [
       "transport: http, auth: { scheme: bearer, bearer: { token: 'env:A' } }",
       'transport: http, idempotency-key-header: X-Id',
       "transport: file, bind: 'file:///in'",
     ])
-      assert.deepEqual([read('', channel, {}, 2).notes, read('', channel, {}).notes], ['', '']);
+      assert.equal(read('', channel, {}).notes, '');
   });
 });
 

@@ -231,10 +231,9 @@ describe('a channel that calls a real API', () => {
 
 describe('lint of such a channel', () => {
   const URL = "bind: 'https://a.example'";
-  const errorsOf = (keys, edition?) =>
+  const errorsOf = (keys) =>
     compilePackage(
       filesOf(flowPackage([`name: api, transport: http, ${keys}`], { step: 'steps: [{ end: a }]' })),
-      { edition },
     )
       .findings.map(({ message }) => message)
       .join('\n');
@@ -252,13 +251,12 @@ describe('lint of such a channel', () => {
   ])
     it(`refuses ${String(keys)}`, () => assert.match(errorsOf(keys), message));
 
-  it('takes these keys under every edition', () => {
+  it('takes these keys', () => {
     for (const keys of [
       'timeout: PT1S',
       "tls: { ca: 'env:A' }",
       `auth: { ${OAUTH}, token-url: 'https://b.example' }`,
     ]) {
-      assert.equal(errorsOf(`${URL}, ${keys}`, 2), '');
       assert.equal(errorsOf(`${URL}, ${keys}`), '');
     }
   });

@@ -52,9 +52,9 @@ describe('webhooks', () => {
   });
   after(() => engine.stop());
 
-  function filesOf(channel, steps: string, edition = 6): Record<string, string> {
+  function filesOf(channel, steps: string): Record<string, string> {
     return {
-      'package.yaml': `{ edition: ${edition}, labels: { tenant: t, module: ${channel.name}, version: '${(version += 1)}' } }`,
+      'package.yaml': `{ labels: { tenant: t, module: ${channel.name}, version: '${(version += 1)}' } }`,
       'channels.yaml': JSON.stringify({ channels: [channel] }),
       [`flows/${channel.name}.yaml`]: `steps: [${steps}]`,
     };
@@ -419,21 +419,20 @@ describe('webhooks', () => {
     );
   });
 
-  it('in edition 6 a signed event is acknowledged if, and only if, its dead letter is stored', async () => {
+  it('a signed event is acknowledged if, and only if, its dead letter is stored', async () => {
     const { buffer: _, ...channel } = recipe('stripe');
-    const deploy = (keys, edition = 6) =>
+    const deploy = (keys) =>
       engine.deploy(
-        filesOf({ ...channel, ...keys }, '{ start: stripe, type: invoice.paid }, { set: { a: 1 } }', edition),
+        filesOf({ ...channel, ...keys }, '{ start: stripe, type: invoice.paid }, { set: { a: 1 } }'),
       );
     function stripe(id: string, secret = SECRETS.STRIPE_WEBHOOK_SECRET) {
       const payload = JSON.stringify({ id, type: 'invoice.created' });
       const signature = Stripe.webhooks.generateTestHeaderString({ payload, secret });
       return engine.post('/channels/stripe', payload, { 'stripe-signature': signature, 'message-type': 'x' });
     }
-    await deploy({}, 5);
+    await deploy({ auth: undefined });
     const refused = await stripe('evt_1');
     assert.deepEqual([refused.status, typeof refused.body.attributes.deadLetterId], [422, 'string']);
-    await deploy({ auth: undefined });
     assert.equal((await stripe('evt_2')).status, 422);
     await deploy({ 'dead-letters': false });
     assert.equal((await stripe('evt_3')).status, 422);
@@ -453,28 +452,23 @@ describe('webhooks', () => {
     assert.equal((await engine.get('/admin/dead-letters')).body.deadLetters.length, MAX_LETTERS);
   });
 
-  for (const edition of [5, 6])
-    it(`GitHub's signature is the key only from edition 6: ${edition}`, async () => {
-      const name = `hub${edition}`;
-      const auth = { kind: 'github', reference: 'env:META_SECRET' };
-      const channel = { name, transport: 'http', bind: `POST /${name}`, 'ack-mode': 'on-persist', auth };
-      await engine.deploy(
-        filesOf(
-          { ...channel, 'idempotency-key-header': 'X-Hub-Signature-256' },
-          `{ start: ${name} }`,
-          edition,
-        ),
-      );
-      const isRepeat = async (body: string, id: string) => {
-        const signature = `sha256=${hmac(SECRETS.META_SECRET, body, 'hex')}`;
-        const headers = { 'x-hub-signature-256': signature, 'x-github-delivery': id };
-        return (await engine.post(`/${name}`, body, headers)).body.duplicate;
-      };
-      assert.deepEqual(
-        [await isRepeat('{"a":1}', '1'), await isRepeat('{"a":1}', '2'), await isRepeat('{"a":2}', '3')],
-        [false, edition === 6, false],
-      );
-    });
+  it("GitHub's signature can be the key", async () => {
+    const name = 'hub';
+    const auth = { kind: 'github', reference: 'env:META_SECRET' };
+    const channel = { name, transport: 'http', bind: `POST /${name}`, 'ack-mode': 'on-persist', auth };
+    await engine.deploy(
+      filesOf({ ...channel, 'idempotency-key-header': 'X-Hub-Signature-256' }, `{ start: ${name} }`),
+    );
+    const isRepeat = async (body: string, id: string) => {
+      const signature = `sha256=${hmac(SECRETS.META_SECRET, body, 'hex')}`;
+      const headers = { 'x-hub-signature-256': signature, 'x-github-delivery': id };
+      return (await engine.post(`/${name}`, body, headers)).body.duplicate;
+    };
+    assert.deepEqual(
+      [await isRepeat('{"a":1}', '1'), await isRepeat('{"a":1}', '2'), await isRepeat('{"a":2}', '3')],
+      [false, true, false],
+    );
+  });
 
   it('an outgoing channel signs as its keys say', async (context) => {
     const service = await startService();

@@ -22,8 +22,8 @@ function filesWith(settings) {
 
 const hiddenWith = (settings) => compilePackage(filesWith(settings)).model.processes.get('pay').hiddenNames;
 
-test('edition 4 hides what is computed through assignments, loops and called flows, and nothing that follows an open variable', () => {
-  assert.deepEqual(hiddenWith('edition: 4').toSorted(), [
+test('a package hides what is computed through assignments, loops and called flows, and nothing that follows an open variable', () => {
+  assert.deepEqual(hiddenWith('').toSorted(), [
     'bonus',
     'copy',
     'gross',
@@ -33,26 +33,12 @@ test('edition 4 hides what is computed through assignments, loops and called flo
     'rest',
     'yearly',
   ]);
-  assert.deepEqual(lintFiles(filesWith('edition: 4')), []);
+  assert.deepEqual(lintFiles(filesWith('')), []);
 });
 
-test('any other package shows computed values, and lint says so without counting it', () => {
-  assert.equal(hiddenWith(''), undefined);
-  const findings = lintFiles(filesWith('edition: 3.5'));
-  assert.ok(findings.every(({ code, isAdvice }) => code === 'SUTRA.LINT.SENSITIVE_VALUE_SHOWN' && isAdvice));
-  assert.deepEqual(findings.map(({ message }) => message.split('"')[1]).toSorted(), [
-    'bonus',
-    'nets',
-    'part',
-    'rest',
-    'yearly',
-  ]);
-});
-
-test('a computed variable cannot be searchable where it is hidden', () => {
+test('a computed variable cannot be searchable', () => {
   const codesWith = (settings) => compilePackage(filesWith(settings)).findings.map(({ code }) => code);
-  assert.deepEqual(codesWith('searchable: [yearly]'), []);
-  assert.deepEqual(codesWith('searchable: [yearly]\nedition: 4'), ['SUTRA.PACKAGE.SEARCHABLE_SENSITIVE']);
+  assert.deepEqual(codesWith('searchable: [yearly]'), ['SUTRA.PACKAGE.SEARCHABLE_SENSITIVE']);
 });
 
 function lintUserTask(setting) {
@@ -61,7 +47,7 @@ function lintUserTask(setting) {
 steps:
   - set: { doctor: =patient.doctor, ward: =patient.ward }
   - { user-task: Visit, id: visit, ${setting}${performer} }`;
-  const [manifest] = filesWith('edition: 5');
+  const [manifest] = filesWith('');
   return lintFiles([manifest, { path: 'flows/care.yaml', content: Buffer.from(flow) }]);
 }
 
@@ -107,7 +93,7 @@ test('lint accepts a setting from an open variable, a literal, and a title, whic
   );
 });
 
-function lintStoreKey(key, edition) {
+function lintStoreKey(key) {
   const bpmn = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:q="urn:sutra:q:1.0" targetNamespace="urn:t">
   <process id="count" isExecutable="true">
     <extensionElements><q:variables>
@@ -121,36 +107,35 @@ function lintStoreKey(key, edition) {
     <sequenceFlow id="f2" sourceRef="add" targetRef="end" /><endEvent id="end" />
   </process>
 </definitions>`;
-  const [manifest] = filesWith(`edition: ${edition}`);
+  const [manifest] = filesWith('');
   return lintFiles([manifest, { path: 'bpmn/count.bpmn', content: Buffer.from(bpmn) }])
     .filter(({ code, severity }) => code === 'SUTRA.LINT.SENSITIVE_VALUE_SHOWN' || severity === 'error')
     .map(({ message, place, isAdvice = false }) => [message.split(',')[0], place.line, isAdvice]);
 }
 
-test("lint warns at a record's key that is computed from a hidden value, and counts that from edition 6", () => {
+test("lint warns at a record's key that is computed from a hidden value", () => {
   const said = 'the key of a record in "uses" is computed from the sensitive "card"';
-  assert.deepEqual(lintStoreKey('=card', 6), [[said, 6, false]]);
-  assert.deepEqual(lintStoreKey('=substring(order.card, 7)', 5), [[said, 6, true]]);
-  for (const key of ['=token', '=order.id']) assert.deepEqual(lintStoreKey(key, 6), []);
+  assert.deepEqual(lintStoreKey('=card'), [[said, 6, false]]);
+  assert.deepEqual(lintStoreKey('=substring(order.card, 7)'), [[said, 6, false]]);
+  for (const key of ['=token', '=order.id']) assert.deepEqual(lintStoreKey(key), []);
 });
 
-test("lint warns at a timer or a task's priority that is computed from a hidden value, and counts that from edition 6", () => {
-  const lint = (name, edition) => {
+test("lint warns at a timer or a task's priority that is computed from a hidden value", () => {
+  const lint = (name) => {
     const flow = `variables: { card: { sensitive: true }, plan: { sensitive: false } }
 steps:
   - wait: { timer: { at: =${name}.until } }
   - { call: pay, input: { card: =card, plan: =plan }, output: paid }`;
     const channels = `channels:\n  - { name: pay, transport: pull, task: { priority: =payload.${name}.rank } }`;
-    const [manifest] = filesWith(`edition: ${edition}`);
+    const [manifest] = filesWith('');
     const files = Object.entries({ 'flows/pay.yaml': flow, 'channels.yaml': channels });
     return lintFiles([manifest, ...files.map(([path, text]) => ({ path, content: Buffer.from(text) }))])
       .filter(({ code, severity }) => code === 'SUTRA.LINT.SENSITIVE_VALUE_SHOWN' || severity === 'error')
       .map(({ message, place, isAdvice = false }) => [message.split(',')[0], place.line, isAdvice]);
   };
-  for (const edition of [5, 6])
-    assert.deepEqual(lint('card', edition), [
-      ['the priority of a task on "pay" is computed from the sensitive "card"', 2, edition < 6],
-      ['the time of this timer is computed from the sensitive "card"', 3, edition < 6],
-    ]);
-  assert.deepEqual(lint('plan', 6), []);
+  assert.deepEqual(lint('card'), [
+    ['the priority of a task on "pay" is computed from the sensitive "card"', 2, false],
+    ['the time of this timer is computed from the sensitive "card"', 3, false],
+  ]);
+  assert.deepEqual(lint('plan'), []);
 });

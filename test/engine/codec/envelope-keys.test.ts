@@ -8,8 +8,8 @@ const REUSED = 'SUTRA.INBOUND.KEY_REUSED';
 const EVENT = { specversion: '1.0', id: '1', type: 'paid', source: '/shop', subject: 'a' };
 
 const root = (name) => `<element name="${name}"><complexType><attribute name="id"/></complexType></element>`;
-const filesOf = (more = '', edition = 6) => ({
-  'package.yaml': `edition: ${edition}\nlabels: { tenant: acme, module: shop, version: '1' }`,
+const filesOf = (more = '') => ({
+  'package.yaml': "labels: { tenant: acme, module: shop, version: '1' }",
   'channels.yaml': `channels:
   - { name: events, transport: http, bind: POST /events, ack-mode: on-persist, ${more} }
   - { name: papers, transport: http, bind: POST /papers, ack-mode: on-persist, codec: 'urn:papers' }`,
@@ -63,16 +63,6 @@ for (const target of anyDatabase()) {
         assert.equal(await send('/events', 'event', MODES.binary(EVENT)), 'repeat');
         assert.equal(await send('/events', 'plain', [1, {}]), 'repeat');
       }
-    });
-
-    it('takes another envelope for a repeat under edition 5', async () => {
-      await engine.deploy(filesOf('', 5));
-      const found: string[] = [];
-      for (const type of ['paid', 'refunded'])
-        found.push(await send('/events', 'old', MODES.binary({ ...EVENT, type })));
-      for (const body of ['<Pay id="1"/>', '<Refund id="1"/>'])
-        found.push(await send('/papers', 'old', [body, { 'content-type': 'application/xml' }]));
-      assert.deepEqual(found, ['new', 'repeat', 'new', 'repeat']);
     });
   });
 }

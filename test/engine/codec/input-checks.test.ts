@@ -17,11 +17,11 @@ import { assertEnoughRuns } from '../../support/enough-runs.ts';
 
 const read = (json) => parseExactJsonText(json).value;
 
-function modelOf(schema, edition) {
+function modelOf(schema) {
   const file = { path: 'a.json', content: Buffer.from(schema) };
   const { schemas, findings } = runAtOnce(readSchemas([{ folder: 's', name: 'default', file }]));
   assert.deepEqual(findings, []);
-  return { schemas, edition };
+  return { schemas };
 }
 
 const RULES = [
@@ -67,10 +67,8 @@ const { value: values } = fc.letrec((tie) => ({
 }));
 
 test('a value gets the result that its JSON gets, whether it is small or large, and however often it is checked', () => {
-  const models = RULES.flatMap((rule) =>
-    [3, 5].map((edition) =>
-      modelOf(`{"properties": {"order": {"properties": {"field": ${rule}}}}}`, edition),
-    ),
+  const models = RULES.map((rule) =>
+    modelOf(`{"properties": {"order": {"properties": {"field": ${rule}}}}}`),
   );
   const outcomes = new Set();
   fc.assert(

@@ -13,7 +13,7 @@ import { TestEngine } from '../../support/engine.ts';
 const DRAFT_07 = 'http://json-schema.org/draft-07/schema#';
 const CITY = { type: 'object', required: ['city'] };
 
-function packageOf(schemas, { edition = 4, keys = '' } = {}) {
+function packageOf(schemas, { keys = '' } = {}) {
   const files = flowPackage(
     [
       `name: in, transport: http, bind: POST /in, ack-mode: on-persist, schema: order, ${keys}`,
@@ -21,7 +21,6 @@ function packageOf(schemas, { edition = 4, keys = '' } = {}) {
     ],
     { flow: 'steps: [{ start: in }, { call: work, output: result }]' },
   );
-  files['package.yaml'] += `\nedition: ${edition}`;
   for (const [name, schema] of Object.entries(schemas))
     files[`schemas/${name}.json`] = typeof schema === 'string' ? schema : JSON.stringify(schema);
   return files;
@@ -111,10 +110,9 @@ test('each file keeps the meaning of its own draft, and its digits', () => {
   assert.throws(() => read('[1, 2]'), /more than 1 items/);
 });
 
-test('draft-07 ignores the keywords beside a $ref from edition 5 on', () => {
+test('draft-07 ignores the keywords beside a $ref', () => {
   const schema = to({ $ref: '#/definitions/a', maxLength: 1 }, { $schema: DRAFT_07, definitions: { a: {} } });
-  const accepts = (edition) => compile({ 'order/default': schema }, { edition }).accepts({ to: 'long' });
-  assert.deepEqual([4, 5].map(accepts), [false, true]);
+  assert.equal(compile({ 'order/default': schema }).accepts({ to: 'long' }), true);
 });
 
 test('types of CSV and secret fields are found in other files', () => {
@@ -167,10 +165,7 @@ test('a deployment is served with its validators compiled', async (t) => {
   const engine = await TestEngine.start({ database: await anyDatabase()[0].open() });
   t.after(() => engine.stop());
   await engine.deploy(
-    packageOf(
-      { 'order/default': { oneOf: [to({ $ref: 'x/a.json' }), false] }, 'order/x/a': CITY },
-      { edition: 3 },
-    ),
+    packageOf({ 'order/default': { oneOf: [to({ $ref: 'x/a.json' }), false] }, 'order/x/a': CITY }),
   );
   const compilations = t.mock.method(Ajv2020.prototype, 'compile').mock;
   const answers = [await engine.post('/in', { to: { city: 'Lund' } }), await engine.post('/in', { to: {} })];

@@ -6,12 +6,9 @@ import { Ajv2020 } from 'ajv/dist/2020.js';
 import fc from 'fast-check';
 import { referredBy } from '../../../base/schema-references.ts';
 import { packageTypes } from '../../../cli/dev/package-types.ts';
-import { isCounted } from '../../../definitions/new-findings.ts';
 import { sampleOf } from '../../../definitions/package/editing/sample-message.ts';
 import { compilePackage } from '../../../definitions/package/package.ts';
 import { changeFindings } from '../../../definitions/package/report/changes.ts';
-import { findingCodes } from '../../../definitions/package/report/finding-codes.ts';
-import { formatFindingsJson } from '../../../definitions/package/report/format.ts';
 import { lintFiles } from '../../../definitions/package/report/lint.ts';
 import { checkedMessage } from '../../../engine/codec/checked-message.ts';
 import { channelData, channelOf } from '../../../engine/codec/thread/protocol.ts';
@@ -23,7 +20,7 @@ const DRAFT_07 = 'http://json-schema.org/draft-07/schema#';
 const object = (properties, more = {}) => ({ type: 'object', properties, ...more });
 const NUMBER = { type: 'number' };
 
-function filesOf(schema, { edition = 5, codec = 'xml', start = '', steps = '', others = {} } = {}) {
+function filesOf(schema, { codec = 'xml', start = '', steps = '', others = {} } = {}) {
   const files = flowPackage(
     [
       `name: in, transport: http, bind: POST /in, codec: ${codec}, schema: order`,
@@ -33,7 +30,6 @@ function filesOf(schema, { edition = 5, codec = 'xml', start = '', steps = '', o
       flow: `steps: [{ start: in, variable: order, ${start} }, ${steps}]`,
     },
   );
-  files['package.yaml'] += `\nedition: ${edition}`;
   for (const [name, each] of Object.entries({ 'order/default': schema, ...others }))
     files[`schemas/${name}.json`] = JSON.stringify(each);
   return Object.entries(files).map(([path, text]) => ({ path, content: Buffer.from(text) }));
@@ -144,12 +140,11 @@ test('XML, CSV, forms and samples get their types through every kind of referenc
     ['form', (to) => ({ allOf: [to] }), 'amount=21&paid=on', value],
   ];
   for (const [name, spell] of Object.entries(SPELLINGS))
-    for (const [codec, around, text, expected] of formats)
-      for (const edition of [5, 6]) {
-        const model = modelOf(spell(around, line), { edition, codec });
-        assert.deepEqual(read(model, text), expected, JSON.stringify([name, codec, edition]));
-        assert.match(sampleOf(model.schemas.get('order')), /"amount": 1,/);
-      }
+    for (const [codec, around, text, expected] of formats) {
+      const model = modelOf(spell(around, line), { codec });
+      assert.deepEqual(read(model, text), expected, JSON.stringify([name, codec]));
+      assert.match(sampleOf(model.schemas.get('order')), /"amount": 1,/);
+    }
 });
 
 test('XML gets its types from another file, and in a schema that contains itself', () => {
@@ -166,26 +161,23 @@ test('XML gets its types from another file, and in a schema that contains itself
     });
 });
 
-test('a message that is valid without the types behind a reference keeps its values below edition 6', async () => {
+test('a value that would also be valid as text gets the types behind its reference, in the thread too', async () => {
   const around = (to) => object({ v: to });
-  for (const [codec, target, text, earlier, later] of [
-    ['xml', { anyOf: [NUMBER, { pattern: '^0' }] }, '<v>007</v>', '007', 7],
-    ['xml', { type: ['string', 'number'] }, '<v>007</v>', '007', '007'],
-    ['xml', { anyOf: [NUMBER, { const: 'n/a' }] }, '<v>n/a</v>', 'n/a', 'n/a'],
-    ['xml', { type: ['string', 'null'] }, '<v/>', '', null],
-    ['form', { type: ['string', 'array'] }, 'v=a', 'a', ['a']],
+  for (const [codec, target, text, v] of [
+    ['xml', { anyOf: [NUMBER, { pattern: '^0' }] }, '<v>007</v>', 7],
+    ['xml', { type: ['string', 'number'] }, '<v>007</v>', '007'],
+    ['xml', { anyOf: [NUMBER, { const: 'n/a' }] }, '<v>n/a</v>', 'n/a'],
+    ['xml', { type: ['string', 'null'] }, '<v/>', null],
+    ['form', { type: ['string', 'array'] }, 'v=a', ['a']],
   ]) {
-    const [old, next] = [5, 6].map((edition) =>
-      modelOf(SPELLINGS.escaped(around, target), { edition, codec }),
-    );
-    assert.deepEqual([read(old, text), read(next, text)], [{ v: earlier }, { v: later }]);
-    const inThread = await channelOf(structuredClone(channelData(old.channels.get('in'))));
-    assert.deepEqual(checkedMessage(undefined, inThread, delivery(text)).payload, { v: earlier });
+    const model = modelOf(SPELLINGS.escaped(around, target), { codec });
+    assert.deepEqual(read(model, text), { v });
+    const inThread = await channelOf(structuredClone(channelData(model.channels.get('in'))));
+    assert.deepEqual(checkedMessage(undefined, inThread, delivery(text)).payload, { v });
   }
   const rows = SPELLINGS.escaped((to) => ({ items: to }), object({ note: { type: ['string', 'null'] } }));
-  assert.deepEqual(read(modelOf(rows, { codec: 'csv' }), 'Note,more\na,\n'), [{ Note: 'a', more: null }]);
-  // An anchor was taken for the top of the file, which made an object of this element.
-  assert.deepEqual(read(modelOf(SPELLINGS.anchor(around, {})), '<v>a</v>'), { v: { '#text': 'a' } });
+  assert.deepEqual(read(modelOf(rows, { codec: 'csv' }), 'Note,more\na,\n'), [{ note: 'a', more: null }]);
+  assert.deepEqual(read(modelOf(SPELLINGS.anchor(around, {})), '<v>a</v>'), { v: 'a' });
 });
 
 test('a reference counts also in a part that only a pointer reaches', () => {
@@ -195,100 +187,78 @@ test('a reference counts also in a part that only a pointer reaches', () => {
     $defs: { 'a b': { anyOf: [NUMBER, { pattern: '^0' }] } },
   });
   for (const place of ['type', 'list/0'])
-    assert.deepEqual(
-      [5, 6].map((edition) => read(modelOf(schema(place), { edition }), '<v>007</v>')),
-      [{ v: '007' }, { v: 7 }],
-      place,
-    );
+    assert.deepEqual(read(modelOf(schema(place)), '<v>007</v>'), { v: 7 }, place);
 });
 
-test('a wrong message is refused for its own mistake, and keeps its values where the process takes it', () => {
+test('a wrong message is refused for its own mistake, and keeps its types where the process takes it', () => {
   const line = object({ amount: NUMBER, count: { type: 'integer', minimum: 1 } });
   const schema = SPELLINGS.escaped((to) => object({ line: to }), line);
   const text = '<line><amount>21</amount><count>0</count></line>';
   assert.throws(() => read(modelOf(schema), text), /at \/line\/count: must be >= 1/);
   const routing = modelOf(schema, { start: 'on-validation: route' });
-  assert.deepEqual(read(routing, text), { line: { amount: '21', count: '0' } });
+  assert.deepEqual(read(routing, text), { line: { amount: 21, count: 0 } });
   assert.deepEqual(read(routing, text.replace('0', '2')), { line: { amount: 21, count: 2 } });
 });
 
-const counted = (findings) => findings.filter(isCounted).map(({ code }) => code);
 const codes = (findings) => findings.map(({ code }) => code);
 
-test('lint sees behind every reference, and what is new there counts only in edition 6', () => {
+test('lint sees behind every reference', () => {
   const line = object({ amount: NUMBER }, { additionalProperties: false });
   const around = (to) => object({ line: to });
-  const lint = (schema, edition, field) =>
-    lintFiles(filesOf(schema, { edition, codec: 'json', steps: `{ reply: =order.line.${field} }` }));
-  const expected = counted(lint(around(line), 5, 'total'));
+  const lint = (schema, field) =>
+    lintFiles(filesOf(schema, { codec: 'json', steps: `{ reply: =order.line.${field} }` }));
+  const expected = codes(lint(around(line), 'total'));
   assert.equal(expected.length, 1);
   for (const [name, spell] of Object.entries(SPELLINGS)) {
     const schema = spell(around, line);
-    const earlier = lint(schema, 5, 'total');
-    assert.ok(codes(earlier).includes(expected[0]), name);
-    assert.deepEqual(counted(earlier), name === 'escaped' ? expected : [], name);
-    assert.deepEqual(counted(lint(schema, 6, 'total')), expected, name);
-    assert.deepEqual(counted(lint(schema, 6, 'amount')), [], name);
+    assert.deepEqual(codes(lint(schema, 'total')), expected, name);
+    assert.deepEqual(codes(lint(schema, 'amount')), [], name);
   }
 });
 
-test('versions are compared behind every reference, and a conflict that is new there counts only in edition 6', () => {
+test('versions are compared behind every reference', () => {
   const steps =
     "{ wait: in, variable: more, alias: { id: { expression: '=1', message: '=1' } } }, { reply: =more.line.amount }";
-  const compare = (before, after, edition) =>
-    changeFindings(
-      modelOf(before, { codec: 'json', steps }),
-      modelOf(after, { codec: 'json', steps, edition }),
-    );
+  const compare = (before, after) =>
+    changeFindings(modelOf(before, { codec: 'json', steps }), modelOf(after, { codec: 'json', steps }));
   const BROKEN = ['SUTRA.CHANGE.CONTRACT_BROKEN'];
   const around = (to) => object({ line: to });
   const [line, changed] = [NUMBER, { type: 'string' }].map((amount) => object({ amount }));
   for (const [name, spell] of Object.entries(SPELLINGS)) {
     const before = spell(around, line);
-    assert.deepEqual(compare(before, spell(around, { ...line, title: 'Line' }), 5), [], name);
-    assert.deepEqual(counted(compare(before, spell(around, changed), 5)), BROKEN, name);
+    assert.deepEqual(compare(before, spell(around, { ...line, title: 'Line' })), [], name);
+    assert.deepEqual(codes(compare(before, spell(around, changed))), BROKEN, name);
   }
-  // Release 0.7.0 saw no change here: the answer of a worker had any fields before, and has them behind an anchor.
-  const withWorker = (schema, edition) =>
-    modelOf(schema, { edition, codec: 'json', steps: '{ call: work, output: got }' });
-  const before = withWorker(around({ properties: { amount: NUMBER } }), 5);
-  const [earlier, later] = [5, 6].map((edition) =>
-    changeFindings(before, withWorker(SPELLINGS.anchor(around, changed), edition)),
-  );
+  // The answer of a worker had any fields before, and has them behind an anchor.
+  const withWorker = (schema) => modelOf(schema, { codec: 'json', steps: '{ call: work, output: got }' });
+  const before = withWorker(around({ properties: { amount: NUMBER } }));
+  const found = changeFindings(before, withWorker(SPELLINGS.anchor(around, changed)));
   // The start message has the same schema.
-  const both = [...BROKEN, 'SUTRA.CHANGE.SENDER_BROKEN'];
-  assert.deepEqual([codes(earlier), counted(earlier), counted(later)], [both, [], both]);
+  assert.deepEqual(codes(found), [...BROKEN, 'SUTRA.CHANGE.SENDER_BROKEN']);
 });
 
 test('generated types follow every kind of reference', () => {
   for (const [name, spell] of Object.entries(SPELLINGS)) {
     const schema = spell((to) => object({ line: to }), object({ amount: NUMBER }));
-    assert.match(packageTypes(modelOf(schema, { edition: 6 })), /amount\?: number/, name);
+    assert.match(packageTypes(modelOf(schema)), /amount\?: number/, name);
   }
 });
 
-test('lint names a reference that gives no types, and one whose types depend on the edition', () => {
+test('lint names a reference that gives no types', () => {
   const $ref = `${DRAFT_07}/definitions/nonNegativeInteger`;
   const lint = (schema, options) =>
     lintFiles(filesOf(schema, options)).filter(({ message }) => message.includes('$ref'));
   const outside = { $schema: DRAFT_07, ...object({ count: { $ref } }) };
-  const [earlier, later] = [5, 6].map((edition) => lint(outside, { edition }));
-  assert.deepEqual([codes(earlier), counted(earlier)], [['SUTRA.LINT.REFERENCE_NOT_FOLLOWED'], []]);
-  assert.deepEqual(counted(later), codes(earlier));
+  assert.deepEqual(codes(lint(outside)), ['SUTRA.LINT.REFERENCE_NOT_FOLLOWED']);
   assert.deepEqual(lint(outside, { codec: 'json' }), []);
   const anchored = SPELLINGS.anchor((to) => object({ count: to }), NUMBER);
-  assert.deepEqual(counted(lint(anchored)), []);
-  assert.deepEqual(
-    [codes(lint(anchored)), lint(anchored, { edition: 6 })],
-    [['SUTRA.DIALECT.EARLIER_EDITION'], []],
-  );
-  assert.doesNotMatch(formatFindingsJson(lint(anchored), findingCodes), /edition:? 5/);
+  assert.deepEqual(lint(anchored), []);
 });
 
 test('generated types follow an anchor of draft-07, and keep a constant that looks like one', () => {
   const around = (to) => object({ line: to, const: { const: { $id: '#x' } } });
   const schema = SPELLINGS['anchor of draft-07'](around, object({ amount: NUMBER }));
-  const types = packageTypes(modelOf(schema, { edition: 6, codec: 'json' }));
+  const types = packageTypes(modelOf(schema, { codec: 'json' }));
   assert.match(types, /amount\?: number/);
   assert.match(types, /const\?: \{ \$id: "#x" \}/);
 });

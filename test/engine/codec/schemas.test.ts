@@ -24,12 +24,7 @@ function refusal(schema, payload): string | null {
   assert.deepEqual(findings, []);
   try {
     const channel = { name: 'c', codec: null, schemaName: 's' };
-    validatePayload(
-      { schemas, edition: 4 },
-      channel,
-      { payload, messageType: null },
-      JSON.stringify(payload).length,
-    );
+    validatePayload({ schemas }, channel, { payload, messageType: null }, JSON.stringify(payload).length);
     return null;
   } catch (error) {
     assert.equal(error.code, 'SUTRA.INBOUND.VALIDATION_FAILED');
@@ -96,14 +91,13 @@ for (const [schema, valid, invalid, reason] of [
     assert.match(refusal(list, [exact(invalid)]), reason);
   });
 
-test('a schema is refused for a number that its edition would round', () => {
-  const isRefused = (maximum, edition) => {
+test('a schema is refused for a number of more than 34 digits', () => {
+  const isRefused = (maximum) => {
     const file = { path: 'a.json', content: Buffer.from(`{"maximum": ${maximum}}`) };
-    return runAtOnce(readSchemas([{ folder: 's', name: 'a', file }], edition)).findings.length > 0;
+    return runAtOnce(readSchemas([{ folder: 's', name: 'a', file }])).findings.length > 0;
   };
-  assert.equal(isRefused('9007199254740993', 3), true);
-  assert.equal(isRefused('9007199254740993', 3.5), false);
-  assert.equal(isRefused('12345678901234567890123456789012345', 3.5), true);
+  assert.equal(isRefused('9007199254740993'), false);
+  assert.equal(isRefused('12345678901234567890123456789012345'), true);
 });
 
 const nested = (depth: number) => (depth === 0 ? 'leaf' : [nested(depth - 1)]);

@@ -177,16 +177,17 @@ describe('messages', () => {
     assert.deepEqual((await engine.ended(task.instanceId)).variables.order, { Id: '1', Amount: 900.5 });
   });
 
-  it('says in the history where a number had to stay text', async () => {
+  it('refuses a number that cannot be kept exactly, and names its place', async () => {
     const schema = xsd(
       '<xs:element name="Order"><xs:complexType><xs:sequence><xs:element name="Rate"><xs:simpleType><xs:union memberTypes="xs:double xs:boolean"/></xs:simpleType></xs:element></xs:sequence></xs:complexType></xs:element>',
     );
     const post = await deploy(CODEC, 'steps: [{ start: in }]', { 'schemas/shop/v1/order.xsd': schema });
-    for (const rate of ['INF', 'NaN', '9'.repeat(35), '9']) {
-      const { instanceId } = (await post(order(`<Rate>${rate}</Rate>`), XML)).body;
-      const history = JSON.stringify((await engine.get(`/sutra/instances/${instanceId}/history`)).body);
-      assert.equal(/numberKeptAsText.*\/Rate/.test(history), rate !== '9', history);
+    for (const rate of ['INF', 'NaN', '9'.repeat(35)]) {
+      const { status, body } = await post(order(`<Rate>${rate}</Rate>`), XML);
+      assert.deepEqual([status, body.code], [400, 'SUTRA.CODEC.PAYLOAD_INVALID']);
+      assert.match(body.detail, /\/Rate" must be a finite number/);
     }
+    assert.equal(typeof (await post(order('<Rate>9</Rate>'), XML)).body.instanceId, 'string');
   });
 
   it('refuses what breaks the schema, names the place and quotes no value', async () => {

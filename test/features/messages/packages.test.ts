@@ -16,8 +16,8 @@ const shop = (more, keys = '') => ({
   ...flowPackage([`name: in, transport: http, bind: 'POST /in'${keys}`], {}),
   ...more,
 });
-const compile = (texts, edition = 3) => compilePackage(filesOf(texts), { edition });
-const codes = (...args) => compile(...args).findings.map(({ code }) => code.slice('SUTRA.'.length));
+const compile = (texts) => compilePackage(filesOf(texts));
+const codes = (texts) => compile(texts).findings.map(({ code }) => code.slice('SUTRA.'.length));
 const start = (attributes = '', more = '') =>
   node('startEvent', 's', `<q:source channel="in" ${attributes}/>${more}`);
 const model = (elements, before) => shop({ 'bpmn/p.bpmn': bpmn('p', elements, before) });
@@ -108,21 +108,6 @@ describe('packages that read and write messages', () => {
     assert.equal(isOwn([start('name="x"'), inner]), true);
   });
 
-  it('leaves a stored package its meaning, and says where a new one differs', () => {
-    for (const files of [
-      model([start(), inner], DECLARED),
-      model([start('messageTypePattern="a|b"')]),
-      model([start(), node('scriptTask', 't', '', '', '<script>payload.hbs</script>')]),
-      model([
-        start('', '<q:alias name="a" expression="payload.a" onConflict="correlate"/>'),
-        node('userTask', 'u', '<q:source channel="in" messageTypeValue="b"/>'),
-      ]),
-    ])
-      assert.deepEqual(codes(files, 2), ['DIALECT.EARLIER_EDITION']);
-    for (const flow of ['steps: [{ start: in, on-validation: route }]', 'steps: [{ render: a.hbs }]'])
-      assert.notEqual(compile(shop({ 'flows/f.yaml': flow, 'templates/a.hbs': 'a' }), 2).model, null);
-  });
-
   it('names our way for each word of the original format that it does not support', () => {
     const plain = model([start()]);
     const sending = (attributes) => model([start(), node('sendTask', 't', `<q:send ${attributes}/>`)]);
@@ -153,7 +138,7 @@ describe('packages that read and write messages', () => {
         /q:reply/,
       ],
     ]) {
-      const messages = compile(original(files), 3.5)
+      const messages = compile(original(files))
         .findings.map(({ message }) => message)
         .join('\n');
       assert.match(messages, /not supported/);
@@ -161,11 +146,6 @@ describe('packages that read and write messages', () => {
       assert.doesNotMatch(messages, /nearest/);
     }
   });
-
-  it('leaves edition 3 its reply without a body in the original format, and says so', () =>
-    assert.deepEqual(codes(original(model([start(), node('endEvent', 'e', '<q:reply/>')]))), [
-      'DIALECT.EARLIER_EDITION',
-    ]));
 
   it('warns of a date or code that FEEL would compute as a number', () => {
     const codesOf = (value) => codes(shop({ 'flows/f.yaml': `steps:\n- start: in\n- reply: ${value}` }));

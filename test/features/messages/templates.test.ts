@@ -8,11 +8,10 @@ import { parseExactJson, defaultJsonLimits } from '../../../definitions/data/val
 import { TurnBudget } from '../../../definitions/feel.ts';
 import { TemplateDirectory } from '../../../definitions/notations/templates/template-directory.ts';
 
-function compiled(text, { name = 'a.hbs', type = null, isOriginal = false, edition } = {}) {
+function compiled(text, { name = 'a.hbs', type = null, isOriginal = false } = {}) {
   const directory = new TemplateDirectory(
     [{ path: `templates/${name}`, content: Buffer.from(text) }],
     isOriginal,
-    edition,
   );
   return { ...directory.find(`templates/${name}`, type), findings: directory.finish() };
 }
@@ -196,17 +195,10 @@ describe('the place of a value', () => {
         { seed: 1, numRuns: 50 },
       );
       assert.deepEqual(codes(text, options), []);
-      assert.deepEqual(codes(text, { edition: 3, ...options }), ['SUTRA.DIALECT.EARLIER_EDITION']);
     });
 
   it('guards against a formula only at the beginning of a cell', () =>
     assert.equal(render('{{v}} x;x {{v}}', { v: '=1' }, { type: 'text/csv' }), "'=1 x;x =1"));
-
-  it('leaves edition 3 its text, and says nothing where both agree', () => {
-    assert.equal(render('For {{v}},1', { v: 'a,b' }, { type: 'text/csv', edition: 3 }), 'For "a,b",1');
-    assert.deepEqual(codes('{{v}},"{{v}}"', { type: 'text/csv', edition: 3 }), []);
-    assert.deepEqual(codes('<a b="{{v}}">{{v}}</a>', { edition: 3 }), []);
-  });
 
   for (const [text, options] of [
     ['NAD+{{v}}', { type: 'application/edifact' }],

@@ -11,15 +11,15 @@ import { sensitiveValuesOf } from '../../../engine/core/hiding/snapshot-values.t
 import { instanceOf, lint } from '../../definitions/notations/flows/flow-package.ts';
 import { anyDatabase } from '../../support/database.ts';
 import { decisionModel, literal } from '../../support/decisions.ts';
-import { collectingLog, TestEngine } from '../../support/engine.ts';
+import { TestEngine } from '../../support/engine.ts';
 import { eventually } from '../../support/eventually.ts';
 
 const ZONED = '2030-03-05T17:00:00@Europe/Berlin';
 const SENT = '2030-03-05T17:00:00+01:00';
 const SET = `{ set: { due: '=@"${ZONED}"' } }`;
-const labelsOf = (edition) => `edition: ${edition}\nlabels: { tenant: t, module: m${edition}, version: '1' }`;
-const packageOf = (edition, steps, more = {}) => ({
-  'package.yaml': labelsOf(edition),
+const labelsOf = (module = 'm') => `labels: { tenant: t, module: ${module}, version: '1' }`;
+const packageOf = (steps, more = {}) => ({
+  'package.yaml': labelsOf(),
   'flows/p.yaml': `steps: [${steps}]`,
   ...more,
 });
@@ -42,9 +42,7 @@ describe('a time in a zone', () => {
     ['that is left out', '2030-03-05T17:00:00', '2030-03-05T17:00:00'],
   ]) {
     it(`${what} leaves as ${sent}`, () => {
-      const instance = instanceOf(
-        packageOf(6, `{ call: a, input: { all: '=[{at: @"${given}"}]' } }`),
-      ).start();
+      const instance = instanceOf(packageOf(`{ call: a, input: { all: '=[{at: @"${given}"}]' } }`)).start();
       assert.equal(JSON.stringify(instance.sends[0].body), `{"all":[{"at":"${sent}"}]}`);
       assert.deepEqual(warningsOf(instance), []);
     });
@@ -54,7 +52,7 @@ describe('a time in a zone', () => {
     const lines = (at) => `(for i in 1..200 return {n: i, at: if i = 200 then ${at} else null})`;
     const set = `{ set: { plain: '=${lines('null')}', zoned: '=${lines(`@"${ZONED}"`)}' } }`;
     const calls = `{ call: a, id: first }, { call: a, input: { all: '=[plain, zoned]' } }`;
-    const [first, second] = instanceOf(packageOf(6, `${set}, ${calls}`))
+    const [first, second] = instanceOf(packageOf(`${set}, ${calls}`))
       .start()
       .answer('first').sends;
     assert.deepEqual([first.body.zoned[199].at.text, second.body.all[1][199].at.text], [SENT, SENT]);
@@ -62,7 +60,7 @@ describe('a time in a zone', () => {
 
   it('without a date keeps its zone, with a warning', () => {
     const instance = instanceOf(
-      packageOf(6, `{ call: a, input: { at: '=@"17:00:00@Europe/Berlin"' } }`),
+      packageOf(`{ call: a, input: { at: '=@"17:00:00@Europe/Berlin"' } }`),
     ).start();
     assert.equal(instance.sends[0].body.at.text, '17:00:00@Europe/Berlin');
     assert.equal(warningsOf(instance)[0].detail.hasDate, false);
@@ -71,37 +69,32 @@ describe('a time in a zone', () => {
   it('keeps its zone in variables, in a called flow and in string()', () => {
     const called =
       'inputs: { due: date and time }\nsteps: [{ call: a, input: { zone: =due.timezone, text: =string(due) } }]';
-    const files = packageOf(6, `${SET}, { flow: sub, input: { due: =due } }`, { 'flows/sub.yaml': called });
+    const files = packageOf(`${SET}, { flow: sub, input: { due: =due } }`, { 'flows/sub.yaml': called });
     const instance = instanceOf(files).start();
     assert.deepEqual(instance.sends[0].body, { zone: 'Europe/Berlin', text: ZONED });
     assert.equal(instance.variables.due.text, ZONED);
   });
 
-  for (const [edition, text] of [
-    [6, SENT],
-    [5, ZONED],
-  ]) {
-    it(`is ${text} in the templates, replies and stores of edition ${edition}`, () => {
-      const steps = `${SET}, { render: note.txt.hbs, output: note }, { reply: { body: '={due: due}', headers: { due: =due } } }`;
-      const instance = instanceOf(packageOf(edition, steps, { 'templates/note.txt.hbs': '{{due}}' })).start();
-      const [{ body, headers }] = instance.ofKind('reply');
-      assert.deepEqual([instance.variables.note, body.due.text, headers.due], [text, text, text]);
-      const stored = instanceOf({ 'package.yaml': labelsOf(edition), 'bpmn/p.bpmn': STORING }).start();
-      assert.deepEqual(stored.ofKind('recordWritten')[0].value, new Temporal('date-time', text));
-    });
-  }
+  it('has its offset in templates, replies and stores', () => {
+    const steps = `${SET}, { render: note.txt.hbs, output: note }, { reply: { body: '={due: due}', headers: { due: =due } } }`;
+    const instance = instanceOf(packageOf(steps, { 'templates/note.txt.hbs': '{{due}}' })).start();
+    const [{ body, headers }] = instance.ofKind('reply');
+    assert.deepEqual([instance.variables.note, body.due.text, headers.due], [SENT, SENT, SENT]);
+    const stored = instanceOf({ 'package.yaml': labelsOf(), 'bpmn/p.bpmn': STORING }).start();
+    assert.deepEqual(stored.ofKind('recordWritten')[0].value, new Temporal('date-time', SENT));
+  });
 
   it('keeps the form of another engine’s dialect', () => {
     const model = `<definitions xmlns="http://www.omg.org/spec/BPMN/20100524/MODEL" xmlns:camunda="http://camunda.org/schema/1.0/bpmn" targetNamespace="t">
       <process id="p" isExecutable="true"><serviceTask id="a" camunda:type="external" camunda:topic="a"/></process></definitions>`;
-    const instance = instanceOf({ 'package.yaml': labelsOf(6), 'bpmn/p.bpmn': model });
+    const instance = instanceOf({ 'package.yaml': labelsOf(), 'bpmn/p.bpmn': model });
     instance.start({ variables: { due: new Temporal('date-time', ZONED) } });
     assert.deepEqual([instance.sends[0].body.due.text, warningsOf(instance)], [ZONED, []]);
   });
 
   it('that is sensitive is recognised with its offset too', () => {
     const flow = `variables: { due: { sensitive: true } }\nsteps: [${SET}, { call: a }]`;
-    const { snapshot, process } = instanceOf(packageOf(6, '', { 'flows/p.yaml': flow })).start();
+    const { snapshot, process } = instanceOf(packageOf('', { 'flows/p.yaml': flow })).start();
     const values = sensitiveValuesOf(snapshot, () => process);
     assert.equal(values.redact(`until ${SENT} or ${ZONED}`), 'until [withheld] or [withheld]');
   });
@@ -111,30 +104,14 @@ describe('a time in a zone', () => {
       '{ wait: { channel: back, alias: { due: { expression: =string(due), message: =payload.due } } } }';
     const channels = ['{ name: back, transport: local }'];
     const advised = (sent) =>
-      lint(packageOf(6, `${SET}, { call: a, input: { due: ${sent} } }, ${wait}`, { channels })).some(
+      lint(packageOf(`${SET}, { call: a, input: { due: ${sent} } }, ${wait}`, { channels })).some(
         ({ message }) => message.includes('send the key itself'),
       );
     assert.deepEqual([advised('=due'), advised('=string(due)')], [true, false]);
   });
-
-  it('gets advice in an earlier edition, at the steps that send it', () => {
-    const steps = [
-      SET,
-      `{ id: later, call: a, input: { at: '=due + @"P1D"' } }`,
-      '{ id: all, call: a }',
-      `{ id: made, call: a, input: { at: '=date and time(now(), "Europe/Berlin")' } }`,
-      `{ id: parts, call: a, input: { day: =date(due), left: =due - now(), text: =string(due) } }`,
-    ].join();
-    const advised = (edition) =>
-      lint(packageOf(edition, steps))
-        .filter(({ message }) => message.includes('name of its zone'))
-        .map(({ place, countsFrom }) => `${place.elementId} ${countsFrom}`);
-    assert.deepEqual([advised(5), advised(6)], [['later 6', 'all 6', 'made 6'], []]);
-  });
 });
 
 describe('a time in a zone, in a running engine', () => {
-  const log = collectingLog();
   const requests = [];
   const service = createServer((request, response) => {
     void request.toArray().then((chunks) => {
@@ -153,11 +130,11 @@ describe('a time in a zone, in a running engine', () => {
       SUTRA_COMPAT_CAMUNDA8: 'true',
       SUTRA_OUTBOUND_ALLOW: `127.0.0.1,file://${spool}`,
     };
-    engine = await TestEngine.start({ database: await anyDatabase()[0].open(), env, log });
+    engine = await TestEngine.start({ database: await anyDatabase()[0].open(), env });
     const http = `transport: http, bind: 'http://127.0.0.1:${service.address().port}'`;
     const send = (channel) => `{ send: { channel: ${channel}, body: '={order: {due: due}}' } }`;
     await engine.deploy({
-      'package.yaml': labelsOf(6),
+      'package.yaml': labelsOf(),
       'channels.yaml': `channels:
         - { name: remind, transport: pull, task: { input: 'urn:reminder' } }
         - { name: csv, ${http}, codec: csv }
@@ -173,11 +150,6 @@ describe('a time in a zone, in a running engine', () => {
         { send: { channel: xml, body: '={due: due}', content-type: application/x-www-form-urlencoded } }]`,
       'rules/due.dmn': decisionModel(literal('Due', `@"${ZONED}"`)),
       'flows/short.yaml': `steps: [${SET}]`,
-    });
-    await engine.deploy({
-      'package.yaml': labelsOf(5),
-      'channels.yaml': 'channels: [{ name: old, transport: pull }]',
-      'flows/earlier.yaml': `steps: [${SET}, { call: old }]`,
     });
   });
   after(async () => {
@@ -227,26 +199,21 @@ describe('a time in a zone, in a running engine', () => {
     );
   });
 
-  for (const [edition, text] of [
-    [6, SENT],
-    [5, ZONED],
-  ]) {
-    it(`is ${text} at a broker and in the result of a Camunda 7 message, in edition ${edition}`, async () => {
-      const folder = mkdtempSync(join(spool, 'out-'));
-      await engine.deploy({
-        'package.yaml': labelsOf(edition).replace('module: m', 'module: files'),
-        'channels.yaml': `channels:
-          - { name: begin${edition}, transport: http, ack-mode: on-persist }
+  it('has its offset at a broker and in the result of a Camunda 7 message', async () => {
+    const folder = mkdtempSync(join(spool, 'out-'));
+    await engine.deploy({
+      'package.yaml': labelsOf('files'),
+      'channels.yaml': `channels:
+          - { name: begin, transport: http, ack-mode: on-persist }
           - { name: out, transport: file, direction: outbound, bind: 'file://${folder}' }`,
-        'flows/files.yaml': `steps: [{ start: begin${edition} }, ${SET}, { send: out, body: '={due: due}' }]`,
-      });
-      const message = { messageName: `begin${edition}`, resultEnabled: true, variablesInResultEnabled: true };
-      const { body } = await engine.post('/engine-rest/message', message);
-      assert.equal(body[0]?.variables.due.value, text, JSON.stringify(body));
-      const name = await eventually(() => readdirSync(folder).find((each) => !each.startsWith('.')));
-      assert.equal(readFileSync(join(folder, name), 'utf8'), `{"due":"${text}"}`);
+      'flows/files.yaml': `steps: [{ start: begin }, ${SET}, { send: out, body: '={due: due}' }]`,
     });
-  }
+    const message = { messageName: 'begin', resultEnabled: true, variablesInResultEnabled: true };
+    const { body } = await engine.post('/engine-rest/message', message);
+    assert.equal(body[0]?.variables.due.value, SENT, JSON.stringify(body));
+    const name = await eventually(() => readdirSync(folder).find((each) => !each.startsWith('.')));
+    assert.equal(readFileSync(join(folder, name), 'utf8'), `{"due":"${SENT}"}`);
+  });
 
   it('has its offset in the result of a decision', async () => {
     const own = await engine.post('/sutra/decisions/Due/evaluate', { variables: {} });
@@ -259,12 +226,5 @@ describe('a time in a zone, in a running engine', () => {
       [SENT, `"${SENT}"`],
       JSON.stringify([own.body, v8.body]),
     );
-  });
-
-  it('keeps its zone in an earlier edition, and the log says so once', async () => {
-    await start('earlier');
-    await start('earlier');
-    assert.equal((await engine.fetchTask('old')).body.due, ZONED);
-    assert.equal(log.lines.filter((line) => /time.zone-sent.*"processId":"earlier"/.test(line)).length, 1);
   });
 });

@@ -78,8 +78,8 @@ const BESIDE = `
   </process>
 </definitions>`;
 
-const filesOf = (edition) => ({
-  'package.yaml': JSON.stringify({ edition, labels: { tenant: 't', module: `m${edition}`, version: '1' } }),
+const FILES = {
+  'package.yaml': JSON.stringify({ labels: { tenant: 't', module: 'm', version: '1' } }),
   'channels.yaml': JSON.stringify({
     channels: [...Object.keys(FLOWS), 'one', 'two', 'three', 'unawaited', 'beside'].map((name) => ({
       name,
@@ -97,28 +97,26 @@ const filesOf = (edition) => ({
     steps: [...asked('three'), { flow: 'again', input: { payload: '=payload' } }],
   }),
   ...Object.fromEntries(
-    Object.entries({ ...FLOWS, unawaited: FLOWS.nested }).map(([name, steps]) => [
+    Object.entries({ ...FLOWS, unawaited: FLOWS.recursive }).map(([name, steps]) => [
       `flows/${name}.yaml`,
       JSON.stringify({ steps: [{ start: name, alias }, ...steps] }),
     ]),
   ),
-});
+};
 
 const log = collectingLog();
 const linesOf = (pattern) => log.lines.filter((line) => pattern.test(line));
 let engine;
 before(async () => {
   engine = await TestEngine.start({ database: await anyDatabase()[0].open(), log });
-  for (const edition of [5, 6]) await engine.deploy(filesOf(edition));
+  await engine.deploy(FILES);
 });
 after(() => engine.stop());
 
-async function repliesOf(edition, name, channels = ['one', 'two']) {
-  const post = (channel) => engine.post(`/channels/t/m${edition}/${channel}`, { ref: `${name}${edition}` });
+async function repliesOf(name, channels = ['one', 'two']) {
+  const post = (channel) => engine.post(`/channels/t/m/${channel}`, { ref: name });
   const started = post(name);
-  await eventually(
-    async () => (await engine.get(`/sutra/instances?key=${name}${edition}`)).body.instances[0],
-  );
+  await eventually(async () => (await engine.get(`/sutra/instances?key=${name}`)).body.instances[0]);
   const answers = [];
   for (const channel of channels) answers.push(await post(channel));
   return [await started, ...answers].map(({ body }) => body);
@@ -126,54 +124,51 @@ async function repliesOf(edition, name, channels = ['one', 'two']) {
 
 for (const name of ['nested', 'blocks', 'called', 'called-later', 'raced']) {
   it(`the first sender waits for the reply that is left over, in the flow ${name}`, async () => {
-    assert.deepEqual(await repliesOf(6, name), ['for-start', 'for-one', 'for-two']);
+    assert.deepEqual(await repliesOf(name), ['for-start', 'for-one', 'for-two']);
   });
 }
 
 for (const name of ['callbacks', 'inner-end', 'called-callback']) {
   it(`the first sender gets a callback's reply, without a warning, if none is left over in the flow ${name}`, async () => {
-    for (const edition of [5, 6])
-      assert.deepEqual(await repliesOf(edition, name), ['for-one', 'for-one', 'for-two']);
+    assert.deepEqual(await repliesOf(name), ['for-one', 'for-one', 'for-two']);
     assert.deepEqual(linesOf(new RegExp(`reply.shared.*"processId":"${name}"`)), []);
   });
 }
 
-it('edition 6 gives the first sender an inner reply and warns, if a recursive call comes before the last reply', async () => {
-  assert.deepEqual(await repliesOf(6, 'recursive'), ['for-one', 'for-one', 'for-two']);
+it('the first sender gets an inner reply, with a warning, if a recursive call comes before the last reply', async () => {
+  assert.deepEqual(await repliesOf('recursive'), ['for-one', 'for-one', 'for-two']);
   assert.equal(linesOf(/reply.shared.*"elementId":"for-one".*"processId":"recursive"/).length, 1);
 });
 
 it('a sender does not wait for a reply outside the event sub-process that has taken its message', async () => {
-  const post = (channel) => engine.post(`/channels/t/m6/${channel}`, { ref: 'beside6' });
+  const post = (channel) => engine.post(`/channels/t/m/${channel}`, { ref: 'beside' });
   await post('beside');
   const first = post('one');
   await eventually(async () => {
-    const [instance] = (await engine.get('/sutra/instances?key=beside6')).body.instances;
+    const [instance] = (await engine.get('/sutra/instances?key=beside')).body.instances;
     return instance.elementIds.includes('two');
   });
   assert.deepEqual([(await post('two')).body, (await first).body], ['for-two', 'for-two']);
 });
 
 it("the first sender gets a callback's reply if the next message comes in a called flow", async () => {
-  assert.deepEqual(await repliesOf(6, 'called-wait'), ['for-one', 'for-one', 'for-two']);
+  assert.deepEqual(await repliesOf('called-wait'), ['for-one', 'for-one', 'for-two']);
 });
 
 it('the first sender waits for a reply in a flow that another branch calls', async () => {
-  const replies = await repliesOf(6, 'called-beside', ['one', 'two', 'three']);
+  const replies = await repliesOf('called-beside', ['one', 'two', 'three']);
   assert.deepEqual(replies, ['for-start', 'for-one', 'for-two', 'for-start']);
 });
 
-it('edition 5 gives the first sender an inner reply, and warns if that sender waits', async () => {
-  await repliesOf(5, 'unawaited');
+it('the log does not warn of a shared reply if the first sender does not wait', async () => {
+  await repliesOf('unawaited');
   assert.deepEqual(linesOf(/reply.shared.*"processId":"unawaited"/), []);
-  assert.deepEqual(await repliesOf(5, 'nested'), ['for-one', 'for-one', 'for-two']);
-  assert.equal(linesOf(/reply.shared.*"elementId":"for-one".*"processId":"nested"/).length, 1);
 });
 
 it('the log names each instance that listens while it is stuck at a join, once, and no other', async () => {
   const rescue = `<parallelGateway id="fork"/><userTask id="late"/>${flow('s', 'fork')}${flow('fork', 'late')}${flow('late', 'never')}`;
   await engine.deploy({
-    'package.yaml': "edition: 6\nlabels: { tenant: t, module: joins, version: '1' }",
+    'package.yaml': "labels: { tenant: t, module: joins, version: '1' }",
     'bpmn/stuck.bpmn': joining('stuck', {}),
     'bpmn/guarded.bpmn': joining('guarded', { isInterrupting: true }),
     'bpmn/busy.bpmn': joining('busy', { rescue }),

@@ -9,8 +9,8 @@ const PATH = 'schemas/a/a.xsd';
 const NAMESPACES =
   'xmlns="urn:shop" xmlns:xs="http://www.w3.org/2001/XMLSchema" xmlns:xsi="http://www.w3.org/2001/XMLSchema-instance"';
 
-async function compile(text, edition = 3.5) {
-  const files = new XsdFiles([{ path: PATH, content: Buffer.from(text) }], edition);
+async function compile(text) {
+  const files = new XsdFiles([{ path: PATH, content: Buffer.from(text) }]);
   const codec = await runInSlices(files.codecOf([PATH]));
   return {
     codec,
@@ -39,7 +39,7 @@ it('a pattern on which libxml2 gives up is a violation that says so', async () =
 });
 
 describe('the type of a value', () => {
-  for (const [way, schema, inside, expected, earlier] of [
+  for (const [way, schema, inside, expected] of [
     [
       'xsi:type',
       root(
@@ -49,7 +49,6 @@ describe('the type of a value', () => {
       ),
       '<a xsi:type="Card"><n>900.50</n></a><b xsi:type="xs:boolean">1</b>',
       { a: { n: [900.5] }, b: true },
-      { a: { n: '900.50' }, b: '1' },
     ],
     [
       'a substitution group',
@@ -59,7 +58,6 @@ describe('the type of a value', () => {
       ),
       '<c>1</c>',
       { c: 1 },
-      { c: '1' },
     ],
     [
       'defaults and fixed values',
@@ -72,22 +70,14 @@ describe('the type of a value', () => {
       ),
       '<a/><b/>',
       { a: 5, b: { '@f': true, '@g': 2 } },
-      { a: '', b: {} },
     ],
     [
       'white space',
       root(element('a', 'xs:token') + element('b', 'xs:normalizedString') + element('c', 'xs:string')),
       '<a> x\n y </a><b> x\ny</b><c> x\n</c>',
       { a: 'x y', b: ' x y', c: ' x\n' },
-      { a: ' x\n y ', b: ' x\ny', c: ' x\n' },
     ],
-    [
-      'a list',
-      root(element('a', 'List', MANY), LIST),
-      '<a> 1 2.5</a><a/>',
-      { a: [[1, 2.5], []] },
-      { a: [' 1 2.5', ''] },
-    ],
+    ['a list', root(element('a', 'List', MANY), LIST), '<a> 1 2.5</a><a/>', { a: [[1, 2.5], []] }],
     [
       'the first member of a union that takes it',
       root(
@@ -100,35 +90,30 @@ describe('the type of a value', () => {
       ),
       '<a>01234</a><a>1</a><a>0</a><a>-1.5</a><a>1e3</a>',
       { a: ['01234', 1, false, -1.5, '1e3'] },
-      { a: ['01234', '1', '0', '-1.5', '1e3'] },
     ],
     [
       'a wildcard',
       root('<xs:any processContents="lax"/>', element('n', 'xs:int')),
       '<other><n>1</n></other>',
       { other: { n: 1 } },
-      { other: { n: '1' } },
     ],
     [
       'a name that stands twice',
       root(element('a', 'xs:int') + element('a', 'xs:int', 'minOccurs="0"')),
       '<a>1</a>',
       { a: [1] },
-      { a: 1 },
     ],
     [
       'nil',
       root(element('a', 'xs:int', `nillable="true" ${MANY}`)),
       '<a xsi:nil="1"/><a xsi:nil=" true "/>',
       { a: [null, null] },
-      { a: [null, ''] },
     ],
   ] as const)
-    it(`follows ${way}, and edition 3 does not`, async () => {
-      const [now, before] = [await compile(schema), await compile(schema, 3)];
-      const { payload, violations } = now.read(inside);
-      assert.deepEqual([now.findings, violations, payload], [[], [], expected]);
-      assert.deepEqual(before.read(inside).payload, earlier);
+    it(`follows ${way}`, async () => {
+      const { read, findings } = await compile(schema);
+      const { payload, violations } = read(inside);
+      assert.deepEqual([findings, violations, payload], [[], [], expected]);
     });
 
   it('takes a date with white space around it, if it is one', async () => {
@@ -146,8 +131,8 @@ describe('the type of a value', () => {
     assert.deepEqual([violations, payload], [[], { a: [1, 2.5], b: null }]);
   });
 
-  it('reads a number however it is padded, and edition 4 refuses one that would stay text', async () => {
-    const { read } = await compile(root(element('a', 'xs:double')), 4);
+  it('reads a number however it is padded, and refuses one that cannot be kept exactly', async () => {
+    const { read } = await compile(root(element('a', 'xs:double')));
     assert.deepEqual(read(`<a>${' '.repeat(200)}${'0'.repeat(200)}9.5</a>`).payload, { a: 9.5 });
     for (const text of ['INF', '9'.repeat(35)])
       assert.throws(() => read(`<a>${text}</a>`), /"\/a" must be a finite number/);

@@ -71,7 +71,7 @@ for (const target of anyDatabase()) {
 
       const until = (isTrue) => eventually(isTrue, () => worker.output, 60_000);
       const begin = (step, task = {}) =>
-        Order.begin(admin, [step], { edition: 5, task: { 'lock-duration': 'PT5M', ...task } });
+        Order.begin(admin, [step], { task: { 'lock-duration': 'PT5M', ...task } });
       const nextRequest = () => until(() => bank.requests.shift());
       const tasksOf = async (id) => (await admin.get(`/sutra/external-tasks?instanceId=${id}`)).body.tasks;
       const incidentsOf = (order, id = order.id) =>

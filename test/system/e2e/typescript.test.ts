@@ -71,11 +71,11 @@ const FILES = {
   },
   'p/flows/order.yaml': 'steps: [{ start: orders, variable: order }, { call: score, output: score }]',
   'p/flows/manual.yaml': 'steps: [{ call: score, output: changed }, { set: { changed: 1 } }]',
-  'q/package.yaml': 'edition: 4\nlabels: { tenant: main, module: shop, version: c }',
+  'q/package.yaml': 'labels: { tenant: main, module: shop, version: c }',
   'q/flows/review.yaml':
     'steps: [{ id: approve, user-task: Approve, form: approve }, { wait: { signal: go } }]',
   'q/forms/approve.json': objectOf({ approved: { type: 'boolean' } }),
-  'r/package.yaml': 'edition: 5\nlabels: { tenant: main, module: pay, version: c }',
+  'r/package.yaml': 'labels: { tenant: main, module: pay, version: c }',
   'r/channels.yaml':
     'channels: [{ name: charge, transport: pull, task: { errors: [DECLINED, EXPIRED] } }, { name: mail, transport: pull }]',
   'r/flows/pay.yaml': 'steps: [{ id: sign, user-task: Sign, form: sign }, { call: charge }, { call: mail }]',

@@ -38,7 +38,6 @@ describe('a process for each customer', () => {
 
   it('has no findings, and refuses a schema that it lacks', async () => {
     assert.deepEqual(await lintPackage(folder), []);
-    assert.notEqual(compile('edition: 6', 'edition: 5').model, null);
     assert.match(compile('urn:balance', 'urn:none').findings[0].message, /reply needs one JSON Schema/);
     assert.match(compile('urn:balance', 'balance').findings[0].message, /write urn:<folder/);
   });

@@ -20,7 +20,7 @@ import { blockWith } from './page-blocks.ts';
 const KEY = { ADMIN_API_KEY: 'k'.repeat(64) };
 const TOO_LARGE = 'x'.repeat(1_100_000);
 const SHOP = {
-  'package.yaml': 'edition: 6\nlabels: { tenant: default, module: default, version: v1 }',
+  'package.yaml': 'labels: { tenant: default, module: default, version: v1 }',
   'channels.yaml': 'channels: [{ name: orders, transport: http, bind: POST /channels/orders }]',
   'flows/order.yaml': 'steps: [{ start: orders, variable: order }, { end: done }]',
   'flows/refund.yaml': 'steps: [{ end: done }]',
@@ -110,10 +110,7 @@ for (const target of hasNginx ? anyDatabase() : []) {
     });
 
     it("a client's calls and `sutra deploy --watch` go on when the engine is back", async (t) => {
-      await writeFile(
-        join(folder, 'package.yaml'),
-        'edition: 6\nlabels: { tenant: a, module: b, version: c }',
-      );
+      await writeFile(join(folder, 'package.yaml'), 'labels: { tenant: a, module: b, version: c }');
       await writeFile(join(folder, 'channels.yaml'), blockWith('docs/limiting-work.md', 'post-booking'));
       await engine.stop();
       const watch = spawn(

@@ -200,14 +200,6 @@ for (const setup of SETUPS) {
       });
     }
 
-    itOnPage('docs/upgrading.md', 'names a variable whose scope changes', async (session, steps) => {
-      const labels = 'labels: { tenant: a, module: b, version: c }';
-      await session.save('workflow/package.yaml', `edition: 4\n${labels}`);
-      const loop = "{ for-each: n, in: '=[1, 2]', one-by-one: true, steps: [set: { latest: =n }] }";
-      await session.save('workflow/flows/count.yaml', `steps: [${loop}, set: { total: =latest }]`);
-      assert.match(await session.followAll(steps), /EDITION_CHANGE.*latest/);
-    });
-
     if (!hasCurl) return;
 
     if (setup.isBehindNginx) {

@@ -33,11 +33,13 @@ const copied = [...blocks, ...files.filter(({ path }) => !path.startsWith('examp
 const captures = (text, pattern) => [...text.matchAll(pattern)].map((match) => match[1]);
 const pathsWith = (pattern) => copied.filter(({ text }) => pattern.test(text)).map(({ path }) => path);
 
-it('every package has edition 6, and repeats none of its defaults', () => {
+it('every package has only keys that the reference lists, and repeats no default', () => {
   const packages = copied.filter(({ path }) => path.endsWith('/package.yaml'));
   assert.ok(packages.length > 15);
-  for (const { path, text } of packages) assert.equal(parse(text).edition, 6, path);
-  assert.deepEqual(pathsWith(/(?:strict-conditions|stable-keys): true|lost-lock: spends/), []);
+  const listed = Object.keys(JSON.parse(read('docs/package.schema.json')).properties);
+  for (const { path, text } of packages)
+    for (const key of Object.keys(parse(text))) assert.ok(listed.includes(key), `${path}: ${key}`);
+  assert.deepEqual(pathsWith(/(?:strict-conditions|stable-keys): true/), []);
 });
 
 it('no file or block has an older key', () => {
@@ -129,7 +131,6 @@ it('the channels that a page shows without a package have no findings, except th
     const environment = captures(text, /\${(\w+)/g);
     const texts = {
       'package.yaml': stringify({
-        edition: 6,
         labels: { tenant: 'a', module: 'b', version: 'c' },
         environment,
       }),

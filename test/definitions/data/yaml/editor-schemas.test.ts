@@ -40,20 +40,20 @@ function readSettings(text) {
 
 function readManifest(text) {
   const layout = { schemas: [], otherSchemaFiles: [file('schemas/a/codec-manifest.yaml', text)] };
-  return runAtOnce(readCodecFolders(layout, new Map([['a', { schemaName: 'a' }]]), 5, true));
+  return runAtOnce(readCodecFolders(layout, new Map([['a', { schemaName: 'a' }]]), true));
 }
 
 const kinds = {
   flow: [/flows\/.*\.yaml$/, (text) => readFlow(file('flows/a.yaml', text))],
   scenario: [/scenarios\/.*\.yaml$/, (text) => readScenario(file('scenarios/a.yaml', text), model)],
-  package: [/(^|\/)package\.yaml$/, (text) => readIdentity([file('package.yaml', text)], undefined, 5)],
+  package: [/(^|\/)package\.yaml$/, (text) => readIdentity([file('package.yaml', text)], undefined)],
   channels: [
     /channels\.yaml$/,
-    (text) => readChannels(file('channels.yaml', text), identity, null, 5, { environment: 'any' }),
+    (text) => readChannels(file('channels.yaml', text), identity, null, { environment: 'any' }),
   ],
   datastores: [
     /datastores\.yaml$/,
-    (text) => readStores([file('datastores.yaml', text), file('m/V1__a.sql', 'SELECT 1')], 5),
+    (text) => readStores([file('datastores.yaml', text), file('m/V1__a.sql', 'SELECT 1')]),
   ],
   'codec-manifest': [/codec-manifest\.yaml$/, readManifest],
   sutra: [/sutra\.yaml(\.tmpl)?$/, readSettings],

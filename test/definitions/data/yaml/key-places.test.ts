@@ -18,7 +18,7 @@ for (const [[path, text], advice] of [
   [channel('colour: red'), /^"colour" is not a key of channel 1\.$/],
   [channel('codec: parquet'), /^there is no codec "parquet"\.$/],
   [
-    ['package.yaml', "labels: { tenant: a, module: b, version: '1', edition: 4 }"],
+    ['package.yaml', "labels: { tenant: a, module: b, version: '1', dialect: sutra }"],
     /; it belongs directly in package/,
   ],
   [
@@ -31,13 +31,13 @@ for (const [[path, text], advice] of [
   [step('collect: { all: one }'), /; it belongs to a for-each around this step\.$/],
   [step('when: =urgent'), /\bto a case of a choose around this step\.$/],
   [step('effect: once'), /; it belongs under task of the channel, in channels\.yaml\.$/],
-  [['channels.yaml', 'edition: 4\nchannels: []'], /; it belongs at the top of package\.yaml\.$/],
-  [channel('edition: 4'), /; it belongs at the top of package\.yaml\.$/],
+  [['channels.yaml', 'dialect: sutra\nchannels: []'], /; it belongs at the top of package\.yaml\.$/],
+  [channel('dialect: sutra'), /; it belongs at the top of package\.yaml\.$/],
   [channel('compensate: []'), /; it belongs beside a call, in a flow\.$/],
   [channel('task: { compensate: [] }'), /; it belongs beside a call, in a flow\.$/],
   [['package.yaml', 'channels: []'], /; it belongs at the top of channels\.yaml\./],
   [['package.yaml', 'variables: {}'], /; it belongs at the top of a flow\./],
-  [['flow.yaml', 'edition: 4\nsteps: [end]'], /; it belongs at the top of package\.yaml\.$/],
+  [['flow.yaml', 'dialect: sutra\nsteps: [end]'], /; it belongs at the top of package\.yaml\.$/],
   [step('transport: pull'), /; it belongs to a channel, in channels\.yaml\.$/],
   [['flow.yaml', 'steps: [{ wait: { signal: go, redactors: [a] } }, { compensate: nobody }]'], /"nobody"/],
 ]) {

@@ -11,7 +11,7 @@ const OUT = "bind: 'https://a.invalid'";
 
 function findingsOf(keys: string) {
   const content = Buffer.from(`channels: [{ name: in, transport: http, ${keys} }]`);
-  return readChannels({ path: 'channels.yaml', content }, { tenant: 'a', module: 'b', version: '1' }, null, 5)
+  return readChannels({ path: 'channels.yaml', content }, { tenant: 'a', module: 'b', version: '1' }, null)
     .findings;
 }
 
@@ -72,7 +72,7 @@ test('lint advises on a path that seems to have a parameter', () => {
   assert.deepEqual(segmentsIn('POST /v1/orders:create'), []);
 });
 
-test('lint advises on a key that the signature does not cover, unless the author has chosen it', () => {
+test('lint names a key that the signature does not cover, unless the author has chosen it', () => {
   const adviceOn = (keys: string) =>
     lint({ channels: [`{ name: in, transport: http, ${keys} }`], 'flows/p.yaml': 'steps: [{ start: in }]' })
       .filter(({ code }) => code.endsWith('WEBHOOK_KEY_MISSING'))
@@ -85,28 +85,18 @@ test('lint advises on a key that the signature does not cover, unless the author
   assert.deepEqual(adviceOn("auth: { kind: stripe, reference: 'env:A' }"), []);
 });
 
-test('the advice on a GitHub channel that names the signature is to move to the edition that takes it', () => {
-  const keys = "auth: { kind: github, reference: 'env:A' }, idempotency-key-header: X-Hub-Signature-256";
-  const finding = lint({
-    channels: [`{ name: in, transport: http, ${keys} }`],
-    'flows/p.yaml': 'steps: [{ start: in }]',
-  }).find(({ code }) => code.endsWith('WEBHOOK_KEY_MISSING'));
-  assert.match(finding.message, /write edition: 6/);
-});
-
-test('a key that the signature does not cover is refused, and for GitHub only from edition 6', () => {
-  const severityOf = (keys: string, edition: number) =>
+test('a key that the signature does not cover is refused', () => {
+  const severityOf = (keys: string) =>
     lint({
-      'package.yaml': `edition: ${edition}\nlabels: { tenant: a, module: b, version: '1' }`,
       channels: [`{ name: in, transport: http, ${keys} }`],
       'flows/p.yaml': 'steps: [{ start: in }]',
     }).find(({ code }) => code.endsWith('WEBHOOK_KEY_MISSING'))?.severity;
   const github = "auth: { kind: github, reference: 'env:A' }";
-  assert.deepEqual([severityOf(github, 5), severityOf(github, 6)], ['warning', 'error']);
-  assert.equal(severityOf(`${github}, idempotency-key-header: Idempotency-Key`, 6), 'error');
-  assert.equal(severityOf(`${github}, idempotency-key-header: X-Hub-Signature-256`, 6), undefined);
+  assert.equal(severityOf(github), 'error');
+  assert.equal(severityOf(`${github}, idempotency-key-header: Idempotency-Key`), 'error');
+  assert.equal(severityOf(`${github}, idempotency-key-header: X-Hub-Signature-256`), undefined);
   const stripe = "auth: { kind: stripe, reference: 'env:A' }, idempotency-key-header: X-Id";
-  assert.deepEqual([severityOf(stripe, 5), severityOf(stripe, 6)], ['warning', 'error']);
-  assert.equal(severityOf(`auth: { ${HMAC}, encoding: hex }, idempotency-key-header: X-Id`, 5), 'error');
-  assert.equal(severityOf(`${github}, dedup-key: '=get value(header, "x-github-delivery")'`, 6), undefined);
+  assert.equal(severityOf(stripe), 'error');
+  assert.equal(severityOf(`auth: { ${HMAC}, encoding: hex }, idempotency-key-header: X-Id`), 'error');
+  assert.equal(severityOf(`${github}, dedup-key: '=get value(header, "x-github-delivery")'`), undefined);
 });
